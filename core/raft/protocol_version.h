@@ -9,6 +9,7 @@
 //       blobs of S3 may have several owners (core/s3/sharing.h).
 //   6   buckets of S3 may have settings that every node must heed: versions, locks, rules, policies
 //       (core/s3/versions.h).
+//   7   tables may have streams, buckets may send events, and queues may have policies.
 //
 // A node is only ever sent what belongs to the version agreed with it (MessageSender::version_of),
 // so a rolling upgrade mixes two versions in any order of nodes.
@@ -19,7 +20,7 @@
 namespace keelson::raft {
 
 constexpr std::uint32_t kProtocolVersionMin = 1;
-constexpr std::uint32_t kProtocolVersionMax = 6;
+constexpr std::uint32_t kProtocolVersionMax = 7;
 
 // The first that knows FrameKind::heartbeats.
 constexpr std::uint32_t kVersionOfHeartbeatFrames = 2;
@@ -33,5 +34,7 @@ constexpr std::uint32_t kVersionOfGmacSeals = 5;
 constexpr std::uint32_t kVersionOfSharedBlobs = 5;
 // The first that heeds versions, locks, rules and policies of buckets.
 constexpr std::uint32_t kVersionOfBucketSettings = 6;
+// The first version that writes stream records and S3 events, and enforces queue policies.
+constexpr std::uint32_t kVersionOfStreams = 7;
 
 }  // namespace keelson::raft
