@@ -3,7 +3,6 @@
 
 #include "admin/admin_listener.h"
 #include "admin/node_control.h"
-#include "admin/tls_network.h"
 #include "core/runtime/address.h"
 
 namespace keelson {
@@ -59,7 +58,6 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
   // Declared before the node, whose connections use them until it is gone.
   std::unique_ptr<admin::NodeControl> control;
   std::unique_ptr<admin::AdminListener> listener;
-  std::unique_ptr<admin::TlsNetwork> tls;
   std::unique_ptr<SharedConsole> shared;
   Node node(env, config, hooks.observer);
   const auto end = [&node]() -> Result<void> {
@@ -86,14 +84,11 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
   node.serve_admin_calls([&listener](NodeId from, Bytes request) {
     return listener->serve_peer(from, request);
   });
-  if (!node.admin_keys().tls.empty()) {
-    tls = std::make_unique<admin::TlsNetwork>(env.network, env.clock, node.admin_keys());
-  }
   const auto serving = node.serve({.name = "admin",
                                    .address = config.admin_listen,
                                    .handler = listener->handler(),
                                    .probes = api::ProbeStyle::admin,
-                                   .network = tls.get()});
+                                   .tls = &node.admin_keys().tls});
   if (!serving && env.stop_requested.is_set()) return end();
   if (!serving) return serving.error();
   if (!config.shared_listen.empty()) {

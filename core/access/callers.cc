@@ -48,41 +48,50 @@ Result<Identity> identity_of(const UserRecord& user) {
 
 Callers::Callers(const api::Credentials& file, const Clock& clock, kv::Store& store,
                  api::SigV4Verifier::Options options)
-    : file_(file), clock_(clock), store_(store), verifier_(file, clock, std::move(options)) {}
+    : file_(file),
+      clock_(clock),
+      store_(store),
+      refuses_stray_token_(options.service == "s3" || options.service == "sts"),
+      verifier_(file, clock, std::move(options)) {}
 
 std::variant<SignedRequest, AuthFailure> Callers::identify(const api::HttpRequest& request,
                                                            Deadline deadline) {
-  const std::string id = api::claimed_access_key(request);
-  const std::string token = token_of(request);
-  Known known{.secret = {}, .who = Identity::root()};
-  const bool is_in_store = !id.empty() && file_.find_secret(id) == nullptr;
-  if (is_in_store) {
-    auto found = find(id, token, deadline);
-    if (auto* const failure = std::get_if<AuthFailure>(&found)) return std::move(*failure);
-    known = std::get<Known>(std::move(found));
-  } else if (!id.empty() && !token.empty()) {
-    return AuthFailure{AuthError::wrong_token, "The key that signed belongs to no session."};
-  }
-  auto verified = verifier_.verify(request, is_in_store ? &known.secret : nullptr);
-  if (auto* const failure = std::get_if<AuthFailure>(&verified)) return std::move(*failure);
-  return SignedRequest{std::get<api::Authentication>(std::move(verified)), std::move(known.who)};
+  api::Authentication authentication;
+  const auto verify = [&](const std::string* secret) -> std::optional<AuthFailure> {
+    auto verified = verifier_.verify(request, secret);
+    if (auto* const failure = std::get_if<AuthFailure>(&verified)) return std::move(*failure);
+    authentication = std::get<api::Authentication>(std::move(verified));
+    return std::nullopt;
+  };
+  auto who = identify_key(api::claimed_access_key(request), token_of(request), verify, deadline);
+  if (auto* const failure = std::get_if<AuthFailure>(&who)) return std::move(*failure);
+  return SignedRequest{std::move(authentication), std::get<Identity>(std::move(who))};
 }
 
 std::variant<Identity, AuthFailure> Callers::identify(
     const api::SigV4Verifier::SignedPolicy& signed_policy, std::string_view token,
     Deadline deadline) {
   const std::string id = signed_policy.credential.substr(0, signed_policy.credential.find('/'));
+  const auto verify = [&](const std::string* secret) {
+    return verifier_.verify_policy(signed_policy, secret);
+  };
+  return identify_key(id, token, verify, deadline);
+}
+
+template <typename Verify>
+std::variant<Identity, AuthFailure> Callers::identify_key(const std::string& id,
+                                                          std::string_view token,
+                                                          const Verify& verify, Deadline deadline) {
   Known known{.secret = {}, .who = Identity::root()};
   const bool is_in_store = !id.empty() && file_.find_secret(id) == nullptr;
   if (is_in_store) {
     auto found = find(id, token, deadline);
     if (auto* const failure = std::get_if<AuthFailure>(&found)) return std::move(*failure);
     known = std::get<Known>(std::move(found));
-  } else if (!id.empty() && !token.empty()) {
+  } else if (refuses_stray_token_ && !id.empty() && !token.empty()) {
     return AuthFailure{AuthError::wrong_token, "The key that signed belongs to no session."};
   }
-  const std::string* const secret = is_in_store ? &known.secret : nullptr;
-  if (auto failure = verifier_.verify_policy(signed_policy, secret)) return *std::move(failure);
+  if (auto failure = verify(is_in_store ? &known.secret : nullptr)) return *std::move(failure);
   return std::move(known.who);
 }
 

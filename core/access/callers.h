@@ -52,6 +52,11 @@ class Callers {
     std::optional<Known> known;  // Nothing: there is no such key.
   };
 
+  // Looks the key up and calls `verify` with its secret, or with null for a key of the file.
+  template <typename Verify>
+  std::variant<Identity, api::AuthFailure> identify_key(const std::string& id,
+                                                        std::string_view token,
+                                                        const Verify& verify, Deadline deadline);
   std::variant<Known, api::AuthFailure> find(const std::string& id, std::string_view token,
                                              Deadline deadline);
   Result<std::optional<Known>> read(const std::string& id, Deadline deadline);
@@ -60,6 +65,8 @@ class Callers {
   const api::Credentials& file_;
   const Clock& clock_;
   kv::Store& store_;
+  // DynamoDB, SQS and SNS ignore a token beside a key of the file. Test setups often send one.
+  const bool refuses_stray_token_;
   api::SigV4Verifier verifier_;
   api::BoundedMap<std::string, Remembered> remembered_;
 };

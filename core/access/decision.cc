@@ -7,9 +7,13 @@ namespace keelson::access {
 
 namespace {
 
-bool is_about_policy_of_bucket(std::string_view action) {
-  return action == "s3:GetBucketPolicy" || action == "s3:PutBucketPolicy" ||
-         action == "s3:DeleteBucketPolicy";
+// True for the actions that root needs to repair the policy of a bucket, queue or topic.
+bool repairs_policy(std::string_view action) {
+  constexpr std::string_view kActions[] = {"s3:GetBucketPolicy",     "s3:PutBucketPolicy",
+                                           "s3:DeleteBucketPolicy",  "sqs:GetQueueAttributes",
+                                           "sqs:SetQueueAttributes", "sns:GetTopicAttributes",
+                                           "sns:SetTopicAttributes"};
+  return std::ranges::count(kActions, action) > 0;
 }
 
 Decision refused(const Question& question, const std::string& because) {
@@ -23,10 +27,11 @@ Decision refused(const Question& question, const std::string& because) {
 
 Decision decide(const Identity& who, std::string_view action, std::string_view resource,
                 const Facts& facts, const ResourceRules& rules) {
+  if (who.is_unlimited() && rules.policy == nullptr) return {true};
   const Question question{who.caller, action, resource, facts};
   const auto denies = [&](const Policy& policy) { return policy.denies(question); };
   const auto allows = [&](const Policy& policy) { return policy.allows(question); };
-  const bool is_exempt = who.is_root() && is_about_policy_of_bucket(action);
+  const bool is_exempt = who.is_root() && repairs_policy(action);
   if (!is_exempt && rules.policy != nullptr && denies(*rules.policy)) {
     return refused(question, "with an explicit deny in a resource-based policy");
   }

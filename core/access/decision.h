@@ -1,13 +1,11 @@
 // The decision whether a request may do what it asks for. A pure function: everything it depends on
 // is in its arguments.
 //
-//   1. A Deny that matches refuses, whoever wrote it. One exception: the policy of a bucket cannot
-//      keep root from reading, replacing and deleting that policy, so nobody is locked out for
-//      good.
+//   1. A Deny that matches refuses, whoever wrote it. One exception: the policy of a bucket, queue
+//      or topic cannot keep root from reading and changing it, so nobody is locked out for good.
 //   2. A session with a policy of its own may do only what that allows.
 //   3. One Allow is enough: a policy of the user, that of the bucket or queue, or an ACL. Root
-//   needs
-//      none.
+//      needs none.
 #pragma once
 
 #include <string>

@@ -5,19 +5,17 @@
 
 namespace keelson::access {
 
-namespace {
-
-// The host of "host:port"; an IPv6 address stands in brackets.
-std::string host_of(const Address& address) {
-  std::string host = address.substr(0, address.rfind(':'));
+std::string source_ip(const api::HttpRequest& request) {
+  std::string host = request.peer.substr(0, request.peer.rfind(':'));
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   return host;
 }
 
-}  // namespace
-
 Facts facts_of(const api::HttpRequest& request) {
-  return {{"aws:securetransport", "false"}, {std::string(kSourceIp), host_of(request.peer)}};
+  Facts facts{{"aws:securetransport", request.is_secure ? "true" : "false"},
+              {std::string(kSourceIp), source_ip(request)}};
+  if (!request.tls_version.empty()) facts.emplace("s3:tlsversion", request.tls_version);
+  return facts;
 }
 
 }  // namespace keelson::access

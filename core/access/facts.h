@@ -6,7 +6,10 @@
 
 namespace keelson::access {
 
-// aws:SecureTransport and aws:SourceIp, those of the connection.
+// Returns the client's IP address, without port and brackets.
+std::string source_ip(const api::HttpRequest& request);
+
+// Returns aws:SecureTransport, aws:SourceIp and s3:TlsVersion.
 Facts facts_of(const api::HttpRequest& request);
 
 }  // namespace keelson::access

@@ -107,6 +107,8 @@ void HttpRequest::clear() {
   body_source = nullptr;
   step_time = {};
   peer.clear();
+  is_secure = false;
+  tls_version.clear();
   arrived = {};
 }
 

@@ -106,8 +106,15 @@ struct HttpRequest {
   // How long a handler that streams may take for each of its steps; see HttpHandler::handle.
   Duration step_time{};
 
+  // The client's address. Behind a trusted proxy it is the address that the proxy reports.
   Address peer;
+  // True if the client used HTTPS, to this node or to a trusted proxy.
+  bool is_secure = false;
+  std::string tls_version;  // "1.2" or "1.3". Empty unless the client's TLS ends at this node.
   Instant arrived;  // When the last octet had been read; of the head, where the body is streamed.
+
+  // Returns "https://" or "http://": the start of URLs that lead this client back here.
+  std::string scheme() const { return is_secure ? "https://" : "http://"; }
 
   // Takes the target apart.
   void set_target(std::string_view whole);

@@ -226,6 +226,7 @@ bool HttpServer::serve_one(Session& session) {
   const Reading reading = read_request(session);
   HttpRequest& request = session.parser().request();
   request.peer = session.peer;
+  if (options_.describe_client) options_.describe_client(*session.connection, request);
   request.arrived = clock_.now();
   switch (reading) {
     case Reading::closed:

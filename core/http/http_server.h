@@ -9,6 +9,7 @@
 // wait.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -39,6 +40,8 @@ struct HttpServerOptions {
   // A request that this handler answers ends when its client closes the connection, be it only one
   // side of it: for one whose clients wait long, and must be given nothing once they have gone.
   const HttpHandler* long_waits = nullptr;
+  // Fills in how the client is connected, before the request is handled. May be empty.
+  std::function<void(const Connection&, HttpRequest&)> describe_client = {};
 };
 
 class HttpServer {

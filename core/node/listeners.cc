@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/runtime/address.h"
 #include "core/runtime/task_group.h"
+#include "core/transport/tls_network.h"
 
 namespace keelson {
 
@@ -65,7 +66,18 @@ Result<void> Listeners::open(const ListenerEntry& entry) {
   if (entry.wait_time > Duration::zero()) {
     options.long_waits = entry.awaited == nullptr ? &entry.handler : entry.awaited;
   }
-  Network& network = entry.network == nullptr ? env_.network : *entry.network;
+  if (entry.tls != nullptr && !entry.tls->empty()) {
+    open->tls = std::make_unique<raft::TlsNetwork>(env_.network, env_.clock, *entry.tls);
+  }
+  if (open->tls || !entry.proxies.empty()) {
+    options.describe_client = [proxies = entry.proxies](const Connection& connection,
+                                                        api::HttpRequest& request) {
+      request.tls_version = raft::TlsNetwork::version_of(connection);
+      request.is_secure = !request.tls_version.empty();
+      proxies.apply(request);
+    };
+  }
+  Network& network = open->tls ? *open->tls : env_.network;
   open->server = std::make_unique<api::HttpServer>(env_.clock, env_.scheduler, network, *handler,
                                                    metrics_, std::move(options));
   if (auto started = open->server->start(entry.address); !started) {

@@ -9,11 +9,13 @@
 #include <optional>
 #include <string>
 
+#include "core/access/trusted_proxies.h"
 #include "core/http/http_server.h"
 #include "core/http/metrics.h"
 #include "core/kv/store.h"
 #include "core/probe/probe.h"
 #include "core/runtime/env.h"
+#include "core/transport/peer_tls.h"
 
 namespace keelson {
 
@@ -30,8 +32,10 @@ struct ListenerEntry {
   Duration wait_time = Duration::zero();
   // The adapter behind `handler` whose clients may wait for so long. Null: those of all may.
   const api::HttpHandler* awaited = nullptr;
-  // Where it listens, if not on the node's own network. Outlives the listeners.
-  Network* network = nullptr;
+  // The certificate and key for HTTPS, which may be renewed in place. Null or empty: plain HTTP.
+  // Outlives the listeners.
+  const raft::TlsMaterial* tls = nullptr;
+  access::TrustedProxies proxies = {};
 };
 
 struct ListenerLimits {
@@ -70,10 +74,12 @@ class Listeners {
 
   // REQUIRES: it was opened.
   Address address(const std::string& name) const { return open_.at(name)->server->address(); }
+  bool has_tls(const std::string& name) const { return open_.at(name)->tls != nullptr; }
   std::size_t connections() const;
 
  private:
   struct Open {
+    std::unique_ptr<Network> tls;
     std::unique_ptr<api::Probes> probes;
     std::unique_ptr<api::ProbedHandler> probed;
     // Last, so that connections end before what answers them.

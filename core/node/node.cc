@@ -34,6 +34,18 @@ bool may_have(kv::Coordinator& coordinator, kv::StateStore& state, const Bytes& 
   return !found || !found->reply || found->reply->values.at(0).has_value();
 }
 
+// Checks that a listener that shows `used` can go on with `renewed`. `flag` is the prefix of the
+// flags that name the files.
+Result<void> check_renewal(const raft::TlsMaterial& used, const raft::TlsMaterial& renewed,
+                           const std::string& flag, const Clock& clock) {
+  if (renewed.empty() != used.empty()) {
+    return wrong(flag + "cert",
+                 "TLS can be renewed, and neither begun nor ended: restart the node");
+  }
+  if (renewed != used) TRY(raft::TlsContext::make_for_server(renewed, clock, flag));
+  return {};
+}
+
 }  // namespace
 
 // The node's log as RaftNode sees it.
@@ -173,6 +185,7 @@ Node::Node(Env& env, NodeConfig config, raft::RaftObserver* observer)
     : env_(env),
       config_(std::move(config)),
       admin_keys_(config_.admin_keys),
+      listener_tls_(config_.tls),
       peer_certificate_(config_.peer_tls.certificate),
       observer_(observer) {
   metrics_.before_rendering([this] {
@@ -263,6 +276,11 @@ Result<void> Node::open_state(Deadline deadline) {
 }
 
 Result<void> Node::open_tls() {
+  // A bad certificate is reported now, because the listeners may open only after a long wait.
+  if (!config_.tls.empty()) TRY(raft::TlsContext::make_for_server(config_.tls, env_.clock, "tls-"));
+  if (!admin_keys_.tls.empty()) {
+    TRY(raft::TlsContext::make_for_server(admin_keys_.tls, env_.clock, "admin-tls-"));
+  }
   if (config_.peer_tls.empty()) return {};
   TRY(tls_, raft::TlsContext::make(config_.peer_tls, env_.clock));
   return {};
@@ -367,16 +385,22 @@ Result<void> Node::open_listeners() {
                      .probe_budget = config_.probe_timeout},
       *coordinator_, metrics_);
   using api::ProbeStyle;
-  TRY(serve({"s3", config_.s3_listen, adapters_->s3, ProbeStyle::data}));
-  TRY(serve({"dynamodb", config_.dynamodb_listen, adapters_->dynamodb, ProbeStyle::data}));
-  TRY(serve({"sqs", config_.sqs_listen, adapters_->sqs, ProbeStyle::sqs, kReceiveWaitMax}));
+  TRY(const auto proxies, access::TrustedProxies::parse(config_.trusted_proxies));
+  const auto serve_data = [&](ListenerEntry entry) {
+    entry.tls = &listener_tls_;
+    entry.proxies = proxies;
+    return serve(entry);
+  };
+  TRY(serve_data({"s3", config_.s3_listen, adapters_->s3, ProbeStyle::data}));
+  TRY(serve_data({"dynamodb", config_.dynamodb_listen, adapters_->dynamodb, ProbeStyle::data}));
+  TRY(serve_data({"sqs", config_.sqs_listen, adapters_->sqs, ProbeStyle::sqs, kReceiveWaitMax}));
   if (!config_.shared_listen.empty()) {
-    TRY(serve({.name = std::string(kSharedListener),
-               .address = config_.shared_listen,
-               .handler = adapters_->shared,
-               .probes = ProbeStyle::sqs,
-               .wait_time = kReceiveWaitMax,
-               .awaited = &adapters_->sqs}));
+    TRY(serve_data({.name = std::string(kSharedListener),
+                    .address = config_.shared_listen,
+                    .handler = adapters_->shared,
+                    .probes = ProbeStyle::sqs,
+                    .wait_time = kReceiveWaitMax,
+                    .awaited = &adapters_->sqs}));
   }
   if (!config_.metrics_listen.empty()) {
     TRY(serve({"metrics", config_.metrics_listen, adapters_->metrics}));
@@ -417,15 +441,14 @@ Result<void> Node::renew_peer_tls(const raft::TlsMaterial& peer_tls) {
   return {};
 }
 
+Result<void> Node::renew_tls(const raft::TlsMaterial& tls) {
+  TRY(check_renewal(listener_tls_, tls, "tls-", env_.clock));
+  listener_tls_ = tls;
+  return {};
+}
+
 Result<void> Node::renew_admin(AdminKeys keys) {
-  Result<void> taken;
-  if (keys.tls.empty() != admin_keys_.tls.empty()) {
-    taken = wrong("admin-tls-cert",
-                  "TLS can be renewed, and neither begun nor ended: restart the node");
-  } else if (!keys.tls.empty() && keys.tls != admin_keys_.tls) {
-    const auto usable = raft::TlsContext::make_for_server(keys.tls, env_.clock);
-    if (!usable) taken = usable.error();
-  }
+  Result<void> taken = check_renewal(admin_keys_.tls, keys.tls, "admin-tls-", env_.clock);
   if (!taken) keys.tls = admin_keys_.tls;
   admin_keys_ = std::move(keys);
   return taken;
@@ -444,6 +467,10 @@ Result<Bytes> Node::call_admin(NodeId to, BytesView request, Deadline deadline) 
 Address Node::address(const std::string& listener_name) const {
   if (listener_name == "raft") return transport_->address();
   return listeners_->address(listener_name);
+}
+
+std::string_view Node::scheme(const std::string& listener_name) const {
+  return listeners_->has_tls(listener_name) ? "https" : "http";
 }
 
 const api::sqs::Context& Node::queues() const { return adapters_->sqs.context(); }

@@ -61,6 +61,11 @@ class Node : private raft::TransportHandler {
   Result<void> renew_admin(AdminKeys keys);
   // The ones in force.
   const AdminKeys& admin_keys() const { return admin_keys_; }
+  // Gives the S3, DynamoDB, SQS and shared listeners another certificate for new connections.
+  // Errors: invalid_argument: it cannot be used with its key; the old pair stays in use.
+  Result<void> renew_tls(const raft::TlsMaterial& tls);
+  // Returns the certificate of those listeners in PEM, or an empty text if they speak plain HTTP.
+  const std::string& certificate() const { return listener_tls_.certificate; }
 
   // Probes are red from now on; everything else is served as before. drain() begins with it.
   void begin_drain();
@@ -86,6 +91,8 @@ class Node : private raft::TransportHandler {
   // Where a listener ("raft", "s3", "dynamodb", "sqs", "shared", "admin", "metrics") really
   // listens. REQUIRES: it was started.
   Address address(const std::string& listener_name) const;
+  // Returns "https" or "http". REQUIRES: an HTTP listener of this name was started.
+  std::string_view scheme(const std::string& listener_name) const;
 
   const NodeConfig& config() const { return config_; }
   kv::Coordinator& coordinator() { return *coordinator_; }
@@ -133,6 +140,7 @@ class Node : private raft::TransportHandler {
   Env& env_;
   const NodeConfig config_;
   AdminKeys admin_keys_;
+  raft::TlsMaterial listener_tls_;
   std::string peer_certificate_;
   raft::RaftObserver* const observer_;
   api::Metrics metrics_;

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "core/access/trusted_proxies.h"
 #include "core/runtime/address.h"
 #include "core/storage/data_directory.h"
 
@@ -58,6 +59,8 @@ Result<void> validate_listeners(const NodeConfig& config) {
       return wrong(field, parts.error().message);
     }
   }
+  const auto proxies = access::TrustedProxies::parse(config.trusted_proxies);
+  if (!proxies) return wrong("trusted-proxy", proxies.error().message);
   return {};
 }
 
@@ -112,7 +115,8 @@ api::s3::Options s3_options(const NodeConfig& config, Workers& workers) {
           .inline_bytes_max = config.s3_inline_bytes_max,
           .part_bytes_min = config.s3_part_bytes_min,
           .worker_bytes_least = config.s3_worker_bytes_least,
-          .workers = &workers};
+          .workers = &workers,
+          .is_encrypted_at_rest = config.encrypted_at_rest};
 }
 
 Result<void> validate(const NodeConfig& config) {

@@ -52,6 +52,10 @@ struct NodeConfig {
   Address admin_listen;
   Address shared_listen;   // All but raft and metrics on one address, beside their own; or empty.
   Address metrics_listen;  // No metrics listener when empty.
+  // The certificate and key of the S3, DynamoDB, SQS and shared listeners. Empty: plain HTTP.
+  raft::TlsMaterial tls;
+  // Addresses or CIDR ranges of the proxies whose X-Forwarded-Proto and X-Forwarded-For count.
+  std::vector<std::string> trusted_proxies;
 
   Duration heartbeat_interval = raft::Options().heartbeat_interval;
   Duration election_timeout = raft::Options().election_timeout;
@@ -77,6 +81,7 @@ struct NodeConfig {
   api::Credentials credentials;  // Empty: requests need no signature.
   std::string region = api::s3::Options().region;
   std::vector<std::string> s3_domains;
+  bool encrypted_at_rest = api::s3::Options().is_encrypted_at_rest;
   std::size_t s3_chunk_bytes = api::s3::Options().chunk_bytes;
   std::size_t s3_inline_bytes_max = api::s3::Options().inline_bytes_max;
   std::size_t s3_worker_bytes_least = api::s3::Options().worker_bytes_least;

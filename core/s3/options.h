@@ -46,6 +46,8 @@ struct Options {
   std::size_t worker_bytes_least = 32 << 10;
   Workers* workers = nullptr;
   const BlobSharing* sharing = nullptr;  // Null: all nodes are of this release.
+  // The operator declares that all disks are encrypted, so SSE-S3 may be confirmed to clients.
+  bool is_encrypted_at_rest = false;
 };
 
 // How long a blob that was condemned stays for its readers. They say that they are still there

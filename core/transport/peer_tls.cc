@@ -127,12 +127,13 @@ Result<std::unique_ptr<TlsContext>> TlsContext::make(const TlsMaterial& material
 }
 
 Result<std::unique_ptr<TlsContext>> TlsContext::make_for_server(const TlsMaterial& material,
-                                                                const Clock& clock) {
+                                                                const Clock& clock,
+                                                                std::string_view flag_prefix) {
   auto handle = make_handle(material);
   if (handle) return std::unique_ptr<TlsContext>(new TlsContext(*std::move(handle), clock));
   constexpr std::string_view kPeer = "peer-";
   Error error = handle.error();
-  if (error.message.starts_with(kPeer)) error.message.replace(0, kPeer.size(), "admin-tls-");
+  if (error.message.starts_with(kPeer)) error.message.replace(0, kPeer.size(), flag_prefix);
   return error;
 }
 

@@ -31,6 +31,8 @@ class TlsConnection : public Connection {
  public:
   // Whether the peer's certificate names the node.
   virtual bool certifies(NodeId id) const = 0;
+  // Returns "1.2" or "1.3".
+  virtual std::string_view version() const = 0;
 };
 
 class TlsContext {
@@ -38,10 +40,11 @@ class TlsContext {
   // `clock` outlives the context: it says which certificates are valid. Errors: invalid_argument,
   // naming what is wrong with which of the three.
   static Result<std::unique_ptr<TlsContext>> make(const TlsMaterial& material, const Clock& clock);
-  // For the admin listener, whose clients show no certificate: `material.authorities` is not looked
-  // at. Errors name the flags of that listener.
+  // For an HTTPS listener, whose clients show no certificate: `material.authorities` is not looked
+  // at. Errors name the flags of that listener, which begin with `flag_prefix`.
   static Result<std::unique_ptr<TlsContext>> make_for_server(const TlsMaterial& material,
-                                                             const Clock& clock);
+                                                             const Clock& clock,
+                                                             std::string_view flag_prefix);
   ~TlsContext();
 
   // Takes what `other` was made of, for connections that begin from now on.

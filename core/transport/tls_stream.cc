@@ -88,6 +88,10 @@ bool TlsStream::certifies(NodeId id) const {
   return X509_check_host(certificate, name.data(), name.size(), kFlags, nullptr) == 1;
 }
 
+std::string_view TlsStream::version() const {
+  return SSL_version(ssl_.get()) == TLS1_2_VERSION ? "1.2" : "1.3";
+}
+
 Error TlsStream::refusal(const std::string& said) const {
   const long verified = SSL_get_verify_result(ssl_.get());
   return {ErrorCode::invalid_argument,

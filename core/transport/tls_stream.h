@@ -39,6 +39,7 @@ class TlsStream : public TlsConnection {
   }
   Address peer() const override { return stream_->peer(); }
   bool certifies(NodeId id) const override;
+  std::string_view version() const override;
 
  private:
   struct FreeSsl {

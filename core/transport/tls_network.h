@@ -7,19 +7,20 @@
 
 #include <memory>
 
-#include "core/node/admin_keys.h"
 #include "core/runtime/network.h"
 #include "core/transport/peer_tls.h"
 
-namespace keelson::admin {
+namespace keelson::raft {
 
 class TlsNetwork : public Network {
  public:
-  // The references outlive this object. `keys` has the certificate, which may change at any time:
-  // connections that begin later have the new one. REQUIRES: a new certificate comes with its key
-  // (Node::renew_admin() refuses others).
-  TlsNetwork(Network& network, const Clock& clock, const AdminKeys& keys)
-      : network_(network), clock_(clock), keys_(keys) {}
+  // The references outlive this object. `material` may change at any time: connections that begin
+  // later get the new certificate. REQUIRES: a new certificate comes with its key.
+  TlsNetwork(Network& network, const Clock& clock, const TlsMaterial& material)
+      : network_(network), clock_(clock), material_(material) {}
+
+  // Returns "1.2" or "1.3" for a connection of such a network after its handshake, else "".
+  static std::string_view version_of(const Connection& connection);
 
   // Errors: also those of the certificate and its key.
   Result<std::unique_ptr<Listener>> listen(const Address& address) override;
@@ -27,16 +28,17 @@ class TlsNetwork : public Network {
   Result<std::unique_ptr<Connection>> connect(const Address& address, Deadline deadline) override;
 
   // The server's part. Suspends. Errors: those of TlsContext::accept().
-  Result<std::unique_ptr<Connection>> secure(std::unique_ptr<Connection> stream, Deadline deadline);
+  Result<std::unique_ptr<TlsConnection>> secure(std::unique_ptr<Connection> stream,
+                                                Deadline deadline);
 
  private:
   Result<void> take_certificate();
 
   Network& network_;
   const Clock& clock_;
-  const AdminKeys& keys_;
-  raft::TlsMaterial taken_;  // The certificate and key in context_.
-  std::unique_ptr<raft::TlsContext> context_;
+  const TlsMaterial& material_;
+  TlsMaterial taken_;  // The certificate and key in context_.
+  std::unique_ptr<TlsContext> context_;
 };
 
-}  // namespace keelson::admin
+}  // namespace keelson::raft

@@ -1,10 +1,10 @@
-// Tested by tests/real/console_test.py.
-#include "admin/tls_network.h"
+// Tested by tests/real/console_test.py and https_test.py.
+#include "core/transport/tls_network.h"
 
 #include <optional>
 #include <utility>
 
-namespace keelson::admin {
+namespace keelson::raft {
 
 namespace {
 
@@ -32,21 +32,23 @@ class LateTls : public Connection {
     if (connection_) connection_->set_on_break(std::move(on_break));
   }
   Address peer() const override { return peer_; }
+  std::string_view version() const { return version_; }
 
  private:
   // While hands are shaken the stream belongs to that: a fiber that is killed there takes it along.
   Result<void> secure(Deadline deadline) {
-    if (is_secure_) return {};
+    if (!version_.empty()) return {};
     if (!connection_) return Error{ErrorCode::connection_lost, "there was no TLS handshake"};
-    TRY(connection_, network_.secure(std::move(connection_), deadline));
-    is_secure_ = true;
+    TRY(auto secured, network_.secure(std::move(connection_), deadline));
+    version_ = secured->version();
+    connection_ = std::move(secured);
     return {};
   }
 
   TlsNetwork& network_;
   const Address peer_;
   std::unique_ptr<Connection> connection_;  // Null after a handshake that failed.
-  bool is_secure_ = false;
+  std::string_view version_;                // Empty before the handshake.
 };
 
 class TlsListener : public Listener {
@@ -67,10 +69,15 @@ class TlsListener : public Listener {
 
 }  // namespace
 
+std::string_view TlsNetwork::version_of(const Connection& connection) {
+  const auto* const tls = dynamic_cast<const LateTls*>(&connection);
+  return tls == nullptr ? std::string_view() : tls->version();
+}
+
 Result<void> TlsNetwork::take_certificate() {
-  if (context_ != nullptr && keys_.tls == taken_) return {};
-  TRY(context_, raft::TlsContext::make_for_server(keys_.tls, clock_));
-  taken_ = keys_.tls;
+  if (context_ != nullptr && material_ == taken_) return {};
+  TRY(context_, TlsContext::make_for_server(material_, clock_, "tls-"));
+  taken_ = material_;
   return {};
 }
 
@@ -84,11 +91,10 @@ Result<std::unique_ptr<Connection>> TlsNetwork::connect(const Address& address, 
   return network_.connect(address, deadline);
 }
 
-Result<std::unique_ptr<Connection>> TlsNetwork::secure(std::unique_ptr<Connection> stream,
-                                                       Deadline deadline) {
+Result<std::unique_ptr<TlsConnection>> TlsNetwork::secure(std::unique_ptr<Connection> stream,
+                                                          Deadline deadline) {
   TRY(take_certificate());
-  TRY(auto secured, context_->accept(std::move(stream), deadline));
-  return std::unique_ptr<Connection>(std::move(secured));
+  return context_->accept(std::move(stream), deadline);
 }
 
-}  // namespace keelson::admin
+}  // namespace keelson::raft

@@ -1,0 +1,33 @@
+// Tested by tests/core/access/callers_test.cc.
+#include "core/access/gate.h"
+
+#include <utility>
+
+#include "core/access/facts.h"
+
+namespace keelson::access {
+
+Decision Requester::may(std::string_view action, std::string_view resource,
+                        const Policy* policy) const {
+  const bool needs_facts = request != nullptr && (policy != nullptr || !who.is_unlimited());
+  return decide(who, action, resource, needs_facts ? facts_of(*request) : Facts(),
+                {.policy = policy});
+}
+
+Gate::Gate(const api::Credentials* credentials, const Clock& clock, kv::Store& store,
+           std::string service) {
+  if (credentials == nullptr) return;
+  callers_.emplace(*credentials, clock, store,
+                   api::SigV4Verifier::Options{.region = "", .service = std::move(service)});
+}
+
+std::variant<Requester, api::AuthFailure> Gate::identify(const api::HttpRequest& request,
+                                                         Deadline deadline) {
+  if (!callers_) return Requester{.request = &request};
+  auto identified = callers_->identify(request, deadline);
+  if (auto* const failure = std::get_if<api::AuthFailure>(&identified)) return std::move(*failure);
+  auto& [authentication, who] = std::get<SignedRequest>(identified);
+  return Requester{&request, std::move(who), std::move(authentication.access_key)};
+}
+
+}  // namespace keelson::access
