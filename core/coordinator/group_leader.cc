@@ -96,6 +96,9 @@ Result<Answer> GroupLeader::work_on(GroupId group, const ReadRequest& asked, Dea
   const raft::LogIndex stamped_before = raft_.core(group).last_log_index();
   while (true) {
     TRY(raft_.linearizable_read(group, deadline));
+    // A new leader's clock may be behind its log. Readers rely on Store::now() being past all
+    // versions that they could have read.
+    timestamps_.observe(state_.memory(group).clock.last);
     if (request.at) TRY(raft_.wait_until_applied(group, stamped_before, deadline));
     auto outcome = state_.read(group, request);
     if (!outcome && outcome.error().code == ErrorCode::conflict) return outcome.error();
