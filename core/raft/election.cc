@@ -2,6 +2,7 @@
 // leader stickiness (dissertation §6.2, §6.4, §9.6).
 // Tested by tests/core/raft/election_test.cc and tests/golden/raft/election_*.txt.
 #include <algorithm>
+#include <tuple>
 
 #include "core/base/check.h"
 #include "core/raft/quorum.h"
@@ -27,7 +28,10 @@ void Raft::on_request_vote(NodeId from, const RequestVote& request, Instant now)
   // Unless that leader itself asked for the election (dissertation §4.2.3).
   if (leader_is_alive(now) && !request.leadership_transfer) {
     if (request.pre_vote) SOMETIMES(marks_, "raft: pre-vote refused, leader alive");
-    return reply(from, answer);
+    reply(from, answer);
+    if (!request.pre_vote || !is_restarting(now)) return;
+    pre_votes_heard_[from] = request;
+    return stand_if_nobody_leads(now);
   }
   // A pre-vote changes nothing here: its term is one that the candidate has not entered yet.
   if (!request.pre_vote && request.term > persistent_.current_term) {
@@ -93,7 +97,12 @@ void Raft::on_leader_gave_up(Instant now) {
 void Raft::on_request_vote_reply(NodeId from, const RequestVoteReply& vote, Instant now) {
   // A granted pre-vote carries the term asked for, which nobody need have entered.
   const bool tells_a_term = !(vote.pre_vote && vote.vote_granted);
-  if (tells_a_term && vote.term > persistent_.current_term) return become_follower(vote.term, now);
+  if (tells_a_term && vote.term > persistent_.current_term) {
+    become_follower(vote.term, now);
+    if (!is_restarting(now)) return;
+    for (const NodeId voter : other_voters()) send_pre_vote(voter);
+    return stand_if_nobody_leads(now);
+  }
   // A node that was removed while it could not be reached knows of nothing, and stands
   // (dissertation §4.2.3). Now it knows: either its log lacks that committed configuration, so that
   // it cannot win, or it goes by it, and is not needed any more.
@@ -111,6 +120,9 @@ void Raft::on_request_vote_reply(NodeId from, const RequestVoteReply& vote, Inst
     }
   }
   if (!vote.vote_granted) return;
+  // A node that has just restarted may have acknowledged a lease. It owes that leader the same
+  // wait before it votes for itself as before it votes for another.
+  if (vote.pre_vote && leader_is_alive(now)) return;
 
   const bool pre_vote_counts = vote.pre_vote && role_ == Role::pre_candidate &&
                                vote.term == persistent_.current_term.next();
@@ -133,12 +145,16 @@ void Raft::become_pre_candidate(Instant now) {
   draw_election_timeout();
   reset_election_timer(now);
   if (is_quorum(configuration(), votes_)) return become_candidate(now);
-  for (const NodeId voter : other_voters()) {
-    send(voter, RequestVote{.term = persistent_.current_term.next(),
-                            .last_log_index = log_.last_index(),
-                            .last_log_term = log_.last_term(),
-                            .pre_vote = true});
-  }
+  for (const NodeId voter : other_voters()) send_pre_vote(voter);
+}
+
+// A pre-vote is also a promise: the sender never again leads in its current term or an earlier one.
+// So that term must be durable first.
+void Raft::send_pre_vote(NodeId to) {
+  reply(to, RequestVote{.term = persistent_.current_term.next(),
+                        .last_log_index = log_.last_index(),
+                        .last_log_term = log_.last_term(),
+                        .pre_vote = true});
 }
 
 // Figure 2, Candidates: "Increment currentTerm. Vote for self. Reset election timer. Send
@@ -149,7 +165,7 @@ void Raft::become_candidate(Instant now) {
 }
 
 void Raft::stand(Instant now, bool leadership_transfer) {
-  leads_first_ = false;
+  leads_first_ = has_restarted_ = false;
   persistent_ = {.current_term = persistent_.current_term.next(), .voted_for = options_.id};
   role_ = Role::candidate;
   leader_.reset();
@@ -167,8 +183,7 @@ void Raft::stand(Instant now, bool leadership_transfer) {
   }
 }
 
-// One of several nodes that start together asks for votes as soon as it is connected. The others
-// wait for their election timeouts. That one is:
+// One of several nodes that start together asks for votes as soon as it is connected. That one is:
 //
 //   * The founder of the lowest id, in a group that never had a term.
 //   * A node that has voted for itself in the current term. It may have led until all were stopped.
@@ -194,18 +209,41 @@ bool Raft::may_lead_first() const {
 }
 
 void Raft::peer_connected(NodeId peer, Instant now) {
-  if (!leads_first_ || is_reluctant_ || !may_stand() || !configuration().is_voter(peer)) return;
-  if (role_ == Role::follower) {
+  if (is_reluctant_ || !may_stand() || !configuration().is_voter(peer)) return;
+  if (leads_first_ && role_ == Role::follower) {
     last_votes_ = {options_.id};
     election_deadline_ = now;
     become_pre_candidate(now);
-  } else if (role_ == Role::pre_candidate) {
-    send(peer, RequestVote{.term = persistent_.current_term.next(),
-                           .last_log_index = log_.last_index(),
-                           .last_log_term = log_.last_term(),
-                           .pre_vote = true});
+  } else if (leads_first_ || is_restarting(now)) {
+    send_pre_vote(peer);
   }
   after_input(now);
+}
+
+// True while this node refuses votes only because of a lease that it may have acknowledged before
+// its restart.
+bool Raft::is_restarting(Instant now) const {
+  return has_restarted_ && leader_is_alive(now) && may_stand() && !is_reluctant_;
+}
+
+// When all voters restart together, the last term may have had no winner. Each voter then sends a
+// pre-vote to the others. A node that has one from every voter for its own term knows that no lease
+// is left. The node with the best log stands, and among equals the one with the lowest id.
+//
+// A leader that this node does not know as a voter cannot lose a lease to it: a lease needs a
+// committed entry of the leader's term, and a log without that entry wins no election.
+void Raft::stand_if_nobody_leads(Instant now) {
+  if (configuration().index > commit_index_) return;  // A voter that is leaving may still lead.
+  for (const NodeId voter : other_voters()) {
+    const auto heard = pre_votes_heard_.find(voter);
+    if (heard == pre_votes_heard_.end()) return;
+    const RequestVote& other = heard->second;
+    const bool is_better = std::tuple(other.last_log_term, other.last_log_index, options_.id) >
+                           std::tuple(log_.last_term(), log_.last_index(), voter);
+    if (other.term != persistent_.current_term.next() || is_better) return;
+  }
+  SOMETIMES(marks_, "raft: all voters restarted, one stands at once");
+  stand(now, true);
 }
 
 std::vector<NodeId> Raft::other_voters() const {

@@ -20,9 +20,9 @@ struct RequestVote {
   LogIndex last_log_index;
   Term last_log_term;
   bool pre_vote = false;  // Dissertation §9.6.
-  // The leader itself has asked for this election (TimeoutNow, dissertation §3.10), or nobody but
-  // the candidate can have led last (Raft::peer_connected): no voter waits for a leader to fall
-  // silent first.
+  // The leader itself has asked for this election (TimeoutNow, dissertation §3.10), or the
+  // candidate has proof that nobody leads (Raft::peer_connected): no voter waits for a leader to
+  // fall silent first.
   bool leadership_transfer = false;
   bool operator==(const RequestVote&) const = default;
 };

@@ -41,7 +41,8 @@ Raft::Raft(const Options& options, Recovered recovered, Random& random, Marks& m
   }
   // Before the restart this node may have acknowledged a leader that holds a lease on the strength
   // of it. A node that never had a term has not.
-  if (persistent_.current_term.value > 0) leader_heard_at_ = now;
+  has_restarted_ = persistent_.current_term.value > 0;
+  if (has_restarted_) leader_heard_at_ = now;
   seen_.persistent = persistent_;
   draw_election_timeout();
   reset_election_timer(now);

@@ -242,6 +242,9 @@ class Raft {
   std::vector<NodeId> other_voters() const;
   bool leader_is_alive(Instant now) const;
   bool may_lead_first() const;
+  void send_pre_vote(NodeId to);
+  bool is_restarting(Instant now) const;
+  void stand_if_nobody_leads(Instant now);
   bool log_is_up_to_date(const RequestVote& request) const;
   Instant quorum_deadline() const;
   void step_down_without_quorum(Instant now);
@@ -332,6 +335,9 @@ class Raft {
   // is still in the term that it started with. See peer_connected().
   bool leads_first_ = false;
   std::set<NodeId> last_votes_;  // Who has voted for this node in the current term, by then.
+  // True after a start with a term, until this node hears a leader or stands for election.
+  bool has_restarted_ = false;
+  std::map<NodeId, RequestVote> pre_votes_heard_;  // The last from each peer during that time.
 
   // Volatile state on leaders. Empty on others.
   std::map<NodeId, Progress> progress_;  // Of every other member.

@@ -48,7 +48,7 @@ bool Raft::hear_leader(NodeId from, Term term, Round round, Instant now) {
   if (!same_term || role_ != Role::follower) become_follower(term, now);
   leader_ = from;
   leader_heard_at_ = now;
-  leads_first_ = false;
+  leads_first_ = has_restarted_ = false;
   is_removed_ = false;  // Whoever is sent the log belongs to the group.
   heard_round_ = std::max(heard_round_, round);
   reset_election_timer(now);

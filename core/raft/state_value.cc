@@ -64,13 +64,19 @@ void Raft::append_state(Bytes& out, Instant now) const {
   };
   const int flags = (needs_snapshot_ ? 1 : 0) | (is_reluctant_ ? 2 : 0) | (is_removed_ ? 4 : 0) |
                     (round_is_unsent_ ? 8 : 0) | (sent_timeout_now_ ? 16 : 0) |
-                    (leads_first_ ? 32 : 0);
+                    (leads_first_ ? 32 : 0) | (is_restarting(now) ? 64 : 0);
   append_packed(out, last_write_.value - persisted_write_.value, distance(hard_state_write_),
                 distance(restart_write_), base_configuration_,
                 configurations_.size(),  // Themselves they are in the log.
                 static_cast<char>(flags), static_cast<char>(role_), id_or_0(leader_), commit_index_,
                 handed_out_index_, span(election_timeout_drawn_), heard_round_, votes_,
                 leads_first_ ? last_votes_ : std::set<NodeId>(), last_token_);
+  if (is_restarting(now)) {
+    append_packed(out, pre_votes_heard_.size());
+    for (const auto& [peer, heard] : pre_votes_heard_) {
+      append_packed(out, peer, heard.term, heard.last_log_index, heard.last_log_term);
+    }
+  }
   role_ == Role::leader ? append_leader_state(out, now) : append_follower_state(out, now);
 }
 

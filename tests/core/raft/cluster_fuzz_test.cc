@@ -75,6 +75,7 @@ class Storm {
     const NodeId id = some_node();
     const bool up = nodes_.contains(id);
     if (random_.below(1000) < crash_permille_) {
+      if (random_.chance(10)) return restart_together();
       if (up) crash(id);
       if (!up || random_.chance(50)) restart(id);
     } else if (random_.below(1000) < cut_permille_) {
@@ -95,6 +96,20 @@ class Storm {
       sync(id);
     } else {
       tick(id);
+    }
+  }
+
+  // All nodes restart and connect. One may keep running, with its lease.
+  void restart_together() {
+    const NodeId spared = random_.chance(50) ? some_leader(NodeId(0)) : NodeId(0);
+    for (const NodeId id : all_) {
+      if (id == spared) continue;
+      if (nodes_.contains(id)) crash(id);
+      restart(id);
+      for (const NodeId peer : all_) {
+        if (peer != id) nodes_.at(id).raft.peer_connected(peer, now_);
+      }
+      take(id);
     }
   }
 
@@ -517,6 +532,7 @@ TEST(ClusterFuzzTest, FiguresThreesPropertiesHoldInEveryStormAndProgressFollows)
   for (const char* path :
        {"raft: conflicting suffix truncated", "raft: vote refused, log behind",
         "raft: the last leader leads again at once",
+        "raft: all voters restarted, one stands at once",
         "raft: pre-vote refused, leader alive", "raft: leader stepped down without quorum",
         "raft: read waited for an entry of this term", "raft: read round shared",
         "raft: read lost with leadership", "raft: append rejected, backed up",

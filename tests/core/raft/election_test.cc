@@ -335,6 +335,44 @@ TEST_F(ElectionTest, TheLastLeaderWaitsWhenItHasHeardOfAnother) {
   EXPECT_EQ(raft().role(), Role::follower);
 }
 
+// n1 lost term 2 to n2 and then acknowledged its lease. n3 is cut off from n2.
+TEST_F(ElectionTest, ARestartedNodeDoesNotVoteForItselfDuringALease) {
+  start(3, {1, 2}, HardState{Term(2), kN1});
+  now_ = now_ - options_.election_timeout;
+  raft().peer_connected(kN3, now_);
+  step(kN3, RequestVoteReply{.term = Term(3), .vote_granted = true, .pre_vote = true});
+  EXPECT_EQ(raft().current_term(), Term(2));
+}
+
+TEST_F(ElectionTest, TheBestLogStandsAtOnceWhenNoVoterLeads) {
+  const RequestVote equal{Term(3), LogIndex(2), Term(2), true};
+  const std::pair<RequestVote, Role> kCases[] = {
+      {equal, Role::candidate},
+      {{Term(3), LogIndex(5), Term(1), true}, Role::candidate},
+      {{Term(3), LogIndex(3), Term(2), true}, Role::follower},   // Its log is better.
+      {{Term(2), LogIndex(1), Term(1), true}, Role::follower},   // It may yet win term 2.
+      {{Term(3), LogIndex(2), Term(2), false}, Role::follower},  // It is a candidate.
+  };
+  for (const auto& [last, role] : kCases) {
+    start(3, {1, 2}, HardState{Term(2), kN2});
+    now_ = now_ - options_.election_timeout;
+    step(kN2, equal);
+    EXPECT_EQ(raft().role(), Role::follower);
+    step(kN3, last);
+    EXPECT_EQ(raft().role(), role) << describe(last);
+  }
+}
+
+TEST_F(ElectionTest, ARestartedNodeRepeatsItsPreVoteInANewerTerm) {
+  start(3, {1, 2}, HardState{Term(2), kN2});
+  now_ = now_ - options_.election_timeout;
+  raft().peer_connected(kN2, now_);
+  pump();
+  EXPECT_EQ(last_to<RequestVote>(kN2).term, Term(3));
+  step(kN2, RequestVoteReply{.term = Term(4), .pre_vote = true});
+  EXPECT_EQ(last_to<RequestVote>(kN3), (RequestVote{Term(5), LogIndex(2), Term(2), true}));
+}
+
 TEST_F(ElectionTest, AVoterThatHasRestartedTellsItsLastCandidateSo) {
   start(3, {1, 2}, HardState{Term(2), kN2});
   now_ = now_ - options_.election_timeout;  // It has just begun.
