@@ -77,8 +77,10 @@ HttpRequest AwsJsonClient::encode(const AwsJsonRequest& request, const std::stri
   if (!service_.content_type.empty()) {
     encoded.headers.push_back({"Content-Type", std::string(service_.content_type)});
   }
-  encoded.headers.push_back(
-      {"X-Amz-Target", fmt::format("{}{}", service_.target_prefix, request.operation)});
+  // An operation of another API on the same listener brings its own prefix.
+  const bool has_prefix = request.operation.find('.') != std::string_view::npos;
+  const std::string_view prefix = has_prefix ? "" : service_.target_prefix;
+  encoded.headers.push_back({"X-Amz-Target", fmt::format("{}{}", prefix, request.operation)});
   encoded.headers.push_back({"amz-sdk-invocation-id", invocation});
   if (service_.is_told_attempts) {
     encoded.headers.push_back({"amz-sdk-request", fmt::format("attempt={}; max=99", attempt)});

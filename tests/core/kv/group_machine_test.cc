@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "core/kv/versions.h"
-#include "tests/core/kv/map_rows.h"
+#include "scenarios/oracles/map_rows.h"
 
 namespace keelson::kv {
 namespace {
