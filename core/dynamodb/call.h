@@ -1,6 +1,7 @@
 // What every operation is given, and what it gives.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -13,12 +14,20 @@
 
 namespace keelson::api::dynamodb {
 
+// The facts about the cluster that streams depend on.
+struct ClusterFacts {
+  std::string id = {};
+  // Returns false if a member might change items without writing their records.
+  std::function<bool()> all_nodes_write_streams = [] { return true; };
+};
+
 // What operations share.
 struct Context {
   const Clock& clock;
   Scheduler& scheduler;
   TableStore& store;
   const Options& options;
+  const ClusterFacts& cluster;
 };
 
 struct Call {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <charconv>
+#include <span>
 #include <utility>
 
 #include "core/aws/content_encoding.h"
@@ -14,6 +15,8 @@
 #include "core/dynamodb/partiql.h"
 #include "core/dynamodb/reads.h"
 #include "core/dynamodb/request_limits.h"
+#include "core/dynamodb/rights.h"
+#include "core/dynamodb/streams.h"
 #include "core/dynamodb/tables.h"
 #include "core/dynamodb/transactions.h"
 #include "core/dynamodb/unused_features.h"
@@ -29,6 +32,7 @@ using dynamodb::status_of;
 namespace {
 
 constexpr std::string_view kTargetPrefix = "DynamoDB_20120810.";
+constexpr std::string_view kStreamsTargetPrefix = "DynamoDBStreams_20120810.";
 constexpr std::size_t kRequestBytesMax = 16 << 20;
 // An attribute of 32 levels is in twice as many of JSON, and in those of the request.
 constexpr std::size_t kJsonLevelsMax = 100;
@@ -70,14 +74,45 @@ constexpr NamedOperation kOperations[] = {
     {"UpdateTimeToLive", dynamodb::update_time_to_live},
 };
 
+constexpr NamedOperation kStreamOperations[] = {
+    {"DescribeStream", dynamodb::describe_stream},
+    {"GetRecords", dynamodb::get_records},
+    {"GetShardIterator", dynamodb::get_shard_iterator},
+    {"ListStreams", dynamodb::list_streams},
+};
+
 Refusal unknown_operation(std::string message) {
   return {ErrorType::unknown_operation, std::move(message)};
+}
+
+// The operation of a feature that this node lacks has no function.
+dynamodb::Outcome<NamedOperation> find_operation(std::string_view target) {
+  const bool is_for_streams = target.starts_with(kStreamsTargetPrefix);
+  if (!is_for_streams && !target.starts_with(kTargetPrefix)) {
+    return unknown_operation(
+        "X-Amz-Target must be DynamoDB_20120810.<Operation> or "
+        "DynamoDBStreams_20120810.<Operation>.");
+  }
+  const std::string_view name = target.substr(target.find('.') + 1);
+  std::span<const NamedOperation> operations = kOperations;
+  if (is_for_streams) operations = kStreamOperations;
+  for (const NamedOperation& known : operations) {
+    if (known.name == name) return known;
+  }
+  if (!is_for_streams && dynamodb::is_of_unused_feature(name)) return NamedOperation{name, nullptr};
+  return unknown_operation("The operation " + std::string(name) + " is not known here.");
 }
 
 Refusal refusal_of(const AuthFailure& failure) {
   switch (failure.error) {
     case AuthError::missing:
       return {ErrorType::missing_authentication_token, "Request is missing Authentication Token"};
+    case AuthError::ended_session:
+      return {ErrorType::expired_token, "The security token included in the request is expired"};
+    case AuthError::store_failed:
+      return {ErrorType::service_unavailable,
+              "The access key could not be looked up. Nothing was done: " + failure.message};
+    case AuthError::wrong_token:
     case AuthError::unknown_key:
       return {ErrorType::unrecognized_client,
               "The security token included in the request is invalid."};
@@ -102,16 +137,13 @@ std::uint32_t sending_of(const HttpRequest& request) {
 
 DynamoDbAdapter::DynamoDbAdapter(const Clock& clock, Scheduler& scheduler, RandomSource& random,
                                  kv::Store& store, const Credentials* credentials,
-                                 dynamodb::Options options)
+                                 dynamodb::Options options, dynamodb::ClusterFacts cluster)
     : options_(std::move(options)),
+      cluster_(std::move(cluster)),
       store_(scheduler, store, random),
-      context_{clock, scheduler, store_, options_},
-      ids_(random, "dynamodb/request_id") {
-  if (credentials != nullptr) {
-    verifier_.emplace(*credentials, clock,
-                      SigV4Verifier::Options{.region = "", .service = "dynamodb"});
-  }
-}
+      context_{clock, scheduler, store_, options_, cluster_},
+      gate_(credentials, clock, store, "dynamodb"),
+      ids_(random, "dynamodb/request_id") {}
 
 std::size_t DynamoDbAdapter::body_limit(const HttpRequest&) const {
   return kRequestBytesMax;
@@ -140,19 +172,10 @@ HttpResponse DynamoDbAdapter::respond(const HttpRequest& request, Deadline deadl
 
 dynamodb::Outcome<std::string> DynamoDbAdapter::dispatch(const HttpRequest& request,
                                                          Deadline deadline) {
-  TRY(authenticate(request));
-  std::string_view name = request.headers.get("X-Amz-Target");
-  if (!name.starts_with(kTargetPrefix)) {
-    return unknown_operation("X-Amz-Target must be DynamoDB_20120810.<Operation>.");
-  }
-  name.remove_prefix(kTargetPrefix.size());
-  const auto operation =
-      std::find_if(std::begin(kOperations), std::end(kOperations),
-                   [&](const NamedOperation& known) { return known.name == name; });
-  const bool is_offered = operation != std::end(kOperations);
-  if (!is_offered && !dynamodb::is_of_unused_feature(name)) {
-    return unknown_operation("The operation " + std::string(name) + " is not known here.");
-  }
+  const auto caller = gate_.identify(request, deadline);
+  if (const auto* const failure = std::get_if<AuthFailure>(&caller)) return refusal_of(*failure);
+  TRY(const NamedOperation operation, find_operation(request.headers.get("X-Amz-Target")));
+  const std::string_view name = operation.name;
   Bytes unpacked;
   const auto body = unpack_body(request, kRequestBytesMax, unpacked);
   if (!body) return dynamodb::serialization(body.error().message);
@@ -163,20 +186,14 @@ dynamodb::Outcome<std::string> DynamoDbAdapter::dispatch(const HttpRequest& requ
   TRY(const dynamodb::Members members, dynamodb::Members::of(*parsed, "The request"));
   TRY(dynamodb::check_limits(name, members));
   TRY(dynamodb::refuse_features(name, members));
+  TRY(dynamodb::authorize(std::get<access::Requester>(caller), name, members, options_.region));
   const dynamodb::Call call{.request = members,
                             .deadline = deadline,
                             .host = request.headers.get("Host"),
                             .token = token_of_invocation(request),
                             .sending = sending_of(request)};
-  if (!is_offered) return dynamodb::answer_without_feature(context_, call, name);
-  return operation->carry_out(context_, call);
-}
-
-dynamodb::Outcome<void> DynamoDbAdapter::authenticate(const HttpRequest& request) {
-  if (!verifier_) return {};
-  const auto verified = verifier_->verify(request);
-  if (const auto* const failure = std::get_if<AuthFailure>(&verified)) return refusal_of(*failure);
-  return {};
+  if (operation.carry_out == nullptr) return dynamodb::answer_without_feature(context_, call, name);
+  return operation.carry_out(context_, call);
 }
 
 HttpResponse DynamoDbAdapter::refusal(const HttpRequest&, int status,

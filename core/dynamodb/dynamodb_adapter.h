@@ -1,19 +1,19 @@
 // The DynamoDB protocol over the store. START HERE for DynamoDB: a request is authenticated, its
-// JSON is read, and the operation it names is carried out: tables.h, items.h, reads.h, … What is
-// kept, and where, is table_keys.h; what expressions mean is expression.h.
+// JSON is read, its rights are checked (rights.h), and the operation it names is carried out:
+// tables.h, items.h, reads.h, streams.h, … table_keys.h says where everything is kept, and
+// expression.h what expressions mean.
 //
 // Conditions on writes are decided in the log (item_writer.h). ThrottlingException promises that
 // nothing was done; after InternalServerError nobody knows, and an SDK that sends the same request
 // again does no harm.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 
+#include "core/access/gate.h"
 #include "core/aws/credentials.h"
 #include "core/aws/request_id.h"
-#include "core/aws/sigv4.h"
 #include "core/dynamodb/call.h"
 #include "core/dynamodb/table_store.h"
 #include "core/http/http.h"
@@ -26,7 +26,8 @@ class DynamoDbAdapter : public HttpHandler {
  public:
   // Without `credentials` everyone may do everything. The references outlive this object.
   DynamoDbAdapter(const Clock& clock, Scheduler& scheduler, RandomSource& random, kv::Store& store,
-                  const Credentials* credentials, dynamodb::Options options);
+                  const Credentials* credentials, dynamodb::Options options,
+                  dynamodb::ClusterFacts cluster = {});
 
   HttpResponse handle(const HttpRequest& request, Deadline deadline) override;
   std::size_t body_limit(const HttpRequest& head) const override;
@@ -39,13 +40,13 @@ class DynamoDbAdapter : public HttpHandler {
  private:
   HttpResponse respond(const HttpRequest& request, Deadline deadline);
   dynamodb::Outcome<std::string> dispatch(const HttpRequest& request, Deadline deadline);
-  dynamodb::Outcome<void> authenticate(const HttpRequest& request);
   HttpResponse answer(int status, std::string body) const;
 
   const dynamodb::Options options_;
+  const dynamodb::ClusterFacts cluster_;
   dynamodb::TableStore store_;
   const dynamodb::Context context_;
-  std::optional<SigV4Verifier> verifier_;
+  access::Gate gate_;
   mutable RequestIds ids_;
 };
 

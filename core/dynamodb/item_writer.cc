@@ -10,6 +10,7 @@
 #include "core/dynamodb/evaluate.h"
 #include "core/dynamodb/index_entries.h"
 #include "core/dynamodb/item_record.h"
+#include "core/dynamodb/stream_shard.h"
 #include "core/dynamodb/table_keys.h"
 
 namespace keelson::api::dynamodb {
@@ -176,7 +177,8 @@ class ItemWriter {
     for (const EntryChange& change : entry_changes(table, Item(), item)) {
       change.append_to(table, mutations);
     }
-    std::size_t bytes = 0;
+    const bool has_image = table.has_stream() && has_new_image(table.stream->view);
+    std::size_t bytes = has_image ? mutations[0].value->size() : 0;
     for (const kv::Mutation& mutation : mutations) {
       bytes += mutation.key.size() + mutation.value->size();
     }
@@ -206,6 +208,8 @@ class ItemWriter {
 
   // Nothing has to be known of what it overwrites.
   bool is_plain() const {
+    // Every view type needs the old item: it tells INSERT from MODIFY, and a change from none.
+    if (items_[0].table.has_stream()) return false;
     const ItemAction& action = request_.actions[0];
     return request_.actions.size() == 1 && !places_[0].refusal && !request_.needs_items &&
            !action.condition && !action.must_be_new && !action.expected &&
@@ -347,7 +351,21 @@ class ItemWriter {
       batch.conditions.push_back(is_unchanged(receipt_key_, receipt_));
       batch.mutations.push_back({receipt_key_, make_receipt(answer)});
     }
+    append_stream_records(batch.mutations);
     return batch;
+  }
+
+  void append_stream_records(std::vector<kv::Mutation>& mutations) const {
+    Bytes id;
+    for (std::size_t i = 0; i < items_.size(); ++i) {
+      const auto& [table, key, before, after] = items_[i];
+      if (!table.has_stream() || before == after) continue;
+      if (id.empty()) id = new_change_id(context_.store);
+      EncodedChange change =
+          encode_change(table.stream->view, key, before, after, request_.actions[i].is_expiry);
+      StreamShard(context_.store, table, places_[i].partition)
+          .append_change(id, i, std::move(change), mutations);
+    }
   }
 
   // receipt = time (u64, ms) fingerprint size (u32) fingerprint answer

@@ -4,7 +4,7 @@
 // from what was read, and one batch writes them, with their index entries, on condition that
 // nothing that was read has changed. If something has, it begins anew: a client never sees a mere
 // conflict before its time is over. So a condition is decided where the batch has its place in the
-// log.
+// log. The same batch writes the records of tables that have a stream (stream_shard.h).
 //
 // A request that a client sends again must not act again. A plain put or delete has its token
 // remembered by the store, which costs nothing. Any other write leaves a receipt in the same batch:
@@ -37,6 +37,7 @@ struct ItemAction {
   std::optional<Item> expected = {};
   Update update = {};
   bool returns_item_on_failure = false;  // When the condition does not hold.
+  bool is_expiry = false;                // The janitor removes the item; its record says so.
 };
 
 struct WrittenItem {

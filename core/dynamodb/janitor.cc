@@ -8,6 +8,7 @@
 #include "core/dynamodb/item_record.h"
 #include "core/dynamodb/item_writer.h"
 #include "core/dynamodb/left_behind.h"
+#include "core/dynamodb/stream_catalogue.h"
 #include "core/dynamodb/table_keys.h"
 #include "core/dynamodb/tables.h"
 
@@ -18,6 +19,7 @@ namespace {
 constexpr std::size_t kRowsPerPage = 256;
 constexpr std::size_t kItemsPerPage = 32;  // Each may have 400 KB, and comes whole.
 constexpr Duration kStepTime = std::chrono::seconds(10);
+constexpr int kUpkeepsPerStreamPass = 5;
 constexpr std::int64_t kTtlSecondsMax = 5LL * 365 * 24 * 3600;
 
 // Epoch seconds from the TTL attribute, if it is a number that means a time to expire at by
@@ -46,6 +48,12 @@ void Janitor::start() {
     while (true) {
       context_.scheduler.sleep_for(context_.options.sweep_interval);
       if (leadership_.is_leader()) (void)sweep();
+    }
+  });
+  fibers_.spawn("dynamodb streams", [this] {
+    while (true) {
+      context_.scheduler.sleep_for(kUpkeepsPerStreamPass * context_.options.upkeep_interval);
+      if (leadership_.is_leader()) (void)tend_streams();
     }
   });
 }
@@ -90,6 +98,21 @@ Outcome<void> Janitor::work_off() {
     }
     return {};
   });
+}
+
+// A stream that fails does not hold up the others.
+Outcome<void> Janitor::tend_streams() {
+  Outcome<void> result;
+  const auto visit = [&](const std::vector<kv::ScannedRow>& rows) -> Outcome<void> {
+    for (const kv::ScannedRow& row : rows) {
+      const auto stream = decode_stream(row.value);
+      Outcome<void> tended = stream ? tend_stream(context_, *stream, kStepTime) : stream.error();
+      if (!tended) result = std::move(tended);
+    }
+    return {};
+  };
+  TRY(for_each_page(stream_keys(), SIZE_MAX, visit));
+  return result;
 }
 
 // --- what is left of deleted tables and indexes ---
@@ -248,6 +271,7 @@ Outcome<void> Janitor::remove_if_expired(const Table& table, const FullRow& row)
                                     .item = std::move(key),
                                     .condition = Condition::of(std::move(is_still_so))}}};
   request.answer = [](const std::vector<WrittenItem>&) { return std::string(); };
+  request.actions[0].is_expiry = true;
   TRY(const WriteOutcome outcome, write_items(context_, request, deadline()));
   if (outcome.reasons.empty()) ++counts_.expired;
   return {};

@@ -1,5 +1,6 @@
 // Janitor: does what no request waits for. It enters old items in new indexes, removes what deleted
 // tables and indexes have left, expired items and receipts, and counts how large tables are.
+// It also numbers and trims the records of streams.
 //
 // The node that leads the default group does it. That two may believe to be the one is harmless:
 // every change is on condition that what it was judged by is still so.
@@ -35,6 +36,8 @@ class Janitor {
   Outcome<void> work_off();
   // One pass over all tables: expired items and receipts, and sizes.
   Outcome<void> sweep();
+  // Makes one pass over all streams: see tend_stream().
+  Outcome<void> tend_streams();
 
   const JanitorCounts& counts() const { return counts_; }
 

@@ -129,13 +129,18 @@ Outcome<json::object> execute_write(const Context& context, const Call& call,
 
 }  // namespace
 
-Outcome<TableStatement> parse_statement(const Context& context, const Members& request,
-                                        Deadline deadline) {
+Outcome<PartiqlStatement> read_statement(const Members& request) {
   TRY(const std::string text, request.required_text("Statement"));
   TRY(const std::vector<AttributeValue> parameters, parse_parameters(request));
   TRY(PartiqlStatement statement, parse_partiql(text, parameters));
-  TRY(const std::string name, parse_table_name(statement.table));
-  TRY(Table table, context.store.find(name, deadline));
+  TRY(statement.table, parse_table_name(statement.table));
+  return statement;
+}
+
+Outcome<TableStatement> parse_statement(const Context& context, const Members& request,
+                                        Deadline deadline) {
+  TRY(PartiqlStatement statement, read_statement(request));
+  TRY(Table table, context.store.find(statement.table, deadline));
   TableStatement parsed{std::move(statement), std::move(table)};
   if (parsed.statement.is_read()) return parsed;
   TRY(parsed.action, action_of(parsed.statement, parsed.table));

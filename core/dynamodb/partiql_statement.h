@@ -24,6 +24,9 @@ struct TableStatement {
   std::optional<ItemAction> action = {};  // The write; empty if the statement only reads.
 };
 
+// Parses the members Statement and Parameters, without a look at the table. The result has the
+// table's plain name.
+Outcome<PartiqlStatement> read_statement(const Members& request);
 // The members Statement, Parameters and ReturnValuesOnConditionCheckFailure of `request`.
 Outcome<TableStatement> parse_statement(const Context& context, const Members& request,
                                         Deadline deadline);

@@ -24,6 +24,7 @@ struct ErrorRow {
 constexpr ErrorRow kErrors[] = {
     {ErrorType::conditional_check_failed, kDynamoDb, "ConditionalCheckFailedException"},
     {ErrorType::duplicate_item, kDynamoDb, "DuplicateItemException"},
+    {ErrorType::expired_iterator, kDynamoDb, "ExpiredIteratorException"},
     {ErrorType::idempotent_parameter_mismatch, kDynamoDb, "IdempotentParameterMismatchException"},
     {ErrorType::internal_server_error, kDynamoDb, "InternalServerError"},
     {ErrorType::item_collection_size_limit_exceeded, kDynamoDb,
@@ -35,9 +36,13 @@ constexpr ErrorRow kErrors[] = {
     {ErrorType::transaction_canceled, kDynamoDb, "TransactionCanceledException"},
     {ErrorType::transaction_conflict, kDynamoDb, "TransactionConflictException"},
     {ErrorType::transaction_in_progress, kDynamoDb, "TransactionInProgressException"},
+    {ErrorType::trimmed_data_access, kDynamoDb, "TrimmedDataAccessException"},
+    {ErrorType::access_denied, kService, "AccessDeniedException"},
+    {ErrorType::expired_token, kService, "ExpiredTokenException"},
     {ErrorType::invalid_signature, kService, "InvalidSignatureException"},
     {ErrorType::missing_authentication_token, kService, "MissingAuthenticationTokenException"},
     {ErrorType::serialization, kService, "SerializationException"},
+    {ErrorType::service_unavailable, kService, "ServiceUnavailableException"},
     {ErrorType::throttling, kAvailability, "ThrottlingException"},
     {ErrorType::unknown_operation, kService, "UnknownOperationException"},
     {ErrorType::unrecognized_client, kService, "UnrecognizedClientException"},
@@ -67,6 +72,7 @@ Refusal Refusal::of(const StoreFailure& failure) {
 }
 
 int status_of(ErrorType type) {
+  if (type == ErrorType::service_unavailable) return 503;
   return type == ErrorType::internal_server_error ? 500 : 400;
 }
 

@@ -20,6 +20,7 @@ enum class ErrorType {
   // com.amazonaws.dynamodb.v20120810
   conditional_check_failed,
   duplicate_item,
+  expired_iterator,
   idempotent_parameter_mismatch,
   internal_server_error,
   item_collection_size_limit_exceeded,
@@ -30,10 +31,14 @@ enum class ErrorType {
   transaction_canceled,
   transaction_conflict,
   transaction_in_progress,
+  trimmed_data_access,
   // com.amazon.coral.…
+  access_denied,
+  expired_token,
   invalid_signature,
   missing_authentication_token,
   serialization,
+  service_unavailable,
   throttling,
   unknown_operation,
   unrecognized_client,

@@ -70,6 +70,14 @@ constexpr Limit kLimits[] = {
     {"Segment", Measure::value, 0, 999'999},
     {"TotalSegments", Measure::value, 1, 1'000'000},
     {"TransactItems", Measure::elements, 1, 100},
+    // Streams
+    {"ExclusiveStartShardId", Measure::characters, 28, 65},
+    {"ExclusiveStartStreamArn", Measure::characters, 37, 1024},
+    {"SequenceNumber", Measure::characters, 21, 40},
+    {"ShardId", Measure::characters, 28, 65},
+    {"ShardIterator", Measure::characters, 1, 2048},
+    {"StreamArn", Measure::characters, 37, 1024, "DescribeStream"},
+    {"StreamArn", Measure::characters, 37, 1024, "GetShardIterator"},
     // PartiQL
     {"NextToken", Measure::characters, 1, 32'768, "ExecuteStatement"},
     {"Parameters", Measure::elements, 1},

@@ -63,6 +63,28 @@ struct Index {
   bool is_backfilling = false;
 };
 
+// A table's change stream (core/dynamodb/stream_catalogue.h).
+struct Stream {
+  enum class View { keys_only, new_image, old_image, new_and_old_images };
+
+  View view = View::keys_only;
+  std::int64_t created_ms = 0;  // Gives the label. It differs for each stream of a table.
+  std::uint64_t begin = 0;      // Every record has a later version.
+  bool is_enabled = true;
+};
+
+inline constexpr std::string_view kStreamViews[] = {"KEYS_ONLY", "NEW_IMAGE", "OLD_IMAGE",
+                                                    "NEW_AND_OLD_IMAGES"};
+inline std::string_view name_of(Stream::View view) {
+  return kStreamViews[static_cast<std::size_t>(view)];
+}
+inline bool has_old_image(Stream::View view) {
+  return view == Stream::View::old_image || view == Stream::View::new_and_old_images;
+}
+inline bool has_new_image(Stream::View view) {
+  return view == Stream::View::new_image || view == Stream::View::new_and_old_images;
+}
+
 struct Table {
   std::string name;
   Bytes id;  // 16 octets that no other table has, not even one of the same name.
@@ -81,12 +103,14 @@ struct Table {
   std::string table_class = {};    // Empty: it was never named.
   std::string ttl_attribute = {};  // Empty: items do not expire.
   std::map<std::string, std::string> tags = {};
+  std::optional<Stream> stream = {};  // The latest one, which may be disabled.
 
   // Of its record in the store, and of its marks: any change of the table gives another one.
   std::uint64_t version = 0;
 
   const Index* find_index(std::string_view index_name) const;
   bool is_backfilling() const;
+  bool has_stream() const { return stream && stream->is_enabled; }
 
   Bytes encode() const;
   static Result<Table> decode(BytesView record, std::uint64_t version);

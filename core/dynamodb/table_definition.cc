@@ -166,6 +166,14 @@ Outcome<void> parse_capacity_settings(const Members& owner, CapacitySettings& se
   return {};
 }
 
+Outcome<std::optional<Stream::View>> parse_stream_view(const Members& owner) {
+  const std::vector<std::string_view> names(std::begin(kStreamViews), std::end(kStreamViews));
+  TRY(const std::string name, owner.choice("StreamViewType", names, ""));
+  if (name.empty()) return std::optional<Stream::View>();
+  const auto found = std::find(names.begin(), names.end(), name);
+  return std::optional(static_cast<Stream::View>(found - names.begin()));
+}
+
 Outcome<void> parse_encryption(const Members& request, Encryption& encryption) {
   TRY(const std::optional<Members> given, request.object("SSESpecification"));
   if (!given) return {};

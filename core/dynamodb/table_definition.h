@@ -26,6 +26,8 @@ Outcome<Throughput> parse_throughput(const Members& owner, bool is_on_demand,
 // back. Errors: ValidationException.
 Outcome<void> parse_capacity_settings(const Members& owner, CapacitySettings& settings);
 Outcome<void> parse_encryption(const Members& request, Encryption& encryption);
+// Reads the member StreamViewType. Errors: ValidationException.
+Outcome<std::optional<Stream::View>> parse_stream_view(const Members& owner);
 
 // Parts that records and descriptions share.
 boost::json::value to_json(const KeySchema& key);
@@ -42,6 +44,7 @@ struct TableSize {
 // As DescribeTable answers. `status` is that of the table.
 boost::json::value describe_table(const Table& table, std::string_view region,
                                   std::string_view status, const TableSize& size);
+std::string table_arn(std::string_view name, std::string_view region);
 std::string arn_of(const Table& table, std::string_view region);
 std::string uuid_of(BytesView id);
 

@@ -1,6 +1,7 @@
 // How answers describe tables (table_definition.h). Tested by tests/core/dynamodb/tables_test.cc.
 #include <boost/json.hpp>
 
+#include "core/dynamodb/stream_catalogue.h"
 #include "core/dynamodb/table_definition.h"
 
 namespace keelson::api::dynamodb {
@@ -58,6 +59,16 @@ json::object describe_index(const Table& table, const Index& index, const std::s
   return description;
 }
 
+void add_stream(const Table& table, std::string_view region, json::object& description) {
+  if (!table.stream) return;
+  const StreamName name = stream_name_of(table);
+  description["LatestStreamArn"] = arn_of(name, region);
+  description["LatestStreamLabel"] = name.label;
+  if (!table.has_stream()) return;
+  description["StreamSpecification"] = {
+      {"StreamEnabled", true}, {"StreamViewType", to_json_text(name_of(table.stream->view))}};
+}
+
 }  // namespace
 
 json::value to_json(const KeySchema& key) {
@@ -109,8 +120,12 @@ std::string uuid_of(BytesView id) {
   return text;
 }
 
+std::string table_arn(std::string_view name, std::string_view region) {
+  return "arn:aws:dynamodb:" + std::string(region) + ":000000000000:table/" + std::string(name);
+}
+
 std::string arn_of(const Table& table, std::string_view region) {
-  return "arn:aws:dynamodb:" + std::string(region) + ":000000000000:table/" + table.name;
+  return table_arn(table.name, region);
 }
 
 json::value describe_table(const Table& table, std::string_view region, std::string_view status,
@@ -146,6 +161,7 @@ json::value describe_table(const Table& table, std::string_view region, std::str
   if (!table.table_class.empty()) {
     description["TableClassSummary"] = {{"TableClass", to_json_text(table.table_class)}};
   }
+  add_stream(table, region, description);
   json::array local, global;
   for (const Index& index : table.indexes) {
     (index.is_global ? global : local).push_back(describe_index(table, index, arn));

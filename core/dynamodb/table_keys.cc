@@ -15,6 +15,7 @@ constexpr char kMark = 'm';
 constexpr char kReceipt = 'r';
 constexpr char kItem = 'i';
 constexpr char kEntry = 'x';
+constexpr char kStreams = 'z';  // Sorts after all other kinds: see partition_range().
 
 Bytes of_catalogue(std::string_view rest) {
   return kv::spread("dynamodb") + "dynamodb/" + Bytes(rest);
@@ -54,6 +55,19 @@ Bytes size_key(const Table& table) {
   return of_catalogue("size/") + table.id;
 }
 
+Bytes stream_key(std::string_view table, std::string_view label) {
+  return of_catalogue("stream/") + Bytes(table) + '/' + Bytes(label);
+}
+kv::KeyRange stream_keys(std::string_view table) {
+  return beginning_with(table.empty() ? of_catalogue("stream/") : stream_key(table, {}));
+}
+Bytes stream_prefix(const Table& table, std::uint32_t partition) {
+  CHECK(table.stream.has_value());
+  Bytes prefix = partition_prefix(table.id, partition, table.partitions) + kStreams;
+  append_number(prefix, static_cast<std::uint64_t>(table.stream->created_ms));
+  return prefix;
+}
+
 Bytes transaction_receipt_key(BytesView token) {
   return token_prefix(static_cast<std::uint32_t>(hash64(token) % kTokenBuckets)) + Bytes(token);
 }
@@ -75,7 +89,8 @@ kv::KeyRange receipts(const Table& table, std::uint32_t partition) {
 
 kv::KeyRange partition_range(BytesView table_id, std::uint32_t partition,
                              std::uint32_t partitions) {
-  return beginning_with(partition_prefix(table_id, partition, partitions));
+  const Bytes prefix = partition_prefix(table_id, partition, partitions);
+  return {prefix, prefix + kStreams};
 }
 
 void append_key_beginning(Bytes& key, BytesView octets) {

@@ -3,6 +3,7 @@
 //   key     = spread "dynamodb/table/" name       Table, in the spread of "dynamodb"
 //           | spread "dynamodb/left/" id           LeftBehind, there too
 //           | spread "dynamodb/size/" id           TableSize, there too
+//           | spread "dynamodb/stream/" name "/" label   a stream (stream_catalogue.h), there too
 //           | spread "dynamodb/token/" token      the Receipt of a transaction, in the spread of
 //                                                 the number of its bucket
 //           | spread "d/" table kind …             in the spread of the partition's number:
@@ -10,6 +11,7 @@
 //             … 'r' token                          Receipt
 //             … 'i' place value [value]            an item: its partition key, its sort key
 //             … 'x' index place value [value] value [value]   an entry: the index's key, the item's
+//             … 'z' time …                         a shard of a stream (stream_shard.h)
 //   table   = the first 8 octets of its id; index = 2 octets, big-endian
 //   place   = 4 octets: the upper half of the hash of the first value
 //   value   = a number's octets (decimal.h), or octets in which 0 is 0 255, and then 0 1
@@ -44,6 +46,12 @@ kv::KeyRange left_behind_keys();
 
 Bytes size_key(const Table& table);
 
+Bytes stream_key(std::string_view table, std::string_view label);
+// Returns the catalogue rows of one table's streams, or of all streams if `table` is empty.
+kv::KeyRange stream_keys(std::string_view table = {});
+// Returns the beginning of all keys of a shard. REQUIRES: table.stream is set.
+Bytes stream_prefix(const Table& table, std::uint32_t partition);
+
 // Receipts of transactions, which may be about several tables.
 inline constexpr std::uint32_t kTokenBuckets = 16;
 Bytes transaction_receipt_key(BytesView token);
@@ -52,7 +60,7 @@ kv::KeyRange transaction_receipts(std::uint32_t bucket);
 Bytes mark_key(const Table& table, std::uint32_t partition);
 Bytes receipt_key(const Table& table, std::uint32_t partition, BytesView token);
 kv::KeyRange receipts(const Table& table, std::uint32_t partition);
-// Everything that the table has in a partition.
+// Everything that the table has in a partition, except its streams, which outlive it.
 kv::KeyRange partition_range(BytesView table_id, std::uint32_t partition, std::uint32_t partitions);
 
 // Of the table itself, if `index` is null, or of an index of it.

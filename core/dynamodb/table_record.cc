@@ -12,6 +12,9 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::int64_t kTableRecordVersion = 1;
+// A table has this version while its stream is enabled. A node of an earlier release then refuses
+// the table, and cannot write items without their records.
+constexpr std::int64_t kStreamedRecordVersion = 2;
 
 json::string text_of(std::string_view text) {
   return json::string(text.data(), text.size());
@@ -73,12 +76,27 @@ Outcome<void> read_rest(const Members& record, Table& table) {
   return internal_error("a table without an id or partitions");
 }
 
+Outcome<void> read_latest_stream(const Members& record, Table& table) {
+  TRY(const auto stream, record.object("Stream"));
+  if (!stream) return {};
+  TRY(const auto view, parse_stream_view(*stream));
+  TRY(const auto created, stream->integer("Created"));
+  TRY(const auto begin, stream->integer("Begin"));
+  TRY(const bool is_enabled, stream->flag("Enabled"));
+  if (!view || !created || !begin) return internal_error("a stream without a view type or a time");
+  table.stream = {*view, *created, static_cast<std::uint64_t>(*begin), is_enabled};
+  return {};
+}
+
 Outcome<Table> read_table(const json::value& record) {
   TRY(const Members members, Members::of(record, "record"));
   TRY(const auto version, members.integer("RecordVersion"));
-  if (version != kTableRecordVersion) return internal_error("a table's record of another version");
+  if (version != kTableRecordVersion && version != kStreamedRecordVersion) {
+    return internal_error("a table's record of another version");
+  }
   TRY(Table table, parse_table(members));
   TRY(read_rest(members, table));
+  TRY(read_latest_stream(members, table));
   return table;
 }
 
@@ -104,6 +122,13 @@ Bytes Table::encode() const {
   }
   if (!table_class.empty()) record["TableClass"] = text_of(table_class);
   if (!ttl_attribute.empty()) record["TimeToLive"] = text_of(ttl_attribute);
+  if (has_stream()) record["RecordVersion"] = kStreamedRecordVersion;
+  if (stream) {
+    record["Stream"] = {{"StreamViewType", text_of(name_of(stream->view))},
+                        {"Created", stream->created_ms},
+                        {"Begin", stream->begin},
+                        {"Enabled", stream->is_enabled}};
+  }
   json::object named_tags;
   for (const auto& [tag, value] : tags) named_tags.emplace(tag, text_of(value));
   if (!named_tags.empty()) record["Tags"] = std::move(named_tags);

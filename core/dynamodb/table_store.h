@@ -27,6 +27,9 @@ class TableStore : public RecordStore<Table, Refusal> {
     return mark && mark->version == table.version;
   }
 
+  // Returns the time of the log: see kv::Store::now().
+  kv::Timestamp now() { return kv_store().now(); }
+
   ItemTurns& turns() { return turns_; }
 
  private:

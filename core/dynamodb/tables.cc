@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/dynamodb/left_behind.h"
+#include "core/dynamodb/stream_catalogue.h"
 #include "core/dynamodb/table_definition.h"
 #include "core/dynamodb/table_keys.h"
 
@@ -242,7 +243,12 @@ Answer create_table(const Context& context, const Call& call) {
   table.created_ms = context.clock.wall_ms();
   table.partitions = kPartitions;
   const Bytes key = table_record_key(table.name);
-  kv::Batch batch{.conditions = {is_absent(key)}, .mutations = {{key, table.encode()}}};
+  kv::Batch batch{.conditions = {is_absent(key)}};
+  TRY(apply_stream_specification(context, call, table, batch.mutations));
+  if (table.stream) {
+    batch.conditions.push_back(is_absent(stream_key(table.name, stream_name_of(table).label)));
+  }
+  batch.mutations.push_back({key, table.encode()});
   append_marks(table, true, batch.mutations);
   context.store.forget(table.name);
   TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline));
@@ -288,6 +294,7 @@ Answer update_table(const Context& context, const Call& call) {
     if (table.is_backfilling()) return being_changed(table);
     TRY(change_settings(call.request, table));
     TRY(change_indexes(call.request, table, more));
+    TRY(apply_stream_specification(context, call, table, more));
     // Before the table changes: a read that failed afterwards would say that nothing was done.
     TRY(const TableSize size, read_size(context, table, call.deadline));
     TRY(const bool is_done, replace_table(context, table, std::move(more), call.deadline));
@@ -298,7 +305,7 @@ Answer update_table(const Context& context, const Call& call) {
 Answer delete_table(const Context& context, const Call& call) {
   TRY(const std::string name, table_name_of(call.request));
   while (true) {
-    TRY(const Table table, context.store.read(name, call.deadline));
+    TRY(Table table, context.store.read(name, call.deadline));
     if (table.is_backfilling()) return being_changed(table);
     if (table.is_protected) {
       return validation(
@@ -308,6 +315,7 @@ Answer delete_table(const Context& context, const Call& call) {
     const Bytes key = table_record_key(name);
     kv::Batch batch{.conditions = {version_is(key, table.version)},
                     .mutations = {{key, std::nullopt}, leave_table_behind(table)}};
+    if (table.has_stream()) batch.mutations.push_back(close_stream(table));
     append_marks(table, false, batch.mutations);
     context.store.forget(name);
     TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline));

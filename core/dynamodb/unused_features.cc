@@ -23,8 +23,6 @@ constexpr std::string_view kDisabled[] = {"DISABLED", ""};
 constexpr std::string_view kDisable[] = {"DISABLE"};
 
 constexpr SettingRule kTableSettings[] = {
-    {"StreamSpecification.StreamEnabled", kSwitchedOff},
-    {"StreamSpecification.StreamViewType", kAnyValue},
     {"ResourcePolicy", kNothing},
     {"GlobalTableSourceArn", kNothing},
     {"GlobalTableSettingsReplicationMode", kDisabled},

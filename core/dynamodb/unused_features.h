@@ -1,4 +1,4 @@
-// Features of DynamoDB that this node lacks: streams, replicas, backups, … Clients ask about them,
+// Features of DynamoDB that this node lacks: replicas, backups, exports, … Clients ask about them,
 // and switch them off, without wanting them, so both are answered as for a table that never used
 // them. Switching one on is refused by name, before anything is written (core/aws/setting_rule.h).
 #pragma once

@@ -96,8 +96,7 @@ REQUESTS = [
         GlobalSecondaryIndexes=[{**index("by_p"), "Projection": {"ProjectionType": "INCLUDE"}}]), V),
     ("ALL names none", "create_table", table(GlobalSecondaryIndexes=[
         {**index("by_p"), "Projection": {"ProjectionType": "ALL", "NonKeyAttributes": ["x"]}}]), V),
-    ("streams are refused", "create_table", table(
-        StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}), V),
+    ("a stream needs a view type", "create_table", table(StreamSpecification={"StreamEnabled": True}), V),
     ("a table that is not there is not described", "describe_table", {"TableName": "nothing"},
      "ResourceNotFoundException"),
     ("a table that is not there is not deleted", "delete_table", {"TableName": "nothing"},

@@ -17,11 +17,20 @@ class DynamoDbFixture : public AdapterFixture {
  protected:
   static constexpr Duration kLimit = std::chrono::seconds(10);
 
+  static HttpRequest request_for(const std::string& operation, const std::string& request,
+                                 HttpHeaders headers = {}) {
+    const bool is_for_streams = operation == "ListStreams" || operation == "DescribeStream" ||
+                                operation == "GetShardIterator" || operation == "GetRecords";
+    const std::string service = is_for_streams ? "DynamoDBStreams" : "DynamoDB";
+    headers.add("X-Amz-Target", service + "_20120810." + operation);
+    return make_request("POST", "/", std::move(headers), quoted(request));
+  }
+  HttpResponse send_to(DynamoDbAdapter& adapter, const HttpRequest& http) {
+    return on_fiber([&] { return adapter.handle(http, Deadline::in(clock_, kLimit)); });
+  }
   HttpResponse send(const std::string& operation, const std::string& request,
                     HttpHeaders headers = {}) {
-    headers.add("X-Amz-Target", "DynamoDB_20120810." + operation);
-    const HttpRequest http = make_request("POST", "/", std::move(headers), quoted(request));
-    return on_fiber([&] { return adapter_.handle(http, Deadline::in(clock_, kLimit)); });
+    return send_to(adapter_, request_for(operation, request, std::move(headers)));
   }
 
   // The answer, or "ValidationException: why".

@@ -65,8 +65,8 @@ TEST_F(TablesTest, DefinitionsThatDoNotFitAreRefused) {
                                    "specified when BillingMode is PROVISIONED");
   EXPECT_EQ(outcome(p, a,
                     ",'BillingMode':'PAY_PER_REQUEST','StreamSpecification':{'StreamEnabled':"
-                    "true,'StreamViewType':'NEW_IMAGE'}"),
-            "ValidationException: StreamSpecification is not supported here. Nothing was changed.");
+                    "true}"),
+            invalid + "StreamViewType is required when StreamEnabled is true");
   EXPECT_EQ(ask("CreateTable", "{'TableName':'a'}"),
             "ValidationException: TableName must be at least 3 characters long and at most 255 "
             "characters long");

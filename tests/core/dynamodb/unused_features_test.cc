@@ -37,10 +37,6 @@ TEST_F(UnusedFeaturesTest, EachMemberIsAcceptedOrRefusedByName) {
       {"UpdateTable", "'SSESpecification':{'Enabled':true,'SSEType':'AES256'}"},
       {"UpdateTable", "'TableClass':'STANDARD_INFREQUENT_ACCESS'"},
       // Features that are not there, switched off and on.
-      {"UpdateTable", "'StreamSpecification':{'StreamEnabled':false}"},
-      {"UpdateTable", "'StreamSpecification':{'StreamEnabled':'no','StreamViewType':'NEW_IMAGE'}"},
-      {"UpdateTable", "'StreamSpecification':{'StreamEnabled':true,'StreamViewType':'NEW_IMAGE'}",
-       "StreamSpecification"},
       {"UpdateTable", "'ReplicaUpdates':[],'BillingMode':'PAY_PER_REQUEST'"},
       {"UpdateTable", "'ReplicaUpdates':[{'Create':{'RegionName':'eu-west-1'}}]", "ReplicaUpdates"},
       {"UpdateTable", "'GlobalTableWitnessUpdates':[{'Create':{'RegionName':'eu-west-1'}}]",
