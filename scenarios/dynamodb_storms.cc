@@ -10,6 +10,7 @@
 #include "scenarios/workloads/dynamodb_index_workload.h"
 #include "scenarios/workloads/dynamodb_item_workload.h"
 #include "scenarios/workloads/dynamodb_lease_workload.h"
+#include "scenarios/workloads/streams_workload.h"
 
 namespace keelson::scenarios {
 
@@ -56,6 +57,38 @@ void dynamodb_expiry(RunContext& context) {
       [](NodeConfig& config) { config.dynamodb_sweep_interval = milliseconds(100); });
 }
 
+void streams(RunContext& context) {
+  ItemLog log;
+  StormOptions options{.nodes = 3,
+                       .groups = 3,
+                       .shards = ShardOperatorOptions(),
+                       .shards_per_thousand = 500,
+                       .probes = false,
+                       .s3_clients = 1,
+                       .s3_interval = milliseconds(400)};
+  options.adjust = [](NodeConfig& config) {
+    config.dynamodb_upkeep_interval = milliseconds(150);
+    config.dynamodb_sweep_interval = milliseconds(1000);
+  };
+  options.on_applied = [&](GroupId group, const raft::Entry& entry) {
+    log.on_applied(group, entry);
+  };
+  const auto make_workload = [&](Storm& storm) {
+    Cluster& cluster = storm.cluster();
+    // A cluster with an older node refuses streams.
+    for (std::size_t node = 1; node <= cluster.size(); ++node) {
+      cluster.set_protocol_version(node, raft::kProtocolVersionMax);
+    }
+    return StreamsWorkload(context.world, context.report, log, cluster.machines());
+  };
+  run_staged_storm(context,
+                   {.storm = std::move(options),
+                    .protocol = "dynamodb",
+                    .no_set_up = "a healthy cluster made no table with a stream",
+                    .no_end = "the streams were not read to their ends"},
+                   make_workload);
+}
+
 }  // namespace
 
 std::vector<Scenario> dynamodb_storms() {
@@ -94,6 +127,15 @@ std::vector<Scenario> dynamodb_storms() {
                       "dynamodb: a batch with an invalid entry was refused",
                       "dynamodb: a client's leases were queried", kRepeated},
        .run = dynamodb_expiry},
+      {.name = "streams",
+       .promise = "Every reader of a table's stream gets each committed change once, in order and "
+                  "without delay, or is told that it was trimmed after 24 hours.",
+       .must_reach = {"streams: a transaction was read", "streams: an expiry was read",
+                      "streams: a reader resumed from its last number",
+                      "streams: a closed shard was read to its end",
+                      "streams: one was enabled again", "streams: an iterator expired",
+                      "streams: a reader was told of trimmed records", kRepeated},
+       .run = streams},
   };
 }
 
