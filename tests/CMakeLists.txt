@@ -151,6 +151,8 @@ keelson_real_script(s3_differential 600 s3_differential.py $<TARGET_FILE:keelson
 keelson_real_script(s3_large 600 s3_large.py $<TARGET_FILE:keelson> --bytes 256MiB)
 keelson_real_test(access 120 $<TARGET_FILE:keelson>)
 keelson_real_test(dynamodb 300 $<TARGET_FILE:keelson>)
+keelson_real_test(dynamodb_access 300 $<TARGET_FILE:keelson>)
+keelson_real_test(streams 300 $<TARGET_FILE:keelson>)
 # Without the AWS CLI, which is a process a request.
 keelson_real_script(sqs_matrix 300 sqs_matrix.py $<TARGET_FILE:keelson> --clients json,query,boto3)
 keelson_real_test(sqs 300 $<TARGET_FILE:keelson>)
