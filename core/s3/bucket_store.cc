@@ -48,6 +48,32 @@ Outcome<FoundObject> BucketStore::find_object(std::string_view bucket, std::stri
   return FoundObject{std::move(record), found[1]->version};
 }
 
+const WriteSettings& BucketStore::known_settings(std::string_view bucket) const {
+  const WriteSettings* const known = settings_.find(bucket);
+  return known == nullptr ? no_settings_ : *known;
+}
+
+Outcome<WriteSettings> BucketStore::read_settings(const std::string& bucket, Deadline deadline) {
+  TRY(const auto found, get({versioning_record_key(bucket)}, deadline));
+  return remember_settings(bucket, found[0]);
+}
+
+Outcome<WriteSettings> BucketStore::remember_settings(
+    const std::string& bucket, const std::optional<kv::VersionedValue>& row) {
+  if (!row) {
+    settings_.erase(bucket);
+  } else if (row->version != known_settings(bucket).version) {
+    TRY(VersioningRecord record, decode_record<VersioningRecord>(row->value));
+    settings_.set(bucket, {std::move(record), row->version});
+  }
+  return known_settings(bucket);
+}
+
+kv::Condition WriteSettings::are_current(std::string_view bucket) const {
+  Bytes row = versioning_record_key(bucket);
+  return version == 0 ? is_absent(std::move(row)) : version_is(std::move(row), version);
+}
+
 kv::Condition bucket_exists(std::string_view bucket) {
   return exists(bucket_record_key(bucket));
 }

@@ -19,6 +19,14 @@ struct FoundObject {
   std::uint64_t version = 0;
 };
 
+// The settings of a bucket that every write to it depends on.
+struct WriteSettings {
+  VersioningRecord record = {};
+  std::uint64_t version = 0;  // The version of the row; 0 if the bucket has none.
+
+  kv::Condition are_current(std::string_view bucket) const;
+};
+
 class BucketStore : public ServiceStore<Refusal> {
  public:
   using ServiceStore::ServiceStore;
@@ -32,21 +40,17 @@ class BucketStore : public ServiceStore<Refusal> {
   // See kv::Store::now().
   kv::Timestamp log_now() const { return kv_store().now(); }
 
-  // Whether writes to the bucket had to heed versions when this node last met it. Only a hint, so
-  // that such writes look at the versions first: conditions decide.
-  bool had_versions(const std::string& bucket) const {
-    return with_versions_.find(bucket) != nullptr;
-  }
-  void remember_versions(const std::string& bucket, bool has) {
-    if (has) {
-      with_versions_.set(bucket, true);
-    } else {
-      with_versions_.erase(bucket);
-    }
-  }
+  // Returns the settings as this node last saw them. A write that relies on them needs the
+  // condition are_current(). The reference is valid until the caller suspends.
+  const WriteSettings& known_settings(std::string_view bucket) const;
+  Outcome<WriteSettings> read_settings(const std::string& bucket, Deadline deadline);
+  // Decodes and remembers a row that the caller has read.
+  Outcome<WriteSettings> remember_settings(const std::string& bucket,
+                                           const std::optional<kv::VersionedValue>& row);
 
  private:
-  BoundedMap<std::string, bool> with_versions_;
+  BoundedMap<std::string, WriteSettings> settings_;
+  WriteSettings no_settings_;
 };
 
 // That the bucket is there. The first condition of whatever is written into it.

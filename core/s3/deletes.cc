@@ -125,7 +125,7 @@ HttpResponse result_of(const Deletion& deletion) {
   return xml_answer(xml);
 }
 
-// Deletes all in one step. False, and nothing is deleted, if the bucket has versions.
+// Deletes all in one step. False, and nothing is deleted, if the bucket has versions or rules.
 Outcome<bool> delete_at_once(const Context& context, const Call& call, const Deletion& deletion) {
   const std::string& bucket = call.request.bucket;
   std::set<Bytes> rows;  // A key may have been asked for twice.
@@ -153,7 +153,8 @@ void delete_each(const Context& context, const Call& call, Deletion& deletion) {
   for (Asked& asked : deletion.objects) {
     if (!asked.refusal) keys[asked.key].push_back(&asked);
   }
-  const RemovalOptions options{.bypasses_governance = bypasses_governance(call.http.headers)};
+  const RemovalOptions options{.bypasses_governance = bypasses_governance(call.http.headers),
+                               .call = &call};
   const auto delete_next = [&] {
     while (!keys.empty()) {
       const auto next = keys.extract(keys.begin());

@@ -291,8 +291,9 @@ Answer post_object(const Context& context, const Call& call, access::Callers* ca
   TRY(body.check_head());
   FileBody file(body, bytes_min);
   Objects objects(context);
+  request.operation = Operation::post_object;  // Events tell a form from a PUT.
   TRY(const HttpResponse stored,
-      objects.put(Call{put, request, call.id, call.clock, call.first_deadline}, file));
+      objects.put(Call{put, request, call.id, call.clock, call.first_deadline, {}, &who}, file));
   return answer(call, form, key, std::string(stored.headers.get("ETag")));
 }
 

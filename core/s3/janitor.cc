@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/s3/outbox.h"
 
 namespace keelson::api::s3 {
 
@@ -297,7 +298,7 @@ Outcome<void> Janitor::forget_bucket(const std::string& bucket, std::uint64_t ve
   kv::Batch batch;
   batch.conditions.push_back(version_is(bucket_entry_key(bucket), version));
   for (kv::KeyRange range : {blob_records(bucket), upload_records(bucket), all_part_records(bucket),
-                             completed_records(bucket)}) {
+                             completed_records(bucket), event_rows(bucket)}) {
     batch.conditions.push_back(kv::nothing_between(std::move(range.from), std::move(range.to)));
   }
   batch.mutations.push_back({bucket_entry_key(bucket), std::nullopt});

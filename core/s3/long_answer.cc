@@ -22,12 +22,13 @@ class LongAnswer : public BodySource {
         http_(call.http),
         request_(call.request),
         id_(call.id),
+        who_(call.who == nullptr ? access::Identity::root() : *call.who),
         is_done_(context.scheduler),
         fibers_(context.scheduler) {
     // Without one the call would have a deadline for all of it.
     http_.body_source = &no_body_;
     fibers_.spawn("long answer", [this, work = std::move(work)] {
-      result_ = work(Call{http_, request_, id_, clock_, Deadline::never()});
+      result_ = work(Call{http_, request_, id_, clock_, Deadline::never(), {}, &who_});
       is_done_.set();
     });
   }
@@ -57,6 +58,7 @@ class LongAnswer : public BodySource {
   HttpRequest http_;
   const Request request_;
   const std::string id_;
+  const access::Identity who_;
   bool has_begun_ = false;
   bool has_ended_ = false;
   std::optional<Answer> result_;

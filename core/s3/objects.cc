@@ -11,6 +11,7 @@
 #include "core/s3/lifecycle.h"
 #include "core/s3/locks.h"
 #include "core/s3/object_checksum.h"
+#include "core/s3/outbox.h"
 #include "core/s3/query.h"
 #include "core/s3/tags.h"
 
@@ -222,10 +223,8 @@ Outcome<std::optional<std::size_t>> commit_object(const Context& context, const 
       record.head.write.empty() ? context.store.new_identifier() : std::move(record.head.write);
   const std::optional<ObjectLock> asked_lock = std::exchange(record.lock, {});
   for (int attempt = 0; attempt < kCommitAttemptsMax; ++attempt) {
-    KeyVersions versions = KeyVersions::without(bucket, key);
-    if (attempt > 0 || asked_lock || context.store.had_versions(bucket)) {
-      TRY(versions, KeyVersions::read(context, call.deadline(), bucket, key));
-    }
+    const auto look = attempt > 0 || asked_lock ? KeyVersions::read : KeyVersions::guess;
+    TRY(const KeyVersions versions, look(context, call.deadline(), bucket, key));
     record.lock = asked_lock;
     TRY(lock_new_version(context, call.deadline(), versions.settings(), record.lock));
     record.head.write = write;
@@ -237,6 +236,8 @@ Outcome<std::optional<std::size_t>> commit_object(const Context& context, const 
     std::move(change.mutations.begin(), change.mutations.end(),
               std::back_inserter(whole.mutations));
     if (note) whole.mutations.push_back(note(record.head));
+    add_events(context.store, versions.settings(), {&call, bucket, key, record.head},
+               whole.mutations);
     TRY(kv::BatchOutcome outcome, context.store.execute(std::move(whole), call.deadline()));
     if (outcome.applied) return std::optional<std::size_t>();
     if (outcome.failed_condition == 0) return Refusal{error::no_such_bucket};
@@ -282,8 +283,7 @@ Answer Objects::put(const Call& call, CheckedSource& source) {
   HttpResponse response{.headers = {{"ETag", record.head.quoted_etag()}}};
   add_checksums(record.checksums, response.headers);
   add_new_version(record.head, response.headers);
-  // Only such buckets can have rules.
-  if (context_.store.had_versions(bucket)) {
+  if (context_.store.known_settings(bucket).record.has_rules) {
     add_expiration(context_, call.deadline(), bucket, key, record, response.headers);
   }
   return response;
@@ -322,7 +322,8 @@ Answer Objects::remove(const Call& call) {
   if (!is_valid_bucket_name(bucket)) return Refusal{error::invalid_bucket_name};
   TRY(const auto id, asked_version(call.request));
   TRY(const WriteCondition condition, write_condition(context_, call));
-  RemovalOptions options{.bypasses_governance = bypasses_governance(call.http.headers)};
+  RemovalOptions options{.bypasses_governance = bypasses_governance(call.http.headers),
+                         .call = &call};
   if (condition.condition) options.conditions.push_back(*condition.condition);
   TRY(const Removed removed, remove_object(context_, call.deadline(), bucket, key, id, options));
   if (!removed.condition_held) return not_held(condition);

@@ -38,11 +38,19 @@ constexpr auto wire_form(Of<BucketRecord>) {
                     field(3, &Bucket::tags), field(4, &Bucket::cors), field(5, &Bucket::settings),
                     field(6, &Bucket::has_versions), field(7, &Bucket::has_rules));
 }
+constexpr auto wire_form(Of<EventRule>) {
+  using Rule = EventRule;
+  return std::tuple(field(1, &Rule::id), field(2, &Rule::arn), field(3, &Rule::events),
+                    field(4, &Rule::prefix), field(5, &Rule::suffix), field(6, &Rule::has_prefix),
+                    field(7, &Rule::has_suffix));
+}
+
 constexpr auto wire_form(Of<VersioningRecord>) {
   using Versioning = VersioningRecord;
   return std::tuple(field(1, &Versioning::state), field(2, &Versioning::has_locks),
                     field(3, &Versioning::default_mode), field(4, &Versioning::default_days),
-                    field(5, &Versioning::default_years), field(6, &Versioning::has_rules));
+                    field(5, &Versioning::default_years), field(6, &Versioning::has_rules),
+                    field(7, &Versioning::event_rules));
 }
 constexpr auto wire_form(Of<LifecycleRecord>) {
   return std::tuple(field(1, &LifecycleRecord::document),
@@ -152,6 +160,7 @@ constexpr char kVersionOfSharedBlobs = 3;
 constexpr char kVersionOfVersions = 4;
 constexpr char kVersionOfRules = 5;
 constexpr char kVersionOfBoth = 6;
+constexpr char kVersionOfEvents = 7;
 
 // Of a bucket's record, or entry.
 template <typename T>
@@ -175,7 +184,7 @@ Bytes encode_record(const T& record, char version = kVersion) {
 // Takes the version off the front.
 Result<char> take_version(BytesView& rest, const char* what) {
   const char version = rest.empty() ? '\0' : rest.front();
-  if (version >= kVersion && version <= kVersionOfBoth) {
+  if (version >= kVersion && version <= kVersionOfEvents) {
     rest.remove_prefix(1);
     return version;
   }
@@ -240,7 +249,7 @@ Result<PolicyRecord> PolicyRecord::decode(BytesView bytes) {
 }
 
 Bytes VersioningRecord::encode() const {
-  return encode_record(*this, kVersionOfVersions);
+  return encode_record(*this, event_rules.empty() ? kVersionOfVersions : kVersionOfEvents);
 }
 
 Result<VersioningRecord> VersioningRecord::decode(BytesView bytes) {

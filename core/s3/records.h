@@ -9,8 +9,9 @@
 //
 // Version 3 is that of records that tell of shared blobs in a way that nodes of an earlier release
 // would not heed: they refuse such a record. Versions 4 to 6 are those of buckets that have
-// versions or rules, so that no collector of an earlier release works on them. All others are of
-// version 2.
+// versions or rules, so that no collector of an earlier release works on them. Version 7 marks
+// notification rules: an earlier release refuses to write objects rather than omit their events.
+// All others are of version 2.
 #pragma once
 
 #include <optional>
@@ -58,6 +59,18 @@ struct BucketRecord {
   static bool has_rules_in(BytesView bytes);
 };
 
+// Sends some events of a bucket to a queue or a topic (notifications.h).
+struct EventRule {
+  std::string id = {};
+  std::string arn = {};
+  std::vector<std::string> events = {};  // For example "s3:ObjectCreated:*".
+  std::string prefix = {};
+  std::string suffix = {};
+  // GET gives an empty filter back, too.
+  bool has_prefix = false;
+  bool has_suffix = false;
+};
+
 // Whether a bucket keeps old versions of its objects (versions.h), and what else writes depend on.
 // It is the condition of every write there, and written anew with each change.
 struct VersioningRecord {
@@ -73,6 +86,7 @@ struct VersioningRecord {
   std::string default_mode = {};  // For new versions; empty: none.
   std::uint32_t default_days = 0;
   std::uint32_t default_years = 0;  // One of the two.
+  std::vector<EventRule> event_rules = {};
 
   Bytes encode() const;
   static Result<VersioningRecord> decode(BytesView bytes);

@@ -95,7 +95,7 @@ constexpr Rule kRules[] = {
     {"GET", Level::bucket, "lifecycle", Operation::get_bucket_lifecycle},
     {"GET", Level::bucket, "logging", Operation::get_bucket_setting},
     {"GET", Level::bucket, "metrics", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "notification", Operation::get_bucket_setting},
+    {"GET", Level::bucket, "notification", Operation::get_bucket_notification},
     {"GET", Level::bucket, "object-lock", Operation::get_object_lock_configuration},
     {"GET", Level::bucket, "ownershipControls", Operation::get_bucket_setting},
     {"GET", Level::bucket, "policy", Operation::get_bucket_policy},
@@ -120,7 +120,7 @@ constexpr Rule kRules[] = {
     {"PUT", Level::bucket, "encryption", Operation::put_bucket_setting},
     {"PUT", Level::bucket, "lifecycle", Operation::put_bucket_lifecycle},
     {"PUT", Level::bucket, "logging", Operation::put_bucket_setting},
-    {"PUT", Level::bucket, "notification", Operation::put_bucket_setting},
+    {"PUT", Level::bucket, "notification", Operation::put_bucket_notification},
     {"PUT", Level::bucket, "object-lock", Operation::put_object_lock_configuration},
     {"PUT", Level::bucket, "ownershipControls", Operation::put_bucket_setting},
     {"PUT", Level::bucket, "policy", Operation::put_bucket_policy},
@@ -364,6 +364,7 @@ bool is_write(Operation operation) {
     case Operation::list_tags_for_resource:
     case Operation::get_bucket_versioning:
     case Operation::get_bucket_lifecycle:
+    case Operation::get_bucket_notification:
     case Operation::get_object_lock_configuration:
     case Operation::get_object_retention:
     case Operation::get_object_legal_hold:

@@ -42,6 +42,8 @@ enum class Operation {
   get_bucket_lifecycle,
   put_bucket_lifecycle,
   delete_bucket_lifecycle,
+  get_bucket_notification,
+  put_bucket_notification,
   get_object_lock_configuration,
   put_object_lock_configuration,
   get_bucket_cors,

@@ -290,6 +290,8 @@ Answer S3Adapter::Operations::carry_out(const Call& call, CheckedSource& body) {
     case Operation::get_bucket_lifecycle: return get_lifecycle(context_, call);
     case Operation::put_bucket_lifecycle: return put_lifecycle(context_, call);
     case Operation::delete_bucket_lifecycle: return delete_lifecycle(context_, call);
+    case Operation::get_bucket_notification: return get_notification(context_, call);
+    case Operation::put_bucket_notification: return put_notification(context_, call, destinations_);
     case Operation::get_object_lock_configuration:
       return get_object_lock_configuration(context_, call);
     case Operation::put_object_lock_configuration:

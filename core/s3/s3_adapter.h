@@ -27,6 +27,7 @@
 #include "core/s3/judge.h"
 #include "core/s3/listing.h"
 #include "core/s3/multipart.h"
+#include "core/s3/notifications.h"
 #include "core/s3/objects.h"
 #include "core/s3/settings.h"
 #include "core/s3/tags.h"
@@ -49,6 +50,11 @@ class S3Adapter : public HttpHandler {
 
   // For what works besides requests (janitor.h). It refers to parts of this object.
   const Context& context() const { return context_; }
+
+  // Lets buckets have notification rules. `destinations` must be valid while requests are handled.
+  void send_events_to(EventDestinations& destinations) {
+    operations_.destinations_ = &destinations;
+  }
 
  private:
   Answer begin_session(const HttpRequest& sent, const std::string& id, Deadline deadline);
@@ -78,6 +84,7 @@ class S3Adapter : public HttpHandler {
     Cors& cors_;
     Multipart multipart_;
     Copies copies_;
+    EventDestinations* destinations_ = nullptr;
   };
 
   const Clock& clock_;

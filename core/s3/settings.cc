@@ -34,10 +34,6 @@ constexpr SettingRule kAbac[] = {{"Status", kDisabled}};
 constexpr SettingRule kAccelerate[] = {{"Status", kSuspended}};
 constexpr SettingRule kRequestPayment[] = {{"Payer", kOwnerPays}};
 constexpr SettingRule kLogging[] = {{"LoggingEnabled"}};
-constexpr SettingRule kNotification[] = {{"TopicConfiguration"},
-                                         {"QueueConfiguration"},
-                                         {"CloudFunctionConfiguration"},
-                                         {"EventBridgeConfiguration"}};
 constexpr SettingRule kOwnership[] = {{"Rule.ObjectOwnership", kOwnerships}};
 constexpr std::string_view kOnOrOff[] = {"true", "false"};
 constexpr SettingRule kPublicAccess[] = {{"BlockPublicAcls", kOnOrOff},
@@ -76,7 +72,6 @@ constexpr BucketSetting kSettings[] = {
     {"inventory", "ListInventoryConfigurationsResult"},
     {"logging", "BucketLoggingStatus", {"", 200, ""}, kLogging},
     {"metrics", "ListMetricsConfigurationsResult"},
-    {"notification", "NotificationConfiguration", {"", 200, ""}, kNotification},
     {"ownershipControls",
      "OwnershipControls",
      {"OwnershipControlsNotFoundError", 404, "The bucket ownership controls were not found"},

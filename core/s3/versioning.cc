@@ -59,8 +59,11 @@ Outcome<void> change_versioning(const Context& context, const Call& call,
       TRY(record, decode_record<VersioningRecord>(before[0]->value));
     }
     TRY(change(record));
-    Bytes after = record.encode();
-    if (before[0] && before[0]->value == after && others.empty()) return {};
+    // A bucket without any of these settings has no row, which makes its writes cheaper.
+    std::optional<Bytes> after = record.encode();
+    if (after == VersioningRecord().encode()) after.reset();
+    const bool is_same = before[0] ? before[0]->value == after : !after;
+    if (is_same && others.empty()) return {};
     if (!before[0]) TRY(check_new_nodes(context));
     kv::Batch batch;
     batch.conditions.push_back(version_is(bucket_record_key(bucket), found.version));

@@ -8,6 +8,7 @@
 #include "core/aws/digest.h"
 #include "core/base/check.h"
 #include "core/s3/locks.h"
+#include "core/s3/outbox.h"
 
 namespace keelson::api::s3 {
 
@@ -136,10 +137,15 @@ Outcome<FoundVersion> change_version(const Context& context, const Call& call,
   for (int attempt = 0; attempt < kKeyAttemptsMax; ++attempt) {
     TRY(FoundVersion found, find_version(context, call));
     TRY(change(found.record));
+    if (attempt > 0) TRY(context.store.read_settings(call.request.bucket, call.deadline()));
+    const WriteSettings& settings = context.store.known_settings(call.request.bucket);
     kv::Batch batch;
     batch.conditions.push_back(bucket_exists(call.request.bucket));
     batch.conditions.push_back(version_is(found.row, found.row_version));
     batch.mutations.push_back({found.row, found.record.encode()});
+    batch.conditions.push_back(settings.are_current(call.request.bucket));
+    add_events(context.store, settings.record,
+               {&call, call.request.bucket, call.request.key, found.record.head}, batch.mutations);
     TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline()));
     if (outcome.applied) return found;
   }
@@ -157,8 +163,12 @@ void add_new_version(const ObjectHead& head, HttpHeaders& headers) {
 
 // --- changing what is on top ---
 
-KeyVersions KeyVersions::without(std::string_view bucket, std::string_view key) {
-  return KeyVersions(bucket, key);
+Outcome<KeyVersions> KeyVersions::guess(const Context& context, Deadline deadline,
+                                        std::string_view bucket, std::string_view key) {
+  KeyVersions versions(bucket, key);
+  versions.settings_ = context.store.known_settings(bucket);
+  if (versions.keeps_versions()) return read(context, deadline, bucket, key);
+  return versions;
 }
 
 Outcome<KeyVersions> KeyVersions::read(const Context& context, Deadline deadline,
@@ -168,10 +178,8 @@ Outcome<KeyVersions> KeyVersions::read(const Context& context, Deadline deadline
       context.store.get({versioning_record_key(bucket), object_record_key(bucket, key),
                          version_record_key(bucket, key, {})},
                         deadline));
-  context.store.remember_versions(versions.bucket_, found[0].has_value());
-  if (!found[0]) return versions;
-  TRY(VersioningRecord settings, decode_record<VersioningRecord>(found[0]->value));
-  versions.settings_ = Settings{std::move(settings), found[0]->version};
+  TRY(versions.settings_, context.store.remember_settings(versions.bucket_, found[0]));
+  versions.has_object_ = found[1].has_value();
   if (!versions.keeps_versions()) return versions;
   const auto row_of = [&](std::size_t i) -> Outcome<std::optional<Row>> {
     if (!found[i]) return std::optional<Row>();
@@ -194,15 +202,10 @@ std::uint64_t KeyVersions::newest_place() const {
 // That everything is as it was read.
 KeyChange KeyVersions::begin() const {
   KeyChange change;
-  const Bytes settings = versioning_record_key(bucket_);
-  if (!settings_) {
-    change.conditions.push_back(is_absent(settings));
-    return change;
-  }
   const auto is_as_read = [](Bytes row, const std::optional<Row>& read) {
     return read ? version_is(std::move(row), read->version) : is_absent(std::move(row));
   };
-  change.conditions.push_back(version_is(settings, settings_->version));
+  change.conditions.push_back(settings_.are_current(bucket_));
   if (!keeps_versions()) return change;
   change.conditions.push_back(is_as_read(object_record_key(bucket_, key_), current_));
   if (!is_enabled()) {
@@ -259,6 +262,12 @@ KeyChange KeyVersions::put(ObjectRecord& record) const {
 KeyChange KeyVersions::remove(Bytes write, std::int64_t now_ms) const {
   KeyChange change = begin();
   change.mutations.push_back({object_record_key(bucket_, key_), std::nullopt});
+  if (!keeps_versions() && !settings().event_rules.empty()) {
+    // Deleting nothing is no event, so the object must still be there, or still be missing.
+    const Bytes object = object_record_key(bucket_, key_);
+    change.conditions.push_back(has_object_ ? exists(object) : is_absent(object));
+    change.removes_nothing = !has_object_;
+  }
   if (!keeps_versions()) return change;
   make_room(change);
   if (!is_enabled()) write.clear();
@@ -352,6 +361,35 @@ Outcome<KeyChange> removal(const Context& context, Deadline deadline, const std:
   return change;
 }
 
+// Plans a DELETE with a version id, and its events. `rereads` distrusts the cached settings.
+Outcome<KeyChange> plan_version_removal(const Context& context, Deadline deadline,
+                                        const ObjectName& name, const RemovalOptions& options,
+                                        bool rereads) {
+  const auto& [bucket, key, id] = name;
+  if (rereads) TRY(context.store.read_settings(bucket, deadline));
+  TRY(KeyChange change, removal(context, deadline, bucket, key, *id, options.bypasses_governance));
+  if (!change.removed) return change;
+  const WriteSettings& settings = context.store.known_settings(bucket);
+  change.conditions.push_back(settings.are_current(bucket));
+  add_events(context.store, settings.record, {options.call, bucket, key, *change.removed},
+             change.mutations);
+  return change;
+}
+
+// Plans a DELETE without a version id, and its events. A delete marker gets the id `write`.
+Outcome<KeyChange> plan_deletion(const Context& context, Deadline deadline, const ObjectName& name,
+                                 const RemovalOptions& options, const Bytes& write, bool rereads) {
+  const bool has_events = !context.store.known_settings(name.bucket).record.event_rules.empty();
+  const auto look = rereads || has_events ? KeyVersions::read : KeyVersions::guess;
+  TRY(const KeyVersions versions, look(context, deadline, name.bucket, name.key));
+  KeyChange change = versions.remove(write, context.clock.wall_ms());
+  if (change.removes_nothing) return change;
+  const ObjectHead marker = change.removed.value_or(ObjectHead());
+  add_events(context.store, versions.settings(),
+             {options.call, name.bucket, name.key, marker, marker.is_marker}, change.mutations);
+  return change;
+}
+
 }  // namespace
 
 Outcome<Removed> remove_object(const Context& context, Deadline deadline, const std::string& bucket,
@@ -361,14 +399,11 @@ Outcome<Removed> remove_object(const Context& context, Deadline deadline, const 
   const Bytes write = context.store.new_identifier();
   for (int attempt = 0; attempt < kKeyAttemptsMax; ++attempt) {
     KeyChange change;
+    const bool rereads = attempt > 0;
     if (id) {
-      TRY(change, removal(context, deadline, bucket, key, *id, options.bypasses_governance));
+      TRY(change, plan_version_removal(context, deadline, {bucket, key, id}, options, rereads));
     } else {
-      KeyVersions versions = KeyVersions::without(bucket, key);
-      if (attempt > 0 || context.store.had_versions(bucket)) {
-        TRY(versions, KeyVersions::read(context, deadline, bucket, key));
-      }
-      change = versions.remove(write, context.clock.wall_ms());
+      TRY(change, plan_deletion(context, deadline, {bucket, key}, options, write, rereads));
     }
     if (change.mutations.empty()) {  // There is no such version.
       TRY(context.store.find_bucket(bucket, deadline));

@@ -84,26 +84,27 @@ struct KeyChange {
   std::vector<kv::Condition> conditions = {};
   std::vector<kv::Mutation> mutations = {};
   std::optional<ObjectHead> removed = {};  // Or the delete marker that is made.
+  bool removes_nothing = false;            // Known only in buckets with notification rules.
 };
 
 // A key as a write finds it.
 class KeyVersions {
  public:
-  // As if the bucket never had versions: true of most, and the conditions tell.
-  static KeyVersions without(std::string_view bucket, std::string_view key);
+  // Reads nothing if the bucket had no versions when this node last saw it; the conditions of the
+  // change check that. Otherwise it is read().
+  static Outcome<KeyVersions> guess(const Context& context, Deadline deadline,
+                                    std::string_view bucket, std::string_view key);
   // Suspends. Errors: those of the store.
   static Outcome<KeyVersions> read(const Context& context, Deadline deadline,
                                    std::string_view bucket, std::string_view key);
 
-  // Of the bucket; nothing if it has neither versions nor rules.
-  std::optional<VersioningRecord> settings() const {
-    return settings_ ? std::optional(settings_->record) : std::nullopt;
-  }
+  const VersioningRecord& settings() const { return settings_.record; }
 
   // Makes the record the newest version, and says in its head which one that is. The head's `write`
   // must be the id of what wrote it.
   KeyChange put(ObjectRecord& record) const;
-  // DELETE without a version: removes the object, or puts a delete marker on top.
+  // DELETE without a version: removes the object, or puts a delete marker on top. REQUIRES: the
+  // key was read() if the bucket has notification rules.
   KeyChange remove(Bytes write, std::int64_t now_ms) const;
 
  private:
@@ -114,15 +115,10 @@ class KeyVersions {
     std::uint64_t version = 0;
   };
 
-  struct Settings {
-    VersioningRecord record;
-    std::uint64_t version = 0;
-  };
-
   KeyVersions(std::string_view bucket, std::string_view key) : bucket_(bucket), key_(key) {}
 
-  bool is_enabled() const { return settings_ && settings_->record.state == State::enabled; }
-  bool keeps_versions() const { return settings_ && settings_->record.state != State::never_set; }
+  bool is_enabled() const { return settings_.record.state == State::enabled; }
+  bool keeps_versions() const { return settings_.record.state != State::never_set; }
   KeyChange begin() const;
   void make_room(KeyChange& change) const;
   void move_aside(const Row& row, KeyChange& change) const;
@@ -130,7 +126,8 @@ class KeyVersions {
 
   std::string bucket_;
   std::string key_;
-  std::optional<Settings> settings_;           // None: the bucket has neither versions nor rules.
+  WriteSettings settings_;
+  bool has_object_ = false;                    // Known only after read().
   std::optional<Row> current_;                 // The object row.
   std::optional<Row> null_;                    // The version "null", if it has a version row.
   std::optional<std::uint64_t> marker_place_;  // Of the delete marker on top.
@@ -146,6 +143,7 @@ struct Removed {
 struct RemovalOptions {
   std::vector<kv::Condition> conditions = {};  // The client's own.
   bool bypasses_governance = false;            // See locks.h.
+  const Call* call = nullptr;                  // Null if a lifecycle rule removes the object.
 };
 
 // Deletes an object, or removes one of its versions for good: the newest that is left is the
