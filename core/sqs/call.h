@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/json/fwd.hpp>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -10,6 +11,10 @@
 #include "core/sqs/members.h"
 #include "core/sqs/queue_store.h"
 #include "core/sqs/refusal.h"
+
+namespace keelson::access {
+struct Requester;
+}
 
 namespace keelson::api::sqs {
 
@@ -29,6 +34,8 @@ struct Options {
   // This node's place among the nodes: receivers of different nodes prefer different messages.
   std::uint32_t node = 0;
   std::uint32_t nodes = 1;
+  // True once every node of the cluster knows queue policies, bucket events and topics.
+  std::function<bool()> is_upgraded = [] { return true; };
 };
 
 // What actions share.
@@ -51,6 +58,9 @@ struct Call {
   // What an SDK repeats when it sends the same request again: 16 octets, or none.
   Bytes token = {};
   std::string trace = {};  // The header X-Amzn-Trace-Id.
+  // Null for the console, whose operators have roles of their own.
+  const access::Requester* requester = nullptr;
+  std::string right = {};  // The right that the action needs, for example "sqs:SendMessage".
 };
 
 // In the members of the JSON protocol. Those that are empty are left out by whoever writes it.
@@ -60,5 +70,8 @@ using Answer = Outcome<boost::json::object>;
 Outcome<std::string> queue_name_of(const Call& call);
 
 std::string arn_of(const Context& context, std::string_view queue);
+
+// Refuses a setting that a node of an earlier release would ignore. Errors: ServiceUnavailable.
+Outcome<void> check_upgraded(const Context& context, std::string_view setting);
 
 }  // namespace keelson::api::sqs

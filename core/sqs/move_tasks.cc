@@ -11,6 +11,7 @@
 #include "core/sqs/message_moves.h"
 #include "core/sqs/queue_counts.h"
 #include "core/sqs/queue_keys.h"
+#include "core/sqs/rights.h"
 
 namespace keelson::api::sqs {
 
@@ -47,17 +48,19 @@ Outcome<std::vector<MoveTask>> tasks_of(const Context& context, std::string_view
 }
 
 // `parameter` is the one that names the queue.
-Outcome<Queue> queue_with_arn(const Context& context, std::string_view parameter,
-                              const std::string& arn, Deadline deadline) {
+Outcome<Queue> queue_with_arn(const Context& context, const Call& call, std::string_view parameter,
+                              const std::string& arn) {
   TRY(const std::string name, queue_of_arn(arn));
-  auto queue = context.store.read(name, deadline);
+  auto queue = read_queue(context, call, name);
   if (queue || queue.error().type != ErrorType::queue_does_not_exist) return queue;
   return Refusal{ErrorType::resource_not_found, "The resource that you specified for the " +
                                                     std::string(parameter) +
                                                     " parameter doesn't exist."};
 }
 
-Outcome<bool> is_dead_letter_queue(const Context& context, const Queue& queue, Deadline deadline) {
+// Returns the queues that send their dead letters to `queue`.
+Outcome<std::vector<Queue>> origins_of(const Context& context, const Queue& queue, Deadline deadline) {
+  std::vector<Queue> origins;
   kv::KeyRange range = queue_records();
   while (range.from < range.to) {
     TRY(const kv::ScanReply reply,
@@ -66,11 +69,20 @@ Outcome<bool> is_dead_letter_queue(const Context& context, const Queue& queue, D
       const auto source = Queue::decode(row.value.value, row.value.version);
       if (!source) return internal_failure(source.error().message);
       const auto policy = source->redrive_policy();
-      if (policy && policy->dead_letter_queue == queue.name) return true;
+      if (policy && policy->dead_letter_queue == queue.name) origins.push_back(*source);
     }
     range.from = reply.covered_to;
   }
-  return false;
+  return origins;
+}
+
+// A task receives, deletes and sends for its caller, who needs those rights.
+Outcome<void> check_rights_to_move(const Context& context, const Call& call, const Queue& source,
+                                   const std::vector<Queue>& targets) {
+  TRY(check_right(context, call, "sqs:ReceiveMessage", source));
+  TRY(check_right(context, call, "sqs:DeleteMessage", source));
+  for (const Queue& target : targets) TRY(check_right(context, call, "sqs:SendMessage", target));
+  return {};
 }
 
 // --- carrying it out ---
@@ -231,20 +243,24 @@ Answer start_message_move_task(const Context& context, const Call& call) {
   TRY(const std::string source_arn, call.request.required_text("SourceArn"));
   TRY(const auto destination_arn, call.request.text("DestinationArn"));
   TRY(const auto rate, call.request.number("MaxNumberOfMessagesPerSecond", 1, kRateMax, 0));
-  TRY(const Queue source, queue_with_arn(context, "SourceArn", source_arn, call.deadline));
-  TRY(const bool has_dead_letters, is_dead_letter_queue(context, source, call.deadline));
-  if (!has_dead_letters) {
+  TRY(const Queue source, queue_with_arn(context, call, "SourceArn", source_arn));
+  TRY(std::vector<Queue> targets, origins_of(context, source, call.deadline));
+  if (targets.empty()) {
     return invalid_parameter("Source queue must be configured as a Dead Letter Queue.");
   }
   MoveTask task{.source = source.name, .rate = rate, .started_ms = context.store.now_ms()};
   if (destination_arn && !destination_arn->empty()) {
+    Call sending = call;
+    sending.right = "sqs:SendMessage";
     TRY(const Queue destination,
-        queue_with_arn(context, "DestinationArn", *destination_arn, call.deadline));
+        queue_with_arn(context, sending, "DestinationArn", *destination_arn));
     if (destination.is_fifo() != source.is_fifo() || destination.name == source.name) {
       return invalid_parameter("The destination must be another queue of the same type.");
     }
     task.destination = destination.name;
+    targets = {destination};
   }
+  TRY(check_rights_to_move(context, call, source, targets));
   TRY(const auto tasks, tasks_of(context, source.name, call.deadline));
   const auto is_running = [](const MoveTask& one) { return !one.is_over(); };
   if (std::any_of(tasks.begin(), tasks.end(), is_running)) {
@@ -275,7 +291,7 @@ Answer start_message_move_task(const Context& context, const Call& call) {
 Answer list_message_move_tasks(const Context& context, const Call& call) {
   TRY(const std::string arn, call.request.required_text("SourceArn"));
   TRY(const auto most, call.request.number("MaxResults", 1, kTasksListedMax, 1));
-  TRY(const Queue source, queue_with_arn(context, "SourceArn", arn, call.deadline));
+  TRY(const Queue source, queue_with_arn(context, call, "SourceArn", arn));
   TRY(const auto tasks, tasks_of(context, source.name, call.deadline));
   json::array results;
   for (auto task = tasks.rbegin(); task != tasks.rend(); ++task) {
@@ -307,6 +323,8 @@ Answer cancel_message_move_task(const Context& context, const Call& call) {
     if (!found[0]) return none;
     auto task = MoveTask::decode(key, *found[0]);
     if (!task) return internal_failure(task.error().message);
+    const Outcome<Queue> source = read_queue(context, call, task->source);
+    if (!source && source.error().type != ErrorType::queue_does_not_exist) return source.error();
     if (task->status != MoveTask::Status::running) return none;
     task->status = MoveTask::Status::cancelling;
     TRY(const auto outcome, context.store.execute({.conditions = {version_is(key, task->version)},

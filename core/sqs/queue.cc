@@ -9,7 +9,6 @@
 #include "core/http/http.h"
 #include "core/http/json.h"
 #include "core/sqs/documents.h"
-#include "core/sqs/queue_policy.h"
 #include "core/sqs/settings.h"
 #include "core/sqs/values.h"
 
@@ -113,8 +112,7 @@ Outcome<std::string> valid_document(const AttributeRule& rule, const std::string
   const json::object& document = parsed->get_object();
   if (rule.kind == Attribute::redrive) return valid_redrive(value, document);
   if (rule.kind == Attribute::redrive_allow) return valid_redrive_allow(rule.name, document);
-  TRY(check_policy(document));
-  return value;
+  return value;  // enforce_policy() checks the statements of a policy.
 }
 
 // As it is kept.
@@ -183,6 +181,11 @@ std::int64_t Queue::number(std::string_view which) const {
   const auto value = parse_whole_number(attribute(which));
   CHECK(value.has_value());
   return *value;
+}
+
+std::string_view Queue::enforced_policy() const {
+  const auto set = enforces_policy ? attributes.find("Policy") : attributes.end();
+  return set == attributes.end() ? std::string_view() : std::string_view(set->second);
 }
 
 std::optional<RedrivePolicy> Queue::redrive_policy() const {

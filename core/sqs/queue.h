@@ -34,6 +34,8 @@ struct Queue {
   Attributes attributes = {};  // Those that were set; valid.
   Attributes tags = {};
   std::uint64_t version = 0;  // Of its record, and of its mark.
+  // False if an earlier release stored the policy (queue_policy.h).
+  bool enforces_policy = false;
 
   bool is_fifo() const { return is_fifo_name(name); }
   static bool is_fifo_name(std::string_view any) { return any.ends_with(".fifo"); }
@@ -44,6 +46,8 @@ struct Queue {
   std::int64_t number(std::string_view which) const;
   bool flag(std::string_view which) const { return attribute(which) == "true"; }
   std::optional<RedrivePolicy> redrive_policy() const;
+  // Returns the policy that decides requests, or "".
+  std::string_view enforced_policy() const;
   // Whether deduplication ids and the limit of speed are each group's own.
   bool deduplicates_by_group() const { return attribute("DeduplicationScope") == "messageGroup"; }
 

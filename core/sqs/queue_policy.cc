@@ -4,11 +4,9 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "core/http/http.h"
 #include "core/http/json.h"
 #include "core/sqs/actions.h"
 #include "core/sqs/documents.h"
-#include "core/sqs/values.h"
 
 namespace keelson::api::sqs {
 
@@ -22,53 +20,6 @@ constexpr std::size_t kLabelOctetsMax = 80;
 json::array list_of(const json::value* value) {
   if (value == nullptr) return {};
   return value->is_array() ? value->get_array() : json::array{*value};
-}
-
-bool is_false(const json::value& value) {
-  if (value.is_bool()) return !value.get_bool();
-  return value.is_string() && parse_flag(std::string_view(value.get_string())) == false;
-}
-
-// All conditions of a statement must hold for it to count, so one of them is enough.
-bool is_for_requests_without_tls(const json::object& statement) {
-  const json::value* const conditions = member_of(statement, "Condition");
-  if (conditions == nullptr || !conditions->is_object()) return false;
-  for (const auto& [name, operands] : conditions->get_object()) {
-    const std::string operation = to_lower(std::string_view(name));
-    if (!operation.starts_with("bool") && !operation.starts_with("stringequals")) continue;
-    if (!operands.is_object()) continue;
-    for (const auto& [key, value] : operands.get_object()) {
-      const json::array values = list_of(&value);
-      if (equal_without_case(std::string_view(key), "aws:SecureTransport") && !values.empty() &&
-          std::all_of(values.begin(), values.end(), is_false)) {
-        return true;
-      }
-    }
-  }
-  return false;
-}
-
-// "123456789012", or an ARN with that account.
-bool is_of_another_account(const json::value& principal) {
-  if (!principal.is_string()) return false;
-  std::string_view name(principal.get_string());
-  constexpr std::string_view kArn = "arn:aws:iam::";
-  if (name.starts_with(kArn)) name = name.substr(kArn.size(), kAccount.size());
-  return name.size() == kAccount.size() && name != kAccount &&
-         name.find_first_not_of("0123456789") == name.npos;
-}
-
-bool is_for_others(const json::object& statement) {
-  const json::value* const principal = member_of(statement, "Principal");
-  if (principal == nullptr || !principal->is_object() || principal->get_object().empty()) {
-    return false;
-  }
-  const json::object& kinds = principal->get_object();
-  return std::all_of(kinds.begin(), kinds.end(), [](const auto& kind) {
-    if (kind.key() == "Service") return true;
-    const json::array names = list_of(&kind.value());
-    return kind.key() == "AWS" && std::all_of(names.begin(), names.end(), is_of_another_account);
-  });
 }
 
 json::object policy_of(const Queue& queue) {
@@ -105,30 +56,34 @@ Outcome<void> check_permission(const std::string& label, const std::vector<std::
 
 }  // namespace
 
-Outcome<void> check_policy(const json::object& policy) {
-  const json::value* const statements = member_of(policy, "Statement");
-  if (statements == nullptr) return invalid_attribute_value("Policy", "It must have a Statement.");
-  for (const json::value& value : list_of(statements)) {
-    if (!value.is_object()) {
-      return invalid_attribute_value("Policy", "Each Statement must be an object.");
-    }
-    const json::object& statement = value.get_object();
-    const std::string effect = text_member(statement, "Effect");
-    if (effect == "Allow") continue;
-    if (effect != "Deny") {
-      return invalid_attribute_value("Policy", "The Effect of a Statement must be Allow or Deny.");
-    }
-    if (is_for_requests_without_tls(statement) || is_for_others(statement)) continue;
-    return invalid_attribute_value(
-        "Policy", "The Deny \"" + text_member(statement, "Sid") +
-                      "\" would not be enforced: whoever has an access key of this cluster may do "
-                      "everything. A Deny is accepted for requests with aws:SecureTransport false, "
-                      "for services, and for other accounts.");
+Outcome<access::Policy> parse_policy(std::string_view document) {
+  auto parsed = parse_json(document);
+  if (!parsed || !parsed->is_object()) {
+    return invalid_attribute_value("Policy", "It must be a JSON object.");
   }
-  return {};
+  if (json::value* const given = parsed->get_object().if_contains("Statement")) {
+    json::array statements = list_of(given);
+    if (statements.empty()) return access::Policy();
+    for (json::value& value : statements) {
+      json::object* const statement = value.if_object();
+      if (statement == nullptr || statement->contains("NotResource")) continue;
+      statement->emplace("Resource", "*");  // This keeps a Resource that is there.
+    }
+    *given = std::move(statements);
+  }
+  auto policy = access::Policy::parse(json::serialize(*parsed), access::Policy::Kind::of_resource);
+  if (!policy) return invalid_attribute_value("Policy", policy.error().message + ".");
+  return *std::move(policy);
 }
 
-Outcome<void> add_permission(Queue& queue, std::string_view arn, const std::string& label,
+Outcome<void> enforce_policy(const Context& context, Queue& queue) {
+  queue.enforces_policy = queue.attributes.contains("Policy");
+  if (!queue.enforces_policy) return {};
+  TRY(parse_policy(queue.enforced_policy()));
+  return check_upgraded(context, "queue policies");
+}
+
+Outcome<void> add_permission(const Context& context, Queue& queue, const std::string& label,
                              const std::vector<std::string>& accounts,
                              const std::vector<std::string>& actions) {
   TRY(check_permission(label, accounts, actions));
@@ -148,9 +103,11 @@ Outcome<void> add_permission(Queue& queue, std::string_view arn, const std::stri
                                     {"Effect", "Allow"},
                                     {"Principal", json::object{{"AWS", std::move(principals)}}},
                                     {"Action", std::move(named)},
-                                    {"Resource", json::string_view(arn.data(), arn.size())}});
+                                    {"Resource", arn_of(context, queue.name)}});
   policy["Statement"] = std::move(statements);
-  return set_attributes(queue, {{"Policy", json::serialize(policy)}});
+  const bool stays_inactive = queue.attributes.contains("Policy") && !queue.enforces_policy;
+  TRY(set_attributes(queue, {{"Policy", json::serialize(policy)}}));
+  return stays_inactive ? Outcome<void>() : enforce_policy(context, queue);
 }
 
 Outcome<void> remove_permission(Queue& queue, const std::string& label) {

@@ -1,27 +1,30 @@
-// The attribute Policy. It is kept and given back, and decides nothing: whoever has an access key
-// of the cluster may do everything. So a statement may be in it only if that is no false promise:
+// The attribute Policy, and the permissions that are statements of it. rights.h enforces it.
 //
-//   * every Allow;
-//   * a Deny for requests without TLS (aws:SecureTransport is false): the listener speaks plain
-//   HTTP
-//     to what ends TLS before it, and that decides how clients may come;
-//   * a Deny for those who have no key here: services of AWS, and other accounts.
+// Earlier releases stored a policy and promised that it decides nothing. Enforcing such a policy
+// after an upgrade could open a queue to everyone or lock its clients out, so it has no effect
+// until a client sets it again (Queue::enforces_policy).
 #pragma once
 
-#include <boost/json/fwd.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "core/sqs/queue.h"
+#include "core/access/policy.h"
+#include "core/sqs/call.h"
 
 namespace keelson::api::sqs {
 
-// Errors: InvalidAttributeValue, which names the statement.
-Outcome<void> check_policy(const boost::json::object& policy);
+// Parses the policy of a queue or topic. Unlike a bucket's it may have no statements, and a
+// statement may omit its Resource. Errors: InvalidAttributeValue, which names the cause.
+Outcome<access::Policy> parse_policy(std::string_view document);
 
-// Permissions are statements of the policy. Errors: InvalidParameterValue, MissingParameter.
-Outcome<void> add_permission(Queue& queue, std::string_view arn, const std::string& label,
+// Puts the policy that a client has just set into force. Errors: InvalidAttributeValue;
+// ServiceUnavailable during an upgrade.
+Outcome<void> enforce_policy(const Context& context, Queue& queue);
+
+// Both leave the policy of an earlier release without effect. Errors: InvalidParameterValue,
+// MissingParameter, those of enforce_policy().
+Outcome<void> add_permission(const Context& context, Queue& queue, const std::string& label,
                              const std::vector<std::string>& accounts,
                              const std::vector<std::string>& actions);
 Outcome<void> remove_permission(Queue& queue, const std::string& label);

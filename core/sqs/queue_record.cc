@@ -44,13 +44,14 @@ Outcome<Queue> read_record(const json::value& parsed) {
   queue.purged_ms = purged.value_or(0);
   TRY(queue.attributes, map_of_record(record, "Attributes"));
   TRY(queue.tags, map_of_record(record, "Tags"));
+  queue.enforces_policy = record.has("EnforcesPolicy");
   return queue;
 }
 
 }  // namespace
 
 Bytes Queue::encode() const {
-  return json::serialize(json::object{{"RecordVersion", kRecordVersion},
+  json::object record{{"RecordVersion", kRecordVersion},
                                       {"QueueName", name},
                                       {"QueueId", base64_encode(id)},
                                       {"Content", base64_encode(content)},
@@ -58,7 +59,9 @@ Bytes Queue::encode() const {
                                       {"Modified", modified_ms},
                                       {"Purged", purged_ms},
                                       {"Attributes", record_of_map(attributes)},
-                                      {"Tags", record_of_map(tags)}});
+                                      {"Tags", record_of_map(tags)}};
+  if (enforces_policy) record["EnforcesPolicy"] = true;
+  return json::serialize(record);
 }
 
 Result<Queue> Queue::decode(BytesView record, std::uint64_t version) {

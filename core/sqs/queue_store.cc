@@ -2,6 +2,7 @@
 #include "core/sqs/queue_store.h"
 
 #include "core/sqs/queue_keys.h"
+#include "core/sqs/queue_policy.h"
 
 namespace keelson::api::sqs {
 
@@ -11,6 +12,14 @@ QueueStore::QueueStore(kv::Store& store, RandomSource& random)
 
 bool QueueStore::hears_of(const Queue& queue) const {
   return kv_store().hears_of(mark_key(queue));
+}
+
+Outcome<const access::Policy*> QueueStore::parsed_policy(std::string_view document) {
+  const access::Policy* const known = policies_.find(document);
+  if (known != nullptr || document.empty()) return known;
+  TRY(access::Policy policy, parse_policy(document));
+  policies_.set(std::string(document), std::move(policy));
+  return policies_.find(document);
 }
 
 kv::Condition is_current(const Queue& queue) {

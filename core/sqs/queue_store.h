@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/access/policy.h"
 #include "core/aws/service_store.h"
 #include "core/sqs/queue.h"
 
@@ -23,7 +24,12 @@ class QueueStore : public RecordStore<Queue, Refusal> {
   // After now(), and after the last one: for what two senders of this node put in an order.
   kv::Timestamp next_number() { return last_number_ = std::max(now(), last_number_).next(); }
 
+  // Parses a stored policy, or takes it from a cache. Returns null for "". The pointer is valid
+  // until the next call.
+  Outcome<const access::Policy*> parsed_policy(std::string_view document);
+
  private:
+  BoundedMap<std::string, access::Policy> policies_{1000};  // By document.
   kv::Timestamp last_number_;
 };
 

@@ -5,10 +5,12 @@
 #include <boost/json.hpp>
 #include <functional>
 
+#include "core/access/gate.h"
 #include "core/aws/digest.h"
 #include "core/sqs/queue_counts.h"
 #include "core/sqs/queue_keys.h"
 #include "core/sqs/queue_policy.h"
+#include "core/sqs/rights.h"
 #include "core/sqs/values.h"
 
 namespace keelson::api::sqs {
@@ -21,7 +23,9 @@ constexpr std::size_t kQueuesPerPage = 1000;
 
 std::string url_of(const Context& context, const Call& call, std::string_view name) {
   const std::string& fixed = context.options.public_url;
-  const std::string base = fixed.empty() ? "http://" + call.host : fixed;
+  const bool has_request = call.requester != nullptr && call.requester->request != nullptr;
+  const std::string scheme = has_request ? call.requester->request->scheme() : "http://";
+  const std::string base = fixed.empty() ? scheme + call.host : fixed;
   return base + "/" + std::string(kAccount) + "/" + std::string(name);
 }
 
@@ -31,15 +35,15 @@ Refusal changed_meanwhile() {
 
 // Changes a queue as `change` says, which may be called again when somebody else was faster.
 Outcome<void> change_queue(
-    const Context& context, const std::string& name, Deadline deadline,
+    const Context& context, const Call& call, const std::string& name,
     const std::function<Outcome<std::vector<kv::Mutation>>(Queue&)>& change) {
-  while (context.clock.now() < deadline.at) {
-    TRY(Queue queue, context.store.read(name, deadline));
+  while (context.clock.now() < call.deadline.at) {
+    TRY(Queue queue, read_queue(context, call, name));
     const kv::Condition unchanged = version_is(queue_record_key(name), queue.version);
     TRY(std::vector<kv::Mutation> more, change(queue));
     kv::Batch batch{.conditions = {unchanged}, .mutations = write_queue(queue)};
     std::move(more.begin(), more.end(), std::back_inserter(batch.mutations));
-    TRY(const auto outcome, context.store.execute(std::move(batch), deadline));
+    TRY(const auto outcome, context.store.execute(std::move(batch), call.deadline));
     context.store.forget(name);
     if (outcome.applied) return {};
   }
@@ -54,7 +58,7 @@ Answer change_settings(const Context& context, const Call& call,
     TRY(change(queue));
     return std::vector<kv::Mutation>();
   };
-  TRY(change_queue(context, name, call.deadline, change_alone));
+  TRY(change_queue(context, call, name, change_alone));
   return json::object();
 }
 
@@ -252,17 +256,27 @@ std::string arn_of(const Context& context, std::string_view queue) {
          std::string(queue);
 }
 
+Outcome<void> check_upgraded(const Context& context, std::string_view setting) {
+  if (context.options.is_upgraded()) return {};
+  return Refusal{ErrorType::service_unavailable,
+                 "A node runs an earlier release, which ignores " + std::string(setting) +
+                     ", or has not been reached yet. Nothing was changed; try again when all "
+                     "nodes are upgraded and up."};
+}
+
 Answer create_queue(const Context& context, const Call& call) {
   TRY(const std::string name, call.request.required_text("QueueName"));
   TRY(const auto attributes, call.request.text_map("Attributes"));
-  TRY(const Queue asked, queue_as_asked(context, call, name, attributes));
+  TRY(Queue asked, queue_as_asked(context, call, name, attributes));
   while (context.clock.now() < call.deadline.at) {
-    const auto existing = context.store.read(name, call.deadline);
+    const auto existing = read_queue(context, call, name);
     if (existing) {
       TRY(check_is_as_asked(*existing, attributes));
       return json::object{{"QueueUrl", url_of(context, call, name)}};
     }
     if (existing.error().type != ErrorType::queue_does_not_exist) return existing.error();
+    if (!asked.tags.empty()) TRY(check_right(context, call, "sqs:TagQueue", arn_of(context, name)));
+    TRY(enforce_policy(context, asked));
     TRY(check_dead_letter_queue(context, asked, call.deadline));
     TRY(const auto outcome,
         context.store.execute(
@@ -276,7 +290,7 @@ Answer create_queue(const Context& context, const Call& call) {
 Answer delete_queue(const Context& context, const Call& call) {
   TRY(const std::string name, queue_name_of(call));
   while (context.clock.now() < call.deadline.at) {
-    TRY(const Queue queue, context.store.read(name, call.deadline));
+    TRY(const Queue queue, read_queue(context, call, name));
     kv::Batch batch{.conditions = {version_is(queue_record_key(name), queue.version)},
                     .mutations = {{queue_record_key(name), std::nullopt},
                                   {mark_key(queue), std::nullopt},
@@ -294,18 +308,19 @@ Answer get_queue_url(const Context& context, const Call& call) {
   if (!validate_queue_name(name) || (owner && !owner->empty() && *owner != kAccount)) {
     return queue_does_not_exist();
   }
-  TRY(const Queue queue, context.store.read(name, call.deadline));
+  TRY(const Queue queue, read_queue(context, call, name));
   return json::object{{"QueueUrl", url_of(context, call, queue.name)}};
 }
 
 Answer list_queues(const Context& context, const Call& call) {
   TRY(const auto prefix, call.request.text("QueueNamePrefix"));
+  TRY(check_right(context, call, call.right, arn_of(context, "")));
   return list(context, call, prefix.value_or(""), "QueueUrls", [](const Queue&) { return true; });
 }
 
 Answer list_dead_letter_source_queues(const Context& context, const Call& call) {
   TRY(const std::string name, queue_name_of(call));
-  TRY(const Queue queue, context.store.read(name, call.deadline));
+  TRY(const Queue queue, read_queue(context, call, name));
   return list(context, call, "", "queueUrls", [&](const Queue& source) {
     const auto policy = source.redrive_policy();
     return policy && policy->dead_letter_queue == queue.name;
@@ -319,7 +334,7 @@ Answer get_queue_attributes(const Context& context, const Call& call) {
     if (is_known_attribute(asked)) continue;
     return Refusal{ErrorType::invalid_attribute_name, "Unknown Attribute " + asked + "."};
   }
-  TRY(const Queue queue, context.store.read(name, call.deadline));
+  TRY(const Queue queue, read_queue(context, call, name));
   TRY(json::object values, values_of(context, queue, names, call.deadline));
   return json::object{{"Attributes", std::move(values)}};
 }
@@ -329,6 +344,7 @@ Answer set_queue_attributes(const Context& context, const Call& call) {
   if (attributes.empty()) return missing_parameter("Attributes");
   return change_settings(context, call, [&](Queue& queue) -> Outcome<void> {
     TRY(set_attributes(queue, attributes));
+    if (attributes.contains("Policy")) TRY(enforce_policy(context, queue));
     queue.modified_ms = context.store.now_ms();
     if (!attributes.contains("RedrivePolicy")) return {};
     return check_dead_letter_queue(context, queue, call.deadline);
@@ -350,13 +366,13 @@ Answer purge_queue(const Context& context, const Call& call) {
     queue.purged_ms = now_ms;
     return old;
   };
-  TRY(change_queue(context, name, call.deadline, begin_anew));
+  TRY(change_queue(context, call, name, begin_anew));
   return json::object();
 }
 
 Answer list_queue_tags(const Context& context, const Call& call) {
   TRY(const std::string name, queue_name_of(call));
-  TRY(const Queue queue, context.store.read(name, call.deadline));
+  TRY(const Queue queue, read_queue(context, call, name));
   json::object tags;
   for (const auto& [key, value] : queue.tags) tags.emplace(key, value);
   return json::object{{"Tags", std::move(tags)}};
@@ -382,7 +398,7 @@ Answer add_permission(const Context& context, const Call& call) {
   TRY(const auto accounts, call.request.texts("AWSAccountIds"));
   TRY(const auto actions, call.request.texts("Actions"));
   return change_settings(context, call, [&](Queue& queue) {
-    return add_permission(queue, arn_of(context, queue.name), label, accounts, actions);
+    return add_permission(context, queue, label, accounts, actions);
   });
 }
 

@@ -12,6 +12,7 @@
 #include "core/sqs/queue_keys.h"
 #include "core/sqs/queue_metrics.h"
 #include "core/sqs/receipt.h"
+#include "core/sqs/rights.h"
 
 namespace keelson::api::sqs {
 
@@ -52,7 +53,7 @@ class Receipting {
     done_.assign(asked_.size(), false);
     bool may_guess = deed_ == Deed::remove;
     while (context_.clock.now() < call_.deadline.at) {
-      TRY(const Queue queue, context_.store.find(name, call_.deadline));
+      TRY(const Queue queue, find_queue(context_, call_, name, call_.deadline));
       const std::vector<std::size_t> numbers = next_round(queue);
       if (numbers.empty()) return answers();
       std::vector<std::optional<Held>> held;

@@ -10,6 +10,7 @@
 #include "core/sqs/receipt.h"
 #include "core/sqs/receive_attempts.h"
 #include "core/sqs/receivers.h"
+#include "core/sqs/rights.h"
 
 namespace keelson::api::sqs {
 
@@ -138,7 +139,7 @@ Outcome<Reception> receive_from(const Context& context, const Call& call, const 
   const Instant began = context.clock.now();
   while (true) {
     const Deadline at_once = Deadline::in(context.clock, kAnswersWithin);
-    TRY(Queue queue, context.store.find(name, std::min(call.deadline, at_once)));
+    TRY(Queue queue, find_queue(context, call, name, std::min(call.deadline, at_once)));
     TRY(ReceiveWish wish, wish_of(queue, call.request));
     const Instant ends = began + wish.wait;
     const Deadline deadline{std::min(call.deadline.at, ends + kAnswersWithin)};

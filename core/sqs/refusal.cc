@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/aws/service_store.h"
+#include "core/aws/sigv4.h"
 #include "core/base/check.h"
 
 namespace keelson::api::sqs {
@@ -24,6 +25,8 @@ constexpr ErrorRow kErrors[] = {
     {ErrorType::invalid_client_token, 403, "UnrecognizedClientException", "InvalidClientTokenId"},
     {ErrorType::signature_does_not_match, 403, "InvalidSignatureException",
      "SignatureDoesNotMatch"},
+    {ErrorType::expired_token, 400, "ExpiredTokenException", "ExpiredToken"},
+    {ErrorType::access_denied, 403, "AccessDeniedException", "AccessDenied"},
     {ErrorType::not_found, 404, "InvalidAddress", "InvalidAddress"},
     {ErrorType::method_not_allowed, 405, "InvalidHttpRequest", "InvalidHttpRequest"},
     {ErrorType::invalid_attribute_name, 400, "InvalidAttributeName", "InvalidAttributeName"},
@@ -72,6 +75,23 @@ Refusal Refusal::of(const StoreFailure& failure) {
   }
   CHECK(false);
   return internal_failure({});
+}
+
+Refusal Refusal::of(const AuthFailure& failure) {
+  switch (failure.error) {
+    case AuthError::missing:
+      return missing_signature();
+    case AuthError::unknown_key:
+    case AuthError::wrong_token:
+      return {ErrorType::invalid_client_token,
+              "The security token included in the request is invalid."};
+    case AuthError::ended_session:
+      return {ErrorType::expired_token, failure.message};
+    case AuthError::store_failed:
+      return {ErrorType::service_unavailable, failure.message};
+    default:
+      return {ErrorType::signature_does_not_match, failure.message};
+  }
 }
 
 ErrorWords words_of(ErrorType type) {

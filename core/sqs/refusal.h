@@ -10,6 +10,7 @@
 
 namespace keelson::api {
 
+struct AuthFailure;
 struct StoreFailure;
 
 }  // namespace keelson::api
@@ -23,6 +24,8 @@ enum class ErrorType {
   missing_authentication_token,
   invalid_client_token,
   signature_does_not_match,
+  expired_token,
+  access_denied,
   not_found,
   method_not_allowed,
   // Of requests.
@@ -52,6 +55,7 @@ enum class ErrorType {
 
 struct Refusal {
   static Refusal of(const StoreFailure& failure);
+  static Refusal of(const AuthFailure& failure);
 
   ErrorType type;
   std::string message;
@@ -80,6 +84,9 @@ inline Refusal invalid_attribute_value(std::string_view name, std::string_view r
 inline Refusal missing_parameter(std::string_view name) {
   return {ErrorType::missing_parameter,
           "The request must contain the parameter " + std::string(name) + "."};
+}
+inline Refusal missing_signature() {
+  return {ErrorType::missing_authentication_token, "Request is missing Authentication Token."};
 }
 inline Refusal queue_does_not_exist() {
   return {ErrorType::queue_does_not_exist, "The specified queue does not exist."};

@@ -9,9 +9,11 @@
 #include "core/base/check.h"
 #include "core/digest/digest.h"
 #include "core/sqs/batch_entries.h"
+#include "core/sqs/delivery.h"
 #include "core/sqs/message.h"
 #include "core/sqs/queue_keys.h"
 #include "core/sqs/queue_metrics.h"
+#include "core/sqs/rights.h"
 
 namespace keelson::api::sqs {
 
@@ -35,13 +37,6 @@ struct Sent {
 
 Bytes part_of_token(const Bytes& token, std::string_view what, std::size_t number) {
   return sha256(token + Bytes(what) + std::to_string(number)).substr(0, 16);
-}
-
-// "YYYYYYYY-YYYY-4YYY-8YYY-…": what is made of a token looks like any other MessageId.
-Bytes as_uuid(Bytes id) {
-  id[6] = static_cast<char>((id[6] & 0x0f) | 0x40);
-  id[8] = static_cast<char>((id[8] & 0x3f) | 0x80);
-  return id;
 }
 
 Refusal not_valid(std::string_view name, std::string_view value, std::string_view reason) {
@@ -131,12 +126,12 @@ class Sending {
   Outcome<std::vector<EntryAnswer>> run(const std::vector<Members>& entries) {
     TRY(const std::string name, queue_name_of(call_));
     while (context_.clock.now() < call_.deadline.at) {
-      TRY(Queue queue, context_.store.find(name, call_.deadline));
+      TRY(Queue queue, find_queue(context_, call_, name, call_.deadline));
       TRY(parse(queue, entries));
       const bool has_refused =
           std::any_of(parsed_.begin(), parsed_.end(), [](const auto& one) { return !one; });
       if (has_refused) {  // By rules that may have changed since this node last looked.
-        TRY(queue, context_.store.read(name, call_.deadline));
+        TRY(queue, read_queue(context_, call_, name));
         TRY(parse(queue, entries));
         TRY(check_whole(queue));
       }
@@ -207,18 +202,8 @@ class Sending {
     const auto numbers = left();
     if (numbers.empty()) return true;
     kv::Batch batch{.conditions = {is_current(queue)}};
-    const kv::Timestamp now = context_.store.now();
     for (const std::size_t i : numbers) {
-      const Message& message = parsed_[i]->message;
-      const std::int64_t delay_ms = parsed_[i]->delay_ms;
-      Bytes record = message.encode();
-      const MessageState state{.hidden_ms = delay_ms,
-                               .octets = static_cast<std::uint32_t>(record.size())};
-      // Each has a number of its own, so those of one batch are received in its order.
-      const Bytes place = timed_place(context_.store.next_number(), message.id, message.group);
-      batch.mutations.push_back({message_key(queue, place), std::move(record)});
-      batch.mutations.push_back(
-          {due_key(queue, now + std::chrono::milliseconds(delay_ms), place), state.encode()});
+      add_message(context_.store, queue, parsed_[i]->message, parsed_[i]->delay_ms, batch);
     }
     TRY(const auto outcome, execute(std::move(batch)));
     if (!outcome.applied) return false;

@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "core/access/facts.h"
 #include "core/aws/content_encoding.h"
 #include "core/aws/page_access.h"
 #include "core/http/json.h"
@@ -12,6 +13,7 @@
 #include "core/sqs/actions.h"
 #include "core/sqs/protocols.h"
 #include "core/sqs/receives.h"
+#include "core/sqs/rights.h"
 
 namespace keelson::api {
 
@@ -39,16 +41,21 @@ std::optional<std::string> queue_of_path(std::string_view path) {
   return std::string(segments.back());
 }
 
-Refusal refusal_of_signature(const AuthFailure& failure) {
-  switch (failure.error) {
-    case AuthError::missing:
-      return {ErrorType::missing_authentication_token, "Request is missing Authentication Token."};
-    case AuthError::unknown_key:
-      return {ErrorType::invalid_client_token,
-              "The security token included in the request is invalid."};
-    default:
-      return {ErrorType::signature_does_not_match, failure.message};
-  }
+// A batch needs the right of its single action.
+std::string right_of(std::string_view service, std::string_view action) {
+  constexpr std::string_view kBatch = "Batch";
+  if (action.ends_with(kBatch)) action.remove_suffix(kBatch.size());
+  return std::string(service) + ":" + std::string(action);
+}
+
+// Only a queue's policy lets an unsigned request in. Other such requests are refused before their
+// parameters are checked.
+sqs::Outcome<void> admit_unsigned(const sqs::Context& context, const sqs::Call& call) {
+  const auto name = call.right == "sqs:GetQueueUrl" ? call.request.required_text("QueueName")
+                                                    : sqs::queue_name_of(call);
+  if (!name || !sqs::validate_queue_name(*name)) return sqs::missing_signature();
+  TRY(sqs::find_queue(context, call, *name, call.deadline));
+  return {};
 }
 
 bool speaks_json(const HttpRequest& request) {
@@ -75,10 +82,8 @@ SqsAdapter::SqsAdapter(const Clock& clock, Scheduler& scheduler, RandomSource& r
       metrics_(metrics),
       context_{clock, scheduler, store_, receivers_, catalogue_, metrics_, options_},
       receivers_(context_),
+      gate_(credentials, clock, store, "sqs"),
       ids_(random, "sqs/request_id") {
-  if (credentials != nullptr) {
-    verifier_.emplace(*credentials, clock, SigV4Verifier::Options{.region = "", .service = "sqs"});
-  }
   kv_store_.set_write_listener(&receivers_);
 }
 
@@ -147,36 +152,40 @@ sqs::Outcome<SqsAdapter::Asked> SqsAdapter::parse(const HttpRequest& request) co
 
 sqs::Answer SqsAdapter::dispatch(const HttpRequest& request, const Asked& asked,
                                  Deadline deadline) {
-  TRY(const std::string sender, authenticate(request));
+  const Deadline soon = std::min(deadline, Deadline::in(context_.clock, options_.action_time));
+  TRY(const access::Requester requester, authenticate(request, soon));
+  TRY(const sqs::Members members, sqs::Members::of(asked.request, "The request"));
+  sqs::Call call{
+      .request = members,
+      .deadline = soon,
+      .host = std::string(request.headers.get("Host")),
+      .sender = requester.access_key.empty() ? std::string(sqs::kAccount) : requester.access_key,
+      .path_queue = asked.path_queue,
+      .token = token_of_invocation(request),
+      .trace = std::string(request.headers.get("X-Amzn-Trace-Id")),
+      .requester = &requester,
+      .right = right_of("sqs", asked.action)};
+  if (requester.who.caller.kind == access::Caller::Kind::anonymous) {
+    TRY(admit_unsigned(context_, call));
+    call.sender = access::source_ip(request);  // AWS reports this as the SenderId, too.
+  }
   const sqs::NamedAction* const action = sqs::find_action(asked.action);
   if (action == nullptr) {
     return Refusal{ErrorType::invalid_action,
                    "The action " + asked.action + " is not valid for this endpoint."};
   }
-  TRY(const sqs::Members members, sqs::Members::of(asked.request, "The request"));
   // Receives wait for messages besides.
-  const Deadline action_deadline =
-      action->carry_out == sqs::receive_message
-          ? deadline
-          : std::min(deadline, Deadline::in(context_.clock, options_.action_time));
-  return action->carry_out(context_,
-                           {.request = members,
-                            .deadline = action_deadline,
-                            .host = std::string(request.headers.get("Host")),
-                            .sender = sender,
-                            .path_queue = asked.path_queue,
-                            .token = token_of_invocation(request),
-                            .trace = std::string(request.headers.get("X-Amzn-Trace-Id"))});
+  if (action->carry_out == sqs::receive_message) call.deadline = deadline;
+  return action->carry_out(context_, call);
 }
 
-// The access key that has signed.
-sqs::Outcome<std::string> SqsAdapter::authenticate(const HttpRequest& request) {
-  if (!verifier_) return std::string(sqs::kAccount);
-  const auto verified = verifier_->verify(request);
-  if (const auto* const failure = std::get_if<AuthFailure>(&verified)) {
-    return refusal_of_signature(*failure);
-  }
-  return std::get<Authentication>(verified).access_key;
+sqs::Outcome<access::Requester> SqsAdapter::authenticate(const HttpRequest& request,
+                                                         Deadline deadline) {
+  auto identified = gate_.identify(request, deadline);
+  const auto* const failure = std::get_if<AuthFailure>(&identified);
+  if (failure == nullptr) return std::get<access::Requester>(std::move(identified));
+  if (failure->error == AuthError::missing) return access::Requester::anonymous(request);
+  return Refusal::of(*failure);
 }
 
 HttpResponse SqsAdapter::answer(const Asked& asked, const boost::json::object& result) const {

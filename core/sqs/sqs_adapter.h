@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/access/gate.h"
 #include "core/aws/credentials.h"
 #include "core/aws/request_id.h"
 #include "core/aws/sigv4.h"
@@ -25,7 +26,7 @@ namespace keelson::api {
 
 class SqsAdapter : public HttpHandler {
  public:
-  // Without `credentials` everyone may do everything. The references outlive this object.
+  // Without `credentials` every caller is root. The references outlive this object.
   SqsAdapter(const Clock& clock, Scheduler& scheduler, RandomSource& random, kv::Store& store,
              const Credentials* credentials, Metrics& metrics, sqs::Options options);
   ~SqsAdapter() override;
@@ -47,7 +48,7 @@ class SqsAdapter : public HttpHandler {
   HttpResponse respond(const HttpRequest& request, Deadline deadline);
   sqs::Outcome<Asked> parse(const HttpRequest& request) const;
   sqs::Answer dispatch(const HttpRequest& request, const Asked& asked, Deadline deadline);
-  sqs::Outcome<std::string> authenticate(const HttpRequest& request);
+  sqs::Outcome<access::Requester> authenticate(const HttpRequest& request, Deadline deadline);
   HttpResponse answer(const Asked& asked, const boost::json::object& result) const;
   HttpResponse refuse(bool is_json, const sqs::Refusal& refusal) const;
 
@@ -58,7 +59,7 @@ class SqsAdapter : public HttpHandler {
   sqs::QueueMetrics metrics_;
   const sqs::Context context_;
   sqs::Receivers receivers_;
-  std::optional<SigV4Verifier> verifier_;
+  access::Gate gate_;
   mutable RequestIds ids_;
 };
 

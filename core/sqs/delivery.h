@@ -1,0 +1,45 @@
+// Delivery: messages for any number of standard queues, committed in one batch with the caller's
+// own conditions and mutations. Bucket events and topics reach queues this way.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "core/sqs/call.h"
+#include "core/sqs/message.h"
+
+namespace keelson::api::sqs {
+
+class Delivery {
+ public:
+  // `context` outlives this object.
+  explicit Delivery(const Context& context) : context_(context) {}
+
+  // Gives the message a new id and the queue's delay. The queue may be a cached one. REQUIRES: it
+  // is a standard queue.
+  void add(const Queue& queue, Message message);
+
+  kv::Batch& batch() { return batch_; }
+  // Returns roughly how many bytes the messages add to the batch.
+  std::size_t bytes() const { return bytes_; }
+
+  // Returns false, and writes nothing, if a condition failed. The cached queues are forgotten then,
+  // so that the caller can try again with a new Delivery. Errors: those of the store.
+  Outcome<bool> commit(Deadline deadline);
+
+ private:
+  const Context& context_;
+  kv::Batch batch_;
+  std::map<std::string, std::size_t> counts_;  // Messages by queue.
+  std::size_t bytes_ = 0;
+};
+
+// Adds the rows of a new message of a standard queue. Messages are received in the order of the
+// calls. The batch must have the condition is_current(queue).
+void add_message(QueueStore& store, const Queue& queue, const Message& message,
+                 std::int64_t delay_ms, kv::Batch& batch);
+
+// Returns the 16 bytes with the version and variant bits of a random UUID.
+Bytes as_uuid(Bytes id);
+
+}  // namespace keelson::api::sqs

@@ -1,0 +1,46 @@
+// Access control for queues. Every action gets its queue from read_queue() or find_queue(), which
+// ask core/access whether the caller may act on it. Rights are checked before existence.
+//
+// A new policy binds every request that begins after its answer. An action that uses a cached queue
+// writes on condition that the queue is unchanged, and otherwise comes back here.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "core/sqs/call.h"
+
+namespace keelson::access {
+struct Identity;
+}
+
+namespace keelson::api::sqs {
+
+// Checks the right `action` ("sqs:SendMessage") on an ARN. `policy` is the document of the
+// resource, or "". Errors: AccessDenied; MissingAuthenticationToken if the request is unsigned and
+// there is no policy.
+Outcome<void> check_right(const Context& context, const Call& call, std::string_view action,
+                          std::string_view arn, std::string_view policy = {});
+Outcome<void> check_right(const Context& context, const Call& call, std::string_view action,
+                          const Queue& queue);
+
+// Reads the queue and checks the right of the call. Suspends. Errors: those of check_right(),
+// QueueDoesNotExist, those of the store.
+Outcome<Queue> read_queue(const Context& context, const Call& call, const std::string& name);
+// Like read_queue(), but may return the cached queue. A cached policy never refuses a request.
+Outcome<Queue> find_queue(const Context& context, const Call& call, const std::string& name,
+                          Deadline deadline);
+
+// A bucket or topic that sends to a queue or topic without further requests.
+struct Feed {
+  std::string source_arn;
+  std::string_view action;  // "sqs:SendMessage" or "sns:Publish".
+  std::string target_arn;
+  std::string_view target_policy;
+};
+
+// Checks that the caller may set the feed up, which needs the right to send to its target. Policies
+// see the source as aws:SourceArn. Errors: AccessDenied.
+Outcome<void> check_feed(const Context& context, const access::Identity& who, const Feed& feed);
+
+}  // namespace keelson::api::sqs
