@@ -323,8 +323,7 @@ Answer cancel_message_move_task(const Context& context, const Call& call) {
     if (!found[0]) return none;
     auto task = MoveTask::decode(key, *found[0]);
     if (!task) return internal_failure(task.error().message);
-    const Outcome<Queue> source = read_queue(context, call, task->source);
-    if (!source && source.error().type != ErrorType::queue_does_not_exist) return source.error();
+    TRY(if_exists(read_queue(context, call, task->source)));
     if (task->status != MoveTask::Status::running) return none;
     task->status = MoveTask::Status::cancelling;
     TRY(const auto outcome, context.store.execute({.conditions = {version_is(key, task->version)},

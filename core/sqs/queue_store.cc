@@ -14,6 +14,14 @@ bool QueueStore::hears_of(const Queue& queue) const {
   return kv_store().hears_of(mark_key(queue));
 }
 
+Outcome<kv::ScanReply> QueueStore::scan_some(kv::ScanRequest request, Deadline deadline) {
+  while (true) {
+    TRY(kv::ScanReply reply, scan(request, deadline));
+    if (!reply.rows.empty() || reply.covered_to == request.to) return reply;
+    request.from = std::move(reply.covered_to);
+  }
+}
+
 Outcome<const access::Policy*> QueueStore::parsed_policy(std::string_view document) {
   const access::Policy* const known = policies_.find(document);
   if (known != nullptr || document.empty()) return known;

@@ -24,6 +24,9 @@ class QueueStore : public RecordStore<Queue, Refusal> {
   // After now(), and after the last one: for what two senders of this node put in an order.
   kv::Timestamp next_number() { return last_number_ = std::max(now(), last_number_).next(); }
 
+  // Like scan(), but returns no rows only if the whole range is empty.
+  Outcome<kv::ScanReply> scan_some(kv::ScanRequest request, Deadline deadline);
+
   // Parses a stored policy, or takes it from a cache. Returns null for "". The pointer is valid
   // until the next call.
   Outcome<const access::Policy*> parsed_policy(std::string_view document);
@@ -32,6 +35,14 @@ class QueueStore : public RecordStore<Queue, Refusal> {
   BoundedMap<std::string, access::Policy> policies_{1000};  // By document.
   kv::Timestamp last_number_;
 };
+
+// Turns the error of a queue or topic that does not exist into an empty result.
+template <typename Record>
+Outcome<std::optional<Record>> if_exists(Outcome<Record> found) {
+  if (found) return std::optional(*std::move(found));
+  if (found.error().type == ErrorType::queue_does_not_exist) return std::optional<Record>();
+  return found.error();
+}
 
 // The queue is still as it was read.
 kv::Condition is_current(const Queue& queue);

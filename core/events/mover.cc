@@ -1,0 +1,175 @@
+// Tested by tests/core/events/mover_test.cc and the scenario s3_events.
+#include "core/events/mover.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/events/event_message.h"
+#include "core/sqs/delivery.h"
+#include "core/sqs/receivers.h"
+
+namespace keelson::api::events {
+
+namespace {
+
+// A move takes several round trips, and must keep up with writers that need one.
+constexpr std::size_t kRowsPerMove = 500;
+constexpr std::size_t kBytesPerMove = 1 << 20;
+constexpr std::size_t kActiveOutboxesMax = 256;
+// An event waits this long for a destination that does not exist.
+constexpr Duration kRetention = std::chrono::hours(24);
+
+void remove_once(const kv::ScannedRow& row, kv::Batch& batch) {
+  batch.conditions.push_back(exists(row.key));
+  batch.mutations.push_back({row.key, std::nullopt});
+}
+
+kv::ScanRequest first_rows(const kv::KeyRange& range) {
+  return {.from = range.from, .to = range.to, .rows_limit = kRowsPerMove};
+}
+
+}  // namespace
+
+Mover::Mover(const sqs::Context& queues, kv::Store& store, const kv::Leadership& leadership,
+             Metrics& metrics, MoverOptions options)
+    : queues_(queues),
+      store_(store),
+      leadership_(leadership),
+      options_(std::move(options)),
+      delivered_(metrics.counter("keelson_s3_events_delivered_total",
+                                 "Bucket events that this node has moved to their destination.")),
+      dropped_(metrics.counter("keelson_s3_events_dropped_total",
+                               "Bucket events dropped after 24 hours without a destination.")),
+      fibers_(queues.scheduler) {}
+
+void Mover::start() {
+  store_.set_write_listener(this);
+  fibers_.spawn("event sweeper", [this] { run(); });
+}
+
+void Mover::stop() {
+  store_.set_write_listener(&queues_.receivers);
+  fibers_.stop();
+  active_.clear();
+}
+
+void Mover::on_write(BytesView key, const kv::VersionedValue* value) {
+  queues_.receivers.on_write(key, value);
+  if (value == nullptr) return;
+  if (const auto outbox = s3::Outbox::of_key(key)) wake(*outbox);
+}
+
+void Mover::on_replaced() {
+  queues_.receivers.on_replaced();
+  must_sweep_ = true;
+}
+
+Duration Mover::pause() const {
+  return std::min<Duration>(options_.sweep_interval, std::chrono::seconds(1));
+}
+
+// --- finding outboxes ---
+
+void Mover::run() {
+  Instant next_sweep = queues_.clock.now();
+  while (true) {
+    queues_.scheduler.sleep_for(pause());
+    if (!leadership_.is_leader()) {
+      must_sweep_ = true;
+    } else if (std::exchange(must_sweep_, false) || queues_.clock.now() >= next_sweep) {
+      if (!sweep()) must_sweep_ = true;
+      next_sweep = queues_.clock.now() + options_.sweep_interval;
+    }
+  }
+}
+
+// A deleted bucket keeps its entry until its outboxes are empty.
+sqs::Outcome<void> Mover::sweep() {
+  if (!options_.may_have(s3::events_in_use_key())) return {};
+  for (kv::KeyRange range = s3::bucket_entries(); range.from < range.to;) {
+    TRY(const kv::ScanReply reply, queues_.store.scan(first_rows(range), deadline()));
+    for (const kv::ScannedRow& row : reply.rows) {
+      if (!sweep_bucket(s3::bucket_of_entry(row.key))) must_sweep_ = true;
+    }
+    range.from = reply.covered_to;
+  }
+  return {};
+}
+
+sqs::Outcome<void> Mover::sweep_bucket(const std::string& bucket) {
+  kv::ScanRequest request = first_rows(s3::event_rows(bucket));
+  request.folding = {.after = request.from.size(), .delimiter = Bytes(1, '\0')};
+  while (request.from < request.to) {
+    TRY(const kv::ScanReply reply, queues_.store.scan(request, deadline()));
+    for (const kv::ScannedRow& row : reply.rows) {
+      if (const auto outbox = s3::Outbox::of_key(row.key)) wake(*outbox);
+    }
+    request.from = reply.covered_to;
+  }
+  return {};
+}
+
+void Mover::wake(const s3::Outbox& outbox) {
+  const bool has_room = active_.size() < kActiveOutboxesMax || active_.contains(outbox);
+  if (!has_room || !leadership_.is_leader()) {
+    must_sweep_ = true;
+  } else if (active_.insert_or_assign(outbox, true).second) {
+    fibers_.spawn("event mover", [this, outbox] { empty(outbox); });
+  }
+}
+
+// --- moving ---
+
+void Mover::empty(const s3::Outbox& outbox) {
+  bool& has_work = active_.at(outbox);
+  while (has_work && leadership_.is_leader()) {
+    has_work = false;
+    const sqs::Outcome<Progress> progress = move_oldest(outbox);
+    if (!progress || *progress == Progress::more) has_work = true;
+    const bool is_stuck = !progress || *progress == Progress::no_destination;
+    if (has_work && is_stuck) queues_.scheduler.sleep_for(pause());
+  }
+  if (has_work) must_sweep_ = true;
+  active_.erase(outbox);
+}
+
+sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox) {
+  TRY(const auto queue, sqs::if_exists(queues_.store.find(outbox.destination.name, deadline())));
+  if (!queue) return drop_expired(outbox);
+  const kv::KeyRange range = outbox.rows();
+  TRY(const kv::ScanReply reply, queues_.store.scan_some(first_rows(range), deadline()));
+  if (reply.rows.empty()) return Progress::emptied;
+  sqs::Delivery delivery(queues_);
+  std::size_t moved = 0;
+  for (; moved < reply.rows.size() && delivery.bytes() < kBytesPerMove; ++moved) {
+    const kv::ScannedRow& row = reply.rows[moved];
+    const auto event = s3::EventRecord::decode(row.value.value);
+    if (!event) return sqs::internal_failure(event.error().message);
+    const kv::Timestamp version(row.value.version);
+    std::string body = event_message(queues_.options.region, outbox.bucket, *event, version);
+    delivery.add(*queue, {.id = {}, .sender = "s3.amazonaws.com", .body = std::move(body)});
+    remove_once(row, delivery.batch());
+  }
+  TRY(const bool is_delivered, delivery.commit(deadline()));
+  if (!is_delivered) return Progress::more;
+  delivered_.add(moved);
+  const bool is_all = moved == reply.rows.size() && reply.covered_to == range.to;
+  return is_all ? Progress::emptied : Progress::more;
+}
+
+sqs::Outcome<Mover::Progress> Mover::drop_expired(const s3::Outbox& outbox) {
+  const kv::Timestamp horizon = queues_.store.now() - kRetention;
+  TRY(const kv::ScanReply reply,
+      queues_.store.scan_some(first_rows(outbox.rows_before(horizon)), deadline()));
+  kv::Batch batch;
+  for (const kv::ScannedRow& row : reply.rows) {
+    if (row.value.version < horizon.value) remove_once(row, batch);
+  }
+  const std::size_t count = batch.mutations.size();
+  if (count == 0) return Progress::no_destination;
+  TRY(const auto outcome, queues_.store.execute(std::move(batch), deadline()));
+  if (outcome.applied) dropped_.add(count);
+  return Progress::more;
+}
+
+}  // namespace keelson::api::events

@@ -1,0 +1,43 @@
+// PeerVersions: the protocol version that each peer spoke when it was last connected. A feature
+// that all nodes must know stays available while one of them is down.
+#pragma once
+
+#include <algorithm>
+#include <map>
+
+#include "core/raft/raft_node.h"
+#include "core/transport/transport.h"
+
+namespace keelson {
+
+class PeerVersions {
+ public:
+  // The references outlive this object.
+  PeerVersions(const raft::RaftNode& raft, const raft::Transport& transport, NodeId self)
+      : raft_(raft), transport_(transport), self_(self) {
+    for (const NodeId member : members()) note(member);
+  }
+
+  // The node calls this whenever a peer has connected.
+  void note(NodeId peer) {
+    if (const auto version = transport_.version_of(peer)) versions_[peer] = *version;
+  }
+
+  // False if a member is older, or has not been connected since this node started.
+  bool all_speak(std::uint32_t version) {
+    return std::ranges::all_of(members(), [&](NodeId member) {
+      note(member);
+      return member == self_ || versions_[member] >= version;
+    });
+  }
+
+ private:
+  std::vector<NodeId> members() const { return raft_.core(GroupId(0)).configuration().nodes(); }
+
+  const raft::RaftNode& raft_;
+  const raft::Transport& transport_;
+  const NodeId self_;
+  std::map<NodeId, std::uint32_t> versions_;
+};
+
+}  // namespace keelson
