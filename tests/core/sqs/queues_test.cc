@@ -98,7 +98,7 @@ TEST_F(SqsQueuesTest, WhatWouldNotBeKeptIsRefused) {
   EXPECT_EQ(refused("'KmsMasterKeyId':'alias/mine'"), "InvalidAttributeValue");
   EXPECT_EQ(refused("'Policy':'{\\'Statement\\':[{\\'Effect\\':\\'Deny\\'}]}'"),
             "InvalidAttributeValue");
-  EXPECT_EQ(refused("'Policy':'{\\'Statement\\':[{\\'Effect\\':\\'Allow\\'}]}'"), "{}");
+  EXPECT_EQ(refused("'Policy':'{\\'Statement\\':[]}'"), "{}");
   EXPECT_EQ(refused("'RedrivePolicy':'{\\'deadLetterTargetArn\\':\\'arn:aws:sqs:us-east-1:"
                     "000000000000:none\\',\\'maxReceiveCount\\':5}'"),
             "InvalidParameterValueException");

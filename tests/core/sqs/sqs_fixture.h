@@ -129,6 +129,17 @@ class SqsFixture : public AdapterFixture {
   std::string remove(const std::string& queue, const std::string& handle) {
     return ask("DeleteMessage", "{'QueueUrl':'" + queue + "','ReceiptHandle':'" + handle + "'}");
   }
+  // Empties a queue whose messages may be JSON objects, and returns their bodies.
+  std::vector<std::string> take_all(const std::string& queue) {
+    std::vector<std::string> found;
+    for (std::string answer; (answer = receive(queue)).starts_with("{'Messages'");) {
+      remove(queue, value_of(answer, "ReceiptHandle"));
+      std::erase(answer, '\\');
+      const std::size_t from = answer.find("'Body':'") + 8;
+      found.push_back(answer.substr(from, answer.rfind('\'') - from));
+    }
+    return found;
+  }
   std::string hide(const std::string& queue, const std::string& handle, int seconds) {
     return ask("ChangeMessageVisibility", "{'QueueUrl':'" + queue + "','ReceiptHandle':'" + handle +
                                               "','VisibilityTimeout':" + std::to_string(seconds) +
@@ -156,7 +167,9 @@ class SqsFixture : public AdapterFixture {
 
   TimedStore store_{clock_};
   Metrics metrics_;
-  SqsAdapter adapter_{clock_, scheduler_, chance_, store_, nullptr, metrics_, {}};
+  bool is_upgraded_ = true;
+  const Options sqs_options_{.is_upgraded = [this] { return is_upgraded_; }};
+  SqsAdapter adapter_{clock_, scheduler_, chance_, store_, nullptr, metrics_, sqs_options_};
   std::list<Pending> pending_;
   TaskGroup fibers_{scheduler_};
 };
