@@ -1,6 +1,7 @@
 #include "scenarios/catalogue.h"
 
 #include "scenarios/admin_storms.h"
+#include "scenarios/event_storm.h"
 #include "scenarios/stage/canary.h"
 #include "scenarios/deleted_space.h"
 #include "scenarios/disk_storms.h"
@@ -34,6 +35,7 @@ const std::vector<Scenario>& all_scenarios() {
     for (Scenario& scenario : s3_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : dynamodb_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : sqs_storms()) all.push_back(std::move(scenario));
+    all.push_back(event_storm());
     all.push_back(admin_storm());
     all.push_back(canary());
     return all;

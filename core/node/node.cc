@@ -8,8 +8,11 @@
 #include "core/base/check.h"
 #include "core/dynamodb/dynamodb_adapter.h"
 #include "core/dynamodb/janitor.h"
+#include "core/events/destinations.h"
+#include "core/events/mover.h"
 #include "core/node/key_heat.h"
 #include "core/node/node_metrics.h"
+#include "core/node/peer_versions.h"
 #include "core/node/shared_handler.h"
 #include "core/s3/expirer.h"
 #include "core/s3/janitor.h"
@@ -100,6 +103,7 @@ class Node::Adapters : public api::s3::BlobSharing {
            const raft::Transport& transport, kv::StateStore& state, kv::Store& store,
            kv::Coordinator& coordinator, api::Metrics& to_show)
       : credentials(config.credentials),
+        peer_versions(raft, transport, config.node_id),
         s3(env.clock, env.scheduler, env.random, store,
            credentials.empty() ? nullptr : &credentials, options_of_listener(config, env.workers)),
         s3_collector(s3.context(), coordinator,
@@ -122,11 +126,16 @@ class Node::Adapters : public api::s3::BlobSharing {
         sqs(env.clock, env.scheduler, env.random, store,
             credentials.empty() ? nullptr : &credentials, to_show, sqs_options(config)),
         sqs_janitor(sqs.context(), coordinator),
+        event_destinations(sqs.context()),
+        event_mover(sqs.context(), store, coordinator, to_show,
+                    {.may_have = [&](const Bytes& key) { return may_have(coordinator, state, key); }}),
         shared(s3, dynamodb, sqs, config.s3_domains),
         metrics(to_show),
         raft_(raft),
         transport_(transport),
-        self_(config.node_id) {}
+        self_(config.node_id) {
+    s3.send_events_to(event_destinations);
+  }
 
   bool is_known_to_all_nodes() const override {
     return raft_.all_members_speak(GroupId(0), raft::kVersionOfSharedBlobs);
@@ -155,17 +164,19 @@ class Node::Adapters : public api::s3::BlobSharing {
     return options;
   }
 
-  static api::sqs::Options sqs_options(const NodeConfig& config) {
+  api::sqs::Options sqs_options(const NodeConfig& config) {
     const auto self = config.peers.find(config.node_id);
     return {.region = config.region,
             .public_url = config.sqs_public_url,
             .action_time = config.request_timeout,
             .upkeep_interval = 5 * config.dynamodb_upkeep_interval,
             .node = static_cast<std::uint32_t>(std::distance(config.peers.begin(), self)),
-            .nodes = static_cast<std::uint32_t>(config.peers.size())};
+            .nodes = static_cast<std::uint32_t>(config.peers.size()),
+            .is_upgraded = [this] { return peer_versions.all_speak(raft::kVersionOfStreams); }};
   }
 
   api::Credentials credentials;
+  PeerVersions peer_versions;
   api::S3Adapter s3;
   api::s3::Janitor s3_collector;
   api::s3::ClockWatch s3_clocks;
@@ -174,6 +185,8 @@ class Node::Adapters : public api::s3::BlobSharing {
   api::dynamodb::Janitor dynamodb_janitor;
   api::SqsAdapter sqs;
   api::sqs::Janitor sqs_janitor;
+  api::events::Destinations event_destinations;
+  api::events::Mover event_mover;
   SharedHandler shared;
   api::MetricsHandler metrics;
 
@@ -412,6 +425,7 @@ Result<void> Node::open_listeners() {
   adapters_->s3_expirer.start();
   adapters_->dynamodb_janitor.start();
   adapters_->sqs_janitor.start();
+  adapters_->event_mover.start();
   return {};
 }
 
@@ -497,6 +511,7 @@ void Node::drain(Deadline deadline) {
   adapters_->s3_collector.stop();
   adapters_->dynamodb_janitor.stop();
   adapters_->sqs_janitor.stop();
+  adapters_->event_mover.stop();
   coordinator_->stop();
   raft_->stop();
   transport_->stop();
@@ -526,6 +541,7 @@ void Node::on_message(NodeId from, Incarnation incarnation, GroupId group,
 
 void Node::on_connected(NodeId peer) {
   if (raft_ != nullptr) raft_->peer_connected(peer);
+  if (adapters_ != nullptr) adapters_->peer_versions.note(peer);
 }
 
 void Node::on_foreign_peer() {

@@ -118,22 +118,22 @@ Outcome<std::optional<ObjectLock>> asked_lock_of_put(const HttpHeaders& headers)
 }
 
 Outcome<void> lock_new_version(const Context& context, Deadline deadline,
-                               const std::optional<VersioningRecord>& settings,
+                               const VersioningRecord& settings,
                                std::optional<ObjectLock>& lock) {
-  if (!settings || !settings->has_locks) {
+  if (!settings.has_locks) {
     if (lock && *lock != kNoHold) return has_no_locks();
     lock.reset();
     return {};
   }
   const bool has_retention = lock && !lock->mode.empty();
-  if (!has_retention && settings->default_mode.empty()) return {};
+  if (!has_retention && settings.default_mode.empty()) return {};
   TRY(const std::int64_t now_ms, log_time(context, deadline));
   if (has_retention) return lock->until_ms > now_ms ? Outcome<void>() : has_passed();
   if (!lock) lock.emplace();
-  lock->mode = settings->default_mode;
-  lock->until_ms = settings->default_years > 0
-                       ? years_later(now_ms, settings->default_years)
-                       : now_ms + std::int64_t{settings->default_days} * 86'400'000;
+  lock->mode = settings.default_mode;
+  lock->until_ms = settings.default_years > 0
+                       ? years_later(now_ms, settings.default_years)
+                       : now_ms + std::int64_t{settings.default_days} * 86'400'000;
   return {};
 }
 

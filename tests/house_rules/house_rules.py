@@ -31,7 +31,8 @@ RUNTIME = BASE + ["core/runtime"]
 STORE = ["core/kv/store.h", "core/kv/hlc.h", "core/kv/key_range.h", "core/kv/spread.h"]  # What an adapter sees of it.
 ADAPTER = RUNTIME + ["core/digest", "core/http", "core/access", "core/aws"] + STORE
 CORE = RUNTIME + ["core/digest", "core/storage", "core/raft", "core/transport", "core/kv", "core/state", "core/coordinator",
-                  "core/http", "core/access", "core/aws", "core/probe", "core/s3", "core/dynamodb", "core/sqs", "core/node"]
+                  "core/http", "core/access", "core/aws", "core/probe", "core/s3", "core/dynamodb", "core/sqs",
+                  "core/events", "core/node"]
 STAGE = CORE + ["admin", "admin/backup", "sim"]
 # Folder -> folders and files whose headers it may include, itself aside. Every folder is named.
 MAY_INCLUDE = {
@@ -51,6 +52,7 @@ MAY_INCLUDE = {
     "core/s3": ADAPTER,
     "core/dynamodb": ADAPTER,
     "core/sqs": ADAPTER,
+    "core/events": ADAPTER + ["core/s3", "core/sqs"],
     "core/node": CORE,
     "admin": CORE + ["admin/backup"],
     "admin/backup": CORE,
