@@ -41,8 +41,9 @@ void run_s3_events(RunContext& context) {
 
 Scenario event_storm() {
   return {.name = "s3_events",
-          .promise = "Each change of an object becomes one message for each rule that matches, and "
-                     "sequencers give the order of a key's changes.",
+          .promise =
+              "Each change of an object becomes one message for each rule that matches, and "
+              "sequencers give the order of a key's changes.",
           .must_reach = {"s3 events: a put of unknown outcome had an event",
                          "s3 events: a put of unknown outcome had none",
                          "s3 events: a conditional put was refused",

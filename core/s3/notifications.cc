@@ -30,7 +30,9 @@ constexpr std::string_view kEventNames[] = {
     "s3:Replication:OperationMissedThreshold", "s3:Replication:OperationNotTracked",
     "s3:Replication:OperationReplicatedAfterThreshold"};
 
-Refusal bad_event_rule(std::string message) { return {error::invalid_argument, std::move(message)}; }
+Refusal bad_event_rule(std::string message) {
+  return {error::invalid_argument, std::move(message)};
+}
 
 Outcome<void> read_event_name(const XmlElement& element, EventRule& rule) {
   const std::string pattern(without_margins(element.text));

@@ -20,8 +20,9 @@ class EventDestinations {
                               bool must_exist) = 0;
 };
 
-// Both suspend. Errors: NoSuchBucket, InvalidBucketName, those of the store. The PUT also fails with
-// MalformedXML, NotImplemented and the errors of check(). Without `destinations` it takes no rules.
+// Both suspend. Errors: NoSuchBucket, InvalidBucketName, those of the store. The PUT also fails
+// with MalformedXML, NotImplemented and the errors of check(). Without `destinations` it takes no
+// rules.
 Answer get_notification(const Context& context, const Call& call);
 Answer put_notification(const Context& context, const Call& call, EventDestinations* destinations);
 

@@ -31,17 +31,24 @@ std::string_view event_name(const ObjectChange& change) {
                                  : "s3:LifecycleExpiration:Delete";
   }
   switch (change.call->request.operation) {
-    case Operation::put_object: return "s3:ObjectCreated:Put";
-    case Operation::post_object: return "s3:ObjectCreated:Post";
-    case Operation::copy_object: return "s3:ObjectCreated:Copy";
-    case Operation::complete_multipart_upload: return "s3:ObjectCreated:CompleteMultipartUpload";
-    case Operation::put_object_tagging: return "s3:ObjectTagging:Put";
-    case Operation::delete_object_tagging: return "s3:ObjectTagging:Delete";
+    case Operation::put_object:
+      return "s3:ObjectCreated:Put";
+    case Operation::post_object:
+      return "s3:ObjectCreated:Post";
+    case Operation::copy_object:
+      return "s3:ObjectCreated:Copy";
+    case Operation::complete_multipart_upload:
+      return "s3:ObjectCreated:CompleteMultipartUpload";
+    case Operation::put_object_tagging:
+      return "s3:ObjectTagging:Put";
+    case Operation::delete_object_tagging:
+      return "s3:ObjectTagging:Delete";
     case Operation::delete_object:
     case Operation::delete_objects:
       return change.creates_marker ? "s3:ObjectRemoved:DeleteMarkerCreated"
                                    : "s3:ObjectRemoved:Delete";
-    default: return {};
+    default:
+      return {};
   }
 }
 
@@ -119,9 +126,13 @@ kv::KeyRange event_rows(std::string_view bucket) {
   return beginning_with(kv::spread(bucket) + Bytes(kEventRows) + Bytes(bucket) + '/');
 }
 
-Bytes events_in_use_key() { return kv::spread("s3") + "s3/events-in-use"; }
+Bytes events_in_use_key() {
+  return kv::spread("s3") + "s3/events-in-use";
+}
 
-Bytes EventRecord::encode() const { return packed(kEventFormat, event_fields(*this)); }
+Bytes EventRecord::encode() const {
+  return packed(kEventFormat, event_fields(*this));
+}
 
 Result<EventRecord> EventRecord::decode(BytesView bytes) {
   char format = 0;

@@ -59,7 +59,8 @@ Outcome<Queue> queue_with_arn(const Context& context, const Call& call, std::str
 }
 
 // Returns the queues that send their dead letters to `queue`.
-Outcome<std::vector<Queue>> origins_of(const Context& context, const Queue& queue, Deadline deadline) {
+Outcome<std::vector<Queue>> origins_of(const Context& context, const Queue& queue,
+                                       Deadline deadline) {
   std::vector<Queue> origins;
   kv::KeyRange range = queue_records();
   while (range.from < range.to) {

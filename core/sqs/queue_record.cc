@@ -52,14 +52,14 @@ Outcome<Queue> read_record(const json::value& parsed) {
 
 Bytes Queue::encode() const {
   json::object record{{"RecordVersion", kRecordVersion},
-                                      {"QueueName", name},
-                                      {"QueueId", base64_encode(id)},
-                                      {"Content", base64_encode(content)},
-                                      {"Created", created_ms},
-                                      {"Modified", modified_ms},
-                                      {"Purged", purged_ms},
-                                      {"Attributes", record_of_map(attributes)},
-                                      {"Tags", record_of_map(tags)}};
+                      {"QueueName", name},
+                      {"QueueId", base64_encode(id)},
+                      {"Content", base64_encode(content)},
+                      {"Created", created_ms},
+                      {"Modified", modified_ms},
+                      {"Purged", purged_ms},
+                      {"Attributes", record_of_map(attributes)},
+                      {"Tags", record_of_map(tags)}};
   if (enforces_policy) record["EnforcesPolicy"] = true;
   return json::serialize(record);
 }

@@ -23,7 +23,8 @@ class EventReplay {
     for (const EventHistory::Change& change : left_) {
       if (change.outcome != Outcome::ok) continue;
       if (change.name == kDelete && explains({"", change.span})) continue;
-      return Complaint{"missing", "the acknowledged " + change.name + " " + change.id + " has no event"};
+      return Complaint{"missing",
+                       "the acknowledged " + change.name + " " + change.id + " has no event"};
     }
     TRY(check_order());
     for (const EventHistory::Read& read : history_.reads) {
@@ -54,7 +55,8 @@ class EventReplay {
     auto change = find(event.id);
     if (change == left_.end()) change = find("");
     if (change == left_.end()) return Complaint{"surplus", words + " belongs to no change"};
-    EventHistory::Span span{.from = change->id.empty() ? 0 : change->span.from, .to = event.received};
+    EventHistory::Span span{.from = change->id.empty() ? 0 : change->span.from,
+                            .to = event.received};
     if (change->outcome == Outcome::ok) span.to = std::min(span.to, change->span.to);
     steps_.emplace(event.sequencer, Step{event, span});
     left_.erase(change);

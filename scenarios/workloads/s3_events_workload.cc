@@ -18,18 +18,25 @@ constexpr const char* kPutEvent = "ObjectCreated:Put";
 constexpr Duration kDeliveryBound = std::chrono::seconds(10);
 
 // Returns "" if the JSON pointer leads to no text.
-std::string text_at_pointer(const Result<boost::json::value>& document, const std::string& pointer) {
+std::string text_at_pointer(const Result<boost::json::value>& document,
+                            const std::string& pointer) {
   boost::json::error_code error;
-  const boost::json::value* const found = document ? document->find_pointer(pointer, error) : nullptr;
+  const boost::json::value* const found =
+      document ? document->find_pointer(pointer, error) : nullptr;
   return found != nullptr && found->is_string() ? std::string(found->get_string()) : "";
 }
 
-std::string bare_etag(BytesView body) { return S3Client::etag_of(body).substr(1, 32); }
+std::string bare_etag(BytesView body) {
+  return S3Client::etag_of(body).substr(1, 32);
+}
 
 }  // namespace
 
 S3EventsWorkload::S3EventsWorkload(sim::World& world, Report& report)
-    : StagedWorkload(world, {.clients = 4, .interval = std::chrono::milliseconds(80), .patience = std::chrono::seconds(2)},
+    : StagedWorkload(world,
+                     {.clients = 4,
+                      .interval = std::chrono::milliseconds(80),
+                      .patience = std::chrono::seconds(2)},
                      report, "events", "e") {}
 
 S3Told S3EventsWorkload::ask(Client& client, const HttpRequest& request) {
@@ -38,8 +45,8 @@ S3Told S3EventsWorkload::ask(Client& client, const HttpRequest& request) {
 
 AwsJsonAnswer S3EventsWorkload::ask(Client& client, std::string_view action,
                                     const std::string& queue, const std::string& members) {
-  const std::string body = fmt::format(R"({{"{}":"{}",{}}})",
-                                       action == "CreateQueue" ? "QueueName" : "QueueUrl", queue, members);
+  const std::string body = fmt::format(
+      R"({{"{}":"{}",{}}})", action == "CreateQueue" ? "QueueName" : "QueueUrl", queue, members);
   return client.protocol.sqs.ask({.operation = action, .body = body, .may_repeat = true},
                                  options_.patience);
 }
@@ -51,9 +58,11 @@ bool S3EventsWorkload::set_up(Client& client) {
     if (!ask(client, "CreateQueue", queue, attributes).is_done()) return false;
   }
   for (const std::string bucket : kBuckets) {
-    if (ask(client, {"PUT", "/" + bucket}).status != 200 || !put_rules(client, bucket)) return false;
+    if (ask(client, {"PUT", "/" + bucket}).status != 200 || !put_rules(client, bucket))
+      return false;
   }
-  const Bytes enabled = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
+  const Bytes enabled =
+      "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
   return ask(client, {"PUT", "/versioned?versioning", {}, enabled}).status == 200;
 }
 
@@ -169,8 +178,8 @@ bool S3EventsWorkload::drain(Client& client) {
   bool is_empty = true;
   for (const std::string queue : kQueues) {
     while (consume(client, queue)) client.chance.begin_item();
-    const auto answer =
-        api::parse_json(ask(client, "GetQueueAttributes", queue, R"("AttributeNames":["All"])").body);
+    const auto answer = api::parse_json(
+        ask(client, "GetQueueAttributes", queue, R"("AttributeNames":["All"])").body);
     for (const std::string kind : {"", "NotVisible", "Delayed"}) {
       is_empty &= text_at_pointer(answer, "/Attributes/ApproximateNumberOfMessages" + kind) == "0";
     }

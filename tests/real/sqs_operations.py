@@ -188,6 +188,7 @@ class Operations:
             "Condition": {"Bool": {"aws:SecureTransport": "false"}}}]})
         self.ask("SetQueueAttributes", QueueUrl=queue, Attributes={"Policy": policy})
         demand_equal(json.loads(self.attributes(queue)["Policy"]), json.loads(policy))
+        self.ask("SetQueueAttributes", QueueUrl=queue, Attributes={"Policy": ""})  # It would deny the clean-up.
 
     def op_a_policy_is_cleared_by_nothing(self):
         policy = json.dumps({"Version": "2012-10-17", "Statement": [

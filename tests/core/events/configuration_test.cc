@@ -46,7 +46,8 @@ TEST_F(EventConfigurationTest, RulesAreReadBackAndEachQueueGetsOneTestMessage) {
   const HttpResponse answer = configure(rule("jobs", "s3:*", tag("Id", "mine")) + odd);
   const std::string kept = ask_s3("GET", "/bucket?notification").body;
   EXPECT_THAT(kept, HasSubstr("<Id>mine</Id><Queue>arn:aws:sqs:us-east-1:000000000000:jobs<"));
-  EXPECT_THAT(kept, testing::ContainsRegex("<Id>[0-9a-f]{32}</Id>.*>s3:ObjectRestore:.<.*>Suffix<"));
+  EXPECT_THAT(kept,
+              testing::ContainsRegex("<Id>[0-9a-f]{32}</Id>.*>s3:ObjectRestore:.<.*>Suffix<"));
   EXPECT_EQ(take_all("jobs"),
             Texts{"{'Service':'Amazon S3','Event':'s3:TestEvent','Time':'2023-11-14T22:13:20.000Z',"
                   "'Bucket':'bucket','RequestId':'" +

@@ -25,7 +25,9 @@ class EventsFixture : public sqs::SqsFixture {
     request.peer = "192.0.2.7:1234";
     return on_fiber([&] { return s3_.handle(request, Deadline::in(clock_, kLimit)); });
   }
-  void put(const std::string& key) { EXPECT_EQ(ask_s3("PUT", "/bucket/" + key, "abc").status, 200); }
+  void put(const std::string& key) {
+    EXPECT_EQ(ask_s3("PUT", "/bucket/" + key, "abc").status, 200);
+  }
 
   static std::string tag(const std::string& name, const std::string& text) {
     return "<" + name + ">" + text + "</" + name + ">";
@@ -50,7 +52,8 @@ class EventsFixture : public sqs::SqsFixture {
   // Takes all events out of the queue, each as "ObjectCreated:Put key".
   Texts events(const std::string& queue = "jobs") {
     Texts found = take_all(queue);
-    for (std::string& body : found) body = value_of(body, "eventName") + " " + value_of(body, "key");
+    for (std::string& body : found)
+      body = value_of(body, "eventName") + " " + value_of(body, "key");
     return found;
   }
   std::size_t rows_with(std::string_view text) const {

@@ -32,7 +32,8 @@ TEST_F(EventsTest, TheMessageHasTheFormatOfAws) {
       "'eventTime':'2023-11-14T22:13:20.000Z','eventName':'ObjectCreated:Put',"
       "'userIdentity':{'principalId':'000000000000'},"
       "'requestParameters':{'sourceIPAddress':'192.0.2.7'},'responseElements':{"
-      "'x-amz-request-id':'" + std::string(answer.headers.get("x-amz-request-id")) +
+      "'x-amz-request-id':'" +
+      std::string(answer.headers.get("x-amz-request-id")) +
       "','x-amz-id-2':'keelson'},'s3':{'s3SchemaVersion':'1.0','configurationId':'all',"
       "'bucket':{'name':'bucket','ownerIdentity':{'principalId':'keelson'},"
       "'arn':'arn:aws:s3:::bucket'},'object':{'key':'in/a+b%2B%C3%A4%2520.jpg','size':3,"
@@ -42,8 +43,9 @@ TEST_F(EventsTest, TheMessageHasTheFormatOfAws) {
 }
 
 TEST_F(EventsTest, EachChangeHasItsEventAndNothingElseHasOne) {
-  const std::string list = tag("Delete", tag("Object", tag("Key", "b")) + tag("Object", tag("Key", "b")) +
-                                             tag("Object", tag("Key", "none")));
+  const std::string list =
+      tag("Delete", tag("Object", tag("Key", "b")) + tag("Object", tag("Key", "b")) +
+                        tag("Object", tag("Key", "none")));
   const struct {
     std::string method, target;
     Texts expected;
@@ -59,7 +61,11 @@ TEST_F(EventsTest, EachChangeHasItsEventAndNothingElseHasOne) {
       {"POST", "/a?uploads", {}},
       {"DELETE", "/a", {"ObjectRemoved:Delete a"}},
       {"DELETE", "/a", {}},
-      {"POST", "?delete", {"ObjectRemoved:Delete b"}, list, {{"Content-MD5", base64_encode(md5(list))}}},
+      {"POST",
+       "?delete",
+       {"ObjectRemoved:Delete b"},
+       list,
+       {{"Content-MD5", base64_encode(md5(list))}}},
   };
   for (const auto& row : table) {
     const int status = ask_s3(row.method, "/bucket" + row.target, row.body, row.headers).status;

@@ -30,6 +30,7 @@ class SqsRightsTest : public SqsFixture {
   }
   // Makes a user whose policy has one Allow.
   access::AccessKey user(const std::string& rights) {
+    advance(std::chrono::seconds(1));  // The fake chance repeats key ids, and nodes cache keys.
     const std::string name = "user" + std::to_string(++users_made_);
     const std::string policy = quoted("{'Statement':{'Effect':'Allow'," + rights + "}}");
     return on_fiber([&] {
@@ -65,19 +66,36 @@ TEST_F(SqsRightsTest, EachActionNeedsItsRightAndNoOther) {
   give_q_dead_letters();
   post("q", "x");
   const std::string handle = value_of(receive("q"), "ReceiptHandle");
-  const std::string entry = "'Id':'a','MessageBody':'x','VisibilityTimeout':9,'ReceiptHandle':'" + handle + "'";
+  const std::string entry =
+      "'Id':'a','MessageBody':'x','VisibilityTimeout':9,'ReceiptHandle':'" + handle + "'";
   const std::string source = "'SourceArn':'" + arn("q") + "'";
   const std::string task = value_of(ask("StartMessageMoveTask", "{" + source + "}"), "TaskHandle");
   const std::string members =
       entry + ",'Entries':[{" + entry + "}]," + source + ",'TaskHandle':'" + task +
       "','QueueUrl':'q','QueueName':'q','Label':'l','AWSAccountIds':['111111111111'],"
       "'Actions':['*'],'Attributes':{'DelaySeconds':'0'},'TagKeys':['a']";
-  for (const std::string action :
-       {"AddPermission", "RemovePermission", "CancelMessageMoveTask", "ChangeMessageVisibility",
-        "ChangeMessageVisibilityBatch", "DeleteMessage", "DeleteMessageBatch", "GetQueueAttributes",
-        "GetQueueUrl", "ListDeadLetterSourceQueues", "ListMessageMoveTasks", "ListQueueTags",
-        "ListQueues", "SendMessage", "SendMessageBatch", "ReceiveMessage", "SetQueueAttributes",
-        "TagQueue", "UntagQueue", "PurgeQueue", "DeleteQueue", "CreateQueue"}) {
+  for (const std::string action : {"AddPermission",
+                                   "RemovePermission",
+                                   "CancelMessageMoveTask",
+                                   "ChangeMessageVisibility",
+                                   "ChangeMessageVisibilityBatch",
+                                   "DeleteMessage",
+                                   "DeleteMessageBatch",
+                                   "GetQueueAttributes",
+                                   "GetQueueUrl",
+                                   "ListDeadLetterSourceQueues",
+                                   "ListMessageMoveTasks",
+                                   "ListQueueTags",
+                                   "ListQueues",
+                                   "SendMessage",
+                                   "SendMessageBatch",
+                                   "ReceiveMessage",
+                                   "SetQueueAttributes",
+                                   "TagQueue",
+                                   "UntagQueue",
+                                   "PurgeQueue",
+                                   "DeleteQueue",
+                                   "CreateQueue"}) {
     const std::string request = members + (action == "TagQueue" ? ",'Tags':{'a':'b'}" : "");
     const std::string right = "'sqs:" + action.substr(0, action.find("Batch")) + "'";
     const std::string resource = ",'Resource':'" + arn(action == "ListQueues" ? "*" : "q") + "'";
@@ -85,7 +103,9 @@ TEST_F(SqsRightsTest, EachActionNeedsItsRightAndNoOther) {
          {access::AccessKey(), user("'NotAction':" + right + resource),
           user("'Action':'*','Resource':'" + arn("origin") + "'")}) {
       store_.batches = 0;
-      EXPECT_EQ(ask_as(key, action, request).status, 403) << action;
+      EXPECT_THAT(text_of(ask_as(key, action, request)),
+                  testing::StartsWith(key.id.empty() ? "MissingAuthentication" : "AccessDenied"))
+          << action;
       EXPECT_EQ(store_.batches, 0U) << action;
     }
     const HttpResponse allowed = ask_as(user("'Action':" + right + resource), action, request);
@@ -96,14 +116,17 @@ TEST_F(SqsRightsTest, EachActionNeedsItsRightAndNoOther) {
 TEST_F(SqsRightsTest, AMoveTaskNeedsTheRightsOfWhatItDoes) {
   give_q_dead_letters();
   const std::string source = "'SourceArn':'" + arn("q") + "'";
-  for (const std::string right : {"StartMessageMoveTask", "ReceiveMessage", "DeleteMessage", "SendMessage"}) {
+  for (const std::string right :
+       {"StartMessageMoveTask", "ReceiveMessage", "DeleteMessage", "SendMessage"}) {
     const auto key = user("'NotAction':'sqs:" + right + "','Resource':'*'");
-    for (const std::string& request : {source, source + ",'DestinationArn':'" + arn("origin") + "'"}) {
+    for (const std::string& request :
+         {source, source + ",'DestinationArn':'" + arn("origin") + "'"}) {
       EXPECT_THAT(ask_as(key, "StartMessageMoveTask", request).body,
                   testing::HasSubstr("is not authorized to perform: sqs:" + right));
     }
   }
-  EXPECT_EQ(ask_as(user("'Action':'*','Resource':'*'"), "StartMessageMoveTask", source).status, 200);
+  EXPECT_EQ(ask_as(user("'Action':'*','Resource':'*'"), "StartMessageMoveTask", source).status,
+            200);
 }
 
 TEST_F(SqsRightsTest, RightsAreCheckedBeforeExistence) {
@@ -129,13 +152,15 @@ TEST_F(SqsRightsTest, APolicyBindsTheNextRequestOnANodeThatHasCachedTheQueue) {
 }
 
 TEST_F(SqsRightsTest, APolicyCanDemandTlsButCannotLockRootOut) {
-  set_policy("'Effect':'Deny','Principal':'*','Action':'sqs:*',"
-             "'Condition':{'Bool':{'aws:SecureTransport':'false'}}");
+  set_policy(
+      "'Effect':'Deny','Principal':'*','Action':'sqs:*',"
+      "'Condition':{'Bool':{'aws:SecureTransport':'false'}}");
   is_secure_ = true;
   EXPECT_THAT(ask_as(root_, "GetQueueUrl", "'QueueName':'q'").body, testing::HasSubstr("https://"));
   is_secure_ = false;
   EXPECT_EQ(ask_as(root_, "SendMessage", kSend).status, 403);
-  EXPECT_EQ(ask_as(root_, "SetQueueAttributes", "'QueueUrl':'q','Attributes':{'Policy':''}").status, 200);
+  EXPECT_EQ(ask_as(root_, "SetQueueAttributes", "'QueueUrl':'q','Attributes':{'Policy':''}").status,
+            200);
   EXPECT_EQ(ask_as(root_, "SendMessage", kSend).status, 200);
 }
 
@@ -148,7 +173,9 @@ TEST_F(SqsRightsTest, ThePolicyOfAnEarlierReleaseHasNoEffectUntilItIsSetAgain) {
     old.attributes["Policy"] = quoted("{'Statement':[{" + statement + "}]}");
     record = old.encode();
     create("q", policy_attribute(statement));  // Programs do this at each start.
-    EXPECT_EQ(ask("AddPermission", "{'QueueUrl':'q','Label':'l','AWSAccountIds':['1'],'Actions':['*']}"), "{}");
+    EXPECT_EQ(
+        ask("AddPermission", "{'QueueUrl':'q','Label':'l','AWSAccountIds':['1'],'Actions':['*']}"),
+        "{}");
     EXPECT_EQ(ask_as(root_, "SendMessage", kSend).status, 200);
     EXPECT_THAT(ask_as({}, "SendMessage", kSend).body, testing::HasSubstr("MissingAuthentication"));
   }
