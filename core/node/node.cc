@@ -121,14 +121,15 @@ class Node::Adapters : public api::s3::BlobSharing {
                   .upkeep_interval = config.dynamodb_upkeep_interval,
                   .sweep_interval = config.dynamodb_sweep_interval},
                  {config.cluster_id,
-                  [this] { return raft_.all_members_speak(GroupId(0), raft::kVersionOfStreams); }}),
+                  [this] { return peer_versions.all_speak(raft::kVersionOfStreams); }}),
         dynamodb_janitor(dynamodb.context(), coordinator),
         sqs(env.clock, env.scheduler, env.random, store,
             credentials.empty() ? nullptr : &credentials, to_show, sqs_options(config)),
         sqs_janitor(sqs.context(), coordinator),
         event_destinations(sqs.context()),
-        event_mover(sqs.context(), store, coordinator, to_show,
-                    {.may_have = [&](const Bytes& key) { return may_have(coordinator, state, key); }}),
+        event_mover(
+            sqs.context(), store, coordinator, to_show,
+            {.may_have = [&](const Bytes& key) { return may_have(coordinator, state, key); }}),
         shared(s3, dynamodb, sqs, config.s3_domains),
         metrics(to_show),
         raft_(raft),
@@ -506,12 +507,12 @@ void Node::drain(Deadline deadline) {
   hand_leadership_over(deadline);  // What it was elected for meanwhile.
   adapters_->sqs.end_waits();
   listeners_->drain(deadline);
+  adapters_->event_mover.stop();
   adapters_->s3_expirer.stop();
   adapters_->s3_clocks.stop();
   adapters_->s3_collector.stop();
   adapters_->dynamodb_janitor.stop();
   adapters_->sqs_janitor.stop();
-  adapters_->event_mover.stop();
   coordinator_->stop();
   raft_->stop();
   transport_->stop();
