@@ -56,7 +56,8 @@ AdminApi::AdminApi(const AdminGround& ground, AdminSettings settings)
           [this](const api::HttpRequest& request, const Caller& caller, std::string_view endpoint,
                  Deadline deadline) { return answer(request, caller, endpoint, deadline); }),
       heat_(ground.clock, ground.heat, ground.view, peers_, ground.store),
-      buckets_(ground.clock, ground.scheduler, ground.random, ground.store, std::move(settings.s3)),
+      buckets_(ground.clock, ground.scheduler, ground.random, ground.store, std::move(settings.s3),
+               settings.checks_signatures),
       tables_(ground.clock, ground.scheduler, ground.random, ground.store,
               std::move(settings.region)),
       queues_(ground.store, ground.queues),
@@ -78,7 +79,8 @@ std::size_t AdminApi::body_limit(const api::HttpRequest& head, std::string_view 
   const auto queue = behind_endpoint(endpoint, kQueues);
   const bool is_item = table && table->find("/items/") != std::string_view::npos;
   const bool is_message = queue && queue->ends_with("/messages");
-  return is_item || is_message ? kContentBodyMax : kSmallBodyMax;
+  const bool is_key_list = behind_endpoint(endpoint, kBuckets) && endpoint.ends_with("/deletions");
+  return is_item || is_message || is_key_list ? kContentBodyMax : kSmallBodyMax;
 }
 
 api::HttpResponse AdminApi::handle(const api::HttpRequest& request, std::string_view endpoint,

@@ -59,6 +59,7 @@ struct AdminSettings {
   bool insecure_cookies = false;
   api::s3::Options s3 = {};  // As the S3 listener has them.
   std::string region = "us-east-1";
+  bool checks_signatures = true;  // False if the S3 listener runs without credentials.
 };
 
 class AdminApi {

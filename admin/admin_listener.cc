@@ -62,8 +62,7 @@ api::HttpResponse AdminListener::handle_console(const api::HttpRequest& request,
   TRY(expect_method(request, {"GET", "HEAD"}, "only GET or HEAD supported"));
   if (console_ == nullptr) return not_found();
   if (!is_at_or_below(path, kAssets)) return serve_index(console_->index());
-  const StaticFile* file = console_->find(path.substr(kRoot.size() + 1));
-  return file != nullptr ? serve_file(*file, request) : not_found();
+  return console_->serve(path.substr(kRoot.size() + 1), request);
 }
 
 bool AdminListener::streams_body(const api::HttpRequest& head) const {

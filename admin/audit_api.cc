@@ -31,6 +31,7 @@ json::object record_entry(const AuditRecord& record, const std::string& node) {
       {"status", record.status},
       {"from", record.from},
       {"ms", std::chrono::duration_cast<std::chrono::milliseconds>(record.took).count()}};
+  if (!record.target.empty()) entry["target"] = record.target;
   if (!record.request_id.empty()) entry["id"] = record.request_id;
   if (!record.forwarded_from.empty()) entry["forwarded_from"] = record.forwarded_from;
   return entry;
@@ -83,6 +84,7 @@ std::string AuditApi::select(std::string_view query) const {
   const api::HttpRequest asked = with_query(query);
   const std::string who = query_value(asked, "who");
   const std::string operation = query_value(asked, "operation");
+  const std::string name = api::to_lower(query_value(asked, "name"));
   const std::string after = query_value(asked, "after");
   const std::string before = query_value(asked, "before");
   const auto page = PageRequest::of(asked, kRecordsOnPage, kRecordsOnPageMax);
@@ -95,6 +97,7 @@ std::string AuditApi::select(std::string_view query) const {
     const std::string done = record->method + ' ' + record->path;
     if (!who.empty() && record->who != who) continue;
     if (done.find(operation) == std::string::npos) continue;
+    if (api::to_lower(record->target).find(name) == std::string::npos) continue;
     if (at <= after || (!before.empty() && at >= before)) continue;
     found.push_back(record_entry(*record, node));
   }

@@ -1,6 +1,7 @@
 // AuditApi: GET /admin/api/v1/audit, the latest records of all nodes, the newest first.
 //
-//   {records:[{at, node, who, role, method, path, status, from, ms, id?, forwarded_from?}],
+//   {records:[{at, node, who, role, method, path, status, from, ms, target?, id?,
+//   forwarded_from?}],
 //    silent:[NODE]}
 //
 // Of a request that was forwarded two nodes have a record; the one of the node that has carried it
@@ -8,6 +9,7 @@
 //
 // ?who is a whole name, ?operation a part of "METHOD PATH"; ?after and ?before are times as `at`
 // has them; ?limit is 100, at most 1000. The nodes that did not answer are `silent`.
+// ?name is a part of `target` (audit_target.h); the case of ASCII letters does not matter.
 #pragma once
 
 #include <string>

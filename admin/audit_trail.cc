@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "admin/audit_target.h"
 #include "admin/session_token.h"
 
 namespace keelson::admin {
@@ -58,7 +59,8 @@ void AuditTrail::add(const api::HttpRequest& request, const Caller& caller, int 
        .from = request.peer,
        .took = clock_.now() - begun,
        .forwarded_from = caller.forwarded_from,
-       .request_id = caller.request_id});
+       .request_id = caller.request_id,
+       .target = audit_target(request)});
 }
 
 }  // namespace keelson::admin

@@ -24,6 +24,7 @@ struct AuditRecord {
   Duration took{};
   std::string forwarded_from = {};  // "n2", or empty.
   std::string request_id = {};      // The same in the records that several nodes have of it.
+  std::string target = {};          // See audit_target.h.
 };
 
 class AuditTrail {

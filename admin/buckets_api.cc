@@ -1,14 +1,14 @@
 // Tested by tests/admin/buckets_api_test.cc.
 #include "admin/buckets_api.h"
 
-#include <algorithm>
 #include <boost/json.hpp>
-#include <charconv>
 
-#include "admin/base64url.h"
+#include "admin/bucket_settings.h"
 #include "admin/catalogue.h"
 #include "admin/data_request.h"
 #include "admin/json_body.h"
+#include "admin/object_actions.h"
+#include "admin/object_links.h"
 #include "core/http/date.h"
 #include "core/http/xml.h"
 #include "core/s3/records.h"
@@ -21,56 +21,6 @@ namespace {
 
 constexpr std::size_t kObjectsOnPage = 100;
 constexpr std::size_t kObjectsOnPageMax = 1000;
-
-bool is_good(const api::HttpResponse& response) {
-  return response.status / 100 == 2;
-}
-
-// A refusal of S3, in this API's words.
-api::HttpResponse explain_s3(const api::HttpResponse& refused) {
-  const auto document = api::parse_xml(refused.body);
-  const std::string code(document ? document->get("Code") : "");
-  const std::string message(document ? document->get("Message") : "");
-  if (refused.status == 503 || refused.status == 500) {
-    return leader_unavailable(message, refused.headers.get("x-keelson-outcome") == "unknown");
-  }
-  if (code == "BucketNotEmpty") return api::json_error(409, "bucket_not_empty", message);
-  if (code == "BucketAlreadyOwnedByYou") return api::json_error(409, "already_exists", message);
-  if (refused.status == 404) return api::json_error(404, "not_found", message);
-  if (refused.status == 409) return api::json_error(409, "conflict", message);
-  if (refused.status == 416) return api::json_error(416, "range_not_satisfiable", message);
-  if (refused.status == 412) return api::json_error(412, "precondition_failed", message);
-  return invalid_request(message);
-}
-
-std::string target_of(const std::string& bucket, std::string_view key = {}) {
-  return '/' + api::percent_encode(bucket) +
-         (key.empty() ? "" : '/' + api::percent_encode(key, /*keep_slash=*/true));
-}
-
-std::uint64_t size_of(std::string_view text) {
-  std::uint64_t size = 0;
-  std::from_chars(text.data(), text.data() + text.size(), size);
-  return size;
-}
-
-// Names come encoded as in a form, as XML has no way to write every character.
-std::string decoded(std::string_view name) {
-  std::string spaced(name);
-  std::replace(spaced.begin(), spaced.end(), '+', ' ');
-  return api::percent_decode(spaced).value_or(std::string(name));
-}
-
-json::object object_entry(const api::XmlElement& element) {
-  const std::string key = decoded(element.get("Key"));
-  std::string_view etag = element.get("ETag");
-  if (etag.size() >= 2 && etag.front() == '"') etag = etag.substr(1, etag.size() - 2);
-  return {{"key", key},
-          {"id", base64url_encode(key)},
-          {"size", size_of(element.get("Size"))},
-          {"modified_at", element.get("LastModified")},
-          {"etag", etag}};
-}
 
 // A file that somebody has put there must not act in the console's name, whatever it is.
 void make_harmless(api::HttpResponse& response, std::string_view key) {
@@ -91,19 +41,6 @@ api::S3Adapter& BucketsApi::s3() {
   return *s3_;
 }
 
-OrRefusal<Bytes> BucketsApi::ask_s3(std::string method, const std::string& target,
-                                    Deadline deadline, api::HttpHeaders headers) {
-  api::HttpRequest request;
-  request.method = std::move(method);
-  request.set_target(target);
-  request.headers = std::move(headers);
-  request.headers.add("Content-Length", "0");
-  request.arrived = clock_.now();
-  api::HttpResponse answer = s3().handle(request, deadline);
-  if (!is_good(answer)) return explain_s3(answer);
-  return std::move(answer.body);
-}
-
 bool BucketsApi::is_upload(std::string_view method, std::string_view rest) {
   const std::vector<std::string> segments = segments_of(rest);
   return method == "PUT" && segments.size() == 4 && segments[2] == "objects";
@@ -111,13 +48,29 @@ bool BucketsApi::is_upload(std::string_view method, std::string_view rest) {
 
 api::HttpResponse BucketsApi::handle(const api::HttpRequest& request, const Caller& caller,
                                      std::string_view rest, Deadline deadline) {
-  TRY(const NamedPath path, NamedPath::of(rest, {"acl", "objects", "objects/"}));
+  TRY(const NamedPath path,
+      NamedPath::of(rest, {"acl", "objects", "objects/", "settings", "versioning", "lock", "rules",
+                           "rules/", "deletions", "versions", "versions/", "locks/", "links/"}));
   TRY(expect_allowed(request, caller));
   if (path.name.empty()) return buckets(request, deadline);
   if (path.part.empty()) return bucket(request, path.name, deadline);
   if (path.part == "acl") return set_acl(request, path.name, deadline);
-  if (!path.id) return objects(request, path.name, deadline);
-  return object(request, path.name, *path.id, deadline);
+  if (path.part == "objects") {
+    return path.id ? object(request, path.name, *path.id, deadline)
+                   : objects(request, path.name, deadline);
+  }
+  const BucketCall call{s3(), request, path.name, deadline};
+  if (path.part == "settings") return describe_settings(call);
+  if (path.part == "versioning") return set_versioning(call);
+  if (path.part == "lock") return set_default_lock(call);
+  if (path.part == "rules") return path.id ? remove_rule(call, *path.id) : add_rule(call);
+  if (path.part == "deletions") return delete_many(call);
+  if (!path.id) return list_versions(call);
+  TRY(const std::string key, object_key_of(*path.id));
+  if (path.part == "versions") return restore_version(call, key);
+  if (path.part == "locks") return object_lock(call, key);
+  access::Users users(clock_, random_, store_);
+  return make_link(call, key, checks_signatures_ ? &users : nullptr);
 }
 
 api::HttpResponse BucketsApi::buckets(const api::HttpRequest& request, Deadline deadline) {
@@ -141,7 +94,7 @@ api::HttpResponse BucketsApi::create(const api::HttpRequest& request, Deadline d
   if (s3().context().store.find_bucket(name, deadline)) {
     return api::json_error(409, "already_exists", "there is a bucket of this name");
   }
-  TRY(ask_s3("PUT", target_of(name), deadline, {{"x-amz-acl", acl}}));
+  TRY(ask_s3(s3(), {"PUT", target_of(name), {{"x-amz-acl", acl}}}, deadline));
   return json_answer(201, json::object{{"name", name}, {"acl", acl}});
 }
 
@@ -149,7 +102,7 @@ api::HttpResponse BucketsApi::bucket(const api::HttpRequest& request, const std:
                                      Deadline deadline) {
   TRY(expect_method(request, {"GET", "HEAD", "DELETE"}));
   if (!is_read(request)) {
-    TRY(ask_s3("DELETE", target_of(name), deadline));
+    TRY(ask_s3(s3(), {"DELETE", target_of(name)}, deadline));
     return no_content();
   }
   const auto found = s3().context().store.find_bucket(name, deadline);
@@ -171,7 +124,7 @@ api::HttpResponse BucketsApi::set_acl(const api::HttpRequest& request, const std
   TRY(expect_method(request, {"PUT"}));
   TRY(const JsonBody body, JsonBody::of(request, {"acl"}));
   TRY(const std::string acl, body.text("acl"));
-  TRY(ask_s3("PUT", target_of(name) + "?acl", deadline, {{"x-amz-acl", acl}}));
+  TRY(ask_s3(s3(), {"PUT", target_of(name) + "?acl", {{"x-amz-acl", acl}}}, deadline));
   return no_content();
 }
 
@@ -188,33 +141,21 @@ api::HttpResponse BucketsApi::objects(const api::HttpRequest& request, const std
   if (!page.next_token.empty()) {
     target += "&continuation-token=" + api::percent_encode(page.next_token);
   }
-  TRY(const Bytes listed, ask_s3("GET", target, deadline));
-  const auto document = api::parse_xml(listed);
-  CHECK(document.has_value());
-  json::array found;
-  json::array prefixes;
-  for (const api::XmlElement& each : document->children) {
-    if (each.name == "Contents") found.push_back(object_entry(each));
-    if (each.name == "CommonPrefixes")
-      prefixes.push_back(json::string(decoded(each.get("Prefix"))));
-  }
-  json::object answer{{"objects", std::move(found)}, {"prefixes", std::move(prefixes)}};
-  const std::string_view token = document->get("NextContinuationToken");
+  TRY(const S3Answer listed, ask_s3(s3(), {"GET", target}, deadline));
+  json::object answer = listing_of(listed.document);
+  const std::string_view token = listed.document.get("NextContinuationToken");
   if (!token.empty()) answer["next_token"] = token;
   return json_answer(200, answer);
 }
 
 api::HttpResponse BucketsApi::object(const api::HttpRequest& request, const std::string& name,
                                      std::string_view id, Deadline deadline) {
-  const auto key = base64url_decode(id);
-  if (!key || key->empty()) {
-    return api::json_error(400, "invalid_path", "an object is named by its key in base64url");
-  }
+  TRY(const std::string key, object_key_of(id));
   TRY(expect_method(request, {"GET", "HEAD", "PUT", "DELETE"}));
   // The request as a client of S3 would have sent it; what is about this API stays behind.
   api::HttpRequest asked;
   asked.method = request.method;
-  asked.set_target(target_of(name, *key));
+  asked.set_target(with_version(target_of(name, key), query_value(request, "version")));
   for (const char* const header : {"Content-Length", "Transfer-Encoding", "Content-Type", "Range",
                                    "If-Match", "If-None-Match", "If-Range"}) {
     if (const std::string* const value = request.headers.find(header)) {
@@ -227,9 +168,9 @@ api::HttpResponse BucketsApi::object(const api::HttpRequest& request, const std:
   asked.arrived = request.arrived;
   api::HttpResponse answer = s3().handle(asked, deadline);
   if (answer.status == 304) return answer;
-  if (!is_good(answer)) return explain_s3(answer);
+  if (answer.status / 100 != 2) return explain_s3(answer);
   if (!is_read(request)) return no_content();
-  make_harmless(answer, *key);
+  make_harmless(answer, key);
   return answer;
 }
 

@@ -13,7 +13,8 @@
 //   PUT    /{b}/objects/{id}         the body is the object -> 204; it is not held in memory
 //   DELETE /{b}/objects/{id}         204
 //
-// An object's id is its key in base64url, which has no slash.
+// An object's id is its key in base64url, which has no slash; ?version names one of its versions.
+// More routes are in bucket_settings.h, object_actions.h and object_links.h.
 #pragma once
 
 #include <memory>
@@ -28,12 +29,13 @@ class BucketsApi {
  public:
   // The references outlive this object.
   BucketsApi(const Clock& clock, Scheduler& scheduler, RandomSource& random, kv::Store& store,
-             api::s3::Options options)
+             api::s3::Options options, bool checks_signatures)
       : clock_(clock),
         scheduler_(scheduler),
         random_(random),
         store_(store),
-        options_(std::move(options)) {}
+        options_(std::move(options)),
+        checks_signatures_(checks_signatures) {}
 
   // `rest` is the path behind "/admin/api/v1/s3/buckets": empty, or with its slash.
   api::HttpResponse handle(const api::HttpRequest& request, const Caller& caller,
@@ -54,9 +56,6 @@ class BucketsApi {
                             Deadline deadline);
   api::HttpResponse object(const api::HttpRequest& request, const std::string& name,
                            std::string_view id, Deadline deadline);
-  // The body of what S3 answers; `headers` besides those that it needs.
-  OrRefusal<Bytes> ask_s3(std::string method, const std::string& target, Deadline deadline,
-                          api::HttpHeaders headers = {});
   api::S3Adapter& s3();
 
   const Clock& clock_;
@@ -64,6 +63,7 @@ class BucketsApi {
   RandomSource& random_;
   kv::Store& store_;
   const api::s3::Options options_;
+  const bool checks_signatures_;
   std::unique_ptr<api::S3Adapter> s3_;  // Made when somebody asks for the first time.
 };
 

@@ -34,7 +34,8 @@ bool is_for_leader(const api::HttpRequest& request, std::string_view endpoint) {
       path[0] == "dynamo" || path[0] == "s3" || path[0] == "sqs" || path[0] == "users";
   if (!is_data) return false;
   if (!is_read(request)) return true;
-  return path.size() > 3 && (path[3] == "items" || path[3] == "objects" || path[3] == "messages");
+  return path.size() > 3 && (path[3] == "items" || path[3] == "objects" || path[3] == "versions" ||
+                             path[3] == "messages");
 }
 
 // Tells a write from others, wherever it arrives; an object that is uploaded is not read for that.

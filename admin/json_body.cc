@@ -68,6 +68,21 @@ OrRefusal<std::string> JsonBody::text_or(std::string_view name, std::string_view
   return find(name) == nullptr ? OrRefusal<std::string>(std::string(otherwise)) : text(name);
 }
 
+OrRefusal<bool> JsonBody::flag(std::string_view name) const {
+  const json::value* const value = find(name);
+  if (value == nullptr || !value->is_bool()) return bad_field(name, "must be true or false");
+  return value->get_bool();
+}
+
+OrRefusal<int> JsonBody::count(std::string_view name, int most) const {
+  const json::value* const value = find(name);
+  if (value == nullptr) return 0;
+  if (!value->is_int64() || value->get_int64() < 1 || value->get_int64() > most) {
+    return bad_field(name, fmt::format("must be a whole number from 1 to {}", most));
+  }
+  return static_cast<int>(value->get_int64());
+}
+
 OrRefusal<const json::object*> JsonBody::object(std::string_view name) const {
   const json::value* const value = find(name);
   if (value != nullptr && !value->is_object()) return bad_field(name, "must be an object");

@@ -33,6 +33,9 @@ class JsonBody {
   OrRefusal<std::string> text(std::string_view name) const;
   // The same, or `otherwise` where the field is missing.
   OrRefusal<std::string> text_or(std::string_view name, std::string_view otherwise) const;
+  OrRefusal<bool> flag(std::string_view name) const;
+  // Returns a whole number from 1 to `most`, or 0 if the field is missing.
+  OrRefusal<int> count(std::string_view name, int most) const;
   // An object, or nullptr where the field is missing.
   OrRefusal<const boost::json::object*> object(std::string_view name) const;
 

@@ -14,6 +14,8 @@
 #include "core/sqs/queue_counts.h"
 #include "core/sqs/queue_keys.h"
 #include "core/sqs/queues.h"
+#include "core/sqs/receipts.h"
+#include "core/sqs/receives.h"
 #include "core/sqs/sends.h"
 
 namespace keelson::admin {
@@ -27,6 +29,7 @@ constexpr std::size_t kMessagesOnPage = 20;
 constexpr std::size_t kMessagesOnPageMax = 100;
 constexpr std::size_t kBodyShownMax = 16 << 10;
 constexpr int kSourcesShownMax = 100;
+constexpr int kReceiptSeconds = 120;
 
 // A refusal of SQS, in this API's words.
 api::HttpResponse explain_sqs(const sqs::Refusal& refusal) {
@@ -121,13 +124,16 @@ OrRefusal<sqs::Queue> QueuesApi::find(const std::string& name, Deadline deadline
 
 api::HttpResponse QueuesApi::handle(const api::HttpRequest& request, const Caller& caller,
                                     std::string_view rest, Deadline deadline) {
-  TRY(const NamedPath path, NamedPath::of(rest, {"attributes", "messages", "redrive"}));
+  TRY(const NamedPath path,
+      NamedPath::of(rest, {"attributes", "messages", "redrive", "receipts", "receipts/"}));
   if (queues_ == nullptr) return api::json_error(404, "not_found", "this node has no queues");
   TRY(expect_allowed(request, caller));
   if (path.name.empty()) return queues(request, deadline);
   if (path.part.empty()) return queue(request, path.name, deadline);
   if (path.part == "attributes") return set_attributes(request, path.name, deadline);
   if (path.part == "messages") return messages(request, path.name, deadline);
+  if (path.id) return use_receipt(request, path.name, *path.id, deadline);
+  if (path.part == "receipts") return receive(request, path.name, deadline);
   return redrive(request, path.name, deadline);
 }
 
@@ -259,6 +265,42 @@ api::HttpResponse QueuesApi::send(const api::HttpRequest& request, const std::st
   }
   TRY(const json::object sent, ask(sqs::send_message, std::move(message), deadline));
   return json_answer(201, json::object{{"id", sent.at("MessageId")}});
+}
+
+api::HttpResponse QueuesApi::receive(const api::HttpRequest& request, const std::string& name,
+                                     Deadline deadline) {
+  TRY(expect_method(request, {"POST"}));
+  TRY(JsonBody::of(request, {}));
+  json::object wish{
+      {"QueueUrl", name}, {"VisibilityTimeout", kReceiptSeconds}, {"WaitTimeSeconds", 1}};
+  wish["MessageAttributeNames"].emplace_array().emplace_back("All");
+  TRY(const json::object received, ask(sqs::receive_message, std::move(wish), deadline));
+  const json::array& messages = received.at("Messages").as_array();
+  if (messages.empty()) return no_content();
+  const json::object& message = messages.front().as_object();
+  const std::string handle(message.at("ReceiptHandle").as_string());
+  json::object answer{{"id", message.at("MessageId")},
+                      {"body", message.at("Body")},
+                      {"receipt", base64url_encode(handle)},
+                      {"visible_at", api::iso_date(queues_->store.now_ms() +
+                                                   std::int64_t{1000} * kReceiptSeconds)}};
+  if (const json::value* const attributes = message.if_contains("MessageAttributes")) {
+    answer["attributes"] = *attributes;
+  }
+  return json_answer(201, answer);
+}
+
+api::HttpResponse QueuesApi::use_receipt(const api::HttpRequest& request, const std::string& name,
+                                         std::string_view receipt, Deadline deadline) {
+  TRY(expect_method(request, {"PUT", "DELETE"}));
+  const auto handle = base64url_decode(receipt);
+  if (!handle) return api::json_error(400, "invalid_path", "the receipt is not in base64url");
+  json::object asked{{"QueueUrl", name}, {"ReceiptHandle", *handle}};
+  const bool puts_back = request.method == "PUT";
+  if (puts_back) asked["VisibilityTimeout"] = 0;
+  TRY(ask(puts_back ? sqs::change_message_visibility : sqs::delete_message, std::move(asked),
+          deadline));
+  return no_content();
 }
 
 api::HttpResponse QueuesApi::purge(const std::string& name, Deadline deadline) {

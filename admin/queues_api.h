@@ -11,6 +11,9 @@
 //   POST   /{q}/messages     {body, delay_seconds?, group?, deduplication_id?, attributes?}
 //                            -> 201 {id}
 //   DELETE /{q}/messages     purges the queue -> 204; 429 with Retry-After within a minute
+//   POST   /{q}/receipts     {} -> 201 {id, body, receipt, visible_at, attributes?}: receives one
+//                            message for two minutes, as SQS returns it; 204 if none waits
+//   DELETE /{q}/receipts/{r} deletes that message -> 204; PUT makes it visible again
 //   POST   /{q}/redrive      {destination?, messages_per_second?} -> 201 redrive: its dead letters
 //                            go to that queue, or each to where it came from; 409 conflict: they do
 //   DELETE /{q}/redrive      204; 404 when nothing is moved
@@ -59,6 +62,10 @@ class QueuesApi {
                          Deadline deadline);
   api::HttpResponse send(const api::HttpRequest& request, const std::string& name,
                          Deadline deadline);
+  api::HttpResponse receive(const api::HttpRequest& request, const std::string& name,
+                            Deadline deadline);
+  api::HttpResponse use_receipt(const api::HttpRequest& request, const std::string& name,
+                                std::string_view receipt, Deadline deadline);
   api::HttpResponse purge(const std::string& name, Deadline deadline);
   api::HttpResponse redrive(const api::HttpRequest& request, const std::string& name,
                             Deadline deadline);

@@ -25,7 +25,8 @@ std::optional<SessionClaims> parse_claims(BytesView text) {
                                    : AdminRole::read_only,
                        .issued_at = static_cast<std::int64_t>(number_in(*object, "iat")),
                        .expires_at = static_cast<std::int64_t>(number_in(*object, "exp")),
-                       .id = text_in(*object, "jti")};
+                       .id = text_in(*object, "jti"),
+                       .secret_mark = text_in(*object, "sec")};
   if (claims.access_key.empty() || claims.id.empty()) return std::nullopt;
   return claims;
 }
@@ -42,11 +43,13 @@ std::string_view name_of(AdminRole role) {
 
 std::string sign_session(const SessionClaims& claims, BytesView key) {
   CHECK(key.size() == kSessionKeyBytes);
-  const std::string text = json::serialize(json::object{{"sub", claims.access_key},
-                                                        {"role", name_of(claims.role)},
-                                                        {"iat", claims.issued_at},
-                                                        {"exp", claims.expires_at},
-                                                        {"jti", claims.id}});
+  json::object members{{"sub", claims.access_key},
+                       {"role", name_of(claims.role)},
+                       {"iat", claims.issued_at},
+                       {"exp", claims.expires_at},
+                       {"jti", claims.id}};
+  if (!claims.secret_mark.empty()) members["sec"] = claims.secret_mark;
+  const std::string text = json::serialize(members);
   const std::string token = base64url_encode(kHeader) + '.' + base64url_encode(text);
   return token + '.' + base64url_encode(hmac_sha256(key, token));
 }
@@ -69,6 +72,18 @@ std::optional<SessionClaims> verify_session(std::string_view token, const AdminK
   auto claims = text ? parse_claims(*text) : std::nullopt;
   if (!claims || now_seconds >= claims->expires_at) return std::nullopt;
   return claims;
+}
+
+std::string mark_of_secret(std::string_view session_id, std::string_view secret, BytesView key) {
+  return base64url_encode(hmac_sha256(key, "secret " + sha256(secret) + std::string(session_id)));
+}
+
+bool was_begun_with(const SessionClaims& claims, std::string_view secret, const AdminKeys& keys) {
+  const auto fits = [&](const Bytes& key) {
+    return !key.empty() &&
+           equal_in_constant_time(claims.secret_mark, mark_of_secret(claims.id, secret, key));
+  };
+  return claims.secret_mark.empty() || fits(keys.session_key) || fits(keys.previous_session_key);
 }
 
 std::string csrf_token(std::string_view session_id, BytesView key) {

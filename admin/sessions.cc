@@ -79,11 +79,13 @@ api::HttpResponse Sessions::log_in(const api::HttpRequest& request, std::string&
   }
 
   const std::int64_t now = clock_.wall_ms() / 1000;
+  const std::string id = to_hex(random_.identifier());
   const SessionClaims claims{.access_key = access_key,
                              .role = found->second.role,
                              .issued_at = now,
                              .expires_at = now + kSeconds,
-                             .id = to_hex(random_.identifier())};
+                             .id = id,
+                             .secret_mark = mark_of_secret(id, secret_key, keys_.session_key)};
   api::HttpResponse response =
       json_answer(200, json::object{{"role", name_of(claims.role)},
                                     {"expires_at", api::iso_date(claims.expires_at * 1000)}});
@@ -156,6 +158,7 @@ Result<Caller, api::HttpResponse> Sessions::recognise(std::string_view token, bo
   // After the last suspension: what the operator may do now, whatever it was at the login.
   const auto found = keys_.operators.find(claims->access_key);
   if (found == keys_.operators.end()) return over();
+  if (!was_begun_with(*claims, found->second.secret_key, keys_)) return over();
   return Caller{.name = claims->access_key,
                 .role = found->second.role,
                 .authorization = "Session " + std::string(token)};

@@ -90,6 +90,20 @@ const StaticFile* StaticBundle::find(std::string_view path) const {
   return found != files_.end() ? &found->second : nullptr;
 }
 
+api::HttpResponse StaticBundle::serve(std::string_view path,
+                                      const api::HttpRequest& request) const {
+  const StaticFile* const file = find(path);
+  if (file == nullptr) return api::json_error(404, "not_found");
+  const StaticFile* const packed = find(std::string(path) + ".gz");
+  if (packed == nullptr) return serve_file(*file, request);
+  const bool takes_gzip = request.headers.has_token("Accept-Encoding", "gzip");
+  const StaticFile variant{packed->content, file->content_type, packed->etag, file->is_hashed};
+  api::HttpResponse response = serve_file(takes_gzip ? variant : *file, request);
+  response.headers.add("Vary", "Accept-Encoding");
+  if (takes_gzip && response.status < 300) response.headers.add("Content-Encoding", "gzip");
+  return response;
+}
+
 api::HttpResponse serve_file(const StaticFile& file, const api::HttpRequest& request) {
   // The order of RFC 9110, 13.2.2. There are no dates, so the conditions on dates do not apply.
   const std::string* if_match = request.headers.find("If-Match");
@@ -131,9 +145,10 @@ api::HttpResponse serve_index(const StaticFile& file) {
   response.headers.add("Content-Type", file.content_type);
   response.headers.add("Cache-Control", "no-store");
   response.headers.add("X-Content-Type-Options", "nosniff");
-  // Nothing but the console's own files, and nobody may put a frame around it.
+  // Nothing but the console's own files and its previews, and nobody may put a frame around it.
   response.headers.add("Content-Security-Policy",
                        "default-src 'self'; base-uri 'none'; form-action 'self'; "
+                       "img-src 'self' data:; frame-src blob:; "
                        "frame-ancestors 'none'; object-src 'none'");
   response.headers.add("Referrer-Policy", "no-referrer");
   return response;

@@ -25,6 +25,9 @@ class StaticBundle {
   const StaticFile& index() const;
   // The file of that path, or nullptr.
   const StaticFile* find(std::string_view path) const;
+  // Answers a request for that path, with the file "PATH.gz" if there is one and the client takes
+  // gzip. Returns 404 if there is no such file.
+  api::HttpResponse serve(std::string_view path, const api::HttpRequest& request) const;
 
  private:
   std::map<std::string, StaticFile, std::less<>> files_;

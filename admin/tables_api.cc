@@ -23,6 +23,7 @@ namespace {
 
 constexpr std::size_t kItemsOnPage = 25;
 constexpr std::size_t kItemsOnPageMax = 100;
+constexpr std::size_t kItemsFilteredMax = 5000;
 // An item may be nested 32 levels deep, and each of them has two in JSON.
 constexpr std::size_t kAnswerLevelsDeepest = 100;
 
@@ -53,9 +54,12 @@ OrRefusal<json::object> parse_key(const JsonBody& body, const char* field) {
   return key;
 }
 
-OrRefusal<json::object> creation_of(const api::HttpRequest& request) {
-  TRY(const JsonBody body, JsonBody::of(request, {"table_name", "partition_key", "sort_key"}));
-  TRY(const std::string name, body.text("table_name"));
+struct KeyDefinition {
+  json::array schema;
+  json::array attributes;
+};
+
+OrRefusal<KeyDefinition> parse_keys(const JsonBody& body) {
   json::array schema;
   json::array attributes;
   const auto add = [&](const json::object& key, const char* kind) {
@@ -69,10 +73,7 @@ OrRefusal<json::object> creation_of(const api::HttpRequest& request) {
     TRY(const json::object sort, parse_key(body, "sort_key"));
     add(sort, "RANGE");
   }
-  return json::object{{"TableName", name},
-                      {"KeySchema", std::move(schema)},
-                      {"AttributeDefinitions", std::move(attributes)},
-                      {"BillingMode", "PAY_PER_REQUEST"}};
+  return KeyDefinition{std::move(schema), std::move(attributes)};
 }
 
 json::object described_key(const api::dynamodb::Table& table, const std::string& name) {
@@ -109,13 +110,71 @@ api::HttpResponse exists_already() {
                          "There is an item with this key already, and it was not replaced.");
 }
 
-json::object entry_of(const api::dynamodb::Table& table, const json::object& item) {
+// Returns the item's id. With an index it has the index's key too, and is a position in the index.
+std::string position_of(const api::dynamodb::Table& table, const json::object& item,
+                        const api::dynamodb::Index* index = nullptr) {
   json::object key;
-  for (const std::string& name : table.key.names()) {
-    // Somebody may have put another table in its place meanwhile.
-    if (const json::value* const value = item.if_contains(name)) key[name] = *value;
+  const auto add = [&](const api::dynamodb::KeySchema& schema) {
+    for (const std::string& name : schema.names()) {
+      // Somebody may have put another table in its place meanwhile.
+      if (const json::value* const value = item.if_contains(name)) key[name] = *value;
+    }
+  };
+  add(table.key);
+  if (index != nullptr) add(index->key);
+  return base64url_encode(json::serialize(key));
+}
+
+json::object described_index(const api::dynamodb::Table& table, const api::dynamodb::Index& index) {
+  json::object entry{{"name", index.name},
+                     {"is_global", index.is_global},
+                     {"is_ready", !index.is_backfilling},
+                     {"partition_key", described_key(table, index.key.partition)}};
+  if (!index.key.sort.empty()) entry["sort_key"] = described_key(table, index.key.sort);
+  return entry;
+}
+
+json::object index_update(const std::string& table, const char* action, const json::object& index) {
+  json::array updates;
+  updates.push_back(json::object{{action, index}});
+  return {{"TableName", table}, {"GlobalSecondaryIndexUpdates", std::move(updates)}};
+}
+
+// Translates the parameters of GET /items into the members of a Query or a Scan.
+OrRefusal<json::object> search_of(const api::HttpRequest& request, const PageRequest& page) {
+  struct Parameter {
+    const char *name, *member;
+    bool is_json;
+  };
+  static constexpr Parameter kParameters[] = {{"index", "IndexName", false},
+                                              {"key", "KeyConditionExpression", false},
+                                              {"filter", "FilterExpression", false},
+                                              {"names", "ExpressionAttributeNames", true},
+                                              {"values", "ExpressionAttributeValues", true}};
+  json::object search;
+  for (const auto& [name, member, is_json] : kParameters) {
+    const std::string text = query_value(request, name);
+    if (text.empty()) continue;
+    search[member] = text;
+    if (!is_json) continue;
+    auto object = parse_object(text);
+    if (!object) return invalid_request(std::string(name) + ": must be a JSON object");
+    search[member] = *std::move(object);
   }
-  return {{"id", base64url_encode(json::serialize(key))}, {"item", item}};
+  if (const std::string order = query_value(request, "order"); !order.empty()) {
+    if (order != "descending" || !search.contains("KeyConditionExpression")) {
+      return invalid_request("order: can only be descending, and needs a key");
+    }
+    search["ScanIndexForward"] = false;
+  }
+  if (!page.next_token.empty()) {
+    auto from = parse_id(page.next_token);
+    if (!from) return invalid_request("next_token: is none of ours");
+    search["ExclusiveStartKey"] = *std::move(from);
+  }
+  // One item more than the page holds shows whether there is a next page.
+  search["Limit"] = search.contains("FilterExpression") ? kItemsFilteredMax : page.limit + 1;
+  return search;
 }
 
 }  // namespace
@@ -156,10 +215,14 @@ OrRefusal<api::dynamodb::Table> TablesApi::find(const std::string& name, Deadlin
 
 api::HttpResponse TablesApi::handle(const api::HttpRequest& request, const Caller& caller,
                                     std::string_view rest, Deadline deadline) {
-  TRY(const NamedPath path, NamedPath::of(rest, {"items", "items/"}));
+  TRY(const NamedPath path, NamedPath::of(rest, {"items", "items/", "indexes", "indexes/"}));
   TRY(expect_allowed(request, caller));
   if (path.name.empty()) return tables(request, deadline);
   if (path.part.empty()) return table(request, path.name, deadline);
+  if (path.part == "indexes") {
+    return path.id ? delete_index(request, path.name, *path.id, deadline)
+                   : create_index(request, path.name, deadline);
+  }
   if (!path.id) return items(request, path.name, deadline);
   return item(request, path.name, *path.id, deadline);
 }
@@ -178,9 +241,44 @@ api::HttpResponse TablesApi::tables(const api::HttpRequest& request, Deadline de
 }
 
 api::HttpResponse TablesApi::create(const api::HttpRequest& request, Deadline deadline) {
-  TRY(const json::object creation, creation_of(request));
-  TRY(ask("CreateTable", creation, deadline));
-  return json_answer(201, json::object{{"name", creation.at("TableName")}});
+  TRY(const JsonBody body, JsonBody::of(request, {"table_name", "partition_key", "sort_key"}));
+  TRY(const std::string name, body.text("table_name"));
+  TRY(const KeyDefinition key, parse_keys(body));
+  TRY(ask("CreateTable",
+          {{"TableName", name},
+           {"KeySchema", key.schema},
+           {"AttributeDefinitions", key.attributes},
+           {"BillingMode", "PAY_PER_REQUEST"}},
+          deadline));
+  return json_answer(201, json::object{{"name", name}});
+}
+
+api::HttpResponse TablesApi::create_index(const api::HttpRequest& request, const std::string& name,
+                                          Deadline deadline) {
+  TRY(expect_method(request, {"POST"}));
+  TRY(const JsonBody body, JsonBody::of(request, {"index_name", "partition_key", "sort_key"}));
+  TRY(const std::string index, body.text("index_name"));
+  TRY(const KeyDefinition key, parse_keys(body));
+  TRY(const api::dynamodb::Table table, find(name, deadline));
+  json::object creation{{"IndexName", index},
+                        {"KeySchema", key.schema},
+                        {"Projection", json::object{{"ProjectionType", "ALL"}}}};
+  if (!table.is_on_demand) {
+    creation["ProvisionedThroughput"] =
+        json::object{{"ReadCapacityUnits", table.throughput.read_units},
+                     {"WriteCapacityUnits", table.throughput.write_units}};
+  }
+  json::object update = index_update(name, "Create", creation);
+  update["AttributeDefinitions"] = key.attributes;
+  TRY(ask("UpdateTable", update, deadline));
+  return json_answer(201, json::object{{"name", index}});
+}
+
+api::HttpResponse TablesApi::delete_index(const api::HttpRequest& request, const std::string& name,
+                                          const std::string& index, Deadline deadline) {
+  TRY(expect_method(request, {"DELETE"}));
+  TRY(ask("UpdateTable", index_update(name, "Delete", {{"IndexName", index}}), deadline));
+  return no_content();
 }
 
 api::HttpResponse TablesApi::table(const api::HttpRequest& request, const std::string& name,
@@ -194,8 +292,10 @@ api::HttpResponse TablesApi::table(const api::HttpRequest& request, const std::s
   const json::object& said = described.at("Table").as_object();
   TRY(const api::dynamodb::Table found, find(name, deadline));
   json::array indexes;
+  json::array details;
   for (const api::dynamodb::Index& index : found.indexes) {
     indexes.push_back(json::string(index.name));
+    details.push_back(described_index(found, index));
   }
   json::object answer{{"name", name},
                       {"status", said.at("TableStatus")},
@@ -205,6 +305,7 @@ api::HttpResponse TablesApi::table(const api::HttpRequest& request, const std::s
                       {"partition_key", described_key(found, found.key.partition)}};
   if (!found.key.sort.empty()) answer["sort_key"] = described_key(found, found.key.sort);
   answer["indexes"] = std::move(indexes);
+  answer["index_details"] = std::move(details);
   return json_answer(200, answer);
 }
 
@@ -212,20 +313,22 @@ api::HttpResponse TablesApi::items(const api::HttpRequest& request, const std::s
                                    Deadline deadline) {
   TRY(expect_method(request, {"GET", "HEAD"}));
   TRY(const PageRequest page, PageRequest::of(request, kItemsOnPage, kItemsOnPageMax));
-  json::object scan{{"TableName", name}, {"Limit", page.limit}};
-  if (!page.next_token.empty()) {
-    auto from = parse_id(page.next_token);
-    if (!from) return invalid_request("next_token: is none of ours");
-    scan["ExclusiveStartKey"] = *std::move(from);
-  }
-  TRY(const json::object scanned, ask("Scan", scan, deadline));
+  TRY(json::object search, search_of(request, page));
+  search["TableName"] = name;
+  const char* const operation = search.contains("KeyConditionExpression") ? "Query" : "Scan";
+  TRY(const json::object read, ask(operation, search, deadline));
   TRY(const api::dynamodb::Table table, find(name, deadline));
+  const json::array& matches = read.at("Items").as_array();
   json::array found;
-  for (const json::value& each : scanned.at("Items").as_array()) {
-    found.push_back(entry_of(table, each.as_object()));
+  for (const json::value& each : matches) {
+    if (found.size() == page.limit) break;
+    found.push_back(json::object{{"id", position_of(table, each.as_object())}, {"item", each}});
   }
   json::object answer{{"items", std::move(found)}};
-  if (const json::value* const last = scanned.if_contains("LastEvaluatedKey")) {
+  if (matches.size() > page.limit) {
+    answer["next_token"] = position_of(table, matches[page.limit - 1].as_object(),
+                                       table.find_index(text_in(search, "IndexName")));
+  } else if (const json::value* const last = read.if_contains("LastEvaluatedKey")) {
     answer["next_token"] = base64url_encode(json::serialize(*last));
   }
   return json_answer(200, answer);

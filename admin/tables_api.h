@@ -5,12 +5,19 @@
 //   POST   ""                   {table_name, partition_key:{name, type}, sort_key?:{name, type}}
 //                               -> 201; 409 already_exists; a type is "S", "N" or "B"
 //   GET    /{t}                 {name, status, created_at, item_count, size, partition_key,
-//                               sort_key?, indexes:[NAME]}; 404 not_found
+//                               sort_key?, indexes:[NAME], index_details:[{name, is_global,
+//                               is_ready, partition_key, sort_key?}]}; 404 not_found
 //   DELETE /{t}                 204
+//   POST   /{t}/indexes         {index_name, partition_key, sort_key?} -> 201: a global index
+//   DELETE /{t}/indexes/{i}     204
 //   GET    /{t}/items           {items:[{id, item}], next_token?}
 //   GET    /{t}/items/{id}      {item}, and its ETag
 //   PUT    /{t}/items/{id}      {item} -> 204; the item has the key that the id names
 //   DELETE /{t}/items/{id}      204
+//
+// GET /items scans the table, or its ?index. With ?key it queries, and takes ?order=descending.
+// ?key and ?filter are DynamoDB expressions; ?names and ?values hold their placeholders as JSON. A
+// filter looks at up to 5,000 items or 1 MB for a page, so an empty page can have a next one.
 //
 // PUT and DELETE take "If-Match: ETAG": only the item that was read is changed; and PUT takes
 // "If-None-Match: *": no item is replaced. Otherwise they are refused with 412 precondition_failed.
@@ -48,6 +55,10 @@ class TablesApi {
   api::HttpResponse create(const api::HttpRequest& request, Deadline deadline);
   api::HttpResponse table(const api::HttpRequest& request, const std::string& name,
                           Deadline deadline);
+  api::HttpResponse create_index(const api::HttpRequest& request, const std::string& name,
+                                 Deadline deadline);
+  api::HttpResponse delete_index(const api::HttpRequest& request, const std::string& name,
+                                 const std::string& index, Deadline deadline);
   api::HttpResponse items(const api::HttpRequest& request, const std::string& name,
                           Deadline deadline);
   api::HttpResponse item(const api::HttpRequest& request, const std::string& name,

@@ -86,10 +86,8 @@ api::HttpResponse UsersApi::user(const api::HttpRequest& request, const std::str
   if (is_read(request)) return describe(name, deadline);
   if (request.method == "DELETE") return done(users_.remove(name, deadline));
   TRY(const JsonBody body, JsonBody::of(request, {"enabled"}));
-  const json::value* const enabled = body.find("enabled");
-  if (enabled == nullptr || !enabled->is_bool())
-    return bad_field("enabled", "must be true or false");
-  return done(users_.set_enabled(name, enabled->get_bool(), deadline));
+  TRY(const bool is_enabled, body.flag("enabled"));
+  return done(users_.set_enabled(name, is_enabled, deadline));
 }
 
 api::HttpResponse UsersApi::describe(const std::string& name, Deadline deadline) {

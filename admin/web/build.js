@@ -75,6 +75,9 @@ if (size > COMPRESSED_BYTES_MAX) {
   console.error(`the console has ${size} compressed octets; at most ${COMPRESSED_BYTES_MAX}`);
   process.exit(1);
 }
+for (const [path, content] of [...files]) {
+  if (/\.(js|css)$/.test(path)) files.set(`${path}.gz`, gzipSync(content, { level: 9 }));
+}
 writeFileSync(
   output,
   `// Made by admin/web/build.js.

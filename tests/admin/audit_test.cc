@@ -2,6 +2,7 @@
 
 #include <boost/json.hpp>
 
+#include "admin/base64url.h"
 #include "tests/admin/listener_under_test.h"
 
 namespace keelson::admin {
@@ -101,6 +102,27 @@ TEST_F(AuditTest, OnlyTheLatestAreKept) {
     trail.add({.status = static_cast<int>(i)});
   EXPECT_EQ(trail.records().size(), AuditTrail::kKept);
   EXPECT_EQ(trail.records().front().status, 5);
+}
+
+TEST_F(AuditTest, RecordsNameTheirTargetAndAreFoundByIt) {
+  struct Row {
+    std::string method, endpoint, body, target;
+  };
+  const std::string item = base64url_encode(R"({"id":{"S":"ann"},"year":{"N":"7"}})");
+  for (const Row& row : std::vector<Row>{
+           {"POST", "s3/buckets", R"({"bucket_name":"pets"})", "pets"},
+           {"DELETE", "s3/buckets/pets/objects/" + base64url_encode("a/Cat"), "", "pets/a/Cat"},
+           {"DELETE", "s3/buckets/pets/objects/" + base64url_encode("\xff"), "", "pets/%FF"},
+           {"POST", "s3/buckets/pets/deletions", R"({"objects":[{"key":"a"},{"key":"b"}]})",
+            "pets/a, b"},
+           {"DELETE", "dynamo/tables/people/items/" + item, "", "people/ann, 7"},
+           {"DELETE", "sqs/queues/jobs/receipts/YQ", "", "jobs"},
+           {"DELETE", "users/backup/policies/read", "", "backup/read"}}) {
+    ask(row.method, row.endpoint, row.body);
+    EXPECT_EQ(records().at(0).at("target"), row.target.c_str());
+  }
+  EXPECT_EQ(records("?name=cAT").as_array().size(), 1u);
+  EXPECT_EQ(records("?name=pets").as_array().size(), 4u);
 }
 
 }  // namespace

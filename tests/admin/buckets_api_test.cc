@@ -171,5 +171,79 @@ TEST_F(BucketsApiTest, EveryWriteLeavesARecord) {
                                   ", status 204, 0 ms, from 10.0.0.9:1234, role full");
 }
 
+TEST_F(BucketsApiTest, ManyObjectsAreDeletedUnlessTheyHaveChanged) {
+  for (const char* key : {"a\rb", "a\nb", "changed"}) EXPECT_EQ(put(key, "x").status, 204);
+  EXPECT_EQ(ask("POST", "s3/buckets/photos/deletions",
+                R"({"objects":[{"key":"a\rb"},{"key":"changed","etag":"0"}]})")
+                .body,
+            R"({"deleted":1,"kept":[{"key":"changed",)"
+            R"("message":"It was replaced after it was listed."}]})");
+  EXPECT_EQ(ask("GET", path_of("a\rb")).status, 404);
+  EXPECT_EQ(ask("GET", path_of("a\nb")).status, 200);
+  EXPECT_EQ(ask("GET", path_of("changed")).status, 200);
+}
+
+TEST_F(BucketsApiTest, VersionsComeInPages) {
+  EXPECT_EQ(put("a b", "1").status, 204);
+  EXPECT_EQ(ask("PUT", "s3/buckets/photos/versioning", R"({"enabled":true})").status, 204);
+  EXPECT_EQ(put("a b", "22").status, 204);
+  const Json first = json_of(ask("GET", "s3/buckets/photos/versions?limit=1"));
+  EXPECT_EQ(first.at("objects").at(0).at("size"), 2);
+  const std::string token = api::percent_encode(first.at("next_token").as_string());
+  const Json second = json_of(ask("GET", "s3/buckets/photos/versions?next_token=" + token));
+  EXPECT_EQ(second.at("objects").at(0).at("version"), "null");
+  EXPECT_EQ(body_of(ask("GET", path_of("a b") + "?version=null")), "1");
+}
+
+TEST_F(BucketsApiTest, BadSettingsAndActionsNameTheirCause) {
+  struct Row {
+    std::string method, part, body, cause;
+  };
+  for (const Row& row : std::vector<Row>{
+           {"POST", "deletions", R"({"objects":[{"key":""}]})", "key: is empty"},
+           {"POST", "deletions", R"({"objects":[{"key":"a","verison":"1"}]})", "unknown field"},
+           {"PUT", "versioning", R"({"enabled":1})", "true or false"},
+           {"PUT", "lock", "{}", "Versioning must be"},
+           {"PUT", "lock", R"({"mode":"COMPLIANCE"})", "days: is missing"},
+           {"PUT", "locks/YQ", R"({"mode":"firm"})", "GOVERNANCE or COMPLIANCE"},
+           {"PUT", "locks/YQ", R"({"mode":"COMPLIANCE","until":"soon"})", "until: must"},
+           {"POST", "rules", R"({"name":"r"})", "At least one action"},
+           {"POST", "rules", R"({"name":"r","days":0})", "days: must be a whole number"},
+           {"DELETE", "rules/YQ", "", "no rule of this name"},
+           {"POST", "versions/YQ", "{}", "version: is missing"},
+           {"POST", "links/YQ", R"({"endpoint":"s3.test"})", "endpoint: must"},
+           {"POST", "links/YQ", R"({"endpoint":"http://s3.test","seconds":604801})", "604800"},
+           {"POST", "links/YQ", R"({"endpoint":"http://s3.test"})", "not_found"}}) {
+    const api::HttpResponse answer = ask(row.method, "s3/buckets/photos/" + row.part, row.body);
+    EXPECT_EQ(answer.status / 100, 4) << row.body;
+    EXPECT_NE(answer.body.find(row.cause), std::string::npos) << answer.body;
+  }
+}
+
+TEST_F(BucketsApiTest, ALinkOpensItsObjectUntilItExpires) {
+  EXPECT_EQ(put("a", "meow").status, 204);
+  const auto share = [&] {
+    return ask("POST", "s3/buckets/photos/links/YQ", R"({"endpoint":" HTTPS://S3.test:443/"})");
+  };
+  const std::string url(json_of(share()).at("url").as_string());
+  ASSERT_TRUE(url.starts_with("https://s3.test/photos/a?")) << url;
+  api::Credentials credentials;
+  credentials.add("root", "secret");
+  api::S3Adapter s3(clock, scheduler, chance, store, &credentials, {});
+  const auto open_after = [&](int minutes) {
+    clock.advance_to(clock.now() + std::chrono::minutes(minutes));
+    api::HttpRequest request;
+    request.method = "GET";
+    request.set_target(url.substr(url.find("/photos")));
+    request.headers.add("Host", "s3.test");
+    return on_fiber(
+        [&] { return s3.handle(request, Deadline::in(clock, std::chrono::seconds(5))).status; });
+  };
+  EXPECT_EQ(open_after(59), 200);
+  EXPECT_EQ(open_after(2), 403);
+  EXPECT_EQ(ask("PUT", "users/console-links", R"({"enabled":false})").status, 204);
+  EXPECT_EQ(outcome(share()), "409 conflict");
+}
+
 }  // namespace
 }  // namespace keelson::admin

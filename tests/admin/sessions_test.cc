@@ -228,5 +228,15 @@ TEST_F(SessionsTest, AForwardedOrderIsAuthorisedAnewByTheLeader) {
   EXPECT_EQ(its_control.changes.size(), 1u);
 }
 
+TEST_F(SessionsTest, ANewSecretEndsTheSessionsOfTheOldOne) {
+  log_in("alice", "alice's secret");
+  keys.operators.at("bob").secret_key = "new";
+  EXPECT_EQ(outcome(ask("GET", "cluster")), "200 ");
+  keys.operators.at("alice").secret_key = "new";
+  EXPECT_EQ(outcome(ask("GET", "cluster")), "401 unauthenticated");
+  log_in("alice", "new");
+  EXPECT_EQ(outcome(ask("GET", "cluster")), "200 ");
+}
+
 }  // namespace
 }  // namespace keelson::admin

@@ -125,5 +125,19 @@ TEST(StaticBundleDeathTest, ABundleWithoutAnIndexIsABug) {
   EXPECT_DEATH(StaticBundle{files}, "kIndex");
 }
 
+TEST(StaticBundle, OnlyAClientThatTakesGzipGetsIt) {
+  const StaticBundle files(Files{{"index.html", ""}, {"a.js", "plain"}, {"a.js.gz", "packed"}});
+  for (const auto& [accepted, body] :
+       Files{{"br, gzip", "packed"}, {"br", "plain"}, {"gzip;q=0", "plain"}, {"", "plain"}}) {
+    api::HttpRequest request;
+    request.headers.add("Accept-Encoding", accepted);
+    const api::HttpResponse answer = files.serve("a.js", request);
+    EXPECT_EQ(answer.body, body) << accepted;
+    EXPECT_EQ(answer.headers.get("Content-Encoding"), body == "packed" ? "gzip" : "");
+    EXPECT_EQ(answer.headers.get("Content-Type"), "text/javascript; charset=utf-8");
+    EXPECT_EQ(answer.headers.get("Vary"), "Accept-Encoding");
+  }
+}
+
 }  // namespace
 }  // namespace keelson::admin

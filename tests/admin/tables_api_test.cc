@@ -173,5 +173,22 @@ TEST_F(TablesApiTest, ATableThatCannotBeReadIsNotMissing) {
   EXPECT_EQ(outcome(ask("GET", "dynamo/tables/people")), "503 leader_unavailable");
 }
 
+TEST_F(TablesApiTest, AQueryComesInPagesAndBadOnesAreRefused) {
+  for (const int year : {1, 2}) EXPECT_EQ(put("ann", year), "204 ");
+  EXPECT_EQ(put("bob", 3), "204 ");
+  const std::string items = "dynamo/tables/people/items?";
+  const std::string query = items + "limit=1&order=descending&key=id%3D:v&values=" +
+                            api::percent_encode(R"({":v":{"S":"ann"}})");
+  const Json first = json_of(ask("GET", query));
+  const Json last =
+      json_of(ask("GET", query + "&next_token=" + std::string(first.at("next_token").as_string())));
+  EXPECT_EQ(first.at("items").at(0).at("item").at("year").at("N"), "2");
+  EXPECT_EQ(last.at("items").at(0).at("item").at("year").at("N"), "1");
+  EXPECT_FALSE(last.as_object().contains("next_token"));
+  for (const char* bad : {"order=descending", "values=1", "index=none", "filter=(", "key=%FF"}) {
+    EXPECT_EQ(outcome(ask("GET", items + bad)), "400 invalid_request") << bad;
+  }
+}
+
 }  // namespace
 }  // namespace keelson::admin

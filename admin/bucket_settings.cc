@@ -1,0 +1,169 @@
+// Tested by tests/admin/buckets_api_test.cc.
+#include "admin/bucket_settings.h"
+
+#include <boost/json.hpp>
+
+#include "admin/base64url.h"
+#include "admin/json_body.h"
+#include "core/http/date.h"
+#include "core/s3/lifecycle.h"
+
+namespace keelson::admin {
+
+namespace json = boost::json;
+
+namespace {
+
+constexpr int kSettingDaysMax = 36'500;
+
+// Returns an empty document if the setting was never made.
+OrRefusal<api::XmlElement> read_setting(const BucketCall& call, const char* query) {
+  auto answer = ask_s3(call.s3, {"GET", target_of(call.bucket) + query}, call.deadline);
+  if (answer) return std::move(answer->document);
+  if (answer.error().status == 404) return api::XmlElement();
+  return std::move(answer).error();
+}
+
+api::HttpResponse write_setting(const BucketCall& call, const char* query, api::XmlWriter& xml) {
+  TRY(ask_s3(call.s3, {"PUT", target_of(call.bucket) + query, {}, xml.finish()}, call.deadline));
+  return no_content();
+}
+
+void write_children(const api::XmlElement& parent, api::XmlWriter& xml) {
+  for (const api::XmlElement& child : parent.children) {
+    xml.begin(child.name);
+    if (child.children.empty()) xml.set_text(child.text);
+    write_children(child, xml);
+    xml.end();
+  }
+}
+
+json::object rule_entry(const api::s3::LifecycleRule& rule) {
+  json::object tags;
+  for (const auto& tag : rule.tags) tags[tag.name] = tag.value;
+  json::object entry{{"name", rule.id},
+                     {"enabled", rule.is_enabled},
+                     {"prefix", rule.prefix},
+                     {"tags", std::move(tags)},
+                     {"days", rule.days},
+                     {"noncurrent_days", rule.noncurrent_days},
+                     {"versions_kept", rule.newer_versions_kept},
+                     {"upload_days", rule.upload_days},
+                     {"removes_markers", rule.removes_lone_markers}};
+  if (rule.size_over) entry["size_over"] = *rule.size_over;
+  if (rule.size_under) entry["size_under"] = *rule.size_under;
+  if (rule.date_ms) entry["date"] = api::iso_date(*rule.date_ms);
+  return entry;
+}
+
+json::object lock_entry(const api::XmlElement& configuration) {
+  const api::XmlElement* const rule = configuration.find("Rule");
+  const api::XmlElement* const found = rule == nullptr ? nullptr : rule->find("DefaultRetention");
+  const api::XmlElement retention = found == nullptr ? api::XmlElement() : *found;
+  return {{"mode", retention.get("Mode")},
+          {"days", xml_number(retention.get("Days"))},
+          {"years", xml_number(retention.get("Years"))}};
+}
+
+}  // namespace
+
+api::HttpResponse describe_settings(const BucketCall& call) {
+  TRY(expect_method(call.request, {"GET", "HEAD"}));
+  TRY(const S3Answer versioning,
+      ask_s3(call.s3, {"GET", target_of(call.bucket) + "?versioning"}, call.deadline));
+  TRY(const api::XmlElement lock, read_setting(call, "?object-lock"));
+  TRY(const api::XmlElement lifecycle, read_setting(call, "?lifecycle"));
+  const std::string_view status = versioning.document.get("Status");
+  json::object answer{{"versioning", status.empty() ? "off" : api::to_lower(status)}};
+  if (!lock.children.empty()) answer["lock"] = lock_entry(lock);
+  json::array& entries = answer["rules"].emplace_array();
+  if (const auto rules = api::s3::parse_lifecycle(lifecycle)) {
+    for (const auto& rule : *rules) entries.push_back(rule_entry(rule));
+  }
+  return json_answer(200, answer);
+}
+
+api::HttpResponse set_versioning(const BucketCall& call) {
+  TRY(expect_method(call.request, {"PUT"}));
+  TRY(const JsonBody body, JsonBody::of(call.request, {"enabled"}));
+  TRY(const bool is_enabled, body.flag("enabled"));
+  api::XmlWriter xml("VersioningConfiguration");
+  xml.add("Status", is_enabled ? "Enabled" : "Suspended");
+  return write_setting(call, "?versioning", xml);
+}
+
+api::HttpResponse set_default_lock(const BucketCall& call) {
+  TRY(expect_method(call.request, {"PUT"}));
+  TRY(const JsonBody body, JsonBody::of(call.request, {"mode", "days"}));
+  TRY(const int days, body.count("days", kSettingDaysMax));
+  api::XmlWriter xml("ObjectLockConfiguration");
+  xml.add("ObjectLockEnabled", "Enabled");
+  if (days > 0 || body.find("mode") != nullptr) {
+    TRY(const std::string mode, lock_mode_of(body));
+    if (days == 0) return bad_field("days", "is missing");
+    xml.begin("Rule");
+    xml.begin("DefaultRetention");
+    xml.add("Mode", mode);
+    xml.add("Days", std::to_string(days));
+    xml.end();
+    xml.end();
+  }
+  return write_setting(call, "?object-lock", xml);
+}
+
+api::HttpResponse add_rule(const BucketCall& call) {
+  struct Action {
+    const char *field, *element, *days;
+  };
+  static constexpr Action kActions[] = {
+      {"days", "Expiration", "Days"},
+      {"noncurrent_days", "NoncurrentVersionExpiration", "NoncurrentDays"},
+      {"upload_days", "AbortIncompleteMultipartUpload", "DaysAfterInitiation"}};
+  TRY(expect_method(call.request, {"POST"}));
+  TRY(const JsonBody body,
+      JsonBody::of(call.request, {"name", "prefix", "days", "noncurrent_days", "upload_days"}));
+  TRY(const std::string name, body.text("name"));
+  TRY(const std::string prefix, body.text_or("prefix", ""));
+  TRY(const api::XmlElement present, read_setting(call, "?lifecycle"));
+  for (const api::XmlElement& rule : present.children) {
+    if (rule.get("ID") != name) continue;
+    return api::json_error(409, "already_exists", "there is a rule of this name");
+  }
+  api::XmlWriter xml("LifecycleConfiguration");
+  write_children(present, xml);
+  xml.begin("Rule");
+  xml.add("ID", name);
+  xml.add("Status", "Enabled");
+  xml.begin("Filter");
+  xml.add("Prefix", prefix);
+  xml.end();
+  for (const Action& action : kActions) {
+    TRY(const int days, body.count(action.field, kSettingDaysMax));
+    if (days == 0) continue;
+    xml.begin(action.element);
+    xml.add(action.days, std::to_string(days));
+    xml.end();
+  }
+  xml.end();
+  return write_setting(call, "?lifecycle", xml);
+}
+
+api::HttpResponse remove_rule(const BucketCall& call, std::string_view id) {
+  TRY(expect_method(call.request, {"DELETE"}));
+  TRY(api::XmlElement rules, read_setting(call, "?lifecycle"));
+  const auto is_meant = [&](const api::XmlElement& rule) {
+    return base64url_encode(rule.get("ID")) == id;
+  };
+  if (std::erase_if(rules.children, is_meant) == 0) {
+    return api::json_error(404, "not_found", "there is no rule of this name");
+  }
+  if (rules.children.empty()) {
+    TRY(ask_s3(call.s3, {"DELETE", target_of(call.bucket) + "?lifecycle"}, call.deadline));
+    return no_content();
+  }
+  api::XmlWriter xml("LifecycleConfiguration");
+  write_children(rules, xml);
+  return write_setting(call, "?lifecycle", xml);
+}
+
+}  // namespace keelson::admin
