@@ -492,6 +492,8 @@ std::string_view Node::scheme(const std::string& listener_name) const {
 
 const api::sqs::Context& Node::queues() const { return adapters_->sqs.context(); }
 
+const api::s3::Options& Node::s3() const { return adapters_->s3.context().options; }
+
 std::size_t Node::connections() const { return listeners_ ? listeners_->connections() : 0; }
 
 void Node::begin_drain() {

@@ -32,6 +32,9 @@
 
 namespace keelson {
 
+namespace api::s3 {
+struct Options;
+}
 namespace api::sqs {
 struct Context;
 }
@@ -102,6 +105,8 @@ class Node : private raft::TransportHandler {
   // What the SQS listener works with. Whoever else changes queues does it by this, so that those
   // who wait for messages hear of it. REQUIRES: start() has returned true.
   const api::sqs::Context& queues() const;
+  // The options of the S3 listener. REQUIRES: as above.
+  const api::s3::Options& s3() const;
   // What clients have asked of this node. REQUIRES: as above.
   const KeyHeat& heat() const { return *heat_; }
   // The identity that tells this cluster from others of the same name. REQUIRES: start() has
