@@ -50,7 +50,9 @@ NodeStatus NodeControl::node_status() const {
   status.foreign_peers = node_.foreign_peers();
   status.listeners = listeners();
   const std::pair<const char*, const std::string&> kShown[] = {
-      {"admin", node_.admin_keys().tls.certificate}, {"peers", node_.peer_certificate()}};
+      {"admin", node_.admin_keys().tls.certificate},
+      {"clients", node_.certificate()},
+      {"peers", node_.peer_certificate()}};
   for (const auto& [shown_to, certificate] : kShown) {
     if (const auto end_ms = raft::certificate_end_ms(certificate)) {
       status.certificate_ends[shown_to] = *end_ms;
@@ -106,7 +108,9 @@ std::map<std::string, std::string> NodeControl::listeners() const {
     const auto own = split_address(address);
     if (!own || own->port == 0) continue;  // A port that the system chose is for tests alone.
     const bool is_everywhere = own->host.empty() || own->host == "0.0.0.0" || own->host == "[::]";
-    const bool is_secured = name == std::string_view("admin") && !node_.admin_keys().tls.empty();
+    // A peer may ask before all listeners are open.
+    const bool is_secured = name == std::string_view("admin") ? !node_.admin_keys().tls.empty()
+                                                              : !node_.certificate().empty();
     urls[name] = fmt::format("{}://{}:{}", is_secured ? "https" : "http",
                              is_everywhere && known ? known->host : own->host, own->port);
   }

@@ -123,8 +123,13 @@ api::HttpResponse restore_version(const BucketCall& call, const std::string& key
   const std::string version = query_value(call.request, "version");
   if (version.empty()) return invalid_request("version: is missing");
   const std::string target = target_of(call.bucket, key);
-  TRY(ask_s3(call.s3, {"PUT", target, {{"x-amz-copy-source", with_version(target, version)}}},
-             call.deadline));
+  const std::string source = with_version(target, version);
+  TRY(const S3Answer head, ask_s3(call.s3, {"HEAD", source}, call.deadline));
+  // S3 copies the version "null" onto its own key only if the request names a storage class.
+  const std::string* const storage_class = head.headers.find("x-amz-storage-class");
+  S3Request copy{"PUT", target, {{"x-amz-copy-source", source}}};
+  copy.headers.add("x-amz-storage-class", storage_class == nullptr ? "STANDARD" : *storage_class);
+  TRY(ask_s3(call.s3, std::move(copy), call.deadline));
   return no_content();
 }
 

@@ -37,9 +37,10 @@ void judge_certificates(const NodeReport& node, std::int64_t now_ms, std::vector
     const std::int64_t left_ms = end_ms - now_ms;
     if (left_ms > Overview::kRenewalDays * kDayMs) continue;
     const std::string name = to_string(node.id);
-    const std::string which = shown_to == "peers"
-                                  ? fmt::format("The TLS certificate that {} shows its peers", name)
-                                  : fmt::format("The TLS certificate of {}'s admin listener", name);
+    const std::string which =
+        shown_to == "admin"
+            ? fmt::format("The TLS certificate of {}'s admin listener", name)
+            : fmt::format("The TLS certificate that {} shows its {}", name, shown_to);
     const std::string when = left_ms <= 0 ? "has ended"
                              : left_ms < 2 * kDayMs
                                  ? "ends within two days"

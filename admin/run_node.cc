@@ -18,13 +18,15 @@ bool shares_console(const NodeConfig& config) {
   return !config.shared_listen.empty() && config.shared_console_refusal.empty();
 }
 
-admin::AdminSettings admin_settings(Env& env, const NodeConfig& config) {
+admin::AdminSettings admin_settings(const Node& node) {
+  const NodeConfig& config = node.config();
   const bool is_loopback = is_on_loopback(config.admin_listen) &&
                            (!shares_console(config) || is_on_loopback(config.shared_listen));
   return {.access = {.token = config.admin_token, .is_loopback = is_loopback},
           .insecure_cookies = config.admin_insecure_cookies,
-          .s3 = s3_options(config, env.workers),
-          .region = config.region};
+          .s3 = node.s3(),
+          .region = config.region,
+          .checks_signatures = !config.credentials.empty()};
 }
 
 // What is below /admin where everything shares one address: the console with its probes, or the
@@ -80,7 +82,7 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
                          .console = hooks.console,
                          .queues = &node.queues(),
                          .heat = &node.heat()},
-      admin_settings(env, config));
+      admin_settings(node));
   node.serve_admin_calls([&listener](NodeId from, Bytes request) {
     return listener->serve_peer(from, request);
   });

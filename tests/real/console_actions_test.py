@@ -7,12 +7,11 @@ Skipped (77) where console_test.py is.
 """
 
 import json
-import os
+import signal
 import time
 
-from console_reader import missing_programs
 from console_story import ConsoleTest
-from processes import main, skip, wait_until
+from processes import main
 
 # Whether the browser would ask before it leaves the page.
 WARNS = """
@@ -84,9 +83,9 @@ class Actions(ConsoleTest):
         self.assertEqual(self.node.request("s3", "PUT", "/long/" + "x" * 1024, body=b"x").status, 200)
         self.assertEqual(self.node.request("s3", "PUT", "/long/holiday-%E2%80%AEgpj.exe", body=b"x").status, 200)
         browser.visit(f"http://{self.address}/admin/buckets/long")
-        browser.wait_for("the button", "return document.querySelector('#objects button') !== null")
+        browser.wait_for("the button", "return document.querySelector('#objects .grave') !== null")
         right, height, width = browser.run("""
-            const {right, height} = document.querySelector('#objects button').getBoundingClientRect();
+            const {right, height} = document.querySelector('#objects .grave').getBoundingClientRect();
             return [right, height, innerWidth];""")
         self.assertLess(right, width)
         self.assertLess(height, 50)
@@ -155,17 +154,6 @@ class Actions(ConsoleTest):
         browser.reads("Done: the item is saved.")
         browser.reads("milkmilk")
 
-    def download(self, button):
-        """The text of the file that the button saves."""
-        folder = os.path.join(self.children.folder, "downloads")
-        os.makedirs(folder, exist_ok=True)
-        self.browser.command("Page.setDownloadBehavior", behavior="allow", downloadPath=folder)
-        self.browser.press_on(button)
-        name = os.path.join(folder, f"people.{button.lower()}")
-        wait_until("the file is there", lambda: os.path.exists(name) and os.path.getsize(name) > 0, 30)
-        with open(name, encoding="utf-8-sig", newline="") as file:
-            return file.read()
-
     def test_32_a_page_of_items_is_saved_for_other_programs(self):
         browser = self.browser
         # A spreadsheet must not calculate what somebody has written.
@@ -174,8 +162,9 @@ class Actions(ConsoleTest):
         browser.press_on("Tables", "a")
         browser.press_on("people", "a")
         browser.reads("=1+1")
-        self.assertEqual(self.download("CSV"), 'id,likes\r\nann,"\'=1+1 ""cup"""\r\n')
-        self.assertEqual(json.loads(self.download("JSON")), [{"id": {"S": "ann"}, "likes": {"S": '=1+1 "cup"'}}])
+        self.assertEqual(self.export("CSV", "people.csv"), 'id,likes\r\nann,"\'=1+1 ""cup"""\r\n')
+        self.assertEqual(json.loads(self.export("DynamoDB JSON", "people.json")),
+                         [{"id": {"S": "ann"}, "likes": {"S": '=1+1 "cup"'}}])
 
     def test_40_a_failed_logout_says_so(self):
         browser = self.browser
@@ -203,8 +192,20 @@ class Actions(ConsoleTest):
         browser.press_on("Overview", "a")
         browser.reads("All is well", 30)
 
+    def test_51_frozen_nodes_are_told_too(self):
+        for frozen, words in ((self.cluster.others(self.node), "Reads and writes fail"),
+                              ([self.node], "All was well at")):
+            self.browser.reads("All is well")
+            begin = time.monotonic()
+            for node in frozen:
+                node.process.send_signal(signal.SIGSTOP)
+            try:
+                self.browser.reads(words)
+                print(f"\n  {words!r} after {time.monotonic() - begin:.1f} s", flush=True)
+            finally:
+                for node in frozen:
+                    node.process.send_signal(signal.SIGCONT)
+
 
 if __name__ == "__main__":
-    if missing_programs():
-        skip(f"not installed: {', '.join(missing_programs())} (tools/setup --all)")
     main()

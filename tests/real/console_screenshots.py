@@ -1,14 +1,13 @@
 #!/usr/bin/env python3
-"""Takes the screenshots of the console that the README shows: admin/web/overview.png and admin/web/heat.png.
+"""Takes the screenshots of the console that the READMEs show: admin/web/*.png.
 
-    console_screenshots.py KEELSON [--minutes 15] [--all FOLDER]
+    console_screenshots.py KEELSON [--minutes 15]
 
-Three real nodes serve some data for so many minutes, as a heat map of one minute says little. --all also puts every
-page into the folder, wide and as a phone has it, light and dark, for whoever changes the console.
+Three real nodes serve some data for so many minutes, as a heat map of one minute says little.
+console_pages_test.py --pictures takes all other pages.
 """
 
 import argparse
-import base64
 import json
 import os
 import sys
@@ -23,9 +22,8 @@ BYTES_MAX = 150_000
 BUCKETS = ("photos", "backups", "web-assets")
 TABLES = ("customers", "orders", "sessions")
 QUEUES = ("thumbnails", "mail", "mail-dead")
-PAGES = {"overview": "", "group": "/groups/g0", "buckets": "/buckets", "bucket": "/buckets/photos", "tables": "/tables",
-         "table": "/tables/customers", "item": "/tables/customers/new", "queues": "/queues",
-         "queue": "/queues/thumbnails", "heat": "/heat?of=writes", "connect": "/connect"}
+PAGES = {"overview": "", "heat": "/heat?of=writes", "table": "/tables/customers",
+         "bucket": "/buckets/photos?prefix=2026/"}
 
 
 class Company:
@@ -52,6 +50,8 @@ class Company:
         for table in TABLES:
             self.ask("admin", "POST", "/admin/api/v1/dynamo/tables",
                      {"table_name": table, "partition_key": {"name": "id", "type": "S"}})
+        self.ask("admin", "POST", "/admin/api/v1/dynamo/tables/customers/indexes",
+                 {"index_name": "by-city", "partition_key": {"name": "city", "type": "S"}})
         for queue in QUEUES:
             self.ask("admin", "POST", "/admin/api/v1/sqs/queues", {"queue_name": queue})
         policy = json.dumps({"deadLetterTargetArn": "arn:aws:sqs:us-east-1:000000000000:mail-dead",
@@ -82,50 +82,27 @@ class Company:
             self.ask("s3", "PUT", "/web-assets/site.css", b"x" * 4000)
 
 
-class Camera:
-    def __init__(self, address):
-        self.browser = Reader(settled=SETTLED)
-        self.address = address
-
-    def take(self, page, path, width=1200, height=760, scheme="light"):
-        browser = self.browser
-        browser.command("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1,
-                        mobile=width < 600)
-        browser.command("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme}])
-        browser.visit(f"http://{self.address}/admin{PAGES[page]}")
-        browser.wait_for("there is something to see", "return document.querySelector('main .card, main form') !== null")
-        time.sleep(0.5)  # For what the page reads besides.
-        with open(path, "wb") as file:
-            file.write(base64.b64decode(browser.screenshot()))
-
-
-def photograph(address, folder):
-    camera = Camera(address)
-    try:
-        for page in ("overview", "heat"):
+def photograph(address):
+    with Reader(settled=SETTLED) as browser:
+        browser.emulate(1200, 760, "light")
+        for page, view in PAGES.items():
+            browser.visit(f"http://{address}/admin{view}")
+            browser.shows("main .card")
+            time.sleep(2)  # The page reads more after its first card.
             path = os.path.join(TREE, "admin", "web", page + ".png")
-            camera.take(page, path)
+            browser.save_picture(path)
             print(f"{path}: {os.path.getsize(path)} octets")
             if os.path.getsize(path) > BYTES_MAX:
                 raise AssertionError(f"more than {BYTES_MAX} octets")
-        for page in PAGES if folder else ():
-            for scheme in ("light", "dark"):
-                camera.take(page, os.path.join(folder, f"{page}-{scheme}.png"), scheme=scheme)
-                camera.take(page, os.path.join(folder, f"{page}-{scheme}-phone.png"), 390, 844, scheme)
-    finally:
-        camera.browser.close()
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("keelson")
     parser.add_argument("--minutes", type=int, default=15)
-    parser.add_argument("--all", metavar="FOLDER")
     options = parser.parse_args()
     if missing_programs():
         skip(f"not installed: {', '.join(missing_programs())} (tools/setup --all)")
-    if options.all:
-        os.makedirs(options.all, exist_ok=True)
     with Children() as children:
         cluster = Cluster(children, os.path.abspath(options.keelson), arguments=["--groups", "3"], cluster_id="bergen")
         cluster.start()
@@ -138,7 +115,7 @@ def main():
             time.sleep(1)
         wait_until("all is well", lambda: json.loads(
             cluster.nodes[0].request("admin", "GET", "/admin/api/v1/overview").body)["well"], 60)
-        photograph(cluster.nodes[0].addresses["admin"], options.all)
+        photograph(cluster.nodes[0].addresses["admin"])
 
 
 if __name__ == "__main__":

@@ -1,19 +1,44 @@
 """Three real nodes, and a browser that shows the console of one that does not lead."""
 
 import json
+import os
 
 from cluster import Cluster, loopback_nodes
-from console_reader import OPERATORS, SETTLED, Reader
+from console_reader import OPERATORS, SETTLED, Reader, missing_programs
 from processes import RealTest, skip, wait_until
+from s3_client import ACCESS_KEY, CREDENTIALS, SECRET_KEY
+
+try:
+    import boto3
+    import botocore.config
+except ImportError:
+    skip("not installed: boto3 (tools/setup --all)")
 
 TOKEN = "a token of sixteen octets and more"
+# Objects for previews. Their scripts must never run.
+PICTURE = b"""<svg xmlns="http://www.w3.org/2000/svg" width="480" height="240"><script>top.ran = 1</script>
+<path d="M0 0h480v240H0z" fill="#bde"/><path d="M240 30v150H150zM130 190h220l-30 30H160z" fill="#066"/></svg>"""
+PAGE = b"<h1>Hello</h1><script>top.ran = 1</script>"
+PDF = b"""%PDF-1.4
+1 0 obj <</Type/Catalog/Pages 2 0 R>> endobj
+2 0 obj <</Type/Pages/Kids[3 0 R]/Count 1>> endobj
+3 0 obj <</Type/Page/Parent 2 0 R/MediaBox[0 0 300 150]/Contents 4 0 R>> endobj
+4 0 obj <</Length 17>> stream
+50 50 200 50 re f
+endstream endobj
+trailer <</Root 1 0 R>>
+%<script>top.ran = 1</script>
+%%EOF"""
 
 
 class ConsoleTest(RealTest):
     is_patient = False  # Whether the leader dies in every change that can do without it.
+    is_signed = False  # Whether clients need the keys of s3_client.py.
 
     @classmethod
     def setUpClass(cls):
+        if missing_programs():
+            skip(f"not installed: {', '.join(missing_programs())} (tools/setup --all)")
         super().setUpClass()
         cls.keys = cls.children.write("operators.toml", OPERATORS)
         cls.session_key = cls.children.write("session-key", "0123456789abcdef" * 8 + "\n")
@@ -21,6 +46,8 @@ class ConsoleTest(RealTest):
         cls.cluster = Cluster(cls.children, cls.binary, loopback_nodes(3, shares_address=True), arguments=[
             "--admin-credentials", cls.keys, "--admin-session-key-file", cls.session_key, "--admin-token-file",
             cls.children.write("token", TOKEN), "--groups", "2", "--balance-interval-ms", "0"])
+        if cls.is_signed:
+            cls.cluster.arguments += ["--credentials", cls.children.write("credentials.toml", CREDENTIALS)]
         cls.cluster.start()
         cls.leader = cls.cluster.wait_settled()
         cls.node = cls.cluster.others(cls.leader)[0]  # Which shows the console.
@@ -36,6 +63,41 @@ class ConsoleTest(RealTest):
                                    headers={"Content-Type": "application/json", "Authorization": "Bearer " + TOKEN})
         self.assertIn(answer.status, (200, 201, 204), answer.body)
         return json.loads(answer.body or "{}")
+
+    @classmethod
+    def client(cls, service, access_key=ACCESS_KEY, secret_key=SECRET_KEY):
+        """AWS's own client: it checks what the console says it has done."""
+        return boto3.client(service, endpoint_url=f"http://{cls.address}", region_name="us-east-1",
+                            aws_access_key_id=access_key, aws_secret_access_key=secret_key,
+                            config=botocore.config.Config(proxies={}))
+
+    @classmethod
+    def enter(cls, access_key="alice", secret_key="wonderland"):
+        cls.browser.log_in(cls.address, access_key, secret_key)
+        cls.browser.reads("All is well")
+
+    def create_table(self, name, **more):
+        self.admin("POST", "dynamo/tables", {"table_name": name, "partition_key": {"name": "id", "type": "S"}, **more})
+
+    def create_bucket(self, name, *contents, has_locks=False):
+        """The contents become the versions of the object a.txt, if the bucket has locks."""
+        s3 = self.client("s3")
+        s3.create_bucket(Bucket=name, ObjectLockEnabledForBucket=has_locks)
+        for content in contents:
+            s3.put_object(Bucket=name, Key="a.txt", Body=content)
+
+    def export(self, kind, name):
+        """Exports the open table in that format, and returns the text of the file."""
+        folder = os.path.join(self.children.folder, "downloads", kind)
+        os.makedirs(folder)
+        self.browser.command("Page.setDownloadBehavior", behavior="allow", downloadPath=folder)
+        self.browser.press_on("Export")
+        self.browser.choose("[name=format]", kind)
+        self.browser.say_yes()
+        path = os.path.join(folder, name)
+        wait_until("the file is there", lambda: os.path.exists(path) and os.path.getsize(path) > 0, 60)
+        with open(path, encoding="utf-8-sig", newline="") as file:
+            return file.read()
 
     def let_lead(self, node):
         if node.probe_leader().status == 200:

@@ -22,20 +22,14 @@ import warnings
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster, loopback_nodes
-from console_reader import ELSEWHERE, OPERATORS, missing_programs
+from console_reader import ELSEWHERE, OPERATORS
 from console_story import TOKEN, ConsoleTest
-from processes import main, skip, wait_until
+from processes import main, wait_until
 
 PILES = 101  # Buckets; a page of the list has a hundred.
 TABS = 7     # A browser has six connections to one host, for all its pages.
 VIEWS = ("", "groups/g0", "buckets", "buckets/warm", "tables", "tables/people", "tables/people/new", "queues",
          "queues/jobs", "heat?of=writes", "shards", "connect", "audit")
-# What a screen reader would have no name for.
-NAMELESS = """
-    const texts = (all) => all.map((each) => each.textContent).join('');
-    const name = (each) => each.getAttribute('aria-label') ?? texts([each, ...each.labels ?? []]);
-    return [...document.querySelectorAll('a, button, input, select, textarea, summary, [role=img]')]
-        .filter((each) => name(each).trim() === '').map((each) => each.outerHTML)"""
 
 
 def certificate(folder, name):
@@ -94,11 +88,14 @@ class Console(ConsoleTest):
             request.send();
             return [request.status, request.responseText.length]""")
         self.assertEqual(size, [200, 300_000])
+        browser.press_on("Settings", "a")
         for button, after in (("Let everybody read it", "Everybody may read it."),
                               ("Make it private", "It is private.")):
             browser.press_on(button)
             self.change()
             browser.reads(after)
+        browser.press_on("Back to holiday", "a")
+        browser.reads("300 kB")
         browser.press_on("Delete the bucket")
         self.change("Delete the bucket holiday")
         browser.reads("The bucket you tried to delete is not empty.")
@@ -158,8 +155,7 @@ class Console(ConsoleTest):
             browser.wait_for("the editor", "return document.querySelector('textarea') !== null")
         browser.press_on("Delete")
         self.change("Delete this item")
-        browser.wait_for("it is gone", "return document.querySelector('#items') !== null"
-                                       " && !document.body.innerText.includes('ann')")
+        browser.reads("There is nothing in it yet.")
 
     def test_40_a_queue_shows_what_is_in_it_and_is_purged(self):
         browser = self.browser
@@ -321,9 +317,9 @@ class Console(ConsoleTest):
         browser.press_on("Audit", "a")
         browser.fill("[name=operation]", "shards/move")
         browser.press_on("Find")
-        browser.reads("POST cluster/shards/move")
+        browser.reads("Move a shard")
+        browser.lists("#records td[title*=transfer]", [])
         self.assertIn("alice full", browser.text("#records"))
-        self.assertNotIn("transfer", browser.text("#records"))
 
     def test_64_a_dead_leader_is_seen_and_named_and_its_election_is_no_alarm(self):
         browser = self.browser
@@ -345,22 +341,6 @@ class Console(ConsoleTest):
         browser.reads("This node gives no answer now.")
         self.cluster.start_node(self.node)
         browser.reads("All is well", 30)
-
-    def test_70_every_view_has_an_address_and_fits_a_phone_by_night(self):
-        browser = self.browser
-        colour = "return getComputedStyle(document.body).backgroundColor"
-        by_day = browser.run(colour)
-        browser.command("Emulation.setDeviceMetricsOverride", width=390, height=844, deviceScaleFactor=1, mobile=True)
-        browser.command("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark"}])
-        for view in VIEWS:
-            browser.visit(f"http://{self.address}/admin/{view}")
-            browser.wait_for(f"{view} is shown", "return document.querySelector('main .card, main form') !== null")
-            self.assertNotEqual(browser.run(colour), by_day)
-            self.assertLessEqual(browser.run("return document.documentElement.scrollWidth"), 390, view)
-            self.assertEqual(browser.run("return document.querySelectorAll('main h1').length"), 1, view)
-            self.assertEqual(browser.run(NAMELESS), [], view)
-        browser.command("Emulation.clearDeviceMetricsOverride")
-        browser.command("Emulation.setEmulatedMedia", features=[])
 
     def test_71_the_keyboard_is_enough(self):
         browser = self.browser
@@ -403,7 +383,8 @@ class Console(ConsoleTest):
             browser.wait_for(f"{view} is shown", "return document.querySelector('main .card, main form') !== null")
             self.assertEqual(browser.run("""
                 return [...document.querySelectorAll('main button:enabled, #upload:enabled')]
-                    .map((each) => each.innerText).filter((text) => text !== 'JSON' && text !== 'CSV')"""), [], view)
+                    .map((each) => each.textContent)
+                    .filter((text) => !['Find', 'Add a filter', 'Export', 'Copy'].includes(text))"""), [], view)
 
     def test_81_roles_are_read_again_without_a_restart(self):
         self.children.write("operators.toml", OPERATORS.replace("read_only", "full"))
@@ -494,8 +475,6 @@ class Console(ConsoleTest):
 
 
 if __name__ == "__main__":
-    if missing_programs():
-        skip(f"not installed: {', '.join(missing_programs())} (tools/setup --all)")
     parser = argparse.ArgumentParser(add_help=False)
     parser.add_argument("--patient", action="store_true")
     options, rest = parser.parse_known_args()

@@ -15,8 +15,8 @@ export const tell = (text: string, isBad = false): void => {
 let running = 0;
 
 // A person has changed this text, and it was not sent yet.
-export const hasUnsavedText = (): boolean =>
-  [...document.querySelectorAll("textarea")].some((each) => each.value !== each.defaultValue);
+export const hasUnsavedText = (within: ParentNode = document): boolean =>
+  [...within.querySelectorAll("textarea")].some((each) => each.value !== each.defaultValue);
 
 // It was saved, or is not wanted any more.
 export function forgetText(): void {
@@ -31,7 +31,7 @@ export interface Action {
   isBusy: boolean;
   error: ApiError | undefined;
   // Does nothing while an earlier run is not over. `what` names the deed, and is told when it is done. Returns whether
-  // it has succeeded; otherwise `error` says why not.
+  // it has succeeded; otherwise `error` says why not. If `act` returns a text, that is told instead.
   run: (act: () => Promise<unknown>, what?: string) => Promise<boolean>;
 }
 
@@ -56,8 +56,9 @@ export function useAction(): Action {
     setError(undefined);
     tell("");
     try {
-      await act();
-      if (what !== "") tell(`Done: ${what}.`);
+      const result = await act();
+      if (typeof result === "string") tell(result);
+      else if (what !== "") tell(`Done: ${what}.`);
       return true;
     } catch (thrown) {
       const problem = problemOf(thrown);
@@ -72,6 +73,7 @@ export function useAction(): Action {
       // What is disabled loses the focus.
       setTimeout(() => {
         if (document.activeElement === document.body && focused instanceof HTMLElement) focused.focus();
+        if (document.activeElement === document.body) document.getElementById("view")?.focus({ preventScroll: true });
       });
     }
   };

@@ -23,6 +23,8 @@ export class ApiError extends Error {
   }
 }
 
+export const badInput = (message: string): ApiError => new ApiError(400, "invalid_body", message, false);
+
 export function useToken(value: string): void {
   token = value;
 }
@@ -47,6 +49,7 @@ const ADVICE: Record<string, string> = {
   leader_unavailable: "Try again in a few seconds. If it goes on, the overview says why.",
   unreachable: "Start this node again, or use the console of another one.",
   not_found: "It may have been deleted meanwhile.",
+  bucket_not_empty: "Use “Empty the bucket” first.",
   forbidden: "Ask somebody with the role full.",
   payload_too_large: "Make it smaller, or send it through the S3, DynamoDB or SQS address.",
 };
@@ -59,7 +62,7 @@ function sentenceOf(text: string): string {
 }
 
 // `text` is the body of an answer that was no success. Without a session the page asks who it is.
-export function errorOf(status: number, text: string): ApiError {
+export function errorOf(status: number, text: string, isWrite = false): ApiError {
   let said: { error?: string; message?: string; outcome?: string } = {};
   try {
     said = JSON.parse(text) as typeof said;
@@ -68,7 +71,8 @@ export function errorOf(status: number, text: string): ApiError {
   }
   const code = said.error ?? "no_answer";
   if (code === "unauthenticated") isLoggedOut.value = true;
-  const mayHaveHappened = said.outcome === "unknown";
+  // A proxy that fails cannot say what the node has done.
+  const mayHaveHappened = said.outcome === "unknown" || (isWrite && status >= 500 && said.error === undefined);
   const message = sentenceOf(said.message ?? code.replaceAll("_", " "));
   const advice = mayHaveHappened ? "It may have happened all the same: look before you try again." : ADVICE[code];
   return new ApiError(status, code, advice === undefined ? message : `${message} ${advice}`, mayHaveHappened);
@@ -88,7 +92,7 @@ function silence(isRead: boolean, thrown: unknown): ApiError {
 }
 
 // A browser may send a request again when a connection breaks: the node carries out one of each token.
-function newToken(): string {
+export function newToken(): string {
   return Array.from(crypto.getRandomValues(new Uint32Array(4)), (each) => each.toString(16)).join("-");
 }
 
@@ -106,21 +110,23 @@ export const urlOf = (path: string): string => `/admin/api/v1/${path}`;
 export async function call<Answer>(
   method: string,
   path: string,
-  body?: object,
+  body?: object | string,
   condition: Record<string, string> = {},
+  cancel?: AbortSignal,
 ): Promise<Answer> {
   const isRead = method === "GET" || method === "HEAD";
   const all = { ...headers(), ...condition };
   if (body !== undefined) all["Content-Type"] = "application/json";
   if (!isRead) all["Idempotency-Key"] = newToken();
+  const late = AbortSignal.timeout(isRead ? READ_MS_MAX : WRITE_MS_MAX);
   let response: Response;
   let text: string;
   try {
     response = await fetch(urlOf(path), {
       method,
       headers: all,
-      body: body === undefined ? null : JSON.stringify(body),
-      signal: AbortSignal.timeout(isRead ? READ_MS_MAX : WRITE_MS_MAX),
+      body: typeof body === "object" ? JSON.stringify(body) : (body ?? null),
+      signal: cancel === undefined ? late : AbortSignal.any([late, cancel]),
     });
     text = await response.text();
   } catch (thrown) {
@@ -133,7 +139,21 @@ export async function call<Answer>(
     const answer = (text === "" ? {} : JSON.parse(text)) as Answer;
     return etag === null ? answer : { ...answer, etag };
   }
-  throw errorOf(response.status, text);
+  throw errorOf(response.status, text, !isRead);
+}
+
+// Reads the pages of a list until it ends or the person stops.
+export async function* pagesOf<Page extends { next_token?: string }>(
+  path: string,
+  parameters: Record<string, string>,
+  stop: AbortSignal,
+): AsyncGenerator<Page> {
+  let next_token: string | undefined = "";
+  while (next_token !== undefined && !stop.aborted) {
+    const page: Page = await call<Page>("GET", path + queryOf({ ...parameters, next_token }));
+    yield page;
+    next_token = page.next_token;
+  }
 }
 
 // Names in paths: base64url of UTF-8.

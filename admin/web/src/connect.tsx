@@ -2,14 +2,14 @@
 import type { JSX } from "preact";
 
 import { health } from "./health";
-import { Reading } from "./parts";
+import { Copyable, Reading } from "./parts";
 
 const SERVICES = { s3: "S3", dynamodb: "DynamoDB", sqs: "SQS" } as const;
 type Service = keyof typeof SERVICES;
 const NAMES: Service[] = ["s3", "dynamodb", "sqs"];
 
 // The address of this node for clients of that service; where one address serves all of them, that one.
-function endpointOf(service: Service): string {
+export function endpointOf(service: Service): string {
   const nodes = health.value.value?.nodes ?? [];
   const isHere = (urls: Record<string, string>): boolean => Object.values(urls).includes(location.origin);
   const told = nodes.flatMap(({ listeners }) => (listeners === undefined ? [] : [listeners]));
@@ -26,14 +26,6 @@ export function queueUrlOf(arn: string): string {
 const cliOf = (service: Service, command: string): string =>
   `aws --endpoint-url ${endpointOf(service)} --region us-east-1 ${command}`;
 
-function Command(props: { children: string }): JSX.Element {
-  return (
-    <pre>
-      <code class="command">{props.children}</code>
-    </pre>
-  );
-}
-
 export function QueueAddress(props: { arn: string }): JSX.Element {
   const url = queueUrlOf(props.arn);
   return (
@@ -44,10 +36,10 @@ export function QueueAddress(props: { arn: string }): JSX.Element {
         <br />
         ARN: <code class="command">{props.arn}</code>
       </p>
-      <Command>{cliOf("sqs", `sqs receive-message --queue-url ${url}`)}</Command>
-      <Command>{`import boto3
+      <Copyable what="the command">{cliOf("sqs", `sqs receive-message --queue-url ${url}`)}</Copyable>
+      <Copyable what="the Python code">{`import boto3
 sqs = boto3.client("sqs", endpoint_url="${endpointOf("sqs")}", region_name="us-east-1")
-sqs.send_message(QueueUrl="${url}", MessageBody="hello")`}</Command>
+sqs.send_message(QueueUrl="${url}", MessageBody="hello")`}</Copyable>
     </details>
   );
 }
@@ -59,7 +51,7 @@ export function Connect(): JSX.Element {
       <h1>How to connect</h1>
       <Reading of={[health.value]} />
       <p>Every node serves every client. Give programs the addresses of several nodes, or a load balancer before them.</p>
-      <div class="card scroll">
+      <div class="card scroll" tabIndex={0}>
         <table id="addresses">
           <thead>
             <tr>
@@ -89,13 +81,13 @@ export function Connect(): JSX.Element {
         A node that was started with access keys wants them in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and its own
         --region. Without keys, add --no-sign-request.
       </p>
-      <Command>{cliOf("s3", "s3 ls")}</Command>
-      <Command>{cliOf("dynamodb", "dynamodb list-tables")}</Command>
-      <Command>{cliOf("sqs", "sqs list-queues")}</Command>
+      <Copyable what="the S3 command">{cliOf("s3", "s3 ls")}</Copyable>
+      <Copyable what="the DynamoDB command">{cliOf("dynamodb", "dynamodb list-tables")}</Copyable>
+      <Copyable what="the SQS command">{cliOf("sqs", "sqs list-queues")}</Copyable>
       <h2>boto3</h2>
-      <Command>{`import boto3
+      <Copyable what="the Python code">{`import boto3
 s3 = boto3.client("s3", endpoint_url="${endpointOf("s3")}", region_name="us-east-1")
-print(s3.list_buckets()["Buckets"])`}</Command>
+print(s3.list_buckets()["Buckets"])`}</Copyable>
     </>
   );
 }

@@ -1,7 +1,7 @@
 // What a view shows: read when it opens, again when the cluster says that something has changed, and every few seconds
 // while somebody looks. What was read last stays when a read fails, and says how old it is.
 import { signal } from "@preact/signals";
-import { useCallback, useEffect, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
 
 import { ApiError, call, hasToken, isLoggedOut, problemOf, urlOf } from "./api";
 
@@ -51,7 +51,6 @@ function withAge(error: ApiError, readAt: number): ApiError {
 const PAUSE_FACTOR = 20;
 const PAUSE_MS_MAX = 20_000;
 const RETRY_MS = 3000;
-const UNDER_WAY_MAX = 2;
 
 // What passes by itself: nobody answers, or nobody leads.
 const isPassing = (error: ApiError | undefined): boolean => error?.status === 0 || error?.status === 503;
@@ -69,6 +68,10 @@ export function useData<Answer>(path: string, everySeconds = 0, isCostly = false
   const shown = useRef(0); // Of those that were sent; an older answer does not replace a newer one.
   const underWay = useRef(0);
   const mayReadAt = useRef(0);
+  // A browser has six connections to a node. Reads that hang during an outage must leave one for the health check.
+  const cancel = useMemo(() => new AbortController(), [path]);
+  useEffect(() => () => cancel.abort(), [cancel]);
+  const underWayMax = path === "overview" ? 2 : 1;
   const reload = useCallback(() => {
     if (path === "" || isLoggedOut.value) return;
     sent.current += 1;
@@ -77,11 +80,11 @@ export function useData<Answer>(path: string, everySeconds = 0, isCostly = false
     const begin = Date.now();
     const isNews = (): boolean => {
       underWay.current -= 1;
-      if (mine < shown.current) return false;
+      if (mine < shown.current || cancel.signal.aborted) return false;
       shown.current = mine;
       return true;
     };
-    call<Answer>("GET", path).then(
+    call<Answer>("GET", path, undefined, {}, cancel.signal).then(
       (value) => {
         const end = Date.now();
         if (isCostly) mayReadAt.current = end + Math.min(PAUSE_MS_MAX, PAUSE_FACTOR * (end - begin));
@@ -104,13 +107,16 @@ export function useData<Answer>(path: string, everySeconds = 0, isCostly = false
   useEffect(() => {
     // What a person works on stays as it was read, also over a login.
     if (everySeconds !== 0 || !isRead) reload();
-  }, [reload, isOut, everySeconds === 0 ? 0 : seen]);
+  }, [reload, isOut]);
+  useEffect(() => {
+    if (everySeconds !== 0 && underWay.current < underWayMax) reload();
+  }, [seen]);
   const isFailing = isPassing(own.error);
   useEffect(() => {
     const pauseMs = everySeconds === 0 ? (isFailing ? RETRY_MS : 0) : everySeconds * 1000;
     if (pauseMs === 0) return undefined;
     const timer = setInterval(() => {
-      if (!document.hidden && Date.now() >= mayReadAt.current && underWay.current < UNDER_WAY_MAX) reload();
+      if (!document.hidden && Date.now() >= mayReadAt.current && underWay.current < underWayMax) reload();
     }, pauseMs);
     return () => {
       clearInterval(timer);

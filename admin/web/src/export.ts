@@ -1,5 +1,5 @@
-// Items as files for other programs: JSON with DynamoDB's types, and CSV for spreadsheets.
-export type Attributes = Record<string, Record<string, unknown>>;
+// Values as text, and items as CSV for spreadsheets.
+import { type Attributes, plainValue } from "./plain";
 
 // {"S":"tea"} is shown as tea; what has no short form as the JSON that it is.
 export function valueText(value: Record<string, unknown> | undefined): string {
@@ -8,17 +8,17 @@ export function valueText(value: Record<string, unknown> | undefined): string {
   if (entry === undefined) return "";
   const [type, content] = entry;
   if (typeof content === "string") return content;
-  return type === "NULL" ? "null" : JSON.stringify(content);
+  return JSON.stringify(type.endsWith("S") ? content : plainValue(value));
 }
 
 // What a spreadsheet would take for a formula, a number or a date: "=1+1", "007", "2026-01-05".
-const LOOKS_LIKE_MORE = /^([=+\-@\t\r]|\d[\d\s.,:/eE+-]*$)/;
+const LOOKS_LIKE_MORE = /^([\s=+\-@]|[($€£.]?\d|(true|false)$|(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[ -]?\d)/i;
 
 function cellOf(value: Record<string, unknown> | undefined): string {
   const text = valueText(value);
-  const isText = value !== undefined && !("N" in value);
+  const isText = value !== undefined && !("N" in value) && !("BOOL" in value);
   const kept = isText && LOOKS_LIKE_MORE.test(text) ? `'${text}` : text;
-  return /[",\r\n']/.test(kept) ? `"${kept.replaceAll('"', '""')}"` : kept;
+  return /[",;\r\n']/.test(kept) ? `"${kept.replaceAll('"', '""')}"` : kept;
 }
 
 // The keys come first, then all other attributes in the order of their names.

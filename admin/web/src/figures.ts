@@ -36,14 +36,22 @@ async function askForAll(): Promise<void> {
   isAsking = true;
   while (wanted.size > 0) {
     const begin = Date.now();
-    const due = [...wanted.keys()].find((name) => begin - (askedAt.get(name) ?? 0) > AGAIN_MS);
+    const age = (name: string): number => begin - (askedAt.get(name) ?? 0);
+    const due = [...wanted.keys()].sort((a, b) => age(b) - age(a)).find((name) => age(name) > AGAIN_MS);
     if (due !== undefined && !document.hidden) {
       askedAt.set(due, begin);
       await ask(due);
     }
-    await pause(due === undefined ? 1000 : PAUSE_FACTOR * (Date.now() - begin));
+    await pause(due === undefined || document.hidden ? 1000 : PAUSE_FACTOR * (Date.now() - begin));
   }
   isAsking = false;
+}
+
+// A list that is opened again must not show the old figures.
+function forget(name: string): void {
+  wanted.delete(name);
+  askedAt.delete(name);
+  figures.value = new Map([...figures.value].filter(([each]) => each !== name));
 }
 
 export function useFigures(name: string): Figures | undefined {
@@ -53,7 +61,7 @@ export function useFigures(name: string): Figures | undefined {
     return () => {
       const left = (wanted.get(name) ?? 1) - 1;
       if (left > 0) wanted.set(name, left);
-      else wanted.delete(name);
+      else forget(name);
     };
   }, [name]);
   return figures.value.get(name);

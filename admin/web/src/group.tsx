@@ -110,7 +110,7 @@ export function Group(props: { id: string }): JSX.Element {
       <p>
         {group.leader_id ?? "Nobody"} leads in term {group.term}. {group.is_joint ? "A change of its members is under way." : ""}
       </p>
-      <div class="card scroll">
+      <div class="card scroll" tabIndex={0}>
         <table id="members">
           <thead>
             <tr>

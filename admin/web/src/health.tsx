@@ -8,9 +8,9 @@ import { type Shown, useData } from "./data";
 import { Link, timeText } from "./parts";
 import { place } from "./router";
 
-const SECONDS = 2;
-// An answer takes up to three seconds while nodes are silent. What is older than this is not shown as the present.
-const FRESH_MS = 6000;
+const SECONDS = 1;
+// An answer takes up to two seconds while nodes are silent. What is older than this is not shown as the present.
+const FRESH_MS = 4000;
 
 export interface Health extends Shown<Overview> {
   isPast: boolean; // Nobody confirms it any more.
@@ -92,14 +92,12 @@ function Banner(): JSX.Element | null {
 // Reads for all views. The overview has the whole answer; the others have a banner when there is trouble.
 export function Watch(): JSX.Element | null {
   const shown = useData<Overview>("overview", SECONDS);
-  const [now, setNow] = useState(Date.now);
+  const [expired, setExpired] = useState(0); // The time of the last answer that has become too old.
   useEffect(() => {
-    const timer = setInterval(() => setNow(Date.now()), 1000);
-    return () => {
-      clearInterval(timer);
-    };
-  }, []);
-  const isPast = shown.readAt !== 0 && (shown.error !== undefined || now - shown.readAt > FRESH_MS);
+    const timer = setTimeout(() => setExpired(shown.readAt), FRESH_MS);
+    return () => clearTimeout(timer);
+  }, [shown.readAt]);
+  const isPast = shown.readAt !== 0 && (shown.error !== undefined || expired === shown.readAt);
   useEffect(() => {
     health.value = { ...shown, isPast };
   }, [shown.value, shown.error?.message, shown.readAt, isPast]);

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 
 import { useData } from "./data";
-import { Link, mayWrite, Problem, Reading, sizeText } from "./parts";
+import { Link, Name, mayWrite, Problem, Reading, sizeText } from "./parts";
 import { place } from "./router";
 
 const MEASURES = ["reads", "writes", "bytes"] as const;
@@ -69,7 +69,7 @@ function HotKeys(): JSX.Element {
       {keys.length === 0 ? (
         <p class="card empty">None stands out.</p>
       ) : (
-        <div class="card scroll">
+        <div class="card scroll" tabIndex={0}>
           <table id="hotkeys">
             <thead>
               <tr>
@@ -85,7 +85,7 @@ function HotKeys(): JSX.Element {
                     <Name of={each} />
                   </td>
                   <td>
-                    <code>{each.key}</code>
+                    <Name>{each.key}</Name>
                   </td>
                   <td class="number">{each.count.toLocaleString()}</td>
                 </tr>

@@ -4,11 +4,11 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 
 import { forgetText, useAction } from "./action";
-import { ApiError, call, idOf, type Tagged } from "./api";
+import { ApiError, badInput, call, idOf, type Tagged } from "./api";
 import { useData } from "./data";
-import type { Attributes } from "./export";
 import { useDeed, valuesOf } from "./forms";
-import { Link, mayWrite, Name, Problem, Reading, Verb } from "./parts";
+import { Link, mayWrite, Problem, Reading, Verb } from "./parts";
+import { type Attributes, parseItem, plainItem } from "./plain";
 import { go, hrefOf } from "./router";
 import type { About } from "./tables";
 
@@ -21,18 +21,7 @@ interface Other {
   text: string;
 }
 
-const textOf = (item: Attributes | undefined): string => JSON.stringify(item, null, 2);
-
-function parseItem(text: string): Attributes {
-  let item: unknown;
-  try {
-    item = JSON.parse(text);
-  } catch (error) {
-    throw new ApiError(0, "invalid_body", error instanceof Error ? error.message : "This is no JSON.", false);
-  }
-  if (typeof item === "object" && item !== null && !Array.isArray(item)) return item as Attributes;
-  throw new ApiError(0, "invalid_body", 'An item is an attribute map: {"id":{"S":"a"}}', false);
-}
+const textOf = (item: Attributes = {}): string => JSON.stringify(plainItem(item), null, 2);
 
 async function look(path: string): Promise<Other> {
   try {
@@ -56,9 +45,9 @@ export function Item(props: { table: string; id?: string }): JSX.Element {
     forgetText();
     go(hrefOf(["tables", table]));
   };
-  const deeds = useDeed(leave);
+  const deeds = useDeed(() => undefined);
   const keys = [about.value?.partition_key, about.value?.sort_key].filter((key) => key !== undefined);
-  const example = Object.fromEntries(keys.map((key) => [key.name, { [key.type]: "" }]));
+  const example = Object.fromEntries(keys.map((key) => [key.name, { [key.type]: key.type === "N" ? "0" : "" }]));
   const conditionAt = (itemPath: string): Record<string, string> => {
     const isOther = other?.path === itemPath;
     const etag = isOther ? other.etag : shown.value?.etag;
@@ -69,6 +58,8 @@ export function Item(props: { table: string; id?: string }): JSX.Element {
   const save = async (text: string): Promise<void> => {
     const item = parseItem(text);
     // Its place is made of the item itself: another key makes another item.
+    const missing = keys.find(({ name }) => !(name in item));
+    if (missing !== undefined) throw badInput(`The item needs its key attribute ${missing.name}.`);
     const key = Object.fromEntries(keys.map(({ name }) => [name, item[name]]));
     const itemPath = `${path}/items/${id ?? idOf(JSON.stringify(key))}`;
     try {
@@ -89,23 +80,21 @@ export function Item(props: { table: string; id?: string }): JSX.Element {
       title: "Delete this item",
       what: `It is gone from ${table} for good.`,
       isGrave: true,
-      act: () => call("DELETE", `${path}/items/${id ?? ""}`, undefined, conditionAt(`${path}/items/${id ?? ""}`)),
+      act: () => call("DELETE", `${path}/items/${id ?? ""}`, undefined, conditionAt(`${path}/items/${id ?? ""}`)).then(leave),
     });
   const isReady = about.value !== undefined && (id === undefined || shown.value !== undefined);
   return (
     <>
-      <h1>
-        <Link to={["tables", table]}>
-          <Name>{table}</Name>
-        </Link>
-        : {id === undefined ? "a new item" : "an item"}
-      </h1>
+      <Link to={["tables", table]} isHere={false}>
+        Back to {table}
+      </Link>
+      <h1>{id === undefined ? "New item" : "Item"}</h1>
       <Reading of={id === undefined ? [about] : [about, shown]} />
       {isReady ? (
         <form onSubmit={submit}>
           <fieldset disabled={action.isBusy}>
             <label>
-              The item, with DynamoDB's types
+              The item as JSON
               <textarea
                 name="item"
                 rows={16}
@@ -114,6 +103,9 @@ export function Item(props: { table: string; id?: string }): JSX.Element {
                 defaultValue={textOf(id === undefined ? example : shown.value?.item)}
               />
             </label>
+            <p class="hint">
+              Sets and binary data keep DynamoDB's types: <code>{'{"SS": ["a", "b"]}'}</code>, <code>{'{"B": "AQI="}'}</code>.
+            </p>
             <Problem error={action.error} />
             {other === undefined ? null : (
               <section id="other">

@@ -6,6 +6,7 @@ import { useEffect } from "preact/hooks";
 import { notice, tell, useAction } from "./action";
 import { cookie, hasToken, isLoggedOut, person, role } from "./api";
 import { Audit } from "./audit";
+import { BucketSettings } from "./bucket_settings";
 import { Bucket, Buckets } from "./buckets";
 import { Connect } from "./connect";
 import { followCluster } from "./data";
@@ -14,19 +15,26 @@ import { Watch } from "./health";
 import { HeatMap } from "./heat";
 import { Item } from "./item";
 import { Login, logOut } from "./login";
+import { ObjectPage } from "./object";
 import { Overview } from "./overview";
 import { Link } from "./parts";
 import { Queue, Queues } from "./queues";
 import { place } from "./router";
 import { Shards } from "./shards";
 import { Table, Tables } from "./tables";
+import { User, Users } from "./users";
 
 function View(): JSX.Element {
   const [kind, name, part, id] = place.value.path;
   if (kind === undefined) return <Overview />;
   if (kind === "groups" && name !== undefined) return <Group key={name} id={name} />;
   if (kind === "shards") return <Shards />;
-  if (kind === "buckets") return name === undefined ? <Buckets /> : <Bucket key={name} name={name} />;
+  if (kind === "buckets") {
+    if (name === undefined) return <Buckets />;
+    if (part === "settings") return <BucketSettings key={name} bucket={name} />;
+    return part === "object" ? <ObjectPage key={name} bucket={name} /> : <Bucket key={name} name={name} />;
+  }
+  if (kind === "users") return name === undefined ? <Users /> : <User key={name} name={name} />;
   if (kind === "tables") {
     if (name === undefined) return <Tables />;
     if (part === "new") return <Item key="new" table={name} />;
@@ -37,7 +45,7 @@ function View(): JSX.Element {
   if (kind === "heat") return <HeatMap />;
   if (kind === "audit") return <Audit />;
   if (kind === "connect") return <Connect />;
-  return <p>There is nothing here. The menu has all there is.</p>;
+  return <h1>There is no such page</h1>;
 }
 
 function LogOut(): JSX.Element {
@@ -96,6 +104,7 @@ function Page(): JSX.Element {
           <Link to={["queues"]}>Queues</Link>
           <Link to={["heat"]}>Heat map</Link>
           <Link to={["shards"]}>Shards</Link>
+          {role.value === "read_only" ? null : <Link to={["users"]}>Users</Link>}
           {role.value === "read_only" ? null : <Link to={["audit"]}>Audit</Link>}
           <Link to={["connect"]}>Connect</Link>
         </nav>

@@ -6,7 +6,7 @@ import { call, hasToken, urlOf } from "./api";
 import { useData } from "./data";
 import { type Deed, useDeed } from "./forms";
 import { clockText, health, OtherConsoles, Reasons, troubleOf } from "./health";
-import { Link, mayWrite, Problem, sizeText, Verb } from "./parts";
+import { Link, mayWrite, Reading, sizeText, Verb } from "./parts";
 import { replacing } from "./replace";
 
 const SECONDS = 5;
@@ -159,7 +159,7 @@ export function Overview(): JSX.Element {
   return (
     <>
       <Verdict />
-      {overview.isPast ? null : <Problem error={cluster.error} />}
+      {overview.isPast ? null : <Reading of={[cluster]} />}
       {overview.value === undefined ? null : (
         <Nodes overview={overview.value} cluster={cluster.value} reload={overview.reload} />
       )}

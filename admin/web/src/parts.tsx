@@ -1,9 +1,10 @@
 // What the views are made of.
 import type { ComponentChildren, JSX } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 
 import { type ApiError, role } from "./api";
 import type { Shown } from "./data";
+import { recall, remember } from "./memory";
 import { go, hrefOf, place } from "./router";
 
 // Marked as the present one in every view whose path begins with its own; the one to the overview only there; or where
@@ -12,6 +13,7 @@ export function Link(props: {
   to: string[];
   query?: Record<string, string>;
   isHere?: boolean;
+  label?: string;
   children: ComponentChildren;
 }): JSX.Element {
   const href = hrefOf(props.to, props.query);
@@ -24,7 +26,7 @@ export function Link(props: {
     go(href);
   };
   return (
-    <a href={href} onClick={follow} aria-current={isHere ? "page" : undefined}>
+    <a href={href} onClick={follow} aria-label={props.label} aria-current={isHere ? "page" : undefined}>
       {props.children}
     </a>
   );
@@ -108,12 +110,13 @@ export function PrefixFilter(): JSX.Element {
   const { path, query } = place.value;
   const timer = useRef(0);
   const [typed, setTyped] = useState<string>(); // What is not in the URL yet.
+  useEffect(() => () => clearTimeout(timer.current), []);
   const change = (event: Event): void => {
     const { value } = event.currentTarget as HTMLInputElement;
     setTyped(value);
     clearTimeout(timer.current);
     timer.current = window.setTimeout(() => {
-      go(hrefOf(path, { prefix: value }), true);
+      go(hrefOf(path, { ...Object.fromEntries(query), prefix: value, next_token: "" }), true);
       setTyped(undefined);
     }, 250);
   };
@@ -125,25 +128,79 @@ export function PrefixFilter(): JSX.Element {
   );
 }
 
-export function NextPage(props: { token: string | undefined; keep?: Record<string, string> }): JSX.Element | null {
+// Tokens only lead forward, so the tab remembers from which page each one was reached.
+export function NextPage(props: { token: string | undefined }): JSX.Element | null {
   const { path, query } = place.value;
-  if (props.token === undefined && !query.has("next_token")) return null;
-  const kept = { prefix: query.get("prefix") ?? "", ...props.keep };
+  const here = query.get("next_token") ?? "";
+  const at = (next_token: string): Record<string, string> => ({ ...Object.fromEntries(query), next_token });
+  if (props.token === undefined && here === "") return null;
+  if (props.token !== undefined) remember(hrefOf(path, at(props.token)), here);
+  const link = (text: string, token: unknown): JSX.Element | null =>
+    typeof token === "string" ? (
+      <Link to={path} query={at(token)} isHere={false}>
+        {text}
+      </Link>
+    ) : null;
   return (
     <p class="pages">
-      {query.has("next_token") ? (
-        <Link to={path} query={kept}>
-          First page
-        </Link>
-      ) : null}
-      {props.token === undefined ? null : (
-        <Link to={path} query={{ ...kept, next_token: props.token }}>
-          Next page
-        </Link>
-      )}
+      {here === "" ? null : link("First page", "")}
+      {link("Previous page", recall(hrefOf(path, at(here))))}
+      {link("Next page", props.token)}
     </p>
   );
 }
+
+// A table whose rows end with a cell of buttons.
+export function Grid(props: { id: string; titles: string[]; empty: string; children: JSX.Element[] }): JSX.Element {
+  if (props.children.length === 0) return <p class="card empty">{props.empty}</p>;
+  return (
+    <div class="card scroll" tabIndex={0}>
+      <table id={props.id}>
+        <thead>
+          <tr>
+            {props.titles.map((title) => (
+              <th key={title}>{title}</th>
+            ))}
+            <td />
+          </tr>
+        </thead>
+        <tbody>{props.children}</tbody>
+      </table>
+    </div>
+  );
+}
+
+export function Copyable(props: { what: string; copiesAtOnce?: boolean; children: string }): JSX.Element {
+  const code = useRef<HTMLElement>(null);
+  const [said, setSaid] = useState("");
+  const copy = async (): Promise<void> => {
+    try {
+      await navigator.clipboard.writeText(props.children);
+      setSaid("Copied.");
+    } catch {
+      // A page that came over plain HTTP has no clipboard.
+      if (code.current !== null) getSelection()?.selectAllChildren(code.current);
+      setSaid("Selected: press Ctrl+C.");
+    }
+  };
+  useEffect(() => {
+    if (props.copiesAtOnce === true) void copy();
+  }, []);
+  return (
+    <div class="copyable">
+      <code ref={code} class="command">
+        {props.children}
+      </code>
+      <small role="status">{said}</small>
+      <button type="button" aria-label={`Copy ${props.what}`} onClick={() => void copy()}>
+        Copy
+      </button>
+    </div>
+  );
+}
+
+export const countText = (count: number, noun: string): string =>
+  `${count.toLocaleString()} ${noun}${count === 1 ? "" : "s"}`;
 
 export function sizeText(octets: number): string {
   const units = ["B", "kB", "MB", "GB", "TB"];

@@ -8,7 +8,8 @@ import { useData } from "./data";
 import { useFigures } from "./figures";
 import { Form, useDeed } from "./forms";
 import { NameList } from "./names";
-import { ageText, Figure, Link, Name, NextPage, Reading, sizeText, timeText, Verb } from "./parts";
+import { ageText, countText, Figure, Link, Name, NextPage, Reading, sizeText, timeText, Verb } from "./parts";
+import { AttributeList, type MessageAttributes, parseAttributes, Receive } from "./receive";
 import { go, hrefOf, place } from "./router";
 
 interface Redrive {
@@ -41,10 +42,11 @@ interface Message {
   receives: number;
   group?: string;
   source?: string;
+  attributes?: MessageAttributes;
 }
 
 const pathOf = (name: string): string => `sqs/queues/${encodeURIComponent(name)}`;
-const messagesText = (count: number): string => `${count.toLocaleString()} ${count === 1 ? "message" : "messages"}`;
+const messagesText = (count: number): string => countText(count, "message");
 
 function Waiting(props: { queue: string }): JSX.Element {
   return <>{useFigures(props.queue)?.visible.toLocaleString()}</>;
@@ -122,7 +124,8 @@ function Messages(props: { messages: Message[] }): JSX.Element {
                   <summary>
                     <code>{message.body.slice(0, 120)}</code>
                   </summary>
-                  <pre>{message.body}</pre>
+                  <pre tabIndex={0}>{message.body}</pre>
+                  <AttributeList of={message.attributes} />
                   <small>
                     {message.id}, {sizeText(message.size)}
                     {message.size > new TextEncoder().encode(message.body).length ? ", of which this is the beginning" : ""}
@@ -308,13 +311,14 @@ export function Queue(props: { name: string }): JSX.Element {
       )}
       {queue === undefined ? null : <QueueAddress arn={queue.arn} />}
       <h2>Messages</h2>
-      <p class="hint">A look takes none out and hides none.</p>
+      <Receive path={path} reload={reload} />
       {shown.value === undefined ? null : <Messages messages={shown.value.messages} />}
       <NextPage token={shown.value?.next_token} />
       <Form
         label="Send a message"
         fields={[
           { name: "body", label: "Body", isLong: true },
+          { name: "attributes", label: "Attributes as JSON (optional)", hint: '{"kind": "photo", "size": 7}', isOptional: true },
           ...(isFifo
             ? [
                 { name: "group", label: "Message group", hint: "customer-17" },
@@ -322,9 +326,10 @@ export function Queue(props: { name: string }): JSX.Element {
               ]
             : []),
         ]}
-        submit={async (values) => {
+        submit={async ({ attributes: text = "", ...values }) => {
+          const attributes = text.trim() === "" ? undefined : parseAttributes(text);
           const given = Object.entries(values).filter(([, value]) => value !== "");
-          await call("POST", `${path}/messages`, Object.fromEntries(given));
+          await call("POST", `${path}/messages`, { ...Object.fromEntries(given), attributes });
           reload();
         }}
       />

@@ -1,36 +1,24 @@
+// The list of tables, and the page of one table.
 import type { JSX } from "preact";
+import { useEffect } from "preact/hooks";
 
 import { call, queryOf } from "./api";
 import { useData } from "./data";
-import { type Attributes, columnsOf, csvOf, valueText } from "./export";
 import { useDeed } from "./forms";
+import { type Index, Indexes, KEY_FIELDS, keyNames, type Schema, withKeys } from "./indexes";
+import { exporting, type ItemPage, Items } from "./items";
 import { NameList } from "./names";
-import { Link, Name, NextPage, Reading, sizeText, Verb } from "./parts";
+import { countText, Link, Name, NextPage, Reading, sizeText, Verb } from "./parts";
 import { go, hrefOf, place } from "./router";
-import { saveAs } from "./transfer";
+import { Search, searchOf } from "./search";
 
-interface Key {
-  name: string;
-  type: string;
-}
-
-export interface About {
-  status: string;
+export interface About extends Schema {
   item_count: number;
   size: number;
-  partition_key: Key;
-  sort_key?: Key;
-  indexes: string[];
+  index_details: Index[];
 }
 
-async function createTable(values: Record<string, string>): Promise<void> {
-  const body: Record<string, unknown> = {
-    table_name: values["table_name"],
-    partition_key: { name: values["partition"], type: values["partition_type"] },
-  };
-  if (values["sort"] !== "") body["sort_key"] = { name: values["sort"], type: values["sort_type"] };
-  await call("POST", "dynamo/tables", body);
-}
+const FILLING_MS = 2000;
 
 export function Tables(): JSX.Element {
   return (
@@ -41,45 +29,74 @@ export function Tables(): JSX.Element {
       columns={[]}
       create={{
         label: "Create a table",
-        fields: [
-          { name: "table_name", label: "Name", hint: "people" },
-          { name: "partition", label: "Partition key", hint: "id" },
-          { name: "partition_type", label: "Its type", choices: ["S", "N", "B"] },
-          { name: "sort", label: "Sort key, if there is one", isOptional: true },
-          { name: "sort_type", label: "Its type", choices: ["S", "N", "B"] },
-        ],
-        submit: createTable,
+        fields: [{ name: "table_name", label: "Name", hint: "people" }, ...KEY_FIELDS],
+        submit: (values) => call("POST", "dynamo/tables", withKeys(values)),
       }}
     />
   );
 }
 
-const COLUMNS_MAX = 8;
+function emptyText(page: ItemPage, query: URLSearchParams): string {
+  if (page.next_token !== undefined) return "No match so far. The next page searches further.";
+  if (query.has("next_token")) return "There are no more items.";
+  return query.size === 0 ? "There is nothing in it yet." : "No item matches.";
+}
+
+function Content(props: { name: string; path: string; about: About }): JSX.Element {
+  const { name, path, about } = props;
+  const { query } = place.value;
+  const ready = about.index_details.filter((each) => each.is_ready);
+  const index = ready.find((each) => each.name === query.get("index"));
+  const search = searchOf(index ?? about, query);
+  const shown = useData<ItemPage>(`${path}/items${queryOf({ ...search, next_token: query.get("next_token") ?? "" })}`);
+  const page = shown.value;
+  const deeds = useDeed(() => undefined);
+  return (
+    <>
+      {ready.length === 0 ? null : (
+        <p class="choice sources">
+          {[undefined, ...ready].map((each) => (
+            <Link key={each?.name} to={["tables", name]} query={{ index: each?.name ?? "" }} isHere={each === index}>
+              {each?.name ?? "The table"}
+            </Link>
+          ))}
+        </p>
+      )}
+      <Search key={query.toString()} schema={index ?? about} onAgain={shown.reload} />
+      <Reading of={[shown]} />
+      {page === undefined ? null : page.items.length === 0 ? (
+        <p class="card empty">{emptyText(page, query)}</p>
+      ) : (
+        <Items table={name} keys={keyNames(about)} page={page} />
+      )}
+      <div class="buttons below">
+        <button type="button" onClick={() => deeds.ask(exporting(name, keyNames(about), search))}>
+          Export
+        </button>
+        <NextPage token={page?.next_token} />
+      </div>
+      {deeds.dialog}
+    </>
+  );
+}
 
 export function Table(props: { name: string }): JSX.Element {
   const { name } = props;
-  const { query } = place.value;
   const path = `dynamo/tables/${encodeURIComponent(name)}`;
   const about = useData<About>(path);
-  const shown = useData<{ items: { id: string; item: Attributes }[]; next_token?: string }>(
-    `${path}/items${queryOf({ next_token: query.get("next_token") ?? "" })}`,
-  );
-  const deeds = useDeed(shown.reload);
-  const keys = [about.value?.partition_key.name, about.value?.sort_key?.name].filter((key) => key !== undefined);
-  const items = (shown.value?.items ?? []).map((each) => each.item);
-  const columns = columnsOf(keys, items).slice(0, COLUMNS_MAX);
-  const saveJson = (): void =>
-    saveAs(`${name}.json`, new Blob([JSON.stringify(items, null, 2)], { type: "application/json" }));
-  const saveCsv = (): void => saveAs(`${name}.csv`, new Blob([csvOf(keys, items)], { type: "text/csv" }));
-  const removeTable = (): void =>
+  const table = about.value;
+  useEffect(() => {
+    if (table?.index_details.every((index) => index.is_ready) !== false) return undefined;
+    const timer = setTimeout(about.reload, FILLING_MS);
+    return () => clearTimeout(timer);
+  }, [table]);
+  const deeds = useDeed(about.reload);
+  const remove = (): void =>
     deeds.ask({
       title: `Delete the table ${name}`,
       what: "All its items and indexes are gone for good.",
       isGrave: true,
-      act: async () => {
-        await call("DELETE", path);
-        go(hrefOf(["tables"]));
-      },
+      act: () => call("DELETE", path).then(() => go(hrefOf(["tables"]))),
     });
   return (
     <>
@@ -87,59 +104,22 @@ export function Table(props: { name: string }): JSX.Element {
         <h1>
           <Name>{name}</Name>
         </h1>
-        {about.value === undefined ? null : (
-          <span>
-            {about.value.status}, about {about.value.item_count} items and {sizeText(about.value.size)}
-            {about.value.indexes.length === 0 ? "" : `, indexes ${about.value.indexes.join(", ")}`}
+        {table === undefined || table.item_count === 0 ? null : (
+          <span class="hint">
+            About {countText(table.item_count, "item")}, {sizeText(table.size)}
           </span>
         )}
         <Link to={["tables", name, "new"]}>New item</Link>
-        <Verb isGrave onClick={removeTable}>
+        <Verb isGrave onClick={remove}>
           Delete the table
         </Verb>
       </div>
-      <Reading of={[shown, about]} />
-      {shown.value?.items.length === 0 ? <p class="card empty">There is nothing in it yet.</p> : null}
-      <div class="card scroll" hidden={shown.value === undefined || shown.value.items.length === 0}>
-        <table id="items">
-          <thead>
-            <tr>
-              {columns.map((column) => (
-                <th key={column}>{column}</th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {shown.value?.items.map((each) => (
-              <tr key={each.id}>
-                {columns.map((column, at) => (
-                  <td key={column}>
-                    {at === 0 ? (
-                      <Link to={["tables", name, "items", each.id]}>
-                        <Name>{valueText(each.item[column]) || "(empty)"}</Name>
-                      </Link>
-                    ) : (
-                      valueText(each.item[column]).slice(0, 200)
-                    )}
-                  </td>
-                ))}
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
-      <NextPage token={shown.value?.next_token} />
-      {items.length === 0 ? null : (
-        <p class="buttons">
-          Save this page as
-          <button type="button" onClick={saveJson}>
-            JSON
-          </button>
-          <button type="button" onClick={saveCsv}>
-            CSV
-          </button>
-          <span class="hint">In CSV, an apostrophe keeps text from becoming a number, a date or a formula.</span>
-        </p>
+      <Reading of={[about]} />
+      {table === undefined ? null : (
+        <>
+          <Content name={name} path={path} about={table} />
+          <Indexes path={path} indexes={table.index_details} reload={about.reload} />
+        </>
       )}
       {deeds.dialog}
     </>

@@ -1,5 +1,5 @@
 // Objects on their way, with progress, which fetch() does not tell.
-import { type ApiError, errorOf, headers, urlOf } from "./api";
+import { type ApiError, errorOf, headers, newToken, urlOf } from "./api";
 
 type OnProgress = (percent: number) => void;
 
@@ -23,11 +23,12 @@ export function upload(path: string, file: File, isNew: boolean, onProgress: OnP
   return new Promise((resolve, reject: (error: ApiError) => void) => {
     const request = open("PUT", path);
     request.setRequestHeader("Content-Type", file.type === "" ? "application/octet-stream" : file.type);
+    request.setRequestHeader("Idempotency-Key", newToken());
     if (isNew) request.setRequestHeader("If-None-Match", "*");
     request.upload.onprogress = tellOf(onProgress);
     request.onload = () => {
       if (isGood(request)) resolve();
-      else reject(errorOf(request.status, request.responseText));
+      else reject(errorOf(request.status, request.responseText, true));
     };
     request.onerror = () => {
       reject(errorOf(0, '{"error":"unreachable","message":"The upload broke off.","outcome":"unknown"}'));
@@ -36,9 +37,10 @@ export function upload(path: string, file: File, isNew: boolean, onProgress: OnP
   });
 }
 
-export function download(path: string, onProgress: OnProgress): Promise<Blob> {
+export function download(path: string, onProgress: OnProgress, bytesMax?: number): Promise<Blob> {
   return new Promise((resolve, reject: (error: ApiError) => void) => {
     const request = open("GET", path);
+    if (bytesMax !== undefined) request.setRequestHeader("Range", `bytes=0-${bytesMax - 1}`);
     request.responseType = "blob";
     request.onprogress = tellOf(onProgress);
     request.onload = () => {

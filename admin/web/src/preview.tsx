@@ -1,0 +1,71 @@
+// Shows an object without letting it act in the console's name. Text, and HTML with it, becomes a text node. An image
+// gets a data URL, which has no origin. A PDF goes to the browser's isolated viewer under a type that we set, so the
+// browser never takes it for HTML.
+import type { JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+
+import { problemOf } from "./api";
+import { Problem, sizeText } from "./parts";
+import { download } from "./transfer";
+
+const TEXT_BYTES_MAX = 100_000;
+const FILE_BYTES_MAX = 20_000_000;
+
+const note = (text: string): JSX.Element => <p class="empty">{text}</p>;
+
+// Many clients store no type, so the extension counts too.
+function imageType(name: string, stored: string): string | undefined {
+  if (stored.startsWith("image/")) return stored;
+  const extension = /\.(png|jpe?g|gif|webp|avif|svg)$/i.exec(name)?.[1]?.toLowerCase();
+  return extension === undefined ? undefined : `image/${extension === "svg" ? "svg+xml" : extension}`;
+}
+
+function Picture(props: { content: Blob }): JSX.Element | null {
+  const [url, setUrl] = useState<string>();
+  useEffect(() => {
+    const reader = new FileReader();
+    reader.onload = () => setUrl(reader.result as string);
+    reader.readAsDataURL(props.content);
+  }, []);
+  if (url === "") return note("The browser cannot show this image.");
+  return url === undefined ? null : <img src={url} alt="Preview of the object" onError={() => setUrl("")} />;
+}
+
+function Pdf(props: { content: Blob }): JSX.Element {
+  const [url] = useState(() => URL.createObjectURL(new Blob([props.content], { type: "application/pdf" })));
+  useEffect(() => () => URL.revokeObjectURL(url), []);
+  return navigator.pdfViewerEnabled ? <iframe src={url} title="Preview of the PDF" /> : note("This browser has no PDF viewer.");
+}
+
+async function previewOf(path: string, name: string, size: number): Promise<JSX.Element> {
+  if (size === 0) return note("The object is empty.");
+  const start = await download(path, () => undefined, TEXT_BYTES_MAX);
+  const text = await start.text();
+  const type = imageType(name, start.type);
+  if (type !== undefined || text.startsWith("%PDF-")) {
+    if (size > FILE_BYTES_MAX) return note(`There is no preview above ${sizeText(FILE_BYTES_MAX)}. Download the object.`);
+    const whole = start.size < size ? await download(path, () => undefined) : start;
+    return type === undefined ? <Pdf content={whole} /> : <Picture content={new Blob([whole], { type })} />;
+  }
+  if (text.includes("\0")) return note("Only images, text and PDF have a preview. Download the object.");
+  return (
+    <>
+      <pre tabIndex={0}>{text}</pre>
+      {start.size < size ? <p class="hint">These are the first {sizeText(start.size)}.</p> : null}
+    </>
+  );
+}
+
+export function Preview(props: { path: string; name: string; size: number }): JSX.Element {
+  const [shown, setShown] = useState(<p class="loading">Loading…</p>);
+  useEffect(() => {
+    previewOf(props.path, props.name, props.size).then(setShown, (thrown: unknown) =>
+      setShown(<Problem error={problemOf(thrown)} />),
+    );
+  }, []);
+  return (
+    <div class="card" id="preview">
+      {shown}
+    </div>
+  );
+}

@@ -1,0 +1,146 @@
+// The search form of a table. Its fields are in the URL, and searchOf() turns them into DynamoDB's expressions.
+import type { JSX } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+
+import { valuesOf } from "./forms";
+import type { Key, Schema } from "./indexes";
+import { visible } from "./parts";
+import { guessValue, type Value } from "./plain";
+import { go, hrefOf, place } from "./router";
+
+// In these templates # is the attribute, and each ? is a value.
+const KEY_TESTS = {
+  is: "# = ?",
+  "is below": "# < ?",
+  "is at most": "# <= ?",
+  "is above": "# > ?",
+  "is at least": "# >= ?",
+  "is between": "# BETWEEN ? AND ?",
+  "begins with": "begins_with(#, ?)",
+};
+const TESTS: Record<string, string> = {
+  ...KEY_TESTS,
+  "is not": "# <> ?",
+  contains: "contains(#, ?)",
+  exists: "attribute_exists(#)",
+  "is missing": "attribute_not_exists(#)",
+};
+
+const templateOf = (test: string | null): string => TESTS[test ?? "is"] ?? KEY_TESTS.is;
+const filtersIn = (query: URLSearchParams): string[] => [...query.keys()].filter((name) => /^f\d+$/.test(name));
+
+// Returns the parameters of GET /items.
+export function searchOf(schema: Schema, query: URLSearchParams): Record<string, string> {
+  const names: Record<string, string> = {};
+  const values: Record<string, Value> = {};
+  const condition = (id: string, attribute: string, valueOf: (text: string) => Value): string => {
+    names[`#${id}`] = attribute;
+    const fields = [`${id}_value`, `${id}_end`];
+    return templateOf(query.get(`${id}_test`))
+      .replace("#", `#${id}`)
+      .replaceAll("?", () => {
+        const field = fields.shift() ?? "";
+        values[`:${field}`] = valueOf(query.get(field) ?? "");
+        return `:${field}`;
+      });
+  };
+  const ofKey = (id: string, key: Key | undefined): string[] =>
+    key === undefined || !query.has(`${id}_value`)
+      ? []
+      : [condition(id, key.name, (text) => ({ [key.type]: key.type === "S" ? text : text.trim() }))];
+  const keys = ofKey("key", schema.partition_key);
+  const filters = filtersIn(query).map((id) => {
+    const isText = query.get(`${id}_test`) === "begins with";
+    return condition(id, query.get(id) ?? "", (text) =>
+      isText && !text.startsWith('"') ? { S: text } : guessValue(text),
+    );
+  });
+  // Without a partition key there is no query, and the sort key filters the scan.
+  (keys.length > 0 ? keys : filters).push(...ofKey("sort", schema.sort_key));
+  const json = (map: object): string => (Object.keys(map).length === 0 ? "" : JSON.stringify(map));
+  return {
+    index: query.get("index") ?? "",
+    key: keys.join(" AND "),
+    filter: filters.join(" AND "),
+    names: json(names),
+    values: json(values),
+    order: keys.length > 0 ? (query.get("order") ?? "") : "",
+  };
+}
+
+function Input(props: { name: string; label: string }): JSX.Element {
+  return (
+    <label>
+      {props.label}
+      <input name={props.name} defaultValue={place.value.query.get(props.name) ?? ""} />
+    </label>
+  );
+}
+
+function Test(props: { id: string; label: string; tests: object }): JSX.Element {
+  const { id, label, tests } = props;
+  const [test, setTest] = useState(place.value.query.get(`${id}_test`) ?? "is");
+  const count = templateOf(test).split("?").length - 1;
+  return (
+    <>
+      <label>
+        {label}
+        <select name={`${id}_test`} value={test} onInput={(event) => setTest(event.currentTarget.value)}>
+          {Object.keys(tests).map((each) => (
+            <option key={each}>{each}</option>
+          ))}
+        </select>
+      </label>
+      {count > 0 ? <Input name={`${id}_value`} label="Value" /> : null}
+      {count > 1 ? <Input name={`${id}_end`} label="and" /> : null}
+    </>
+  );
+}
+
+export function Search(props: { schema: Schema; onAgain: () => void }): JSX.Element {
+  const { partition_key: partition, sort_key: sort } = props.schema;
+  const { path, query } = place.value;
+  const index = query.get("index") ?? "";
+  const [filters, setFilters] = useState(filtersIn(query));
+  const form = useRef<HTMLFormElement>(null);
+  useEffect(() => {
+    // A person who picks an index types its key next.
+    if (index !== "" && query.size === 1) form.current?.querySelector("input")?.focus();
+  }, []);
+  const find = (event: SubmitEvent): void => {
+    event.preventDefault();
+    props.onAgain();
+    go(hrefOf(path, { index, ...valuesOf(event.currentTarget as HTMLFormElement) }));
+  };
+  const addFilter = (): void => setFilters([...filters, `f${Number(filters.at(-1)?.slice(1) ?? 0) + 1}`]);
+  return (
+    <form ref={form} class="card search" role="search" onSubmit={find}>
+      <div class="row">
+        <Input name="key_value" label={`${visible(partition.name)} is`} />
+        {sort === undefined ? null : <Test id="sort" label={visible(sort.name)} tests={KEY_TESTS} />}
+      </div>
+      {filters.map((id, at) => (
+        <fieldset key={id} class="row" aria-label={`Filter ${at + 1}`}>
+          <Input name={id} label="Attribute" />
+          <Test id={id} label="Condition" tests={TESTS} />
+          <button type="button" onClick={() => setFilters(filters.filter((each) => each !== id))}>
+            Remove filter {at + 1}
+          </button>
+        </fieldset>
+      ))}
+      {filters.length === 0 ? null : <p class="hint">In a filter, 7 is a number and "7" is text.</p>}
+      <div class="buttons">
+        <button class="main">Find</button>
+        <button type="button" onClick={addFilter}>
+          Add a filter
+        </button>
+        {sort === undefined ? null : (
+          <label class="check">
+            <input type="checkbox" name="order" value="descending" defaultChecked={query.has("order")} />
+            Reverse the order within a key
+          </label>
+        )}
+      </div>
+    </form>
+  );
+}
