@@ -44,6 +44,7 @@ class Reader(Browser):
         """The first such element that is not disabled and says exactly this, to the eye or to a screen reader."""
         words = json.dumps(text, ensure_ascii=False)
         path = f"//{kind}[(normalize-space()={words} or @aria-label={words}) and not(ancestor-or-self::*[@disabled])]"
+        path += "[ancestor::dialog or not(//dialog[@open])]"  # An open dialog covers the page.
         return self.ask("POST", "/element", {"using": "xpath", "value": path})[ELEMENT]
 
     def press_on(self, text, kind="button"):
