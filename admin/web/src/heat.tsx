@@ -28,7 +28,7 @@ function stepOf(value: number, most: number): number {
   return Math.max(1, STEPS - Math.floor(Math.log2(most / value)));
 }
 
-function Name(props: { of: Owner }): JSX.Element {
+function OwnerLink(props: { of: Owner }): JSX.Element {
   const { kind, name } = props.of;
   return (
     <span class="owner">
@@ -82,7 +82,7 @@ function HotKeys(): JSX.Element {
               {keys.map((each) => (
                 <tr key={`${each.kind} ${each.name ?? ""} ${each.key}`}>
                   <td>
-                    <Name of={each} />
+                    <OwnerLink of={each} />
                   </td>
                   <td>
                     <Name>{each.key}</Name>
@@ -134,7 +134,7 @@ export function HeatMap(): JSX.Element {
         <div class="card heatmap" id="heat">
           {busy.map((range) => (
             <div key={`${range.kind} ${range.name ?? ""}`} class="line">
-              <Name of={range} />
+              <OwnerLink of={range} />
               <Line values={range[measure].slice(first)} minutes={columns} most={most} textOf={textOf} />
               <span class="number">{textOf(totalOf(range[measure]))}</span>
             </div>
