@@ -106,19 +106,6 @@ Result<void> read_operators(const AdminOptions& options, AdminKeys& keys) {
   return {};
 }
 
-Result<void> read_tls(const AdminOptions& options, raft::TlsMaterial& tls) {
-  const FileFlag& cert = options.tls_cert;
-  const FileFlag& key = options.tls_key;
-  if (cert.is_given() != key.is_given()) {
-    return key.is_given() ? wrong_flag(key.flag, "a key needs its certificate: " + cert.flag)
-                          : wrong_flag(cert.flag, "a certificate needs its key: give " + key.flag);
-  }
-  if (!cert.is_given()) return {};
-  TRY(tls.certificate, read_text_file(cert));
-  TRY(tls.key, read_text_file(key));
-  return {};
-}
-
 Result<void> read_token(const AdminOptions& options, NodeConfig& config) {
   constexpr std::size_t kTokenSizeMin = 16;
   TRY(const std::string text, read_text_file(options.token_file));
@@ -130,6 +117,20 @@ Result<void> read_token(const AdminOptions& options, NodeConfig& config) {
 }
 
 }  // namespace
+
+Result<raft::TlsMaterial> read_tls(const FileFlag& cert, const FileFlag& key) {
+  if (cert.is_given() != key.is_given()) {
+    return key.is_given() ? wrong_flag(key.flag, "a key needs its certificate: " + cert.flag)
+                          : wrong_flag(cert.flag, "a certificate needs its key: give " + key.flag);
+  }
+  raft::TlsMaterial tls;
+  if (!cert.is_given()) return tls;
+  TRY(tls.certificate, read_text_file(cert));
+  TRY(tls.key, read_text_file(key));
+  // Empty files must not turn into a listener without TLS.
+  if (tls.empty()) return wrong_flag(cert.flag, fmt::format("'{}' is empty", cert.path));
+  return tls;
+}
 
 void add_admin_flags(CLI::App& app, AdminOptions& options) {
   add_file(app, "--admin-token-file", options.token_file,
@@ -183,15 +184,15 @@ Result<void> check_reach(const std::string& flag, const Address& address, bool i
 
 Result<void> read_admin_options(const AdminOptions& options, NodeConfig& config) {
   if (options.credentials_file.is_given()) TRY(read_operators(options, config.admin_keys));
-  TRY(read_tls(options, config.admin_keys.tls));
+  TRY(config.admin_keys.tls, read_tls(options.tls_cert, options.tls_key));
   config.admin_insecure_cookies = options.insecure_cookies;
   if (options.token_file.is_given()) TRY(read_token(options, config));
   TRY(check_reach("--admin-listen", config.admin_listen, !config.admin_keys.tls.empty(),
                   "give --admin-tls-cert", options, config));
   if (config.shared_listen.empty()) return {};
   // Clients are served there all the same.
-  const auto shared =
-      check_reach("--listen", config.shared_listen, false, "use --admin-listen", options, config);
+  const auto shared = check_reach("--listen", config.shared_listen, !config.tls.empty(),
+                                  "give --tls-cert, use --admin-listen", options, config);
   if (!shared) config.shared_console_refusal = "the console is not here: " + shared.error().message;
   return {};
 }

@@ -31,6 +31,9 @@ struct AdminOptions {
   bool insecure_cookies = false;
 };
 
+// Reads a listener's certificate and key. The result is empty if neither flag was given.
+Result<raft::TlsMaterial> read_tls(const FileFlag& cert, const FileFlag& key);
+
 void add_admin_flags(CLI::App& app, AdminOptions& options);
 
 // Reads the files, and refuses what would let in more people than was meant. REQUIRES:

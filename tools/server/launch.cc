@@ -117,7 +117,9 @@ bool renew(Node& node, EventLog& log, const Result<NodeConfig>& renewed) {
   if (!operators) {
     log.event("admin", "goes on with the old certificate: " + operators.error().message);
   }
-  return clients && operators;
+  const auto https = node.renew_tls((*renewed).tls);
+  if (!https) log.event("node", "goes on with the old certificate: " + https.error().message);
+  return clients && operators && https;
 }
 
 }  // namespace keelson::server

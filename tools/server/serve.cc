@@ -25,6 +25,7 @@ Result<void> record(RealNodes& nodes, const ServeOptions& options) {
 
 bool uses_certificates(const Node& node, const Result<NodeConfig>& config) {
   return config && node.admin_keys().tls == (*config).admin_keys.tls &&
+         node.certificate() == (*config).tls.certificate &&
          node.peer_certificate() == (*config).peer_tls.certificate;
 }
 

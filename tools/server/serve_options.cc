@@ -88,6 +88,19 @@ void add_peer_flags(CLI::App& app, ServeOptions& options) {
                "Speak to peers on other machines although nothing protects what is said");
 }
 
+void add_encryption_flags(CLI::App& app, ServeOptions& options) {
+  add_file(app, "--tls-cert", options.tls_cert,
+           "PEM file: a certificate; the S3, DynamoDB, SQS and shared listeners speak HTTPS then");
+  add_file(app, "--tls-key", options.tls_key, "PEM file: the certificate's private key");
+  app.add_option("--trusted-proxy", options.config.trusted_proxies,
+                 "Addresses or CIDR ranges of proxies, separated by commas: policies believe their "
+                 "X-Forwarded-Proto and X-Forwarded-For")
+      ->delimiter(',')
+      ->transform([](const std::string& text) { return std::string(without_margins(text)); });
+  app.add_flag("--encrypted-at-rest", options.config.encrypted_at_rest,
+               "Declare that the disks of all nodes are encrypted: S3 accepts and confirms AES256");
+}
+
 void add_size_flags(CLI::App& app, NodeConfig& config) {
   add_setting(app, "--wal-segment-bytes", config.wal_segment_bytes,
               "A segment of the write-ahead log that is larger is followed by a new one");
@@ -177,6 +190,7 @@ void add_serve_flags(CLI::App& app, ServeOptions& options) {
   add_setting(app, "--dynamodb-listen", config.dynamodb_listen, "");
   add_setting(app, "--sqs-listen", config.sqs_listen, "");
   add_setting(app, "--admin-listen", config.admin_listen, "");
+  add_encryption_flags(app, options);
   add_admin_flags(app, options.admin);
   app.add_option("--log-format", options.log_format, "Of the lines on standard error: text, json")
       ->capture_default_str();
@@ -188,7 +202,7 @@ void add_serve_flags(CLI::App& app, ServeOptions& options) {
                  "Whoever addresses BUCKET.DOMAIN means that bucket; may be given more than once");
   add_setting(app, "--sqs-public-url", config.sqs_public_url,
               "What URLs of SQS queues begin with, such as https://sqs.example.com; without it "
-              "http:// and the host that the client has asked");
+              "the scheme and host that the client has used");
   add_span<std::chrono::seconds>(
       app, "--s3-collect-interval-s", config.s3_collect_interval,
       "How often the space of deleted and overwritten objects is looked for");
@@ -288,6 +302,7 @@ Result<NodeConfig> to_config(const ServeOptions& options) {
     if (!credentials) return wrong(options.credentials_file.flag, credentials.error().message);
     config.credentials = *std::move(credentials);
   }
+  TRY(config.tls, read_tls(options.tls_cert, options.tls_key));
   TRY(read_admin_options(options.admin, config));
   TRY(validate(config));
   return config;

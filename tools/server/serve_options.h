@@ -32,6 +32,8 @@ struct ServeOptions {
   FileFlag peer_key;
   FileFlag peer_ca;
   FileFlag credentials_file;
+  FileFlag tls_cert;
+  FileFlag tls_key;
   std::string disk_io = "auto";
   std::string log_format = "text";
   AdminOptions admin;

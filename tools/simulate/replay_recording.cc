@@ -64,7 +64,9 @@ Report run(recorder::Replay& replay, const NodeConfig& config, recorder::Replay:
   });
   // OpenSSL asks for the time of its sessions, which nobody is told.
   std::optional<sim::TripwireArmed> armed;
-  if (config.peer_tls.empty() && config.admin_keys.tls.empty()) armed.emplace();
+  if (config.peer_tls.empty() && config.admin_keys.tls.empty() && config.tls.empty()) {
+    armed.emplace();
+  }
   Report report = replay.run(node, on_told, std::move(trace));
   set_check_handler(nullptr, nullptr);
   return report;
