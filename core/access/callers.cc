@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/access/majority_time.h"
 #include "core/access/sts.h"
 #include "core/aws/digest.h"
 
@@ -15,6 +16,7 @@ using api::AuthError;
 using api::AuthFailure;
 
 constexpr Duration kBelieved = std::chrono::milliseconds(500);
+constexpr std::int64_t kLongAgoMs = 1;
 
 // The session's token, in the header or the query.
 std::string token_of(const api::HttpRequest& request) {
@@ -108,8 +110,7 @@ std::variant<Callers::Known, AuthFailure> Callers::find(const std::string& id,
     known = *std::move(read_now);
     remembered_.set(id, {until, known});
   }
-  // The log's time may be ahead of this node's clock.
-  const std::int64_t now_ms = std::max(clock_.wall_ms(), kv::ms_of(store_.now()));
+  const std::int64_t now_ms = clock_.wall_ms();
   const auto end = end_of_session_key(id);
   if (!known && end && *end <= now_ms) return ended_session();
   if (!known) {
@@ -144,6 +145,9 @@ Result<std::optional<Callers::Known>> Callers::read_session(const SessionRecord&
               .who = Identity::root(),
               .token = session.token,
               .ends_ms = session.ends_ms};
+  // A node whose clock is slow must not keep a session alive.
+  TRY(const auto time, store_.get({MajorityTime::key()}, deadline));
+  if (MajorityTime::of(time[0]).ms >= session.ends_ms) known.ends_ms = kLongAgoMs;
   if (session.user.empty()) {
     const bool has_parent =
         session.parent_key.empty() || file_.find_secret(session.parent_key) != nullptr;

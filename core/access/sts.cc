@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/access/majority_time.h"
 #include "core/access/users.h"
 #include "core/aws/digest.h"
+#include "core/aws/service_store.h"
 #include "core/base/number.h"
 #include "core/http/date.h"
 #include "core/http/xml.h"
@@ -207,7 +209,8 @@ SessionService::Outcome<SessionService::Session> SessionService::begin(const Sig
   }
   Session session{.key = {}, .record = {.secret = {}, .token = {}}};
   SessionRecord& record = session.record;
-  record.ends_ms = clock_.wall_ms() + seconds * 1000;
+  TRY(const std::int64_t now_ms, read_time(deadline));
+  record.ends_ms = now_ms + seconds * 1000;
   record.parent_key = caller.authentication.access_key;
   record.user = caller.who.caller.name;
   // In a session, another one begins with its limits, and ends with it.
@@ -219,6 +222,9 @@ SessionService::Outcome<SessionService::Session> SessionService::begin(const Sig
     record.parent_key = outer->parent_key;
     record.policies = outer->policies;
     record.ends_ms = std::min(record.ends_ms, outer->ends_ms);
+  } else if (const auto end = end_of_session_key(record.parent_key)) {
+    // The outer session has ended and was removed since its signature was checked.
+    record.ends_ms = std::min(record.ends_ms, *end);
   }
   if (!value_of(form, "PolicyArns.member.1.arn").empty()) {
     return Problem{400, "ValidationError", "PolicyArns are not supported: give a Policy."};
@@ -235,16 +241,29 @@ SessionService::Outcome<SessionService::Session> SessionService::begin(const Sig
   record.secret = session.key.secret;
   record.token =
       api::base64_encode(random_.identifier()) + api::base64_encode(random_.identifier());
-  TRY(store_session(session, deadline));
+  TRY(store_session(session, now_ms, deadline));
   return session;
 }
 
+SessionService::Outcome<std::int64_t> SessionService::read_time(Deadline deadline) {
+  const auto found = store_.get({MajorityTime::key()}, deadline);
+  if (!found) return Problem{503, "ServiceUnavailable", found.error().message};
+  if (!(*found)[0]) {
+    kv::Batch batch{.token = random_.identifier()};
+    batch.conditions.push_back(api::is_absent(MajorityTime::key()));
+    batch.mutations.push_back(MajorityTime::request());
+    (void)store_.execute(std::move(batch), deadline);  // If it fails, the next session asks again.
+  }
+  return MajorityTime::of((*found)[0]).correct(clock_.wall_ms());
+}
+
 SessionService::Outcome<void> SessionService::store_session(const Session& session,
+                                                            std::int64_t now_ms,
                                                             Deadline deadline) {
   kv::Batch batch{.token = random_.identifier()};
   batch.mutations.push_back({session_row(session.key.id), session.record.encode()});
   const auto ended = store_.scan({.from = session_row(kSessionKey),
-                                  .to = session_row(session_key_prefix(clock_.wall_ms())),
+                                  .to = session_row(session_key_prefix(now_ms)),
                                   .rows_limit = kRemovedAtOnce,
                                   .value_octets = 0},
                                  deadline);

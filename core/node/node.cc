@@ -111,7 +111,7 @@ class Node::Adapters : public api::s3::BlobSharing {
                       .writer_grace = config.s3_collect_grace,
                       .reader_grace = std::min(api::s3::kReaderGrace, config.s3_collect_grace),
                       .step_time = config.request_timeout}),
-        s3_clocks(s3.context(), coordinator,
+        s3_clocks(s3.context(), config.s3_collect_interval,
                   [&](const Bytes& key) { return may_have(coordinator, state, key); }),
         s3_expirer(s3.context(), coordinator,
                    {.interval = config.s3_collect_interval, .step_time = config.request_timeout}),

@@ -118,7 +118,8 @@ Outcome<std::optional<CannedAcl>> canned_acl(const HttpHeaders& headers) {
 Outcome<std::string> acl_of_upload(const Context& context, const Call& call) {
   TRY(const auto canned, canned_acl_of_object(call.http.headers));
   if (!canned) return std::string();
-  if (canned == CannedAcl::private_) return std::string(kPrivate);
+  // The name is kept as it was sent, because policies ask for it with each part of an upload.
+  if (canned == CannedAcl::private_) return std::string(call.http.headers.get("x-amz-acl"));
   TRY(const FoundBucket in, context.store.find_bucket(call.request.bucket, call.deadline()));
   TRY(check_public_object(context, in.record));
   return std::string(kPublicRead);

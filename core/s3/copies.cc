@@ -254,6 +254,7 @@ Answer Copies::copy_object(const Call& call) {
   TRY(const bool has_new_metadata, replaces(headers, "x-amz-metadata-directive"));
   // All storage classes are one, but whoever names it means to write the object anew.
   const bool changes = has_new_metadata || headers.find("x-amz-storage-class") != nullptr ||
+                       headers.find("x-amz-server-side-encryption") != nullptr ||
                        (name.version && !name.version->write.empty());
   if (name.bucket == bucket && name.key == key && !changes) {
     return Refusal{error::invalid_request,

@@ -13,6 +13,26 @@ namespace keelson::api::s3 {
 namespace {
 
 constexpr std::size_t kExpiryRowsAtOnce = 1000;
+// Removals that run together share a sync of the log. More of them would slow clients down.
+constexpr std::size_t kRemovalsAtOnce = 8;
+
+// Calls visit(row) -> Outcome<void> for each row, on `at_once` fibers. Stops at the first error.
+template <typename Visit>
+Outcome<void> visit_rows(Scheduler& scheduler, const std::vector<kv::ScannedRow>& rows,
+                         std::size_t at_once, const Visit& visit) {
+  Outcome<void> result;
+  std::size_t next = 0;
+  TaskGroup fibers(scheduler);
+  for (std::size_t i = 0; i < std::min(at_once, rows.size()); ++i) {
+    fibers.spawn("s3 expiry", [&] {
+      while (result && next < rows.size()) {
+        if (auto visited = visit(rows[next++]); !visited) result = std::move(visited);
+      }
+    });
+  }
+  (void)fibers.join(Deadline::never());  // Each step has a deadline of its own.
+  return result;
+}
 
 }  // namespace
 
@@ -42,17 +62,20 @@ void Expirer::start() {
 
 Outcome<void> Expirer::expire() {
   kv::KeyRange range = bucket_entries();
+  Outcome<void> result;
   while (range.from != range.to) {
     TRY(kv::ScanReply reply,
         context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kExpiryRowsAtOnce},
                             deadline()));
     for (const kv::ScannedRow& row : reply.rows) {
       TRY(const BucketEntry entry, decode_record<BucketEntry>(row.value.value));
-      if (entry.has_rules) TRY(expire_bucket(bucket_of_entry(row.key)));
+      if (!entry.has_rules) continue;
+      // One bucket that fails must not keep the rules of the others from acting.
+      if (auto done = expire_bucket(bucket_of_entry(row.key)); !done) result = std::move(done);
     }
     range.from = std::move(reply.covered_to);
   }
-  return {};
+  return result;
 }
 
 // Each midnight, and whenever the rules have changed, everything is looked at once.
@@ -69,9 +92,11 @@ Outcome<void> Expirer::expire_bucket(const std::string& name) {
                              .day = static_cast<std::uint64_t>(now_ms / kDayMs)}};
   if (found[1]) {
     TRY(ExpiryRecord before, decode_record<ExpiryRecord>(found[1]->value));
-    const bool is_same =
-        before.rules_version == bucket.progress.rules_version && before.day == bucket.progress.day;
-    if (is_same) bucket.progress = std::move(before);
+    // A pass goes on over midnight, or a long one would never reach the last keys.
+    const bool is_over =
+        before.stage == ExpiryRecord::Stage::done && before.day != bucket.progress.day;
+    if (before.rules_version == bucket.rules_version && !is_over)
+      bucket.progress = std::move(before);
   }
   using Stage = ExpiryRecord::Stage;
   if (bucket.progress.stage == Stage::done) return {};
@@ -114,7 +139,9 @@ Outcome<void> Expirer::go_on(Bucket& bucket, const kv::KeyRange& range, std::siz
                                                   .value_octets = value_octets},
                                                  deadline()));
     bucket.progress.from = reply.covered_to;
-    for (const kv::ScannedRow& row : reply.rows) TRY(visit(row));
+    // A version is judged by the versions before it, so those go one by one.
+    const bool is_ordered = bucket.progress.stage == ExpiryRecord::Stage::versions;
+    TRY(visit_rows(context_.scheduler, reply.rows, is_ordered ? 1 : kRemovalsAtOnce, visit));
     from = std::move(reply.covered_to);
     if (from != range.to) TRY(save(bucket));
   }
@@ -124,10 +151,10 @@ Outcome<void> Expirer::go_on(Bucket& bucket, const kv::KeyRange& range, std::siz
 // On condition that the rules are as they were judged, and what `as_judged` says. Locked versions
 // stay until another day.
 Outcome<bool> Expirer::remove(Bucket& bucket, const std::string& key,
-                              const std::optional<VersionId>& id, kv::Condition as_judged) {
-  RemovalOptions options;
+                              const std::optional<VersionId>& id,
+                              std::vector<kv::Condition> as_judged) {
+  RemovalOptions options{.conditions = std::move(as_judged)};
   options.conditions.push_back(version_is(lifecycle_record_key(bucket.name), bucket.rules_version));
-  options.conditions.push_back(std::move(as_judged));
   const auto removed = remove_object(context_, deadline(), bucket.name, key, id, options);
   if (removed) return removed->condition_held;
   const bool is_locked = removed.error().error.code == error::access_denied.code;
@@ -162,7 +189,7 @@ Outcome<void> Expirer::expire_object(Bucket& bucket, const std::string& key) {
   TRY(const ObjectRecord object, decode_record<ObjectRecord>(found[0]->value));
   const auto expiry = expiry_of(bucket.rules, key, object);
   if (!expiry || expiry->at_ms > bucket.now_ms) return {};
-  TRY(remove(bucket, key, {}, version_is(row, found[0]->version)));
+  TRY(remove(bucket, key, {}, {version_is(row, found[0]->version)}));
   return {};
 }
 
@@ -173,8 +200,8 @@ struct Expirer::KeyInProgress {
   std::string key = {};
   std::optional<ObjectHead> newer = {};   // The one before.
   std::optional<ObjectHead> marker = {};  // On top.
-  std::size_t seen = 0;
-  std::size_t left = 0;  // Under the newest.
+  // For each of the newest versions that stay, the condition that it is still there.
+  std::vector<kv::Condition> staying = {};
 };
 
 Outcome<void> Expirer::expire_versions(Bucket& bucket) {
@@ -183,18 +210,20 @@ Outcome<void> Expirer::expire_versions(Bucket& bucket) {
     auto name = place_of_key(bucket.name, row.key);
     if (!name) return Refusal{error::internal_error, name.error().message};
     TRY(ObjectHead head, decode_record<ObjectHead>(row.value.value));
-    if (name->object != now.key || now.seen == 0) {
+    bool is_removed = false;
+    if (name->object != now.key || now.staying.empty()) {
       TRY(expire_marker(bucket, now));
       now = {.key = std::move(name->object)};
       if (head.is_marker) now.marker = head;
     } else {
-      TRY(const bool is_removed, expire_version(bucket, now, head));
-      if (!is_removed) ++now.left;
+      TRY(is_removed, expire_version(bucket, now, head));
+    }
+    if (!is_removed && now.staying.size() <= kNewerVersionsMax) {
+      now.staying.push_back(version_is(row.key, row.value.version));
     }
     // A new leader begins with the first version of this key.
     bucket.progress.from = places_of(bucket.name, now.key).from;
     now.newer = std::move(head);
-    ++now.seen;
     return {};
   };
   TRY(go_on(bucket, all_places(bucket.name), ObjectHead::kBytesMax, judge));
@@ -203,7 +232,7 @@ Outcome<void> Expirer::expire_versions(Bucket& bucket) {
 
 Outcome<bool> Expirer::expire_version(Bucket& bucket, const KeyInProgress& now,
                                       const ObjectHead& head) {
-  const std::size_t newer = now.seen - 1;  // Old ones that are newer than this.
+  const std::size_t newer = now.staying.size() - 1;  // Old ones that are newer than this.
   const auto is_over = [&](const LifecycleRule& rule) {
     return rule.noncurrent_days > 0 && newer >= rule.newer_versions_kept &&
            midnight_after(now.newer->modified_ms, rule.noncurrent_days) <= bucket.now_ms &&
@@ -212,19 +241,22 @@ Outcome<bool> Expirer::expire_version(Bucket& bucket, const KeyInProgress& now,
   if (std::none_of(bucket.rules.begin(), bucket.rules.end(), is_over)) return false;
   const Bytes row = version_record_key(bucket.name, now.key, head.write);
   TRY(const auto found, context_.store.get({row}, deadline()));
-  if (!found[0]) return false;
+  if (!found[0]) return true;
   TRY(const ObjectRecord object, decode_record<ObjectRecord>(found[0]->value));
-  const bool is_due = std::any_of(
-      bucket.rules.begin(), bucket.rules.end(),
-      [&](const LifecycleRule& rule) { return is_over(rule) && rule.matches(now.key, object); });
-  if (!is_due) return false;
-  // It has this row only as long as it is not current.
-  return remove(bucket, now.key, VersionId::of(head), version_is(row, found[0]->version));
+  const auto due = std::ranges::find_if(bucket.rules, [&](const LifecycleRule& rule) {
+    return is_over(rule) && rule.matches(now.key, object);
+  });
+  // The version "null" may have been written anew since the scan.
+  if (due == bucket.rules.end() || object.head.place != head.place) return false;
+  // If a client removes the current version or one that the rule keeps, this one moves up.
+  std::vector as_judged(now.staying.begin(), now.staying.begin() + 1 + due->newer_versions_kept);
+  as_judged.push_back(version_is(row, found[0]->version));
+  return remove(bucket, now.key, VersionId::of(head), std::move(as_judged));
 }
 
 // A delete marker with nothing under it: either it is asked for, or it is as old as objects get.
 Outcome<void> Expirer::expire_marker(Bucket& bucket, const KeyInProgress& now) {
-  if (!now.marker || now.left > 0) return {};
+  if (!now.marker || now.staying.size() > 1) return {};
   const auto is_due = [&](const LifecycleRule& rule) {
     const bool is_old =
         (rule.date_ms && *rule.date_ms <= bucket.now_ms) ||
@@ -233,7 +265,7 @@ Outcome<void> Expirer::expire_marker(Bucket& bucket, const KeyInProgress& now) {
   };
   if (std::none_of(bucket.rules.begin(), bucket.rules.end(), is_due)) return {};
   TRY(remove(bucket, now.key, VersionId::of(*now.marker),
-             is_absent(object_record_key(bucket.name, now.key))));
+             {now.staying.front(), is_absent(object_record_key(bucket.name, now.key))}));
   return {};
 }
 

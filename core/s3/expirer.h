@@ -42,7 +42,7 @@ class Expirer {
   Outcome<void> expire_marker(Bucket& bucket, const KeyInProgress& now);
   Outcome<void> expire_uploads(Bucket& bucket);
   Outcome<bool> remove(Bucket& bucket, const std::string& key, const std::optional<VersionId>& id,
-                       kv::Condition as_judged);
+                       std::vector<kv::Condition> as_judged);
   Outcome<void> save(Bucket& bucket);
 
   // Calls visit(row) -> Outcome<void> for each row of the range, from where the last leader was.

@@ -9,6 +9,7 @@
 #include "core/http/date.h"
 #include "core/http/json.h"
 #include "core/s3/body.h"
+#include "core/s3/encryption.h"
 #include "core/s3/form.h"
 #include "core/s3/judge.h"
 #include "core/s3/objects.h"
@@ -224,8 +225,8 @@ Outcome<HttpRequest> as_put(const Call& call, const Form& form, BodySource& file
 HttpResponse answer(const Call& call, const Form& form, const std::string& key,
                     const std::string& etag) {
   const std::string& bucket = call.request.bucket;
-  const std::string location = "http://" + std::string(call.http.headers.get("Host")) + "/" +
-                               bucket + "/" + percent_encode(key, /*keep_slash=*/true);
+  const std::string location = call.http.scheme() + std::string(call.http.headers.get("Host")) +
+                               "/" + bucket + "/" + percent_encode(key, /*keep_slash=*/true);
   std::string redirect = field(form, "success_action_redirect");
   if (redirect.empty()) redirect = field(form, "redirect");
   if (redirect.starts_with("http://") || redirect.starts_with("https://")) {
@@ -286,6 +287,7 @@ Answer post_object(const Context& context, const Call& call, access::Callers* ca
                   .parameters = {}};
   TRY(const HttpRequest put, as_put(call, form, form));
   TRY(check_supported(put, request));
+  TRY(check_encryption(context.options, put.headers, request));
   TRY(judge(context, who, Call{put, request, call.id, call.clock, call.first_deadline}));
   Body body(put.headers, form, unauthenticated(put), {.bytes_max = bytes_max});
   TRY(body.check_head());
@@ -294,7 +296,12 @@ Answer post_object(const Context& context, const Call& call, access::Callers* ca
   request.operation = Operation::post_object;  // Events tell a form from a PUT.
   TRY(const HttpResponse stored,
       objects.put(Call{put, request, call.id, call.clock, call.first_deadline, {}, &who}, file));
-  return answer(call, form, key, std::string(stored.headers.get("ETag")));
+  HttpResponse response = answer(call, form, key, std::string(stored.headers.get("ETag")));
+  for (const char* const name : {"x-amz-version-id", "x-amz-expiration"}) {
+    if (const std::string* value = stored.headers.find(name)) response.headers.add(name, *value);
+  }
+  confirm_encryption(context.options, Operation::post_object, response.headers);
+  return response;
 }
 
 }  // namespace keelson::api::s3

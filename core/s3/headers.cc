@@ -37,8 +37,7 @@ constexpr Operation kWithCustomerKey[] = {Operation::put_object,
                                           Operation::get_object_attributes,
                                           Operation::complete_multipart_upload};
 
-// Properties of a new object. AES256 is accepted because AWS clients send it by default; whether
-// data is encrypted at rest depends on the disks.
+// Properties of a new object. encryption.h decides on AES256.
 constexpr std::string_view kAes256[] = {"AES256"};
 constexpr SettingRule kOfObject[] = {
     {"x-amz-checksum-md5"},
@@ -86,6 +85,9 @@ constexpr SettingRule kOfDelete[] = {{"x-amz-if-match-initiated-time"},
 constexpr Operation kDeletes[] = {Operation::delete_object, Operation::delete_objects,
                                   Operation::abort_multipart_upload};
 
+constexpr SettingRule kOfVersioning[] = {{"x-amz-mfa"}};
+constexpr Operation kSetsVersioning[] = {Operation::put_bucket_versioning};
+
 struct HeaderRules {
   std::span<const SettingRule> rules;
   std::span<const Operation> operations;
@@ -99,6 +101,7 @@ constexpr HeaderRules kHeaderRules[] = {
     {kGrants, kTakesAcl},
     {kOfBucket, kMakesBucket},
     {kOfDelete, kDeletes},
+    {kOfVersioning, kSetsVersioning},
 };
 
 // --- values of supported headers ---

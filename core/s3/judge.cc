@@ -8,6 +8,7 @@
 #include "core/s3/acls.h"
 #include "core/s3/bucket_policy.h"
 #include "core/s3/copies.h"
+#include "core/s3/encryption.h"
 #include "core/s3/settings.h"
 
 namespace keelson::api::s3 {
@@ -25,6 +26,26 @@ access::Facts facts_of(const Call& call, const std::optional<ObjectRecord>& obje
   if (!object) return facts;
   for (const auto& [name, value] : object->tags) {
     facts.emplace(std::string(access::kObjectTag) + name, value);
+  }
+  return facts;
+}
+
+// Returns the facts that the request takes over from the start of its upload in parts. Clients send
+// these headers only once, and a policy that demands them must not refuse the parts.
+Outcome<access::Facts> facts_of_upload(const Context& context, const Call& call) {
+  access::Facts facts;
+  const auto& [bucket, key, operation, parameters] = call.request;
+  const bool continues = operation == Operation::upload_part ||
+                         operation == Operation::upload_part_copy ||
+                         operation == Operation::complete_multipart_upload;
+  const auto id = parse_id(call.request.get("uploadId"));
+  if (!continues || !id) return facts;
+  TRY(const auto found, context.store.get({upload_record_key(bucket, key, *id)}, call.deadline()));
+  if (!found[0]) return facts;
+  TRY(const UploadRecord upload, decode_record<UploadRecord>(found[0]->value));
+  if (!upload.acl.empty()) facts.emplace("s3:x-amz-acl", upload.acl);
+  if (const std::string* const encryption = upload.headers.find(kEncryptionHeader)) {
+    facts.emplace(std::string("s3:") + kEncryptionHeader, *encryption);
   }
   return facts;
 }
@@ -48,13 +69,14 @@ Outcome<BucketRules> BucketRules::read(const Context& context, Deadline deadline
     TRY(rules.policy_, parse_stored_policy(found[1]->value));
   }
   for (std::size_t i = 2; i < found.size(); ++i) {
+    rules.object_versions_.push_back(found[i] ? found[i]->version : 0);
     if (!found[i]) continue;
     TRY(ObjectRecord object, decode_record<ObjectRecord>(found[i]->value));
     // The current object has its row, and each other version another one.
     const bool is_it = !name.version || object.head.write == name.version->write;
     if (is_it) rules.object_ = std::move(object);
   }
-  for (const auto& row : found) rules.versions_.push_back(row ? row->version : 0);
+  rules.versions_ = {found[0]->version, found[1] ? found[1]->version : 0};
   return rules;
 }
 
@@ -74,8 +96,9 @@ Outcome<void> BucketRules::check(const access::Identity& who, const Call& call,
       .acl_allows = acl_allows(right),
       .excludes_anonymous = bucket_ && policy_ && policy_->is_public() &&
                             has_access_block(*bucket_, "RestrictPublicBuckets")};
-  const access::Decision decision =
-      access::decide(who, right.action, right.arn(), facts_of(call, object_), rules);
+  access::Facts facts = upload_facts_;
+  facts.merge(facts_of(call, object_));
+  const access::Decision decision = access::decide(who, right.action, right.arn(), facts, rules);
   if (decision.is_allowed) return {};
   const bool is_anonymous = who.caller.kind == access::Caller::Kind::anonymous;
   return Refusal{error::access_denied, is_anonymous ? std::string() : decision.reason};
@@ -89,9 +112,18 @@ bool BucketRules::ask_for_tags(const access::Identity& who) const {
   return (policy_ && asks(*policy_)) || any_asks(who.policies) || any_asks(who.session_policies);
 }
 
+bool BucketRules::are_as(const BucketRules& earlier, const access::Identity& who) const {
+  const Right reading{"s3:GetObject", {}, {}};
+  const bool depends_on_object =
+      ask_for_tags(who) || acl_allows(reading) || earlier.acl_allows(reading);
+  return versions_ == earlier.versions_ &&
+         (!depends_on_object || object_versions_ == earlier.object_versions_);
+}
+
 Answer BucketRules::hide_absence(const access::Identity& who, const Call& call,
                                  Answer answer) const {
-  const bool is_absent = !answer && answer.error().error.code == error::no_such_key.code;
+  const bool is_absent = !answer && (answer.error().error.code == error::no_such_key.code ||
+                                     answer.error().error.code == error::no_such_version.code);
   if (is_absent) TRY(check(who, call, {"s3:ListBucket", call.request.bucket, {}}));
   return answer;
 }
@@ -106,6 +138,9 @@ Outcome<BucketRules> judge(const Context& context, const access::Identity& who, 
   const bool makes_bucket = request.operation == Operation::create_bucket;
   if (is_anonymous && !rules.has_bucket() && !request.bucket.empty() && !makes_bucket) {
     return Refusal{error::no_such_bucket};
+  }
+  if (rules.policy_ || (rules.has_bucket() && !who.is_unlimited())) {
+    TRY(rules.upload_facts_, facts_of_upload(context, call));
   }
   for (const Right& right : rights_of(call.http, request)) TRY(rules.check(who, call, right));
   // Only a policy can allow it, for some of the keys.

@@ -34,8 +34,8 @@ class BucketRules {
   bool has_denials() const { return policy_ && policy_->has_denials(); }
   // Whether a decision depends on the tags of the object.
   bool ask_for_tags(const access::Identity& who) const;
-  // Whether nothing was written anew since `earlier` was read.
-  bool are_as(const BucketRules& earlier) const { return versions_ == earlier.versions_; }
+  // True if nothing that decides for this caller was written since `earlier` was read.
+  bool are_as(const BucketRules& earlier, const access::Identity& who) const;
 
  private:
   friend Outcome<BucketRules> judge(const Context& context, const access::Identity& who,
@@ -45,7 +45,9 @@ class BucketRules {
   std::optional<BucketRecord> bucket_;
   std::optional<ObjectRecord> object_;
   std::optional<access::Policy> policy_;
-  std::vector<std::uint64_t> versions_;
+  access::Facts upload_facts_;
+  std::vector<std::uint64_t> versions_;  // The versions of the bucket's and the policy's rows.
+  std::vector<std::uint64_t> object_versions_;
 };
 
 // Checks all rights that the call needs, also those to the source of a copy. Errors: AccessDenied;

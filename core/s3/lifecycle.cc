@@ -16,7 +16,6 @@ namespace {
 
 constexpr std::size_t kLifecycleRulesMax = 1000;
 constexpr std::size_t kRuleIdBytesMax = 255;
-constexpr std::uint64_t kNewerVersionsMax = 100;
 constexpr const char* kTransitionMinimum = "x-amz-transition-default-minimum-object-size";
 constexpr std::string_view kUsualMinimum = "all_storage_classes_128K";
 constexpr ErrorType kNoLifecycle{"NoSuchLifecycleConfiguration", 404,
@@ -46,6 +45,13 @@ Outcome<std::optional<std::uint64_t>> parse_size(const XmlElement& filter, std::
 
 // A Filter, or the And in it.
 Outcome<void> parse_filter(const XmlElement& filter, LifecycleRule& rule) {
+  constexpr std::string_view kCriteria[] = {"Prefix", "Tag", "ObjectSizeGreaterThan",
+                                            "ObjectSizeLessThan"};
+  for (const XmlElement& criterion : filter.children) {
+    // If a misspelt criterion were ignored, the rule would expire every object.
+    if (std::ranges::count(kCriteria, criterion.name) > 0) continue;
+    return Refusal{error::malformed_xml, "A Filter cannot contain " + criterion.name + "."};
+  }
   rule.prefix = filter.get("Prefix");
   TRY(rule.size_over, parse_size(filter, "ObjectSizeGreaterThan"));
   TRY(rule.size_under, parse_size(filter, "ObjectSizeLessThan"));
@@ -61,7 +67,9 @@ Outcome<void> parse_expiration(const XmlElement& expiration, LifecycleRule& rule
   rule.removes_lone_markers = trim(expiration.get("ExpiredObjectDeleteMarker")) == "true";
   const bool has_days = expiration.find("Days") != nullptr;
   const bool has_date = expiration.find("Date") != nullptr;
-  if (int{rule.removes_lone_markers} + int{has_days} + int{has_date} != 1) {
+  const int kinds = int{rule.removes_lone_markers} + int{has_days} + int{has_date};
+  // ExpiredObjectDeleteMarker may be "false" and stand alone. Then nothing expires.
+  if (kinds > 1 || (kinds == 0 && expiration.find("ExpiredObjectDeleteMarker") == nullptr)) {
     return Refusal{error::malformed_xml};
   }
   if (has_days) {
@@ -225,6 +233,9 @@ void add_abort_date(const Context& context, Deadline deadline, const std::string
 namespace {
 
 void copy_element(const XmlElement& element, XmlWriter& xml) {
+  // Blanks count here: the prefix "old " does not match the key "older".
+  const bool is_name = element.name == "Prefix" || element.name == "Key" || element.name == "Value";
+  if (is_name || element.name == "ID") return xml.add(element.name, element.text);
   if (element.children.empty()) return xml.add(element.name, trim(element.text));
   xml.begin(element.name);
   for (const XmlElement& child : element.children) copy_element(child, xml);

@@ -20,6 +20,7 @@
 namespace keelson::api::s3 {
 
 inline constexpr std::int64_t kDayMs = 86'400'000;
+inline constexpr std::size_t kNewerVersionsMax = 100;  // The most old versions that a rule keeps.
 
 struct LifecycleRule {
   std::string id = {};

@@ -129,11 +129,12 @@ Outcome<void> lock_new_version(const Context& context, Deadline deadline,
   if (!has_retention && settings.default_mode.empty()) return {};
   TRY(const std::int64_t now_ms, log_time(context, deadline));
   if (has_retention) return lock->until_ms > now_ms ? Outcome<void>() : has_passed();
+  TRY(const std::int64_t since_ms, date_of_write(context, deadline));
   if (!lock) lock.emplace();
   lock->mode = settings.default_mode;
   lock->until_ms = settings.default_years > 0
-                       ? years_later(now_ms, settings.default_years)
-                       : now_ms + std::int64_t{settings.default_days} * 86'400'000;
+                       ? years_later(since_ms, settings.default_years)
+                       : since_ms + std::int64_t{settings.default_days} * 86'400'000;
   return {};
 }
 

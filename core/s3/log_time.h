@@ -1,16 +1,15 @@
-// The time that locks and rules go by: that of the log, which is the same on every node and does
-// not go back (core/kv/hlc.h). What is committed after it was read has a later time.
+// The time that locks and rules go by: that of the log (core/kv/hlc.h), checked against a majority
+// of the clocks.
 //
-// The log follows the wall clock of one node, its leader. Were that clock a year ahead, all locks
-// would end. So every node writes down what its own clock says, and the leader what a majority has
-// reached:
+// The log follows the wall clock of one node, its leader. If that clock were a year ahead, all
+// locks would end. So every node writes down its own clock, and the time a majority has reached:
 //
 //   "s3/clock-" node     a clock, in milliseconds since 1970
-//   "s3/time"            the time that a majority of the clocks has reached
+//   "s3/time"            the majority's time (core/access/majority_time.h)
 //
-// The time here is never more than five minutes beyond the latter. When it is not written, locks
-// only hold longer. Nothing is written before somebody asks for the time, as for the first lock:
-// "s3/time" is 0 until the nodes have noticed, which takes some seconds.
+// The time here is never before the latter, and at most five minutes beyond it. While the rows are
+// not written, locks only hold longer. A node that is down counts with its last report. No node
+// reports until somebody asks for the time: "s3/time" is then 0 for a few seconds.
 #pragma once
 
 #include <chrono>
@@ -30,19 +29,21 @@ namespace keelson::api::s3 {
 // of the store.
 Outcome<std::int64_t> log_time(const Context& context, Deadline deadline);
 
-// Whether this row is there says whether somebody has asked for the time.
-Bytes log_time_key();
+// Returns the date from which a default retention or a lifecycle rule counts its days. An early
+// date would lose data, and log_time() is early after an outage. So this is the later of this
+// node's clock and the majority's time. Suspends. Errors: those of the store.
+Outcome<std::int64_t> date_of_write(const Context& context, Deadline deadline);
 
 // The time that more than half of the clocks have reached. Missing ones are 0.
 std::int64_t time_of_majority(std::vector<std::int64_t> clocks);
 
-// Writes both rows, each minute, once somebody has asked for the time.
+// Writes both rows, each minute and after a step of the clock, once the time was asked for.
 class ClockWatch {
  public:
   // `may_have` says, without asking another node, whether a row may be there: most clusters have no
-  // locks, and there must be no messages for them. What `context` refers to, and `leadership`,
-  // outlive this object.
-  ClockWatch(const Context& context, const kv::Leadership& leadership,
+  // locks, and there must be no messages for them. The clock is checked after each `interval`, and
+  // at least every two seconds. Everything that `context` refers to outlives this object.
+  ClockWatch(const Context& context, Duration interval,
              std::function<bool(const Bytes& key)> may_have);
 
   void start();
@@ -53,7 +54,7 @@ class ClockWatch {
 
  private:
   const Context context_;
-  const kv::Leadership& leadership_;
+  const Duration interval_;
   const std::function<bool(const Bytes& key)> may_have_;
   TaskGroup fibers_;
 };

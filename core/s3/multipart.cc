@@ -9,6 +9,7 @@
 #include "core/s3/acls.h"
 #include "core/s3/lifecycle.h"
 #include "core/s3/locks.h"
+#include "core/s3/log_time.h"
 #include "core/s3/object_checksum.h"
 #include "core/s3/tags.h"
 #include "core/s3/xml.h"
@@ -74,6 +75,9 @@ Answer Multipart::create(const Call& call) {
   UploadRecord record{.created_ms = context_.clock.wall_ms(),
                       .bucket_created_ms = in.record.created_ms,
                       .headers = {}};
+  if (in.record.has_rules) {
+    TRY(record.created_ms, date_of_write(context_, call.deadline()));
+  }
   TRY(record.headers, kept_headers(call.http.headers));
   TRY(record.tags, tags_of_header(call.http.headers));
   TRY(record.lock, asked_lock(call.http.headers));
@@ -347,13 +351,19 @@ Answer Multipart::complete(const Call& call) {
 HttpResponse Multipart::completed(const Call& call, const CompletedRecord& done) const {
   const auto& [bucket, key, operation, parameters] = call.request;
   XmlWriter xml("CompleteMultipartUploadResult", kS3Namespace);
-  xml.add("Location", "http://" + std::string(call.http.headers.get("Host")) + call.http.raw_path);
+  xml.add("Location",
+          call.http.scheme() + std::string(call.http.headers.get("Host")) + call.http.raw_path);
   xml.add("Bucket", bucket);
   xml.add("Key", key);
   xml.add("ETag", '"' + done.etag + '"');
   add_checksums(done.checksums, xml);
   HttpResponse response = xml_answer(xml);
   if (!done.version.empty()) response.headers.set("x-amz-version-id", done.version);
+  if (!context_.store.known_settings(bucket).record.has_rules) return response;
+  const auto current = context_.store.find_object(bucket, key, call.deadline());
+  if (current && current->record.head.etag == done.etag) {
+    add_expiration(context_, call.deadline(), bucket, key, current->record, response.headers);
+  }
   return response;
 }
 

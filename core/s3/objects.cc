@@ -10,6 +10,7 @@
 #include "core/s3/acls.h"
 #include "core/s3/lifecycle.h"
 #include "core/s3/locks.h"
+#include "core/s3/log_time.h"
 #include "core/s3/object_checksum.h"
 #include "core/s3/outbox.h"
 #include "core/s3/query.h"
@@ -228,6 +229,9 @@ Outcome<std::optional<std::size_t>> commit_object(const Context& context, const 
     record.lock = asked_lock;
     TRY(lock_new_version(context, call.deadline(), versions.settings(), record.lock));
     record.head.write = write;
+    if (versions.settings().has_rules) {
+      TRY(record.head.modified_ms, date_of_write(context, call.deadline()));
+    }
     KeyChange change = versions.put(record);
     kv::Batch whole{.conditions = batch.conditions, .mutations = std::move(batch.mutations)};
     const std::size_t others = whole.mutations.size();

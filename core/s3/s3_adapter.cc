@@ -9,6 +9,7 @@
 #include "core/s3/body.h"
 #include "core/s3/bucket_policy.h"
 #include "core/s3/deletes.h"
+#include "core/s3/encryption.h"
 #include "core/s3/form_post.h"
 #include "core/s3/lifecycle.h"
 #include "core/s3/listing_versions.h"
@@ -16,6 +17,7 @@
 #include "core/s3/long_answer.h"
 #include "core/s3/query.h"
 #include "core/s3/resource_tags.h"
+#include "core/s3/rewindable_body.h"
 #include "core/s3/versioning.h"
 
 namespace keelson::api::s3 {
@@ -26,6 +28,8 @@ constexpr int kReadAttemptsMax = 4;
 // XML, of which the longest names a thousand keys, maybe each octet escaped ("&quot;"), or ten
 // thousand parts.
 constexpr std::uint64_t kSmallBodyBytesMax = 8 << 20;
+// A larger body is not kept for a second attempt: its request is judged before it is read.
+constexpr std::uint64_t kRewindableBytesMax = 256 << 10;
 
 Refusal refusal_of(const AuthFailure& failure, bool presigned) {
   switch (failure.error) {
@@ -118,6 +122,7 @@ S3Adapter::S3Adapter(const Clock& clock, Scheduler& scheduler, RandomSource& ran
   if (credentials != nullptr) {
     callers_.emplace(*credentials, clock, store,
                      SigV4Verifier::Options{.region = options_.region, .service = "s3"});
+    location_callers_.emplace(*credentials, clock, store, SigV4Verifier::Options());
   }
 }
 
@@ -190,19 +195,35 @@ Answer S3Adapter::dispatch(const HttpRequest& sent, const std::string& id,
   TRY(const access::SignedRequest signed_request, authenticate(sent, request, deadline));
   const auto& [authentication, who] = signed_request;
   TRY(check_supported(http, request));
-  const bool is_undenied = who.is_unlimited() && may_be_undenied(request);
+  TRY(check_encryption(options_, http.headers, request));
+  const Call call{http, request, id, clock_, deadline, {}, &who};
+  BytesSource at_hand(http.body);
+  BodySource& source = http.body_source == nullptr ? at_hand : *http.body_source;
+  if (!who.is_unlimited() || !may_be_undenied(request, source)) {
+    return perform(call, authentication, source);
+  }
+  RewindableBody body(source);
+  auto answer = perform(Call{http, request, id, clock_, deadline}, authentication, body);
+  if (answer || !UndeniedStore::asks_for_judgement(answer.error())) return answer;
+  body.rewind();
+  return perform(call, authentication, body);
+}
+
+Answer S3Adapter::perform(Call call, const Authentication& authentication, BodySource& source) {
+  const HttpRequest& http = call.http;
+  const Request& request = call.request;
   BucketRules rules;
-  if (!is_undenied) {
-    TRY(rules, judge_call(who, Call{http, request, id, clock_, deadline}));
+  if (call.who != nullptr) {
+    TRY(rules, judge(context_, *call.who, call));
+    undenied_.remember(request.bucket, rules.has_denials());
   }
   const bool has_length = http.headers.find("Content-Length") != nullptr ||
                           http.headers.find("Transfer-Encoding") != nullptr;
   if (has_object_body(request.operation) && !has_length) {
     return Refusal{error::missing_content_length};
   }
-  BytesSource at_hand(http.body);
   const bool is_large = has_object_body(request.operation);
-  Body body(http.headers, http.body_source == nullptr ? at_hand : *http.body_source, authentication,
+  Body body(http.headers, source, authentication,
             {.bytes_max = is_large ? options_.object_bytes_max : kSmallBodyBytesMax,
              .checksums_are_its_own = has_checksum_of_body(request.operation),
              .workers = options_.workers,
@@ -212,36 +233,20 @@ Answer S3Adapter::dispatch(const HttpRequest& sent, const std::string& id,
   if (!is_large) {
     TRY(small, read_whole(body));
   }
-  if (is_undenied) {
-    const Call call{http, request, id, clock_, deadline, small};
-    auto answer = undenied_operations_.carry_out(call, body);
-    const bool must_be_judged = !answer &&
-                                answer.error().error.code == error::service_unavailable.code &&
-                                undenied_.had_denials(request.bucket) == true;
-    // What was streamed is gone: then the client is told to try again.
-    const bool can_repeat = !is_large || http.body_source == nullptr;
-    return must_be_judged && can_repeat ? dispatch(sent, id, deadline) : std::move(answer);
-  }
-  const Call call{http, request, id, clock_, deadline, small, &who};
-  const bool is_read_by_others = !who.is_unlimited() && !is_write(request.operation);
-  return is_read_by_others ? read_by_rules(call, body, rules) : operations_.carry_out(call, body);
+  call.body = small;
+  Operations& operations = call.who == nullptr ? undenied_operations_ : operations_;
+  const bool is_read_by_others =
+      call.who != nullptr && !call.who->is_unlimited() && !is_write(request.operation);
+  auto answer =
+      is_read_by_others ? read_by_rules(call, body, rules) : operations.carry_out(call, body);
+  if (answer) confirm_encryption(options_, request.operation, answer->headers);
+  return answer;
 }
 
-bool S3Adapter::may_be_undenied(const Request& request) const {
-  const auto had_denials = undenied_.had_denials(request.bucket);
-  if (!looks_at_bucket(request.operation) || had_denials == true) return false;
-  // What streams its body has one attempt only.
-  return !has_object_body(request.operation) || had_denials == false;
-}
-
-Outcome<BucketRules> S3Adapter::judge_call(const access::Identity& who, const Call& call) {
-  TRY(BucketRules rules, judge(context_, who, call));
-  if (call.request.operation == Operation::put_bucket_policy) {
-    undenied_.forget(call.request.bucket);
-  } else {
-    undenied_.remember(call.request.bucket, rules.has_denials());
-  }
-  return rules;
+bool S3Adapter::may_be_undenied(const Request& request, const BodySource& body) const {
+  const auto size = body.size();
+  return looks_at_bucket(request.operation) && size && *size <= kRewindableBytesMax &&
+         !undenied_.had_denials(request.bucket);
 }
 
 // What is read may be of a time when the rules were others, unless they stayed the same.
@@ -249,7 +254,8 @@ Answer S3Adapter::read_by_rules(const Call& call, CheckedSource& body, BucketRul
   for (int attempt = 0; attempt < kReadAttemptsMax; ++attempt) {
     auto answer = operations_.carry_out(call, body);
     TRY(BucketRules after, judge(context_, *call.who, call));
-    if (after.are_as(before)) return after.hide_absence(*call.who, call, std::move(answer));
+    if (after.are_as(before, *call.who))
+      return after.hide_absence(*call.who, call, std::move(answer));
     before = std::move(after);
   }
   return Refusal{error::slow_down};
@@ -336,6 +342,11 @@ Outcome<access::SignedRequest> S3Adapter::authenticate(const HttpRequest& http,
   }
   if (callers_) {
     auto identified = callers_->identify(http, deadline);
+    if (request.operation == Operation::get_bucket_location &&
+        std::holds_alternative<AuthFailure>(identified)) {
+      auto again = location_callers_->identify(http, deadline);
+      if (!std::holds_alternative<AuthFailure>(again)) identified = std::move(again);
+    }
     const auto* const failure = std::get_if<AuthFailure>(&identified);
     if (failure == nullptr) return std::get<access::SignedRequest>(std::move(identified));
     if (failure->error != AuthError::missing) {

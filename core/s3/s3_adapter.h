@@ -63,8 +63,10 @@ class S3Adapter : public HttpHandler {
   Outcome<access::SignedRequest> authenticate(const HttpRequest& http, const Request& request,
                                               Deadline deadline);
   // Whether root's request may go to the undenied store, without a judgement.
-  bool may_be_undenied(const Request& request) const;
-  Outcome<BucketRules> judge_call(const access::Identity& who, const Call& call);
+  bool may_be_undenied(const Request& request, const BodySource& body) const;
+  // Judges the call, reads its body and carries it out. A call without `who` is root's and goes to
+  // the undenied store.
+  Answer perform(Call call, const Authentication& authentication, BodySource& source);
   // Reads for those whom the rules of the bucket let in: they must be the same all the while.
   Answer read_by_rules(const Call& call, CheckedSource& body, BucketRules before);
   HttpResponse answer(const HttpRequest& http, const std::string& id, const Refusal& refusal) const;
@@ -100,6 +102,8 @@ class S3Adapter : public HttpHandler {
   Operations undenied_operations_;
   access::SessionService sessions_;
   std::optional<access::Callers> callers_;
+  // Clients that do not know the region yet sign GetBucketLocation for us-east-1.
+  std::optional<access::Callers> location_callers_;
   mutable RequestIds ids_;
 };
 

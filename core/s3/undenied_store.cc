@@ -7,14 +7,28 @@
 
 namespace keelson::api::s3 {
 
-std::optional<bool> UndeniedStore::had_denials(const std::string& bucket) const {
-  const bool* const seen = seen_.find(bucket);
-  return seen == nullptr ? std::nullopt : std::optional(*seen);
+namespace {
+
+constexpr const char* kHasDenials = "the bucket's policy has changed just now";
+
+}  // namespace
+
+bool UndeniedStore::asks_for_judgement(const Refusal& refusal) {
+  return refusal.error.code == error::service_unavailable.code &&
+         refusal.message.find(kHasDenials) != std::string::npos;
+}
+
+void UndeniedStore::remember(const std::string& bucket, bool has_denials) {
+  if (has_denials) {
+    seen_.set(bucket, true);
+  } else {
+    seen_.erase(bucket);
+  }
 }
 
 Error UndeniedStore::denied(const std::string& bucket) {
   remember(bucket, true);
-  return {ErrorCode::unavailable, "the bucket's policy has changed just now"};
+  return {ErrorCode::unavailable, kHasDenials};
 }
 
 Result<kv::BatchOutcome> UndeniedStore::execute(kv::Batch batch, Deadline deadline) {
@@ -23,12 +37,12 @@ Result<kv::BatchOutcome> UndeniedStore::execute(kv::Batch batch, Deadline deadli
     if (bucket.empty()) bucket = bucket_of_record(condition.key);
   }
   if (bucket.empty()) return store_.execute(std::move(batch), deadline);
-  // The last, so that the others keep their places.
-  const std::size_t mark = batch.conditions.size();
-  batch.conditions.push_back(is_absent(denial_mark_key(bucket)));
+  // The mark comes first, so that no other failed condition hides it.
+  batch.conditions.insert(batch.conditions.begin(), is_absent(denial_mark_key(bucket)));
   TRY(kv::BatchOutcome outcome, store_.execute(std::move(batch), deadline));
-  if (!outcome.applied && outcome.failed_condition == mark) return denied(bucket);
-  if (outcome.applied && !had_denials(bucket)) remember(bucket, false);
+  if (outcome.applied) return outcome;
+  if (outcome.failed_condition == 0) return denied(bucket);
+  --outcome.failed_condition;
   return outcome;
 }
 

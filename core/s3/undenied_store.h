@@ -9,6 +9,7 @@
 
 #include "core/aws/service_store.h"
 #include "core/kv/store.h"
+#include "core/s3/refusal.h"
 
 namespace keelson::api::s3 {
 
@@ -29,11 +30,13 @@ class UndeniedStore : public kv::Store {
   }
   bool hears_of(BytesView key) const override { return store_.hears_of(key); }
 
-  // Says whether the bucket's policy denied anything when this node last saw it; nothing if it was
-  // never seen. This is only a hint, which saves a vain attempt.
-  std::optional<bool> had_denials(const std::string& bucket) const;
-  void remember(const std::string& bucket, bool has_denials) { seen_.set(bucket, has_denials); }
-  void forget(const std::string& bucket) { seen_.erase(bucket); }
+  // True if an operation failed because this store met the mark.
+  static bool asks_for_judgement(const Refusal& refusal);
+
+  // True if the bucket's policy denied anything when this node last saw it. This is only a hint,
+  // which saves a vain attempt.
+  bool had_denials(const std::string& bucket) const { return seen_.find(bucket) != nullptr; }
+  void remember(const std::string& bucket, bool has_denials);
 
  private:
   Error denied(const std::string& bucket);

@@ -8,6 +8,7 @@
 #include "core/aws/digest.h"
 #include "core/base/check.h"
 #include "core/s3/locks.h"
+#include "core/s3/log_time.h"
 #include "core/s3/outbox.h"
 
 namespace keelson::api::s3 {
@@ -382,7 +383,12 @@ Outcome<KeyChange> plan_deletion(const Context& context, Deadline deadline, cons
   const bool has_events = !context.store.known_settings(name.bucket).record.event_rules.empty();
   const auto look = rereads || has_events ? KeyVersions::read : KeyVersions::guess;
   TRY(const KeyVersions versions, look(context, deadline, name.bucket, name.key));
-  KeyChange change = versions.remove(write, context.clock.wall_ms());
+  std::int64_t now_ms = context.clock.wall_ms();
+  const VersioningRecord& settings = versions.settings();
+  if (settings.has_rules && settings.state != VersioningRecord::State::never_set) {
+    TRY(now_ms, date_of_write(context, deadline));
+  }
+  KeyChange change = versions.remove(write, now_ms);
   if (change.removes_nothing) return change;
   const ObjectHead marker = change.removed.value_or(ObjectHead());
   add_events(context.store, versions.settings(),

@@ -1,5 +1,7 @@
 #include "core/access/callers.h"
 
+#include "core/access/gate.h"
+#include "core/access/majority_time.h"
 #include "core/access/users.h"
 #include "tests/core/aws/adapter_fixture.h"
 
@@ -91,6 +93,31 @@ TEST_F(CallersTest, HeedsTheTokenAndTheEndOfASession) {
   EXPECT_EQ(ask("ASIA", "its secret", "another"), error(AuthError::wrong_token));
   clock_.advance_to(clock_.now() + std::chrono::seconds(11));
   EXPECT_EQ(ask("ASIA", "its secret", "its token"), error(AuthError::ended_session));
+}
+
+TEST_F(CallersTest, ASessionEndsByTheMajorityOfTheClocks) {
+  const std::int64_t end_ms = clock_.wall_ms() + 3'600'000;
+  const SessionRecord session{.secret = "s", .token = "t", .ends_ms = end_ms};
+  store_.values[session_row("ASIA")] = {session.encode(), 1};
+  store_.version = kv::timestamp_of(2 * end_ms).value;  // A leader's clock once jumped ahead.
+  EXPECT_EQ(ask("ASIA", "s", "t"), "root");
+  store_.values[MajorityTime::key()] = {std::to_string(end_ms), 1};
+  wait();
+  EXPECT_EQ(ask("ASIA", "s", "t"), error(AuthError::ended_session));
+}
+
+TEST_F(CallersTest, AGateIgnoresATokenOfRootAndSuppliesTheFacts) {
+  api::HttpRequest request = api::make_request("POST", "/", {{"X-Amz-Security-Token", "test"}});
+  sign_request(request, {"root", "secret", "eu-west-1", "sqs"}, clock_.wall_ms());
+  Gate gate(&file_, clock_, store_, "sqs");
+  const auto root = std::get<Requester>(on_fiber([&] { return gate.identify(request, limit()); }));
+  const auto policy = Policy::parse(R"({"Statement":{"Effect":"Deny","Principal":"*","Action":"*",
+      "Resource":"*","Condition":{"Bool":{"aws:SecureTransport":false}}}})",
+                                    Policy::Kind::of_resource);
+  EXPECT_FALSE(root.may("sqs:SendMessage", "arn:queue", &*policy).is_allowed);
+  EXPECT_TRUE(root.may("sqs:SetQueueAttributes", "arn:queue", &*policy).is_allowed);
+  request.is_secure = true;
+  EXPECT_TRUE(root.may("sqs:SendMessage", "arn:queue", &*policy).is_allowed);
 }
 
 TEST_F(CallersTest, LimitsWhatAUserHas) {

@@ -107,6 +107,39 @@ TEST_F(S3JudgeTest, DeniesRootToo) {
   EXPECT_EQ(root_ask("GET", "/bucket/key"), "200 ");
 }
 
+TEST_F(S3JudgeTest, ANodeThatHasNotSeenTheFirstDenyAnswersAtOnce) {
+  const auto other = make(nullptr, {});
+  const auto stream = [&](const std::string& target, const Bytes& body) {
+    HttpRequest request = make_request("PUT", target, {}, body);
+    BytesSource source(std::exchange(request.body, {}));
+    request.body_source = &source;
+    request.step_time = kLimit;
+    return error_of(ask(*other, request));
+  };
+  const std::tuple<std::string, Bytes, std::string> rows[] = {
+      {"/bucket/small", "x", "200 "},
+      {"/bucket/blob", Bytes(100'000, 'x'), "200 "},
+      {"/bucket/large", Bytes(300'000, 'x'), "200 "},
+      {"/bucket/key?tagging", "<Tagging><TagSet/></Tagging>", "200 "},
+      {"/bucket/denied", "x", "403 AccessDenied"}};
+  for (const auto& [target, body, answer] : rows) {
+    ask("DELETE", "/bucket?policy");
+    EXPECT_EQ(stream("/bucket/key", "x"), "200 ");
+    set_policy("'Effect':'Deny','Principal':'*','Action':'*','Resource':'arn:aws:s3:::bucket/d*'");
+    EXPECT_EQ(stream(target, body), answer) << target;
+  }
+  EXPECT_EQ(body_of(ask("GET", "/bucket/blob")), Bytes(100'000, 'x'));
+  ask("PUT", "/second");
+  EXPECT_EQ(root_ask("PUT", "/second/a", {{"x-amz-copy-source", "bucket/key"}}), "200 ");
+  EXPECT_EQ(root_ask("PUT", "/second/a", {{"x-amz-copy-source", "bucket/d"}}), "403 AccessDenied");
+}
+
+TEST_F(S3JudgeTest, AnObjectThatChangesAllTheTimeCanBeRead) {
+  set_policy(everyone_reads_);
+  store_.before_get = [&] { ++store_.values.at(object_record_key("bucket", "key")).version; };
+  EXPECT_EQ(unsigned_ask("GET", "/bucket/key"), "200 ");
+}
+
 TEST_F(S3JudgeTest, JudgesEachKeyOfDeleteObjects) {
   EXPECT_EQ(set_policy("'Effect':'Deny','Principal':'*','Action':'s3:DeleteObject',"
                        "'Resource':'arn:aws:s3:::bucket/k*'"),

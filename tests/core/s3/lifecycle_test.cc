@@ -91,6 +91,7 @@ TEST_F(S3LifecycleTest, WrongRulesAreRefused) {
        "400 MalformedXML"},
       {rule(days(1), "<Filter/>", "one", "enabled"), "400 MalformedXML"},
       {rule(days(1), ""), "400 MalformedXML"},
+      {rule(days(1), "<Filter><prefix>a</prefix></Filter>"), "400 MalformedXML"},
       {"", "400 MalformedXML"},
       {rule(""), "400 InvalidRequest"},
       {rule("<AbortIncompleteMultipartUpload><DaysAfterInitiation>1</DaysAfterInitiation>"
@@ -206,6 +207,61 @@ TEST_F(S3LifecycleTest, ARuleThatIsGoneOrLongerNeverActs) {
   EXPECT_FALSE(done.has_value());
   store_.before_execute = {};
   EXPECT_EQ(left(), "*a");
+}
+
+TEST_F(S3LifecycleTest, BlanksInAPrefixCount) {
+  set(rule(days(1), "<Prefix>old </Prefix>") + rule(days(1), "<Prefix> </Prefix>", "two"));
+  put_as("old%20one");
+  put_as("older");
+  pass_days(2);
+  EXPECT_EQ(left(), "*older");
+}
+
+TEST_F(S3LifecycleTest, AnUploadInPartsIsToldItsExpiry) {
+  set(rule(days(1)));
+  const std::string upload =
+      "/bucket/a?uploadId=" + std::string(xml_of(ask("POST", "/bucket/a?uploads")).get("UploadId"));
+  const std::string etag(ask("PUT", upload + "&partNumber=1", {}, "x").headers.get("ETag"));
+  const HttpResponse done = ask("POST", upload, {},
+                                "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>" +
+                                    etag + "</ETag></Part></CompleteMultipartUpload>");
+  EXPECT_EQ(done.headers.get("x-amz-expiration"),
+            "expiry-date=\"Thu, 16 Nov 2023 00:00:00 GMT\", rule-id=\"one\"");
+}
+
+TEST_F(S3LifecycleTest, AVersionStaysIfANewerOneIsRemovedMeanwhile) {
+  set_versioning("Enabled");
+  for (int i = 0; i < 3; ++i) put_as("a");
+  set(
+      rule("<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays>"
+           "<NewerNoncurrentVersions>1</NewerNoncurrentVersions></NoncurrentVersionExpiration>"));
+  store_.before_execute = [&] { store_.values.erase(place_key("bucket", "a", 2)); };
+  pass_days(3);
+  EXPECT_EQ(left(), "*a a");
+}
+
+TEST_F(S3LifecycleTest, LeadersThatEachLastOnePageFinishAPass) {
+  put_as("a");
+  const auto object = store_.values.at(object_record_key("bucket", "a"));
+  for (int i = 0; i < 2500; ++i) {
+    store_.values[object_record_key("bucket", std::to_string(i))] = object;
+  }
+  pass_days(5);
+  set(rule(days(1), "<Prefix>a</Prefix>"));
+  for (int reign = 0; reign < 3; ++reign) {
+    bool has_saved = false;
+    store_.refuses = [&](const kv::Batch& batch) {
+      const bool saves = batch.mutations.front().key == expiry_record_key("bucket");
+      return std::exchange(has_saved, has_saved || saves);
+    };
+    // A midnight passes, too.
+    store_.values[kv::spread("s3") + Bytes("s3/time")].value =
+        std::to_string(clock_.wall_ms() + reign * kDayMs);
+    Expirer leader({clock_, scheduler_, s3_store_, options_}, leadership_, {});
+    EXPECT_EQ(on_fiber([&] { return leader.expire(); }).has_value(), reign == 2);
+  }
+  store_.refuses = {};
+  EXPECT_EQ(ask("HEAD", "/bucket/a").status, 404);
 }
 
 TEST_F(S3LifecycleTest, LockedVersionsWait) {

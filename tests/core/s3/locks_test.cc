@@ -180,6 +180,22 @@ TEST_F(S3LocksTest, AClockThatIsAYearAheadEndsNoLock) {
   EXPECT_EQ(remove(id), "403 AccessDenied");
 }
 
+TEST_F(S3LocksTest, AnExpiredLockDoesNotFallBackToTheDefault) {
+  set_default("/locked", retention("COMPLIANCE", "<Years>1</Years>"));
+  const std::string id(put_locked("COMPLIANCE", in(hours(1))).headers.get("x-amz-version-id"));
+  pass(hours(2));
+  EXPECT_EQ(remove(id), "204 ");
+}
+
+TEST_F(S3LocksTest, TheDefaultIsNotCutShortAfterAnOutage) {
+  set_default("/locked", retention("COMPLIANCE", "<Days>2</Days>"));
+  const auto before = store_.values[time_row_];
+  pass(hours(100));
+  store_.values[time_row_] = before;
+  ask("PUT", "/locked/key", {}, "x");
+  EXPECT_EQ(xml_of(ask("GET", "/locked/key?retention")).get("RetainUntilDate"), in(hours(48)));
+}
+
 TEST(S3LogTimeTest, TheTimeOfAMajority) {
   EXPECT_EQ(time_of_majority({5}), 5);
   EXPECT_EQ(time_of_majority({5, 7}), 5);

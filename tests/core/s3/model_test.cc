@@ -7,7 +7,7 @@ namespace {
 
 class S3ModelTest : public S3Fixture {
  protected:
-  S3ModelTest() {
+  S3ModelTest() : S3Fixture({.is_encrypted_at_rest = true}) {
     ask("PUT", "/open", {{"x-amz-acl", "public-read"}});
     put("text");
   }

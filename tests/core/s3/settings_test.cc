@@ -7,6 +7,8 @@ namespace {
 
 class S3SettingsTest : public S3Fixture {
  protected:
+  S3SettingsTest() : S3Fixture({.is_encrypted_at_rest = true}) {}
+
   HttpResponse set(const std::string& name, const std::string& body) {
     return ask("PUT", "/bucket?" + name, {}, body);
   }
