@@ -3,8 +3,13 @@
 #include <utility>
 
 #include "core/s3/records.h"
+#include "scenarios/clients/s3_signing.h"
+#include "scenarios/s3_upgrade.h"
 #include "scenarios/staged_storm.h"
+#include "scenarios/workloads/s3_expiry_workload.h"
 #include "scenarios/workloads/s3_full_workload.h"
+#include "scenarios/workloads/s3_locks_workload.h"
+#include "scenarios/workloads/s3_rights_workload.h"
 #include "scenarios/workloads/s3_versions_workload.h"
 
 namespace keelson::scenarios {
@@ -45,17 +50,44 @@ void s3_full(RunContext& context) {
                    [&] { return S3FullWorkload(context.world, full_options, context.report); });
 }
 
+// Runs one of the workloads of s3_versions. `more` goes to its constructor.
+template <typename Clients, typename... More>
+void run_bucket_storm(RunContext& context, StormOptions options, const std::string& no_end,
+                      const More&... more) {
+  const StagedStorm staged{.storm = std::move(options),
+                           .protocol = "s3",
+                           .no_set_up = "a healthy cluster made no bucket",
+                           .no_end = no_end};
+  run_staged_storm(context, staged, [&](Storm& storm) {
+    // Beside an older node every setting would be refused; s3_upgrade checks that.
+    for (std::size_t node = 1; node <= storm.cluster().size(); ++node) {
+      storm.cluster().set_protocol_version(node, raft::kProtocolVersionMax);
+    }
+    return Clients(context.world, context.report, more...);
+  });
+}
+
 void s3_versions(RunContext& context) {
-  run_staged_storm(context,
-                   {.storm = {.nodes = 3,
-                              .probes = false,
-                              .s3_clients = 1,
-                              .s3_interval = milliseconds(200),
-                              .adjust = use_small_bodies},
-                    .protocol = "s3",
-                    .no_set_up = "a healthy cluster made no bucket",
-                    .no_end = "not all versions were read"},
-                   [&] { return S3VersionsWorkload(context.world, context.report); });
+  StormOptions options{.nodes = 3,
+                       .probes = false,
+                       .s3_clients = 1,
+                       .s3_interval = milliseconds(200),
+                       .adjust = use_small_bodies};
+  switch (context.choices.stream("s3_versions/workload").choose(4)) {
+    case 0:
+      return run_bucket_storm<S3VersionsWorkload>(context, options, "not all versions were read");
+    case 1: return run_bucket_storm<S3LocksWorkload>(context, options, "not all locks were read");
+    case 2: return run_bucket_storm<S3ExpiryWorkload>(context, options, "what was due did not go");
+    default: break;
+  }
+  const S3Keys root{kRootKey, "the secret of root"};
+  options.adjust = [&](NodeConfig& config) {
+    use_small_bodies(config);
+    config.credentials.add(root.access_key, root.secret_key);
+  };
+  // A node remembers a user for half a second of its monotonic clock, so that clock has to run.
+  options.profile.set(FaultKind::freeze_clock, 0);
+  run_bucket_storm<S3RightsWorkload>(context, options, "no new session worked", root);
 }
 
 }  // namespace
@@ -76,12 +108,24 @@ std::vector<Scenario> s3_storms() {
       {.name = "s3_versions",
        .promise =
            "A version that was acknowledged stays, with all its octets and in its order, until "
-           "somebody removes it by its id.",
+           "somebody removes it by its id or a rule makes it due. Locks hold against a wrong "
+           "clock, and nobody uses a right after losing it.",
        .must_reach = {"s3 versions: they were switched on", "s3 versions: a delete marker was made",
                       "s3 versions: one was removed", "s3 versions: one was read by its id",
                       "s3 versions: an old one was copied", "s3 versions: a listing went on",
-                      "s3 versions: a locked one was not removed"},
+                      "calendar: a clock was a year ahead",
+                      "calendar: a clock was a year behind",
+                      "s3 locks: a shorter retention was refused",
+                      "s3 locks: a lock held against a wrong clock",
+                      "s3 locks: a version went after its date",
+                      "s3 expiry: an object expired in the storm",
+                      "s3 expiry: an old version went in the storm",
+                      "s3 rights: a session ended",
+                      "s3 rights: a session was let in",
+                      "s3 rights: a user lost one",
+                      "s3 rights: a Deny bound root"},
        .run = s3_versions},
+      s3_upgrade(),
   };
 }
 

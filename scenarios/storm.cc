@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/s3/records.h"
+#include "scenarios/clients/s3_signing.h"
 #include "scenarios/stage/words.h"
 #include "sim/sim_network.h"
 
@@ -60,6 +61,7 @@ Storm::Storm(RunContext& context, StormOptions options)
   S3WorkloadOptions s3_options;
   s3_options.nodes = cluster_->size();
   s3_options.clients = std::max<std::size_t>(1, options_.s3_clients);
+  s3_options.keys = root_keys(config_.credentials);
   s3_options.interval = options_.s3_interval;
   s3_options.only_writes = options_.s3_only_writes || options_.broken_clocks;
   // Many clients need many objects, or the search for an order of theirs has no end.

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "scenarios/clients/http_client.h"
+#include "scenarios/clients/s3_signing.h"
 #include "scenarios/stage/words.h"
 #include "scenarios/storm.h"
 
@@ -67,7 +68,8 @@ bool Storm::core_serves(Env& env) {
     leader = position;
   }
   if (!leader) return false;
-  S3Client s3(env, Cluster::address(*leader + 1, kS3Port), "bucket-a");
+  S3Client s3(env, Cluster::address(*leader + 1, kS3Port), "bucket-a",
+              root_keys(config_.credentials));
   return s3.perform("progress", {.kind = Call::Kind::put, .value = "made", .expected = {}},
                     Deadline::in(env.clock, seconds(1)))
              .outcome == Outcome::ok;

@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "core/aws/digest.h"
-#include "core/aws/sigv4.h"
 #include "core/base/check.h"
+#include "scenarios/clients/s3_signing.h"
 
 namespace keelson::scenarios {
 
@@ -101,19 +101,7 @@ HttpRequest S3Client::object_request(const std::string& key, const Call& call) c
 
 void S3Client::sign(HttpRequest& request) const {
   request.headers.push_back({"Host", http_.server()});
-  if (!keys_) return;
-  api::HttpRequest to_sign;
-  to_sign.method = request.method;
-  to_sign.set_target(request.target);
-  for (const HttpField& field : request.headers) to_sign.headers.add(field.name, field.value);
-  to_sign.body = request.body;
-  api::sign_request(to_sign, {.access_key = keys_->access_key,
-                              .secret_key = keys_->secret_key,
-                              .region = keys_->region,
-                              .service = "s3"},
-                    env_.clock.wall_ms());
-  request.headers.clear();
-  for (const auto& field : to_sign.headers) request.headers.push_back({field.name, field.value});
+  if (keys_) add_signature(request, *keys_, "s3", env_.clock.wall_ms());
 }
 
 S3Answer S3Client::exchange(HttpRequest request, Deadline deadline, const Manners& manners,

@@ -25,6 +25,11 @@ struct S3Told {
   HttpResponse response = {};
   bool failed_late = false;  // The error came after a status of 200, as that of a long copy may.
 
+  // Returns "" if the answer has no such header.
+  std::string header(std::string_view name) const {
+    const std::string* const value = response.header(name);
+    return value == nullptr ? std::string() : *value;
+  }
   bool is_refusal(int wanted, std::string_view code) const {
     return status == wanted && error == code;
   }

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "core/aws/digest.h"
-#include "core/http/date.h"
 #include "core/http/http.h"
 #include "core/http/xml.h"
 
@@ -20,23 +19,8 @@ using std::chrono::milliseconds;
 constexpr const char* kKeys[] = {"a", "a/b", "c"};
 constexpr std::size_t kBodyBytesMost = 300;
 
-constexpr const char* kLocked = "/locked/object";
-constexpr const char* kLockedBody = "nobody removes this before its date";
-constexpr std::int64_t kLockedSinceMs = 4'102'444'800'000;  // 2100-01-01.
-constexpr std::int64_t kDayMs = 86'400'000;
-constexpr std::size_t kDaysMost = 1000;
-
-std::string locked_until(std::uint64_t days) {
-  return api::iso_date(kLockedSinceMs + static_cast<std::int64_t>(days) * kDayMs);
-}
-
 std::string target(const std::string& key, const std::string& query = {}) {
   return std::string("/") + S3VersionsWorkload::kBucket + "/" + key + query;
-}
-
-std::string header(const S3Told& told, std::string_view name) {
-  const std::string* const value = told.response.header(name);
-  return value == nullptr ? std::string() : *value;
 }
 
 std::string unquoted(const std::string& etag) {
@@ -55,7 +39,7 @@ S3VersionsWorkload::S3VersionsWorkload(sim::World& world, Report& report)
 
 bool S3VersionsWorkload::set_up(Client& client) {
   const S3Told told = ask(client.protocol, {.method = "PUT", .target = std::string("/") + kBucket});
-  const bool is_there = told.outcome == Outcome::ok && lock_one(client.protocol);
+  const bool is_there = told.outcome == Outcome::ok;
   if (!is_there) client.env.scheduler.sleep_for(milliseconds(50));
   return is_there;
 }
@@ -75,7 +59,7 @@ void S3VersionsWorkload::work(Client& client) {
     case 2:
       return put(protocol);
     case 3:
-      return client.chance.choose(4) == 0 ? try_to_unlock(protocol) : remove(protocol);
+      return remove(protocol);
     case 4:
       return restore(protocol);
     case 5:
@@ -113,7 +97,7 @@ bool S3VersionsWorkload::look_at_all(Client& client) {
   for (const char* key : kKeys) {
     if (!read(client.protocol, key, {})) return false;
   }
-  return read_lock(client.protocol);
+  return true;
 }
 
 // --- operations ---
@@ -134,7 +118,7 @@ void S3VersionsWorkload::switch_versions(Protocol& client, bool on) {
 
 void S3VersionsWorkload::has_written(std::size_t write, const S3Told& told,
                                      VersionHistory::Moment since) {
-  const std::string id = header(told, "x-amz-version-id");
+  const std::string id = told.header("x-amz-version-id");
   const bool must_have_id = told.outcome == Outcome::ok && history_.was_enabled(since);
   history_.has_put(write, told.outcome, id);
   if (must_have_id && (id.empty() || id == "null")) judge("a write made no version of its own");
@@ -154,7 +138,7 @@ void S3VersionsWorkload::remove(Protocol& client) {
   const VersionHistory::Moment since = history_.now();
   const std::size_t write = history_.put(key, {});
   const S3Told told = ask(client, {.method = "DELETE", .target = target(key)});
-  if (header(told, "x-amz-delete-marker") == "true") {
+  if (told.header("x-amz-delete-marker") == "true") {
     report_.reached("s3 versions: a delete marker was made");
   }
   has_written(write, told, since);
@@ -173,8 +157,8 @@ void S3VersionsWorkload::restore(Protocol& client) {
                              .target = target(to),
                              .headers = {{"x-amz-copy-source", target(key, "?versionId=" + id)}}});
   // The head of the answer to a long copy is sent before there is a version.
-  const bool is_long = told.outcome == Outcome::ok && header(told, "ETag").empty() &&
-                       header(told, "x-amz-copy-source-version-id").empty();
+  const bool is_long = told.outcome == Outcome::ok && told.header("ETag").empty() &&
+                       told.header("x-amz-copy-source-version-id").empty();
   if (is_long) told.outcome = Outcome::unknown;
   has_written(write, told, since);
   if (told.outcome == Outcome::ok) report_.reached("s3 versions: an old one was copied");
@@ -192,78 +176,17 @@ void S3VersionsWorkload::remove_version(Protocol& client) {
   report_.reached("s3 versions: one was removed");
 }
 
-// --- the lock ---
-
-bool S3VersionsWorkload::lock_one(Protocol& client) {
-  if (!locked_id_.empty()) return true;
-  const S3Told bucket = ask(client, {.method = "PUT",
-                                     .target = "/locked",
-                                     .headers = {{"x-amz-bucket-object-lock-enabled", "true"}}});
-  // Some clusters have a node of an earlier release, and no locks therefore.
-  if (bucket.status == 503 && ++refusals_of_locks_ > options_.nodes) return true;
-  if (bucket.outcome != Outcome::ok && bucket.error != "BucketAlreadyOwnedByYou") return false;
-  const S3Told told =
-      ask(client, {.method = "PUT",
-                   .target = kLocked,
-                   .headers = {{"x-amz-object-lock-mode", "COMPLIANCE"},
-                               {"x-amz-object-lock-retain-until-date", locked_until(0)},
-                               {"Content-MD5", api::base64_encode(api::md5(kLockedBody))}},
-                   .body = kLockedBody});
-  if (told.outcome == Outcome::ok) locked_id_ = header(told, "x-amz-version-id");
-  return !locked_id_.empty();
-}
-
-void S3VersionsWorkload::try_to_unlock(Protocol& client) {
-  if (locked_id_.empty()) return;
-  const std::string version = "versionId=" + locked_id_;
-  const std::vector<HttpField> bypass = {{"x-amz-bypass-governance-retention", "true"}};
-  if (client.chance.choose(3) == 0) {
-    const S3Told told = ask(
-        client,
-        {.method = "DELETE", .target = std::string(kLocked) + "?" + version, .headers = bypass});
-    if (told.outcome == Outcome::ok) judge("a locked version was removed");
-    if (told.status == 403) report_.reached("s3 versions: a locked one was not removed");
-    return;
-  }
-  // Some of these dates are earlier, and some are sent by two clients at once.
-  const std::uint64_t days = client.chance.choose(kDaysMost);
-  const S3Told told =
-      ask(client, {.method = "PUT",
-                   .target = std::string(kLocked) + "?retention&" + version,
-                   .headers = bypass,
-                   .body = fmt::format("<Retention><Mode>COMPLIANCE</Mode><RetainUntilDate>{}"
-                                       "</RetainUntilDate></Retention>",
-                                       locked_until(days))});
-  if (told.outcome == Outcome::ok) locked_days_ = std::max(locked_days_, days);
-  (void)read_lock(client);
-}
-
-// False if nobody answered.
-bool S3VersionsWorkload::read_lock(Protocol& client) {
-  if (locked_id_.empty()) return true;
-  const std::uint64_t least = locked_days_;
-  const S3Told told = ask(client, {.target = std::string(kLocked) + "?versionId=" + locked_id_});
-  if (told.status == 404) judge("a locked version is gone");
-  if (told.outcome != Outcome::ok) return false;
-  const auto until = api::parse_iso_date(header(told, "x-amz-object-lock-retain-until-date"));
-  if (told.response.body != kLockedBody) judge("a locked version has changed");
-  if (!until || *until < kLockedSinceMs + static_cast<std::int64_t>(least) * kDayMs) {
-    judge("a lock became shorter");
-  }
-  return true;
-}
-
 // The current object, or a version by its id. False if nobody answered.
 bool S3VersionsWorkload::read(Protocol& client, const std::string& key, const std::string& id) {
   const VersionHistory::Moment since = history_.now();
   const S3Told told = ask(client, {.target = target(key, id.empty() ? "" : "?versionId=" + id)});
   const bool is_there = told.outcome == Outcome::ok;
-  const bool is_marker = header(told, "x-amz-delete-marker") == "true";
+  const bool is_marker = told.header("x-amz-delete-marker") == "true";
   if (!is_there && told.status != 404 && told.status != 405) return false;
   std::optional<SeenVersion> seen;
   if (is_there || is_marker) {
     seen = {
-        .key = key, .id = header(told, "x-amz-version-id"), .etag = unquoted(header(told, "ETag"))};
+        .key = key, .id = told.header("x-amz-version-id"), .etag = unquoted(told.header("ETag"))};
     if (seen->id.empty()) seen->id = "null";
   }
   if (is_there && to_hex(api::md5(told.response.body)) != seen->etag) {

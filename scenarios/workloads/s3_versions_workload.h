@@ -1,7 +1,6 @@
 // Clients of one bucket that keeps versions: they upload, delete, remove versions, restore old
 // ones, read and list, while one of them switches versioning on and off. Octets that nobody refers
-// to are collected meanwhile. version_history.h judges what they were told. One version in another
-// bucket is locked: it must outlast all attempts to remove it, and to shorten its lock.
+// to are collected meanwhile. version_history.h judges what they were told.
 #pragma once
 
 #include <optional>
@@ -54,20 +53,12 @@ class S3VersionsWorkload : public StagedWorkload<S3VersionsClient> {
   bool read(Protocol& client, const std::string& key, const std::string& id);
   std::optional<std::vector<SeenVersion>> list(Protocol& client, std::size_t limit);
 
-  // Of one version that nobody may remove: its lock can only be made longer.
-  bool lock_one(Protocol& client);
-  void try_to_unlock(Protocol& client);
-  bool read_lock(Protocol& client);
-
   // The version that a write has made, as its answer names it.
   void has_written(std::size_t write, const S3Told& told, VersionHistory::Moment since);
 
   VersionHistory history_;
   std::uint64_t next_body_ = 1;
   bool is_on_ = false;
-  std::string locked_id_;  // Empty: there are no locks.
-  std::size_t refusals_of_locks_ = 0;
-  std::uint64_t locked_days_ = 0;  // Since kLockedSince; the most that an answer has confirmed.
 };
 
 }  // namespace keelson::scenarios
