@@ -143,6 +143,8 @@ keelson_real_test(caddy 180 $<TARGET_FILE:keelson>)
 keelson_real_test(netns 240 $<TARGET_FILE:keelson>)
 keelson_real_test(s3_smoke 300 $<TARGET_FILE:keelson>)
 keelson_real_test(javascript 120 $<TARGET_FILE:keelson>)
+keelson_real_test(https 120 $<TARGET_FILE:keelson>)
+keelson_real_test(few_rights 300 $<TARGET_FILE:keelson>)
 keelson_real_test(s3_buckets 300 $<TARGET_FILE:keelson>)
 # Its short form; the whole table has the AWS CLI, the balancer, and killed leaders too.
 keelson_real_script(s3_matrix 600 s3_matrix.py $<TARGET_FILE:keelson> --clients boto3,s3cmd,s3cmd-default,restic

@@ -6,11 +6,12 @@ Each policy is put at one node, and binds the request that follows at another.
 usage: access_test.py KEELSON-PROGRAM
 """
 
+import signal
 import time
 
-from access_story import AccessStory, outcome, policy
-from processes import main
-from s3_client import REGION
+from access_story import INSECURE, AccessStory, outcome, policy, rights
+from processes import main, wait_until
+from s3_client import CREDENTIALS, REGION, SECRET_KEY
 
 BUCKET = "shared"
 
@@ -20,26 +21,50 @@ def statement(effect, action, resource="/*", **more):
             "Resource": f"arn:aws:s3:::{BUCKET}{resource}", **more}
 
 
-# What a caller may do under each policy: get, put, list, delete.
 EVERYTHING, NOTHING = "get put list delete", ""
+OBJECTS = "get put delete"
+READER = {"AWS": "arn:aws:iam::000000000000:user/reader"}
+# The reader's own policy allows get and list, and denies delete. The other user has no rights to the bucket. The
+# policy of both sessions allows get and put.
+CALLERS = ("root", "root's session", "reader", "reader's session", "other user", "everyone")
+UNCHANGED = (EVERYTHING, "get put", "get list", "get", NOTHING, NOTHING)
+# The bucket's policy, and what each caller may do under it.
 POLICIES = {
-    "none": ([], {"root": EVERYTHING, "everyone": NOTHING}),
-    "public to read": ([statement("Allow", "s3:GetObject")], {"root": EVERYTHING, "everyone": "get"}),
-    "public to list": ([statement("Allow", "s3:ListBucket", "")], {"root": EVERYTHING, "everyone": "list"}),
+    "none": ([], UNCHANGED),
+    "public to read": ([statement("Allow", "s3:GetObject")], (EVERYTHING, "get put", "get list", "get", "get", "get")),
+    "public to list": ([statement("Allow", "s3:ListBucket", "")],
+                       (EVERYTHING, "get put", "get list", "get", "list", "list")),
     "open to all": ([statement("Allow", "s3:*"), statement("Allow", "s3:*", "")],
-                    {"root": EVERYTHING, "everyone": EVERYTHING}),
+                    (EVERYTHING, "get put", "get put list", "get put", EVERYTHING, EVERYTHING)),
+    "open to the account": ([statement("Allow", "s3:*", Principal={"AWS": "000000000000"})],
+                            (EVERYTHING, "get put", "get put list", "get put", OBJECTS, NOTHING)),
+    "open to another account": ([statement("Allow", "s3:*", Principal={"AWS": "111111111111"})], UNCHANGED),
+    "open to the reader": ([statement("Allow", "s3:*", Principal=READER)],
+                           (EVERYTHING, "get put", "get put list", "get put", NOTHING, NOTHING)),
+    "closed to the reader": ([statement("Deny", "s3:*", Principal=READER)],
+                             (EVERYTHING, "get put", "list", NOTHING, NOTHING, NOTHING)),
+    "closed to all others": ([rights("Deny", "*", BUCKET, NotPrincipal=READER)],
+                             (NOTHING, NOTHING, "get list", "get", NOTHING, NOTHING)),
     "from elsewhere": ([statement("Allow", "s3:*", Condition={"IpAddress": {"aws:SourceIp": "203.0.113.0/24"}})],
-                       {"root": EVERYTHING, "everyone": NOTHING}),
+                       UNCHANGED),
     "from here": ([statement("Allow", "s3:*", Condition={"IpAddress": {"aws:SourceIp": "127.0.0.0/8"}})],
-                  {"root": EVERYTHING, "everyone": "get put delete"}),
+                  (EVERYTHING, "get put", "get put list", "get put", OBJECTS, OBJECTS)),
     "read only": ([statement("Allow", "s3:GetObject"), statement("Deny", ["s3:PutObject", "s3:DeleteObject"])],
-                  {"root": "get list", "everyone": "get"}),
-    "no plain text": ([statement("Deny", "s3:*", Condition={"Bool": {"aws:SecureTransport": "false"}})],
-                      {"root": "list", "everyone": NOTHING}),
+                  ("get list", "get", "get list", "get", "get", "get")),
+    "no plain text": ([statement("Deny", "s3:*", Condition=INSECURE)],
+                      ("list", NOTHING, "list", NOTHING, NOTHING, NOTHING)),
 }
 
 
 class Access(AccessStory):
+    flags = ("--trusted-proxy", "127.0.0.0/8")
+
+    def session(self, caller, **more):
+        begun = self.client(caller, "sts").assume_role(RoleArn="arn:aws:iam::000000000000:role/any",
+                                                       RoleSessionName="test", **more)
+        self.assertTrue(begun["AssumedRoleUser"]["Arn"])
+        return tuple(begun["Credentials"][part] for part in ("AccessKeyId", "SecretAccessKey", "SessionToken"))
+
     def put_policy(self, statements):
         if statements:
             self.client().put_bucket_policy(Bucket=BUCKET, Policy=policy(*statements))
@@ -66,12 +91,18 @@ class Access(AccessStory):
         root = self.client()
         root.create_bucket(Bucket=BUCKET, CreateBucketConfiguration={"LocationConstraint": REGION})
         root.put_object(Bucket=BUCKET, Key="k", Body=b"content")
-        for name, (statements, rights) in POLICIES.items():
+        reader = self.user("reader", rights("Allow", "GetObject ListBucket", BUCKET), rights("Deny", "Delete*", BUCKET))
+        limit = policy(rights("Allow", "GetObject PutObject", BUCKET))
+        keys = ("root", self.session("root", Policy=limit), reader, self.session(reader, Policy=limit),
+                self.user("other", rights("Allow", "*", "elsewhere")), "everyone")
+        for name, (statements, row) in POLICIES.items():
             self.put_policy(statements)
-            for caller, allowed in rights.items():
+            for caller, key, allowed in zip(CALLERS, keys, row, strict=True):
                 with self.subTest(policy=name, caller=caller):
-                    self.assertEqual(self.may(caller), allowed)
+                    self.assertEqual(self.may(key), allowed)
         self.put_policy([])
+        for name in ("reader", "other"):
+            self.ctl("remove", name)
 
     def test_2_a_policy_comes_back_as_it_was_put(self):
         text = policy(statement("Allow", "s3:GetObject")).replace(" ", "\n ")
@@ -97,6 +128,9 @@ class Access(AccessStory):
         """As Mastodon has them: each upload says public-read, and media are hidden later."""
         self.client().put_object(Bucket=BUCKET, Key="k", Body=b"content", ACL="public-read")
         self.assertEqual(self.may("everyone"), "get")
+        self.put_policy([statement("Deny", "s3:GetObject")])
+        self.assertEqual(self.may("everyone"), NOTHING, "a public ACL does not undo a Deny")
+        self.put_policy([])
         self.client().put_object_acl(Bucket=BUCKET, Key="k", ACL="private")
         self.assertEqual(self.may("everyone"), NOTHING)
 
@@ -122,13 +156,7 @@ class Access(AccessStory):
 
     def test_6_sessions(self):
         read = policy({"Effect": "Allow", "Action": ["s3:GetObject", "kms:Decrypt"], "Resource": "*"})
-        role = {"RoleArn": "arn:aws:iam::000000000000:role/any", "RoleSessionName": "test"}
-
-        def session(caller, **more):
-            begun = self.client(caller, "sts").assume_role(**role, **more)
-            self.assertTrue(begun["AssumedRoleUser"]["Arn"])
-            return tuple(begun["Credentials"][part] for part in ("AccessKeyId", "SecretAccessKey", "SessionToken"))
-
+        session = self.session
         self.assertEqual(self.client(service="sts").get_caller_identity()["Account"], "000000000000")
         self.assertEqual(self.may(session("root")), EVERYTHING)
         reader = session("root", Policy=read)
@@ -143,6 +171,38 @@ class Access(AccessStory):
         self.assertEqual((answer.status, answer.body), (200, b"content"))
         wrong = (reader[0], reader[1], "another token")
         self.assertEqual(outcome(self.client(wrong).get_object, Bucket=BUCKET, Key="k"), "InvalidToken")
+
+    def test_7_each_call_needs_its_own_right_and_no_other(self):
+        self.client().put_bucket_versioning(Bucket=BUCKET, VersioningConfiguration={"Status": "Enabled"})
+        s3 = self.client(self.user("writer", rights("Allow", "GetObject PutObject", BUCKET), {
+            "Effect": "Allow", "Action": "s3:DeleteObject", "Resource": f"arn:aws:s3:::{BUCKET}/${{aws:username}}/*"}))
+        name = {"Bucket": BUCKET, "Key": "k"}
+        version = s3.put_object(**name, Body=b"content")["VersionId"]
+        self.assertEqual(outcome(s3.get_object, **name), 200)
+        self.assertEqual(outcome(s3.get_object, **name, VersionId=version), "AccessDenied")
+        self.assertEqual(outcome(s3.put_bucket_policy, Bucket=BUCKET, Policy=policy(statement("Allow", "s3:*"))),
+                         "AccessDenied")
+        done = s3.delete_objects(Bucket=BUCKET, Delete={"Objects": [{"Key": "k"}, {"Key": "writer/a/b"}]})
+        self.assertEqual([each["Key"] for each in done["Errors"]], ["k"])
+        listed = self.client().list_object_versions(Bucket=BUCKET, Prefix="writer")
+        self.assertEqual([each["Key"] for each in listed["DeleteMarkers"] + listed.get("Versions", [])], ["writer/a/b"],
+                         "folders are not listed among the versions")
+
+    def test_8_tls_that_ends_at_a_trusted_proxy(self):
+        self.put_policy([statement("Allow", "s3:GetObject"), statement("Deny", "s3:*", Condition=INSECURE)])
+        for scheme, status in (("https", 200), ("http", 403)):
+            answer = self.next_node().request("s3", "GET", f"/{BUCKET}/k", headers={"X-Forwarded-Proto": scheme})
+            self.assertEqual(answer.status, status)
+        self.put_policy([])
+
+    def test_9_users_outlast_a_new_root_secret(self):
+        user = self.user("lasting", rights("Allow", "GetObject", BUCKET))
+        self.children.write("credentials.toml", CREDENTIALS.replace(SECRET_KEY, "another secret"))
+        for node in self.cluster.nodes:
+            node.process.send_signal(signal.SIGHUP)
+        wait_until("the old secret is refused", lambda: all(
+            outcome(self.client().list_buckets) == "SignatureDoesNotMatch" for _ in self.cluster.nodes), 20)
+        self.assertEqual(self.may(user), "get")
 
 
 if __name__ == "__main__":

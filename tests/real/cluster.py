@@ -20,10 +20,11 @@ DRAIN_TIMEOUT_MS = 5000
 Answer = namedtuple("Answer", "node start end status headers body")
 
 
-def request(address, method, path, body=None, headers=None, timeout=5.0, node=None):
+def request(address, method, path, body=None, headers=None, timeout=5.0, node=None, tls=None):
     """One request on a connection of its own. Never raises for what a server or a network does."""
     start = time.monotonic()
-    connection = http.client.HTTPConnection(address, timeout=timeout)
+    connection = (http.client.HTTPSConnection(address, timeout=timeout, context=tls) if tls
+                  else http.client.HTTPConnection(address, timeout=timeout))
     try:
         connection.request(method, path, body, headers or {})
         response = connection.getresponse()
@@ -47,6 +48,7 @@ class Node:
         self.addresses = addresses  # Listener -> host:port, "raft" among them.
         self.prefix = list(prefix)  # What the command line begins with: entering a namespace.
         self.peers = None           # The nodes that --peers names; None: all of the cluster's.
+        self.tls = None             # The ssl context for requests, if the node speaks HTTPS.
         self.bootstraps = True
         self.process = None
 
@@ -61,7 +63,7 @@ class Node:
         return len({self.addresses[listener] for listener in LISTENERS}) == 1
 
     def request(self, listener, method, path, **options):
-        return request(self.addresses[listener], method, path, node=self.name, **options)
+        return request(self.addresses[listener], method, path, node=self.name, tls=self.tls, **options)
 
     def probe_leader(self, listener="s3", timeout=2.0):
         return self.request(listener, "GET", leader_path(listener), timeout=timeout)
