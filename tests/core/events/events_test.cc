@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
+#include "core/access/majority_time.h"
 #include "core/aws/digest.h"
 #include "core/s3/expirer.h"
-#include "core/s3/log_time.h"
 #include "tests/core/events/events_fixture.h"
 
 namespace keelson::api::events {
@@ -17,7 +17,7 @@ class EventsTest : public EventsFixture {
   }
   void expire_after_three_days() {
     clock_.advance_to(clock_.now() + std::chrono::hours(72));
-    store_.values[s3::log_time_key()] = {std::to_string(clock_.wall_ms()), 1};
+    store_.values[access::MajorityTime::key()] = {std::to_string(clock_.wall_ms()), 1};
     s3::Expirer expirer(s3_.context(), leadership_, {});
     EXPECT_TRUE(on_fiber([&] { return expirer.expire(); }));
   }
