@@ -14,7 +14,7 @@ std::optional<Service> service_of_scope(std::string_view credential) {
   if (scope.size() == credential.size()) return std::nullopt;
   if (name == "s3" || name == "sts") return Service::s3;  // Which begins sessions, too.
   if (name == "dynamodb") return Service::dynamodb;
-  if (name == "sqs") return Service::sqs;
+  if (name == "sqs" || name == "sns") return Service::sqs;
   return std::nullopt;
 }
 

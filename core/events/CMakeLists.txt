@@ -1,1 +1,1 @@
-keelson_library(keelson_events keelson_s3 keelson_sqs)
+keelson_library(keelson_events keelson_s3 keelson_sns)

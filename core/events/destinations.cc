@@ -1,7 +1,7 @@
 // Tested by tests/core/events/configuration_test.cc.
 #include "core/events/destinations.h"
 
-#include "core/s3/headers.h"
+#include "core/sns/topic.h"
 #include "core/sqs/rights.h"
 
 namespace keelson::api::events {
@@ -14,18 +14,19 @@ sqs::Outcome<bool> look_up(const sqs::Context& queues, const s3::Call& call,
   CHECK(call.who != nullptr);
   TRY(sqs::check_upgraded(queues, "notification rules"));
   const std::string source = "arn:aws:s3:::" + call.request.bucket;
-  TRY(const auto queue, sqs::if_exists(queues.store.read(destination.name, call.deadline())));
-  TRY(sqs::check_feed(queues, *call.who,
-                      {source, "sqs:SendMessage", sqs::arn_of(queues, destination.name),
-                       queue ? queue->enforced_policy() : ""}));
-  return queue.has_value();
+  if (!destination.is_topic) {
+    return sqs::check_feed_of_queue(queues, *call.who, source, destination.name, call.deadline());
+  }
+  TRY(const auto topic, sns::load_topic(queues, destination.name, call.deadline()));
+  const std::string arn = sns::topic_arn(queues, destination.name);
+  TRY(sqs::check_feed(queues, *call.who, {source, "sns:Publish", arn, topic ? topic->policy : ""}));
+  return topic.has_value();
 }
 
 }  // namespace
 
 s3::Outcome<void> Destinations::check(const s3::Call& call, const s3::Destination& destination,
                                       bool must_exist) {
-  if (destination.is_topic) return s3::not_supported("setting", "TopicConfiguration");
   const sqs::Outcome<bool> is_there = look_up(queues_, call, destination);
   if (!is_there) {
     const bool is_denied = is_there.error().type == sqs::ErrorType::access_denied;

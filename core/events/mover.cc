@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/events/event_message.h"
-#include "core/sqs/delivery.h"
+#include "core/sns/fan_out.h"
 #include "core/sqs/receivers.h"
 
 namespace keelson::api::events {
@@ -26,6 +26,22 @@ void remove_once(const kv::ScannedRow& row, kv::Batch& batch) {
 
 kv::ScanRequest first_rows(const kv::KeyRange& range) {
   return {.from = range.from, .to = range.to, .rows_limit = kRowsPerMove};
+}
+
+// Returns nothing if the destination does not exist.
+sqs::Outcome<std::optional<sns::FanOut>> targets_of(const sqs::Context& queues,
+                                                    const s3::Destination& destination,
+                                                    Deadline deadline) {
+  std::optional<sns::FanOut> targets;
+  if (destination.is_topic) {
+    TRY(const auto topic, sns::load_topic(queues, destination.name, deadline));
+    if (!topic) return targets;
+    TRY(targets, sns::FanOut::of_topic(queues, *topic, deadline));
+  } else {
+    TRY(auto queue, sqs::if_exists(queues.store.find(destination.name, deadline)));
+    if (queue) targets = sns::FanOut::of_queue(*std::move(queue));
+  }
+  return targets;
 }
 
 }  // namespace
@@ -102,6 +118,8 @@ sqs::Outcome<void> Mover::sweep_bucket(const std::string& bucket) {
   while (request.from < request.to) {
     TRY(const kv::ScanReply reply, queues_.store.scan(request, deadline()));
     for (const kv::ScannedRow& row : reply.rows) {
+      // Waiting for room keeps the first buckets from starving the last.
+      while (active_.size() >= kActiveOutboxesMax) queues_.scheduler.sleep_for(pause());
       if (const auto outbox = s3::Outbox::of_key(row.key)) wake(*outbox);
     }
     request.from = reply.covered_to;
@@ -126,19 +144,20 @@ void Mover::empty(const s3::Outbox& outbox) {
     has_work = false;
     const sqs::Outcome<Progress> progress = move_oldest(outbox);
     if (!progress || *progress == Progress::more) has_work = true;
-    const bool is_stuck = !progress || *progress == Progress::no_destination;
-    if (has_work && is_stuck) queues_.scheduler.sleep_for(pause());
+    if (!progress || *progress == Progress::no_destination) queues_.scheduler.sleep_for(pause());
+    if (active_.size() >= kActiveOutboxesMax) break;  // Other outboxes wait for a fiber.
   }
   if (has_work) must_sweep_ = true;
   active_.erase(outbox);
 }
 
 sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox) {
-  TRY(const auto queue, sqs::if_exists(queues_.store.find(outbox.destination.name, deadline())));
-  if (!queue) return drop_expired(outbox);
   const kv::KeyRange range = outbox.rows();
   TRY(const kv::ScanReply reply, queues_.store.scan_some(first_rows(range), deadline()));
   if (reply.rows.empty()) return Progress::emptied;
+  // The topic is read after the rows, so a queue that subscribed before a change gets its event.
+  TRY(const auto targets, targets_of(queues_, outbox.destination, deadline()));
+  if (!targets) return drop_expired(outbox);
   sqs::Delivery delivery(queues_);
   std::size_t moved = 0;
   for (; moved < reply.rows.size() && delivery.bytes() < kBytesPerMove; ++moved) {
@@ -146,8 +165,11 @@ sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox) {
     const auto event = s3::EventRecord::decode(row.value.value);
     if (!event) return sqs::internal_failure(event.error().message);
     const kv::Timestamp version(row.value.version);
-    std::string body = event_message(queues_.options.region, outbox.bucket, *event, version);
-    delivery.add(*queue, {.id = {}, .sender = "s3.amazonaws.com", .body = std::move(body)});
+    sqs::Message message{
+        .id = sqs::as_uuid(queues_.store.new_identifier()),
+        .sender = "s3.amazonaws.com",
+        .body = event_message(queues_.options.region, outbox.bucket, *event, version)};
+    TRY(targets->add({std::move(message), "Amazon S3 Notification"}, delivery));
     remove_once(row, delivery.batch());
   }
   TRY(const bool is_delivered, delivery.commit(deadline()));

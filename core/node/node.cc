@@ -18,6 +18,7 @@
 #include "core/s3/janitor.h"
 #include "core/s3/log_time.h"
 #include "core/s3/s3_adapter.h"
+#include "core/sns/sns_service.h"
 #include "core/sqs/janitor.h"
 #include "core/sqs/sqs_adapter.h"
 
@@ -136,6 +137,7 @@ class Node::Adapters : public api::s3::BlobSharing {
         transport_(transport),
         self_(config.node_id) {
     s3.send_events_to(event_destinations);
+    sqs.serve_topics(topics);
   }
 
   bool is_known_to_all_nodes() const override {
@@ -184,6 +186,7 @@ class Node::Adapters : public api::s3::BlobSharing {
   api::s3::Expirer s3_expirer;
   api::DynamoDbAdapter dynamodb;
   api::dynamodb::Janitor dynamodb_janitor;
+  api::sns::SnsService topics;
   api::SqsAdapter sqs;
   api::sqs::Janitor sqs_janitor;
   api::events::Destinations event_destinations;

@@ -264,8 +264,8 @@ bool allows_source(const Queue& dead_letter_queue, std::string_view source) {
                      });
 }
 
-Outcome<void> set_tags(Queue& queue, const std::map<std::string, std::string>& tags) {
-  Attributes changed = queue.tags;
+Outcome<void> set_tags(Attributes& kept, const std::map<std::string, std::string>& tags) {
+  Attributes changed = kept;
   for (const auto& [key, value] : tags) {
     if (key.empty() || count_characters(key) > 128 || count_characters(value) > 256) {
       return invalid_parameter(
@@ -274,9 +274,8 @@ Outcome<void> set_tags(Queue& queue, const std::map<std::string, std::string>& t
     }
     changed.insert_or_assign(key, value);
   }
-  if (changed.size() > kTagsMax)
-    return invalid_parameter("Too many tags for the queue: at most 50.");
-  queue.tags = std::move(changed);
+  if (changed.size() > kTagsMax) return invalid_parameter("Too many tags: at most 50.");
+  kept = std::move(changed);
   return {};
 }
 

@@ -69,7 +69,7 @@ Outcome<std::string> queue_of_arn(std::string_view arn);
 // Whether a queue lets another be its source, as its RedriveAllowPolicy says.
 bool allows_source(const Queue& dead_letter_queue, std::string_view source);
 
-// Tags: at most 50. Errors: InvalidParameterValue.
-Outcome<void> set_tags(Queue& queue, const std::map<std::string, std::string>& tags);
+// Adds tags to those of a queue or topic, which has at most 50. Errors: InvalidParameterValue.
+Outcome<void> set_tags(Attributes& kept, const std::map<std::string, std::string>& tags);
 
 }  // namespace keelson::api::sqs

@@ -36,11 +36,10 @@ class QueueStore : public RecordStore<Queue, Refusal> {
   kv::Timestamp last_number_;
 };
 
-// Turns the error of a queue or topic that does not exist into an empty result.
-template <typename Record>
-Outcome<std::optional<Record>> if_exists(Outcome<Record> found) {
+// Turns the error of a queue that does not exist into an empty result.
+inline Outcome<std::optional<Queue>> if_exists(Outcome<Queue> found) {
   if (found) return std::optional(*std::move(found));
-  if (found.error().type == ErrorType::queue_does_not_exist) return std::optional<Record>();
+  if (found.error().type == ErrorType::queue_does_not_exist) return std::optional<Queue>();
   return found.error();
 }
 

@@ -122,7 +122,7 @@ Outcome<Queue> queue_as_asked(const Context& context, const Call& call, const st
   queue.modified_ms = queue.created_ms;
   TRY(set_attributes(queue, attributes));
   TRY(const auto tags, tags_of(call.request));
-  TRY(set_tags(queue, tags));
+  TRY(set_tags(queue.tags, tags));
   return queue;
 }
 
@@ -381,7 +381,7 @@ Answer list_queue_tags(const Context& context, const Call& call) {
 Answer tag_queue(const Context& context, const Call& call) {
   TRY(const auto tags, tags_of(call.request));
   if (tags.empty()) return missing_parameter("Tags");
-  return change_settings(context, call, [&](Queue& queue) { return set_tags(queue, tags); });
+  return change_settings(context, call, [&](Queue& queue) { return set_tags(queue.tags, tags); });
 }
 
 Answer untag_queue(const Context& context, const Call& call) {

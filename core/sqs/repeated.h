@@ -26,6 +26,7 @@ inline constexpr Repeated kRepeated[] = {
     {"Entries", "ChangeMessageVisibilityBatchRequestEntry", Repeated::Kind::objects},
     {"Entries", "DeleteMessageBatchRequestEntry", Repeated::Kind::objects},
     {"Entries", "SendMessageBatchRequestEntry", Repeated::Kind::objects},
+    {"Entries", "PublishBatchRequestEntries", Repeated::Kind::objects},  // SNS
     {"Failed", "BatchResultErrorEntry", Repeated::Kind::objects},
     {"MessageAttributeNames", "MessageAttributeName", Repeated::Kind::texts},
     {"MessageAttributes", "MessageAttribute", Repeated::Kind::map},

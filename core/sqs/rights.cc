@@ -61,4 +61,13 @@ Outcome<void> check_feed(const Context& context, const access::Identity& who, co
   return Refusal{ErrorType::access_denied, std::move(decision.reason)};
 }
 
+Outcome<bool> check_feed_of_queue(const Context& context, const access::Identity& who,
+                                  const std::string& source_arn, const std::string& name,
+                                  Deadline deadline) {
+  TRY(const auto queue, if_exists(context.store.read(name, deadline)));
+  const std::string_view policy = queue ? queue->enforced_policy() : "";
+  TRY(check_feed(context, who, {source_arn, "sqs:SendMessage", arn_of(context, name), policy}));
+  return queue.has_value();
+}
+
 }  // namespace keelson::api::sqs

@@ -42,5 +42,9 @@ struct Feed {
 // Checks that the caller may set the feed up, which needs the right to send to its target. Policies
 // see the source as aws:SourceArn. Errors: AccessDenied.
 Outcome<void> check_feed(const Context& context, const access::Identity& who, const Feed& feed);
+// Checks a feed into the named queue, and returns whether the queue exists. Suspends.
+Outcome<bool> check_feed_of_queue(const Context& context, const access::Identity& who,
+                                  const std::string& source_arn, const std::string& name,
+                                  Deadline deadline);
 
 }  // namespace keelson::api::sqs

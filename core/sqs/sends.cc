@@ -35,10 +35,6 @@ struct Sent {
   std::string sequence_number = {};
 };
 
-Bytes part_of_token(const Bytes& token, std::string_view what, std::size_t number) {
-  return sha256(token + Bytes(what) + std::to_string(number)).substr(0, 16);
-}
-
 Refusal not_valid(std::string_view name, std::string_view value, std::string_view reason) {
   return invalid_parameter("Value " + std::string(value) + " for parameter " + std::string(name) +
                            " is invalid. Reason: " + std::string(reason));
@@ -47,19 +43,6 @@ Refusal not_valid(std::string_view name, std::string_view value, std::string_vie
 Refusal not_for_this_queue(std::string_view name, std::string_view value) {
   return not_valid(name, value,
                    "The request include parameter that is not valid for this queue type.");
-}
-
-// 1 to 128 of ASCII's letters, digits and signs. One that is empty is none.
-Outcome<std::string> optional_id(const Members& entry, std::string_view name) {
-  TRY(const auto id, entry.text(name));
-  if (!id || id->empty()) return std::string();
-  const bool is_valid = id->size() <= 128 && std::all_of(id->begin(), id->end(),
-                                                         [](char c) { return c > 32 && c < 127; });
-  if (is_valid) return *id;
-  return not_valid(name, *id,
-                   std::string(name) +
-                       " can only include alphanumeric and punctuation characters. 1 to 128 in "
-                       "length.");
 }
 
 Outcome<void> add_fifo_members(const Queue& queue, const Members& entry, ToSend& to_send) {
@@ -343,6 +326,22 @@ class Sending {
 };
 
 }  // namespace
+
+Bytes part_of_token(const Bytes& token, std::string_view what, std::size_t number) {
+  return sha256(token + Bytes(what) + std::to_string(number)).substr(0, 16);
+}
+
+Outcome<std::string> optional_id(const Members& entry, std::string_view name) {
+  TRY(const auto id, entry.text(name));
+  if (!id || id->empty()) return std::string();
+  const bool is_valid = id->size() <= 128 && std::all_of(id->begin(), id->end(),
+                                                         [](char c) { return c > 32 && c < 127; });
+  if (is_valid) return *id;
+  return not_valid(name, *id,
+                   std::string(name) +
+                       " can only include alphanumeric and punctuation characters. 1 to 128 in "
+                       "length.");
+}
 
 Answer send_message(const Context& context, const Call& call) {
   Sending sending(context, call, /*is_batch=*/false);

@@ -23,6 +23,7 @@ using sqs::Refusal;
 namespace {
 
 constexpr std::string_view kTargetPrefix = "AmazonSQS.";
+constexpr std::string_view kSnsVersion = "2010-03-31";
 constexpr std::string_view kForm = "application/x-www-form-urlencoded";
 // A batch has 1 MiB of messages, and escapes make more of them.
 constexpr std::size_t kRequestBytesMax = 8 << 20;
@@ -70,6 +71,7 @@ struct SqsAdapter::Asked {
   boost::json::value request;
   std::string path_queue;
   bool is_json = false;
+  bool is_for_topics = false;
 };
 
 SqsAdapter::SqsAdapter(const Clock& clock, Scheduler& scheduler, RandomSource& random,
@@ -83,6 +85,7 @@ SqsAdapter::SqsAdapter(const Clock& clock, Scheduler& scheduler, RandomSource& r
       context_{clock, scheduler, store_, receivers_, catalogue_, metrics_, options_},
       receivers_(context_),
       gate_(credentials, clock, store, "sqs"),
+      topics_gate_(credentials, clock, store, "sns"),
       ids_(random, "sqs/request_id") {
   kv_store_.set_write_listener(&receivers_);
 }
@@ -113,6 +116,7 @@ HttpResponse SqsAdapter::respond(const HttpRequest& request, Deadline deadline) 
   const auto asked = parse(request);
   if (!asked) return refuse(is_json, asked.error());
   const sqs::Answer result = dispatch(request, *asked, deadline);
+  if (asked->is_for_topics) return topics_->respond(asked->action, result, ids_.next_uuid());
   return result ? answer(*asked, *result) : refuse(is_json, result.error());
 }
 
@@ -142,10 +146,14 @@ sqs::Outcome<SqsAdapter::Asked> SqsAdapter::parse(const HttpRequest& request) co
   const auto form = parse_query(is_form ? *body : BytesView(), /*plus_is_space=*/true);
   if (!parameters || !form) return Refusal{ErrorType::malformed_request, "The form is malformed."};
   parameters->insert(parameters->end(), form->begin(), form->end());
+  bool names_sns = false;
   for (const QueryParameter& parameter : *parameters) {
+    if (parameter.name == "Version") names_sns = parameter.value == kSnsVersion;
     if (parameter.name == "Action") asked.action = parameter.value;
   }
   if (asked.action.empty()) return sqs::missing_parameter("Action");
+  asked.is_for_topics =
+      topics_ != nullptr && (names_sns || topics_->find_action(asked.action) != nullptr);
   TRY(asked.request, sqs::request_of_form(*parameters));
   return asked;
 }
@@ -153,7 +161,7 @@ sqs::Outcome<SqsAdapter::Asked> SqsAdapter::parse(const HttpRequest& request) co
 sqs::Answer SqsAdapter::dispatch(const HttpRequest& request, const Asked& asked,
                                  Deadline deadline) {
   const Deadline soon = std::min(deadline, Deadline::in(context_.clock, options_.action_time));
-  TRY(const access::Requester requester, authenticate(request, soon));
+  TRY(const access::Requester requester, authenticate(request, asked, soon));
   TRY(const sqs::Members members, sqs::Members::of(asked.request, "The request"));
   sqs::Call call{
       .request = members,
@@ -164,12 +172,13 @@ sqs::Answer SqsAdapter::dispatch(const HttpRequest& request, const Asked& asked,
       .token = token_of_invocation(request),
       .trace = std::string(request.headers.get("X-Amzn-Trace-Id")),
       .requester = &requester,
-      .right = right_of("sqs", asked.action)};
+      .right = right_of(asked.is_for_topics ? "sns" : "sqs", asked.action)};
   if (requester.who.caller.kind == access::Caller::Kind::anonymous) {
     TRY(admit_unsigned(context_, call));
     call.sender = access::source_ip(request);  // AWS reports this as the SenderId, too.
   }
-  const sqs::NamedAction* const action = sqs::find_action(asked.action);
+  const sqs::NamedAction* const action =
+      asked.is_for_topics ? topics_->find_action(asked.action) : sqs::find_action(asked.action);
   if (action == nullptr) {
     return Refusal{ErrorType::invalid_action,
                    "The action " + asked.action + " is not valid for this endpoint."};
@@ -180,11 +189,13 @@ sqs::Answer SqsAdapter::dispatch(const HttpRequest& request, const Asked& asked,
 }
 
 sqs::Outcome<access::Requester> SqsAdapter::authenticate(const HttpRequest& request,
-                                                         Deadline deadline) {
-  auto identified = gate_.identify(request, deadline);
+                                                         const Asked& asked, Deadline deadline) {
+  auto identified = (asked.is_for_topics ? topics_gate_ : gate_).identify(request, deadline);
   const auto* const failure = std::get_if<AuthFailure>(&identified);
   if (failure == nullptr) return std::get<access::Requester>(std::move(identified));
-  if (failure->error == AuthError::missing) return access::Requester::anonymous(request);
+  if (failure->error == AuthError::missing && !asked.is_for_topics) {
+    return access::Requester::anonymous(request);
+  }
   return Refusal::of(*failure);
 }
 

@@ -21,6 +21,7 @@
 #include "core/sqs/catalogue_watch.h"
 #include "core/sqs/queue_metrics.h"
 #include "core/sqs/receivers.h"
+#include "core/sqs/topic_service.h"
 
 namespace keelson::api {
 
@@ -36,6 +37,9 @@ class SqsAdapter : public HttpHandler {
   HttpResponse refusal(const HttpRequest& head, int status,
                        std::string_view message) const override;
 
+  // Serves SNS, too. `topics` must be valid while requests are handled.
+  void serve_topics(const sqs::TopicService& topics) { topics_ = &topics; }
+
   // Answers whoever waits for messages, as the node is about to end.
   void end_waits() { receivers_.end_waits(); }
 
@@ -48,7 +52,8 @@ class SqsAdapter : public HttpHandler {
   HttpResponse respond(const HttpRequest& request, Deadline deadline);
   sqs::Outcome<Asked> parse(const HttpRequest& request) const;
   sqs::Answer dispatch(const HttpRequest& request, const Asked& asked, Deadline deadline);
-  sqs::Outcome<access::Requester> authenticate(const HttpRequest& request, Deadline deadline);
+  sqs::Outcome<access::Requester> authenticate(const HttpRequest& request, const Asked& asked,
+                                               Deadline deadline);
   HttpResponse answer(const Asked& asked, const boost::json::object& result) const;
   HttpResponse refuse(bool is_json, const sqs::Refusal& refusal) const;
 
@@ -60,6 +65,8 @@ class SqsAdapter : public HttpHandler {
   const sqs::Context context_;
   sqs::Receivers receivers_;
   access::Gate gate_;
+  access::Gate topics_gate_;
+  const sqs::TopicService* topics_ = nullptr;
   mutable RequestIds ids_;
 };
 

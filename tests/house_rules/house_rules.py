@@ -32,7 +32,7 @@ STORE = ["core/kv/store.h", "core/kv/hlc.h", "core/kv/key_range.h", "core/kv/spr
 ADAPTER = RUNTIME + ["core/digest", "core/http", "core/access", "core/aws"] + STORE
 CORE = RUNTIME + ["core/digest", "core/storage", "core/raft", "core/transport", "core/kv", "core/state", "core/coordinator",
                   "core/http", "core/access", "core/aws", "core/probe", "core/s3", "core/dynamodb", "core/sqs",
-                  "core/events", "core/node"]
+                  "core/sns", "core/events", "core/node"]
 STAGE = CORE + ["admin", "admin/backup", "sim"]
 # Folder -> folders and files whose headers it may include, itself aside. Every folder is named.
 MAY_INCLUDE = {
@@ -52,7 +52,8 @@ MAY_INCLUDE = {
     "core/s3": ADAPTER,
     "core/dynamodb": ADAPTER,
     "core/sqs": ADAPTER,
-    "core/events": ADAPTER + ["core/s3", "core/sqs"],
+    "core/sns": ADAPTER + ["core/sqs"],
+    "core/events": ADAPTER + ["core/s3", "core/sqs", "core/sns"],
     "core/node": CORE,
     "admin": CORE + ["admin/backup"],
     "admin/backup": CORE,

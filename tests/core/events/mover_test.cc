@@ -42,6 +42,19 @@ TEST_F(MoverTest, ANewLeaderMovesABacklogOnceThoughAnAnswerIsLost) {
   EXPECT_EQ(rows_with("s3/event/"), 0U);
 }
 
+TEST_F(MoverTest, HundredsOfMissingQueuesDoNotStarveAnother) {
+  leadership_.leads = false;
+  for (int i = 0; i < 300; ++i) {
+    watch(rule("gone" + std::to_string(i)));
+    put("a");
+  }
+  watch();
+  put("b");
+  leadership_.leads = true;
+  advance(5s);
+  EXPECT_EQ(events(), Texts{"ObjectCreated:Put b"});
+}
+
 TEST_F(MoverTest, TwoMoversAtOnceMakeOneMessage) {
   watch();
   leadership_.leads = false;
