@@ -32,7 +32,13 @@ MATRIX = [
 ]
 
 
+def through_tls_proxy(request, **_):
+    request.headers["X-Forwarded-Proto"] = "https"
+
+
 class SqsAccess(QueueStory):
+    flags = [*QueueStory.flags, "--trusted-proxy", "127.0.0.0/8"]
+
     def set_policy(self, *statements):
         text = json.dumps({"Version": "2012-10-17", "Statement": statements}) if statements else ""
         self.client("sqs").set_queue_attributes(QueueUrl="jobs", Attributes={"Policy": text})
@@ -61,6 +67,15 @@ class SqsAccess(QueueStory):
             self.assertEqual(" ".join(row), expected, statements)
         with self.assertRaisesRegex(Refused, "InvalidClientTokenId"):
             self.client("sqs", (*session[:2], "wrong")).list_queues()
+
+    def test_2_tls_that_ends_at_a_trusted_proxy_counts(self):
+        self.set_policy(ONLY_TLS)
+        sqs = self.client("sqs")
+        with self.assertRaisesRegex(Refused, "explicit deny in a resource-based policy"):
+            sqs.get_queue_url(QueueName="jobs")
+        sqs.meta.events.register("before-send", through_tls_proxy)
+        self.addCleanup(sqs.meta.events.unregister, "before-send", through_tls_proxy)
+        self.assertRegex(sqs.get_queue_url(QueueName="jobs")["QueueUrl"], "^https://")
 
     def test_3_a_notification_rule_needs_the_right_to_send(self):
         self.set_policy()
