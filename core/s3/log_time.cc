@@ -52,6 +52,17 @@ Outcome<std::int64_t> date_of_write(const Context& context, Deadline deadline) {
   return std::max(context.clock.wall_ms(), MajorityTime::of(found[0]).ms);
 }
 
+Outcome<std::int64_t> date_in_bucket(const Context& context, Deadline deadline,
+                                     std::string_view bucket) {
+  const WriteSettings& settings = context.store.known_settings(bucket);
+  const std::int64_t own_ms = context.clock.wall_ms();
+  // A node that has just started may not know the log's time, but a row's version is such a time.
+  const kv::Timestamp log = std::max(context.store.log_now(), kv::Timestamp(settings.version));
+  const bool seems_slow = own_ms + MajorityTime::kAheadMsMax < kv::ms_of(log);
+  if (!settings.record.has_rules && !seems_slow) return own_ms;
+  return date_of_write(context, deadline);
+}
+
 std::int64_t time_of_majority(std::vector<std::int64_t> clocks) {
   std::sort(clocks.begin(), clocks.end(), std::greater());
   return clocks.empty() ? 0 : clocks[clocks.size() / 2];

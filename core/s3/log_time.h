@@ -34,6 +34,12 @@ Outcome<std::int64_t> log_time(const Context& context, Deadline deadline);
 // node's clock and the majority's time. Suspends. Errors: those of the store.
 Outcome<std::int64_t> date_of_write(const Context& context, Deadline deadline);
 
+// Returns the date for a new object or delete marker. A rule may be set later, so a slow clock
+// matters in every bucket. Where there is no rule yet, this calls date_of_write() only if the log
+// is well ahead of this node's clock, and so usually does not suspend.
+Outcome<std::int64_t> date_in_bucket(const Context& context, Deadline deadline,
+                                     std::string_view bucket);
+
 // The time that more than half of the clocks have reached. Missing ones are 0.
 std::int64_t time_of_majority(std::vector<std::int64_t> clocks);
 

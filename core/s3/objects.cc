@@ -229,9 +229,7 @@ Outcome<std::optional<std::size_t>> commit_object(const Context& context, const 
     record.lock = asked_lock;
     TRY(lock_new_version(context, call.deadline(), versions.settings(), record.lock));
     record.head.write = write;
-    if (versions.settings().has_rules) {
-      TRY(record.head.modified_ms, date_of_write(context, call.deadline()));
-    }
+    TRY(record.head.modified_ms, date_in_bucket(context, call.deadline(), bucket));
     KeyChange change = versions.put(record);
     kv::Batch whole{.conditions = batch.conditions, .mutations = std::move(batch.mutations)};
     const std::size_t others = whole.mutations.size();

@@ -383,10 +383,9 @@ Outcome<KeyChange> plan_deletion(const Context& context, Deadline deadline, cons
   const bool has_events = !context.store.known_settings(name.bucket).record.event_rules.empty();
   const auto look = rereads || has_events ? KeyVersions::read : KeyVersions::guess;
   TRY(const KeyVersions versions, look(context, deadline, name.bucket, name.key));
-  std::int64_t now_ms = context.clock.wall_ms();
-  const VersioningRecord& settings = versions.settings();
-  if (settings.has_rules && settings.state != VersioningRecord::State::never_set) {
-    TRY(now_ms, date_of_write(context, deadline));
+  std::int64_t now_ms = 0;  // Only a delete marker needs it.
+  if (versions.settings().state != VersioningRecord::State::never_set) {
+    TRY(now_ms, date_in_bucket(context, deadline, name.bucket));
   }
   KeyChange change = versions.remove(write, now_ms);
   if (change.removes_nothing) return change;
