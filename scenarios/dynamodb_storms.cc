@@ -66,6 +66,7 @@ void streams(RunContext& context) {
                        .probes = false,
                        .s3_clients = 1,
                        .s3_interval = milliseconds(400)};
+  options.profile.bad_clocks_per_thousand = 800;
   options.adjust = [](NodeConfig& config) {
     config.dynamodb_upkeep_interval = milliseconds(150);
     config.dynamodb_sweep_interval = milliseconds(1000);

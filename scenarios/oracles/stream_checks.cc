@@ -1,4 +1,4 @@
-// Tested by the planted bugs D10 to D21 in tests/mutants.
+// Tested by the planted bugs D10 to D19 in tests/mutants.
 #include "scenarios/oracles/stream_checks.h"
 
 #include <fmt/format.h>

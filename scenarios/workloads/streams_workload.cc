@@ -16,6 +16,7 @@ constexpr const char* kStreamedTables[] = {"steady", "switched"};
 constexpr const char* kPartitionKeys[] = {"north", "south"};
 constexpr std::size_t kStreamedItems = 12;  // Two tables, two partition keys, three sort keys.
 constexpr std::size_t kWholePage = 1000;
+constexpr Duration kRound = std::chrono::milliseconds(100);
 constexpr std::int64_t kLeapMs = 13LL * 3600 * 1000;
 
 const char* table_of_item(std::size_t item) {
@@ -54,21 +55,19 @@ std::string stream_specification(std::string_view view) {
                      view);
 }
 
-// Readers follow only the shards that can have records.
-bool has_items(std::uint32_t partition) {
+std::uint32_t partition_of_item(std::size_t item) {
   namespace dynamodb = api::dynamodb;
   const dynamodb::Table table{.name = {}, .id = {}, .partitions = dynamodb::kPartitions};
   const dynamodb::RowSpace rows{table};
-  return std::any_of(std::begin(kPartitionKeys), std::end(kPartitionKeys), [&](const char* key) {
-    return rows.partition_of(rows.place_of(dynamodb::AttributeValue::string(key))) == partition;
-  });
+  return rows.partition_of(
+      rows.place_of(dynamodb::AttributeValue::string(kPartitionKeys[item / 3 % 2])));
 }
 
 }  // namespace
 
 StreamsWorkload::StreamsWorkload(sim::World& world, Report& report, const ItemLog& log,
                                  std::vector<sim::Machine*> nodes)
-    : DynamoDbWorkload(world, {.clients = 5, .interval = std::chrono::milliseconds(40)}, report),
+    : DynamoDbWorkload(world, {.clients = 5, .interval = std::chrono::milliseconds(10)}, report),
       log_(log),
       nodes_(std::move(nodes)),
       clocks_leap_(world.choices().stream("streams/knobs").chance(350'000)) {}
@@ -91,21 +90,32 @@ bool StreamsWorkload::set_up(Client& client) {
   return told.outcome == Outcome::ok && discover_shards(client);
 }
 
+// Numbering has narrow races. So clients act together, in rounds that each have one busy shard, and
+// a writer reads that shard through another node as soon as its write is acknowledged.
 void StreamsWorkload::work(Client& client) {
-  if (client.chance.chance(500'000)) client.protocol.move_on();
+  const Duration elapsed = world_.now() - sim::TrueTime();
+  const auto round = static_cast<std::size_t>(elapsed / kRound);
+  const Duration jitter = std::chrono::microseconds(client.chance.choose(8000));
+  client.env.scheduler.sleep_for(kRound - elapsed % kRound + jitter);
+  const std::size_t item = (3 * round + client.chance.choose(3)) % kStreamedItems;
   const std::size_t kind = client.chance.choose(100);
-  if (kind < 45) return follow(client);
-  if (kind < 75) return write(client);
-  if (kind < 96) return transact(client);
-  if (kind < 98) return switch_stream(client);
-  if (!clocks_leap_ || is_stopping_) return;
-  for (sim::Machine* const node : nodes_) node->clock().step_wall(kLeapMs);
+  if (kind < 35) {
+    write(client, item);
+  } else if (kind < 70) {
+    transact(client, item);
+  } else if (kind < 74) {
+    switch_stream(client);
+  } else if (kind < 77 && clocks_leap_ && !is_stopping_) {
+    for (sim::Machine* const node : nodes_) node->clock().step_wall(kLeapMs);
+  }
+  for (std::size_t moves = 1 + client.chance.choose(2); moves > 0; --moves)
+    client.protocol.move_on();
+  follow(client, kind < 90 ? newest_shard_of(item) : client.chance.choose(shards_.size()));
 }
 
 // --- writers ---
 
-void StreamsWorkload::write(Client& client) {
-  const std::size_t item = client.chance.choose(kStreamedItems);
+void StreamsWorkload::write(Client& client, std::size_t item) {
   if (!client.chance.chance(150'000)) {
     const DrawnAction action = draw_action(client.chance, item, 0);
     return send_write(client, action.kind + "Item", action.body);
@@ -118,12 +128,11 @@ void StreamsWorkload::write(Client& client) {
                          key_attributes(item), yesterday));
 }
 
-void StreamsWorkload::transact(Client& client) {
+void StreamsWorkload::transact(Client& client, std::size_t item) {
   const std::size_t count = 2 + client.chance.choose(2);
-  std::size_t item = client.chance.choose(kStreamedItems);
   std::string actions;
   for (std::size_t position = 0; position < count; ++position) {
-    item = (item + 1 + client.chance.choose(5)) % kStreamedItems;
+    if (position > 0) item = (item + 1 + client.chance.choose(5)) % kStreamedItems;
     const DrawnAction action = draw_action(client.chance, item, position);
     actions += fmt::format(R"({}{{"{}":{}}})", position == 0 ? "" : ",", action.kind, action.body);
   }
@@ -132,6 +141,7 @@ void StreamsWorkload::transact(Client& client) {
 
 void StreamsWorkload::send_write(Client& client, std::string_view operation,
                                  const std::string& body) {
+  client.chance.begin_item();
   const AwsJsonAnswer told = ask(client, operation, body);
   if (!told.error.empty()) fail("dynamodb protocol", told.error, told.body);
 }
@@ -168,7 +178,8 @@ bool StreamsWorkload::discover_shards(Client& client) {
     if (is_known()) continue;  // Another client was faster.
     const auto shards = boost::json::parse(told->body).at_pointer("/StreamDescription/Shards");
     for (std::uint32_t partition = 0; partition < shards.as_array().size(); ++partition) {
-      if (!has_items(partition)) continue;
+      // Readers follow only the shards that can have records.
+      if (partition != partition_of_item(0) && partition != partition_of_item(3)) continue;
       shards_.push_back({std::string(stream.at("TableName").as_string()), arn,
                          std::string(shards.at(partition).at("ShardId").as_string()), partition});
     }
@@ -176,10 +187,17 @@ bool StreamsWorkload::discover_shards(Client& client) {
   return true;
 }
 
-void StreamsWorkload::follow(Client& client) {
+std::size_t StreamsWorkload::newest_shard_of(std::size_t item) const {
+  const auto found = std::find_if(shards_.rbegin(), shards_.rend(), [&](const Shard& shard) {
+    return shard.table == table_of_item(item) && shard.partition == partition_of_item(item);
+  });
+  CHECK(found != shards_.rend());
+  return static_cast<std::size_t>(shards_.rend() - found) - 1;
+}
+
+void StreamsWorkload::follow(Client& client, std::size_t shard) {
   constexpr const char* kTypes[] = {"TRIM_HORIZON", "LATEST", "AT_SEQUENCE_NUMBER",
                                     "AFTER_SEQUENCE_NUMBER"};
-  const std::size_t shard = client.chance.choose(shards_.size());
   Cursor& cursor = cursors_[{client.number, shard}];
   if (cursor.iterator.empty() || client.chance.chance(300'000)) {
     const char* const type = kTypes[client.chance.choose(cursor.last_number.empty() ? 2 : 4)];
@@ -233,6 +251,7 @@ bool StreamsWorkload::read(Client& client, std::size_t shard, Cursor& cursor, st
 
 std::optional<StreamAnswer> StreamsWorkload::ask_streams(Client& client, std::string_view operation,
                                                          const std::string& body) {
+  client.chance.begin_item();
   const std::uint64_t called = log_.moment();
   AwsJsonAnswer told = ask(client, fmt::format("DynamoDBStreams_20120810.{}", operation), body);
   if (told.outcome != Outcome::ok) return std::nullopt;

@@ -47,13 +47,14 @@ class StreamsWorkload : public DynamoDbWorkload {
   void work(Client& client) override;
   bool look_at_all(Client& client) override;
 
-  void write(Client& client);
-  void transact(Client& client);
+  void write(Client& client, std::size_t item);
+  void transact(Client& client, std::size_t item);
   void send_write(Client& client, std::string_view operation, const std::string& body);
   void switch_stream(Client& client);
 
   bool discover_shards(Client& client);
-  void follow(Client& client);
+  std::size_t newest_shard_of(std::size_t item) const;
+  void follow(Client& client, std::size_t shard);
   // These return false if no node answered.
   bool open(Client& client, std::size_t shard, Cursor& cursor, const std::string& type);
   bool read(Client& client, std::size_t shard, Cursor& cursor, std::size_t limit);

@@ -59,6 +59,13 @@ TEST_F(StreamShardTest, AChangeAfterTheReadersTimeWaitsForThoseBeyondTheScan) {
   EXPECT_EQ(number_and_read(), "abc");
 }
 
+TEST_F(StreamShardTest, AReaderWhoseClockIsBehindTakesTheLeadersTime) {
+  store_.version = 5;
+  commit(change("a", 10), 15);
+  store_.before_get = [&] { store_.version = std::max<std::uint64_t>(store_.version, 15); };
+  EXPECT_EQ(number_and_read(), "a");
+}
+
 TEST_F(StreamShardTest, TwoTransactionsWithOneVersionGetDifferentNumbers) {
   store_.version = 20;
   commit(change("a", 10), 15);
