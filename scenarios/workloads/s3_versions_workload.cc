@@ -168,7 +168,11 @@ void S3VersionsWorkload::remove_version(Protocol& client) {
   const std::string key = draw_key(client);
   std::vector<std::string> ids = history_.lasting(key);
   ids.emplace_back("null");
-  const std::string& id = ids[client.chance.choose(ids.size())];
+  remove_version(client, key, ids[client.chance.choose(ids.size())]);
+}
+
+void S3VersionsWorkload::remove_version(Protocol& client, const std::string& key,
+                                        const std::string& id) {
   history_.removes(key, id);
   const S3Told told = ask(client, {.method = "DELETE", .target = target(key, "?versionId=" + id)});
   if (told.outcome != Outcome::ok) return;
@@ -227,6 +231,11 @@ std::optional<std::vector<SeenVersion>> S3VersionsWorkload::list(Protocol& clien
     markers = fmt::format("&key-marker={}&version-id-marker={}",
                           api::percent_encode((*page).get("NextKeyMarker")),
                           (*page).get("NextVersionIdMarker"));
+    // Scripts that empty a bucket remove the version behind which the next page begins.
+    const bool ends_with_null = !is_stopping_ && versions.back().id == "null";
+    if (ends_with_null && client.chance.chance(300'000)) {
+      remove_version(client, versions.back().key, "null");
+    }
     // The last look stays with a node that answers.
     if (!is_settling_) client.node = 1 + client.node % options_.nodes;
   }

@@ -50,6 +50,7 @@ class S3VersionsWorkload : public StagedWorkload<S3VersionsClient> {
   void remove(Protocol& client);
   void restore(Protocol& client);
   void remove_version(Protocol& client);
+  void remove_version(Protocol& client, const std::string& key, const std::string& id);
   bool read(Protocol& client, const std::string& key, const std::string& id);
   std::optional<std::vector<SeenVersion>> list(Protocol& client, std::size_t limit);
 
