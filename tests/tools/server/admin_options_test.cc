@@ -42,7 +42,7 @@ TEST(AdminOptionsTest, TheConsoleIsAtTheSharedAddressWhereNobodyElseReachesIt) {
       {with_token, "0.0.0.0:4566", nullptr},
       {open, "0.0.0.0:4566", nullptr},
       {with_operators, "127.0.0.1:4566", nullptr},
-      {with_operators, "0.0.0.0:4566", "in plain text: use --admin-listen"},
+      {with_operators, "0.0.0.0:4566", "in plain text: give --tls-cert"},
       {behind_proxy, "0.0.0.0:4566", nullptr},
   };
   for (const auto& row : kTable) {
