@@ -49,6 +49,7 @@ std::vector<Scenario> shard_storms() {
                   "and answer with nothing old.",
        .must_reach = {"shards: split", "shards: began to move", "kv: a shard has moved",
                       "kv: a batch over several groups", "kv: a read over several groups",
+                      "kv: a key changed while its shard was copied",
                       "kv: a batch came after its shard had moved"},
        .run = split_under_load},
       {.name = "move_range",

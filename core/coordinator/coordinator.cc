@@ -46,6 +46,7 @@ void Coordinator::renew_loop() {
   const Duration interval = timestamps_.ahead() / 3;
   while (true) {
     timestamps_.renew_if_leading(Deadline::in(env_.clock, interval));
+    leader_.give_groups_ceilings(Deadline::in(env_.clock, interval));
     ask_other_groups(Deadline::in(env_.clock, interval));
     env_.scheduler.sleep_for(interval);
   }
@@ -70,6 +71,8 @@ GroupCommit Coordinator::begin_commit(Bytes id) {
 // Does the work, and again for as long as a group has given away what this node took it to have.
 template <typename T, typename WorkOnce>
 Result<T> Coordinator::while_shards_move(Deadline deadline, const WorkOnce& work_once) {
+  // A shard is fenced for a few commits only, so the first pauses are short.
+  Duration pause = options_.retry_interval / 16;
   while (true) {
     Result<T> outcome = work_once();
     if (outcome || outcome.error().code != ErrorCode::conflict) return outcome;
@@ -78,8 +81,10 @@ Result<T> Coordinator::while_shards_move(Deadline deadline, const WorkOnce& work
     if (env_.clock.now() + options_.retry_interval >= deadline.at) {
       return unavailable_because(std::move(outcome).error());
     }
-    if (client_.is_outside(default_group())) shards_.ask_for_map(deadline);
-    env_.scheduler.sleep_for(options_.retry_interval);
+    env_.scheduler.sleep_for(pause);
+    pause = std::min(pause * 5 / 4, options_.retry_interval);
+    // A follower would learn of the new map only with the next heartbeat.
+    shards_.ask_for_map(std::min(deadline, Deadline::in(env_.clock, options_.shard_interval)));
   }
 }
 

@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/kv/frees_space.h"
+#include "core/raft/protocol_version.h"
 
 namespace keelson::kv {
 
@@ -38,16 +39,37 @@ Result<Answer> GroupLeader::work(GroupId group, const Work& work, Deadline deadl
   return std::visit([&](const auto& one) { return work_on(group, one, deadline); }, work);
 }
 
+// Errors: not_leader, unavailable.
+Result<Stamp> GroupLeader::draw_stamp(GroupId group, Timestamp at_least, Deadline deadline) {
+  while (true) {
+    const raft::Term term = raft_.core(group).current_term();
+    if (group != options_.default_group() && log_read_in_[group] != term) {
+      const auto read = raft_.linearizable_read(group, deadline);
+      if (!read && read.error().code == ErrorCode::not_leader) return read.error();
+      if (!read) return Error{ErrorCode::unavailable, read.error().message};
+      timestamps_.continue_log(group, state_.memory(group).clock);
+      log_read_in_[group] = term;
+    } else if (const auto stamp = timestamps_.stamp(group, at_least)) {
+      return *stamp;
+    } else {
+      TRY(timestamps_.prepare(group, at_least, deadline));
+    }
+  }
+}
+
+// A copy that has begun goes on while a member is down: all members knew the command then.
+bool GroupLeader::may_propose(GroupId group, const Command& command) const {
+  const auto* const copy = std::get_if<CopyRows>(&command);
+  return copy == nullptr || raft_.all_members_speak(group, raft::kVersionOfGrowth) ||
+         state_.memory(group).ownership.copied_as_of(copy->move) != Timestamp();
+}
+
 // The stamp is drawn in the step that appends: nothing suspends between the two, so the log's order
 // and the order of timestamps are one.
 Result<Bytes> GroupLeader::propose_stamped(GroupId group, Bytes entry, Timestamp at_least,
                                            Deadline deadline, Room room) {
-  std::optional<Stamp> stamp = timestamps_.stamp(group, at_least);
-  while (!stamp) {
-    TRY(timestamps_.prepare(group, at_least, deadline));
-    stamp = timestamps_.stamp(group, at_least);
-  }
-  set_stamp(entry, *stamp);
+  TRY(const Stamp stamp, draw_stamp(group, at_least, deadline));
+  set_stamp(entry, stamp);
   return raft_.propose(group, std::move(entry), deadline, room);
 }
 
@@ -69,6 +91,9 @@ Result<Answer> GroupLeader::work_on(GroupId group, const CommandRequest& request
                                     Deadline deadline) {
   const auto asked = decode_command(request.entry);
   if (!asked) return Error{ErrorCode::invalid_argument, "no command of this version"};
+  if (raft_.core(group).role() == raft::Role::leader && !may_propose(group, asked->command)) {
+    return Error{ErrorCode::unsupported, "a member is down or of an earlier release"};
+  }
   const Room room = room_of(asked->command);
   for (int locks_met = 1;; ++locks_met) {
     TRY(const Bytes bytes, propose_stamped(group, request.entry, request.at_least, deadline, room));
@@ -100,6 +125,7 @@ Result<Answer> GroupLeader::work_on(GroupId group, const ReadRequest& asked, Dea
     // versions that they could have read.
     timestamps_.observe(state_.memory(group).clock.last);
     if (request.at) TRY(raft_.wait_until_applied(group, stamped_before, deadline));
+    if (request.at) TRY(cover_snapshot(group, *request.at, deadline));
     auto outcome = state_.read(group, request);
     if (!outcome && outcome.error().code == ErrorCode::conflict) return outcome.error();
     if (!outcome) raft_.end_with_damaged_state(outcome.error());
@@ -113,13 +139,9 @@ Result<Answer> GroupLeader::work_on(GroupId group, const ReadRequest& asked, Dea
 Result<ReadRequest> GroupLeader::begin_read(GroupId group, ReadRequest request,
                                             Deadline deadline) {
   timestamps_.note_reader(group);
-  std::optional<Stamp> stamp = timestamps_.stamp(group, *request.at);
-  while (!stamp) {
-    TRY(timestamps_.prepare(group, *request.at, deadline));
-    stamp = timestamps_.stamp(group, *request.at);
-  }
-  if (*request.at == Timestamp()) request.at = stamp->at;
-  CHECK(*request.at <= stamp->at);
+  TRY(const Stamp stamp, draw_stamp(group, *request.at, deadline));
+  if (*request.at == Timestamp()) request.at = stamp.at;
+  CHECK(*request.at <= stamp.at);
   return request;
 }
 
@@ -142,6 +164,34 @@ Result<void> GroupLeader::get_past(GroupId group, const Lock& lock, Deadline dea
 }
 
 // --- the ceiling ---
+
+void GroupLeader::give_groups_ceilings(Deadline deadline) {
+  for (const GroupId group : options_.groups) {
+    const bool leads = raft_.core(group).role() == raft::Role::leader;
+    if (group == options_.default_group() || !leads) continue;
+    if (state_.memory(group).clock.ceiling != Timestamp()) {
+      timestamps_.note_own_ceiling(group);
+    } else if (raft_.all_members_speak(group, raft::kVersionOfGrowth)) {
+      // A leader that can stamp is past all that earlier leaders have promised to readers.
+      if (draw_stamp(group, {}, deadline)) (void)raise_own_ceiling(group, deadline);
+    }
+  }
+}
+
+// Makes sure that no later leader stamps at or before the time of a snapshot.
+Result<void> GroupLeader::cover_snapshot(GroupId group, Timestamp at, Deadline deadline) {
+  const GroupClock& log = state_.memory(group).clock;
+  const bool has_own_ceiling = group != options_.default_group() && log.ceiling != Timestamp();
+  if (!has_own_ceiling || at <= std::max(log.last, log.ceiling)) return {};
+  return raise_own_ceiling(group, deadline);
+}
+
+Result<void> GroupLeader::raise_own_ceiling(GroupId group, Deadline deadline) {
+  const Command raise = RaiseCeiling{.at_least = timestamps_.ceiling()};
+  TRY(raft_.propose(group, encode_command(raise), deadline, Room::reserve));
+  timestamps_.note_own_ceiling(group);
+  return {};
+}
 
 Result<Answer> GroupLeader::work_on(GroupId group, const CeilingRequest& request,
                                     Deadline deadline) {

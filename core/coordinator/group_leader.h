@@ -2,6 +2,8 @@
 // the locks of transactions.
 #pragma once
 
+#include <map>
+
 #include "core/coordinator/coordinator_options.h"
 #include "core/coordinator/forward.h"
 #include "core/coordinator/resolver.h"
@@ -28,7 +30,15 @@ class GroupLeader {
   // not have all the keys any more), invalid_argument.
   Result<Answer> work(GroupId group, const Work& work, Deadline deadline);
 
+  // Writes a first ceiling into the log of each group that this node leads, if all its members
+  // understand that. Suspends. The next call repeats what fails.
+  void give_groups_ceilings(Deadline deadline);
+
  private:
+  Result<Stamp> draw_stamp(GroupId group, Timestamp at_least, Deadline deadline);
+  Result<void> raise_own_ceiling(GroupId group, Deadline deadline);
+  Result<void> cover_snapshot(GroupId group, Timestamp at, Deadline deadline);
+  bool may_propose(GroupId group, const Command& command) const;
   Result<Answer> work_on(GroupId group, const Batch& batch, Deadline deadline);
   Result<Answer> work_on(GroupId group, const ReadRequest& request, Deadline deadline);
   Result<Answer> work_on(GroupId group, const CommandRequest& request, Deadline deadline);
@@ -44,6 +54,7 @@ class GroupLeader {
   StateStore& state_;
   Timestamps& timestamps_;
   Resolver& resolver_;
+  std::map<GroupId, raft::Term> log_read_in_;  // The last term with a call of continue_log().
 };
 
 }  // namespace keelson::kv

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/coordinator/shard_copy.h"
 #include "core/raft/protocol_version.h"
 
 namespace keelson::kv {
@@ -55,8 +56,7 @@ void ShardMover::found_shards() {
 
 Result<void> ShardMover::carry_on(const ShardMove& move) {
   if (!move.is_switched) {
-    TRY(fence(move));
-    TRY(send_rows(move));
+    TRY(copy_and_fence(move));
     TRY(const CommandResult owned, command(move.target, OwnRange{move.number}, time_of(move)));
     CHECK(owned.status == CommandResult::Status::done);
     return shards_.change(SwitchShard{move.number}, shards_.map().version(),
@@ -67,6 +67,18 @@ Result<void> ShardMover::carry_on(const ShardMove& move) {
                                  Deadline::in(env_.clock, kStepTime)));
   ++counts_.moved;
   SOMETIMES(env_.marks, "kv: a shard has moved");
+  return {};
+}
+
+Result<void> ShardMover::copy_and_fence(const ShardMove& move) {
+  ShardCopy copy(env_, client_, raft_, state_, move);
+  const auto copied = copy.copy_all();
+  if (!copied && copied.error().code != ErrorCode::unsupported) return copied;
+  TRY(fence(move));
+  if (!copied) return send_rows(move);
+  if (!is_fenced(move)) return Error{ErrorCode::not_leader, "another leader moves the shard"};
+  TRY(copy.copy_changes());
+  counts_.rows_sent += copy.rows_sent();
   return {};
 }
 

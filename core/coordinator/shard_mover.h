@@ -39,6 +39,7 @@ class ShardMover {
   void loop();
   void found_shards();
   Result<void> carry_on(const ShardMove& move);
+  Result<void> copy_and_fence(const ShardMove& move);
   Result<void> fence(const ShardMove& move);
   Result<void> send_rows(const ShardMove& move);
   bool is_fenced(const ShardMove& move) const;

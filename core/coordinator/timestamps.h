@@ -12,6 +12,12 @@
 // And because each leader's clock is pushed by what it is told (a transaction's snapshot, the times
 // at which its other groups were prepared), what depends on another has a greater timestamp.
 //
+// Without the default group. Once all its members speak protocol version 7, a group gets a ceiling
+// in its own log. Its leader raises that before it answers a read at a later timestamp. So the log
+// alone tells a new leader where to start: above its last stamp and above its ceiling. Such a group
+// goes on when the default group does not answer. The node then raises its clock's ceiling by
+// itself, at the rate of the monotonic clock, so that a wrong wall clock still does no harm.
+//
 // A snapshot costs old versions (core/kv/versions.h) only where somebody takes one: after a group
 // was read at a timestamp, the safe point that its leader stamps stays `kept` behind for a while,
 // and otherwise follows the newest entry. A new leader knows of no readers: those of the old one
@@ -23,9 +29,11 @@
 
 #include <map>
 #include <optional>
+#include <set>
 
 #include "core/coordinator/forward.h"
 #include "core/kv/hlc.h"
+#include "core/kv/rows.h"
 #include "core/raft/raft_node.h"
 #include "core/runtime/env.h"
 #include "core/runtime/sync.h"
@@ -60,6 +68,12 @@ class Timestamps {
   // prepare() is needed (again). Never suspends.
   std::optional<Stamp> stamp(GroupId group, Timestamp at_least);
 
+  // Takes the clock of a group other than the default group. Its leader calls this in each term
+  // before it stamps, with all entries of earlier terms applied.
+  void continue_log(GroupId group, const GroupClock& log);
+  // Notes that the group's log has a ceiling from now on.
+  void note_own_ceiling(GroupId group) { with_own_ceiling_.insert(group); }
+
   // Somebody reads the group at a timestamp: keep versions from now on.
   void note_reader(GroupId group) { last_reader_[group] = env_.clock.now(); }
 
@@ -74,7 +88,7 @@ class Timestamps {
   void observe(Timestamp now) { clock_.observe(now); }
   Timestamp ceiling() const { return clock_.ceiling(); }
   // REQUIRES: the default group has agreed on it.
-  void raise_ceiling(Timestamp ceiling) { clock_.raise_ceiling(ceiling); }
+  void raise_ceiling(Timestamp ceiling);
   // What the default group's leader proposes now, for somebody who needs this much.
   RaiseCeiling proposal(Timestamp at_least) const;
   // Whether a ceiling is high enough not to be raised for somebody who needs this much.
@@ -83,6 +97,8 @@ class Timestamps {
 
  private:
   bool may_stamp(GroupId group) const;
+  Timestamp limit_of(GroupId group) const;
+  void raise_alone(Timestamp at_least);
   Result<void> renew(Timestamp at_least, Deadline deadline);
 
   Env& env_;
@@ -90,6 +106,10 @@ class Timestamps {
   const raft::RaftNode& raft_;
   CeilingSource& source_;
   Hlc clock_;
+  Timestamp agreed_;      // The highest ceiling that the default group has given.
+  Instant raised_at_;     // The last time that the clock's ceiling rose.
+  bool is_alone_ = false;  // True if the default group did not answer the last request.
+  std::set<GroupId> with_own_ceiling_;
   // The term in which the group's leader here may stamp.
   std::map<GroupId, raft::Term> began_in_;
   std::map<GroupId, Instant> last_reader_;

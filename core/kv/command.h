@@ -92,7 +92,17 @@ struct FenceRange {
   std::uint64_t move = 0;
   KeyRange range;
 };
-// Rows as they are where they come from.
+// Says that the ranges in `covered` have exactly these rows. The source may still serve them, so
+// a later copy may differ. Results: done; pending (send it again: more rows must be removed);
+// conflict (a newer copy has arrived); aborted (this move began with ReceiveRows).
+struct CopyRows {
+  std::uint64_t move = 0;
+  KeyRange range;
+  Timestamp as_of;  // The rows include every write that the source stamped before this. Not 0.
+  std::vector<KeyRange> covered = {};
+  std::vector<Row> rows = {};
+};
+// Carries the rows of a fenced range to a group that has members before protocol version 7.
 struct ReceiveRows {
   std::uint64_t move = 0;
   KeyRange range;
@@ -107,7 +117,7 @@ struct DropRange {
   std::uint64_t move = 0;
 };
 
-// In the default group: see core/kv/hlc.h. Has no stamp.
+// Raises the group's ceiling (core/coordinator/timestamps.h). It has no stamp.
 struct RaiseCeiling {
   Timestamp at_least;
   Duration step{};  // And that much above what it was; whole milliseconds.
@@ -115,7 +125,7 @@ struct RaiseCeiling {
 
 using Command =
     std::variant<Batch, Prepare, Decide, Finish, Forget, CollectGarbage, RaiseCeiling, ChangeShards,
-                 FenceRange, ReceiveRows, OwnRange, DropRange>;
+                 FenceRange, ReceiveRows, OwnRange, DropRange, CopyRows>;
 
 // With a stamp of zeros.
 Bytes encode_command(const Command& command);

@@ -2,6 +2,7 @@
 #include "core/kv/group_machine.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/base/check.h"
@@ -175,7 +176,39 @@ Result<CommandResult> GroupMachine::apply_one(const Stamp& stamp, FenceRange& fe
   return result;
 }
 
+Result<CommandResult> GroupMachine::apply_one(const Stamp& stamp, CopyRows& copy) {
+  const bool is_first = ownership_.begin_to_receive(copy.move, copy.range);
+  if (ownership_.find(copy.move, Ownership::State::arriving) == nullptr) {
+    return CommandResult{.status = Status::done};  // The range is served here already.
+  }
+  const Timestamp newest = ownership_.copied_as_of(copy.move);
+  if (!is_first && newest == Timestamp()) return CommandResult{.status = Status::aborted};
+  // A late copy would bring back rows that were changed or deleted since.
+  if (copy.as_of < newest) return CommandResult{.status = Status::conflict};
+  ownership_.note_copy(copy.move, copy.as_of);
+  save_ownership(stamp);
+  std::set<BytesView> kept;
+  for (Row& row : copy.rows) {
+    CHECK(copy.range.contains(row.key) && row.value.version < stamp.at.value);
+    kept.insert(row.key);
+    rows_.put(row.key, std::move(row.value));
+  }
+  const std::size_t limit = kept.size() + kDroppedAtOnce;
+  for (const KeyRange& range : copy.covered) {
+    TRY(const auto present, rows_.scan_sizes(first_user_key(range.from), range.to, limit));
+    for (const RowSize& row : present) {
+      if (!kept.contains(row.key)) rows_.remove(row.key);
+    }
+    if (present.size() == limit) return CommandResult{.status = Status::pending};
+  }
+  return CommandResult{.status = Status::done};
+}
+
 Result<CommandResult> GroupMachine::apply_one(const Stamp& stamp, ReceiveRows& receive) {
+  // This command cannot remove the rows of an earlier CopyRows. Its sender stops when rejected.
+  if (ownership_.copied_as_of(receive.move) != Timestamp()) {
+    return CommandResult{.status = Status::rejected};
+  }
   if (ownership_.begin_to_receive(receive.move, receive.range)) {
     TRY(const std::vector<Row> left,
         rows_.scan(first_user_key(receive.range.from), receive.range.to, 1));
@@ -209,9 +242,9 @@ Result<CommandResult> GroupMachine::apply_one(const Stamp& stamp, DropRange& dro
   if (ownership_.begin_to_drop(drop.move)) save_ownership(stamp);
   const KeyRange* const range = ownership_.find(drop.move, Ownership::State::dropping);
   if (range == nullptr) return CommandResult{.status = Status::done};
-  TRY(const std::vector<Row> rows,
-      rows_.scan(first_user_key(range->from), range->to, kDroppedAtOnce));
-  for (const Row& row : rows) rows_.remove(row.key);
+  TRY(const std::vector<RowSize> rows,
+      rows_.scan_sizes(first_user_key(range->from), range->to, kDroppedAtOnce));
+  for (const RowSize& row : rows) rows_.remove(row.key);
   if (rows.size() == kDroppedAtOnce) return CommandResult{.status = Status::pending};
   const bool has_ended = ownership_.end_dropping(drop.move);
   CHECK(has_ended);

@@ -46,6 +46,7 @@ class GroupMachine {
   Result<CommandResult> apply_one(const Stamp& stamp, ChangeShards& change);
   Result<CommandResult> apply_one(const Stamp& stamp, FenceRange& fence);
   Result<CommandResult> apply_one(const Stamp& stamp, ReceiveRows& receive);
+  Result<CommandResult> apply_one(const Stamp& stamp, CopyRows& copy);
   Result<CommandResult> apply_one(const Stamp& stamp, OwnRange& own);
   Result<CommandResult> apply_one(const Stamp& stamp, DropRange& drop);
 

@@ -8,7 +8,8 @@
 // what the number was when it last heard of it. It is raised to wall clock + `ahead` by the default
 // group's leader, about every second and on demand (core/coordinator/timestamps.h). Who begins to
 // lead a group raises it, and starts above what it was before that: so above all that was ever
-// issued or read at by the leaders before, of whom nothing else need be known.
+// issued or read at by the leaders before, of whom nothing else need be known. While the
+// default group does not answer, other groups rely on ceilings in their own logs.
 //
 // A wall clock that steps back, or that was fast and is put right, does not stop time: as long as
 // timestamps are ahead of the wall clock they go on at half the rate of the monotonic clock, so

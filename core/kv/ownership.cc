@@ -75,6 +75,19 @@ bool Ownership::end_dropping(std::uint64_t move) {
   return true;
 }
 
+Timestamp Ownership::copied_as_of(std::uint64_t move) const {
+  for (const Part& part : parts_) {
+    if (part.move == move) return part.copied_as_of;
+  }
+  return {};
+}
+
+void Ownership::note_copy(std::uint64_t move, Timestamp as_of) {
+  Part* const part = find_part(move, State::arriving);
+  CHECK(part != nullptr);
+  part->copied_as_of = as_of;
+}
+
 const KeyRange* Ownership::find(std::uint64_t move, State state) const {
   for (const Part& part : parts_) {
     if (part.move == move && part.state == state) return &part.range;
@@ -124,7 +137,7 @@ constexpr auto wire_form(Of<Ownership::State>) {
 constexpr auto wire_form(Of<Ownership::Part>) {
   using Part = Ownership::Part;
   return std::tuple(field(1, &Part::range, &KeyRange::from), field(2, &Part::range, &KeyRange::to),
-                    field(3, &Part::state), field(4, &Part::move));
+                    field(3, &Part::state), field(4, &Part::move), field(5, &Part::copied_as_of));
 }
 namespace {
 

@@ -24,6 +24,7 @@ class Ownership {
     KeyRange range;
     State state = State::gone;
     std::uint64_t move = 0;  // The last it took part in.
+    Timestamp copied_as_of = {};  // The time of the newest CopyRows while it arrives, or 0.
 
     bool operator==(const Part&) const = default;
   };
@@ -41,6 +42,11 @@ class Ownership {
   bool own(std::uint64_t move);
   bool begin_to_drop(std::uint64_t move);
   bool end_dropping(std::uint64_t move);
+
+  // Returns the time of the newest CopyRows of a move whose rows are arriving, or 0.
+  Timestamp copied_as_of(std::uint64_t move) const;
+  // REQUIRES: the rows of the move are arriving.
+  void note_copy(std::uint64_t move, Timestamp as_of);
 
   // Nothing if no part of that move is in that state.
   const KeyRange* find(std::uint64_t move, State state) const;

@@ -4,6 +4,7 @@
 // Keys of users do not begin with the octet 0. What the rules keep beside them does, so that
 // whatever copies, digests or counts rows carries it along:
 //   0 "c"                         the group's clock: last timestamp, safe point, ceiling
+//   0 "d" cluster                 in the default group: core/placement/directory.h
 //   0 "h" key' end:u64 (big)      an old version of a key, which `end` has ended: as its version
 //                                 says, it had begun at that timestamp. key' is the key with each
 //                                 octet 0 as 0 255, and 0 1 at the end: the order of keys is kept
@@ -14,6 +15,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "core/kv/hlc.h"
@@ -27,6 +29,18 @@ struct Row {
   VersionedValue value;
 };
 
+struct RowSize {
+  Bytes key;
+  std::size_t bytes = 0;  // Counts the key and the value.
+};
+
+// The keys of a range that a group has written or removed, for StateStore::watch().
+struct ChangedKeys {
+  GroupId group;
+  KeyRange range;
+  std::set<Bytes> keys = {};
+};
+
 class Rows {
  public:
   virtual ~Rows() = default;
@@ -37,6 +51,13 @@ class Rows {
   virtual Result<std::optional<std::uint64_t>> version(BytesView key) = 0;
   // The first rows, at most `limit`, of those from `from` to before `to`; an empty `to` is no end.
   virtual Result<std::vector<Row>> scan(BytesView from, BytesView to, std::size_t limit) = 0;
+  // Finds the same rows as scan(). A store need not read large values for it.
+  virtual Result<std::vector<RowSize>> scan_sizes(BytesView from, BytesView to, std::size_t limit) {
+    TRY(const std::vector<Row> rows, scan(from, to, limit));
+    std::vector<RowSize> sizes;
+    for (const Row& row : rows) sizes.push_back({row.key, row.key.size() + row.value.value.size()});
+    return sizes;
+  }
 
   virtual void put(BytesView key, VersionedValue value) = 0;
   virtual void remove(BytesView key) = 0;
@@ -60,6 +81,7 @@ inline Bytes first_user_key(BytesView from) {
 
 // The rows of the rules.
 inline constexpr BytesView kClockRow{"\0c", 2};
+inline constexpr BytesView kDirectoryRows{"\0d", 2};
 inline constexpr BytesView kHistoryRows{"\0h", 2};
 inline constexpr BytesView kShardMapRow{"\0m", 2};
 inline constexpr BytesView kOwnershipRow{"\0o", 2};
@@ -70,7 +92,7 @@ inline constexpr BytesView kRecordRows{"\0r", 2};
 struct GroupClock {
   Timestamp last;        // Of the newest command.
   Timestamp safe_point;  // Nobody reads before it; never goes back.
-  Timestamp ceiling;     // Of the default group: see core/kv/hlc.h.
+  Timestamp ceiling;     // See core/coordinator/timestamps.h.
 
   bool operator==(const GroupClock&) const = default;
 };

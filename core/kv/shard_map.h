@@ -5,8 +5,10 @@
 //
 // How a shard moves to another group (core/coordinator/shard_mover.h does it), one at a time:
 //   MoveShard      it is written down that it shall move;
+//   CopyRows       the other group gets its rows and their versions, while they are still served;
 //   FenceRange     its group takes nothing more of it; what is prepared there is decided;
-//   ReceiveRows    the other group gets its rows as they are, versions and all;
+//   CopyRows       the other group gets the last changes (if a member is down or of an earlier
+//                  release, it gets all rows only now, by ReceiveRows);
 //   OwnRange       and serves it from then on;
 //   SwitchShard    the map says so;
 //   DropRange      the first group forgets the rows;

@@ -9,7 +9,8 @@
 //       blobs of S3 may have several owners (core/s3/sharing.h).
 //   6   buckets of S3 may have settings that every node must heed: versions, locks, rules, policies
 //       (core/s3/versions.h).
-//   7   tables may have streams, buckets may send events, and queues may have policies.
+//   7   tables may have streams, buckets may send events, and queues may have policies; each group
+//       has its own ceiling, shards are copied while they are served, and a planner places groups.
 //
 // A node is only ever sent what belongs to the version agreed with it (MessageSender::version_of),
 // so a rolling upgrade mixes two versions in any order of nodes.
@@ -36,5 +37,7 @@ constexpr std::uint32_t kVersionOfSharedBlobs = 5;
 constexpr std::uint32_t kVersionOfBucketSettings = 6;
 // The first version that writes stream records and S3 events, and enforces queue policies.
 constexpr std::uint32_t kVersionOfStreams = 7;
+// The first version with a ceiling in each group, CopyRows, and calls of the planner.
+constexpr std::uint32_t kVersionOfGrowth = 7;
 
 }  // namespace keelson::raft

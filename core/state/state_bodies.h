@@ -58,6 +58,8 @@ class EntryValues {
   EntryValues(GroupId group, raft::LogIndex index, BytesView data)
       : group_(group), index_(index), data_(data) {}
 
+  GroupId group() const { return group_; }
+
   // Nothing if the value is not there, or only after so much that looks like it that searching
   // would take long.
   std::optional<BodyOrigin> find(BytesView value);

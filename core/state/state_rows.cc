@@ -68,11 +68,14 @@ Result<std::optional<std::uint64_t>> StoreRows::saved_version(BytesView key) {
   return is_row ? std::optional(row.integer(0)) : std::nullopt;
 }
 
-Result<std::vector<Row>> StoreRows::scan(BytesView from, BytesView to, std::size_t limit) {
+// The two functions make the second member of a Found, from memory and from the database.
+template <typename Found, typename OfUnsaved, typename OfSaved>
+Result<std::vector<Found>> StoreRows::scan_as(BytesView from, BytesView to, std::size_t limit,
+                                              OfUnsaved of_unsaved, OfSaved of_saved) {
   CHECK(applied_.lock.is_held());
   // What memory has, the newest first; nothing where the key was removed. Copied before the
   // database is read: what is saved meanwhile leaves memory.
-  std::map<Bytes, std::optional<VersionedValue>, std::less<>> rows;
+  std::map<Bytes, std::optional<decltype(of_unsaved(VersionedValue()))>, std::less<>> rows;
   std::size_t removed = 0;
   for (const Unsaved* const unsaved : {&applied_.unsaved, &applied_.saving}) {
     const auto found = unsaved->stores().find(store_);
@@ -82,7 +85,10 @@ Result<std::vector<Row>> StoreRows::scan(BytesView from, BytesView to, std::size
     std::size_t live = 0;
     for (auto row = content.lower_bound(from);
          row != content.end() && (to.empty() || row->first < to) && live < limit; ++row) {
-      if (rows.insert(*row).second) ++(row->second ? live : removed);
+      const auto [place, is_new] = rows.try_emplace(row->first);
+      if (!is_new) continue;
+      if (row->second) place->second = of_unsaved(*row->second);
+      ++(row->second ? live : removed);
     }
   }
   const std::size_t wanted = limit > INT64_MAX - removed ? INT64_MAX : limit + removed;
@@ -93,16 +99,38 @@ Result<std::vector<Row>> StoreRows::scan(BytesView from, BytesView to, std::size
   TRY(for_each_row(saved, [&]() -> Result<void> {
     const auto [row, is_new] = rows.try_emplace(Bytes(saved.bytes(0)));
     if (!is_new) return {};
-    row->second = VersionedValue{.value = {}, .version = saved.integer(1)};
-    TRY(row->second->value, reader_.bodies_.value_of(saved, 2));
+    TRY(row->second, of_saved(saved));
     return {};
   }));
-  std::vector<Row> found;
+  std::vector<Found> found;
   for (auto& [key, value] : rows) {
     if (found.size() == limit) break;
     if (value) found.push_back({key, *std::move(value)});
   }
   return found;
+}
+
+Result<std::vector<Row>> StoreRows::scan(BytesView from, BytesView to, std::size_t limit) {
+  const auto of_unsaved = [](const VersionedValue& value) { return value; };
+  const auto of_saved = [this](const SqliteStatement& row) -> Result<VersionedValue> {
+    VersionedValue found{.value = {}, .version = row.integer(1)};
+    TRY(found.value, reader_.bodies_.value_of(row, 2));
+    return found;
+  };
+  return scan_as<Row>(from, to, limit, of_unsaved, of_saved);
+}
+
+Result<std::vector<RowSize>> StoreRows::scan_sizes(BytesView from, BytesView to,
+                                                   std::size_t limit) {
+  const auto of_unsaved = [](const VersionedValue& value) { return value.value.size(); };
+  const auto of_saved = [](const SqliteStatement& row) -> Result<std::size_t> {
+    if (!row.is_text(2)) return row.bytes(2).size();
+    TRY(const BodyReference body, decode_body_reference(row.bytes(2)));
+    return std::size_t{body.size};
+  };
+  TRY(auto sizes, scan_as<RowSize>(from, to, limit, of_unsaved, of_saved));
+  for (RowSize& size : sizes) size.bytes += size.key.size();
+  return sizes;
 }
 
 Result<std::optional<BatchOutcome>> StoreRows::find_outcome(std::uint64_t number, BytesView token) {
@@ -158,6 +186,11 @@ void StoreRows::write(BytesView key, std::optional<VersionedValue> value) {
   if (!value) applied_.has_removed = true;
   if (entry_ != nullptr && applied_.listener != nullptr && is_user_key(key)) {
     applied_.listener->on_write(key, value ? &*value : nullptr);
+  }
+  ChangedKeys* const changed = applied_.changed;
+  if (changed != nullptr && entry_ != nullptr && entry_->group() == changed->group &&
+      is_user_key(key) && changed->range.contains(key)) {
+    changed->keys.emplace(key);
   }
   // A queue's rows come and go: what the database has never seen leaves no trace in memory, which
   // every scan would have to pass over.

@@ -44,6 +44,7 @@ class StoreRows final : public Rows {
   Result<std::optional<VersionedValue>> get(BytesView key) override;
   Result<std::optional<std::uint64_t>> version(BytesView key) override;
   Result<std::vector<Row>> scan(BytesView from, BytesView to, std::size_t limit) override;
+  Result<std::vector<RowSize>> scan_sizes(BytesView from, BytesView to, std::size_t limit) override;
   void put(BytesView key, VersionedValue value) override { write(key, std::move(value)); }
   void remove(BytesView key) override { write(key, std::nullopt); }
   Result<void> copy(BytesView from, BytesView to) override;
@@ -57,6 +58,9 @@ class StoreRows final : public Rows {
     std::optional<BodyReference> body = {};  // Where the value is, if not in the row.
   };
 
+  template <typename Found, typename OfUnsaved, typename OfSaved>
+  Result<std::vector<Found>> scan_as(BytesView from, BytesView to, std::size_t limit,
+                                     OfUnsaved of_unsaved, OfSaved of_saved);
   const std::optional<VersionedValue>* find_unsaved(BytesView key) const;
   Result<std::optional<SavedRow>> find_saved(BytesView key);
   Result<std::optional<std::uint64_t>> saved_version(BytesView key);

@@ -161,6 +161,8 @@ void StateStore::set_write_listener(WriteListener* listener) {
   parts_->applied.listener = listener;
 }
 
+void StateStore::watch(ChangedKeys* changed) { parts_->applied.changed = changed; }
+
 // --- reading ---
 
 raft::StateLabel StateStore::label(GroupId group) const { return parts_->group(group).label; }
@@ -191,6 +193,12 @@ Result<std::vector<Row>> StateStore::scan(GroupId group, BytesView from, BytesVi
                                           std::size_t limit) {
   const FiberLock::Hold reading(parts_->applied.lock);
   return StoreRows(parts_->reader, parts_->group(group).store).scan(from, to, limit);
+}
+
+Result<std::vector<RowSize>> StateStore::scan_sizes(GroupId group, BytesView from, BytesView to,
+                                                    std::size_t limit) {
+  const FiberLock::Hold reading(parts_->applied.lock);
+  return StoreRows(parts_->reader, parts_->group(group).store).scan_sizes(from, to, limit);
 }
 
 Result<std::uint64_t> StateStore::content_digest(GroupId group) {

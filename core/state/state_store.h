@@ -141,6 +141,8 @@ class StateStore final : public raft::StateMachine {
 
   // Who hears of the rows of users that are written from now on; nullptr: nobody.
   void set_write_listener(WriteListener* listener);
+  // Adds the keys that entries change to `changed`, until the next call. It may be null.
+  void watch(ChangedKeys* changed);
 
   // --- reading ---
 
@@ -150,6 +152,8 @@ class StateStore final : public raft::StateMachine {
   // Of the group's rows, those of core/kv/rows.h included; as Rows::scan(). May suspend. Errors:
   // io_error, corrupt: the node must end, whoever asked.
   Result<std::vector<Row>> scan(GroupId group, BytesView from, BytesView to, std::size_t limit);
+  Result<std::vector<RowSize>> scan_sizes(GroupId group, BytesView from, BytesView to,
+                                          std::size_t limit);
 
   // As of the last entry applied, and valid until the caller suspends.
   const GroupMemory& memory(GroupId group) const;

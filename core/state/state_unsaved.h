@@ -149,6 +149,7 @@ struct AppliedState {
   Unsaved saving, unsaved;
   bool has_removed = false;  // Whether rows were removed since the last make_durable().
   WriteListener* listener = nullptr;
+  ChangedKeys* changed = nullptr;  // See StateStore::watch().
 };
 
 }  // namespace keelson::kv

@@ -35,9 +35,18 @@ void ShardChecks::take(const Step& step, const kv::ReceiveRows& receive) {
   move.received_by = step.group;
 }
 
+void ShardChecks::take(const Step& step, const kv::CopyRows& copy) {
+  Move& move = moves_[copy.move];
+  demand(!move.received_by || move.received_by == step.group, step, copy.move,
+         "rows arrived in two groups");
+  move.received_by = step.group;
+}
+
 void ShardChecks::take(const Step& step, const kv::OwnRange& own) {
   Move& move = moves_[own.move];
   demand(move.received_by == step.group, step, own.move, "owned where no rows had arrived");
+  demand(move.fenced_by && move.fenced_by != step.group, step, own.move,
+         "owned before any other group had fenced the range");
   demand(step.at > move.fenced_at, step, own.move, "owned at a time before the fence");
   move.owned_by = step.group;
 }

@@ -43,6 +43,7 @@ class ShardChecks {
 
   void take(const Step& step, const kv::FenceRange& fence);
   void take(const Step& step, const kv::ReceiveRows& receive);
+  void take(const Step& step, const kv::CopyRows& copy);
   void take(const Step& step, const kv::OwnRange& own);
   void take(const Step& step, const kv::DropRange& drop);
   void take(const Step& step, const kv::ChangeShards& change);

@@ -71,7 +71,7 @@ TEST(CommandTest, TheKindsHaveTheseNumbers) {
        {Command(Batch()), Command(Prepare()), Command(Decide()), Command(Finish()),
         Command(Forget()), Command(CollectGarbage()), Command(RaiseCeiling()),
         Command(ChangeShards()), Command(FenceRange()), Command(ReceiveRows()),
-        Command(OwnRange()), Command(DropRange())}) {
+        Command(OwnRange()), Command(DropRange()), Command(CopyRows())}) {
     EXPECT_EQ(encode_command(command).front(), ++kind);
   }
 }

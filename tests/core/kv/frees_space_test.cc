@@ -48,6 +48,7 @@ TEST(FreesSpaceTest, WhatRemovesOrFollowsFromARemovalMayBeWrittenToAFullDisk) {
       {"the ceiling of timestamps", RaiseCeiling{}, true},
       {"a change of the shard map", ChangeShards{}, true},
       {"a shard is fenced", FenceRange{}, true},
+      {"a shard is copied", CopyRows{}, false},
       {"a shard arrives", ReceiveRows{}, false},
       {"a shard has arrived", OwnRange{}, true},
       {"a shard that has moved away is dropped", DropRange{}, true},

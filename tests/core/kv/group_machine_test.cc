@@ -460,5 +460,37 @@ TEST_F(GroupMachineTest, TheCeilingOnlyRises) {
   EXPECT_EQ(*decode_clock(encode(group_.clock)), group_.clock);
 }
 
+CopyRows copy_of(std::int64_t as_of, KeyRange covered, const std::vector<Bytes>& keys) {
+  CopyRows copy{.move = 1, .range = {"a", "z"}, .as_of = at(as_of), .covered = {covered}};
+  for (const Bytes& key : keys) copy.rows.push_back({key, {.value = "v", .version = 1}});
+  return copy;
+}
+
+TEST_F(GroupMachineTest, ALateCopyDoesNotBringBackADeletedRow) {
+  EXPECT_EQ(apply(at(100), copy_of(10, {"a", "z"}, {"b", "m"})).status, Status::done);
+  EXPECT_EQ(apply(at(101), copy_of(11, {"b", "c"}, {})).status, Status::done);
+  EXPECT_EQ(apply(at(102), copy_of(10, {"a", "z"}, {"b", "m"})).status, Status::conflict);
+  EXPECT_EQ(apply(at(103), ReceiveRows{1, {"a", "z"}, {}}).status, Status::rejected);
+  EXPECT_EQ(apply(at(104), OwnRange{1}).status, Status::done);
+  EXPECT_EQ(apply(at(105), copy_of(12, {"a", "z"}, {})).status, Status::done);
+  EXPECT_EQ(value("b"), std::nullopt);
+  EXPECT_EQ(value("m"), "v");
+}
+
+TEST_F(GroupMachineTest, ACopyRemovesManyRowsInSeveralEntries) {
+  std::vector<Bytes> keys;
+  for (int i = 100; i < 400; ++i) keys.push_back(Bytes("k").append(std::to_string(i)));
+  apply(at(100), copy_of(10, {"a", "z"}, keys));
+  EXPECT_EQ(apply(at(101), copy_of(11, {"a", "z"}, {"b"})).status, Status::pending);
+  EXPECT_EQ(apply(at(102), copy_of(11, {"a", "z"}, {"b"})).status, Status::done);
+  EXPECT_EQ(rows_.scan("a", "z", 1000)->size(), 1u);
+}
+
+TEST_F(GroupMachineTest, AMoveThatBeganWithFencedRowsTakesNoCopy) {
+  apply(at(100), ReceiveRows{1, {"a", "z"}, {}});
+  EXPECT_EQ(apply(at(101), copy_of(10, {"a", "z"}, {"b"})).status, Status::aborted);
+  EXPECT_EQ(value("b"), std::nullopt);
+}
+
 }  // namespace
 }  // namespace keelson::kv

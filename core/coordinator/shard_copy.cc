@@ -1,0 +1,119 @@
+// Tested by tests/core/coordinator/shard_test.cc and the scenarios move_range and split_under_load.
+#include "core/coordinator/shard_copy.h"
+
+#include <utility>
+
+namespace keelson::kv {
+
+namespace {
+
+constexpr Duration kCopyStepTime = std::chrono::seconds(5);
+// These limit one command, unless a single row is larger.
+constexpr std::size_t kCopiedBytesMax = 256 << 10;
+constexpr std::size_t kCopiedRowsMax = 256;
+// Writers may be faster than the copy. After this many rounds the fence stops them.
+constexpr int kRoundsMax = 8;
+constexpr std::size_t kFewChanges = 16;
+
+}  // namespace
+
+ShardCopy::ShardCopy(Env& env, GroupClient& client, raft::RaftNode& raft, StateStore& state,
+                     ShardMove move)
+    : env_(env),
+      client_(client),
+      raft_(raft),
+      state_(state),
+      move_(std::move(move)),
+      term_(raft.core(move_.source).current_term()),
+      changed_{.group = move_.source, .range = move_.range} {
+  state_.watch(&changed_);
+}
+
+ShardCopy::~ShardCopy() {
+  state_.watch(nullptr);
+}
+
+Result<void> ShardCopy::copy_all() {
+  TRY(raft_.linearizable_read(move_.source, Deadline::in(env_.clock, kCopyStepTime)));
+  KeyRange rest{first_user_key(move_.range.from), move_.range.to};
+  do {
+    KeyRange part = rest;
+    std::size_t bytes = 0;
+    std::size_t rows = 0;
+    for (const RowSize& row : sizes_in(rest)) {
+      if (rows > 0 && (bytes + row.bytes > kCopiedBytesMax || rows == kCopiedRowsMax)) {
+        part.to = row.key;
+        break;
+      }
+      bytes += row.bytes;
+      ++rows;
+    }
+    rest.from = part.to;
+    TRY(send({std::move(part)}));
+    if (changed_.keys.size() >= kCopiedRowsMax) TRY(copy_changes());
+  } while (rest.from != rest.to);
+  for (int round = 0; round < kRoundsMax && changed_.keys.size() > kFewChanges; ++round) {
+    TRY(copy_changes());
+  }
+  return {};
+}
+
+Result<void> ShardCopy::copy_changes() {
+  std::vector<KeyRange> ranges;
+  std::size_t bytes = 0;
+  for (const Bytes& key : std::exchange(changed_.keys, {})) {
+    SOMETIMES(env_.marks, "kv: a key changed while its shard was copied");
+    KeyRange range{key, key + '\0'};
+    const std::vector<RowSize> found = sizes_in(range);
+    const std::size_t size = 2 * key.size() + (found.empty() ? 0 : found.front().bytes);
+    if (!ranges.empty() && (bytes + size > kCopiedBytesMax || ranges.size() == kCopiedRowsMax)) {
+      TRY(send(std::exchange(ranges, {})));
+      bytes = 0;
+    }
+    ranges.push_back(std::move(range));
+    bytes += size;
+  }
+  return ranges.empty() ? check_leadership() : send(std::move(ranges));
+}
+
+Result<void> ShardCopy::send(std::vector<KeyRange> ranges) {
+  const auto source_time = [this] { return state_.memory(move_.source).clock.last; };
+  CopyRows copy{.move = move_.number, .range = move_.range, .as_of = source_time().next()};
+  for (const KeyRange& range : ranges) {
+    auto rows = state_.scan(move_.source, range.from, range.to, SIZE_MAX);
+    if (!rows) raft_.end_with_damaged_state(rows.error());
+    for (Row& row : *rows) copy.rows.push_back(std::move(row));
+  }
+  TRY(check_leadership());
+  copy.covered = std::move(ranges);
+  rows_sent_ += copy.rows.size();
+  const Command command(std::move(copy));
+  const Timestamp at_least = source_time();
+  const Error too_old{ErrorCode::unsupported, "the target takes fenced rows only"};
+  while (true) {
+    const auto result =
+        client_.command(move_.target, command, at_least, Deadline::in(env_.clock, kCopyStepTime));
+    // A leader of an earlier release cannot read the command.
+    if (!result && result.error().code == ErrorCode::invalid_argument) return too_old;
+    if (!result) return result.error();
+    if (result->status == CommandResult::Status::done) return {};
+    if (result->status == CommandResult::Status::aborted) return too_old;
+    if (result->status != CommandResult::Status::pending) {
+      return Error{ErrorCode::conflict, "the target has a newer copy"};
+    }
+  }
+}
+
+// A follower may install a snapshot, and would not see which keys that changes.
+Result<void> ShardCopy::check_leadership() const {
+  if (client_.leads(move_.source) && raft_.core(move_.source).current_term() == term_) return {};
+  return Error{ErrorCode::not_leader, "another leader moves the shard"};
+}
+
+std::vector<RowSize> ShardCopy::sizes_in(const KeyRange& range) {
+  auto sizes = state_.scan_sizes(move_.source, range.from, range.to, kCopiedRowsMax + 1);
+  if (!sizes) raft_.end_with_damaged_state(sizes.error());
+  return *std::move(sizes);
+}
+
+}  // namespace keelson::kv
