@@ -141,7 +141,7 @@ class Children:
                 return True
             except OSError:
                 return False
-        wait_until(f"{name} listens", listens, 30)
+        wait_until(f"{name} listens", listens, 30, pause=0.002)
         return process
 
     def log_of(self, name):

@@ -4,7 +4,7 @@
     start_times.py KEELSON [--starts 20]
 
 By hand, on an idle machine; every flag that concerns time is at its default. Prints the median and the longest, and the
-memory of a single node that nobody asks.
+memory of a single node that nobody asks. fauxqs and dynalite are measured too, if `tools/setup --bench` has run.
 """
 
 import argparse
@@ -14,8 +14,11 @@ import signal
 import statistics
 import time
 
-from cluster import Cluster, loopback_nodes
+import dynamodb_peer
+import s3_peers
+from cluster import Cluster, loopback_nodes, request
 from processes import Children, wait_until
+from rolling_load import dynamodb
 
 
 def time_to_first_write(cluster, path):
@@ -50,7 +53,28 @@ def measure(children, binary, count, starts):
         for node in cluster.nodes:
             shutil.rmtree(cluster.data_directory(node))
     for what, times in (("new", new), ("restarted", again)):
-        print(f"{count} {what}: median {statistics.median(times):.0f} ms, longest {max(times):.0f} ms", flush=True)
+        report(f"{count} {what}", times)
+
+
+def report(what, times):
+    print(f"{what}: median {statistics.median(times):.0f} ms, longest {max(times):.0f} ms", flush=True)
+
+
+def time_of_peer(name):
+    with Children() as children:
+        begin = time.monotonic()
+        if name == "fauxqs":
+            answer = request(s3_peers.Peer(children, name).address, "PUT", "/first")
+        else:
+            method, path, body, headers = dynamodb(
+                "CreateTable", TableName="first", BillingMode="PAY_PER_REQUEST",
+                KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
+                AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}])
+            any_signature = {"Authorization": "AWS4-HMAC-SHA256 Credential=a, SignedHeaders=host, Signature=b",
+                             "X-Amz-Date": "20260101T000000Z"}
+            answer = request(dynamodb_peer.Dynalite(children).address, method, path, body, headers | any_signature)
+        assert answer.status == 200, answer
+        return 1000 * (answer.end - begin)
 
 
 def main():
@@ -61,6 +85,8 @@ def main():
     with Children() as children:
         for count in (1, 3):
             measure(children, os.path.abspath(options.binary), count, options.starts)
+    for name in filter(s3_peers.is_installed, ("fauxqs", "dynalite")):
+        report(name, [time_of_peer(name) for _ in range(options.starts)])
 
 
 if __name__ == "__main__":

@@ -18,8 +18,8 @@ function(keelson_install_program name component)
   add_custom_command(
     OUTPUT ${page}
     COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:${name}> -DVERSION=${PROJECT_VERSION} -DOUT=${page}
-            -P ${PROJECT_SOURCE_DIR}/tools/package/man.cmake
-    DEPENDS ${name} ${PROJECT_SOURCE_DIR}/tools/package/man.cmake)
+            "-DEMULATOR=${CMAKE_CROSSCOMPILING_EMULATOR}" -P ${PROJECT_SOURCE_DIR}/tools/package/man.cmake
+    DEPENDS ${name} ${PROJECT_SOURCE_DIR}/tools/package/man.cmake VERBATIM)
   add_custom_target(${name}-man ALL DEPENDS ${page})
   install(FILES ${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT ${component})
 endfunction()

@@ -1,9 +1,9 @@
 # cmake -DPROGRAM=FILE -DVERSION=V -DOUT=FILE -P man.cmake: a manual page of what a program and its subcommands say of
-# themselves.
+# themselves. -DEMULATOR=COMMAND runs a program of another architecture.
 get_filename_component(name ${PROGRAM} NAME)
 
 function(help_of out)
-  execute_process(COMMAND ${PROGRAM} ${ARGN} --help OUTPUT_VARIABLE text COMMAND_ERROR_IS_FATAL ANY)
+  execute_process(COMMAND ${EMULATOR} ${PROGRAM} ${ARGN} --help OUTPUT_VARIABLE text COMMAND_ERROR_IS_FATAL ANY)
   string(REPLACE "${PROGRAM}" "${name}" text "${text}")
   set(${out} "${text}" PARENT_SCOPE)
 endfunction()

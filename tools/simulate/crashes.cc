@@ -66,20 +66,19 @@ std::string_view name_of_signal(int number) {
   std::_Exit(1);
 }
 
-// A stack ends with memory that nobody may touch, so who went beyond it was there.
+// A stack ends with a guard page, so a fault near the stack pointer is an overflow.
 bool is_out_of_stack(int number, const siginfo_t& about, const void* context) {
-#if defined(__x86_64__)
   constexpr std::uintptr_t kLocalsMost = std::uintptr_t{64} << 20;
   constexpr std::uintptr_t kRedZone = 4096;
-  const auto stack = static_cast<std::uintptr_t>(
-      static_cast<const ucontext_t*>(context)->uc_mcontext.gregs[REG_RSP]);
+  const auto& registers = static_cast<const ucontext_t*>(context)->uc_mcontext;
+#if defined(__aarch64__)
+  const auto stack = static_cast<std::uintptr_t>(registers.sp);
+#else
+  const auto stack = static_cast<std::uintptr_t>(registers.gregs[REG_RSP]);
+#endif
   const auto touched = reinterpret_cast<std::uintptr_t>(about.si_addr);
   return number == SIGSEGV && about.si_code == SEGV_ACCERR && touched + kRedZone >= stack &&
          touched < stack + kLocalsMost;
-#else
-  (void)number, (void)about, (void)context;
-  return false;
-#endif
 }
 
 void on_signal(int number, siginfo_t* about, void* context) {

@@ -7,15 +7,22 @@
 #include "tools/simulate/replay_recording.h"
 
 int main(int argc, char** argv) {
-  return keelson::simulate::run_program(
-      argc, argv,
-      {.about = "Runs Keelson's scenarios in simulated worlds",
-       .version = "keelson-sim " KEELSON_VERSION,
-       .scenarios = keelson::scenarios::all_scenarios(),
-       .feels_conditions = true,
-       .more_commands = {keelson::simulate::add_explore, keelson::simulate::add_resemble,
-                         keelson::simulate::add_refused},
-       .read_scenario = keelson::programs::read_scenario,
-       .replay_other = keelson::simulate::replay_recording,
-       .debug_processes = keelson::simulate::debug_packaged_programs});
+  namespace simulate = keelson::simulate;
+  simulate::ProgramParts parts{.about = "Runs Keelson's scenarios in simulated worlds",
+                               .version = "keelson-sim " KEELSON_VERSION,
+                               .scenarios = keelson::scenarios::all_scenarios(),
+                               .feels_conditions = true,
+                               .more_commands = {simulate::add_explore, simulate::add_resemble},
+                               .replay_other = simulate::replay_recording};
+#if defined(__x86_64__)
+  parts.more_commands.push_back(simulate::add_refused);
+  parts.read_scenario = keelson::programs::read_scenario;
+  parts.debug_processes = simulate::debug_packaged_programs;
+#else
+  parts.read_scenario = [](const std::string& path) {
+    return keelson::Result<keelson::scenarios::Scenario>(keelson::Error{
+        keelson::ErrorCode::unsupported, path + ": packaged programs run on x86-64 only"});
+  };
+#endif
+  return simulate::run_program(argc, argv, std::move(parts));
 }

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <cstdlib>
 #include <csignal>
 
 #include "core/base/check.h"
@@ -39,7 +40,10 @@ void WorkerPool::spawn(Worker& worker) {
   char command[] = "worker";
   char* const arguments[] = {program.data(), command, nullptr};
   // A new program image: address space layout is drawn anew for each worker.
-  CHECK(posix_spawn(&worker.pid, program_.c_str(), &actions, nullptr, arguments, environ) == 0);
+  // Under an emulator this program cannot start itself, so a script may stand in for it.
+  const char* const stand_in = std::getenv("KEELSON_SIM_WORKER");
+  const char* const path = stand_in != nullptr ? stand_in : program_.c_str();
+  CHECK(posix_spawn(&worker.pid, path, &actions, nullptr, arguments, environ) == 0);
   posix_spawn_file_actions_destroy(&actions);
   close(input[0]);
   close(output[1]);
