@@ -148,6 +148,9 @@ api::HttpResponse AdminApi::answer(const api::HttpRequest& request, const Caller
   if (const auto rest = behind_endpoint(endpoint, kUsers)) {
     return users_.handle(request, caller, *rest, deadline);
   }
+  if (const auto rest = behind_endpoint(endpoint, "growth"); rest && ground_.placement != nullptr) {
+    return serve_growth(*ground_.placement, request, caller, *rest, deadline);
+  }
   return read(caller, request, endpoint, deadline);
 }
 

@@ -8,6 +8,7 @@
 //   dynamo/tables...            admin/tables_api.h
 //   s3/buckets...               admin/buckets_api.h
 //   sqs/queues...               admin/queues_api.h
+//   growth...                   admin/growth_api.h: automatic placement
 //   users...                    admin/users_api.h: who may do what on the other listeners
 //   audit                       admin/audit_api.h
 //   keyviz/...                  admin/heat_api.h: what is busy
@@ -27,6 +28,7 @@
 #include "admin/audit_api.h"
 #include "admin/buckets_api.h"
 #include "admin/data_forwarding.h"
+#include "admin/growth_api.h"
 #include "admin/heat_api.h"
 #include "admin/operator_api.h"
 #include "admin/overview.h"
@@ -52,6 +54,7 @@ struct AdminGround {
   const api::sqs::Context* queues = nullptr;
   // What clients ask of this node. Null: nobody counts.
   const KeyHeat* heat = nullptr;
+  placement::Placement* placement = nullptr;  // Without it there is no endpoint "growth".
 };
 
 struct AdminSettings {

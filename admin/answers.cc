@@ -66,6 +66,22 @@ api::HttpResponse leader_unavailable(std::string_view message, bool may_have_hap
 }
 
 // A message cannot look like the field: its quotation marks are escaped.
+api::HttpResponse explain_error(const Error& error) {
+  switch (error.code) {
+    case ErrorCode::not_found:
+      return api::json_error(404, "not_found", error.message);
+    case ErrorCode::conflict:
+      return api::json_error(409, "conflict", error.message);
+    case ErrorCode::invalid_argument:
+      return invalid_request(error.message);
+    case ErrorCode::unavailable:
+    case ErrorCode::not_leader:
+      return leader_unavailable(error.message, false);
+    default:
+      return leader_unavailable(error.message, true);
+  }
+}
+
 bool is_of_unknown_outcome(const api::HttpResponse& response) {
   return response.status >= 500 && response.body.find(kUnknownOutcome) != Bytes::npos;
 }

@@ -31,6 +31,8 @@ api::HttpResponse invalid_body(std::string_view message);
 api::HttpResponse unavailable(std::string_view code, std::string_view message);
 // 503 leader_unavailable. A request that may have been carried out has "outcome":"unknown".
 api::HttpResponse leader_unavailable(std::string_view message, bool may_have_happened);
+// Answers 400, 404, 409 or 503, by the error's code, with its message.
+api::HttpResponse explain_error(const Error& error);
 bool is_of_unknown_outcome(const api::HttpResponse& response);
 
 // Whether the request's method says that it changes nothing: GET and HEAD.

@@ -41,12 +41,17 @@ class ClusterControl {
   // A time up to which every group's content is decided: nothing will be stamped up to it any more,
   // and no transaction that may have happened by then is under way. Everything that was
   // acknowledged before the call is not after it. REQUIRES: no shard moves meanwhile. Suspends.
-  // Errors: unavailable (also: this node does not belong to all groups), timed_out.
+  // Errors: unavailable, timed_out.
   virtual Result<kv::Timestamp> choose_backup_time(Deadline deadline) = 0;
   // A backup of all groups as they were at that time (admin/backup/backup_source.h). REQUIRES: this
   // node has applied everything up to it. Suspends. Errors: unavailable (too many are being taken),
   // conflict (it was too long ago: choose another).
   virtual Result<std::unique_ptr<api::BodySource>> open_backup(kv::Timestamp at) = 0;
+  // Makes the same backup from the leaders of the groups, with the same errors. Returns null if
+  // this node has all groups, and open_backup() will do.
+  virtual Result<std::unique_ptr<api::BodySource>> gather_backup(kv::Timestamp, Deadline) {
+    return std::unique_ptr<api::BodySource>();
+  }
 
   // Makes this node's state durable and cuts its logs as far as that allows. Suspends. Errors:
   // no_space.

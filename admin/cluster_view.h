@@ -36,6 +36,7 @@ struct GroupStatus {
   std::vector<MemberStatus> members;  // In the order of their ids.
   bool is_leader = false;             // By its own belief: no quorum was asked.
   bool is_transferring = false;       // This node is handing the lead over.
+  bool is_elsewhere = false;          // This node has no replica of the group.
 };
 
 struct ClusterStatus {

@@ -3,8 +3,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "admin/backup/backup_source.h"
 #include "core/base/version.h"
+#include "core/placement/placement.h"
 #include "core/runtime/address.h"
 #include "core/transport/certificate_end.h"
 
@@ -90,7 +93,29 @@ GroupStatus NodeControl::describe(GroupId group) const {
          .address = address_of(id, *member),
          .incarnation = member->incarnation});
   }
+  const bool is_member = !core.is_removed() && configuration.find(node_.config().node_id);
+  if (!is_member && !status.is_leader) describe_from_outside(status);
   return status;
+}
+
+// This node's own record of a group ends when it leaves the group. Roll calls bring newer facts.
+void NodeControl::describe_from_outside(GroupStatus& status) const {
+  const placement::GroupReport* const heard = node_.placement().agent().heard_of(status.group_id);
+  status.is_elsewhere = node_.raft().core(status.group_id).is_removed();
+  if (heard == nullptr || heard->voters.empty()) return;
+  status.leader_id.reset();
+  if (heard->leader != placement::kNoNode) status.leader_id = heard->leader;
+  status.term = heard->term;
+  status.configuration_index = heard->configuration;
+  status.is_joint = false;
+  std::map<NodeId, const char*> roles;
+  for (const NodeId id : heard->voters) roles[id] = "voter";
+  for (const NodeId id : heard->learners) roles[id] = "learner";
+  status.is_elsewhere = !roles.contains(node_.config().node_id);
+  status.members.clear();
+  for (const auto& [id, role] : roles) {
+    status.members.push_back({id, role, {}, address_of(id, {}), {}});
+  }
 }
 
 // A listener on all addresses of the machine is reached where peers reach the node.
@@ -117,9 +142,12 @@ std::map<std::string, std::string> NodeControl::listeners() const {
   return urls;
 }
 
-// A member of the first hour has no address in the configuration: nodes are started with it.
+// The planner adds members without an address, as the default group has it. A founder's address
+// is in no configuration: nodes are started with it.
 std::string NodeControl::address_of(NodeId id, const raft::Member& member) const {
   if (!member.address.empty()) return member.address;
+  const raft::Member* const joined = node_.raft().core(GroupId(0)).configuration().find(id);
+  if (joined != nullptr && !joined->address.empty()) return joined->address;
   const auto configured = node_.config().peers.find(id);
   return configured == node_.config().peers.end() ? "" : configured->second;
 }
@@ -148,13 +176,6 @@ Result<raft::LogIndex> NodeControl::change_configuration(GroupId group,
 // As a reader of all keys would take a snapshot of them: see core/coordinator/transaction.h.
 Result<kv::Timestamp> NodeControl::choose_backup_time(Deadline deadline) {
   kv::Coordinator& coordinator = node_.coordinator();
-  for (const GroupId group : node_.raft().groups()) {
-    // What is not here would not be in the backup either, and nobody would notice.
-    if (!coordinator.client().is_outside(group)) continue;
-    return Error{ErrorCode::unavailable,
-                 fmt::format("{} does not belong to {}: take the backup of a node that belongs to "
-                             "all groups", to_string(node_.config().node_id), to_string(group))};
-  }
   while (true) {
     kv::Timestamp at;
     for (const GroupId group : node_.raft().groups()) {
@@ -189,22 +210,37 @@ Result<void> NodeControl::settle_until(kv::Timestamp at, Deadline deadline) {
 }
 
 Result<std::unique_ptr<api::BodySource>> NodeControl::open_backup(kv::Timestamp at) {
+  TRY(auto moment, open_moment_to_cut(node_.raft(), node_.state(), node_.raft().groups(), at));
+  return backup_of(std::move(moment), at);
+}
+
+Result<std::unique_ptr<api::BodySource>> NodeControl::gather_backup(kv::Timestamp at,
+                                                                    Deadline deadline) {
+  const kv::GroupClient& client = node_.coordinator().client();
   const std::vector<GroupId> groups = node_.raft().groups();
-  auto moment = node_.state().open_moment();
-  if (!moment && moment.error().code != ErrorCode::unavailable) {
-    node_.raft().end_with_damaged_state(moment.error());
+  if (std::none_of(groups.begin(), groups.end(), [&](auto id) { return client.is_outside(id); })) {
+    return std::unique_ptr<api::BodySource>();
   }
-  if (!moment) return moment.error();
+  if (parts_ == nullptr) return Error{ErrorCode::unavailable, "this node lacks some groups"};
+  std::map<GroupId, NodeId> leaders;
   for (const GroupId group : groups) {
-    if (node_.state().memory(group).clock.safe_point <= at) continue;
-    return Error{ErrorCode::conflict, to_string(group) + " has forgotten what was at that time"};
+    const auto leader = client.leader_of(group);
+    if (!leader) return Error{ErrorCode::conflict, to_string(group) + " has lost its leader"};
+    leaders[group] = *leader;
   }
+  TRY(auto moment, parts_->gather(leaders, at, deadline));
+  return backup_of(std::move(moment), at);
+}
+
+std::unique_ptr<api::BodySource> NodeControl::backup_of(std::unique_ptr<kv::StateMoment> moment,
+                                                        kv::Timestamp at) {
+  const std::vector<GroupId> groups = node_.raft().groups();
   env_.log.event("admin", "a backup is being taken");
-  return std::unique_ptr<api::BodySource>(std::make_unique<BackupSource>(
-      node_.raft(), *std::move(moment), at, groups,
+  return std::make_unique<BackupSource>(
+      node_.raft(), std::move(moment), at, groups,
       backup::Header{.wall_ms = env_.clock.wall_ms(),
                      .groups = static_cast<std::uint32_t>(groups.size()),
-                     .cluster_id = node_.config().cluster_id}));
+                     .cluster_id = node_.config().cluster_id});
 }
 
 }  // namespace keelson::admin

@@ -1,6 +1,7 @@
 // A node as the admin listener sees it, and what that may do to it.
 #pragma once
 
+#include "admin/backup/backup_parts.h"
 #include "admin/cluster_control.h"
 #include "admin/cluster_view.h"
 #include "core/node/node.h"
@@ -14,6 +15,12 @@ class NodeControl : public ClusterView, public ClusterControl {
   NodeControl(Env& env, Node& node,
               std::function<std::optional<std::uint64_t>()> disk_size = nullptr)
       : env_(env), node_(node), disk_size_(std::move(disk_size)) {}
+
+  // Lets backups read groups from other nodes. `parts` outlives every request.
+  void gather_by(BackupParts& parts) { parts_ = &parts; }
+  std::optional<Bytes> serve_backup_part(BytesView request) {
+    return parts_ == nullptr ? std::nullopt : parts_->serve(request);
+  }
 
   ClusterStatus status() const override;
   ShardsStatus shards() const override;
@@ -43,6 +50,8 @@ class NodeControl : public ClusterView, public ClusterControl {
   }
   Result<kv::Timestamp> choose_backup_time(Deadline deadline) override;
   Result<std::unique_ptr<api::BodySource>> open_backup(kv::Timestamp at) override;
+  Result<std::unique_ptr<api::BodySource>> gather_backup(kv::Timestamp at,
+                                                         Deadline deadline) override;
   Result<void> compact_logs() override { return node_.raft().compact_now(); }
   std::optional<GroupId> group_that_needs_this_node() const override {
     return node_.raft().group_that_needs_this_node();
@@ -54,7 +63,10 @@ class NodeControl : public ClusterView, public ClusterControl {
 
  private:
   Result<void> settle_until(kv::Timestamp at, Deadline deadline);
+  std::unique_ptr<api::BodySource> backup_of(std::unique_ptr<kv::StateMoment> moment,
+                                             kv::Timestamp at);
   GroupStatus describe(GroupId group) const;
+  void describe_from_outside(GroupStatus& status) const;
   // Errors: invalid_argument.
   Result<void> check_address_is_free(GroupId group, const raft::AddLearner& learner) const;
   std::string address_of(NodeId id, const raft::Member& member) const;
@@ -62,6 +74,7 @@ class NodeControl : public ClusterView, public ClusterControl {
 
   Env& env_;
   Node& node_;
+  BackupParts* parts_ = nullptr;
   const std::function<std::optional<std::uint64_t>()> disk_size_;
 };
 

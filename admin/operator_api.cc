@@ -153,12 +153,15 @@ Result<std::unique_ptr<api::BodySource>> OperatorApi::open_backup(const Caller& 
   while (true) {
     TRY(const std::uint64_t version, shards_at_rest(caller, deadline));
     TRY(const kv::Timestamp at, control_.choose_backup_time(deadline));
-    for (const GroupStatus& group : view_.status().groups) {
-      TRY(const json::object said, look_up(group.group_id, kReadIndex, caller, deadline));
-      TRY(control_.wait_until_applied(group.group_id, raft::LogIndex(number_in(said, kReadIndex)),
-                                      deadline));
+    auto source = control_.gather_backup(at, deadline);
+    if (source && *source == nullptr) {
+      for (const GroupStatus& group : view_.status().groups) {
+        TRY(const json::object said, look_up(group.group_id, kReadIndex, caller, deadline));
+        const raft::LogIndex index(number_in(said, kReadIndex));
+        TRY(control_.wait_until_applied(group.group_id, index, deadline));
+      }
+      source = control_.open_backup(at);
     }
-    auto source = control_.open_backup(at);
     // The next time is a later one.
     if (!source && source.error().code == ErrorCode::conflict && clock_.now() < deadline.at) {
       continue;

@@ -83,6 +83,7 @@ NodeReport Overview::report(const Caller& caller, Deadline deadline) {
     if (reply.is_there) ms = in_ms(reply.took);
   }
   for (const GroupStatus& group : status.groups) {
+    if (group.is_elsewhere) continue;
     report.groups[group.group_id] = {.is_leader = group.is_leader,
                                      .commit_index = group.commit_index,
                                      .applied_index = group.applied_index,
@@ -112,6 +113,7 @@ NodeReport Overview::report_after(const GroupIndexes& indexes, const Caller& cal
   const Deadline patience = std::min(deadline, Deadline::in(clock_, kCatchUp));
   const ClusterStatus status = view_.status();
   for (const GroupStatus& group : status.groups) {
+    if (group.is_elsewhere) continue;
     const auto wanted = indexes.find(group.group_id);
     if (wanted == indexes.end() || group.applied_index >= wanted->second) continue;
     (void)control_.wait_until_applied(group.group_id, wanted->second, patience);

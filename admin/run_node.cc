@@ -81,9 +81,11 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
                          .keys = node.admin_keys(),
                          .console = hooks.console,
                          .queues = &node.queues(),
-                         .heat = &node.heat()},
+                         .heat = &node.heat(),
+                         .placement = &node.placement()},
       admin_settings(node));
-  node.serve_admin_calls([&listener](NodeId from, Bytes request) {
+  node.serve_admin_calls([&listener, &control](NodeId from, Bytes request) {
+    if (auto reply = control->serve_backup_part(request)) return *std::move(reply);
     return listener->serve_peer(from, request);
   });
   const auto serving = node.serve({.name = "admin",
@@ -97,6 +99,11 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
     shared = std::make_unique<SharedConsole>(env, node, listener->handler());
     node.share_address_with(*shared);
   }
+
+  // This holds snapshots of the node's state, so it is declared after the node.
+  admin::BackupParts parts(env, config.node_id, node.raft(), node.state(),
+                           std::bind_front(&Node::call_admin, &node));
+  control->gather_by(parts);
 
   if (hooks.on_started) hooks.on_started(node);
   (void)env.stop_requested.wait(Deadline::never());

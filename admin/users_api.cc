@@ -13,22 +13,6 @@ namespace json = boost::json;
 
 namespace {
 
-api::HttpResponse explain_error(const Error& error) {
-  switch (error.code) {
-    case ErrorCode::not_found:
-      return api::json_error(404, "not_found", error.message);
-    case ErrorCode::conflict:
-      return api::json_error(409, "conflict", error.message);
-    case ErrorCode::invalid_argument:
-      return invalid_request(error.message);
-    case ErrorCode::unavailable:
-    case ErrorCode::not_leader:
-      return leader_unavailable(error.message, false);
-    default:
-      return leader_unavailable(error.message, true);
-  }
-}
-
 api::HttpResponse done(const Result<void>& result) {
   return result ? no_content() : explain_error(result.error());
 }

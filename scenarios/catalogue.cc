@@ -7,6 +7,7 @@
 #include "scenarios/disk_storms.h"
 #include "scenarios/dynamodb_storms.h"
 #include "scenarios/foreign_directory.h"
+#include "scenarios/growth_storms.h"
 #include "scenarios/lost_disks.h"
 #include "scenarios/membership_storms.h"
 #include "scenarios/probe_bounds.h"
@@ -25,6 +26,7 @@ const std::vector<Scenario>& all_scenarios() {
     for (Scenario& scenario : disk_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : membership_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : shard_storms()) all.push_back(std::move(scenario));
+    for (Scenario& scenario : growth_storms()) all.push_back(std::move(scenario));
     all.push_back(lost_disks());
     all.push_back(foreign_directory());
     all.push_back(probe_bounds());

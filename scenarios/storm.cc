@@ -46,7 +46,7 @@ Storm::Storm(RunContext& context, StormOptions options)
   for (std::size_t i = 0; i < cluster_->size(); ++i) {
     core_.push_back(i);
     // A rolling upgrade that has come so far.
-    const bool is_old = chance_.chance(200'000);
+    const bool is_old = chance_.chance(200'000) && !options_.places_groups;
     if (is_old) cluster_->set_protocol_version(i + 1, raft::kProtocolVersionMin);
   }
   was_wiped_.resize(cluster_->size());

@@ -66,6 +66,9 @@ struct StormOptions {
   std::function<void(NodeConfig&)> adjust = {};  // The last word on the nodes' configuration.
   // Hears of each entry that a node applies.
   std::function<void(GroupId, const raft::Entry&)> on_applied = {};
+  // The cluster places its groups by itself, so each group has its own members.
+  bool places_groups = false;
+  std::optional<std::size_t> dies_after_storm = {};  // A node's position; for places_groups.
 };
 
 // More clients than those of S3 objects, and how to say that they got nowhere.
@@ -131,6 +134,7 @@ class Storm : public ApplyObserver {
   NemesisTargets nemesis_targets();
   bool node_ended(std::size_t node, sim::EndReason reason, const std::string& why);
   bool is_whole(std::size_t node);
+  bool belongs_to(GroupId group, std::size_t node) const;
   bool has_state(std::size_t node);
   bool is_admitted(std::size_t node);
   void demand_undisturbed_leader();

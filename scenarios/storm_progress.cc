@@ -20,8 +20,12 @@ void Storm::heal() {
   if (shard_operator_) shard_operator_->stop();
   // A node that was harmed cannot stand in for one that is dead, and who is a majority is another
   // question when members change.
-  const bool may_leave_dead = !members_change() && nemesis_->budget().harmed_count() == 0;
-  if (chance_.chance(500'000) && may_leave_dead) {
+  const bool may_leave_dead =
+      !members_change() && !options_.places_groups && nemesis_->budget().harmed_count() == 0;
+  if (options_.dies_after_storm) {
+    std::erase(core_, *options_.dies_after_storm);
+    nemesis_->heal_core(core_);
+  } else if (chance_.chance(500'000) && may_leave_dead) {
     // The rest is dead for good: a majority must do without it.
     const std::size_t majority = core_.size() / 2 + 1;
     const std::size_t first = chance_.choose(core_.size());
@@ -73,6 +77,14 @@ bool Storm::core_serves(Env& env) {
   return s3.perform("progress", {.kind = Call::Kind::put, .value = "made", .expected = {}},
                     Deadline::in(env.clock, seconds(1)))
              .outcome == Outcome::ok;
+}
+
+// Goes by the logs. Without a planner, the whole core must belong to every group.
+bool Storm::belongs_to(GroupId group, std::size_t node) const {
+  if (!options_.places_groups) return true;
+  const auto changed = configurations_.find(group);
+  if (changed == configurations_.end()) return config_.peers.contains(NodeId(node + 1));
+  return changed->second.configuration.find(NodeId(node + 1)) != nullptr;
 }
 
 void Storm::demand_progress() {
@@ -140,6 +152,7 @@ bool Storm::core_has_converged() {
     const GroupId group(number);
     std::set<raft::LogIndex> applied;
     for (const std::size_t position : core_) {
+      if (!belongs_to(group, position)) continue;
       Node* const node = cluster_->node(position + 1);
       // One that was told to stop goes on for a while, and is then started again.
       if (node == nullptr || node->coordinator().is_draining()) return false;

@@ -34,7 +34,7 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 
 # What a node is made of: the recording of one is replayed by the same object code alone.
-set(made_of base digest runtime storage raft transport kv state coordinator http aws probe s3 dynamodb sqs node admin
+set(made_of base digest runtime storage raft transport kv state coordinator placement http access aws probe s3 dynamodb sqs node admin
             console recorder)
 list(TRANSFORM made_of PREPEND keelson_)
 set(made_of_files ${made_of})
@@ -52,10 +52,13 @@ keelson_tool(keelson server keelson_server keelson_command_line keelson_admin ke
              keelson_build_id boost_json)
 keelson_tool(keelsonctl ctl keelson_ctl keelson_command_line keelson_admin keelson_net boost_json)
 keelson_alone(load/s3_session.cc)
-add_executable(keelson-sim simulate/main.cc simulate/explore_command.cc simulate/packaged_debugger.cc simulate/refused_command.cc
-               simulate/replay_recording.cc simulate/resemble_command.cc)
-target_link_libraries(keelson-sim PRIVATE keelson_main keelson_scenarios keelson_explored_cluster keelson_server
-                                          keelson_posix keelson_programs)
+add_executable(keelson-sim simulate/main.cc simulate/explore_command.cc simulate/replay_recording.cc
+               simulate/resemble_command.cc)
+target_link_libraries(keelson-sim PRIVATE keelson_main keelson_scenarios keelson_explored_cluster keelson_server)
+if(KEELSON_LINUX_PROGRAMS)
+  target_sources(keelson-sim PRIVATE simulate/packaged_debugger.cc simulate/refused_command.cc)
+  target_link_libraries(keelson-sim PRIVATE keelson_posix keelson_programs)
+endif()
 keelson_program(keelson-sim)
 target_compile_options(keelson-sim PRIVATE -O1)
 # Other systems in the simulator (scenarios/guests), where their libraries are.

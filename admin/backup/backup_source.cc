@@ -13,6 +13,22 @@ constexpr std::size_t kPieceMost = 1 << 20;  // Of one frame.
 
 }  // namespace
 
+Result<std::unique_ptr<kv::StateMoment>> open_moment_to_cut(raft::RaftNode& raft,
+                                                            kv::StateStore& state,
+                                                            const std::vector<GroupId>& groups,
+                                                            kv::Timestamp at) {
+  auto moment = state.open_moment();
+  if (!moment && moment.error().code != ErrorCode::unavailable) {
+    raft.end_with_damaged_state(moment.error());
+  }
+  if (!moment) return moment;
+  for (const GroupId group : groups) {
+    if (state.memory(group).clock.safe_point <= at && !raft.core(group).needs_snapshot()) continue;
+    return Error{ErrorCode::conflict, to_string(group) + " has forgotten what was at that time"};
+  }
+  return moment;
+}
+
 BackupSource::BackupSource(raft::RaftNode& raft, std::unique_ptr<kv::StateMoment> moment,
                            kv::Timestamp at, std::vector<GroupId> groups,
                            const backup::Header& header)
@@ -27,7 +43,8 @@ Result<Bytes> BackupSource::next(Deadline) {
   while (out.empty() && !has_ended_) {
     const auto done = append_next(out);
     if (done) continue;
-    if (done.error().code == ErrorCode::invalid_argument) return done.error();
+    const ErrorCode code = done.error().code;
+    if (code == ErrorCode::invalid_argument || code == ErrorCode::unavailable) return done.error();
     raft_.end_with_damaged_state(done.error());
   }
   return out;

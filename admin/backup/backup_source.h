@@ -15,6 +15,14 @@
 
 namespace keelson::admin {
 
+// Opens a moment of this node's state from which the groups can be cut at `at`. REQUIRES: they have
+// applied everything up to then. Suspends. Errors: unavailable (too many moments are open),
+// conflict (a group has forgotten that time, or has left this node).
+Result<std::unique_ptr<kv::StateMoment>> open_moment_to_cut(raft::RaftNode& raft,
+                                                            kv::StateStore& state,
+                                                            const std::vector<GroupId>& groups,
+                                                            kv::Timestamp at);
+
 class BackupSource : public api::BodySource {
  public:
   // Of these groups, in order, as they were at `at`, made of what they are in `moment`. The node
@@ -23,7 +31,8 @@ class BackupSource : public api::BodySource {
   BackupSource(raft::RaftNode& raft, std::unique_ptr<kv::StateMoment> moment, kv::Timestamp at,
                std::vector<GroupId> groups, const backup::Header& header);
 
-  // Errors: invalid_argument (what the state gives is no snapshot).
+  // Errors: invalid_argument (what the state gives is no snapshot), unavailable (another node has
+  // failed to give its part).
   Result<Bytes> next(Deadline deadline) override;
 
  private:

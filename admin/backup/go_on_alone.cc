@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "core/raft/messages.h"
@@ -37,6 +38,31 @@ struct GroupRemains {
   }
 };
 
+// A node that joined late has never had some groups. Alone it would found them again, empty.
+Result<void> check_has_all_groups(const Survivor& survivor) {
+  const auto& logs = survivor.wal->recovered();
+  std::set<GroupId> needed;
+  for (const auto& [group, log] : logs) {
+    for (const kv::Shard& shard : survivor.state->memory(group).shards.shards()) {
+      needed.insert(shard.group);
+    }
+    for (const raft::Entry& entry : log.entries) {
+      if (group != GroupId(0) || entry.kind != raft::EntryKind::command) continue;
+      const auto stamped = kv::decode_command(entry.data);
+      if (!stamped) continue;
+      const auto* const change = std::get_if<kv::ChangeShards>(&stamped->command);
+      const auto* const found = change ? std::get_if<kv::FoundShards>(&change->change) : nullptr;
+      if (found != nullptr) needed.insert(found->groups.begin(), found->groups.end());
+    }
+  }
+  for (const GroupId group : needed) {
+    if (logs.contains(group)) continue;
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("this node has no replica of {}: restore a backup", to_string(group))};
+  }
+  return {};
+}
+
 Result<Survivor> open(Env& env) {
   Survivor survivor;
   TRY(const auto identity, storage::read_identity(env.disk, Deadline::never()));
@@ -46,6 +72,7 @@ Result<Survivor> open(Env& env) {
   survivor.identity = *identity;
   TRY(survivor.wal, storage::open_data_directory(env, survivor.identity, {}, Deadline::never()));
   TRY(survivor.state, kv::StateStore::open(env, {}, Deadline::never()));
+  TRY(check_has_all_groups(survivor));
   return survivor;
 }
 

@@ -14,6 +14,7 @@
 #include "core/node/node_metrics.h"
 #include "core/node/peer_versions.h"
 #include "core/node/shared_handler.h"
+#include "core/placement/placement.h"
 #include "core/s3/expirer.h"
 #include "core/s3/janitor.h"
 #include "core/s3/log_time.h"
@@ -80,7 +81,7 @@ class Node::Log : public raft::Persistence {
 // Calls of one kind to the peers: the first octet says who answers them.
 class Node::Calls : public kv::PeerCaller {
  public:
-  enum class Kind : char { forwarded = 1, founding = 2, admin = 3 };
+  enum class Kind : char { forwarded = 1, founding = 2, admin = 3, placement = 4 };
 
   Calls(const std::unique_ptr<raft::Transport>& transport, Kind kind)
       : transport_(transport), kind_(kind) {}
@@ -243,6 +244,7 @@ Result<bool> Node::start() {
     if (transport_->is_connected(id)) raft_->peer_connected(id);
   }
   coordinator_->start();
+  start_placement();
   const auto serving = open_listeners();
   if (serving || env_.stop_requested.is_set()) return serving.has_value();
   return serving.error();
@@ -393,6 +395,17 @@ void Node::build_groups() {
                                                    *forwarding_calls_, *state_);
 }
 
+void Node::start_placement() {
+  const placement::Options options{.self = config_.node_id,
+                                   .cluster = cluster(),
+                                   .interval = 5 * config_.heartbeat_interval,
+                                   .disk_reserve_bytes = config_.disk_reserve_bytes};
+  placement_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::placement);
+  placement_ = std::make_unique<placement::Placement>(env_, options, *raft_, *state_, *coordinator_,
+                                                      *placement_calls_);
+  placement_->start();
+}
+
 Result<void> Node::open_listeners() {
   heat_ = std::make_unique<KeyHeat>(env_.clock, *coordinator_);
   adapters_ = std::make_unique<Adapters>(env_, config_, *raft_, *transport_, *state_, *heat_,
@@ -518,6 +531,7 @@ void Node::drain(Deadline deadline) {
   adapters_->s3_collector.stop();
   adapters_->dynamodb_janitor.stop();
   adapters_->sqs_janitor.stop();
+  placement_->stop();
   coordinator_->stop();
   raft_->stop();
   transport_->stop();
@@ -570,6 +584,9 @@ Bytes Node::on_call(NodeId from, Bytes request) {
     case Calls::Kind::forwarded:
       if (coordinator_ == nullptr) return {};
       return coordinator_->client().serve_forwarded(BytesView(request).substr(1));
+    case Calls::Kind::placement:
+      if (placement_ == nullptr) return {};
+      return placement_->serve(BytesView(request).substr(1));
     case Calls::Kind::admin:
       if (!serve_admin_call_) return {};
       return serve_admin_call_(from, request.substr(1));

@@ -38,6 +38,9 @@ struct Options;
 namespace api::sqs {
 struct Context;
 }
+namespace placement {
+class Placement;
+}
 class KeyHeat;
 
 class Node : private raft::TransportHandler {
@@ -99,6 +102,7 @@ class Node : private raft::TransportHandler {
 
   const NodeConfig& config() const { return config_; }
   kv::Coordinator& coordinator() { return *coordinator_; }
+  placement::Placement& placement() { return *placement_; }
   raft::RaftNode& raft() { return *raft_; }
   api::Metrics& metrics() { return metrics_; }
   kv::StateStore& state() { return *state_; }
@@ -139,6 +143,7 @@ class Node : private raft::TransportHandler {
   void connect_peers();
   Result<bool> found();
   void build_groups();
+  void start_placement();
   Result<void> open_listeners();
   void hand_leadership_over(Deadline deadline);
 
@@ -158,10 +163,12 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<Calls> founding_calls_;
   std::unique_ptr<Calls> forwarding_calls_;
   std::unique_ptr<Calls> admin_calls_;
+  std::unique_ptr<Calls> placement_calls_;
   std::function<Bytes(NodeId from, Bytes request)> serve_admin_call_;
   std::unique_ptr<Founding> founding_;
   std::unique_ptr<raft::RaftNode> raft_;
   std::unique_ptr<kv::Coordinator> coordinator_;
+  std::unique_ptr<placement::Placement> placement_;
   std::unique_ptr<raft::TlsContext> tls_;
   std::unique_ptr<raft::Transport> transport_;
   std::unique_ptr<KeyHeat> heat_;  // Between the adapters and the coordinator.

@@ -11,6 +11,7 @@ namespace keelson::raft {
 void RaftNode::balance_loop() {
   while (true) {
     env_.scheduler.sleep_for(options_.balance_interval);
+    if (balance_paused_until_ && env_.clock.now() < *balance_paused_until_) continue;
     const auto handover = handover_that_balances();
     if (!handover) continue;
     const Deadline deadline = Deadline::in(env_.clock, options_.balance_interval);

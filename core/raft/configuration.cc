@@ -55,6 +55,15 @@ bool Raft::is_removed() const {
   return is_removed_ || (is_committed && latest.find(options_.id) == nullptr);
 }
 
+// The news may be old. A node that still hears a leader may have been added again.
+void Raft::note_removal(LogIndex committed, Instant now) {
+  if (is_removed_ || committed == LogIndex() || committed < configuration().index) return;
+  if (leader_is_alive(now)) return;
+  is_removed_ = true;
+  become_follower(persistent_.current_term, now);
+  after_input(now);
+}
+
 bool Raft::forget_if_removed() {
   if (role_ != Role::follower || needs_snapshot_ || !is_removed()) return false;
   if (handed_out_index_ == LogIndex() || handed_out_index_ < commit_index_) return false;

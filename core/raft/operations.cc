@@ -147,6 +147,12 @@ bool RaftNode::all_members_speak(GroupId id, std::uint32_t version) const {
   return true;
 }
 
+void RaftNode::note_removal(GroupId id, LogIndex committed) {
+  Group& group = find(id);
+  group.core.note_removal(committed, env_.clock.now());
+  wake(group);
+}
+
 std::optional<GroupId> RaftNode::group_that_needs_this_node() const {
   for (const auto& [id, group] : groups_) {
     const Configuration& present = group->core.configuration();

@@ -189,6 +189,9 @@ class Raft {
   // This node does not belong to the group any more: a voter has told it so, and no leader has sent
   // it the log since; or it has seen that committed. It does not stand for election.
   bool is_removed() const;
+  // Takes the news that the committed configuration of this index lacks this node. A removed
+  // learner never asks for votes, so no voter would tell it.
+  void note_removal(LogIndex committed, Instant now);
   bool needs_snapshot() const { return needs_snapshot_; }
   // Forgets the log of a group that this node was removed from, as soon as all of it that is known
   // to be committed was handed out, and says so once. The state is to be removed then: if the group

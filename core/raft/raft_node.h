@@ -190,6 +190,11 @@ class RaftNode {
   // From the beginning of a transfer to its end: probes are red.
   bool is_transferring(GroupId group) const { return core(group).is_transferring(); }
 
+  // Stops this node's own balancing of leads until then, because a planner does it.
+  void pause_balance_until(Instant until) { balance_paused_until_ = until; }
+  // See Raft::note_removal().
+  void note_removal(GroupId group, LogIndex committed);
+
   // Suspends until this node's view of who leads the group may have changed (true) or the deadline.
   bool wait_for_leader_change(GroupId group, Deadline deadline);
 
@@ -368,6 +373,7 @@ class RaftNode {
   ReservedRoom reserved_;
   Instant full_since_;  // Or since it last tried to find another leader.
 
+  std::optional<Instant> balance_paused_until_;
   SnapshotCounts snapshot_counts_;
   TaskGroup sending_snapshots_;
   TaskGroup fibers_;

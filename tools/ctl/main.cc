@@ -29,6 +29,7 @@ struct Options {
   ChangeOptions change;
   ShardOptions shard;
   UserOptions user;
+  GrowthOptions growth;
   std::string target;
   std::string out;
   RestoreOptions restore;
@@ -191,6 +192,33 @@ void add_user_commands(CLI::App& app, Options& options) {
   }
 }
 
+CLI::App* add_growth_commands(CLI::App& app, GrowthOptions& options) {
+  CLI::App* const growth = add(app, "growth", "Show and control automatic placement");
+  growth->require_subcommand(0, 1);
+  const auto verb = [&](const char* name, const char* help, const char* argument = nullptr) {
+    CLI::App* const command = add(*growth, name, help);
+    if (argument != nullptr) command->add_option(argument, options.name)->required();
+    return command->callback([&options, name] { options.verb = name; });
+  };
+  CLI::App* const on = verb("on", "Let the cluster move replicas and leads, or change a setting");
+  on->add_option("--replicas", options.replicas, "Voters of each group; 3 at first");
+  on->add_option("--lost-after-ms", options.lost_after_ms,
+                 "Replace a machine that is silent for this long; 15 minutes at first");
+  verb("off", "Cancel all tasks and stop planning");
+  for (CLI::App* const command : {verb("pause", "Stop moves"), verb("resume", "Allow moves")}) {
+    command->add_option("what", options.name, "Default: both")
+        ->transform(CLI::IsMember({"balance", "repair"}, CLI::ignore_case));
+  }
+  verb("zone", "Name a machine's zone", "machine")->add_option("zone", options.zone)->required();
+  verb("leave", "Move everything off a machine, then remove it", "machine");
+  verb("keep", "Let a leaving machine stay", "machine");
+  verb("pin", "Keep a group where it is", "group");
+  verb("unpin", "Let a group move again", "group");
+  CLI::App* const undo = verb("undo", "Cancel or reverse a task, and pin its group");
+  undo->add_option("task", options.task)->required();
+  return growth;
+}
+
 int run(int argc, char** argv) {
   Options options;
   CLI::App app{
@@ -244,6 +272,7 @@ int run(int argc, char** argv) {
   move->add_option("group", options.shard.group, "g0, g1, ...")->required();
   move->add_flag("--wait", options.shard.waits, "Until it is there");
   add_user_commands(app, options);
+  CLI::App* const growth = add_growth_commands(app, options.growth);
   CLI::App* const snapshot = add(app, "snapshot", "Let the node cut its logs now");
   add_group(*snapshot, options);
   CLI::App* const drain = add(app, "drain", "End the node in good order, and wait for it");
@@ -292,6 +321,9 @@ int run(int argc, char** argv) {
   if (shards->parsed()) return with_operator(options, [](Operator& op) { return op.shards(); });
   if (split->parsed()) return change_shards(options, &Operator::split);
   if (move->parsed()) return change_shards(options, &Operator::move);
+  if (growth->parsed()) {
+    return with_operator(options, [&](Operator& op) { return op.growth(options.growth); });
+  }
   if (!options.user.verb.empty()) {
     return with_operator(options, [&](Operator& op) { return op.user(options.user); });
   }

@@ -46,6 +46,16 @@ struct UserOptions {
   std::string file;  // The policy's document.
 };
 
+// A command about automatic placement.
+struct GrowthOptions {
+  std::string verb;  // An empty verb shows the state.
+  std::string name;  // Names a machine, a group, or what is paused.
+  std::string zone;
+  std::uint64_t task = 0;
+  std::optional<std::uint64_t> replicas;
+  std::optional<std::uint64_t> lost_after_ms;
+};
+
 struct OperatorOptions {
   std::vector<std::string> groups;  // Empty: all.
   bool json = false;
@@ -76,6 +86,9 @@ class Operator {
   int shards();
   int split(const ShardOptions& options);
   int move(const ShardOptions& options);
+
+  // growth.cc
+  int growth(const GrowthOptions& options);
 
   // users.cc
   int user(const UserOptions& options);

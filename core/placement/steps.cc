@@ -1,0 +1,78 @@
+// Tested by tests/core/placement/planner_test.cc.
+#include "core/placement/steps.h"
+
+namespace keelson::placement {
+
+namespace {
+
+bool is_healthy(NodeId member, const GroupReport& group, const Survey& survey) {
+  const MachineReport* const machine = find_by_id(survey.machines, member);
+  return machine != nullptr && machine->is_up() && contains(group.caught_up, member);
+}
+
+// A machine that gives up its vote in the default group stays a learner until it leaves for good.
+bool only_loses_vote(const Task& task) {
+  return task.group == kDefaultGroup && (task.rule != Rule::leave || task.to != kNoNode);
+}
+
+std::optional<Step> step_that_removes(Step step, const Task& task, const GroupReport& group,
+                                      const Directory& directory, const Survey& survey) {
+  std::vector<NodeId> staying;
+  for (const NodeId voter : group.voters) {
+    if (voter != task.from && is_healthy(voter, group, survey)) staying.push_back(voter);
+  }
+  const bool is_replaced = task.to != kNoNode && !contains(group.voters, task.to);
+  if (!is_replaced && contains(group.voters, task.from)) {
+    // A removal leaves enough voters, and takes a healthy one only if enough others are healthy.
+    const std::size_t left =
+        is_healthy(task.from, group, survey) ? staying.size() : group.voters.size() - 1;
+    if (left < directory.replicas) return std::nullopt;
+  }
+  if (group.leader == task.from && !staying.empty()) {
+    step.kind = Step::Kind::hand_over;
+    step.to = staying[task.number % staying.size()];
+  } else if (is_replaced) {
+    step.kind = Step::Kind::replace;
+  } else {
+    step.kind = only_loses_vote(task) ? Step::Kind::demote : Step::Kind::remove;
+  }
+  return step;
+}
+
+}  // namespace
+
+bool is_done(const Task& task, const Survey& survey) {
+  if (task.rule == Rule::keys) {
+    return !contains(survey.default_shards, task.shard) && !survey.is_shard_moving;
+  }
+  const GroupReport* const group = find_by_id(survey.groups, task.group);
+  if (group == nullptr || group->leader == kNoNode || group->is_changing) return false;
+  if (task.rule == Rule::lead) return group->leader == task.to;
+  return (task.to == kNoNode || contains(group->voters, task.to)) &&
+         !contains(group->voters, task.from) &&
+         (only_loses_vote(task) || !contains(group->learners, task.from));
+}
+
+std::optional<Step> next_step(const Task& task, const Directory& directory, const Survey& survey) {
+  if (task.state != Task::State::open || directory.is_paused(task.rule)) return std::nullopt;
+  const GroupReport* const group = find_by_id(survey.groups, task.group);
+  if (group == nullptr || group->leader == kNoNode || group->is_changing) return std::nullopt;
+  const auto step = [&](Step::Kind kind) {
+    return Step{kind, task.group, group->configuration, task.from, task.to, task.shard};
+  };
+  if (task.rule == Rule::keys) {
+    if (survey.is_shard_moving) return std::nullopt;
+    return step(Step::Kind::move_shard);
+  }
+  if (task.rule == Rule::lead) return step(Step::Kind::hand_over);
+  if (task.to != kNoNode && !contains(group->voters, task.to)) {
+    if (!contains(group->learners, task.to)) return step(Step::Kind::add_learner);
+    if (!is_healthy(task.to, *group, survey)) return std::nullopt;
+    if (only_loses_vote(task) || !contains(group->voters, task.from)) {
+      return step(Step::Kind::promote);
+    }
+  }
+  return step_that_removes(step(Step::Kind::remove), task, *group, directory, survey);
+}
+
+}  // namespace keelson::placement

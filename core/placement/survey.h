@@ -1,0 +1,58 @@
+// Survey: the machines and groups of the cluster, as the last roll call found them.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "core/raft/types.h"
+
+namespace keelson::placement {
+
+// The leader of a group makes this report.
+struct GroupReport {
+  GroupId id;
+  NodeId leader = {};  // Is 0 if no leader answered. The rest is then from an earlier roll call.
+  raft::Term term = {};
+  raft::LogIndex configuration = {};  // The index of the committed configuration.
+  bool is_changing = false;           // True while a change of members or leader is under way.
+  std::vector<NodeId> voters = {};
+  std::vector<NodeId> learners = {};
+  std::vector<NodeId> caught_up = {};
+  std::optional<std::uint64_t> bytes = {};  // Is empty until a leader has measured the group.
+  std::uint64_t load = 0;  // The leader's processor time, in microseconds a second.
+};
+
+struct MachineReport {
+  NodeId id;
+  std::int64_t silent_ms = 0;  // Is 0 if it answered the last roll call.
+  bool is_stopping = false;    // True if its last answer came during an orderly stop.
+  std::uint64_t free_bytes = 0;
+
+  bool is_up() const { return silent_ms == 0 && !is_stopping; }
+};
+
+struct Survey {
+  std::int64_t now_ms = 0;                   // The time of the log.
+  std::vector<MachineReport> machines = {};  // Sorted by id.
+  std::vector<GroupReport> groups = {};      // Sorted by id.
+  std::vector<Bytes> default_shards = {};    // The first keys of the default group's shards.
+  bool is_shard_moving = false;
+};
+
+// Returns the element with this id, or null. REQUIRES: the elements are sorted by id.
+template <typename Elements, typename Id>
+auto* find_by_id(Elements& sorted, Id id) {
+  const auto found = std::partition_point(sorted.begin(), sorted.end(),
+                                          [id](const auto& one) { return one.id < id; });
+  return found != sorted.end() && found->id == id ? &*found : nullptr;
+}
+
+template <typename T>
+bool contains(const std::vector<T>& values, const T& value) {
+  return std::find(values.begin(), values.end(), value) != values.end();
+}
+
+}  // namespace keelson::placement

@@ -1,0 +1,56 @@
+// Tested by tests/core/placement/planner_test.cc.
+#include "core/placement/surveyor.h"
+
+#include <utility>
+
+#include "core/placement/directory.h"
+
+namespace keelson::placement {
+
+Surveyor::Surveyor(const std::vector<GroupId>& groups) {
+  for (const GroupId id : groups) survey_.groups.push_back({.id = id});
+}
+
+void Surveyor::take(const std::vector<Survey>& answers, Instant now) {
+  for (GroupReport& group : survey_.groups) group.leader = kNoNode;
+  std::set<NodeId> answered;
+  for (const Survey& answer : answers) {
+    for (const GroupReport& group : answer.groups) take(group);
+    for (const MachineReport& machine : answer.machines) {
+      heard_.insert_or_assign(machine.id, Heard{machine, now});
+      answered.insert(machine.id);
+    }
+  }
+  const std::set<NodeId> machines = members();
+  std::erase_if(heard_, [&](const auto& entry) { return !machines.contains(entry.first); });
+  survey_.machines.clear();
+  for (const NodeId id : machines) {
+    const Heard& heard = heard_.try_emplace(id, Heard{{.id = id}, now}).first->second;
+    MachineReport& machine = survey_.machines.emplace_back(heard.report);
+    if (!answered.contains(id))
+      machine.silent_ms = 1 + (now - heard.at) / std::chrono::milliseconds(1);
+  }
+}
+
+void Surveyor::take(const GroupReport& report) {
+  constexpr std::uint64_t kRollCallsInMean = 300;
+  GroupReport* const known = find_by_id(survey_.groups, report.id);
+  // A deposed leader may still answer, and a new one may not know yet what is committed.
+  if (known == nullptr || report.term < known->term) return;
+  if (report.configuration < known->configuration) return;
+  const GroupReport before = std::exchange(*known, report);
+  if (!report.bytes) known->bytes = before.bytes;
+  known->load = (before.load * (kRollCallsInMean - 1) + report.load) / kRollCallsInMean;
+}
+
+std::set<NodeId> Surveyor::members() const {
+  std::set<NodeId> ids;
+  for (const GroupReport& group : survey_.groups) {
+    ids.insert(group.voters.begin(), group.voters.end());
+    ids.insert(group.learners.begin(), group.learners.end());
+    if (group.leader != kNoNode) ids.insert(group.leader);
+  }
+  return ids;
+}
+
+}  // namespace keelson::placement
