@@ -24,7 +24,7 @@ PAGES = {
     "buckets": "buckets", "bucket": "buckets/photos", "settings": "buckets/photos/settings",
     "object": "buckets/photos/object?key=a.txt", "tables": "tables", "table": "tables/orders",
     "item": "tables/orders/new", "queues": "queues", "queue": "queues/jobs", "users": "users", "user": "users/backup",
-    "audit": "audit",
+    "audit": "audit", "placement": "placement",
 }
 # Name: the page, the steps, and what appears.
 SCENES = {
@@ -55,6 +55,9 @@ class Pages(ConsoleTest):
     is_signed = True
     pictures = None
     turns = itertools.cycle(LOOKS)
+
+    def tearDown(self):
+        self.assertEqual([line for line in self.browser.console() if "Uncaught" in line][:1], [])
 
     def problems(self):
         if self.browser.run("return window.axe === undefined"):
@@ -89,7 +92,7 @@ class Pages(ConsoleTest):
         self.assertIn("button-name", " ".join(self.problems()))
 
     def test_1_empty(self):
-        self.check_pages("empty", ["buckets", "tables", "queues", "users", "heat"])
+        self.check_pages("empty", ["buckets", "tables", "queues", "users", "heat", "placement"])
         self.create_bucket("photos", has_locks=True)
         self.create_table("orders")
         self.admin("POST", "sqs/queues", {"queue_name": "jobs"})
@@ -116,6 +119,8 @@ class Pages(ConsoleTest):
         self.admin("POST", "users/backup/keys", {})
         self.admin("PUT", "users/backup/policies/read",
                    {"Statement": {"Effect": "Allow", "Action": "s3:Get*", "Resource": "*"}})
+        self.admin("PUT", "growth", {"on": True})
+        self.browser.expect("a move has begun", lambda: self.admin("GET", "growth", {})["tasks"])
         self.check_pages("full")
 
     def test_3_at_work(self):
@@ -134,6 +139,7 @@ class Pages(ConsoleTest):
         self.check("full-login", True)
         self.enter("bob", "builder")
         self.check_pages("readonly")
+        self.browser.go_to("audit")
         self.browser.reads("This takes the role full")
 
     def test_5_loading(self):

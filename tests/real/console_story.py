@@ -33,6 +33,7 @@ trailer <</Root 1 0 R>>
 
 class ConsoleTest(RealTest):
     is_patient = False  # Whether the leader dies in every change that can do without it.
+    node_count = 3
     is_signed = False  # Whether clients need the keys of s3_client.py.
 
     @classmethod
@@ -43,7 +44,8 @@ class ConsoleTest(RealTest):
         cls.keys = cls.children.write("operators.toml", OPERATORS)
         cls.session_key = cls.children.write("session-key", "0123456789abcdef" * 8 + "\n")
         # The console is at the one address of all services, too.
-        cls.cluster = Cluster(cls.children, cls.binary, loopback_nodes(3, shares_address=True), arguments=[
+        nodes = loopback_nodes(cls.node_count, shares_address=True)
+        cls.cluster = Cluster(cls.children, cls.binary, nodes, arguments=[
             "--admin-credentials", cls.keys, "--admin-session-key-file", cls.session_key, "--admin-token-file",
             cls.children.write("token", TOKEN), "--groups", "2", "--balance-interval-ms", "0"])
         if cls.is_signed:

@@ -57,7 +57,8 @@ const ADVICE: Record<string, string> = {
 // "g0 has no leader; nothing was changed" has no full stop yet. Names, such as g0, keep their first letter.
 function sentenceOf(text: string): string {
   const [first = ""] = text.split(/[\s:]/, 1);
-  const begun = /^[a-z]+$/.test(first) && !text.startsWith(`${first}:`) ? text.charAt(0).toUpperCase() + text.slice(1) : text;
+  const begun =
+    /^[a-z]+$/.test(first) && !text.startsWith(`${first}:`) ? text.charAt(0).toUpperCase() + text.slice(1) : text;
   return /[.!?]$/.test(begun) ? begun : `${begun}.`;
 }
 

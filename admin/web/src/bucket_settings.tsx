@@ -163,7 +163,8 @@ function lockOf(path: string, { versioning, lock }: Settings): Switch {
         { name: "days", label: "Days to retain each new version (optional)", value, isCount: true, isOptional: true },
         { ...LOCK_MODE, value: mode },
       ],
-      act: (values) => call("PUT", `${path}/lock`, values["days"] === "" ? {} : { ...values, days: Number(values["days"]) }),
+      act: (values) =>
+        call("PUT", `${path}/lock`, values["days"] === "" ? {} : { ...values, days: Number(values["days"]) }),
     },
   };
 }

@@ -34,7 +34,8 @@ export function useDrop(isAllowed: boolean, onDrop: (files: Promise<File[]>) => 
       if (isAllowed && event.type === "drop") onDrop(filesOf(event.dataTransfer));
     };
     const end = new AbortController();
-    for (const type of ["dragover", "dragleave", "drop"] as const) addEventListener(type, handle, { signal: end.signal });
+    for (const type of ["dragover", "dragleave", "drop"] as const)
+      addEventListener(type, handle, { signal: end.signal });
     return () => end.abort();
   });
   return isOver;

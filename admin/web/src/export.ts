@@ -12,7 +12,8 @@ export function valueText(value: Record<string, unknown> | undefined): string {
 }
 
 // What a spreadsheet would take for a formula, a number or a date: "=1+1", "007", "2026-01-05".
-const LOOKS_LIKE_MORE = /^([\s=+\-@]|[($€£.]?\d|(true|false)$|(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[ -]?\d)/i;
+const LOOKS_LIKE_MORE =
+  /^([\s=+\-@]|[($€£.]?\d|(true|false)$|(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[ -]?\d)/i;
 
 function cellOf(value: Record<string, unknown> | undefined): string {
   const text = valueText(value);

@@ -77,16 +77,25 @@ export function Folder(props: Within & { listing: Listing; deleted: string }): J
   const { bucket, ask, listing } = props;
   const [picked, setPicked] = useState<string[]>([]);
   // This list acts on objects, never on a single version.
-  const rows = listing.objects.filter((each) => each.is_latest !== false).map((each) => ({ ...each, version: undefined }));
+  const rows = listing.objects
+    .filter((each) => each.is_latest !== false)
+    .map((each) => ({ ...each, version: undefined }));
   const present = rows.filter((each) => each.is_marker !== true);
   const objects = present.filter(({ key }) => picked.includes(key));
   const folders = listing.prefixes.filter((prefix) => picked.includes(prefix));
   const box = (label: string, names: string[]): JSX.Element => {
     const isPicked = names.length > 0 && names.every((name) => picked.includes(name));
-    const toggle = (): void => setPicked(isPicked ? picked.filter((each) => !names.includes(each)) : [...picked, ...names]);
+    const toggle = (): void =>
+      setPicked(isPicked ? picked.filter((each) => !names.includes(each)) : [...picked, ...names]);
     return (
       <td class="pick">
-        <input type="checkbox" aria-label={`Select ${visible(label)}`} checked={isPicked} disabled={!mayWrite()} onChange={toggle} />
+        <input
+          type="checkbox"
+          aria-label={`Select ${visible(label)}`}
+          checked={isPicked}
+          disabled={!mayWrite()}
+          onChange={toggle}
+        />
       </td>
     );
   };

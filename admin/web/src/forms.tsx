@@ -71,7 +71,11 @@ export interface Deed extends Words {
   isGrave?: boolean;
   canStop?: boolean; // It works in steps, and ends after the current one when `stop` is aborted.
   // `tell` reports progress. A text that `act` returns is told as its result; an element stays in the dialog.
-  act: (values: Record<string, string>, tell: (progress: string, part?: number) => void, stop: AbortSignal) => Promise<unknown>;
+  act: (
+    values: Record<string, string>,
+    tell: (progress: string, part?: number) => void,
+    stop: AbortSignal,
+  ) => Promise<unknown>;
 }
 
 // A modal dialog. It steps aside for the login, and returns the focus unless `isOpenerGone`.
@@ -170,7 +174,11 @@ export function Confirm(props: { deed: Deed; onEnd: (wasTried: boolean) => void 
     </form>
   );
   return (
-    <Modal title={result === undefined ? `${shortened(title)}?` : `Done: ${title}`} onCancel={cancel} isOpenerGone={isDeleted}>
+    <Modal
+      title={result === undefined ? `${shortened(title)}?` : `Done: ${title}`}
+      onCancel={cancel}
+      isOpenerGone={isDeleted}
+    >
       {result === undefined ? question : <Result onClose={cancel}>{result}</Result>}
     </Modal>
   );
@@ -213,9 +221,11 @@ export function Form(props: {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
     const values = valuesOf(form);
-    void action.run(() => props.submit(values), props.label).then((isDone) => {
-      if (isDone) form.reset();
-    });
+    void action
+      .run(() => props.submit(values), props.label)
+      .then((isDone) => {
+        if (isDone) form.reset();
+      });
   };
   return (
     <details onToggle={(event) => (event.currentTarget.open ? props.onOpen?.() : undefined)}>

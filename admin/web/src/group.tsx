@@ -80,7 +80,10 @@ export function Group(props: { id: string }): JSX.Element {
     reword: ({ node = "", address = "" }) =>
       node === ""
         ? {}
-        : { title: `Add ${node}`, command: `keelsonctl add-learner ${node} ${address === "" ? "" : `--address ${address} `}${only}` },
+        : {
+            title: `Add ${node}`,
+            command: `keelsonctl add-learner ${node} ${address === "" ? "" : `--address ${address} `}${only}`,
+          },
     act: ({ node = "", address = "" }) => change("learners", address === "" ? { node } : { node, address }),
   };
   const replacement: Deed = {
@@ -108,7 +111,8 @@ export function Group(props: { id: string }): JSX.Element {
       <h1>Group {id}</h1>
       <Reading of={[shown]} />
       <p>
-        {group.leader_id ?? "Nobody"} leads in term {group.term}. {group.is_joint ? "A change of its members is under way." : ""}
+        {group.leader_id ?? "Nobody"} leads in term {group.term}.{" "}
+        {group.is_joint ? "A change of its members is under way." : ""}
       </p>
       <div class="card scroll" tabIndex={0}>
         <table id="members">

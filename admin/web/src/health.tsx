@@ -46,7 +46,9 @@ export function OtherConsoles(): JSX.Element | null {
   const isShared = nodes.some(({ listeners }) => listeners?.["shared"] === location.origin);
   const others = nodes.flatMap(({ id, listeners = {} }) => {
     const url = listeners[isShared ? "shared" : "admin"];
-    return url === undefined || url === location.origin ? [] : [{ id, href: url + location.pathname + location.search }];
+    return url === undefined || url === location.origin
+      ? []
+      : [{ id, href: url + location.pathname + location.search }];
   });
   if (others.length === 0) return null;
   return (

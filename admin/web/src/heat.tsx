@@ -42,7 +42,12 @@ const clockText = (iso: string | undefined): string =>
 
 const totalOf = (values: number[]): number => values.reduce((sum, value) => sum + value, 0);
 
-function Line(props: { values: number[]; minutes: string[]; most: number; textOf: (value: number) => string }): JSX.Element {
+function Line(props: {
+  values: number[];
+  minutes: string[];
+  most: number;
+  textOf: (value: number) => string;
+}): JSX.Element {
   const { values, minutes, most, textOf } = props;
   const peak = Math.max(...values);
   const label = `The busiest minute is ${clockText(minutes[values.indexOf(peak)])}, with ${textOf(peak)}`;

@@ -80,7 +80,8 @@ export function Item(props: { table: string; id?: string }): JSX.Element {
       title: "Delete this item",
       what: `It is gone from ${table} for good.`,
       isGrave: true,
-      act: () => call("DELETE", `${path}/items/${id ?? ""}`, undefined, conditionAt(`${path}/items/${id ?? ""}`)).then(leave),
+      act: () =>
+        call("DELETE", `${path}/items/${id ?? ""}`, undefined, conditionAt(`${path}/items/${id ?? ""}`)).then(leave),
     });
   const isReady = about.value !== undefined && (id === undefined || shown.value !== undefined);
   return (
@@ -104,7 +105,8 @@ export function Item(props: { table: string; id?: string }): JSX.Element {
               />
             </label>
             <p class="hint">
-              Sets and binary data keep DynamoDB's types: <code>{'{"SS": ["a", "b"]}'}</code>, <code>{'{"B": "AQI="}'}</code>.
+              Sets and binary data keep DynamoDB's types: <code>{'{"SS": ["a", "b"]}'}</code>,{" "}
+              <code>{'{"B": "AQI="}'}</code>.
             </p>
             <Problem error={action.error} />
             {other === undefined ? null : (

@@ -35,7 +35,8 @@ export function exporting(table: string, keys: string[], search: Record<string, 
       }
       if (stop.aborted) return "Stopped. No file was saved.";
       if (format === "CSV") saveAs(`${table}.csv`, new Blob([csvOf(keys, items)]));
-      else saveAs(`${table}.json`, new Blob([JSON.stringify(format === "JSON" ? items.map(plainItem) : items, null, 2)]));
+      else
+        saveAs(`${table}.json`, new Blob([JSON.stringify(format === "JSON" ? items.map(plainItem) : items, null, 2)]));
       return `Exported ${countText(items.length, "item")}.`;
     },
   };
@@ -44,7 +45,10 @@ export function exporting(table: string, keys: string[], search: Record<string, 
 export function Items(props: { table: string; keys: string[]; page: ItemPage }): JSX.Element {
   const { table, keys, page } = props;
   const [chosen, setChosen] = useState(() => recall(`columns ${table}`) as string[] | undefined);
-  const present = columnsOf(keys, page.items.map((each) => each.item));
+  const present = columnsOf(
+    keys,
+    page.items.map((each) => each.item),
+  );
   const all = [...new Set([...present, ...(chosen ?? [])])];
   const columns = all.filter((name, at) => keys.includes(name) || (chosen?.includes(name) ?? at < COLUMNS_AT_FIRST));
   const toggle = (name: string): void => {
@@ -81,7 +85,9 @@ export function Items(props: { table: string; keys: string[]; page: ItemPage }):
               <tr key={id}>
                 {columns.map((column, at) => {
                   const text = <Name>{valueText(item[column]).slice(0, 200)}</Name>;
-                  return <td key={column}>{at === 0 ? <Link to={["tables", table, "items", id]}>{text}</Link> : text}</td>;
+                  return (
+                    <td key={column}>{at === 0 ? <Link to={["tables", table, "items", id]}>{text}</Link> : text}</td>
+                  );
                 })}
               </tr>
             ))}

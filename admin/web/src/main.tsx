@@ -18,6 +18,7 @@ import { Login, logOut } from "./login";
 import { ObjectPage } from "./object";
 import { Overview } from "./overview";
 import { Link } from "./parts";
+import { Placement } from "./placement";
 import { Queue, Queues } from "./queues";
 import { place } from "./router";
 import { Shards } from "./shards";
@@ -28,6 +29,7 @@ function View(): JSX.Element {
   const [kind, name, part, id] = place.value.path;
   if (kind === undefined) return <Overview />;
   if (kind === "groups" && name !== undefined) return <Group key={name} id={name} />;
+  if (kind === "placement") return <Placement />;
   if (kind === "shards") return <Shards />;
   if (kind === "buckets") {
     if (name === undefined) return <Buckets />;
@@ -104,14 +106,13 @@ function Page(): JSX.Element {
           <Link to={["queues"]}>Queues</Link>
           <Link to={["heat"]}>Heat map</Link>
           <Link to={["shards"]}>Shards</Link>
+          <Link to={["placement"]}>Placement</Link>
           {role.value === "read_only" ? null : <Link to={["users"]}>Users</Link>}
           {role.value === "read_only" ? null : <Link to={["audit"]}>Audit</Link>}
           <Link to={["connect"]}>Connect</Link>
         </nav>
         {role.value === "read_only" ? <span class="hint">You may look, not change.</span> : null}
-        {hasToken() || cookie("admin_csrf") !== "" ? (
-          <LogOut />
-        ) : null}
+        {hasToken() || cookie("admin_csrf") !== "" ? <LogOut /> : null}
       </header>
       <main id="view" tabIndex={-1}>
         <Watch />

@@ -41,7 +41,9 @@ function Lock(props: { path: string }): JSX.Element {
       <h2>Lock</h2>
       <Reading of={[shown]} />
       <p>
-        {mode === "" ? "This version has no retention." : `This version is retained until ${timeText(until)} (${mode}).`}
+        {mode === ""
+          ? "This version has no retention."
+          : `This version is retained until ${timeText(until)} (${mode}).`}
         {hold ? " It has a legal hold." : ""}
       </p>
       <p class="buttons">
@@ -79,7 +81,11 @@ function Versions(props: { bucket: string; all: StoredObject[]; open: StoredObje
         {all.map((each) => (
           <tr key={each.version} class={each === open ? "chosen" : ""}>
             <th scope="row">
-              <Link to={path} query={{ ...Object.fromEntries(query), version: each.version ?? "" }} isHere={each === open}>
+              <Link
+                to={path}
+                query={{ ...Object.fromEntries(query), version: each.version ?? "" }}
+                isHere={each === open}
+              >
                 {timeText(each.modified_at)}
               </Link>{" "}
               {each.is_latest === true ? <span class="badge">current</span> : null}

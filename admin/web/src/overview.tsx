@@ -77,7 +77,9 @@ function Nodes(props: { overview: Answer; cluster: Cluster | undefined; reload: 
   const deeds = useDeed(reload);
   const full = new Set(overview.reasons.filter((each) => each.code.startsWith("disk")).map((each) => each.node));
   const silent = new Set(
-    overview.reasons.filter((each) => each.code === "unreachable" && each.text.endsWith("does not answer.")).map((each) => each.node),
+    overview.reasons
+      .filter((each) => each.code === "unreachable" && each.text.endsWith("does not answer."))
+      .map((each) => each.node),
   );
   const ledBy = (id: string): string[] =>
     cluster?.groups.filter((group) => group.leader_id === id).map((group) => group.group_id) ?? [];
@@ -140,7 +142,9 @@ function Groups(props: { groups: Group[] }): JSX.Element {
                 </th>
                 <td class={group.leader_id === null ? "bad" : ""}>{group.leader_id ?? "nobody"}</td>
                 <td>
-                  {group.members.map((each) => (each.role === "voter" ? each.id : `${each.id} (${each.role})`)).join(", ")}
+                  {group.members
+                    .map((each) => (each.role === "voter" ? each.id : `${each.id} (${each.role})`))
+                    .join(", ")}
                 </td>
                 <td class="number wide">{group.term.toLocaleString()}</td>
                 <td class="number wide">{group.commit_index.toLocaleString()}</td>

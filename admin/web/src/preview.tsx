@@ -34,7 +34,11 @@ function Picture(props: { content: Blob }): JSX.Element | null {
 function Pdf(props: { content: Blob }): JSX.Element {
   const [url] = useState(() => URL.createObjectURL(new Blob([props.content], { type: "application/pdf" })));
   useEffect(() => () => URL.revokeObjectURL(url), []);
-  return navigator.pdfViewerEnabled ? <iframe src={url} title="Preview of the PDF" /> : note("This browser has no PDF viewer.");
+  return navigator.pdfViewerEnabled ? (
+    <iframe src={url} title="Preview of the PDF" />
+  ) : (
+    note("This browser has no PDF viewer.")
+  );
 }
 
 async function previewOf(path: string, name: string, size: number): Promise<JSX.Element> {
@@ -43,7 +47,8 @@ async function previewOf(path: string, name: string, size: number): Promise<JSX.
   const text = await start.text();
   const type = imageType(name, start.type);
   if (type !== undefined || text.startsWith("%PDF-")) {
-    if (size > FILE_BYTES_MAX) return note(`There is no preview above ${sizeText(FILE_BYTES_MAX)}. Download the object.`);
+    if (size > FILE_BYTES_MAX)
+      return note(`There is no preview above ${sizeText(FILE_BYTES_MAX)}. Download the object.`);
     const whole = start.size < size ? await download(path, () => undefined) : start;
     return type === undefined ? <Pdf content={whole} /> : <Picture content={new Blob([whole], { type })} />;
   }

@@ -128,7 +128,9 @@ function Messages(props: { messages: Message[] }): JSX.Element {
                   <AttributeList of={message.attributes} />
                   <small>
                     {message.id}, {sizeText(message.size)}
-                    {message.size > new TextEncoder().encode(message.body).length ? ", of which this is the beginning" : ""}
+                    {message.size > new TextEncoder().encode(message.body).length
+                      ? ", of which this is the beginning"
+                      : ""}
                     {message.group === undefined ? "" : `, message group ${message.group}`}
                     {message.source === undefined ? "" : `, a dead letter of ${message.source}`}
                   </small>
@@ -184,7 +186,12 @@ function Settings(props: { name: string; queue: About; reload: () => void }): JS
       label="Change its settings"
       fields={[
         ...SETTINGS.map((setting) => ({ ...setting, value: seen.attributes[setting.name] ?? "", isOptional: true })),
-        { name: "target", label: "Dead letters go to the queue", value: seen.dead_letter_queue ?? "", isOptional: true },
+        {
+          name: "target",
+          label: "Dead letters go to the queue",
+          value: seen.dead_letter_queue ?? "",
+          isOptional: true,
+        },
         { name: "receives", label: "after so many receives", value: receivesOf(seen) },
       ]}
       onOpen={() => setSeen(queue)}
@@ -208,8 +215,7 @@ function DeadLetters(props: { name: string; about: About; reload: () => void }):
       title: `Move ${messagesText(about.visible)} back`,
       what: `Each goes to the queue that it came from (${sources.join(", ")}), or all to another one, as if they had just been sent.`,
       fields: [{ name: "destination", label: "To another queue", isOptional: true }],
-      act: ({ destination = "" }) =>
-        call("POST", `${pathOf(name)}/redrive`, destination === "" ? {} : { destination }),
+      act: ({ destination = "" }) => call("POST", `${pathOf(name)}/redrive`, destination === "" ? {} : { destination }),
     });
   const cancel = (): void =>
     deeds.ask({
@@ -318,7 +324,12 @@ export function Queue(props: { name: string }): JSX.Element {
         label="Send a message"
         fields={[
           { name: "body", label: "Body", isLong: true },
-          { name: "attributes", label: "Attributes as JSON (optional)", hint: '{"kind": "photo", "size": 7}', isOptional: true },
+          {
+            name: "attributes",
+            label: "Attributes as JSON (optional)",
+            hint: '{"kind": "photo", "size": 7}',
+            isOptional: true,
+          },
           ...(isFifo
             ? [
                 { name: "group", label: "Message group", hint: "customer-17" },

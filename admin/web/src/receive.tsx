@@ -84,7 +84,9 @@ export function Receive(props: { path: string; reload: () => void }): JSX.Elemen
             <Verb isGrave onClick={() => end(message, "DELETE", "the message is deleted")}>
               Delete message {at + 1}
             </Verb>
-            <Verb onClick={() => end(message, "PUT", "the message is back in the queue")}>Put message {at + 1} back</Verb>
+            <Verb onClick={() => end(message, "PUT", "the message is back in the queue")}>
+              Put message {at + 1} back
+            </Verb>
             <span class="hint">Workers do not see it until {timeText(message.visible_at)}.</span>
           </div>
         </section>

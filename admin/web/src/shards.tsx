@@ -43,7 +43,9 @@ export function Shards(): JSX.Element {
         <>
           <p>
             Version {map.version}.{" "}
-            {map.move === null ? "" : `What begins at ${map.move.from} moves from ${map.move.source} to ${map.move.target}: ${map.move.phase}.`}
+            {map.move === null
+              ? ""
+              : `What begins at ${map.move.from} moves from ${map.move.source} to ${map.move.target}: ${map.move.phase}.`}
           </p>
           <div class="card scroll" tabIndex={0}>
             <table id="shards">

@@ -22,7 +22,10 @@ export function sharing(bucket: string, object: StoredObject): Deed {
     ],
     act: async ({ seconds, endpoint }): Promise<JSX.Element> => {
       const path = objectPath(bucket, "links", object);
-      const link = await call<{ url: string; expires_at?: string }>("POST", path, { endpoint, seconds: Number(seconds) });
+      const link = await call<{ url: string; expires_at?: string }>("POST", path, {
+        endpoint,
+        seconds: Number(seconds),
+      });
       return (
         <>
           <p>
