@@ -1,6 +1,6 @@
 // Shows an object without letting it act in the console's name. Text, and HTML with it, becomes a text node. An image
 // gets a data URL, which has no origin. A PDF goes to the browser's isolated viewer under a type that we set, so the
-// browser never takes it for HTML.
+// browser never takes it for HTML. Its frame has no sandbox attribute, because Chromium shows no PDF then.
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
