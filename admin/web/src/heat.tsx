@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 
 import { useData } from "./data";
-import { Link, Name, mayWrite, Problem, Reading, sizeText } from "./parts";
+import { Link, mayWrite, Name, Reading, sizeText } from "./parts";
 import { place } from "./router";
 
 const MEASURES = ["reads", "writes", "bytes"] as const;
@@ -70,8 +70,8 @@ function HotKeys(): JSX.Element {
   return (
     <section>
       <h2>Hot objects and items</h2>
-      <Problem error={shown.error} />
-      {keys.length === 0 ? (
+      <Reading of={[shown]} />
+      {shown.value === undefined ? null : keys.length === 0 ? (
         <p class="card empty">None stands out.</p>
       ) : (
         <div class="card scroll" tabIndex={0}>
@@ -128,12 +128,12 @@ export function HeatMap(): JSX.Element {
           ))}
         </p>
       </div>
-      <p class="hint">
+      <p class="hint" hidden={shown.value === undefined}>
         The last {columns.length} minutes, a column each. What is busiest is on top, and a stronger colour says more.
       </p>
       <Reading of={[shown]} />
       {silent.length === 0 ? null : <p class="problem">Without what {silent.join(", ")} was asked for: no answer.</p>}
-      {shown.value !== undefined && busy.length === 0 ? (
+      {shown.value === undefined ? null : busy.length === 0 ? (
         <p class="card empty">Nobody has asked for anything.</p>
       ) : (
         <div class="card heatmap" id="heat">

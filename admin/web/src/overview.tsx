@@ -89,7 +89,7 @@ function Nodes(props: { overview: Answer; cluster: Cluster | undefined; reload: 
       <div class="cards" id="nodes">
         {overview.nodes.map((node) => {
           const reach = reachOf(node);
-          const led = ledBy(node.id);
+          const led = silent.has(node.id) ? [] : ledBy(node.id);
           return (
             <article key={node.id} class={`card node ${silent.has(node.id) ? "silent" : ""}`}>
               <h3>
