@@ -94,7 +94,7 @@ function MachineCard({ machine, ask }: { machine: Machine; ask: Ask }): JSX.Elem
         {state === "up" ? null : <span class="bad">{state}</span>}
       </h3>
       <p>
-        Holds {countText(machine.groups, "group")}, leads {machine.leads}
+        Holds g0 and {countText(machine.groups, "other group")}, leads {machine.leads}
       </p>
       <p>
         <progress max={100} value={machine.percent_full} aria-label={`Used space of ${id}`} />
