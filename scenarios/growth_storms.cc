@@ -49,7 +49,8 @@ class GrowthStorm {
   static constexpr std::size_t kGroups = 5;
   static constexpr std::uint64_t kLostAfterMs = 1000;
   // The planner waits four times as long for a stopped machine, and between two moves of a group.
-  static constexpr Duration kQuiet = std::chrono::milliseconds(7 * kLostAfterMs);
+  // The log's time runs at half speed while it is ahead of the wall clock.
+  static constexpr Duration kQuiet = std::chrono::milliseconds(11 * kLostAfterMs);
 
   StormOptions options() {
     StormOptions options{.nodes = story_.founders, .groups = kGroups, .joiners = story_.joiners};

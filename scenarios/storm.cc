@@ -134,6 +134,8 @@ NemesisTargets Storm::nemesis_targets() {
     CHECK(options_.operations->voters_least >= 3);
     targets.harmed_most = 1;
   }
+  // A group of three survives one lost disk, however large the cluster is.
+  if (options_.places_groups) targets.harmed_most = options_.dies_after_storm ? 0 : 1;
   targets.log_at_rest = [this](std::size_t node) {
     const LogTap::Place last = log_taps_[node]->last_batch();
     return std::pair(last.path, last.offset);

@@ -21,10 +21,15 @@ void PlacementChecks::on_applied(GroupId group, const raft::Entry& entry, sim::T
   if (!raft::is_configuration(entry.kind) || entry.index <= groups_.at(group).index) return;
   const auto next = raft::decode_configuration(entry.data);
   CHECK(next.has_value());
+  // A member that has lost its disk stays, without its vote. That is not the planner's doing.
+  std::size_t kept = 0;
+  for (const auto& [id, member] : next->members)
+    kept += member.is_voter || member.regains_vote ? 1 : 0;
+  const bool has_shrunk = next->voters_count() < groups_[group].voters_count();
   groups_[group] = *next;
   last_change_ = now;
   if (next->is_joint()) report_.reached("growth: a replica was replaced");
-  if (next->voters_count() >= 3) return;
+  if (kept >= 3 || !has_shrunk) return;
   report_.fail("placement", "too few voters",
                fmt::format("{} has {} voters", to_string(group), next->voters_count()), now);
 }

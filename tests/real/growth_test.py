@@ -20,7 +20,8 @@ OUTAGE_SECONDS = float(os.environ.get("OUTAGE_SECONDS", "8"))
 
 class Growth(RealTest):
     def start(self, nodes):
-        self.cluster = Cluster(self.children, self.binary, nodes, arguments=SMALL)
+        self.cluster = Cluster(self.children, self.binary, nodes, arguments=SMALL, name=f"of-{len(nodes)}")
+        self.addCleanup(self.cluster.kill, *nodes)
         self.cluster.start()
         for bucket in BUCKETS:
             self.cluster.create_bucket(bucket)
