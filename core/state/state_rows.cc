@@ -84,7 +84,8 @@ Result<std::vector<Found>> StoreRows::scan_as(BytesView from, BytesView to, std:
     // So many rows suffice, whatever is behind them.
     std::size_t live = 0;
     for (auto row = content.lower_bound(from);
-         row != content.end() && (to.empty() || row->first < to) && live < limit; ++row) {
+         row != content.end() && (to.empty() || to.compare(row->first) > 0) && live < limit;
+         ++row) {
       const auto [place, is_new] = rows.try_emplace(row->first);
       if (!is_new) continue;
       if (row->second) place->second = of_unsaved(*row->second);
