@@ -144,8 +144,12 @@ class Actions(ConsoleTest):
         browser = self.browser
         browser.run("document.querySelector('textarea').value = arguments[0]",
                     json.dumps({"id": {"S": "ann"}, "likes": {"S": "milk" * 25_000}}))
+        save = browser.by_text("button", "Save")
         browser.ask("DELETE", "/cookie")
-        browser.press_on("Save")
+        try:
+            browser.ask("POST", f"/element/{save}/click", {})
+        except AssertionError:
+            pass  # A poll has noticed the end of the session first, and the login hides the button.
         browser.reads("Your session is over.")
         browser.fill("[name=access_key]", "alice")
         browser.fill("[name=secret_key]", "wonderland")
