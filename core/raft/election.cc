@@ -233,6 +233,8 @@ bool Raft::is_restarting(Instant now) const {
 // A leader that this node does not know as a voter cannot lose a lease to it: a lease needs a
 // committed entry of the leader's term, and a log without that entry wins no election.
 void Raft::stand_if_nobody_leads(Instant now) {
+  // If the term had a winner, that node stands (may_lead_first), and leads stay where they were.
+  if (log_.last_term() == persistent_.current_term) return;
   if (configuration().index > commit_index_) return;  // A voter that is leaving may still lead.
   for (const NodeId voter : other_voters()) {
     const auto heard = pre_votes_heard_.find(voter);

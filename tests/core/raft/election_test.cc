@@ -345,16 +345,16 @@ TEST_F(ElectionTest, ARestartedNodeDoesNotVoteForItselfDuringALease) {
 }
 
 TEST_F(ElectionTest, TheBestLogStandsAtOnceWhenNoVoterLeads) {
-  const RequestVote equal{Term(3), LogIndex(2), Term(2), true};
+  const RequestVote equal{Term(4), LogIndex(2), Term(2), true};
   const std::pair<RequestVote, Role> kCases[] = {
       {equal, Role::candidate},
-      {{Term(3), LogIndex(5), Term(1), true}, Role::candidate},
-      {{Term(3), LogIndex(3), Term(2), true}, Role::follower},   // Its log is better.
-      {{Term(2), LogIndex(1), Term(1), true}, Role::follower},   // It may yet win term 2.
-      {{Term(3), LogIndex(2), Term(2), false}, Role::follower},  // It is a candidate.
+      {{Term(4), LogIndex(5), Term(1), true}, Role::candidate},
+      {{Term(4), LogIndex(3), Term(2), true}, Role::follower},   // Its log is better.
+      {{Term(3), LogIndex(1), Term(1), true}, Role::follower},   // It may yet win term 3.
+      {{Term(4), LogIndex(2), Term(2), false}, Role::follower},  // It is a candidate.
   };
   for (const auto& [last, role] : kCases) {
-    start(3, {1, 2}, HardState{Term(2), kN2});
+    start(3, {1, 2}, HardState{Term(3), kN2});
     now_ = now_ - options_.election_timeout;
     step(kN2, equal);
     EXPECT_EQ(raft().role(), Role::follower);
