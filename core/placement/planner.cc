@@ -31,6 +31,7 @@ bool is_obsolete(const Task& task, const Directory& directory, const Survey& sur
   }
   if (from != nullptr && task.rule == Rule::repair && from->is_up) return true;
   if (from != nullptr && task.rule == Rule::leave && !from->is_leaving) return true;
+  if (directory.is_repair_paused && directory.is_paused(task.rule)) return false;
   // A task that is paused or cannot remove its voter must not keep the group from being repaired.
   if (task.to == kNoNode || contains(group->voters, task.to)) {
     return !next_step(task, directory, survey);

@@ -140,7 +140,10 @@ TEST(PlannerTest, AMoveThatIsUndoneStaysUndone) {
   const auto& tasks = cluster.directory.tasks;
   const Task task = *std::find_if(tasks.begin(), tasks.end(),
                                   [](const Task& one) { return one.rule == Rule::balance; });
+  ASSERT_TRUE(cluster.order(Configure{.is_repair_paused = true, .is_balance_paused = true}));
   ASSERT_TRUE(cluster.order(Undo{task.number}));
+  EXPECT_EQ(cluster.round(kMinute), 0U);
+  ASSERT_TRUE(cluster.order(Configure{.is_repair_paused = false, .is_balance_paused = false}));
   cluster.settle();
   EXPECT_THAT(cluster.survey.groups[task.group.value].voters, Contains(task.from));
   EXPECT_THAT(cluster.order(Undo{task.number}).error().message, HasSubstr("has moved again"));
