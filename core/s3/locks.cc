@@ -118,8 +118,7 @@ Outcome<std::optional<ObjectLock>> asked_lock_of_put(const HttpHeaders& headers)
 }
 
 Outcome<void> lock_new_version(const Context& context, Deadline deadline,
-                               const VersioningRecord& settings,
-                               std::optional<ObjectLock>& lock) {
+                               const VersioningRecord& settings, std::optional<ObjectLock>& lock) {
   if (!settings.has_locks) {
     if (lock && *lock != kNoHold) return has_no_locks();
     lock.reset();

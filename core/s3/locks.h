@@ -25,8 +25,7 @@ Outcome<std::optional<ObjectLock>> asked_lock_of_put(const HttpHeaders& headers)
 // those of the bucket, if it has versions. Suspends if it needs the time. Errors: InvalidRequest
 // (the bucket has no locks), InvalidArgument (the date has passed); those of the store.
 Outcome<void> lock_new_version(const Context& context, Deadline deadline,
-                               const VersioningRecord& settings,
-                               std::optional<ObjectLock>& lock);
+                               const VersioningRecord& settings, std::optional<ObjectLock>& lock);
 
 // Whether a version with this lock may be removed. `bypasses`: the client asks to remove it in
 // spite of GOVERNANCE. Suspends if it needs the time. REQUIRES: it was read before, and is removed
