@@ -145,7 +145,7 @@ api::HttpResponse serve_index(const StaticFile& file) {
   response.headers.add("Content-Type", file.content_type);
   response.headers.add("Cache-Control", "no-store");
   response.headers.add("X-Content-Type-Options", "nosniff");
-  // Nothing but the console's own files and its previews, and nobody may put a frame around it.
+  // The page may load only the console's files and previews, and no other page may frame it.
   response.headers.add("Content-Security-Policy",
                        "default-src 'self'; base-uri 'none'; form-action 'self'; "
                        "img-src 'self' data:; frame-src blob:; "
