@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/aws/bulk_removal.h"
 #include "core/dynamodb/index_entries.h"
 #include "core/dynamodb/item_record.h"
 #include "core/dynamodb/item_writer.h"
@@ -133,13 +134,8 @@ Outcome<void> Janitor::remove_left_behind() {
 
 // Nobody writes there any more: the marks went with the table, and an index's with its change.
 Outcome<void> Janitor::remove_rows(kv::KeyRange range) {
-  return for_each_page(std::move(range), 0, [&](std::vector<kv::ScannedRow> rows) -> Outcome<void> {
-    if (rows.empty()) return {};
-    kv::Batch batch;
-    for (kv::ScannedRow& row : rows) batch.mutations.push_back({std::move(row.key), std::nullopt});
-    TRY(context_.store.execute(std::move(batch), deadline()));
-    return {};
-  });
+  return remove_range(context_.scheduler, context_.store, std::move(range),
+                      [this] { return deadline(); });
 }
 
 // --- new indexes ---

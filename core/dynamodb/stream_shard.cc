@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/aws/bulk_removal.h"
 #include "core/aws/keys.h"
 #include "core/dynamodb/table_keys.h"
 
@@ -178,7 +179,7 @@ Outcome<void> StreamShard::trim(kv::Timestamp before, Deadline deadline) {
   while (first_.version < before.value) {
     TRY(Bounds bounds, read_bounds(deadline));
     TRY(const std::vector<StreamRecord> records,
-        scan_numbered(first_, {before.value}, kChangesPerBatch, SIZE_MAX, deadline));
+        scan_numbered(first_, {before.value}, kChangesPerBatch, kRemovedBytesMax, deadline));
     if (records.empty()) break;
     std::vector<kv::Mutation> mutations;
     for (const StreamRecord& record : records) {

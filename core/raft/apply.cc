@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kApplyEntriesMax = 256;
 constexpr std::size_t kApplyBytesMax = 4 << 20;
 // On a full disk, what is applied at once must fit into what little the state may still write.
-constexpr std::size_t kApplyEntriesFull = 4;
+constexpr std::size_t kApplyEntriesFull = 1;
 
 }  // namespace
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/aws/bulk_removal.h"
 #include "core/base/check.h"
 #include "core/s3/outbox.h"
 
@@ -12,7 +13,6 @@ namespace keelson::api::s3 {
 namespace {
 
 constexpr std::size_t kRowsAtOnce = 100;
-constexpr std::uint32_t kChunksAtOnce = 64;
 
 // --- where an owner refers to a blob, if it does: in an object, or in a part of an open upload ---
 
@@ -225,22 +225,22 @@ Outcome<bool> Janitor::replace_record(const std::string& bucket, const Blob& blo
 // The record goes with the last chunks, so that none is forgotten.
 Outcome<void> Janitor::remove(const std::string& bucket, const Blob& blob) {
   const Bytes key = blob_record_key(bucket, blob.id);
-  std::uint32_t number = 0;
-  while (true) {
-    kv::Batch batch;
-    batch.conditions.push_back(version_is(key, blob.version));
-    const std::uint32_t end = std::min(blob.record.chunks, number + kChunksAtOnce);
-    for (; number < end; ++number) {
-      batch.mutations.push_back({chunk_key(bucket, blob.id, number), std::nullopt});
-    }
-    const bool is_last = number == blob.record.chunks;
-    if (is_last) batch.mutations.push_back({key, std::nullopt});
-    TRY(const kv::BatchOutcome outcome, context_.store.execute(std::move(batch), deadline()));
-    if (!outcome.applied) return {};  // Another janitor was faster.
-    if (!is_last) continue;
-    ++counts_.collected;
-    return {};
+  Removals removals;
+  for (std::uint32_t number = 0; number < blob.record.chunks; ++number) {
+    removals.add(chunk_key(bucket, blob.id, number), context_.options.chunk_bytes);
   }
+  std::vector<kv::Batch> batches = removals.take();
+  if (batches.empty()) batches.emplace_back();
+  for (kv::Batch& batch : batches) batch.conditions.push_back(version_is(key, blob.version));
+  kv::Batch last = std::move(batches.back());
+  batches.pop_back();
+  last.mutations.push_back({key, std::nullopt});
+  TRY(const bool is_ours, execute_all(context_.scheduler, context_.store, std::move(batches),
+                                      [this] { return deadline(); }));
+  if (!is_ours) return {};  // Another janitor was faster.
+  TRY(const kv::BatchOutcome outcome, context_.store.execute(std::move(last), deadline()));
+  if (outcome.applied) ++counts_.collected;
+  return {};
 }
 
 // --- uploads ---

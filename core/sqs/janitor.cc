@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/aws/bulk_removal.h"
 #include "core/sqs/catalogue_watch.h"
 #include "core/sqs/message.h"
 #include "core/sqs/message_moves.h"
@@ -51,13 +52,11 @@ Deadline Janitor::deadline() const {
   return Deadline::in(context_.clock, kStepTime);
 }
 
-Outcome<void> Janitor::for_each_page(kv::KeyRange range, const Visit& visit,
-                                     std::size_t value_octets) {
+Outcome<void> Janitor::for_each_page(kv::KeyRange range, const Visit& visit) {
   while (range.from < range.to) {
     TRY(kv::ScanReply reply, context_.store.scan({.from = range.from,
                                                   .to = range.to,
-                                                  .rows_limit = kRowsPerPage,
-                                                  .value_octets = value_octets},
+                                                  .rows_limit = kRowsPerPage},
                                                  deadline()));
     if (!reply.rows.empty()) TRY(visit(std::move(reply.rows)));
     range.from = std::move(reply.covered_to);
@@ -88,13 +87,8 @@ Outcome<void> Janitor::remove_left_behind() {
 
 // Nobody writes there any more: the mark has gone.
 Outcome<void> Janitor::remove_rows(kv::KeyRange range) {
-  const auto remove = [&](std::vector<kv::ScannedRow> rows) -> Outcome<void> {
-    kv::Batch batch;
-    for (kv::ScannedRow& row : rows) batch.mutations.push_back({std::move(row.key), std::nullopt});
-    TRY(context_.store.execute(std::move(batch), deadline()));
-    return {};
-  };
-  return for_each_page(std::move(range), remove, /*value_octets=*/0);
+  return remove_range(context_.scheduler, context_.store, std::move(range),
+                      [this] { return deadline(); });
 }
 
 // --- move tasks ---

@@ -38,8 +38,7 @@ class Janitor {
   void run();
   Deadline deadline() const;
   // Visits the rows of the range page by page, their values cut to so many octets.
-  Outcome<void> for_each_page(kv::KeyRange range, const Visit& visit,
-                              std::size_t value_octets = SIZE_MAX);
+  Outcome<void> for_each_page(kv::KeyRange range, const Visit& visit);
   Outcome<void> remove_left_behind();
   Outcome<void> remove_rows(kv::KeyRange range);
   Outcome<bool> advance_tasks();

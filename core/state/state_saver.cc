@@ -95,9 +95,13 @@ Result<void> StateSaver::write_saving(bool has_no_checkpoint) {
   std::uint64_t rows_written = 0;
   auto done = writer_.in_transaction([&]() -> Result<void> {
     for (const auto& [store, rows] : applied_.saving.stores()) {
-      for (const auto& [key, value] : rows.content) {
-        TRY(write_row(store, rows, key, value));
-        pause_if_ahead(++rows_written);
+      // Removals come first: new rows take the pages that these free, and the file need not grow.
+      for (const bool is_removal : {true, false}) {
+        for (const auto& [key, value] : rows.content) {
+          if (value.has_value() == is_removal) continue;
+          TRY(write_row(store, rows, key, value));
+          pause_if_ahead(++rows_written);
+        }
       }
       // Of more tokens than fit, only the newest have a place.
       const std::size_t count =
