@@ -155,7 +155,11 @@ VersionHistory::Verdict VersionHistory::listed(const std::vector<SeenVersion>& v
     }
     const Write* const above = is_first ? nullptr : find_seen(*newer);
     if (above != nullptr && write != nullptr && above->returned < write->called) {
-      return "listed as older than " + newer->id + ": " + name;
+      // A version that is put while pages are read follows the newest one that is left by then.
+      // That may be behind a version that an earlier page has shown, and that was removed since.
+      const bool may_be_gone = newer->id == "null" || above->removal_called < write->returned;
+      const bool took_its_place = !is_quiet && may_be_gone && write->returned > since;
+      if (!took_its_place) return "listed as older than " + newer->id + ": " + name;
     }
     newer = &seen;
   }

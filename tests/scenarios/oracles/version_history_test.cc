@@ -38,6 +38,20 @@ TEST_F(VersionHistoryTest, AListingHasEachVersionThatLastsOnceAndInOrder) {
   EXPECT_EQ(judge({seen("v2", "two", true), seen("v1", "one")}), "removed, and listed: a v1");
 }
 
+TEST_F(VersionHistoryTest, AVersionThatIsPutDuringAListingMayFollowOnlyARemovedOne) {
+  put("one", "v1");
+  const VersionHistory::Moment since = history_.now();
+  const std::size_t late = history_.put("a", "two");
+  const std::vector<SeenVersion> pages{seen("v1", "one", true), seen("v2", "two")};
+  VersionHistory without_removal = history_;
+  without_removal.has_put(late, Outcome::ok, "v2");
+  EXPECT_TRUE(without_removal.listed(pages, since, /*is_quiet=*/false));
+  history_.removes("a", "v1");
+  history_.has_put(late, Outcome::ok, "v2");
+  EXPECT_FALSE(history_.listed(pages, since, /*is_quiet=*/false));
+  EXPECT_TRUE(history_.listed(pages, history_.now(), /*is_quiet=*/false));
+}
+
 TEST_F(VersionHistoryTest, AVersionThatLastsCanBeRead) {
   put("one", "v1");
   EXPECT_FALSE(history_.read_version("a", "v1", "one", history_.now()));
