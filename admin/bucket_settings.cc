@@ -2,6 +2,7 @@
 #include "admin/bucket_settings.h"
 
 #include <boost/json.hpp>
+#include <functional>
 
 #include "admin/base64url.h"
 #include "admin/json_body.h"
@@ -36,6 +37,58 @@ void write_children(const api::XmlElement& parent, api::XmlWriter& xml) {
     write_children(child, xml);
     xml.end();
   }
+}
+
+// Reads a new lifecycle rule from the body of the request.
+OrRefusal<api::XmlElement> rule_in(const api::HttpRequest& request) {
+  struct Action {
+    const char *field, *element, *days;
+  };
+  static constexpr Action kActions[] = {
+      {"days", "Expiration", "Days"},
+      {"noncurrent_days", "NoncurrentVersionExpiration", "NoncurrentDays"},
+      {"upload_days", "AbortIncompleteMultipartUpload", "DaysAfterInitiation"}};
+  TRY(const JsonBody body,
+      JsonBody::of(request, {"name", "prefix", "days", "noncurrent_days", "upload_days"}));
+  TRY(const std::string name, body.text("name"));
+  TRY(const std::string prefix, body.text_or("prefix", ""));
+  api::XmlElement rule{"Rule", "", {}};
+  rule.children.push_back({"ID", name, {}});
+  rule.children.push_back({"Status", "Enabled", {}});
+  rule.children.push_back({"Filter", "", {{"Prefix", prefix, {}}}});
+  for (const Action& action : kActions) {
+    TRY(const int days, body.count(action.field, kSettingDaysMax));
+    if (days == 0) continue;
+    rule.children.push_back({action.element, "", {{action.days, std::to_string(days), {}}}});
+  }
+  return rule;
+}
+
+using RulesEdit = std::function<OrRefusal<void>(std::vector<api::XmlElement>& rules)>;
+
+// S3 replaces all rules as one document. This writes it only over the version that was read, and
+// starts again if somebody else was faster.
+api::HttpResponse edit_rules(const BucketCall& call, const RulesEdit& edit) {
+  constexpr int kAttemptsMax = 8;
+  const std::string target = target_of(call.bucket) + "?lifecycle";
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    auto read = ask_s3(call.s3, {"GET", target}, call.deadline);
+    if (!read && read.error().status != 404) return std::move(read).error();
+    api::XmlElement document = read ? std::move(read->document) : api::XmlElement();
+    TRY(edit(document.children));
+    S3Request write{document.children.empty() ? "DELETE" : "PUT", target};
+    write.headers.add(api::s3::kRulesVersionHeader,
+                      read ? std::string(read->headers.get(api::s3::kRulesVersionHeader)) : "0");
+    if (!document.children.empty()) {
+      api::XmlWriter xml("LifecycleConfiguration");
+      write_children(document, xml);
+      write.body = xml.finish();
+    }
+    auto written = ask_s3(call.s3, std::move(write), call.deadline);
+    if (written) return no_content();
+    if (written.error().status != 412) return std::move(written).error();
+  }
+  return api::json_error(409, "conflict", "others change these rules at the same time");
 }
 
 json::object rule_entry(const api::s3::LifecycleRule& rule) {
@@ -112,58 +165,27 @@ api::HttpResponse set_default_lock(const BucketCall& call) {
 }
 
 api::HttpResponse add_rule(const BucketCall& call) {
-  struct Action {
-    const char *field, *element, *days;
-  };
-  static constexpr Action kActions[] = {
-      {"days", "Expiration", "Days"},
-      {"noncurrent_days", "NoncurrentVersionExpiration", "NoncurrentDays"},
-      {"upload_days", "AbortIncompleteMultipartUpload", "DaysAfterInitiation"}};
   TRY(expect_method(call.request, {"POST"}));
-  TRY(const JsonBody body,
-      JsonBody::of(call.request, {"name", "prefix", "days", "noncurrent_days", "upload_days"}));
-  TRY(const std::string name, body.text("name"));
-  TRY(const std::string prefix, body.text_or("prefix", ""));
-  TRY(const api::XmlElement present, read_setting(call, "?lifecycle"));
-  for (const api::XmlElement& rule : present.children) {
-    if (rule.get("ID") != name) continue;
-    return api::json_error(409, "already_exists", "there is a rule of this name");
-  }
-  api::XmlWriter xml("LifecycleConfiguration");
-  write_children(present, xml);
-  xml.begin("Rule");
-  xml.add("ID", name);
-  xml.add("Status", "Enabled");
-  xml.begin("Filter");
-  xml.add("Prefix", prefix);
-  xml.end();
-  for (const Action& action : kActions) {
-    TRY(const int days, body.count(action.field, kSettingDaysMax));
-    if (days == 0) continue;
-    xml.begin(action.element);
-    xml.add(action.days, std::to_string(days));
-    xml.end();
-  }
-  xml.end();
-  return write_setting(call, "?lifecycle", xml);
+  TRY(const api::XmlElement rule, rule_in(call.request));
+  return edit_rules(call, [&](std::vector<api::XmlElement>& rules) -> OrRefusal<void> {
+    for (const api::XmlElement& other : rules) {
+      if (other.get("ID") != rule.get("ID")) continue;
+      return api::json_error(409, "already_exists", "there is a rule of this name");
+    }
+    rules.push_back(rule);
+    return {};
+  });
 }
 
 api::HttpResponse remove_rule(const BucketCall& call, std::string_view id) {
   TRY(expect_method(call.request, {"DELETE"}));
-  TRY(api::XmlElement rules, read_setting(call, "?lifecycle"));
   const auto is_meant = [&](const api::XmlElement& rule) {
     return base64url_encode(rule.get("ID")) == id;
   };
-  if (std::erase_if(rules.children, is_meant) == 0) {
+  return edit_rules(call, [&](std::vector<api::XmlElement>& rules) -> OrRefusal<void> {
+    if (std::erase_if(rules, is_meant) > 0) return {};
     return api::json_error(404, "not_found", "there is no rule of this name");
-  }
-  if (rules.children.empty()) {
-    TRY(ask_s3(call.s3, {"DELETE", target_of(call.bucket) + "?lifecycle"}, call.deadline));
-    return no_content();
-  }
-  api::XmlWriter xml("LifecycleConfiguration");
-  write_children(rules, xml);
-  return write_setting(call, "?lifecycle", xml);
+  });
 }
 
 }  // namespace keelson::admin

@@ -11,8 +11,7 @@
 //   rule = {name, enabled, prefix, tags, size_over?, size_under?, days, date?, noncurrent_days,
 //          versions_kept, upload_days, removes_markers}; 0 days means no such action
 //
-// S3 replaces the rules as one document. A change reads it and writes it back with all other rules
-// untouched, so a change that somebody makes between these two steps is lost.
+// A change of one rule keeps all others, also those that somebody writes at the same time.
 #pragma once
 
 #include "admin/s3_calls.h"

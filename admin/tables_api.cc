@@ -9,7 +9,7 @@
 #include "admin/data_request.h"
 #include "admin/json_body.h"
 #include "admin/json_members.h"
-#include "core/digest/digest.h"
+#include "admin/precondition.h"
 #include "core/dynamodb/attribute_json.h"
 #include "core/dynamodb/item_writer.h"
 #include "core/dynamodb/table_keys.h"
@@ -92,11 +92,6 @@ std::optional<json::object> parse_id(std::string_view id) {
   auto key = parse_object(base64url_decode(id).value_or(""));
   if (key && key->empty()) return std::nullopt;
   return key;
-}
-
-// Tells an item from what it was before.
-std::string etag_of(const json::value& item) {
-  return '"' + to_hex(sha256(json::serialize(item)).substr(0, 16)) + '"';
 }
 
 api::HttpResponse changed_meanwhile() {
@@ -348,7 +343,7 @@ api::HttpResponse TablesApi::item(const api::HttpRequest& request, const std::st
   const json::value* const item = found.if_contains("Item");
   if (item == nullptr) return api::json_error(404, "not_found", "there is no item with this key");
   api::HttpResponse answer = json_answer(200, json::object{{"item", *item}});
-  answer.headers.add("ETag", etag_of(*item));
+  answer.headers.add("ETag", etag_of(json::serialize(*item)));
   return answer;
 }
 
@@ -356,16 +351,12 @@ OrRefusal<std::optional<api::dynamodb::Item>> TablesApi::expected_item(
     const api::HttpRequest& request, const std::string& name, const json::object& key,
     Deadline deadline) {
   using api::dynamodb::Item;
-  const std::string_view match = request.headers.get("If-Match");
-  const std::string_view none_match = request.headers.get("If-None-Match");
-  if (!none_match.empty()) {
-    if (none_match == "*" && match.empty() && request.method == "PUT") return std::optional(Item());
-    return invalid_request("If-None-Match: can only be *, for a PUT without If-Match");
-  }
-  if (match.empty()) return std::optional<Item>();
+  TRY(const Precondition condition, Precondition::of(request));
+  if (condition.must_be_new) return std::optional(Item());
+  if (condition.etag.empty()) return std::optional<Item>();
   TRY(const json::object found, ask("GetItem", {{"TableName", name}, {"Key", key}}, deadline));
   const json::value* const item = found.if_contains("Item");
-  if (item == nullptr || etag_of(*item) != match) return changed_meanwhile();
+  if (item == nullptr || !condition.holds(json::serialize(*item))) return changed_meanwhile();
   auto parsed = api::dynamodb::parse_attribute_map(*item, "Item");
   CHECK(parsed.has_value());
   return std::optional(*std::move(parsed));

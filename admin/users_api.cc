@@ -5,6 +5,7 @@
 
 #include "admin/catalogue.h"
 #include "admin/json_body.h"
+#include "admin/precondition.h"
 #include "core/http/date.h"
 
 namespace keelson::admin {
@@ -35,14 +36,26 @@ api::HttpResponse UsersApi::handle(const api::HttpRequest& request, const Caller
     TRY(expect_method(request, {"POST"}));
     return add_key(path.name, deadline);
   }
-  if (request.method == "DELETE") {
-    return done(path.part == "keys" ? users_.remove_key(path.name, *path.id, deadline)
-                                    : users_.remove_policy(path.name, *path.id, deadline));
-  }
-  if (path.part == "keys") TRY(expect_method(request, {"DELETE"}));
+  if (path.part != "keys") return change_policy(request, path.name, *path.id, deadline);
+  TRY(expect_method(request, {"DELETE"}));
+  return done(users_.remove_key(path.name, *path.id, deadline));
+}
+
+api::HttpResponse UsersApi::change_policy(const api::HttpRequest& request, const std::string& name,
+                                          const std::string& policy, Deadline deadline) {
   TRY(expect_method(request, {"PUT", "DELETE"}));
-  TRY(expect_json(request));
-  return done(users_.put_policy(path.name, {*path.id, request.body}, deadline));
+  const bool is_put = request.method == "PUT";
+  if (is_put) TRY(expect_json(request));
+  TRY(const Precondition condition, Precondition::of(request));
+  const auto holds = [&](std::optional<std::string_view> now) { return condition.holds(now); };
+  const auto is_changed = is_put ? users_.put_policy(name, {policy, request.body}, deadline, holds)
+                                 : users_.remove_policy(name, policy, deadline, holds);
+  if (!is_changed) return explain_error(is_changed.error());
+  if (*is_changed) return no_content();
+  return api::json_error(412, "precondition_failed",
+                         condition.must_be_new
+                             ? "There is a policy of this name already. It was not replaced."
+                             : "Somebody has changed or deleted this policy. Read it again.");
 }
 
 api::HttpResponse UsersApi::users(const api::HttpRequest& request, Deadline deadline) {
@@ -84,7 +97,8 @@ api::HttpResponse UsersApi::describe(const std::string& name, Deadline deadline)
         json::object{{"access_key", key.id}, {"created_at", api::iso_date(key.created_ms)}});
   }
   for (const access::NamedPolicy& policy : user->policies) {
-    policies.push_back(json::object{{"name", policy.name}, {"document", policy.document}});
+    policies.push_back(json::object{
+        {"name", policy.name}, {"document", policy.document}, {"etag", etag_of(policy.document)}});
   }
   answer["keys"] = std::move(keys);
   answer["policies"] = std::move(policies);

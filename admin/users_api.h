@@ -4,7 +4,7 @@
 //   GET    ""                   {users:[{name, created_at, enabled}], next_token?}
 //   POST   ""                   {user_name} -> 201 {name}; 409 already_exists
 //   GET    /{u}                 {name, created_at, enabled, keys:[{access_key, created_at}],
-//                               policies:[{name, document}]}
+//                               policies:[{name, document, etag}]}
 //   PUT    /{u}                 {enabled} -> 204
 //   DELETE /{u}                 204; its sessions end, too
 //   POST   /{u}/keys            201 {access_key, secret_key}: the secret is not shown again
@@ -12,7 +12,8 @@
 //   PUT    /{u}/policies/{p}    the document -> 204
 //   DELETE /{u}/policies/{p}    204
 //
-// All is in force on every node within a second.
+// Writes of a policy take "If-Match" and "If-None-Match" (admin/precondition.h).
+// Every change is in force on every node within a second.
 #pragma once
 
 #include <string>
@@ -38,6 +39,8 @@ class UsersApi {
   api::HttpResponse user(const api::HttpRequest& request, const std::string& name,
                          Deadline deadline);
   api::HttpResponse describe(const std::string& name, Deadline deadline);
+  api::HttpResponse change_policy(const api::HttpRequest& request, const std::string& name,
+                                  const std::string& policy, Deadline deadline);
   api::HttpResponse add_key(const std::string& name, Deadline deadline);
 
   kv::Store& store_;

@@ -136,8 +136,25 @@ Result<void> Users::remove_key(const std::string& name, const std::string& id, D
   return change(name, remove, deadline);
 }
 
-Result<void> Users::put_policy(const std::string& name, const NamedPolicy& policy,
-                               Deadline deadline) {
+Result<bool> Users::change_policy(const std::string& name, const std::string& policy,
+                                  const PolicyCheck& may_change, const Change& edit,
+                                  Deadline deadline) {
+  bool is_refused = false;
+  const Change checked = [&](UserRecord& user) -> Result<void> {
+    std::optional<std::string_view> document;
+    for (const NamedPolicy& each : user.policies) {
+      if (each.name == policy) document = each.document;
+    }
+    is_refused = may_change && !may_change(document);
+    return is_refused ? Error{ErrorCode::conflict, "the policy has changed"} : edit(user);
+  };
+  const auto changed = change(name, checked, deadline);
+  if (!changed && !is_refused) return changed.error();
+  return !is_refused;
+}
+
+Result<bool> Users::put_policy(const std::string& name, const NamedPolicy& policy,
+                               Deadline deadline, const PolicyCheck& may_change) {
   if (!is_valid_user_name(policy.name)) {
     return invalid("a policy's name has up to 64 letters, digits and +=,.@_-");
   }
@@ -150,17 +167,17 @@ Result<void> Users::put_policy(const std::string& name, const NamedPolicy& polic
     if (size <= kPolicyBytesMax) return {};
     return invalid("all policies of a user together have at most 20480 octets");
   };
-  return change(name, put, deadline);
+  return change_policy(name, policy.name, may_change, put, deadline);
 }
 
-Result<void> Users::remove_policy(const std::string& name, const std::string& policy,
-                                  Deadline deadline) {
+Result<bool> Users::remove_policy(const std::string& name, const std::string& policy,
+                                  Deadline deadline, const PolicyCheck& may_change) {
   const Change remove = [&](UserRecord& user) -> Result<void> {
     const auto removed =
         std::erase_if(user.policies, [&](const auto& other) { return other.name == policy; });
     return removed == 1 ? Result<void>() : no_such("policy " + policy);
   };
-  return change(name, remove, deadline);
+  return change_policy(name, policy, may_change, remove, deadline);
 }
 
 }  // namespace keelson::access

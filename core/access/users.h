@@ -33,14 +33,21 @@ class Users {
   Result<void> set_enabled(const std::string& name, bool is_enabled, Deadline deadline);
   Result<AccessKey> add_key(const std::string& name, Deadline deadline);
   Result<void> remove_key(const std::string& name, const std::string& id, Deadline deadline);
-  // Replaces the policy of that name. All documents of a user together have at most
-  // kPolicyBytesMax octets.
-  Result<void> put_policy(const std::string& name, const NamedPolicy& policy, Deadline deadline);
-  Result<void> remove_policy(const std::string& name, const std::string& policy, Deadline deadline);
+
+  // Decides by the present document of a policy, if there is one, whether it may be changed.
+  using PolicyCheck = std::function<bool(std::optional<std::string_view> document)>;
+  // Both return false, and change nothing, if `may_change` refuses. The check and the change are
+  // one step. All documents of a user together have at most kPolicyBytesMax octets.
+  Result<bool> put_policy(const std::string& name, const NamedPolicy& policy, Deadline deadline,
+                          const PolicyCheck& may_change = {});
+  Result<bool> remove_policy(const std::string& name, const std::string& policy, Deadline deadline,
+                             const PolicyCheck& may_change = {});
 
  private:
   using Change = std::function<Result<void>(UserRecord&)>;
   Result<void> change(const std::string& name, const Change& change, Deadline deadline);
+  Result<bool> change_policy(const std::string& name, const std::string& policy,
+                             const PolicyCheck& may_change, const Change& edit, Deadline deadline);
 
   const Clock& clock_;
   RandomSource& random_;

@@ -257,6 +257,21 @@ std::string document_of(const Context& context, const XmlElement& configuration)
   return xml.finish();
 }
 
+// Replaces the rules, or removes them. Every such change rewrites the bucket's versioning record
+// on condition of its version, so no other change comes between the check and the write.
+Outcome<void> write_rules(const Context& context, const Call& call, std::optional<Bytes> record) {
+  const Bytes row = lifecycle_record_key(call.request.bucket);
+  const std::string* const expected = call.http.headers.find(kRulesVersionHeader);
+  const auto change = [&](VersioningRecord& versioning) -> Outcome<void> {
+    versioning.has_rules = record.has_value();
+    if (expected == nullptr) return {};
+    TRY(const auto found, context.store.get({row}, call.deadline()));
+    if (*expected == std::to_string(found[0] ? found[0]->version : 0)) return {};
+    return Refusal{error::precondition_failed};
+  };
+  return change_versioning(context, call, change, {{row, record}});
+}
+
 }  // namespace
 
 Answer get_lifecycle(const Context& context, const Call& call) {
@@ -266,7 +281,8 @@ Answer get_lifecycle(const Context& context, const Call& call) {
   if (!found[0]) return Refusal{kNoLifecycle};
   TRY(LifecycleRecord record, decode_record<LifecycleRecord>(found[0]->value));
   return HttpResponse{.headers = {{"Content-Type", "application/xml"},
-                                  {kTransitionMinimum, record.transition_minimum}},
+                                  {kTransitionMinimum, record.transition_minimum},
+                                  {kRulesVersionHeader, std::to_string(found[0]->version)}},
                       .body = std::move(record.document)};
 }
 
@@ -280,13 +296,7 @@ Answer put_lifecycle(const Context& context, const Call& call) {
   const LifecycleRecord record{
       .document = document_of(context, root),
       .transition_minimum = std::string(minimum.empty() ? kUsualMinimum : minimum)};
-  const Bytes row = lifecycle_record_key(call.request.bucket);
-  TRY(change_versioning(context, call,
-                        [](VersioningRecord& versioning) -> Outcome<void> {
-                          versioning.has_rules = true;
-                          return {};
-                        },
-                        {{row, record.encode()}}));
+  TRY(write_rules(context, call, record.encode()));
   return HttpResponse{.headers = {{kTransitionMinimum, record.transition_minimum}}};
 }
 
@@ -294,13 +304,7 @@ Answer delete_lifecycle(const Context& context, const Call& call) {
   const Bytes row = lifecycle_record_key(call.request.bucket);
   TRY(context.store.find_bucket(call.request.bucket, call.deadline()));
   TRY(const auto found, context.store.get({row}, call.deadline()));
-  if (!found[0]) return HttpResponse{.status = 204};
-  TRY(change_versioning(context, call,
-                        [](VersioningRecord& versioning) -> Outcome<void> {
-                          versioning.has_rules = false;
-                          return {};
-                        },
-                        {{row, std::nullopt}}));
+  if (found[0]) TRY(write_rules(context, call, std::nullopt));
   return HttpResponse{.status = 204};
 }
 

@@ -69,9 +69,13 @@ void add_expiration(const Context& context, Deadline deadline, const std::string
 void add_abort_date(const Context& context, Deadline deadline, const std::string& bucket,
                     const std::string& key, std::int64_t created_ms, HttpHeaders& headers);
 
+// GET returns the version of the rules in this header. A PUT or DELETE that has it changes only
+// that version; "0" stands for no rules.
+inline constexpr const char* kRulesVersionHeader = "x-keelson-rules-version";
+
 // All suspend, on the store only. Errors besides those of the store and of parse_lifecycle():
 // NoSuchBucket, InvalidBucketName, NoSuchLifecycleConfiguration, OperationAborted,
-// ServiceUnavailable.
+// PreconditionFailed, ServiceUnavailable.
 Answer get_lifecycle(const Context& context, const Call& call);
 Answer put_lifecycle(const Context& context, const Call& call);
 Answer delete_lifecycle(const Context& context, const Call& call);

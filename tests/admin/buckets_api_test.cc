@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 
 #include "admin/base64url.h"
+#include "admin/s3_calls.h"
 #include "tests/admin/listener_under_test.h"
 
 namespace keelson::admin {
@@ -218,6 +219,41 @@ TEST_F(BucketsApiTest, BadSettingsAndActionsNameTheirCause) {
     EXPECT_EQ(answer.status / 100, 4) << row.body;
     EXPECT_NE(answer.body.find(row.cause), std::string::npos) << answer.body;
   }
+}
+
+TEST_F(BucketsApiTest, AnEditOfOneRuleKeepsARuleThatIsWrittenMeanwhile) {
+  api::S3Adapter other(clock, scheduler, chance, store, nullptr, {});
+  // Just before the next write, a client of S3 replaces all rules by these.
+  const auto meanwhile = [&](const std::vector<std::string>& names) {
+    std::string rules;
+    for (const std::string& name : names) {
+      rules += "<Rule><ID>" + name + "</ID><Status>Enabled</Status><Filter/>" +
+               "<Expiration><Days>1</Days></Expiration></Rule>";
+    }
+    store.before_execute = [&, rules, is_done = false]() mutable {
+      if (std::exchange(is_done, true)) return;
+      const std::string body = "<LifecycleConfiguration>" + rules + "</LifecycleConfiguration>";
+      EXPECT_TRUE(ask_s3(other, {"PUT", "/photos?lifecycle", {}, body},
+                         Deadline::in(clock, std::chrono::seconds(5)))
+                      .has_value());
+    };
+  };
+  const auto names = [&] {
+    std::string all;
+    const Json shown = json_of(ask("GET", "s3/buckets/photos/settings"));
+    for (const Json& rule : shown.at("rules").as_array()) all += rule.at("name").as_string();
+    return all;
+  };
+  meanwhile({"b"});
+  EXPECT_EQ(ask("POST", "s3/buckets/photos/rules", R"({"name":"a","days":1})").status, 204);
+  EXPECT_EQ(names(), "ba");
+  meanwhile({"a"});
+  EXPECT_EQ(ask("POST", "s3/buckets/photos/rules", R"({"name":"c","days":1})").status, 204);
+  EXPECT_EQ(names(), "ac");
+  EXPECT_EQ(ask("DELETE", "s3/buckets/photos/rules/" + base64url_encode("c")).status, 204);
+  meanwhile({"a", "d"});
+  EXPECT_EQ(ask("DELETE", "s3/buckets/photos/rules/" + base64url_encode("a")).status, 204);
+  EXPECT_EQ(names(), "d");
 }
 
 TEST_F(BucketsApiTest, ALinkOpensItsObjectUntilItExpires) {

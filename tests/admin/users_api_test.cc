@@ -34,5 +34,33 @@ TEST_F(UsersApiTest, MakesAndChangesUsers) {
   EXPECT_EQ(outcome(ask("GET", "users/bob")), "404 not_found");
 }
 
+std::string allowing(const std::string& action) {
+  return R"({"Statement":{"Effect":"Allow","Resource":"*","Action":")" + action + "\"}}";
+}
+
+TEST_F(UsersApiTest, APolicyIsWrittenOnlyOverWhatWasSeen) {
+  const std::string path = "users/bob/policies/p";
+  const auto write = [&](const char* method, const char* header, const std::string& value) {
+    return ask(method, path, allowing("sqs:*"),
+               {{"Content-Type", "application/json"}, {header, value}})
+        .status;
+  };
+  const auto policy = [&](const char* field) {
+    return std::string(json_of(ask("GET", "users/bob")).at("policies").at(0).at(field).as_string());
+  };
+  EXPECT_EQ(ask("POST", "users", R"({"user_name":"bob"})").status, 201);
+  EXPECT_EQ(write("PUT", "If-Match", "\"none\""), 412);
+  EXPECT_EQ(write("PUT", "If-None-Match", "*"), 204);
+  EXPECT_EQ(write("PUT", "If-None-Match", "*"), 412);
+  EXPECT_EQ(write("DELETE", "If-None-Match", "*"), 400);
+  const std::string seen = policy("etag");
+  EXPECT_EQ(ask("PUT", path, allowing("s3:*")).status, 204);
+  EXPECT_EQ(write("PUT", "If-Match", seen), 412);
+  EXPECT_EQ(write("DELETE", "If-Match", seen), 412);
+  EXPECT_EQ(policy("document"), allowing("s3:*"));
+  EXPECT_EQ(write("PUT", "If-Match", policy("etag")), 204);
+  EXPECT_EQ(write("DELETE", "If-Match", policy("etag")), 204);
+}
+
 }  // namespace
 }  // namespace keelson::admin

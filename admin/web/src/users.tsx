@@ -1,7 +1,7 @@
 // Users of the data listeners, with their access keys and policies. Operators of the console are in a file instead.
 import type { JSX } from "preact";
 
-import { badInput, call } from "./api";
+import { ApiError, badInput, call } from "./api";
 import { useData } from "./data";
 import { type Deed, useDeed } from "./forms";
 import { NameList } from "./names";
@@ -11,6 +11,7 @@ import { go, hrefOf } from "./router";
 interface Policy {
   name: string;
   document: string;
+  etag: string;
 }
 
 interface About {
@@ -105,7 +106,7 @@ function Keys({ path, user, ask }: Part): JSX.Element {
 
 // Without `seen` the policy is new.
 function editing(path: string, seen?: Policy): Deed {
-  const known = new Map(seen === undefined ? [] : [[seen.name, seen.document]]);
+  const known = new Map<string, string | undefined>(seen === undefined ? [] : [[seen.name, seen.etag]]);
   return {
     title: seen === undefined ? "Add the policy" : `Save the policy ${seen.name}`,
     what: "The document is in the policy language of AWS. It takes effect within a second.",
@@ -114,23 +115,27 @@ function editing(path: string, seen?: Policy): Deed {
       { name: "document", label: "Document", value: seen?.document ?? EXAMPLE, isLong: true },
     ],
     act: async ({ name = seen?.name ?? "", document = "" }) => {
-      const present = (await call<About>("GET", path)).policies.find((each) => each.name === name)?.document ?? "";
-      if (present !== (known.get(name) ?? "")) {
-        known.set(name, present);
-        throw badInput(`Nothing was saved. Press again to replace what ${name} is now: ${present || "deleted"}`);
+      const etag = known.get(name);
+      const condition: Record<string, string> = etag === undefined ? { "If-None-Match": "*" } : { "If-Match": etag };
+      try {
+        await call("PUT", `${path}/policies/${encodeURIComponent(name)}`, document.trim(), condition);
+      } catch (error) {
+        if (!(error instanceof ApiError) || error.status !== 412) throw error;
+        const now = (await call<About>("GET", path)).policies.find((each) => each.name === name);
+        known.set(name, now?.etag);
+        throw badInput(`Nothing was saved. Press again to replace what ${name} is now: ${now?.document ?? "deleted"}`);
       }
-      await call("PUT", `${path}/policies/${encodeURIComponent(name)}`, document.trim());
     },
   };
 }
 
 function Policies({ path, user, ask }: Part): JSX.Element {
-  const remove = ({ name }: Policy): void =>
+  const remove = ({ name, etag }: Policy): void =>
     ask({
       title: `Delete the policy ${name}`,
       what: "Its statements stop applying within a second.",
       isGrave: true,
-      act: () => call("DELETE", `${path}/policies/${encodeURIComponent(name)}`),
+      act: () => call("DELETE", `${path}/policies/${encodeURIComponent(name)}`, undefined, { "If-Match": etag }),
     });
   return (
     <>
