@@ -3,21 +3,18 @@
 
     console_elections_test.py KEELSON [--patient] [unittest's arguments]
 
-Each write gets an election of its own. By turns the leader freezes before the click and wakes up deposed with the
-request in hand, or is killed right after the click. The writes that would show a repetition always run; --patient adds
-the other writes of data. Skipped (77) where console_test.py is.
+Each write gets an election of its own. The writes that would show a repetition always run; --patient adds the other
+writes of data. console_orders_test.py has the changes of the cluster. Skipped (77) where console_test.py is.
 """
 
 import json
-import signal
 import sys
-from collections import Counter
+import urllib.parse
 
+from console_election import UPLOAD, VERDICT, ElectionTest
 from console_reader import YES
-from console_story import ConsoleTest
 from processes import main, wait_until
 
-UPLOAD = object()
 # The page, the steps, the fact that changes, and by how much. "{}" is a fresh bucket, table, queue or user.
 REPEATABLE = [
     ("queues/{}", ["Send a message", {"body": "job"}, "Send a message"], "waiting", 1),
@@ -58,35 +55,12 @@ OTHERS = [
     ("users/{}", ["New policy", {"name": "new"}, YES], "policies", 1),
     ("users/{}", ["New policy", {"name": "new"}, YES, "Delete", YES], "policies", -1),
 ]
-# Makes the page's next write wait for release(), so that the election meets the write and not a read before it.
-HOLD = """
-    const [plainFetch, plainSend] = [fetch, XMLHttpRequest.prototype.send];
-    window.release = undefined;
-    const held = () => new Promise((go) => {
-        [window.fetch, XMLHttpRequest.prototype.send, window.release] = [plainFetch, plainSend, go];
-    });
-    window.fetch = async (url, options) => {
-        if (!['GET', 'HEAD'].includes(options.method)) await held();
-        return plainFetch(url, options);
-    };
-    XMLHttpRequest.prototype.send = async function (body) {
-        if (body) await held();
-        plainSend.call(this, body);
-    };"""
-VERDICT = """
-    const problem = document.querySelector(':is(form, fieldset, .drop) .problem')?.innerText;
-    if (problem) return problem.includes('It may have happened') ? 'unknown' : 'failed';
-    const notice = document.querySelector('.notice').innerText;
-    return notice && (notice === 'No message is waiting.' ? 'failed' : 'done');"""
 
 
-class Elections(ConsoleTest):
+class Elections(ElectionTest):
     """buckets(), tables(), queues() and users() make a fresh one, and return the functions that read its facts."""
 
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        cls.enter()
+    is_signed = True  # Only then does a link need a user and its key.
 
     def buckets(self, name):
         s3 = self.client("s3")
@@ -134,53 +108,14 @@ class Elections(ConsoleTest):
                 "policies": lambda: len(self.admin("GET", f"users/{name}", {})["policies"]),
                 "enabled": lambda: self.admin("GET", f"users/{name}", {})["enabled"]}
 
-    def prepare(self, view, steps):
-        """Takes all steps, and leaves the write of the last one waiting in the page."""
-        browser = self.browser
-        browser.go_to(view)
-        browser.work(*steps[:-1])
-        browser.run(HOLD)
-        if steps[-1] is UPLOAD:
-            browser.shows("#upload:enabled")
-            browser.type("#upload", self.children.write("new.txt", "new"))
-        else:
-            browser.work(steps[-1])
-        browser.wait_for("the write waits", "return window.release !== undefined")
-
-    def release_into_election(self, leader, freezes):
-        if freezes:
-            leader.process.send_signal(signal.SIGSTOP)
-        self.browser.run("release()")
-        if not freezes:
-            self.cluster.kill(leader)
-        wait_until("another node leads",
-                   lambda: any(node.probe_leader().status == 200 for node in self.cluster.others(leader)), 60)
-        if freezes:
-            leader.process.send_signal(signal.SIGCONT)
-        else:
-            self.cluster.start_node(leader)
-
     def test_1_the_page_tells_the_truth_about_each_write(self):
         for bucket in ("bare", "plain"):
             self.create_bucket(bucket)
-        verdicts = Counter()
         for at, (view, steps, fact, change) in enumerate(REPEATABLE + (OTHERS if self.is_patient else [])):
             name = f"case-{at}"
             read = getattr(self, view.split("/")[0])(name)[fact]
-            leader = self.cluster.wait_settled(60)
-            if leader is self.node:
-                leader = self.cluster.others(self.node)[0]
-                self.let_lead(leader)
-            self.prepare(view.format(name), steps)
-            before = read()
-            self.release_into_election(leader, freezes=at % 2 == 0)
-            verdict = self.browser.wait_for("the page tells the outcome", VERDICT)
-            self.cluster.wait_settled(60)
-            allowed = {"done": [change], "failed": [0], "unknown": [0, change]}[verdict]
-            self.assertIn(read() - before, allowed, f"{view} {steps}: the page says {verdict}")
-            verdicts[verdict] += 1
-        print(f"\n  {json.dumps(verdicts)}", flush=True)
-        self.assertGreater(verdicts["done"], 0)
+            self.check_write(view.format(name), steps, read, change)
+        self.assertGreater(self.verdicts["done"], 0)
 
     def test_2_a_lost_answer_is_unknown_and_a_request_that_is_sent_twice_acts_once(self):
         for at, ending in enumerate(("throw new TypeError('lost')",
@@ -198,6 +133,54 @@ class Elections(ConsoleTest):
             self.assertEqual(self.browser.wait_for("the outcome", VERDICT), "unknown")
             self.assertEqual(waiting(), 3)
             self.assertEqual(self.browser.run("return document.querySelector('[name=body]').value"), "job")
+
+    def test_3_dead_letters_go_back_once(self):
+        sqs = self.client("sqs")
+        self.queues("letters")
+        url = sqs.get_queue_url(QueueName="letters")["QueueUrl"]
+        arn = sqs.get_queue_attributes(QueueUrl=url, AttributeNames=["All"])["Attributes"]["QueueArn"]
+        policy = json.dumps({"deadLetterTargetArn": arn, "maxReceiveCount": 1})
+        sqs.create_queue(QueueName="source", Attributes={"RedrivePolicy": policy})
+
+        def states():
+            tasks = sqs.list_message_move_tasks(SourceArn=arn, MaxResults=10).get("Results", [])
+            return [task["Status"] for task in tasks]
+        self.check_write("queues/letters", ["Move them back", {"destination": "source"}, YES], lambda: len(states()), 1)
+        if not self.is_patient:
+            return
+        wait_until("no move is running", lambda: "RUNNING" not in states(), 60)
+        for _ in range(30):  # Enough for five minutes.
+            sqs.send_message_batch(QueueUrl=url, Entries=[{"Id": f"m{i}", "MessageBody": "job"} for i in range(10)])
+        self.admin("POST", "sqs/queues/letters/redrive", {"destination": "source", "messages_per_second": 1})
+        self.check_write("queues/letters", ["Stop moving them", YES], lambda: states().count("RUNNING"), -1)
+
+    def test_4_the_first_link_works_and_makes_one_key(self):
+        self.create_bucket("shared", b"picture")
+        verdict = None
+        for _ in range(5):
+            leader = self.distant_leader()
+            self.prepare("buckets/shared", ["Share", YES])
+            verdict = self.write_during_election(leader)
+            if verdict == "done":
+                break
+        self.assertEqual(verdict, "done")
+        link = urllib.parse.urlsplit(self.browser.text("#result code"))
+        self.assertEqual(self.node.request("s3", "GET", f"{link.path}?{link.query}", timeout=60).body, b"picture")
+        self.assertEqual(len(self.admin("GET", "users/console-links", {})["keys"]), 1)
+
+    def test_5_a_logout_ends_the_session_or_says_that_it_failed(self):
+        cookie = {"Cookie": "; ".join(f"{each['name']}={each['value']}" for each in self.browser.ask("GET", "/cookie"))}
+
+        def status():
+            return self.node.request("admin", "GET", "/admin/api/v1/cluster", headers=cookie).status
+        leader = self.distant_leader()
+        self.prepare("connect", ["Log out"])
+        self.assertEqual(status(), 200)
+        verdict = self.write_during_election(leader, """
+            if (document.querySelector('[name=access_key]')) return 'done';
+            return document.body.innerText.includes('could not be ended') && 'failed';""")
+        if verdict == "done":
+            self.assertEqual(status(), 401)
 
 
 if __name__ == "__main__":

@@ -88,10 +88,12 @@ class Reader(Browser):
         self.clicks = 0
 
     def work(self, *steps):
-        """A text is pressed, a dict fills fields by their names, and YES answers the open question."""
+        """A text is pressed, a dict fills fields, a pair (name, value) chooses, and YES answers the open question."""
         for step in steps:
             if step is YES:
                 self.say_yes()
+            elif isinstance(step, tuple):
+                self.choose(f"dialog[open] [name={step[0]}]", step[1])
             elif isinstance(step, dict):
                 for name, text in step.items():
                     self.fill(f":is(dialog[open], main:not(:has(dialog))) [name={name}]", text)
