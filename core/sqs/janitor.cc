@@ -54,10 +54,9 @@ Deadline Janitor::deadline() const {
 
 Outcome<void> Janitor::for_each_page(kv::KeyRange range, const Visit& visit) {
   while (range.from < range.to) {
-    TRY(kv::ScanReply reply, context_.store.scan({.from = range.from,
-                                                  .to = range.to,
-                                                  .rows_limit = kRowsPerPage},
-                                                 deadline()));
+    TRY(kv::ScanReply reply,
+        context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kRowsPerPage},
+                            deadline()));
     if (!reply.rows.empty()) TRY(visit(std::move(reply.rows)));
     range.from = std::move(reply.covered_to);
   }
