@@ -50,19 +50,27 @@ class EvpDigest : public RunningDigest {
   ~EvpDigest() override { EVP_MD_CTX_free(context_); }
 
   void put(BytesView octets) override {
+    restart_if_taken();
     CHECK(EVP_DigestUpdate(context_, octets.data(), octets.size()) == 1);
   }
   Bytes take() override {
     unsigned char out[EVP_MAX_MD_SIZE];
     unsigned int size = 0;
+    restart_if_taken();
     CHECK(EVP_DigestFinal_ex(context_, out, &size) == 1);
-    // Without an algorithm it begins anew with the one it has.
-    CHECK(EVP_DigestInit_ex(context_, nullptr, nullptr) == 1);
+    is_taken_ = true;
     return Bytes(reinterpret_cast<const char*>(out), size);
   }
 
  private:
+  // Most digests are taken once, so they restart only when they are used again.
+  void restart_if_taken() {
+    if (is_taken_) CHECK(EVP_DigestInit_ex(context_, nullptr, nullptr) == 1);
+    is_taken_ = false;
+  }
+
   EVP_MD_CTX* const context_;
+  bool is_taken_ = false;
 };
 
 template <typename Crc>

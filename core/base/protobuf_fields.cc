@@ -12,31 +12,52 @@ std::uint64_t tag(int field, FieldType type) {
   return static_cast<std::uint64_t>(field) << 3 | static_cast<std::uint64_t>(type);
 }
 
+std::size_t varint_size(std::uint64_t value) {
+  return value < 0x80 ? 1 : (static_cast<std::size_t>(std::bit_width(value)) + 6) / 7;
+}
+
+void put_varint(Bytes& out, std::uint64_t value) {
+  for (; value >= 0x80; value >>= 7) out.push_back(static_cast<char>(0x80 | (value & 0x7f)));
+  out.push_back(static_cast<char>(value));
+}
+
+// A tag and the number behind it. Fields are counted more often than they are written, so the
+// writing is kept out of the functions that count.
+[[gnu::noinline]] void put_field(Bytes& out, std::uint64_t tag, std::uint64_t value) {
+  put_varint(out, tag);
+  put_varint(out, value);
+}
+
+[[gnu::noinline]] void put_octets(Bytes& out, std::uint64_t tag, BytesView octets) {
+  put_field(out, tag, octets.size());
+  out.append(octets);
+}
+
 }  // namespace
 
 void FieldWriter::varint(std::uint64_t value) {
-  size_ += (static_cast<std::size_t>(std::bit_width(value | 1)) + 6) / 7;
-  if (out_ == nullptr) return;
-  for (; value >= 0x80; value >>= 7) out_->push_back(static_cast<char>(0x80 | (value & 0x7f)));
-  out_->push_back(static_cast<char>(value));
+  size_ += varint_size(value);
+  if (out_ != nullptr) put_varint(*out_, value);
 }
 
 void FieldWriter::number(int field, std::uint64_t value, bool is_present) {
   if (value == 0 && !is_present) return;
-  varint(tag(field, FieldType::varint));
-  varint(value);
+  const std::uint64_t head = tag(field, FieldType::varint);
+  size_ += varint_size(head) + varint_size(value);
+  if (out_ != nullptr) put_field(*out_, head, value);
 }
 
 void FieldWriter::octets(int field, BytesView octets, bool is_present) {
   if (octets.empty() && !is_present) return;
-  begin_message(field, octets.size());
-  size_ += octets.size();
-  if (out_ != nullptr) out_->append(octets);
+  const std::uint64_t head = tag(field, FieldType::octets);
+  size_ += varint_size(head) + varint_size(octets.size()) + octets.size();
+  if (out_ != nullptr) put_octets(*out_, head, octets);
 }
 
 void FieldWriter::begin_message(int field, std::size_t size) {
-  varint(tag(field, FieldType::octets));
-  varint(size);
+  const std::uint64_t head = tag(field, FieldType::octets);
+  size_ += varint_size(head) + varint_size(size);
+  if (out_ != nullptr) put_field(*out_, head, size);
 }
 
 std::optional<std::uint64_t> take_varint(BytesView& rest) {

@@ -56,10 +56,22 @@ std::optional<std::int64_t> wall_ms_of(const CivilTime& time) {
 std::string http_date(std::int64_t wall_ms) {
   const CivilTime time = civil_time(wall_ms);
   const std::int64_t day = wall_ms >= 0 ? wall_ms / 86'400'000 : (wall_ms + 1) / 86'400'000 - 1;
-  return fmt::format("{}, {:02} {} {:04} {:02}:{:02}:{:02} GMT",
-                     kDayNames[static_cast<std::size_t>((day % 7 + 7) % 7)], time.day,
-                     kMonthNames[static_cast<std::size_t>(time.month - 1)], time.year, time.hour,
-                     time.minute, time.second);
+  // Filled in by hand: every GET of an object has a date, and fmt took a tenth of its instructions.
+  std::string text = "Www, 00 Mmm 0000 00:00:00 GMT";
+  const auto put_two_digits = [&](std::size_t at, int number) {
+    text[at] = static_cast<char>('0' + number / 10 % 10);
+    text[at + 1] = static_cast<char>('0' + number % 10);
+  };
+  kDayNames[static_cast<std::size_t>((day % 7 + 7) % 7)].copy(&text[0], 3);
+  put_two_digits(5, time.day);
+  kMonthNames[static_cast<std::size_t>(time.month - 1)].copy(&text[8], 3);
+  put_two_digits(12, time.year / 100);
+  put_two_digits(14, time.year);
+  put_two_digits(17, time.hour);
+  put_two_digits(20, time.minute);
+  put_two_digits(23, time.second);
+  if (time.year < 0 || time.year > 9999) text.replace(12, 4, fmt::format("{:04}", time.year));
+  return text;
 }
 
 namespace {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
 #include <iterator>
@@ -337,17 +338,21 @@ namespace {
 
 // A value that came from a client (stored metadata, response-* overrides) must not end its line.
 void append_field(std::string& out, std::string_view name, std::string_view value) {
-  const auto may_not_be = [](char c) {
-    return (static_cast<unsigned char>(c) < 0x20 && c != '\t') || c == 0x7f;
-  };
-  out += name;
-  out += ": ";
-  out += value;
-  if (std::any_of(value.begin(), value.end(), may_not_be)) {
-    std::replace_if(out.end() - static_cast<std::ptrdiff_t>(value.size()), out.end(), may_not_be,
-                    ' ');
-  }
-  out += "\r\n";
+  static constexpr auto kWritten = [] {
+    std::array<char, 256> written{};
+    for (std::size_t c = 0; c < written.size(); ++c) {
+      written[c] = (c < 0x20 && c != '\t') || c == 0x7f ? ' ' : static_cast<char>(c);
+    }
+    return written;
+  }();
+  const std::size_t begin = out.size();
+  out.resize(begin + name.size() + value.size() + 4);
+  char* next = std::copy(name.begin(), name.end(), &out[begin]);
+  *next++ = ':';
+  *next++ = ' ';
+  for (const char c : value) *next++ = kWritten[static_cast<unsigned char>(c)];
+  *next++ = '\r';
+  *next = '\n';
 }
 
 }  // namespace

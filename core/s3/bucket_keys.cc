@@ -52,19 +52,30 @@ std::optional<std::uint64_t> read_place(BytesView octets) {
   return kPlaceMax - newest_first;
 }
 
-// spread kind bucket "/"
-Bytes key_of(std::string_view kind, std::string_view bucket) {
-  CHECK(bucket.find('/') == std::string_view::npos);
-  Bytes key = kv::spread(bucket);
-  key += kind;
-  key += bucket;
-  key += '/';
+// The bucket's spread and these parts. Each request builds several keys, so this allocates once.
+Bytes spread_key(std::string_view bucket, std::initializer_list<BytesView> parts) {
+  const Bytes spread = kv::spread(bucket);
+  std::size_t size = spread.size();
+  for (const BytesView part : parts) size += part.size();
+  Bytes key(size, '\0');
+  char* next = std::copy(spread.begin(), spread.end(), key.data());
+  for (const BytesView part : parts) next = std::copy(part.begin(), part.end(), next);
   return key;
+}
+
+// spread kind bucket "/" rest
+Bytes key_with(std::string_view kind, std::string_view bucket, BytesView rest) {
+  CHECK(bucket.find('/') == std::string_view::npos);
+  return spread_key(bucket, {kind, bucket, "/", rest});
+}
+
+Bytes key_of(std::string_view kind, std::string_view bucket) {
+  return key_with(kind, bucket, {});
 }
 
 Bytes key_of(std::string_view kind, std::string_view bucket, BytesView id) {
   CHECK(id.size() == kIdBytes);
-  return key_of(kind, bucket) + Bytes(id);
+  return key_with(kind, bucket, id);
 }
 
 }  // namespace
@@ -95,15 +106,15 @@ std::string bucket_of_entry(BytesView key) {
 }
 
 Bytes bucket_record_key(std::string_view bucket) {
-  return kv::spread(bucket) + Bytes(kBucket) + Bytes(bucket);
+  return spread_key(bucket, {kBucket, bucket});
 }
 
 Bytes policy_record_key(std::string_view bucket) {
-  return key_of(kBucket, bucket) + "policy";
+  return key_with(kBucket, bucket, "policy");
 }
 
 Bytes denial_mark_key(std::string_view bucket) {
-  return key_of(kBucket, bucket) + "denials";
+  return key_with(kBucket, bucket, "denials");
 }
 
 std::string bucket_of_record(BytesView key) {
@@ -118,7 +129,7 @@ Bytes object_record_prefix(std::string_view bucket) {
 }
 
 Bytes object_record_key(std::string_view bucket, std::string_view object) {
-  return object_record_prefix(bucket) + Bytes(object);
+  return key_with(kObjects, bucket, object);
 }
 
 kv::KeyRange object_records(std::string_view bucket, std::string_view prefix) {
@@ -193,15 +204,15 @@ kv::KeyRange all_part_records(std::string_view bucket) {
 }
 
 Bytes versioning_record_key(std::string_view bucket) {
-  return kv::spread(bucket) + Bytes(kVersioning) + Bytes(bucket);
+  return spread_key(bucket, {kVersioning, bucket});
 }
 
 Bytes lifecycle_record_key(std::string_view bucket) {
-  return kv::spread(bucket) + Bytes(kLifecycle) + Bytes(bucket);
+  return spread_key(bucket, {kLifecycle, bucket});
 }
 
 Bytes expiry_record_key(std::string_view bucket) {
-  return kv::spread(bucket) + Bytes(kExpiry) + Bytes(bucket);
+  return spread_key(bucket, {kExpiry, bucket});
 }
 
 Bytes place_key_prefix(std::string_view bucket) {

@@ -148,11 +148,14 @@ Outcome<HttpHeaders> kept_headers(const HttpHeaders& sent) {
   HttpHeaders kept;
   std::size_t metadata_bytes = 0;
   for (const auto& [name, value] : sent) {
+    constexpr std::string_view kMetadata = "x-amz-meta-";
+    const std::string_view sent_name = name;
+    const bool is_metadata = equal_without_case(sent_name.substr(0, kMetadata.size()), kMetadata);
+    const auto is_named = [&](std::string_view kept_name) {
+      return kept_name.size() == sent_name.size() && equal_without_case(sent_name, kept_name);
+    };
+    if (!is_metadata && std::ranges::none_of(kKeptHeaders, is_named)) continue;
     std::string lower = to_lower(name);
-    const bool is_metadata = lower.starts_with("x-amz-meta-");
-    const bool is_kept = is_metadata || std::find(kKeptHeaders.begin(), kKeptHeaders.end(),
-                                                  lower) != kKeptHeaders.end();
-    if (!is_kept) continue;
     if (is_metadata) metadata_bytes += name.size() + value.size();
     if (lower == "x-amz-storage-class" && value == "STANDARD") continue;
     std::string kept_value = lower == "content-encoding" ? without_aws_chunked(value) : value;
@@ -215,7 +218,8 @@ Outcome<std::optional<std::size_t>> commit_object(const Context& context, const 
                                                   ObjectRecord& record, kv::Batch batch,
                                                   const VersionNote& note) {
   const auto& [bucket, key, operation, parameters] = call.request;
-  std::vector<kv::Condition> conditions = {bucket_exists(bucket)};
+  std::vector<kv::Condition> conditions;
+  conditions.push_back(bucket_exists(bucket));
   if (condition.condition) conditions.push_back(*condition.condition);
   const std::size_t own = conditions.size();
   std::move(batch.conditions.begin(), batch.conditions.end(), std::back_inserter(conditions));
@@ -225,13 +229,16 @@ Outcome<std::optional<std::size_t>> commit_object(const Context& context, const 
   const std::optional<ObjectLock> asked_lock = std::exchange(record.lock, {});
   for (int attempt = 0; attempt < kCommitAttemptsMax; ++attempt) {
     const auto look = attempt > 0 || asked_lock ? KeyVersions::read : KeyVersions::guess;
-    TRY(const KeyVersions versions, look(context, call.deadline(), bucket, key));
+    TRY(const KeyVersions& versions, look(context, call.deadline(), bucket, key));
     record.lock = asked_lock;
     TRY(lock_new_version(context, call.deadline(), versions.settings(), record.lock));
     record.head.write = write;
     TRY(record.head.modified_ms, date_in_bucket(context, call.deadline(), bucket));
     KeyChange change = versions.put(record);
-    kv::Batch whole{.conditions = batch.conditions, .mutations = std::move(batch.mutations)};
+    kv::Batch whole{.mutations = std::move(batch.mutations)};
+    // UndeniedStore adds one more.
+    whole.conditions.reserve(batch.conditions.size() + change.conditions.size() + 1);
+    whole.conditions = batch.conditions;
     const std::size_t others = whole.mutations.size();
     std::move(change.conditions.begin(), change.conditions.end(),
               std::back_inserter(whole.conditions));
@@ -276,7 +283,7 @@ Answer Objects::put(const Call& call, CheckedSource& source) {
   TRY(record.acl, acl_of_upload(context_, call));
   TRY(const WriteCondition condition, write_condition(context_, call));
   if (is_large(call)) TRY(context_.store.find_bucket(bucket, call.deadline()));
-  TRY(StoredBody body, store_body(context_, call, {.bucket = bucket, .key = key}, source));
+  TRY(StoredBody&& body, store_body(context_, call, {.bucket = bucket, .key = key}, source));
   record.head = {
       .modified_ms = context_.clock.wall_ms(), .size = body.size, .etag = to_hex(source.md5())};
   set_checksums(record, source.checksums());
@@ -292,7 +299,7 @@ Answer Objects::put(const Call& call, CheckedSource& source) {
 }
 
 Answer Objects::get(const Call& call) {
-  TRY(FoundVersion found, find_version(context_, call));
+  TRY(FoundVersion&& found, find_version(context_, call));
   ObjectRecord& record = found.record;
   const std::string etag = record.head.quoted_etag();
   HttpResponse response{

@@ -214,12 +214,11 @@ Result<void> take_part(BytesView& rest, T& part) {
   return {};
 }
 
-Result<ObjectHead> take_head(BytesView& rest) {
-  ObjectHead head;
+Result<void> take_head(BytesView& rest, ObjectHead& head) {
   TRY(take_version(rest, "object"));
   TRY(take_part(rest, head));
   if (head.storage_class.empty()) head.storage_class = "STANDARD";
-  return head;
+  return {};
 }
 
 }  // namespace
@@ -281,7 +280,9 @@ Result<BucketEntry> BucketEntry::decode(BytesView bytes) {
 }
 
 Result<ObjectHead> ObjectHead::decode(BytesView beginning) {
-  return take_head(beginning);
+  ObjectHead head;
+  TRY(take_head(beginning, head));
+  return head;
 }
 
 Bytes ObjectHead::encode() const {
@@ -301,7 +302,10 @@ ObjectHead ObjectRecord::whole_head() const {
 Bytes ObjectRecord::encode() const {
   char version = kVersion;
   for (const Piece& piece : pieces) version = std::max(version, version_for(piece));
-  Bytes bytes(1, version);
+  constexpr std::size_t kUsualPartsBytes = 128;
+  Bytes bytes;
+  bytes.reserve(kUsualPartsBytes + body.size());
+  bytes += version;
   append_part(bytes, whole_head());
   CHECK(bytes.size() <= ObjectHead::kBytesMax);
   append_part(bytes, *this);
@@ -311,7 +315,7 @@ Bytes ObjectRecord::encode() const {
 
 Result<ObjectRecord> ObjectRecord::decode(BytesView bytes) {
   ObjectRecord record;
-  TRY(record.head, take_head(bytes));
+  TRY(take_head(bytes, record.head));
   TRY(take_part(bytes, record));
   record.body = bytes;
   return record;

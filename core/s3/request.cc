@@ -2,6 +2,7 @@
 #include "core/s3/request.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <span>
 
@@ -196,13 +197,22 @@ constexpr SettingRule kSelectors[] = {
 constexpr std::string_view kFirstList[] = {"1"};
 constexpr SettingRule kBucketSelectors[] = {{"list-type", kFirstList}, {"session"}};
 
+// Most requests have no parameters, and only these few rules can match them.
+constexpr auto kPlainRules = [] {
+  constexpr auto is_plain = [](const Rule& rule) { return rule.parameter.empty(); };
+  std::array<Rule, std::ranges::count_if(kRules, is_plain)> plain{};
+  std::ranges::copy_if(kRules, plain.begin(), is_plain);
+  return plain;
+}();
+
 // The rule, or nullptr if the method is none for the resource. A resource that takes the method
 // with parameters only refuses it without.
 const Rule* find_rule(std::string_view method, const Request& request) {
   const Level level = request.bucket.empty() ? Level::service
                       : request.key.empty()  ? Level::bucket
                                              : Level::object;
-  for (const Rule& rule : kRules) {
+  const auto rules = request.parameters.empty() ? std::span<const Rule>(kPlainRules) : kRules;
+  for (const Rule& rule : rules) {
     if (rule.level != level || rule.method != method) continue;
     if (rule.parameter.empty()) return &rule;
     const std::string* const given = request.parameter(rule.parameter);

@@ -183,7 +183,7 @@ Answer S3Adapter::dispatch(const HttpRequest& sent, const std::string& id,
   TRY(std::vector<QueryParameter> parameters, parameters_of(sent));
   TRY(const std::optional<HttpRequest> unhoisted, with_headers_of_query(sent, parameters));
   const HttpRequest& http = unhoisted ? *unhoisted : sent;
-  TRY(const Request request, parse_s3_request(http, std::move(parameters), options_.domains));
+  TRY(const Request& request, parse_s3_request(http, std::move(parameters), options_.domains));
   if (request.operation == Operation::preflight) {
     return cors_.preflight(Call{http, request, id, clock_, deadline});
   }
@@ -192,7 +192,7 @@ Answer S3Adapter::dispatch(const HttpRequest& sent, const std::string& id,
     return post_object(context_, Call{http, request, id, clock_, deadline},
                        callers_ ? &*callers_ : nullptr);
   }
-  TRY(const access::SignedRequest signed_request, authenticate(sent, request, deadline));
+  TRY(const access::SignedRequest& signed_request, authenticate(sent, request, deadline));
   const auto& [authentication, who] = signed_request;
   TRY(check_supported(http, request));
   TRY(check_encryption(options_, http.headers, request));

@@ -85,26 +85,32 @@ Refusal is_a_marker(const ObjectHead& head) {
            {"x-amz-version-id", VersionId::of(head).text()}}};
 }
 
-// Nothing if an object came to be there meanwhile.
-Outcome<std::optional<FoundVersion>> find_once(const Context& context, Deadline deadline,
-                                               const std::string& bucket, const std::string& key,
-                                               const std::optional<VersionId>& id) {
-  std::vector<Bytes> keys = {bucket_record_key(bucket), object_record_key(bucket, key)};
-  if (id) keys.push_back(version_record_key(bucket, key, id->write));
-  TRY(auto found, context.store.get(keys, deadline));
+// Fills `version` in place, as a record is costly to move. Returns false if an object came to be
+// there meanwhile.
+Outcome<bool> find_once(const Context& context, Deadline deadline, const std::string& bucket,
+                        const std::string& key, const std::optional<VersionId>& id,
+                        FoundVersion& version) {
+  const auto row = [&](std::size_t i) {
+    return i == 1 ? object_record_key(bucket, key) : version_record_key(bucket, key, id->write);
+  };
+  std::vector<Bytes> keys;
+  keys.reserve(4);  // UndeniedStore adds one.
+  keys.push_back(bucket_record_key(bucket));
+  keys.push_back(row(1));
+  if (id) keys.push_back(row(2));
+  TRY(auto found, context.store.get(std::move(keys), deadline));
   if (!found[0]) return Refusal{error::no_such_bucket};
-  FoundVersion version{.record = {},
-                       .bucket_has_versions = BucketRecord::has_versions_in(found[0]->value),
-                       .bucket_has_rules = BucketRecord::has_rules_in(found[0]->value)};
-  for (std::size_t i = 1; i < keys.size(); ++i) {
+  version.bucket_has_versions = BucketRecord::has_versions_in(found[0]->value);
+  version.bucket_has_rules = BucketRecord::has_rules_in(found[0]->value);
+  for (std::size_t i = 1; i < found.size(); ++i) {
     if (!found[i]) continue;
     TRY(version.record, decode_record<ObjectRecord>(found[i]->value));
     const ObjectHead& head = version.record.head;
     if (id && head.write != id->write) continue;
     if (head.is_marker) return is_a_marker(head);
     version.row_version = found[i]->version;
-    version.row = std::move(keys[i]);
-    return std::optional(std::move(version));
+    version.row = row(i);
+    return true;
   }
   const bool is_plain = !version.bucket_has_versions && (!id || id->write.empty());
   if (id && !is_plain) return Refusal{error::no_such_version};
@@ -112,7 +118,7 @@ Outcome<std::optional<FoundVersion>> find_once(const Context& context, Deadline 
   TRY(const auto newest, first_place(context, deadline, places_of(bucket, key)));
   if (!newest) return Refusal{error::no_such_key};
   if (newest->is_marker) return is_below_a_marker(*newest);
-  return std::optional<FoundVersion>();
+  return false;
 }
 
 }  // namespace
@@ -121,9 +127,10 @@ Outcome<FoundVersion> find_version(const Context& context, Deadline deadline,
                                    const std::string& bucket, const std::string& key,
                                    const std::optional<VersionId>& id) {
   if (!is_valid_bucket_name(bucket)) return Refusal{error::invalid_bucket_name};
+  FoundVersion version;
   for (int attempt = 0; attempt < kKeyAttemptsMax; ++attempt) {
-    TRY(std::optional<FoundVersion> found, find_once(context, deadline, bucket, key, id));
-    if (found) return *std::move(found);
+    TRY(const bool is_found, find_once(context, deadline, bucket, key, id, version));
+    if (is_found) return version;
   }
   return Refusal{error::slow_down};
 }

@@ -30,7 +30,11 @@ const std::optional<VersionedValue>* StoreRows::find_unsaved(BytesView key) cons
 
 Result<std::optional<VersionedValue>> StoreRows::get(BytesView key) {
   if (const auto* const unsaved = find_unsaved(key)) return *unsaved;
+  // Some rows are looked for with every request and are seldom there, such as a bucket's denials.
+  const auto* const known = reader_.versions_.find(store_, key);
+  if (known != nullptr && !*known) return std::optional<VersionedValue>();
   TRY(auto row, find_saved(key));
+  if (!row) reader_.versions_.remember(store_, key, std::nullopt);
   return row ? std::optional(std::move(row->value)) : std::nullopt;
 }
 
