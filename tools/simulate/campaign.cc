@@ -139,21 +139,23 @@ class Campaign {
 
   bool is_terminal() const { return options_.progress && isatty(STDERR_FILENO) == 1; }
 
+  // A terminal has one line that is rewritten. A log gets a new line every two minutes.
   void show_progress() {
-    if (!is_terminal()) return;
+    if (!options_.progress) return;
     const std::int64_t elapsed_ns = since_ns(start_);
-    if (elapsed_ns - last_shown_ns_ < 200'000'000) return;
+    const bool rewrites = is_terminal();
+    if (elapsed_ns - last_shown_ns_ < (rewrites ? 200'000'000 : 120'000'000'000)) return;
     last_shown_ns_ = elapsed_ns;
     const double per_second =
         static_cast<double>(jobs_done_) * 1e9 / static_cast<double>(elapsed_ns);
-    std::string line = fmt::format("\r\033[K{} seeds, {:.1f} a second", jobs_done_, per_second);
+    std::string line = fmt::format("{} seeds, {:.1f} a second", jobs_done_, per_second);
     if (jobs_expected_ > 0 && per_second > 0) {
       const std::uint64_t filled = 30 * jobs_done_ / jobs_expected_;
       line += fmt::format(" [{:<30}] {} s left", std::string(filled, '#'),
                           static_cast<std::uint64_t>(
                               static_cast<double>(jobs_expected_ - jobs_done_) / per_second));
     }
-    std::fputs(line.c_str(), stderr);
+    std::fputs((rewrites ? "\r\033[K" + line : line + "\n").c_str(), stderr);
   }
 
   const CampaignOptions& options_;
