@@ -64,18 +64,13 @@ void Raft::note_removal(LogIndex committed, Instant now) {
   after_input(now);
 }
 
+// Entries after the commit index stay. The group may have committed them with this node's help, and
+// a member that lags may still ask this node for its vote: without them it would grant that (§5.4).
 bool Raft::forget_if_removed() {
   if (role_ != Role::follower || needs_snapshot_ || !is_removed()) return false;
   if (handed_out_index_ == LogIndex() || handed_out_index_ < commit_index_) return false;
   SOMETIMES(marks_, "raft: log of a group forgotten after a removal");
-  const LogStart last{.index = handed_out_index_, .term = log_.term_at(handed_out_index_)};
-  forget_configurations_from(last.index.next());
-  if (!configurations_.empty()) base_configuration_ = std::move(configurations_.back());
-  configurations_.clear();
-  if (last.index > log_.start().index) {
-    log_.restart(last);
-    restart_to_write_ = last;
-  }
+  compact(handed_out_index_);
   needs_snapshot_ = true;
   check_invariants();
   return true;

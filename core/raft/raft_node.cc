@@ -135,7 +135,11 @@ void RaftNode::attend(Group& group) {
   if (group.core.next_deadline() <= now) group.core.tick(now);
   const bool may_apply = to_apply_bytes_ < kToApplyBytesMax;
   if (group.core.has_ready(may_apply)) carry_out(group, group.core.take_ready(may_apply));
+  const LogIndex log_start = group.core.log_start().index;
   if (group.core.forget_if_removed()) {
+    if (group.core.log_start().index > log_start) {
+      persistence_.compact(group.id, group.core.log_start());
+    }
     to_apply_.push_back({&group, RemoveState{}});
     to_apply_changed_.notify_one();
   }

@@ -91,8 +91,6 @@ void RaftChecks::on_append_reply(NodeId from, NodeId to, GroupId id,
   Member& member = members_[{from, id}];
   // A reply that waited for its connection may be about a log that a newer term has cut since.
   if (member.durable.current_term > reply.term) return;
-  // Or it is about entries that the node had, and dropped when it was removed.
-  if (reply.term == member.dropped.term && reply.match_index <= member.dropped.index) return;
   if (member.durable.current_term < reply.term) {
     report_.fail("durable promise", "term",
                  fmt::format("{} acknowledged an append of term {} of {} although its disk knows "
@@ -222,9 +220,6 @@ void RaftChecks::on_durable_start(NodeId node, GroupId id, const raft::LogStart&
   quorums_.on_durable_start(node, id, start, is_restart);
   Member& member = members_[{node, id}];
   if (start.index < member.durable_start.index) return;  // Read again after a loss of power.
-  if (is_restart && start.index < member.durable_last() && !quorums_.is_member(node, id)) {
-    member.dropped = {member.durable_last(), member.durable.current_term};
-  }
   if (is_restart || start.index >= member.durable_last()) {
     member.durable_terms.clear();
   } else {
@@ -234,9 +229,6 @@ void RaftChecks::on_durable_start(NodeId node, GroupId id, const raft::LogStart&
                                member.durable_terms.begin() + forgotten);
   }
   member.durable_start = start;
-  // Who was removed may forget what it has acknowledged: what was committed with its help was
-  // committed again with the configuration that leaves it out.
-  if (is_restart && !quorums_.is_member(node, id)) member.acknowledged = {};
 }
 
 bool RaftChecks::is_held_by_quorum(GroupId id, const raft::LogStart& last) const {

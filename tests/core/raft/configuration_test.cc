@@ -357,6 +357,20 @@ TEST_F(ConfigurationTest, ANodeForgetsTheGroupWhenItsRemovalIsCommitted) {
   EXPECT_TRUE(last_to<AppendEntriesReply>(kN2).needs_snapshot);
 }
 
+TEST_F(ConfigurationTest, ARemovedNodeStillRefusesItsVoteToALogThatLacksWhatItAcknowledged) {
+  start(3, {1});
+  step(kN2, append_of(2, 1, 1, {2, 2}, 2));  // It never hears that entry 3 is committed, too.
+  timeout();
+  step(kN2, RequestVoteReply{.term = Term(2), .vote_granted = false, .pre_vote = true,
+                             .removed_by = LogIndex(5)});
+  EXPECT_TRUE(raft().forget_if_removed());
+  EXPECT_EQ(raft().log_start().index, LogIndex(2));
+  step(kN3, RequestVote{.term = Term(3), .last_log_index = LogIndex(2), .last_log_term = Term(2)});
+  EXPECT_FALSE(last_to<RequestVoteReply>(kN3).vote_granted);
+  step(kN3, RequestVote{.term = Term(4), .last_log_index = LogIndex(3), .last_log_term = Term(2)});
+  EXPECT_TRUE(last_to<RequestVoteReply>(kN3).vote_granted);
+}
+
 TEST_F(ConfigurationTest, AnEarlierConfigurationSaysNothingAboutTheNodeOfToday) {
   start(3, {1});
   AppendEntries both = append_configuration(2, 1, 1, configuration_of({kN2, kN3}));
