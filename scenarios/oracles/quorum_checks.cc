@@ -49,12 +49,6 @@ const raft::Configuration& QuorumChecks::configuration_at(const Group& group,
   return after == group.applied.begin() ? founders_ : std::prev(after)->second;
 }
 
-bool QuorumChecks::is_member(NodeId node, GroupId id) const {
-  const auto group = groups_.find(id);
-  if (group == groups_.end()) return founders_.find(node) != nullptr;
-  return configuration_at(group->second, group->second.last_applied).find(node) != nullptr;
-}
-
 // §6: "a server always uses the latest configuration in its log, regardless of whether the entry is
 // committed".
 const raft::Configuration& QuorumChecks::in_force(const Group& group,

@@ -50,9 +50,6 @@ class QuorumChecks {
   // Whatever waits for more evidence is judged by what there is.
   void finish();
 
-  // Whether the node belongs to the group, by all that was applied.
-  bool is_member(NodeId node, GroupId group) const;
-
   // Whether these nodes are a quorum of some configuration that the group has had.
   bool could_decide(GroupId group, const std::set<NodeId>& nodes) const;
 

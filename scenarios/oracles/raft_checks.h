@@ -158,8 +158,6 @@ class RaftChecks {
     // The furthest that it has acknowledged in a term: within that term it keeps that.
     raft::Term acknowledged_in;
     raft::LogIndex acknowledged;
-    // The end of the log that it dropped when it was removed, and its term at that time.
-    raft::LogStart dropped;
     raft::LogStart durable_start;           // The durable log: where it begins,
     std::vector<raft::Term> durable_terms;  // and the terms of its entries.
     raft::LogIndex last_applied;
