@@ -35,7 +35,9 @@ Outcome call_mmap(Thread& thread, const Arguments& call) {
       {call[0], call[1], call[2], call[3], static_cast<std::uint64_t>(real), call[5]});
   CHECK(call_in_program(thread, SYS_close, {static_cast<std::uint64_t>(real)}) == 0);
   if (mapped > 0 && (call[2] & PROT_EXEC) != 0) {
-    prepare_code(thread, static_cast<std::uint64_t>(mapped), call[1]);
+    FileRange range = {.offset = call[5], .size = call[1]};
+    const bool is_known = host != nullptr && fstat(host->descriptor(), &range.file) == 0;
+    prepare_code(thread, static_cast<std::uint64_t>(mapped), call[1], is_known ? &range : nullptr);
   }
   return mapped;
 }

@@ -29,22 +29,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr std::string_view kRdtsc = "\x0f\x31"sv;
-constexpr std::string_view kRdtscp = "\x0f\x01\xf9"sv;
 constexpr std::string_view kTrap = "\x0f\x0b"sv;  // ud2
-
-// Two bytes alone are often part of another instruction, so these are looked for with what
-// compilers put before or after them.
-struct Pattern {
-  std::string_view octets;
-  std::size_t offset;  // Where the instruction is in them.
-};
-constexpr Pattern kPatterns[] = {
-    {"\x0f\x01\xf9\x48\xc1\xe2\x20"sv, 0},  // rdtscp; shl $32, %rdx
-    {"\x0f\xae\xe8\x0f\x31"sv, 3},          // lfence; rdtsc
-    {"\x0f\xae\xf0\x0f\x31"sv, 3},          // mfence; rdtsc
-    {"\x0f\x31\x48\xc1\xe2\x20"sv, 0},      // rdtsc; shl $32, %rdx
-};
 
 // Where the shared object has its syscall instruction.
 std::uint64_t system_call_address() {
@@ -123,24 +108,26 @@ void prepare_program(Thread& thread) {
   prepare_auxiliary_vector(thread.tracee());
   for (const Region& region : regions_of(thread)) {
     const bool is_ours = region.begin == kVdsoAddress;
-    if (region.is_code && region.file.starts_with('/') && !is_ours) {
-      prepare_code(thread, region.begin, region.end - region.begin);
-    }
+    if (!region.is_code || !region.file.starts_with('/') || is_ours) continue;
+    FileRange range = {.offset = region.offset, .size = region.end - region.begin};
+    const bool is_there = stat(region.file.c_str(), &range.file) == 0;
+    prepare_code(thread, region.begin, range.size, is_there ? &range : nullptr);
   }
 }
 
-void prepare_code(Thread& thread, std::uint64_t begin, std::uint64_t size) {
+void prepare_code(Thread& thread, std::uint64_t begin, std::uint64_t size,
+                  const FileRange* source) {
   CHECK(begin % kPageBytes == 0);
-  std::string code(size, '\0');
-  if (!thread.tracee().read(begin, code)) return;
-  for (const Pattern& pattern : kPatterns) {
-    for (std::size_t at = code.find(pattern.octets); at != std::string::npos;
-         at = code.find(pattern.octets, at + 1)) {
-      const std::size_t instruction = at + pattern.offset;
-      const bool is_long = std::string_view(code).substr(instruction).starts_with(kRdtscp);
-      thread.process.replaced[begin + instruction] = is_long ? kRdtscp.size() : kRdtsc.size();
-      thread.tracee().change_code(begin + instruction, kTrap);
-    }
+  const auto read = [&] {
+    std::string code(size, '\0');
+    if (!thread.tracee().read(begin, code)) code.clear();
+    return code;
+  };
+  const std::vector<TimeInstruction> found =
+      source != nullptr ? find_time_instructions(*source, read) : find_time_instructions(read());
+  for (const TimeInstruction& instruction : found) {
+    thread.process.replaced[begin + instruction.offset] = instruction.size;
+    thread.tracee().change_code(begin + instruction.offset, kTrap);
   }
 }
 
@@ -156,9 +143,7 @@ bool emulate_instruction(Thread& thread) {
   } else {
     std::array<char, 3> code = {};
     if (!tracee.read(registers.rip, code)) return false;
-    const std::string_view octets(code.data(), code.size());
-    if (octets.starts_with(kRdtsc)) size = kRdtsc.size();
-    if (octets.starts_with(kRdtscp)) size = kRdtscp.size();
+    size = size_of_time_instruction({code.data(), code.size()});
   }
   if (size == 0) return false;
   Clocks& clocks = thread.process.kernel.clocks;
@@ -167,7 +152,8 @@ bool emulate_instruction(Thread& thread) {
   const auto ticks = static_cast<std::uint64_t>(clocks.now().ns * kTicksPerNs);
   registers.rax = ticks & 0xffffffff;
   registers.rdx = ticks >> 32;
-  if (size == kRdtscp.size()) registers.rcx = 0;
+  constexpr std::size_t kRdtscpBytes = 3;
+  if (size == kRdtscpBytes) registers.rcx = 0;  // rdtscp also returns the number of the processor.
   registers.rip += size;
   tracee.set_registers(registers);
   return true;

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "sim/linux/thread.h"
+#include "sim/linux/time_instructions.h"
 
 namespace keelson::packaged {
 
@@ -16,7 +17,8 @@ namespace keelson::packaged {
 void prepare_program(Thread& thread);
 
 // Code of a file was mapped there: replaces the instructions that read the processor's time.
-void prepare_code(Thread& thread, std::uint64_t begin, std::uint64_t size);
+// `source` is null if the file is not one of this computer.
+void prepare_code(Thread& thread, std::uint64_t begin, std::uint64_t size, const FileRange* source);
 
 // Does the work of an instruction that trapped. False: the signal is the program's own.
 bool emulate_instruction(Thread& thread);

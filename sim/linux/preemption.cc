@@ -55,9 +55,11 @@ void Preemption::after_call() {
   const Meaning meaning = meaning_of(choice);
   Tracee& tracee = thread_.tracee();
   std::uint64_t steps = 0;
-  Debugger* const debugger = Debugger::present();
-  const auto step = [&] { return debugger != nullptr ? debugger->step(thread_) : tracee.step(); };
-  while (steps < meaning.instructions && step()) ++steps;
+  if (Debugger* const debugger = Debugger::present()) {
+    while (steps < meaning.instructions && debugger->step(thread_)) ++steps;
+  } else {
+    steps = tracee.step(meaning.instructions);
+  }
   if (tracee.has_ended()) return;
   kernel.machine.world().ledger().injected("thread.preempt");
   kernel.env.log.event("preemption",

@@ -276,10 +276,20 @@ void Tracee::change_code(std::uint64_t address, BytesView octets) const {
 }
 
 bool Tracee::step() {
+  return step(1) == 1;
+}
+
+std::uint64_t Tracee::step(std::uint64_t instructions) {
+  std::uint64_t done = 0;
+  while (done < instructions && step_once()) ++done;
+  if (!has_ended_) load_registers();
+  return done;
+}
+
+bool Tracee::step_once() {
   is_at_call_ = false;
   const int status = resume_and_wait(PTRACE_SINGLESTEP);
   if (has_ended_) return false;
-  load_registers();
   siginfo_t about = {};
   const bool is_trap =
       is_stopped_by(status, SIGTRAP) && ptrace(PTRACE_GETSIGINFO, id_, nullptr, &about) == 0;

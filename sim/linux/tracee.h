@@ -83,6 +83,8 @@ class Tracee {
 
   // One instruction. False: it stopped for something else, which the next run() tells.
   bool step();
+  // Up to so many instructions. Returns how many it executed.
+  std::uint64_t step(std::uint64_t instructions);
   // A step has found a stop that the next run() tells. Until then the thread cannot take a signal.
   bool has_more_to_tell() const { return kept_status_ != 0; }
   // That stop is for an instruction that traps into a debugger.
@@ -101,6 +103,7 @@ class Tracee {
   int execute_to_stop();
   // Runs on to the end of the call at whose beginning it is.
   void finish_call();
+  bool step_once();  // Does not load the registers.
   void load_registers();
 
   const pid_t id_;

@@ -32,6 +32,8 @@ ALLOWED = [
             "names of loaded copies: the dynamic linker keeps those of all runs"),
     Allowed("mutable_static", "sim/posix/refusals.cc", "all", "what a function of the program stands for, as long as it is loaded"),
     Allowed("mutable_static", "sim/linux/one_core.cc", "claim", "the core that a process runs on, which changes nothing in a run"),
+    Allowed("mutable_static", "sim/linux/time_instructions.cc", "searched",
+            "a cache of what files of this computer contain, which changes nothing in a run"),
     Allowed("mutable_static", "sim/linux/watch.cc", "state", "what a signal's handler can reach"),
     Allowed("mutable_static", "sim/linux/debugger.cc", "present_debugger",
             "who stops a run stands outside of the scenario that starts its programs"),

@@ -1,0 +1,38 @@
+// Finds the instructions in a program's code that read the processor's time: rdtsc and rdtscp.
+#pragma once
+
+#include <sys/stat.h>
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace keelson::packaged {
+
+struct TimeInstruction {
+  std::uint64_t offset = 0;
+  std::size_t size = 0;
+  bool operator==(const TimeInstruction&) const = default;
+};
+
+// The size of the instruction that `code` begins with, or 0 if that does not read the time.
+std::size_t size_of_time_instruction(std::string_view code);
+
+// Finds only the forms that compilers emit: two bytes alone are often part of another instruction.
+std::vector<TimeInstruction> find_time_instructions(std::string_view code);
+
+// A range of a file on this computer.
+struct FileRange {
+  struct stat file = {};
+  std::uint64_t offset = 0;
+  std::uint64_t size = 0;
+};
+
+// The same for code from a file. `read` is called only the first time, or if the file has changed:
+// a storm starts a program many times, and a search of its libraries takes longer than the start.
+std::vector<TimeInstruction> find_time_instructions(const FileRange& range,
+                                                    const std::function<std::string()>& read);
+
+}  // namespace keelson::packaged
