@@ -3,6 +3,7 @@
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
+#include <openssl/md5.h>
 #include <zlib.h>
 
 #include <algorithm>
@@ -39,7 +40,7 @@ namespace {
 template <const char* name>
 class EvpDigest : public RunningDigest {
  public:
-  // EVP_md5() names an algorithm that OpenSSL 3 then looks up at each use, which takes longer than
+  // EVP_sha1() names an algorithm that OpenSSL 3 then looks up at each use, which takes longer than
   // digesting a small object. Looked up once, it stays for the life of the process.
   EvpDigest() : context_(EVP_MD_CTX_new()) {
     use_openssl_without_configuration();
@@ -72,6 +73,29 @@ class EvpDigest : public RunningDigest {
   EVP_MD_CTX* const context_;
   bool is_taken_ = false;
 };
+
+// Each object needs an MD5 for its ETag. OpenSSL 3 deprecates these calls, but making and freeing
+// an EVP context takes longer than the digest of a small object.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+class Md5Digest : public RunningDigest {
+ public:
+  Md5Digest() { CHECK(MD5_Init(&context_) == 1); }
+
+  void put(BytesView octets) override {
+    CHECK(MD5_Update(&context_, octets.data(), octets.size()) == 1);
+  }
+  Bytes take() override {
+    Bytes value(MD5_DIGEST_LENGTH, '\0');
+    CHECK(MD5_Final(reinterpret_cast<unsigned char*>(value.data()), &context_) == 1);
+    CHECK(MD5_Init(&context_) == 1);
+    return value;
+  }
+
+ private:
+  MD5_CTX context_;
+};
+#pragma GCC diagnostic pop
 
 template <typename Crc>
 class CrcDigest : public RunningDigest {
@@ -120,7 +144,6 @@ using Crc32c = boost::crc_optimal<32, 0x1EDC6F41, 0xFFFFFFFF, 0xFFFFFFFF, true, 
 using Crc64Nvme =
     boost::crc_optimal<64, 0xAD93D23594C93659, 0xFFFFFFFFFFFFFFFF, 0xFFFFFFFFFFFFFFFF, true, true>;
 
-constexpr char kMd5[] = "MD5";
 constexpr char kSha1[] = "SHA1";
 constexpr char kSha256[] = "SHA256";
 constexpr char kSha512[] = "SHA512";
@@ -136,7 +159,7 @@ struct KnownDigest {
   std::unique_ptr<RunningDigest> (*begin)();
 };
 constexpr KnownDigest kDigests[] = {
-    {DigestKind::md5, 16, begin<EvpDigest<kMd5>>},
+    {DigestKind::md5, 16, begin<Md5Digest>},
     {DigestKind::sha1, 20, begin<EvpDigest<kSha1>>},
     {DigestKind::sha256, 32, begin<EvpDigest<kSha256>>},
     {DigestKind::sha512, 64, begin<EvpDigest<kSha512>>},

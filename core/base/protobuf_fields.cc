@@ -33,6 +33,18 @@ void put_varint(Bytes& out, std::uint64_t value) {
   out.append(octets);
 }
 
+// Returns no std::optional: GCC passes that through memory, which stalls the processor each time.
+[[gnu::always_inline]] inline bool read_varint(BytesView& rest, std::uint64_t& value) {
+  value = 0;
+  for (int shift = 0; shift < 64 && !rest.empty(); shift += 7) {
+    const auto octet = static_cast<unsigned char>(rest.front());
+    rest.remove_prefix(1);
+    value |= static_cast<std::uint64_t>(octet & 0x7f) << shift;
+    if (octet < 0x80) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 void FieldWriter::varint(std::uint64_t value) {
@@ -62,21 +74,17 @@ void FieldWriter::begin_message(int field, std::size_t size) {
 
 std::optional<std::uint64_t> take_varint(BytesView& rest) {
   std::uint64_t value = 0;
-  for (int shift = 0; shift < 64 && !rest.empty(); shift += 7) {
-    const auto octet = static_cast<unsigned char>(rest.front());
-    rest.remove_prefix(1);
-    value |= static_cast<std::uint64_t>(octet & 0x7f) << shift;
-    if (octet < 0x80) return value;
-  }
-  return std::nullopt;
+  if (!read_varint(rest, value)) return std::nullopt;
+  return value;
 }
 
 std::optional<ReadField> take_field(BytesView& rest) {
-  const auto tag = take_varint(rest);
-  if (!tag || *tag >> 3 == 0 || *tag >> 3 > INT_MAX) return std::nullopt;
-  ReadField field{.number = static_cast<int>(*tag >> 3), .type = FieldType(*tag & 7)};
-  std::optional<std::uint64_t> size;
-  switch (field.type) {
+  std::uint64_t tag = 0;
+  if (!read_varint(rest, tag) || tag >> 3 == 0 || tag >> 3 > INT_MAX) return std::nullopt;
+  const auto number = static_cast<int>(tag >> 3);
+  const auto type = FieldType(tag & 7);
+  std::uint64_t size = 0;
+  switch (type) {
     case FieldType::fixed64:
       size = 8;
       break;
@@ -84,19 +92,20 @@ std::optional<ReadField> take_field(BytesView& rest) {
       size = 4;
       break;
     case FieldType::octets:
-      size = take_varint(rest);
+      if (!read_varint(rest, size)) return std::nullopt;
       break;
     case FieldType::varint: {
-      const auto value = take_varint(rest);
-      if (!value) return std::nullopt;
-      field.value = *value;
-      return field;
+      std::uint64_t value = 0;
+      if (!read_varint(rest, value)) return std::nullopt;
+      return ReadField{.number = number, .type = type, .value = value};
     }
+    default:
+      return std::nullopt;
   }
-  if (!size || *size > rest.size()) return std::nullopt;
-  field.octets = rest.substr(0, *size);
-  rest.remove_prefix(*size);
-  return field;
+  if (size > rest.size()) return std::nullopt;
+  const BytesView octets = rest.substr(0, size);
+  rest.remove_prefix(size);
+  return ReadField{.number = number, .type = type, .octets = octets};
 }
 
 }  // namespace keelson::protobuf

@@ -93,6 +93,15 @@ Bytes encode_entry(std::size_t place, const T& command) {
   return entry;
 }
 
+bool read_command(const protobuf::ReadField& body, std::size_t place, Command& command) {
+  if (place != 0) return protobuf::read_alternative(body, place, command);
+  // Every node reads every batch, and most batches have a few conditions: allocate only once.
+  constexpr std::size_t kUsualConditions = 4;
+  Batch& batch = command.emplace<0>();
+  batch.conditions.reserve(kUsualConditions);
+  return protobuf::read_value(body, batch);
+}
+
 }  // namespace
 
 Bytes encode_command(const Batch& batch) { return encode_entry(0, batch); }
@@ -119,7 +128,7 @@ Result<StampedCommand> decode_command(BytesView entry) {
   const protobuf::ReadField body{.type = protobuf::FieldType::octets,
                                  .octets = entry.substr(kHeadBytes)};
   StampedCommand read{stamp, {}};
-  if (protobuf::read_alternative(body, kind - 1, read.command)) return read;
+  if (read_command(body, kind - 1, read.command)) return read;
   return Error{ErrorCode::corrupt, fmt::format("command of kind {}: its {} bytes are not one",
                                                kind, body.octets.size())};
 }

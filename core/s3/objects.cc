@@ -218,12 +218,9 @@ Outcome<std::optional<std::size_t>> commit_object(const Context& context, const 
                                                   ObjectRecord& record, kv::Batch batch,
                                                   const VersionNote& note) {
   const auto& [bucket, key, operation, parameters] = call.request;
-  std::vector<kv::Condition> conditions;
-  conditions.push_back(bucket_exists(bucket));
-  if (condition.condition) conditions.push_back(*condition.condition);
-  const std::size_t own = conditions.size();
-  std::move(batch.conditions.begin(), batch.conditions.end(), std::back_inserter(conditions));
-  batch.conditions = std::move(conditions);
+  // The order of the conditions: the bucket, the client's, those of `batch`, those of the key.
+  const std::size_t own = condition.condition ? 2 : 1;
+  const std::size_t given = own + batch.conditions.size();
   const Bytes write =
       record.head.write.empty() ? context.store.new_identifier() : std::move(record.head.write);
   const std::optional<ObjectLock> asked_lock = std::exchange(record.lock, {});
@@ -237,8 +234,10 @@ Outcome<std::optional<std::size_t>> commit_object(const Context& context, const 
     KeyChange change = versions.put(record);
     kv::Batch whole{.mutations = std::move(batch.mutations)};
     // UndeniedStore adds one more.
-    whole.conditions.reserve(batch.conditions.size() + change.conditions.size() + 1);
-    whole.conditions = batch.conditions;
+    whole.conditions.reserve(given + change.conditions.size() + 1);
+    whole.conditions.push_back(bucket_exists(bucket));
+    if (condition.condition) whole.conditions.push_back(*condition.condition);
+    std::ranges::copy(batch.conditions, std::back_inserter(whole.conditions));
     const std::size_t others = whole.mutations.size();
     std::move(change.conditions.begin(), change.conditions.end(),
               std::back_inserter(whole.conditions));
@@ -251,9 +250,7 @@ Outcome<std::optional<std::size_t>> commit_object(const Context& context, const 
     if (outcome.applied) return std::optional<std::size_t>();
     if (outcome.failed_condition == 0) return Refusal{error::no_such_bucket};
     if (outcome.failed_condition < own) return not_held(condition);
-    if (outcome.failed_condition < batch.conditions.size()) {
-      return std::optional(outcome.failed_condition - own);
-    }
+    if (outcome.failed_condition < given) return std::optional(outcome.failed_condition - own);
     batch.mutations = std::move(outcome.mutations);
     batch.mutations.resize(others);
   }
