@@ -118,8 +118,24 @@ Tracee::Stop Tracee::run(int looks) {
     if (event_of(status) != 0 || WSTOPSIG(status) == kSystemCallStop) continue;
     load_registers();
     stop_signal_ = WSTOPSIG(status);
+    if (stop_signal_ == SIGTRAP && clear_leaked_trap_flag()) continue;
     return Stop::signal;
   }
+}
+
+// A single step sets the processor's trap flag. If the step is a pushf, the program keeps the flag
+// and sets it again with its popf. That trap is the simulator's, not the program's.
+bool Tracee::clear_leaked_trap_flag() {
+  constexpr std::uint64_t kTrapFlag = 0x100;
+  siginfo_t about = {};
+  if ((registers_.eflags & kTrapFlag) == 0 ||
+      ptrace(PTRACE_GETSIGINFO, id_, nullptr, &about) != 0 || about.si_code == SI_KERNEL) {
+    return false;
+  }
+  user_regs_struct registers = registers_;
+  registers.eflags &= ~kTrapFlag;
+  set_registers(registers);
+  return true;
 }
 
 std::uint64_t Tracee::fault_address() const {

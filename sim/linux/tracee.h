@@ -104,6 +104,7 @@ class Tracee {
   // Runs on to the end of the call at whose beginning it is.
   void finish_call();
   bool step_once();  // Does not load the registers.
+  bool clear_leaked_trap_flag();
   void load_registers();
 
   const pid_t id_;

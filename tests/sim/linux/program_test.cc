@@ -61,6 +61,15 @@ TEST_F(ProgramTest, AThreadThatSpinsLetsOthersRun) {
   EXPECT_EQ(exit.status, 0) << exit.why;
 }
 
+TEST_F(ProgramTest, FlagsSavedDuringAPreemptionCanBeRestored) {
+  Program program = ordinary("flags");
+  program.preemptions_per_million = [] { return 1'000'000U; };
+  small_.start(small_.n1, program);
+  small_.run_for(10s);
+  ASSERT_EQ(small_.exits.size(), 1U);
+  EXPECT_EQ(small_.exits.back().status, 0) << small_.exits.back().why;
+}
+
 TEST_F(ProgramTest, SignalsInterruptWaiting) {
   small_.start(small_.n1, ordinary("signals"));
   small_.run_for(10s);

@@ -140,6 +140,20 @@ int spin() {
   return 0;
 }
 
+// Saves the processor's flags after one system call and restores them after the next, as Go does
+// when it preempts a goroutine.
+int save_flags() {
+  std::thread rival([] { pause(); });
+  rival.detach();
+  for (int i = 0; i < 50; ++i) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(30));
+    const auto flags = __builtin_ia32_readeflags_u64();
+    getppid();
+    __builtin_ia32_writeeflags_u64(flags);
+  }
+  return 0;
+}
+
 int use_files() {
   const int file = open("/srv/log", O_RDWR | O_CREAT | O_APPEND, 0600);
   if (file < 0) return errno;
@@ -209,6 +223,7 @@ int main(int count, char** arguments) {
   if (task == "shared mutex") return leave_shared_mutex();
   if (task == "owed wakeup") return owe_wakeup();
   if (task == "spin") return spin();
+  if (task == "flags") return save_flags();
   if (task == "files") return use_files();
   if (task == "signals") return use_signals();
   if (task == "children") return use_children();
