@@ -15,6 +15,20 @@ namespace keelson::packaged {
 
 namespace {
 
+// Returns a real descriptor of the file in the program. It stays open until another file is mapped:
+// the dynamic loader maps each library in several parts, and each real call stops the thread twice.
+long open_for_mapping(Thread& thread, const std::shared_ptr<posix::Description>& file, int source,
+                      int flags) {
+  Process& process = thread.process;
+  if (process.mapped_file.lock() == file) return process.mapped_descriptor;
+  process.mapped_file.reset();
+  // A range, because the process may have inherited such a descriptor.
+  CHECK(call_in_program(thread, SYS_close_range, {0, kClockFile - 1}) == 0);
+  process.mapped_descriptor = open_in_program(thread, source, flags);
+  if (process.mapped_descriptor >= 0) process.mapped_file = file;
+  return process.mapped_descriptor;
+}
+
 Outcome call_mmap(Thread& thread, const Arguments& call) {
   if ((call[3] & MAP_ANONYMOUS) != 0) return kLetGo;
   const auto open = thread.process.find(call.as_int(4));
@@ -28,12 +42,11 @@ Outcome call_mmap(Thread& thread, const Arguments& call) {
       host != nullptr ? host->descriptor() : thread.process.kernel.twins.twin_of(file, writes);
   if (source < 0) return source;
   const long real =
-      open_in_program(thread, static_cast<int>(source), host != nullptr ? O_RDONLY : O_RDWR);
+      open_for_mapping(thread, open, static_cast<int>(source), host != nullptr ? O_RDONLY : O_RDWR);
   if (real < 0) return real;
   const long mapped = call_in_program(
       thread, SYS_mmap,
       {call[0], call[1], call[2], call[3], static_cast<std::uint64_t>(real), call[5]});
-  CHECK(call_in_program(thread, SYS_close, {static_cast<std::uint64_t>(real)}) == 0);
   if (mapped > 0 && (call[2] & PROT_EXEC) != 0) {
     FileRange range = {.offset = call[5], .size = call[1]};
     const bool is_known = host != nullptr && fstat(host->descriptor(), &range.file) == 0;

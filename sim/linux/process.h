@@ -99,6 +99,9 @@ class Process {
   // Instructions of its code that read the processor's time, by address, and their lengths. Others
   // that trap are in their place (loader.h).
   std::map<std::uint64_t, std::size_t> replaced;
+  // The file that it mapped last, and the real descriptor that it still has of it.
+  std::weak_ptr<posix::Description> mapped_file;
+  long mapped_descriptor = -1;
 
  private:
   struct Open {
