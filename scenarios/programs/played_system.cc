@@ -76,7 +76,8 @@ class PlayedSystem {
     machine.disk().set_tap(&logs_.emplace_back(context_, system_, host.name));
     // No two machines boot in the same instant. Programs that seed their random numbers by the
     // clock would draw the same ones: three nodes of etcd then split their votes for ever.
-    constexpr Duration kLater = 137us;
+    // A program's wall clock starts at a whole millisecond, so the delay must be longer than one.
+    constexpr Duration kLater = 1137us;
     const Duration delay = kLater * static_cast<std::int64_t>(position);
     machine.start([this, delay, &host, &machine](Env& env) {
       env.scheduler.sleep_for(delay);

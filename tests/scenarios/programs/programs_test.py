@@ -121,6 +121,17 @@ class Programs(DescribedSystem):
         code, report = self.run_text(machine + prepare % "echo by hand; exit 3" + CLIENT)
         self.assertIn("ended with exit code 3; it printed: by hand", str(report["failures"]))
 
+    def test_machines_start_at_different_times_of_their_clocks(self):
+        script = '["-c", "echo it is $(date +%s%N); sleep 1000"]'
+        machine = MACHINE.replace("/bin/sleep", "/bin/sh").replace('["1000"]', script)
+        with tempfile.TemporaryDirectory() as folder:
+            with open(os.path.join(folder, "my.toml"), "w", encoding="utf-8") as file:
+                file.write(machine + machine.replace("n1", "n2") + CLIENT + '[storm]\nfaults = ["pause"]\n')
+            done = run("run", "my.toml", "--trace", "-", folder=folder)
+        self.skip_if_it_cannot_run(done)
+        first, second = (int(time) for time in re.findall(r"program: it is (\d+)", done.stdout))
+        self.assertGreater(abs(first - second), 500_000)
+
     def test_two_leaders_are_found(self):
         """Two machines that both say that they lead."""
         client = '[[client]]\nname = "c%d"\nget = "http://n%d/lead"\nonly_one = "leader"\n'
