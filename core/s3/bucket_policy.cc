@@ -110,6 +110,10 @@ Answer put_bucket_policy(const Context& context, const Call& call) {
         {policy_record_key(bucket), PolicyRecord{.document = Bytes(call.body)}.encode()});
     batch.mutations.push_back(
         {denial_mark_key(bucket), policy.has_denials() ? std::optional(Bytes()) : std::nullopt});
+    // A new version of the record stops writes that rely on there being no Deny.
+    if (policy.has_denials()) {
+      batch.mutations.push_back({bucket_record_key(bucket), found.record.encode()});
+    }
     TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline()));
     if (outcome.applied) return HttpResponse{.status = 204};
   }

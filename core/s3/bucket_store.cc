@@ -69,6 +69,17 @@ Outcome<WriteSettings> BucketStore::remember_settings(
   return known_settings(bucket);
 }
 
+Outcome<std::uint64_t> BucketStore::plain_version(const std::string& bucket, Deadline deadline) {
+  if (known_settings(bucket).version != 0) return std::uint64_t{0};
+  if (const std::uint64_t* const known = plain_versions_.find(bucket)) return *known;
+  TRY(const auto found, get({bucket_record_key(bucket), versioning_record_key(bucket)}, deadline));
+  if (!found[0]) return Refusal{error::no_such_bucket};
+  TRY(remember_settings(bucket, found[1]));
+  if (found[1]) return std::uint64_t{0};
+  plain_versions_.set(bucket, found[0]->version);
+  return found[0]->version;
+}
+
 kv::Condition WriteSettings::are_current(std::string_view bucket) const {
   Bytes row = versioning_record_key(bucket);
   return version == 0 ? is_absent(std::move(row)) : version_is(std::move(row), version);

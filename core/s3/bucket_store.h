@@ -48,7 +48,15 @@ class BucketStore : public ServiceStore<Refusal> {
   Outcome<WriteSettings> remember_settings(const std::string& bucket,
                                            const std::optional<kv::VersionedValue>& row);
 
+  // Returns a version of the bucket's record at which the bucket had no settings, or 0 if it has
+  // some. The first settings and the first Deny rewrite the record, so a write needs only a
+  // condition on this version. Reads once; call forget_plain_version() if the condition fails.
+  // Errors: NoSuchBucket.
+  Outcome<std::uint64_t> plain_version(const std::string& bucket, Deadline deadline);
+  void forget_plain_version(const std::string& bucket) { plain_versions_.erase(bucket); }
+
  private:
+  BoundedMap<std::string, std::uint64_t> plain_versions_;
   BoundedMap<std::string, WriteSettings> settings_;
   WriteSettings no_settings_;
 };

@@ -183,6 +183,43 @@ Refusal not_held(const WriteCondition& condition) {
   return Refusal{is_missing ? error::no_such_key : error::precondition_failed};
 }
 
+// Adds the object to a batch for a bucket without versions, locks and rules.
+Outcome<void> plan_plain_put(const Context& context, const Call& call, ObjectRecord& record,
+                             kv::Batch& batch) {
+  const auto& [bucket, key, operation, parameters] = call.request;
+  record.head.place = 0;
+  TRY(record.head.modified_ms, date_in_bucket(context, call.deadline(), bucket));
+  batch.mutations.push_back({object_record_key(bucket, key), record.encode()});
+  return {};
+}
+
+// What stays the same in all attempts to commit an object.
+struct NewVersion {
+  Bytes write;                     // Empty: not drawn yet.
+  std::optional<ObjectLock> lock;  // The one that the request asks for.
+};
+
+// Adds the object and its events to a batch for any bucket. `rereads` distrusts cached settings.
+// Not inlined: its large variables would stay on the stack of every PUT that waits for the log.
+[[gnu::noinline]] Outcome<void> plan_put(const Context& context, const Call& call,
+                                         NewVersion& version, bool rereads, ObjectRecord& record,
+                                         kv::Batch& batch) {
+  const auto& [bucket, key, operation, parameters] = call.request;
+  const auto look = rereads || version.lock ? KeyVersions::read : KeyVersions::guess;
+  TRY(const KeyVersions& versions, look(context, call.deadline(), bucket, key));
+  record.lock = version.lock;
+  TRY(lock_new_version(context, call.deadline(), versions.settings(), record.lock));
+  if (version.write.empty()) version.write = context.store.new_identifier();
+  record.head.write = version.write;
+  TRY(record.head.modified_ms, date_in_bucket(context, call.deadline(), bucket));
+  KeyChange change = versions.put(record);
+  std::ranges::move(change.conditions, std::back_inserter(batch.conditions));
+  std::ranges::move(change.mutations, std::back_inserter(batch.mutations));
+  add_events(context.store, versions.settings(), {&call, bucket, key, record.head},
+             batch.mutations);
+  return {};
+}
+
 }  // namespace
 
 Outcome<WriteCondition> write_condition(const Context& context, const Call& call) {
@@ -217,40 +254,36 @@ Outcome<std::optional<std::size_t>> commit_object(const Context& context, const 
                                                   const WriteCondition& condition,
                                                   ObjectRecord& record, kv::Batch batch,
                                                   const VersionNote& note) {
-  const auto& [bucket, key, operation, parameters] = call.request;
+  const std::string& bucket = call.request.bucket;
   // The order of the conditions: the bucket, the client's, those of `batch`, those of the key.
   const std::size_t own = condition.condition ? 2 : 1;
   const std::size_t given = own + batch.conditions.size();
-  const Bytes write =
-      record.head.write.empty() ? context.store.new_identifier() : std::move(record.head.write);
-  const std::optional<ObjectLock> asked_lock = std::exchange(record.lock, {});
+  const std::size_t others = batch.mutations.size();
+  NewVersion version{.write = std::exchange(record.head.write, {}),
+                     .lock = std::exchange(record.lock, {})};
+  std::uint64_t plain = 0;
+  if (!version.lock) {
+    TRY(plain, context.store.plain_version(bucket, call.deadline()));
+  }
   for (int attempt = 0; attempt < kCommitAttemptsMax; ++attempt) {
-    const auto look = attempt > 0 || asked_lock ? KeyVersions::read : KeyVersions::guess;
-    TRY(const KeyVersions& versions, look(context, call.deadline(), bucket, key));
-    record.lock = asked_lock;
-    TRY(lock_new_version(context, call.deadline(), versions.settings(), record.lock));
-    record.head.write = write;
-    TRY(record.head.modified_ms, date_in_bucket(context, call.deadline(), bucket));
-    KeyChange change = versions.put(record);
     kv::Batch whole{.mutations = std::move(batch.mutations)};
-    // UndeniedStore adds one more.
-    whole.conditions.reserve(given + change.conditions.size() + 1);
-    whole.conditions.push_back(bucket_exists(bucket));
+    whole.conditions.push_back(plain != 0 ? version_is(bucket_record_key(bucket), plain)
+                                          : bucket_exists(bucket));
     if (condition.condition) whole.conditions.push_back(*condition.condition);
     std::ranges::copy(batch.conditions, std::back_inserter(whole.conditions));
-    const std::size_t others = whole.mutations.size();
-    std::move(change.conditions.begin(), change.conditions.end(),
-              std::back_inserter(whole.conditions));
-    std::move(change.mutations.begin(), change.mutations.end(),
-              std::back_inserter(whole.mutations));
+    TRY(plain != 0 ? plan_plain_put(context, call, record, whole)
+                   : plan_put(context, call, version, attempt > 0, record, whole));
     if (note) whole.mutations.push_back(note(record.head));
-    add_events(context.store, versions.settings(), {&call, bucket, key, record.head},
-               whole.mutations);
     TRY(kv::BatchOutcome outcome, context.store.execute(std::move(whole), call.deadline()));
     if (outcome.applied) return std::optional<std::size_t>();
-    if (outcome.failed_condition == 0) return Refusal{error::no_such_bucket};
-    if (outcome.failed_condition < own) return not_held(condition);
-    if (outcome.failed_condition < given) return std::optional(outcome.failed_condition - own);
+    if (outcome.failed_condition == 0) {
+      if (std::exchange(plain, 0) == 0) return Refusal{error::no_such_bucket};
+      context.store.forget_plain_version(bucket);
+    } else if (outcome.failed_condition < own) {
+      return not_held(condition);
+    } else if (outcome.failed_condition < given) {
+      return std::optional(outcome.failed_condition - own);
+    }
     batch.mutations = std::move(outcome.mutations);
     batch.mutations.resize(others);
   }

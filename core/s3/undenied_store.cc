@@ -34,6 +34,8 @@ Error UndeniedStore::denied(const std::string& bucket) {
 Result<kv::BatchOutcome> UndeniedStore::execute(kv::Batch batch, Deadline deadline) {
   std::string bucket;
   for (const kv::Condition& condition : batch.conditions) {
+    // A version of the record was read here, so without the mark; setting the mark changes it.
+    if (condition.kind == kv::Condition::Kind::version_is) continue;
     if (bucket.empty()) bucket = bucket_of_record(condition.key);
   }
   if (bucket.empty()) return store_.execute(std::move(batch), deadline);

@@ -71,7 +71,9 @@ Outcome<void> change_versioning(const Context& context, const Call& call,
     batch.mutations.push_back({row, std::move(after)});
     batch.mutations.insert(batch.mutations.end(), others.begin(), others.end());
     const bool has_versions = record.state != VersioningRecord::State::never_set;
-    if (found.record.has_versions != has_versions || found.record.has_rules != record.has_rules) {
+    // The first settings always rewrite the record: see BucketStore::plain_version().
+    if (!before[0] || found.record.has_versions != has_versions ||
+        found.record.has_rules != record.has_rules) {
       found.record.has_versions = has_versions;
       found.record.has_rules = record.has_rules;
       if (has_versions) keep_setting(kVersioningSetting, {}, found.record);

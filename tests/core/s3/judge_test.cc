@@ -134,6 +134,29 @@ TEST_F(S3JudgeTest, ANodeThatHasNotSeenTheFirstDenyAnswersAtOnce) {
   EXPECT_EQ(root_ask("PUT", "/second/a", {{"x-amz-copy-source", "bucket/d"}}), "403 AccessDenied");
 }
 
+TEST_F(S3JudgeTest, ANodeThatKnowsAPlainBucketFollowsEachChangeOfIt) {
+  const auto other = make(nullptr, {});
+  const auto put_there = [&](const std::string& bucket) {
+    return ask(*other, make_request("PUT", bucket + "/key", {{"Content-Length", "1"}}, "x"));
+  };
+  for (const std::string bucket : {"/bucket", "/versions", "/deleted", "/again"}) {
+    ask("PUT", bucket);
+    EXPECT_EQ(put_there(bucket).status, 200);
+  }
+  set_policy("'Effect':'Deny','Principal':'*','Action':'*','Resource':'arn:aws:s3:::bucket/*'");
+  EXPECT_EQ(error_of(put_there("/bucket")), "403 AccessDenied");
+  ask("PUT", "/versions?versioning", {},
+      "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
+  EXPECT_NE(put_there("/versions").headers.get("x-amz-version-id"), "");
+  for (const std::string bucket : {"/deleted", "/again"}) {
+    ask("DELETE", bucket + "/key");
+    ask("DELETE", bucket);
+  }
+  ask("PUT", "/again");
+  EXPECT_EQ(error_of(put_there("/deleted")), "404 NoSuchBucket");
+  EXPECT_EQ(put_there("/again").status, 200);
+}
+
 TEST_F(S3JudgeTest, AnObjectThatChangesAllTheTimeCanBeRead) {
   set_policy(everyone_reads_);
   store_.before_get = [&] { ++store_.values.at(object_record_key("bucket", "key")).version; };

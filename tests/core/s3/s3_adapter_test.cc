@@ -279,6 +279,7 @@ TEST_F(S3AdapterTest, WhatIsNotSupportedIsRefusedAndChangesNothing) {
 }
 
 TEST_F(S3AdapterTest, TheStoresErrorsKeepUnknownApartFromNotApplied) {
+  put("x");  // A node's first PUT to a bucket begins with a read.
   store_.failure = Error{ErrorCode::timed_out, ""};
   const HttpResponse unknown = put("x");
   EXPECT_EQ(error_of(unknown), "503 ServiceUnavailable");

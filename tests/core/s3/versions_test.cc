@@ -153,7 +153,7 @@ TEST_F(S3VersionsTest, AnUploadInFlightReplacesNothingOnceVersionsAreOn) {
     const BucketRecord record{.has_versions = true};
     store_.values[versioning_record_key("bucket")] = {
         VersioningRecord{VersioningRecord::State::enabled}.encode(), 1000};
-    store_.values[bucket_record_key("bucket")].value = record.encode();
+    store_.values[bucket_record_key("bucket")] = {record.encode(), 1000};
   };
   const std::string large(10'000, 'x');
   put(large);
