@@ -133,14 +133,13 @@ LogIndex RaftNode::cut_index(const Group& group, LogIndex durable, bool all_of_i
 
 void RaftNode::space_loop() {
   reserved_.open();
-  for (bool is_starting = true;; is_starting = false) {
+  while (true) {
     look_for_space(false);
     if (disk_is_full_) {
       // Deleted data frees its space when the log is cut and the state is durable. On a full disk
       // that may take more than one round.
       if (auto done = compact(true); !done) reserved_.give_back();
-    } else if (!is_starting) {
-      // Not at the start: the first vote and the first write would wait behind the file's sync.
+    } else {
       reserved_.reserve();
     }
     env_.scheduler.sleep_until(env_.clock.now() + options_.space_check_interval);
