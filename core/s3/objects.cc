@@ -193,7 +193,7 @@ Outcome<void> plan_plain_put(const Context& context, const Call& call, ObjectRec
   return {};
 }
 
-// What stays the same in all attempts to commit an object.
+// NewVersion holds the values that stay the same in all attempts to commit an object.
 struct NewVersion {
   Bytes write;                     // Empty: not drawn yet.
   std::optional<ObjectLock> lock;  // The one that the request asks for.
