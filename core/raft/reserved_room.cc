@@ -9,6 +9,13 @@ namespace {
 
 constexpr std::uint64_t kWrittenAtOnce = 256 << 10;
 constexpr std::uint64_t kPageBytes = 4096;
+constexpr std::uint64_t kFirstStepBytes = 1 << 20;
+
+// Returns the size that the file grows to next. The first step is small, because a new node's first
+// vote and first write wait behind the file's sync.
+std::uint64_t next_size(std::uint64_t held, std::uint64_t wanted) {
+  return held == 0 ? std::min(wanted, kFirstStepBytes) : wanted;
+}
 
 class Change {
  public:
@@ -33,7 +40,7 @@ void ReservedRoom::reserve() {
   if (held_ == bytes_ || is_changing_) return;
   const Change change(is_changing_);
   if (write_zeros()) {
-    held_ = bytes_;
+    held_ = next_size(held_, bytes_);
     return;
   }
   // A write that failed may have extended the file: cut it to the size that is counted.
@@ -43,9 +50,10 @@ void ReservedRoom::reserve() {
 
 Result<void> ReservedRoom::write_zeros() {
   TRY(const auto file, disk_.open(kPath, OpenMode::create, Deadline::never()));
-  const Bytes zeros(std::min(kWrittenAtOnce, bytes_ - held_), '\0');
-  for (std::uint64_t at = held_; at < bytes_; at += zeros.size()) {
-    const auto part = BytesView(zeros).substr(0, bytes_ - at);
+  const std::uint64_t end = next_size(held_, bytes_);
+  const Bytes zeros(std::min(kWrittenAtOnce, end - held_), '\0');
+  for (std::uint64_t at = held_; at < end; at += zeros.size()) {
+    const auto part = BytesView(zeros).substr(0, end - at);
     TRY(file->pwrite(part, at, Deadline::never()));
   }
   return file->sync(Deadline::never());

@@ -25,8 +25,8 @@ class ReservedRoom {
     return free > missing ? free - missing : 0;
   }
 
-  // Reserves whatever is missing, or nothing more if that fails. Suspends. REQUIRES: there is more
-  // free space than that.
+  // Reserves what is missing, but at most 1 MiB if nothing is held yet, and nothing if that fails.
+  // Suspends. REQUIRES: there is more free space than what is missing.
   void reserve();
   // Gives back half of what is held, so that some is left for the next who needs it. Suspends.
   void give_back();
