@@ -35,6 +35,7 @@ json::array machines_json(const placement::Status& status) {
     const char* const absence = machine.is_lost ? "lost" : "silent";
     machines.push_back(json::object{{"id", to_string(report.id)},
                                     {"zone", machine.zone},
+                                    {"rack", machine.rack},
                                     {"state", machine.is_up ? "up" : absence},
                                     {"leaving", machine.is_leaving},
                                     {"groups", machine.groups.size()},
@@ -55,6 +56,7 @@ json::object task_json(const placement::Task& task) {
           {"group", to_string(task.group)},
           {"from", node_or_null(task.from)},
           {"to", node_or_null(task.to)},
+          {"source", task.moves_shard() ? json::value(to_string(task.source)) : json::value()},
           {"text", placement::describe(task)},
           {"begun_at", api::iso_date(task.begun_ms)},
           {"ended_at", is_open ? json::value() : json::value(api::iso_date(task.ended_ms))}};
@@ -79,6 +81,9 @@ json::object growth_json(const placement::Status& status) {
           {"balance_paused", directory.is_balance_paused},
           {"replicas", directory.replicas},
           {"lost_after_ms", directory.lost_after_ms},
+          {"groups_per_machine", directory.groups_per_machine},
+          {"split_bytes", directory.split_bytes},
+          {"split_load_us", directory.split_load},
           {"machines", machines_json(status)},
           {"groups", std::move(groups)},
           {"tasks", std::move(tasks)},
@@ -100,14 +105,18 @@ OrRefusal<void> read_field(const JsonBody& body, std::string_view name, std::opt
 
 OrRefusal<placement::Order> settings_order(const api::HttpRequest& request) {
   TRY(expect_method(request, {"GET", "HEAD", "PUT"}));
-  TRY(const JsonBody body, JsonBody::of(request, {"on", "repair_paused", "balance_paused",
-                                                  "replicas", "lost_after_ms"}));
+  TRY(const JsonBody body,
+      JsonBody::of(request, {"on", "repair_paused", "balance_paused", "replicas", "lost_after_ms",
+                             "groups_per_machine", "split_bytes", "split_load_us"}));
   placement::Configure order;
   TRY(read_field(body, "on", order.is_on));
   TRY(read_field(body, "repair_paused", order.is_repair_paused));
   TRY(read_field(body, "balance_paused", order.is_balance_paused));
   TRY(read_field(body, "replicas", order.replicas));
   TRY(read_field(body, "lost_after_ms", order.lost_after_ms));
+  TRY(read_field(body, "groups_per_machine", order.groups_per_machine));
+  TRY(read_field(body, "split_bytes", order.split_bytes));
+  TRY(read_field(body, "split_load_us", order.split_load));
   return placement::Order(order);
 }
 
@@ -115,9 +124,10 @@ OrRefusal<placement::Order> machine_order(const api::HttpRequest& request, std::
   TRY(expect_method(request, {"PUT"}));
   const auto id = parse_node_id(name);
   if (!id) return api::json_error(400, "invalid_path", "a machine is n1, n2, ...");
-  TRY(const JsonBody body, JsonBody::of(request, {"zone", "leaving"}));
+  TRY(const JsonBody body, JsonBody::of(request, {"zone", "rack", "leaving"}));
   placement::ConfigureMachine order{.id = *id};
   TRY(read_field(body, "zone", order.zone));
+  TRY(read_field(body, "rack", order.rack));
   TRY(read_field(body, "leaving", order.is_leaving));
   return placement::Order(order);
 }

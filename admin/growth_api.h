@@ -2,13 +2,16 @@
 // the role "full". They answer 204, or 409 with the reason.
 //
 //   GET  ""              {on, repair_paused, balance_paused, replicas, lost_after_ms,
-//                         machines:[{id, zone, state: up|silent|lost, leaving, groups, leads,
+//                         groups_per_machine, split_bytes, split_load_us,
+//                         machines:[{id, zone, rack, state: up|silent|lost, leaving, groups, leads,
 //                                    bytes, free_bytes, percent_full}],
 //                         groups:[{id, leader|null, voters, learners, bytes|null, pinned}],
 //                         tasks:[{number, rule, state: open|done|cancelled, group, from|null,
-//                                 to|null, text, begun_at, ended_at|null}], waits:[text]}
-//   PUT  ""              {on?, repair_paused?, balance_paused?, replicas?, lost_after_ms?}
-//   PUT  /machines/{n}   {zone?, leaving?}
+//                                 to|null, source|null, text, begun_at, ended_at|null}],
+//                         waits:[text]}
+//   PUT  ""              {on?, repair_paused?, balance_paused?, replicas?, lost_after_ms?,
+//                         groups_per_machine?, split_bytes?, split_load_us?}
+//   PUT  /machines/{n}   {zone?, rack?, leaving?}
 //   PUT  /groups/{g}     {pinned}
 //   POST /undo           {task}
 #pragma once

@@ -197,8 +197,12 @@ Result<kv::Timestamp> NodeControl::choose_backup_time(Deadline deadline) {
 // Reading a range waits for whoever may have written to it by then.
 Result<void> NodeControl::settle_until(kv::Timestamp at, Deadline deadline) {
   kv::Coordinator& coordinator = node_.coordinator();
+  TRY(coordinator.shard_directory().confirm_map(deadline));
   const kv::ShardMap shards = coordinator.shards();
   for (const kv::Shard& shard : shards.shards()) {
+    if (!node_.raft().has_group(shard.group)) {
+      return Error{ErrorCode::conflict, "this node has not added " + to_string(shard.group)};
+    }
     kv::KeyRange range = shards.range_of(shard.from);
     range.from = kv::first_user_key(range.from);
     TRY(coordinator.client().read(shard.group,

@@ -152,6 +152,7 @@ Result<std::unique_ptr<api::BodySource>> OperatorApi::open_backup(const Caller& 
                                                                   Deadline deadline) {
   while (true) {
     TRY(const std::uint64_t version, shards_at_rest(caller, deadline));
+    const std::size_t groups = view_.status().groups.size();
     TRY(const kv::Timestamp at, control_.choose_backup_time(deadline));
     auto source = control_.gather_backup(at, deadline);
     if (source && *source == nullptr) {
@@ -167,7 +168,8 @@ Result<std::unique_ptr<api::BodySource>> OperatorApi::open_backup(const Caller& 
       continue;
     }
     TRY(const MapLabel after, read_map(caller, deadline));
-    if (!source || after.version == version) return source;
+    const bool has_new_group = view_.status().groups.size() != groups;
+    if (!source || (after.version == version && !has_new_group)) return source;
   }
 }
 

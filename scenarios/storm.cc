@@ -69,7 +69,9 @@ Storm::Storm(RunContext& context, StormOptions options)
                                  ? options_.s3_keys_a_bucket
                                  : std::max<std::size_t>(2, options_.s3_clients);
   s3_options.value_bytes_most = options_.s3_value_bytes_most;
-  if (config_.group_count > 1) s3_options.buckets = {"bucket-a", "bucket-b", "bucket-c"};
+  if (config_.group_count > 1 || options_.places_groups) {
+    s3_options.buckets = {"bucket-a", "bucket-b", "bucket-c"};
+  }
   s3_ = std::make_unique<S3Workload>(context_.world, s3_options, context_.report);
   if (options_.shards && chance_.chance(options_.shards_per_thousand * 1000)) {
     add_shard_operator(s3_options);
@@ -254,6 +256,16 @@ void Storm::on_installed(const sim::Machine& machine, GroupId group,
   raft_checks_.on_installed(NodeId(machine.index()), group, label, context_.world.now());
 }
 
+void Storm::on_founded(const sim::Machine& /*machine*/, GroupId group,
+                       const raft::Configuration& founders) {
+  if (group.value < config_.group_count) return;
+  group_count_ = std::max<std::size_t>(group_count_, group.value + 1);
+  configurations_.try_emplace(group, Committed{.index = {}, .configuration = founders});
+  raft_checks_.on_founded(group, founders, context_.world.now());
+  if (lease_checks_) lease_checks_->set_groups(group_count_);
+  if (options_.on_founded) options_.on_founded(group, founders);
+}
+
 void Storm::on_removed(const sim::Machine& machine, GroupId group) {
   raft_checks_.on_removed(NodeId(machine.index()), group);
 }
@@ -271,7 +283,8 @@ bool Storm::is_whole(std::size_t node) {
 bool Storm::has_state(std::size_t node) {
   Node* const its_node = cluster_->node(node + 1);
   if (its_node == nullptr) return false;  // Who knows.
-  for (std::size_t number = 0; number < config_.group_count; ++number) {
+  for (std::size_t number = 0; number < group_count_; ++number) {
+    if (!its_node->raft().has_group(GroupId(number))) return false;
     if (its_node->raft().core(GroupId(number)).needs_snapshot()) return false;
   }
   return true;
@@ -282,7 +295,7 @@ bool Storm::is_admitted(std::size_t node) {
   if (!was_wiped_[node]) return true;
   const auto identity = cluster_->machine(node + 1).disk().read_visible("IDENTITY");
   if (!identity) return false;
-  for (std::size_t number = 0; number < config_.group_count; ++number) {
+  for (std::size_t number = 0; number < group_count_; ++number) {
     const auto& members = configurations_[GroupId(number)].configuration.members;
     const auto member = members.find(NodeId(node + 1));
     if (member == members.end() || !member->second.is_voter) return false;

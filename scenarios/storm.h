@@ -66,6 +66,8 @@ struct StormOptions {
   std::function<void(NodeConfig&)> adjust = {};  // The last word on the nodes' configuration.
   // Hears of each entry that a node applies.
   std::function<void(GroupId, const raft::Entry&)> on_applied = {};
+  // Hears of each node that starts a group which the cluster has created.
+  std::function<void(GroupId, const raft::Configuration&)> on_founded = {};
   // The cluster places its groups by itself, so each group has its own members.
   bool places_groups = false;
   std::optional<std::size_t> dies_after_storm = {};  // A node's position; for places_groups.
@@ -112,6 +114,8 @@ class Storm : public ApplyObserver {
   Nemesis& nemesis() { return *nemesis_; }
   RunContext& context() { return context_; }
   const NodeConfig& config() const { return config_; }
+  // Counts the groups that the cluster has created, too.
+  std::size_t group_count() const { return group_count_; }
   ProbeClaim& claim() { return claim_; }
   // Position (from 0) of who was last seen to become leader of the default group.
   std::optional<std::size_t> latest_leader() const;
@@ -120,6 +124,8 @@ class Storm : public ApplyObserver {
   void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) override;
   void on_installed(const sim::Machine& machine, GroupId group,
                     const raft::StateLabel& label) override;
+  void on_founded(const sim::Machine& machine, GroupId group,
+                  const raft::Configuration& founders) override;
   void on_removed(const sim::Machine& machine, GroupId group) override;
   void on_state(const sim::Machine& machine, GroupId group, raft::LogIndex index,
                 std::uint64_t digest) override;
@@ -147,6 +153,7 @@ class Storm : public ApplyObserver {
   StormOptions options_;
   sim::ChoiceStream& chance_;
   NodeConfig config_;
+  std::size_t group_count_ = config_.group_count;
   RaftChecks raft_checks_;
   ProbeClaim claim_;
   StampCheck stamp_check_;

@@ -148,7 +148,7 @@ void Storm::demand_undisturbed_leader() {
 
 // Every node of the core has applied the same entries, in every group.
 bool Storm::core_has_converged() {
-  for (std::size_t number = 0; number < config_.group_count; ++number) {
+  for (std::size_t number = 0; number < group_count_; ++number) {
     const GroupId group(number);
     std::set<raft::LogIndex> applied;
     for (const std::size_t position : core_) {
@@ -176,7 +176,7 @@ void Storm::compare_contents() {
   for (const std::size_t position : core_) {
     cluster_->machine(position + 1).spawn("content digest", [&, position](Env&) {
       kv::StateStore& state = cluster_->node(position + 1)->state();
-      for (std::size_t number = 0; number < config_.group_count; ++number) {
+      for (std::size_t number = 0; number < group_count_; ++number) {
         const GroupId group(number);
         const raft::LogIndex index = state.label(group).index;
         const auto digest = state.content_digest(group);

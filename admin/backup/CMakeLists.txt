@@ -1,1 +1,1 @@
-keelson_library(keelson_backup keelson_state keelson_http)
+keelson_library(keelson_backup keelson_placement keelson_http)

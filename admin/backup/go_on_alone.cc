@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "core/placement/group_file.h"
 #include "core/raft/messages.h"
 #include "core/state/state_store.h"
 #include "core/storage/data_directory.h"
@@ -53,6 +54,8 @@ Result<void> check_has_all_groups(const Survivor& survivor) {
       const auto* const change = std::get_if<kv::ChangeShards>(&stamped->command);
       const auto* const found = change ? std::get_if<kv::FoundShards>(&change->change) : nullptr;
       if (found != nullptr) needed.insert(found->groups.begin(), found->groups.end());
+      const auto* const move = change ? std::get_if<kv::MoveShard>(&change->change) : nullptr;
+      if (move != nullptr) needed.insert(move->to);
     }
   }
   for (const GroupId group : needed) {
@@ -150,6 +153,7 @@ Result<std::vector<Remains>> go_on_alone(Env& env, const std::string& new_cluste
     append_configuration(survivor, group, remains);
   }
   TRY(survivor.wal->write_and_sync(Deadline::never()));
+  TRY(placement::GroupFile(env.disk).remove(Deadline::never()));
   survivor.identity.cluster_id = new_cluster_id;
   survivor.identity.founders = {{survivor.identity.node_id, survivor.identity.incarnation}};
   TRY(storage::write_identity(env.disk, survivor.identity, Deadline::never()));

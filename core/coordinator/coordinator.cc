@@ -28,6 +28,7 @@ Coordinator::Coordinator(Env& env, CoordinatorOptions options, raft::RaftNode& r
       fibers_(env.scheduler) {
   CHECK(!options_.groups.empty());
   CHECK(std::is_sorted(options_.groups.begin(), options_.groups.end()));
+  CHECK(raft_.has_group(options_.groups.back()));
 }
 
 void Coordinator::start() {
@@ -71,6 +72,7 @@ GroupCommit Coordinator::begin_commit(Bytes id) {
 // Does the work, and again for as long as a group has given away what this node took it to have.
 template <typename T, typename WorkOnce>
 Result<T> Coordinator::while_shards_move(Deadline deadline, const WorkOnce& work_once) {
+  TRY(shards_.confirm_map(deadline));
   // A shard is fenced for a few commits only, so the first pauses are short.
   Duration pause = options_.retry_interval / 16;
   while (true) {
@@ -130,7 +132,7 @@ Timestamp Coordinator::now() {
 
 bool Coordinator::hears_of(BytesView key) const {
   const GroupId group = group_of(key);
-  return raft_.core(group).leader() && !client_.is_outside(group);
+  return !client_.is_outside(group) && raft_.core(group).leader();
 }
 
 // --- Leadership ---
@@ -166,8 +168,15 @@ raft::Term Coordinator::term() const { return raft_.core(default_group()).curren
 
 bool Coordinator::is_ready() const {
   if (draining_) return false;
-  for (const GroupId group : options_.groups) {
-    if (!client_.knows_leader(group)) return false;
+  const auto is_needed = [this](GroupId group) {
+    const std::vector<Shard>& all = shards().shards();
+    return group == default_group() || std::any_of(all.begin(), all.end(), [group](auto& shard) {
+             return shard.group == group;
+           });
+  };
+  for (const GroupId group : raft_.groups()) {
+    // A new group has no leader at first. No request needs it until it has keys.
+    if (!client_.knows_leader(group) && is_needed(group)) return false;
     if (client_.is_outside(group)) continue;
     const raft::Raft& core = raft_.core(group);
     if (core.commit_index().value - raft_.last_applied(group).value > options_.ready_lag_max) {

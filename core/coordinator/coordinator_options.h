@@ -13,8 +13,9 @@ namespace keelson::kv {
 
 struct CoordinatorOptions {
   NodeId self;
-  std::vector<GroupId> groups = {};  // Sorted; the first is the default group.
-  std::vector<NodeId> peers = {};    // As configured, for a node that belongs to no group.
+  // The groups that the cluster was founded with. Sorted; the first is the default group.
+  std::vector<GroupId> groups = {};
+  std::vector<NodeId> peers = {};  // As configured, for a node that belongs to no group.
   // Between attempts when no leader is known or the known one refuses; a leader change ends it
   // early.
   Duration retry_interval = std::chrono::milliseconds(50);

@@ -37,12 +37,17 @@ std::optional<NodeId> GroupClient::leader_of(GroupId group) const {
 bool GroupClient::wait_for_leader(GroupId group, Deadline deadline) {
   if (env_.clock.now() + options_.retry_interval >= deadline.at) return false;
   if (is_outside(group) && search_.take_news(group)) return true;
+  if (!has_group(group)) {
+    env_.scheduler.sleep_for(options_.retry_interval);
+    return true;
+  }
   // Whatever ends the wait, the next attempt looks again.
   (void)raft_.wait_for_leader_change(group, Deadline::in(env_.clock, options_.retry_interval));
   return true;
 }
 
 bool GroupClient::is_outside(GroupId group) const {
+  if (!has_group(group)) return true;
   const raft::Raft& core = raft_.core(group);
   if (core.role() == raft::Role::leader) return false;
   if (core.is_removed() || core.configuration().find(options_.self) == nullptr) return true;
@@ -54,7 +59,7 @@ bool GroupClient::knows_leader(GroupId group) const {
 }
 
 void GroupClient::look_for_leaders(Deadline deadline) {
-  for (const GroupId group : options_.groups) {
+  for (const GroupId group : raft_.groups()) {
     if (knows_leader(group) || !is_outside(group)) continue;
     // Any request finds the leader on its way.
     (void)read(group, {.keys = {Bytes(kClockRow)}}, deadline);
@@ -70,8 +75,8 @@ std::vector<NodeId> GroupClient::nodes_to_ask(GroupId group) const {
       if (is_new && node != options_.self) nodes.push_back(node);
     }
   };
-  add(raft_.core(group).configuration().nodes());
-  for (const GroupId other : options_.groups) add(raft_.core(other).configuration().nodes());
+  if (has_group(group)) add(raft_.core(group).configuration().nodes());
+  for (const GroupId other : raft_.groups()) add(raft_.core(other).configuration().nodes());
   add(options_.peers);
   return nodes;
 }
@@ -145,7 +150,7 @@ Result<CeilingReply> GroupClient::raise_ceiling(const CeilingRequest& request, D
 Result<Answer> GroupClient::forward(NodeId leader, GroupId group, const Work& work,
                                     Deadline deadline) {
   Circuit& circuit = circuits_[group];
-  const raft::Term term = raft_.core(group).current_term();
+  const raft::Term term = has_group(group) ? raft_.core(group).current_term() : raft::Term();
   if (circuit.leader != leader || circuit.term != term) circuit = {.leader = leader, .term = term};
   if (circuit.open_until > env_.clock.now()) {
     SOMETIMES(env_.marks, "kv: a leader that does not answer was not asked");
@@ -195,12 +200,6 @@ void GroupClient::note_answer(GroupId group, NodeId from, const ForwardReply& re
   search_.on_other(group, reply.term, is_another ? reply.leader : std::nullopt);
 }
 
-// Whether the group still has the keys, the group knows best.
-bool GroupClient::is_for_this_node(const ForwardRequest& request) const {
-  return request.hops <= kHopsMax &&
-         std::binary_search(options_.groups.begin(), options_.groups.end(), request.group);
-}
-
 Bytes GroupClient::serve_forwarded(BytesView bytes) {
   ForwardReply reply;
   auto request = forward_request_from_bytes(bytes);
@@ -211,8 +210,12 @@ Bytes GroupClient::serve_forwarded(BytesView bytes) {
   ++counts_.served;
   reply.request_id = request->request_id;
   timestamps_.observe(request->now);
-  if (!is_for_this_node(*request)) {
+  if (request->hops > kHopsMax) {
     reply.result = Error{ErrorCode::invalid_argument, "not for this node"};
+    return to_bytes(reply);
+  }
+  if (!has_group(request->group)) {
+    reply.result = Error{ErrorCode::not_leader, "this node has no " + to_string(request->group)};
     return to_bytes(reply);
   }
   reply.result =

@@ -7,7 +7,7 @@
 // unknown outcome.
 //
 // A group that this node does not belong to is served like any other: leader_search.h finds its
-// leader.
+// leader. So is a new group that the shard map names before this node has added it.
 //
 // A leader that does not answer is not asked again for a while: after a few failures in a row its
 // circuit is open, for this leader in this term, and requests look for another one at once.
@@ -70,7 +70,10 @@ class GroupClient : public CeilingSource, public LeaderView {
   Result<void> check_size(const Batch& batch) const;
 
   // Whether this node leads the group, by its own word.
-  bool leads(GroupId group) const { return raft_.core(group).role() == raft::Role::leader; }
+  bool leads(GroupId group) const {
+    return has_group(group) && raft_.core(group).role() == raft::Role::leader;
+  }
+  bool has_group(GroupId group) const { return raft_.has_group(group); }
 
   std::optional<NodeId> leader_of(GroupId group) const override;
   bool wait_for_leader(GroupId group, Deadline deadline) override;
@@ -102,7 +105,6 @@ class GroupClient : public CeilingSource, public LeaderView {
   Result<Answer> forward(NodeId leader, GroupId group, const Work& work, Deadline deadline);
   void note_answer(GroupId group, NodeId from, const ForwardReply& reply);
   std::vector<NodeId> nodes_to_ask(GroupId group) const;
-  bool is_for_this_node(const ForwardRequest& request) const;
 
   Env& env_;
   const CoordinatorOptions& options_;

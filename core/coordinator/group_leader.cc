@@ -166,7 +166,7 @@ Result<void> GroupLeader::get_past(GroupId group, const Lock& lock, Deadline dea
 // --- the ceiling ---
 
 void GroupLeader::give_groups_ceilings(Deadline deadline) {
-  for (const GroupId group : options_.groups) {
+  for (const GroupId group : raft_.groups()) {
     const bool leads = raft_.core(group).role() == raft::Role::leader;
     if (group == options_.default_group() || !leads) continue;
     if (state_.memory(group).clock.ceiling != Timestamp()) {

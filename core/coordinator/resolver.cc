@@ -108,7 +108,7 @@ void Resolver::finish_later(const Bytes& transaction, Timestamp committed_at,
 void Resolver::look_after_loop() {
   while (true) {
     env_.scheduler.sleep_for(kLookAfterInterval);
-    for (const GroupId group : options_.groups) {
+    for (const GroupId group : raft_.groups()) {
       if (!client_.leads(group)) continue;
       look_after_locks(group);
       look_after_records(group);

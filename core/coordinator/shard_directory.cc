@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <variant>
 
 namespace keelson::kv {
@@ -14,10 +13,21 @@ const ShardMap& ShardDirectory::map() const {
   return newest.version() == 0 ? initial_ : newest;
 }
 
+Result<void> ShardDirectory::confirm_map(Deadline deadline) {
+  const auto is_usable = [this] {
+    return has_answer_ || options_.groups.size() == 1 || map().version() != 0;
+  };
+  if (!is_usable()) ask_for_map(deadline);
+  if (is_usable()) return {};
+  return Error{ErrorCode::unavailable, "the default group has not sent the shard map yet"};
+}
+
 void ShardDirectory::ask_for_map(Deadline deadline) {
   const auto reply =
       client_.read(options_.default_group(), {.keys = {Bytes(kShardMapRow)}}, deadline);
-  if (!reply || !reply->values.at(0)) return;
+  if (!reply) return;
+  has_answer_ = true;
+  if (!reply->values.at(0)) return;
   const auto map = decode_shard_map(reply->values.at(0)->value);
   if (map && map->version() > heard_.version()) heard_ = *map;
 }
@@ -36,8 +46,7 @@ Result<void> ShardDirectory::change(const ShardChange& change, std::uint64_t ver
   }
   TRY(next.apply(change));
   if (const auto* const move = std::get_if<MoveShard>(&change);
-      move != nullptr && std::find(options_.groups.begin(), options_.groups.end(), move->to) ==
-                             options_.groups.end()) {
+      move != nullptr && !client_.has_group(move->to)) {
     return Error{ErrorCode::invalid_argument, fmt::format("there is no {}", to_string(move->to))};
   }
   TRY(const CommandResult result,

@@ -26,6 +26,11 @@ class ShardDirectory {
   // timed_out (it may have happened).
   Result<void> change(const ShardChange& change, std::uint64_t version, Deadline deadline);
 
+  // Makes sure that map() may be used. A node that knows no stored map asks the default group once.
+  // Its own first map follows from --groups, and may never have been the cluster's: a group would
+  // then serve keys that were never its own. Errors: unavailable.
+  Result<void> confirm_map(Deadline deadline);
+
   // Asks the default group for its map. A node that belongs to that group has it in its state.
   void ask_for_map(Deadline deadline);
 
@@ -35,6 +40,7 @@ class ShardDirectory {
   StateStore& state_;
   const ShardMap initial_;
   ShardMap heard_;  // What the default group has answered.
+  bool has_answer_ = false;
 };
 
 }  // namespace keelson::kv

@@ -77,11 +77,18 @@ bool Transaction::take_later_snapshot(GroupId group, Deadline deadline) {
   return true;
 }
 
+Result<void> Transaction::confirm_map(Deadline deadline) {
+  auto confirmed = coordinator_.shard_directory().confirm_map(deadline);
+  if (!confirmed) has_failed_ = true;
+  return confirmed;
+}
+
 Result<std::optional<Bytes>> Transaction::get(BytesView key, Deadline deadline) {
   if (!is_user_key(key)) return not_a_key(key);
   if (const auto written = writes_.find(key); written != writes_.end()) return written->second;
   auto known = reads_.find(key);
   if (known == reads_.end()) {
+    TRY(confirm_map(deadline));
     const GroupId group = coordinator_.group_of(key);
     TRY(ReadReply reply, read(group, {.keys = {Bytes(key)}}, deadline));
     known = reads_.emplace(key, Read{group, std::move(reply.values.at(0))}).first;
@@ -111,6 +118,7 @@ Result<std::vector<std::pair<Bytes, Bytes>>> Transaction::scan(BytesView from, B
 // As much of the range as one group gives at a time; where the rest begins.
 Result<Bytes> Transaction::scan_part(const KeyRange& range, std::size_t limit,
                                      std::map<Bytes, Bytes>& found, Deadline deadline) {
+  TRY(confirm_map(deadline));
   const auto [group, asked] = coordinator_.shards().parts_of(range).front();
   TRY(ReadReply reply, read(group, {.range = asked, .rows_limit = limit}, deadline));
   RangeDigest digest;
@@ -150,6 +158,7 @@ CommitOutcome Transaction::commit(Deadline deadline) {
   if (writes_.empty()) {
     return {.kind = CommitOutcome::Kind::committed, .at = snapshot_.value_or(Timestamp())};
   }
+  if (const auto map = confirm_map(deadline); !map) return aborted(map.error().message);
   GroupCommit commit = coordinator_.begin_commit(id_);
   commit.begun = snapshot_;
   for (RangeRead& range : ranges_) {

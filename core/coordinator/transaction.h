@@ -75,6 +75,8 @@ class Transaction {
   std::optional<Timestamp> snapshot() const { return snapshot_; }
 
  private:
+  Result<void> confirm_map(Deadline deadline);
+
   struct Read {
     GroupId group;  // That was asked.
     std::optional<VersionedValue> value;

@@ -14,6 +14,7 @@
 #include "core/node/node_metrics.h"
 #include "core/node/peer_versions.h"
 #include "core/node/shared_handler.h"
+#include "core/placement/group_file.h"
 #include "core/placement/placement.h"
 #include "core/s3/expirer.h"
 #include "core/s3/janitor.h"
@@ -260,9 +261,16 @@ Result<void> Node::open_data_directory(Deadline deadline) {
   TRY(const auto identity, storage::read_identity(env_.disk, deadline));
   CHECK(identity.has_value());
   identity_ = *identity;
+  group_file_ = std::make_unique<placement::GroupFile>(env_.disk);
+  TRY(group_file_->open(deadline));
+  const std::vector<placement::NewGroup>& added = group_file_->groups();
+  if (!added.empty() && added.front().id.value != config_.group_count) {
+    return wrong("groups", fmt::format("must stay {}: the cluster has created its other groups",
+                                       added.front().id.value));
+  }
   if (!wal_->recovered().empty()) {
     const GroupId last = wal_->recovered().rbegin()->first;
-    if (last.value >= config_.group_count) {
+    if (last.value >= config_.group_count + added.size()) {
       return wrong("groups", fmt::format("the data directory has {}: {} groups are needed at least",
                                          to_string(last), last.value + 1));
     }
@@ -348,15 +356,6 @@ Result<bool> Node::found() {
 }
 
 void Node::build_groups() {
-  const raft::Options options{.id = config_.node_id,
-                              .incarnation = identity_.incarnation,
-                              .heartbeat_interval = config_.heartbeat_interval,
-                              .election_timeout = config_.election_timeout,
-                              .lease = config_.lease,
-                              .append_bytes_max = config_.append_bytes_max,
-                              .inflight_appends_max = config_.inflight_appends_max,
-                              .inflight_bytes_max = config_.inflight_bytes_max,
-                              .committed_bytes_max = config_.committed_bytes_max};
   const raft::RaftNodeOptions node_options{.timer_grain = config_.heartbeat_interval / 16,
                                            .log_bytes_max = config_.log_bytes_max,
                                            .wal_bytes_max = config_.wal_bytes_max,
@@ -366,40 +365,32 @@ void Node::build_groups() {
                                            .balance_interval = config_.balance_interval};
   raft_ = std::make_unique<raft::RaftNode>(env_, node_options, *log_, *state_, *transport_,
                                            observer_);
-  // The groups begin with the founders. Who is none of them learns from a leader who belongs to
-  // them.
-  raft::Configuration founders;
-  const auto self = identity_.founders.find(config_.node_id);
-  if (self != identity_.founders.end() && self->second == identity_.incarnation) {
-    for (const auto& [id, incarnation] : identity_.founders) {
-      founders.members[id] = {.incarnation = incarnation, .is_voter = true};
-    }
-  }
   kv::CoordinatorOptions coordinator_options{.self = config_.node_id,
                                              .timestamps = {.ahead = config_.timestamps_ahead},
                                              .transaction_ttl = config_.transaction_ttl,
                                              .shard_interval = 5 * config_.heartbeat_interval};
   for (const auto& [id, address] : config_.peers) coordinator_options.peers.push_back(id);
   for (std::size_t i = 0; i < config_.group_count; ++i) {
-    const GroupId group(i);
-    auto recovered = wal_->take_recovered(group);
-    raft_->add_group(group, options,
-                     {.hard_state = recovered.hard_state,
-                      .start = recovered.start,
-                      .log = std::move(recovered.entries),
-                      .state = state_->label(group)},
-                     founders);
-    coordinator_options.groups.push_back(group);
+    add_group(GroupId(i), identity_.founders);
+    coordinator_options.groups.emplace_back(i);
+  }
+  for (const placement::NewGroup& group : group_file_->groups()) {
+    add_group(group.id, group.incarnations());
   }
   coordinator_ = std::make_unique<kv::Coordinator>(env_, std::move(coordinator_options), *raft_,
                                                    *forwarding_calls_, *state_);
 }
 
 void Node::start_placement() {
+  const auto adopt = [this](const placement::NewGroup& group, Deadline deadline) {
+    return adopt_group(group, deadline);
+  };
   const placement::Options options{.self = config_.node_id,
+                                   .incarnation = identity_.incarnation,
                                    .cluster = cluster(),
                                    .interval = 5 * config_.heartbeat_interval,
-                                   .disk_reserve_bytes = config_.disk_reserve_bytes};
+                                   .disk_reserve_bytes = config_.disk_reserve_bytes,
+                                   .adopt_group = adopt};
   placement_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::placement);
   placement_ = std::make_unique<placement::Placement>(env_, options, *raft_, *state_, *coordinator_,
                                                       *placement_calls_);

@@ -39,7 +39,9 @@ namespace api::sqs {
 struct Context;
 }
 namespace placement {
+class GroupFile;
 class Placement;
+struct NewGroup;
 }
 class KeyHeat;
 
@@ -143,6 +145,8 @@ class Node : private raft::TransportHandler {
   void connect_peers();
   Result<bool> found();
   void build_groups();
+  void add_group(GroupId group, const std::map<NodeId, Incarnation>& founders);
+  Result<void> adopt_group(const placement::NewGroup& group, Deadline deadline);
   void start_placement();
   Result<void> open_listeners();
   void hand_leadership_over(Deadline deadline);
@@ -157,6 +161,7 @@ class Node : private raft::TransportHandler {
 
   storage::Identity identity_;
   std::optional<Error> reason_to_stop_;
+  std::unique_ptr<placement::GroupFile> group_file_;
   std::unique_ptr<storage::Wal> wal_;
   std::unique_ptr<Log> log_;
   std::unique_ptr<kv::StateStore> state_;

@@ -25,6 +25,12 @@ raft::ConfigurationChange change_of(const Step& step) {
 
 }  // namespace
 
+std::vector<Shard> shards_of(const kv::ShardMap& map) {
+  std::vector<Shard> shards;
+  for (const kv::Shard& shard : map.shards()) shards.push_back({shard.from, shard.group});
+  return shards;
+}
+
 Agent::Agent(Env& env, const Options& options, raft::RaftNode& raft, kv::StateStore& state,
              kv::Coordinator& coordinator)
     : env_(env),
@@ -38,7 +44,10 @@ Survey Agent::answer(const RollCall& call) {
   heard_ = call.groups;
   heard_until_ = env_.clock.now() + kRecentIntervals * options_.interval;
   if (call.is_on) raft_.pause_balance_until(heard_until_);
-  MachineReport machine{.id = options_.self, .is_stopping = coordinator_.is_draining()};
+  MachineReport machine{.id = options_.self,
+                        .is_stopping = coordinator_.is_draining(),
+                        .incarnation = options_.incarnation,
+                        .groups_known = raft_.groups().size()};
   if (const auto free = env_.disk.free_bytes()) {
     machine.free_bytes = *free - std::min(*free, options_.disk_reserve_bytes);
   }
@@ -68,7 +77,8 @@ GroupReport Agent::report_on(GroupId group) {
                      .configuration = members.index,
                      .is_changing = !core.may_change_configuration(),
                      .bytes = measures_of(group).bytes,
-                     .load = load_since_last_report(group)};
+                     .load = load_since_last_report(group),
+                     .half = measures_of(group).half};
   for (const NodeId id : members.nodes()) {
     (members.is_voter(id) ? report.voters : report.learners).push_back(id);
   }
@@ -99,20 +109,26 @@ Agent::Measures& Agent::measures_of(GroupId group) {
 }
 
 Result<void> Agent::take(const Step& step, Deadline deadline) {
-  if (!contains(raft_.groups(), step.group)) {
+  if (!raft_.has_group(step.group)) {
     return Error{ErrorCode::invalid_argument, "there is no " + to_string(step.group)};
   }
-  if (step.kind == Step::Kind::move_shard) {
-    if (coordinator_.group_of(step.shard) != kDefaultGroup) return {};
-    return coordinator_.shard_directory().change(kv::MoveShard{step.shard, step.group},
-                                                 coordinator_.shards().version(), deadline);
-  }
+  if (step.kind == Step::Kind::move_shard) return move_shard(step, deadline);
   if (step.kind == Step::Kind::hand_over) {
     TRY(raft_.transfer_leadership(step.group, step.to, deadline));
   } else {
     TRY(raft_.change_configuration(step.group, change_of(step), step.configuration, deadline));
   }
   return {};
+}
+
+// Splits the shard if no shard begins at the step's key. The next step then moves it.
+Result<void> Agent::move_shard(const Step& step, Deadline deadline) {
+  const kv::ShardMap& map = coordinator_.shards();
+  if (map.group_of(step.shard) != step.source) return {};
+  const kv::ShardChange change = map.range_of(step.shard).from == step.shard
+                                     ? kv::ShardChange(kv::MoveShard{step.shard, step.group})
+                                     : kv::ShardChange(kv::SplitShard{step.shard});
+  return coordinator_.shard_directory().change(change, map.version(), deadline);
 }
 
 void Agent::measure_groups() {
@@ -124,25 +140,29 @@ void Agent::measure_groups() {
     const Instant begun = env_.clock.now();
     if (applied.term != before.term || applied.index == before.measured_index) continue;
     if (begun < before.measure_after) continue;
-    const std::uint64_t bytes = size_of(group);
+    // A moving shard has rows in two groups.
+    const auto& move = coordinator_.shards().move();
+    if (move && (move->source == group || move->target == group)) continue;
+    const Sizes sizes = sizes_of(group);
     Measures& measures = measures_of(group);
     if (measures.term != before.term) continue;
-    measures.bytes = bytes;
+    measures.bytes = sizes.total();
+    measures.half = sizes.half();
     measures.measured_index = applied.index;
     // A large group is measured seldom, so that this takes a small share of the processor.
     measures.measure_after = env_.clock.now() + 20 * (env_.clock.now() - begun);
   }
 }
 
-std::uint64_t Agent::size_of(GroupId group) {
+Sizes Agent::sizes_of(GroupId group) {
   constexpr std::size_t kRowsAtOnce = 500;
-  std::uint64_t bytes = 0;
+  Sizes sizes(group, shards_of(coordinator_.shards()));
   Bytes from = kv::first_user_key({});
   while (true) {
     const auto rows = state_.scan_sizes(group, from, {}, kRowsAtOnce);
     if (!rows) raft_.end_with_damaged_state(rows.error());
-    for (const kv::RowSize& row : *rows) bytes += row.bytes;
-    if (rows->size() < kRowsAtOnce) return bytes;
+    for (const kv::RowSize& row : *rows) sizes.add(row.key, row.bytes);
+    if (rows->size() < kRowsAtOnce) return sizes;
     from = rows->back().key + '\0';
     env_.scheduler.sleep_for(options_.interval / 100);
   }

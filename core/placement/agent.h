@@ -2,22 +2,29 @@
 // leads, and takes the steps that the planner asks for.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <vector>
 
 #include "core/base/cluster_identity.h"
 #include "core/coordinator/coordinator.h"
+#include "core/placement/cuts.h"
 #include "core/placement/messages.h"
 
 namespace keelson::placement {
 
 struct Options {
   NodeId self;
+  Incarnation incarnation;
   ClusterIdentity cluster;
   Duration interval = std::chrono::seconds(1);  // The time between roll calls.
   std::uint64_t disk_reserve_bytes = 0;         // This much of the disk does not count as free.
+  // Adds a group that the planner has created to this node.
+  std::function<Result<void>(const NewGroup&, Deadline)> adopt_group = {};
 };
+
+std::vector<Shard> shards_of(const kv::ShardMap& map);
 
 class Agent {
  public:
@@ -38,6 +45,7 @@ class Agent {
   struct Measures {
     raft::Term term;
     std::optional<std::uint64_t> bytes = {};
+    std::optional<Part> half = {};
     raft::LogIndex measured_index = {};
     Instant measure_after = {};
     std::uint64_t work = 0;  // The processor time up to the last report, in microseconds.
@@ -47,7 +55,8 @@ class Agent {
   GroupReport report_on(GroupId group);
   std::uint64_t load_since_last_report(GroupId group);
   Measures& measures_of(GroupId group);
-  std::uint64_t size_of(GroupId group);
+  Result<void> move_shard(const Step& step, Deadline deadline);
+  Sizes sizes_of(GroupId group);
 
   Env& env_;
   const Options& options_;

@@ -9,8 +9,8 @@
 namespace keelson::placement {
 
 const char* name_of(Rule rule) {
-  constexpr const char* kNames[] = {"repair", "leave",   "surplus", "zones", "keys",
-                                    "space",  "balance", "lead",    "undo"};
+  constexpr const char* kNames[] = {"repair",  "leave", "surplus", "zones", "keys",  "space",
+                                    "balance", "lead",  "create",  "split", "merge", "undo"};
   return kNames[static_cast<std::size_t>(rule)];
 }
 
@@ -20,10 +20,17 @@ std::string describe(const Task& task) {
   if (task.from == kNoNode) form = is_vote ? "{2} gets a vote in {0}" : "{0} gets a replica on {2}";
   if (task.to == kNoNode) form = is_vote ? "{1} gives up its part in {0}" : "{0} leaves {1}";
   if (task.rule == Rule::lead) form = "the lead of {0} goes from {1} to {2}";
-  if (task.rule == Rule::keys) form = "{0} takes a shard of g0";
+  if (task.rule == Rule::create) form = "{0} is created";
+  if (task.moves_shard()) form = "{0} takes a shard of {3}";
   return fmt::format(fmt::runtime(form), to_string(task.group), to_string(task.from),
-                     to_string(task.to)) +
+                     to_string(task.to), to_string(task.source)) +
          ": " + task.reason;
+}
+
+std::map<NodeId, Incarnation> NewGroup::incarnations() const {
+  std::map<NodeId, Incarnation> by_id;
+  for (const Founder& founder : founders) by_id[founder.id] = founder.incarnation;
+  return by_id;
 }
 
 std::size_t Directory::voters_wanted(GroupId group) const {

@@ -34,6 +34,7 @@ Ledger::Ledger(const Directory& directory, const Survey& survey) : survey_(surve
   for (const MachineSettings& settings : directory.machines) {
     if (Account* const account = find_by_id(accounts_, settings.id)) {
       account->zone = settings.zone;
+      account->rack = settings.rack;
       account->is_leaving = settings.is_leaving;
     }
   }
@@ -62,9 +63,10 @@ void Ledger::book(const Task& task) {
   if (group == nullptr) return;
   Account* const from = find_by_id(accounts_, task.from);
   Account* const to = find_by_id(accounts_, task.to);
-  if (task.rule == Rule::keys) {
+  if (const GroupReport* const source = find_by_id(survey_.groups, task.source);
+      task.moves_shard() && source != nullptr) {
     for (const NodeId voter : group->voters) {
-      account_in(accounts_, voter).arriving += survey_.groups.front().bytes.value_or(0);
+      account_in(accounts_, voter).arriving += source->bytes.value_or(0);
     }
   }
   if (task.rule == Rule::lead && from != nullptr && to != nullptr && group->leader == task.from) {
@@ -89,19 +91,22 @@ const Account& Ledger::operator[](NodeId id) const {
   return account_in(accounts_, id);
 }
 
-std::size_t Ledger::neighbours(const GroupReport& group, const Account& machine,
-                               NodeId without) const {
-  if (machine.zone.empty()) return 0;
-  std::size_t count = 0;
+Neighbours Ledger::neighbours(const GroupReport& group, const Account& machine,
+                              NodeId without) const {
+  Neighbours count;
+  if (machine.zone.empty() && machine.rack.empty()) return count;
   for (const NodeId voter : group.voters) {
-    if (voter != machine.id && voter != without && (*this)[voter].zone == machine.zone) ++count;
+    const Account& other = (*this)[voter];
+    if (voter == machine.id || voter == without || other.zone != machine.zone) continue;
+    if (!machine.zone.empty()) ++count.in_zone;
+    if (!machine.rack.empty() && other.rack == machine.rack) ++count.in_rack;
   }
   return count;
 }
 
 const Account* Ledger::best_place(const GroupReport& group, NodeId from) const {
   const Account* best = nullptr;
-  std::tuple<std::size_t, bool, bool, std::uint64_t> best_rank;
+  std::tuple<Neighbours, bool, bool, std::uint64_t> best_rank;
   for (const Account& machine : accounts_) {
     if (!machine.is_usable() || contains(group.voters, machine.id)) continue;
     const bool is_learner = group.id == kDefaultGroup || contains(group.learners, machine.id);

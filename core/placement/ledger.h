@@ -20,6 +20,7 @@ constexpr std::uint64_t kIdleLeadLoad = 100'000;
 struct Account {
   NodeId id;
   std::string zone = {};
+  std::string rack = {};
   bool is_up = false;
   bool is_lost = false;
   bool is_leaving = false;
@@ -48,6 +49,14 @@ inline std::uint64_t load_of(const GroupReport& group) {
   return group.load + kIdleLeadLoad;
 }
 
+// Fewer neighbours in the zone are better than fewer in the rack.
+struct Neighbours {
+  std::size_t in_zone = 0;
+  std::size_t in_rack = 0;
+
+  auto operator<=>(const Neighbours&) const = default;
+};
+
 class Ledger {
  public:
   // `survey` outlives this object.
@@ -59,8 +68,8 @@ class Ledger {
   const Account& operator[](NodeId id) const;
   const std::vector<Account>& accounts() const { return accounts_; }
 
-  // Counts the group's voters in the machine's zone, other than the machine and `without`.
-  std::size_t neighbours(const GroupReport& group, const Account& machine, NodeId without) const;
+  // Counts the group's voters near the machine, other than the machine and `without`.
+  Neighbours neighbours(const GroupReport& group, const Account& machine, NodeId without) const;
   // Returns the best machine for a replica that leaves `from`, or null. It may be busy.
   const Account* best_place(const GroupReport& group, NodeId from) const;
 

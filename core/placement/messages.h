@@ -33,10 +33,12 @@ struct Reply {
 };
 
 Bytes encode(const Directory& directory);
+Bytes encode(const std::vector<NewGroup>& groups);
 Bytes encode(const Request& request);
 Bytes encode(const Reply& reply);
 // Errors: corrupt.
 Result<Directory> decode_directory(BytesView bytes);
+Result<std::vector<NewGroup>> decode_new_groups(BytesView bytes);
 Result<Request> decode_request(BytesView bytes);
 Result<Reply> decode_reply(BytesView bytes);
 

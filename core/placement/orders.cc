@@ -3,13 +3,14 @@
 
 #include <fmt/format.h>
 
+#include "core/placement/cuts.h"
 #include "core/placement/ledger.h"
 
 namespace keelson::placement {
 
 namespace {
 
-Result<void> take(Directory& directory, const Configure& order, const Survey& survey) {
+Result<void> check_ranges(const Configure& order) {
   constexpr std::uint64_t kWeekMs = 604'800'000;
   if (order.replicas && (*order.replicas < 3 || *order.replicas > 99)) {
     return Error{ErrorCode::invalid_argument, "replicas must be from 3 to 99"};
@@ -17,10 +18,21 @@ Result<void> take(Directory& directory, const Configure& order, const Survey& su
   if (order.lost_after_ms && (*order.lost_after_ms < 1000 || *order.lost_after_ms > kWeekMs)) {
     return Error{ErrorCode::invalid_argument, "lost_after_ms must be from a second to a week"};
   }
+  if (order.groups_per_machine > 100U) {
+    return Error{ErrorCode::invalid_argument, "groups_per_machine must be from 0 to 100"};
+  }
+  if (order.split_bytes && *order.split_bytes < 1024) {
+    return Error{ErrorCode::invalid_argument, "split_bytes must be at least 1024"};
+  }
+  if (order.split_load && (*order.split_load == 0 || *order.split_load > 1'000'000)) {
+    return Error{ErrorCode::invalid_argument, "split_load_us must be from 1 to 1000000"};
+  }
+  return {};
+}
+
+Result<void> take(Directory& directory, const Configure& order, const Survey& survey) {
+  TRY(check_ranges(order));
   if (order.is_on == true && !directory.is_on) {
-    if (survey.groups.size() < 2) {
-      return Error{ErrorCode::conflict, "the cluster has one group only: it needs more --groups"};
-    }
     for (const MachineReport& machine : survey.machines) {
       if (machine.silent_ms == 0) continue;
       return Error{ErrorCode::conflict,
@@ -33,6 +45,10 @@ Result<void> take(Directory& directory, const Configure& order, const Survey& su
   if (order.replicas) directory.replicas = static_cast<std::uint32_t>(*order.replicas);
   if (order.lost_after_ms)
     directory.lost_after_ms = static_cast<std::int64_t>(*order.lost_after_ms);
+  directory.groups_per_machine =
+      static_cast<std::uint32_t>(order.groups_per_machine.value_or(directory.groups_per_machine));
+  directory.split_bytes = order.split_bytes.value_or(directory.split_bytes);
+  directory.split_load = order.split_load.value_or(directory.split_load);
   for (Task& task : directory.tasks) {
     if (directory.is_on || task.state != Task::State::open) continue;
     task.state = Task::State::cancelled;
@@ -67,15 +83,16 @@ Result<void> check_room_to_leave(const Directory& directory, const Survey& surve
 }
 
 Result<void> take(Directory& directory, const ConfigureMachine& order, const Survey& survey) {
-  constexpr std::size_t kZoneBytesMax = 64;
+  constexpr std::size_t kNameBytesMax = 64;
   if (find_by_id(survey.machines, order.id) == nullptr) {
     return Error{ErrorCode::not_found, to_string(order.id) + " is not in the cluster"};
   }
-  if (order.zone && order.zone->size() > kZoneBytesMax) {
-    return Error{ErrorCode::invalid_argument, "the name of a zone has at most 64 bytes"};
+  if (std::max(order.zone.value_or("").size(), order.rack.value_or("").size()) > kNameBytesMax) {
+    return Error{ErrorCode::invalid_argument, "the name of a zone or rack has at most 64 bytes"};
   }
   MachineSettings settings = directory.settings_of(order.id);
   settings.zone = order.zone.value_or(settings.zone);
+  settings.rack = order.rack.value_or(settings.rack);
   settings.is_leaving = order.is_leaving.value_or(settings.is_leaving);
   std::erase_if(directory.machines, [&](const auto& machine) { return machine.id == order.id; });
   directory.machines.push_back(settings);
@@ -93,14 +110,32 @@ Result<void> take(Directory& directory, const Pin& order, const Survey& survey) 
   return {};
 }
 
+Result<void> check_shard_way_back(const Task& back, const Directory& directory,
+                                  const Survey& survey) {
+  if (group_of(survey.shards, back.shard) != back.source) {
+    return Error{ErrorCode::conflict, "the shard has moved again since then"};
+  }
+  const Ledger ledger(directory, survey);
+  const std::uint64_t bytes = find_by_id(survey.groups, back.source)->bytes.value_or(0);
+  for (const NodeId voter : find_by_id(survey.groups, back.group)->voters) {
+    if (ledger[voter].has_room(bytes)) continue;
+    return Error{ErrorCode::conflict, to_string(voter) + " has no room"};
+  }
+  return {};
+}
+
 Result<void> check_way_back(const Task& back, const Directory& directory, const Survey& survey) {
   const auto refuse = [](const std::string& why) { return Error{ErrorCode::conflict, why}; };
   if (!directory.is_on) return refuse("growth is off, so nothing would move");
   for (const Task& task : directory.tasks) {
-    if (task.state != Task::State::open || task.group != back.group) continue;
+    const bool is_in_the_way =
+        task.group == back.group || (task.moves_shard() && task.source == back.group) ||
+        (back.moves_shard() && (task.moves_shard() || task.group == back.source));
+    if (task.state != Task::State::open || !is_in_the_way) continue;
     return refuse(fmt::format("{} is busy with task {}", to_string(task.group), task.number));
   }
   const GroupReport& group = *find_by_id(survey.groups, back.group);
+  if (back.moves_shard()) return check_shard_way_back(back, directory, survey);
   const bool has_moved_on = back.rule == Rule::lead
                                 ? group.leader != back.from || !contains(group.voters, back.to)
                                 : contains(group.voters, back.to) ||
@@ -123,20 +158,24 @@ Result<void> take(Directory& directory, const Undo& order, const Survey& survey)
   if (task == directory.tasks.end()) {
     return Error{ErrorCode::not_found, fmt::format("there is no task {}", order.task)};
   }
-  if (task->rule == Rule::keys) {
-    return Error{ErrorCode::conflict, "to move a shard back, pin g0 and use `keelsonctl move`"};
+  if (task->rule == Rule::create) {
+    return Error{ErrorCode::conflict, "a group cannot be removed; pin it to keep it empty"};
   }
+  if (task->moves_shard()) TRY(take(directory, Pin{task->source}, survey));
   TRY(take(directory, Pin{task->group}, survey));
   if (task->state == Task::State::open) {
     task->state = Task::State::cancelled;
     task->ended_ms = survey.now_ms;
   }
   if (task->state == Task::State::cancelled) return {};
-  const Task back{.rule = task->rule == Rule::lead ? Rule::lead : Rule::undo,
-                  .group = task->group,
-                  .from = task->to,
-                  .to = task->from,
-                  .reason = fmt::format("an operator undoes task {}", order.task)};
+  Task back{.rule = task->moves_replica() ? Rule::undo : task->rule,
+            .group = task->group,
+            .from = task->to,
+            .to = task->from,
+            .shard = task->shard,
+            .source = task->source,
+            .reason = fmt::format("an operator undoes task {}", order.task)};
+  if (back.moves_shard()) std::swap(back.group, back.source);
   TRY(check_way_back(back, directory, survey));
   directory.add(back, survey.now_ms);
   return {};

@@ -19,11 +19,15 @@ struct Configure {
   std::optional<bool> is_balance_paused = {};
   std::optional<std::uint64_t> replicas = {};
   std::optional<std::uint64_t> lost_after_ms = {};
+  std::optional<std::uint64_t> groups_per_machine = {};
+  std::optional<std::uint64_t> split_bytes = {};
+  std::optional<std::uint64_t> split_load = {};
 };
 struct ConfigureMachine {
   NodeId id;
   std::optional<std::string> zone = {};
   std::optional<bool> is_leaving = {};
+  std::optional<std::string> rack = {};
 };
 struct Pin {
   GroupId group;

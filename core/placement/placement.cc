@@ -33,11 +33,12 @@ Placement::Placement(Env& env, const Options& options, raft::RaftNode& raft, kv:
       fibers_(env.scheduler) {}
 
 void Placement::start() {
-  if (raft_.groups().size() < 2) return;
   fibers_.spawn("planner", [this] {
     while (true) {
       env_.scheduler.sleep_for(options_.interval);
-      if (!coordinator_.is_leader() || !seems_on()) continue;
+      const Directory directory = local_directory();
+      adopt_groups(directory);
+      if (!coordinator_.is_leader() || !directory.is_on) continue;
       (void)plan_once(Deadline::in(env_.clock, 4 * options_.interval));  // The next round retries.
     }
   });
@@ -50,12 +51,23 @@ void Placement::start() {
 }
 
 // Looks at this node's own state, which costs no message.
-bool Placement::seems_on() {
+Directory Placement::local_directory() {
   const auto rows = state_.scan(kDefaultGroup, row_, row_ + '\0', 1);
   if (!rows) raft_.end_with_damaged_state(rows.error());
-  if (rows->empty()) return false;
-  const auto directory = decode_directory(rows->front().value.value);
-  return directory && directory->is_on;
+  if (rows->empty()) return {};
+  auto directory = decode_directory(rows->front().value.value);
+  return directory ? *std::move(directory) : Directory();
+}
+
+void Placement::adopt_groups(const Directory& directory) {
+  for (const NewGroup& group : directory.new_groups) {
+    if (raft_.has_group(group.id) || !raft_.has_group(GroupId(group.id.value - 1))) continue;
+    const auto adopted = options_.adopt_group(group, Deadline::never());
+    if (adopted) continue;
+    // The next round tries again. Until then this node forwards the group's requests.
+    return env_.log.event("placement", fmt::format("cannot add {}: {}", to_string(group.id),
+                                                   adopted.error().message));
+  }
 }
 
 Result<void> Placement::plan_once(Deadline deadline) {
@@ -82,6 +94,7 @@ void Placement::call_roll(bool is_on) {
   if (surveyed_at_ && env_.clock.now() - *surveyed_at_ > kGapIntervalsMax * options_.interval) {
     surveyor_ = Surveyor(raft_.groups());
   }
+  surveyor_.add_groups(raft_.groups());
   std::set<NodeId> nodes;
   for (const MachineReport& machine : surveyor_.survey().machines) nodes.insert(machine.id);
   for (const GroupId group : raft_.groups()) {
@@ -114,9 +127,7 @@ Result<Survey> Placement::own_survey(bool is_fresh) {
   if (survey.groups.front().leader != options_.self) return deposed;
   survey.now_ms = kv::ms_of(coordinator_.now());
   survey.is_shard_moving = coordinator_.shards().move().has_value();
-  for (const kv::Shard& shard : coordinator_.shards().shards()) {
-    if (shard.group == kDefaultGroup) survey.default_shards.push_back(shard.from);
-  }
+  if (coordinator_.shards().version() != 0) survey.shards = shards_of(coordinator_.shards());
   return survey;
 }
 

@@ -1,6 +1,6 @@
 // Placement: the loop around the planner. On the leader of the default group it calls the roll,
 // plans, stores the directory, and asks the leaders of groups for the next steps. On any node it
-// serves the operator. It sends nothing until an operator uses it.
+// serves the operator and adds new groups. It sends nothing until an operator uses it.
 #pragma once
 
 #include <optional>
@@ -45,7 +45,8 @@ class Placement {
     kv::Condition unchanged;
   };
 
-  bool seems_on();
+  Directory local_directory();
+  void adopt_groups(const Directory& directory);
   Result<void> plan_once(Deadline deadline);
   void call_roll(bool is_on);
   Result<Survey> own_survey(bool is_fresh);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/placement/ledger.h"
+#include "core/placement/regroup.h"
 #include "core/placement/steps.h"
 
 namespace keelson::placement {
@@ -21,8 +22,12 @@ constexpr std::uint64_t kTasksKept = 200;
 bool is_obsolete(const Task& task, const Directory& directory, const Survey& survey,
                  const Ledger& ledger) {
   const GroupReport* const group = find_by_id(survey.groups, task.group);
+  if (task.rule == Rule::create) return false;
   if (group == nullptr) return true;
-  if (task.rule == Rule::keys || group->leader == kNoNode || group->is_changing) return false;
+  if (task.moves_shard()) {
+    return !survey.is_shard_moving && (directory.is_paused(task.rule) || group->leader == kNoNode);
+  }
+  if (group->leader == kNoNode || group->is_changing) return false;
   const Account* const from = find_by_id(ledger.accounts(), task.from);
   const Account* const to = find_by_id(ledger.accounts(), task.to);
   if (task.rule == Rule::lead) {
@@ -86,7 +91,7 @@ class Planner {
     apply(Rule::leave, &Planner::empty_leaving_machines);
     apply(Rule::surplus, &Planner::remove_surplus);
     apply(Rule::zones, &Planner::spread_over_zones);
-    move_keys_off_default_group();
+    move_keys();
     relieve_full_disks();
     // Weights say little while replicas are still being removed.
     if (!has_surplus_) balance_replicas();
@@ -164,32 +169,28 @@ class Planner {
 
   void spread_over_zones(const GroupReport& group) {
     for (const NodeId voter : group.voters) {
-      const std::size_t here = ledger_.neighbours(group, ledger_[voter], kNoNode);
-      const Account* const place = here == 0 ? nullptr : ledger_.best_place(group, voter);
-      if (place == nullptr || ledger_.neighbours(group, *place, voter) >= here) continue;
+      const Account& machine = ledger_[voter];
+      const Neighbours here = ledger_.neighbours(group, machine, kNoNode);
+      const Account* const place =
+          here == Neighbours() ? nullptr : ledger_.best_place(group, voter);
+      if (place == nullptr) continue;
+      const Neighbours there = ledger_.neighbours(group, *place, voter);
+      if (there >= here) continue;
       return move(group, Rule::zones, voter,
-                  fmt::format("{} voters are in zone {}", here + 1, ledger_[voter].zone));
+                  there.in_zone < here.in_zone
+                      ? fmt::format("{} voters are in zone {}", here.in_zone + 1, machine.zone)
+                      : fmt::format("{} voters are in rack {}", here.in_rack + 1, machine.rack));
     }
   }
 
-  void move_keys_off_default_group() {
-    const GroupReport& source = survey_.groups.front();
-    if (survey_.default_shards.empty() || survey_.is_shard_moving || moves_keys_) return;
-    if (has_surplus_ || !may_move(source, Rule::keys)) return;
-    const GroupReport* best = nullptr;
-    const auto takes_it = [&](NodeId voter) {
-      return ledger_[voter].is_up && ledger_[voter].has_room(*source.bytes);
-    };
-    for (const GroupReport& group : survey_.groups) {
-      if (group.id == kDefaultGroup || !may_move(group, Rule::keys)) continue;
-      if (!std::all_of(group.voters.begin(), group.voters.end(), takes_it)) continue;
-      if (best == nullptr || group.bytes < best->bytes) best = &group;
-    }
-    if (best == nullptr) return wait("g0 keeps its keys until a group is free and has room");
-    begin({.rule = Rule::keys,
-           .group = best->id,
-           .shard = survey_.default_shards.front(),
-           .reason = "every machine holds g0, so it should hold no user data"});
+  // One shard moves at a time in the whole cluster.
+  void move_keys() {
+    if (survey_.shards.empty() || survey_.is_shard_moving || moves_keys_ || has_surplus_) return;
+    const auto is_free = [this](const GroupReport& group) { return may_move(group, Rule::keys); };
+    Regrouping next = regroup(directory_, survey_, ledger_, is_free);
+    waits_.insert(waits_.end(), next.waits.begin(), next.waits.end());
+    if (next.new_group) directory_.new_groups.push_back(*std::move(next.new_group));
+    if (next.task) begin(*std::move(next.task));
   }
 
   void relieve_full_disks() {
@@ -295,7 +296,8 @@ class Planner {
 
   void note_open(const Task& task) {
     occupied_.insert(task.group);
-    if (task.rule == Rule::keys) moves_keys_ = true;
+    if (task.moves_shard()) occupied_.insert(task.source);
+    if (task.moves_shard()) moves_keys_ = true;
     if (task.rule == Rule::surplus) has_surplus_ = true;
   }
 
@@ -326,6 +328,11 @@ class Planner {
 Plan plan(Directory directory, const Survey& survey) {
   Plan result{.directory = std::move(directory)};
   if (!result.directory.is_on) return result;
+  const std::vector<NewGroup>& created = result.directory.new_groups;
+  if (!created.empty() && find_by_id(survey.groups, created.back().id) == nullptr) {
+    result.waits.push_back("the planner's node has not added " + to_string(created.back().id));
+    return result;
+  }
   end_tasks(result.directory, survey);
   // A machine that has left may join again under the same name.
   std::erase_if(result.directory.machines, [&](const MachineSettings& machine) {

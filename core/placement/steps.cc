@@ -1,6 +1,8 @@
 // Tested by tests/core/placement/planner_test.cc.
 #include "core/placement/steps.h"
 
+#include "core/placement/cuts.h"
+
 namespace keelson::placement {
 
 namespace {
@@ -42,11 +44,12 @@ std::optional<Step> step_that_removes(Step step, const Task& task, const GroupRe
 }  // namespace
 
 bool is_done(const Task& task, const Survey& survey) {
-  if (task.rule == Rule::keys) {
-    return !contains(survey.default_shards, task.shard) && !survey.is_shard_moving;
+  if (task.moves_shard()) {
+    return group_of(survey.shards, task.shard) != task.source && !survey.is_shard_moving;
   }
   const GroupReport* const group = find_by_id(survey.groups, task.group);
   if (group == nullptr || group->leader == kNoNode || group->is_changing) return false;
+  if (task.rule == Rule::create) return group->bytes.has_value();
   if (task.rule == Rule::lead) return group->leader == task.to;
   return (task.to == kNoNode || contains(group->voters, task.to)) &&
          !contains(group->voters, task.from) &&
@@ -58,9 +61,11 @@ std::optional<Step> next_step(const Task& task, const Directory& directory, cons
   const GroupReport* const group = find_by_id(survey.groups, task.group);
   if (group == nullptr || group->leader == kNoNode || group->is_changing) return std::nullopt;
   const auto step = [&](Step::Kind kind) {
-    return Step{kind, task.group, group->configuration, task.from, task.to, task.shard};
+    return Step{kind,    task.group, group->configuration, task.from,
+                task.to, task.shard, task.source};
   };
-  if (task.rule == Rule::keys) {
+  if (task.rule == Rule::create) return std::nullopt;  // Each node reads it in the directory.
+  if (task.moves_shard()) {
     if (survey.is_shard_moving) return std::nullopt;
     return step(Step::Kind::move_shard);
   }

@@ -19,6 +19,7 @@ struct Step {
   NodeId from = {};  // This member is replaced, demoted or removed.
   NodeId to = {};    // This machine is added, promoted or given the lead.
   Bytes shard = {};
+  GroupId source = {};
 };
 
 bool is_done(const Task& task, const Survey& survey);

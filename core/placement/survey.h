@@ -11,6 +11,12 @@
 
 namespace keelson::placement {
 
+// The keys from `from` to the end of their shard.
+struct Part {
+  Bytes from;
+  std::uint64_t bytes = 0;
+};
+
 // The leader of a group makes this report.
 struct GroupReport {
   GroupId id;
@@ -22,7 +28,8 @@ struct GroupReport {
   std::vector<NodeId> learners = {};
   std::vector<NodeId> caught_up = {};
   std::optional<std::uint64_t> bytes = {};  // Is empty until a leader has measured the group.
-  std::uint64_t load = 0;  // The leader's processor time, in microseconds a second.
+  std::uint64_t load = 0;         // The leader's processor time, in microseconds a second.
+  std::optional<Part> half = {};  // What a split would give away. Is empty if none would help.
 };
 
 struct MachineReport {
@@ -30,15 +37,22 @@ struct MachineReport {
   std::int64_t silent_ms = 0;  // Is 0 if it answered the last roll call.
   bool is_stopping = false;    // True if its last answer came during an orderly stop.
   std::uint64_t free_bytes = 0;
+  Incarnation incarnation = {};
+  std::uint64_t groups_known = 0;
 
   bool is_up() const { return silent_ms == 0 && !is_stopping; }
+};
+
+struct Shard {
+  Bytes from;  // It ends where the next one begins.
+  GroupId group = {};
 };
 
 struct Survey {
   std::int64_t now_ms = 0;                   // The time of the log.
   std::vector<MachineReport> machines = {};  // Sorted by id.
   std::vector<GroupReport> groups = {};      // Sorted by id.
-  std::vector<Bytes> default_shards = {};    // The first keys of the default group's shards.
+  std::vector<Shard> shards = {};            // Is empty until the shard map is stored.
   bool is_shard_moving = false;
 };
 

@@ -8,7 +8,13 @@
 namespace keelson::placement {
 
 Surveyor::Surveyor(const std::vector<GroupId>& groups) {
-  for (const GroupId id : groups) survey_.groups.push_back({.id = id});
+  add_groups(groups);
+}
+
+void Surveyor::add_groups(const std::vector<GroupId>& groups) {
+  while (survey_.groups.size() < groups.size()) {
+    survey_.groups.push_back({.id = groups[survey_.groups.size()]});
+  }
 }
 
 void Surveyor::take(const std::vector<Survey>& answers, Instant now) {
@@ -39,7 +45,10 @@ void Surveyor::take(const GroupReport& report) {
   if (known == nullptr || report.term < known->term) return;
   if (report.configuration < known->configuration) return;
   const GroupReport before = std::exchange(*known, report);
-  if (!report.bytes) known->bytes = before.bytes;
+  if (!report.bytes) {
+    known->bytes = before.bytes;
+    known->half = before.half;
+  }
   known->load = (before.load * (kRollCallsInMean - 1) + report.load) / kRollCallsInMean;
 }
 

@@ -15,6 +15,8 @@ class Surveyor {
  public:
   explicit Surveyor(const std::vector<GroupId>& groups);
 
+  // Adds the groups that it does not have yet. REQUIRES: they are sorted, and it has the first.
+  void add_groups(const std::vector<GroupId>& groups);
   // Takes the answers to one roll call.
   void take(const std::vector<Survey>& answers, Instant now);
 

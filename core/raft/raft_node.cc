@@ -34,7 +34,7 @@ RaftNode::~RaftNode() { stop(); }
 
 void RaftNode::add_group(GroupId group, const Options& options, Recovered recovered,
                          const Configuration& founders) {
-  CHECK(fibers_.size() == 0);
+  if (observer_ != nullptr && !founders.members.empty()) observer_->on_founded(group, founders);
   if (recovered.state.configuration.members.empty()) recovered.state.configuration = founders;
   const bool is_new = groups_
                           .emplace(group, std::make_unique<Group>(env_, group, options,
@@ -49,13 +49,17 @@ void RaftNode::add_group(GroupId group, const Options& options, Recovered recove
                                "a snapshot",
                                to_string(group), core.log_start().index.value));
   }
+  if (fibers_.size() > 0) start_group(find(group));
+}
+
+void RaftNode::start_group(Group& group) {
+  if (disk_is_full_) group.core.set_reluctant(true, env_.clock.now());
+  deadlines_.emplace(group.deadline, group.id);
+  wake(group);
 }
 
 void RaftNode::start() {
-  for (const auto& [id, group] : groups_) {
-    deadlines_.emplace(group->deadline, id);
-    wake(*group);
-  }
+  for (const auto& [id, group] : groups_) start_group(*group);
   fibers_.spawn("raft loop", [this] { run(); });
   fibers_.spawn("log writer", [this] { write_loop(); });
   fibers_.spawn("applier", [this] { apply_loop(); });

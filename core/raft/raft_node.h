@@ -66,9 +66,11 @@ class RaftObserver {
   virtual void on_applied(GroupId group, const Entry& entry) = 0;
   // A snapshot has taken the place of the state.
   virtual void on_installed(GroupId group, const StateLabel& label) = 0;
+  // The node starts a group that it founded with these members.
+  virtual void on_founded(GroupId /*group*/, const Configuration& /*founders*/) {}
   // The node does not belong to the group any more, and its state was removed.
   virtual void on_removed(GroupId group) { (void)group; }
-  // After each transaction of the first two.
+  // The state has changed by entries or a snapshot.
   virtual void on_state_changed(GroupId group) = 0;
 };
 
@@ -128,8 +130,8 @@ class RaftNode {
            StateMachine& state_machine, MessageSender& sender, RaftObserver* observer);
   ~RaftNode();
 
-  // Adds a group. `founders` is its configuration as long as neither the log nor the state says
-  // another one. REQUIRES: not started.
+  // Adds a group, before or after start(). `founders` is its configuration as long as neither the
+  // log nor the state says another one. Never suspends.
   void add_group(GroupId group, const Options& options, Recovered recovered,
                  const Configuration& founders);
   void start();
@@ -210,6 +212,7 @@ class RaftNode {
   // later one with each.
   bool all_members_speak(GroupId group, std::uint32_t version) const;
 
+  bool has_group(GroupId group) const { return groups_.contains(group); }
   // REQUIRES: the group was added.
   const Raft& core(GroupId group) const;
   LogIndex last_applied(GroupId group) const;
@@ -264,6 +267,7 @@ class RaftNode {
   };
 
   // raft_node.cc
+  void start_group(Group& group);
   void run();
   void write_loop();
   void wake(Group& group);

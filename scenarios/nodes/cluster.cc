@@ -19,6 +19,9 @@ class Cluster::Observer : public raft::RaftObserver {
   void on_installed(GroupId group, const raft::StateLabel& label) override {
     told_.on_installed(machine_, group, label);
   }
+  void on_founded(GroupId group, const raft::Configuration& founders) override {
+    told_.on_founded(machine_, group, founders);
+  }
   void on_removed(GroupId group) override { told_.on_removed(machine_, group); }
   void on_state_changed(GroupId group) override {
     if (node_ == nullptr) return;

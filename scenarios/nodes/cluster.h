@@ -29,6 +29,8 @@ class ApplyObserver {
   virtual void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) = 0;
   virtual void on_installed(const sim::Machine& machine, GroupId group,
                             const raft::StateLabel& label) = 0;
+  virtual void on_founded(const sim::Machine& /*machine*/, GroupId /*group*/,
+                          const raft::Configuration& /*founders*/) {}
   virtual void on_removed(const sim::Machine& machine, GroupId group) {
     (void)machine;
     (void)group;

@@ -16,7 +16,7 @@ void LeaseChecks::look(GroupId group) {
   std::optional<std::size_t> holder;
   for (std::size_t number = 1; number <= cluster_.size(); ++number) {
     Node* const node = cluster_.node(number);
-    if (node == nullptr) continue;
+    if (node == nullptr || !node->raft().has_group(group)) continue;
     const Instant local = cluster_.machines()[number - 1]->clock().reading();
     if (!node->raft().core(group).lease_read_index(local)) continue;
     ++seen_;

@@ -23,12 +23,15 @@ class LeaseChecks {
   // How often somebody held a lease when it looked.
   std::uint64_t seen() const { return seen_; }
 
+  // The cluster has created groups, and now has this many.
+  void set_groups(std::size_t groups) { groups_ = groups; }
+
  private:
   void look(GroupId group);
 
   sim::World& world_;
   const Cluster& cluster_;
-  const std::size_t groups_;
+  std::size_t groups_;
   Report& report_;
   std::uint64_t seen_ = 0;
 };

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/kv/command.h"
 #include "core/raft/messages.h"
 
 namespace keelson::scenarios {
@@ -17,7 +18,51 @@ PlacementChecks::PlacementChecks(Report& report, std::size_t groups, std::size_t
   }
 }
 
+void PlacementChecks::on_founded(GroupId group, const raft::Configuration& founders,
+                                 sim::TrueTime now) {
+  if (!groups_.try_emplace(group, founders).second) return;
+  last_change_ = now;
+  report_.reached("growth: a group was created");
+  if (founders.voters_count() >= 3) return;
+  report_.fail("placement", "too few voters", to_string(group) + " began with too few voters", now);
+}
+
+std::set<GroupId> PlacementChecks::groups_with_keys() const {
+  std::set<GroupId> groups;
+  for (const kv::Shard& shard : shards_.shards()) groups.insert(shard.group);
+  return groups;
+}
+
+// A change names the version that it rests on, so one that is applied again has no effect.
+void PlacementChecks::follow_shards(const raft::Entry& entry, sim::TrueTime now) {
+  const auto stamped = kv::decode_command(entry.data);
+  const auto* const change = stamped ? std::get_if<kv::ChangeShards>(&stamped->command) : nullptr;
+  if (change == nullptr || change->version != shards_.version()) return;
+  const std::size_t before = groups_with_keys().size();
+  const bool is_of_default_group = shards_.move() && shards_.move()->source == GroupId(0);
+  if (!shards_.apply(change->change)) return;
+  last_change_ = now;
+  if (groups_with_keys().size() < before && !is_of_default_group) {
+    report_.reached("growth: two groups were merged");
+  }
+  constexpr std::size_t kSpreadBytes = 2;
+  const auto* const split = std::get_if<kv::SplitShard>(&change->change);
+  if (split != nullptr && split->at.size() > kSpreadBytes) {
+    report_.fail("placement", "cut", "a shard was split inside a bucket", now);
+  }
+}
+
+void PlacementChecks::check_groups_with_keys(std::size_t wanted, sim::TrueTime now) {
+  const std::set<GroupId> groups = groups_with_keys();
+  if (groups.size() == wanted && !groups.contains(GroupId(0))) return;
+  report_.fail("placement", "groups with keys",
+               fmt::format("at rest, {} groups have keys, from {} on; {} besides g0 should",
+                           groups.size(), to_string(*groups.begin()), wanted),
+               now);
+}
+
 void PlacementChecks::on_applied(GroupId group, const raft::Entry& entry, sim::TrueTime now) {
+  if (group == GroupId(0) && entry.kind == raft::EntryKind::command) follow_shards(entry, now);
   if (!raft::is_configuration(entry.kind) || entry.index <= groups_.at(group).index) return;
   const auto next = raft::decode_configuration(entry.data);
   CHECK(next.has_value());

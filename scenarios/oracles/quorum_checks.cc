@@ -43,10 +43,20 @@ bool is_quorum(const raft::Configuration& configuration, const std::set<NodeId>&
 
 // --- configurations ---
 
+void QuorumChecks::on_founded(GroupId id, const raft::Configuration& founders, sim::TrueTime now) {
+  std::optional<raft::Configuration>& known = groups_[id].founders;
+  if (!known) known = founders;
+  if (known->members == founders.members) return;
+  report_.fail("quorum", "founded twice",
+               fmt::format("{} was founded by {}, and again by {}", to_string(id),
+                           raft::describe(*known), raft::describe(founders)),
+               now);
+}
+
 const raft::Configuration& QuorumChecks::configuration_at(const Group& group,
                                                           raft::LogIndex index) const {
   const auto after = group.applied.upper_bound(index);
-  return after == group.applied.begin() ? founders_ : std::prev(after)->second;
+  return after == group.applied.begin() ? founders_of(group) : std::prev(after)->second;
 }
 
 // §6: "a server always uses the latest configuration in its log, regardless of whether the entry is
@@ -184,9 +194,9 @@ void QuorumChecks::judge(const Commitment& commitment) {
 }
 
 bool QuorumChecks::could_decide(GroupId id, const std::set<NodeId>& nodes) const {
-  if (is_quorum(founders_, nodes)) return true;
   const auto group = groups_.find(id);
-  if (group == groups_.end()) return false;
+  if (group == groups_.end()) return is_quorum(founders_, nodes);
+  if (is_quorum(founders_of(group->second), nodes)) return true;
   for (const auto& [index, by_term] : group->second.proposed) {
     for (const auto& [term, configuration] : by_term) {
       if (is_quorum(configuration, nodes)) return true;

@@ -30,6 +30,8 @@ class QuorumChecks {
 
   // The configuration of every group before any entry of one. Nothing is checked without it.
   void set_founders(raft::Configuration founders) { founders_ = std::move(founders); }
+  // A node starts a group that the cluster has created. All must name the same founders.
+  void on_founded(GroupId group, const raft::Configuration& founders, sim::TrueTime now);
 
   // --- what was made durable, in the order in which it was ---
 
@@ -73,6 +75,7 @@ class QuorumChecks {
     bool is_judged = false;
   };
   struct Group {
+    std::optional<raft::Configuration> founders;  // Is empty if the cluster began with the group.
     std::map<raft::Term, Election> elections;
     // Who has ever held an entry of this index durably, and of which term; of those not applied
     // yet.
@@ -98,6 +101,9 @@ class QuorumChecks {
     Configurations in_log;
   };
 
+  const raft::Configuration& founders_of(const Group& group) const {
+    return group.founders ? *group.founders : founders_;
+  }
   const raft::Configuration& configuration_at(const Group& group, raft::LogIndex index) const;
   const raft::Configuration& in_force(const Group& group, const Member& member) const;
   void judge_election(GroupId id, raft::Term term, Election& election, sim::TrueTime now);

@@ -73,6 +73,9 @@ class RaftChecks {
   void expect_durable_evidence() { sees_disks_ = true; }
   // The configuration of every group before any entry of one. Quorums are not checked without it.
   void set_founders(raft::Configuration founders) { quorums_.set_founders(std::move(founders)); }
+  void on_founded(GroupId group, const raft::Configuration& founders, sim::TrueTime now) {
+    quorums_.on_founded(group, founders, now);
+  }
 
   // --- what was applied ---
 

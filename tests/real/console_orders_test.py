@@ -91,6 +91,7 @@ class Orders(ElectionTest):
             self.check_write("placement", [f"{verb} g1", YES], lambda: self.growth()["groups"][1]["pinned"],
                              1 if is_pinned else -1)
         self.admin("PUT", "growth/groups/g1", {"pinned": False})
+        self.admin("PUT", "growth", {"groups_per_machine": 0})  # Only g1 takes part in moves.
         self.check_write("placement", ["Turn placement on", YES], lambda: self.growth()["on"], 1)
         self.admin("PUT", "growth", {"on": True})
         (task,) = wait_until("the fourth replica of g1 has gone", lambda: [

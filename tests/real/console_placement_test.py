@@ -16,6 +16,7 @@ class Placement(ConsoleTest):
 
     def test_a_move_is_shown_and_undone(self):
         browser = self.browser
+        self.admin("PUT", "growth", {"groups_per_machine": 0})  # Only g1 takes part in moves.
         self.enter()
         browser.work("Placement", "Set zone of n2", {"zone": "east"}, YES)
         browser.lists(".zone :is(h2, h3)", ["Machines without a zone", "n1", "n3", "n4", "Zone east", "n2"])

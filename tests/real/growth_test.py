@@ -14,13 +14,16 @@ from processes import RealTest, Threads, main, wait_until
 
 GROUPS = 7
 BUCKETS = [f"kept{number}" for number in range(12)]
-SMALL = ["--groups", str(GROUPS), "--wal-preallocate-bytes", str(64 << 10)]
 OUTAGE_SECONDS = float(os.environ.get("OUTAGE_SECONDS", "8"))
 
 
+def small(groups):
+    return ["--groups", str(groups), "--wal-preallocate-bytes", str(64 << 10)]
+
+
 class Growth(RealTest):
-    def start(self, nodes):
-        self.cluster = Cluster(self.children, self.binary, nodes, arguments=SMALL, name=f"of-{len(nodes)}")
+    def start(self, nodes, groups=GROUPS):
+        self.cluster = Cluster(self.children, self.binary, nodes, arguments=small(groups), name=f"of-{len(nodes)}")
         self.addCleanup(self.cluster.kill, *nodes)
         self.cluster.start()
         for bucket in BUCKETS:
@@ -35,7 +38,7 @@ class Growth(RealTest):
         self.assertIn("growth is off", self.ctl("growth"))
         self.assertIn("growth is off", self.ctl("growth", "leave", "n2", code=1))
         with Threads([self.write]):
-            self.ctl("growth", "on", "--lost-after-ms", "2000")
+            self.ctl("growth", "on", "--lost-after-ms", "2000", "--groups-per-machine", "0")
             self.wait_spread(founders)
             for node in founders:
                 self.asked = node
@@ -57,6 +60,28 @@ class Growth(RealTest):
         self.check_all_written(joiner)
         self.check_backup()
 
+    def test_one_group_becomes_one_for_each_machine(self):
+        nodes = loopback_nodes(4)
+        self.start(nodes, groups=1)
+
+        def owners():
+            answer = self.asked.request("admin", "GET", "/admin/api/v1/cluster/shards")
+            return {shard["group"] for shard in json.loads(answer.body)["shards"]}
+        with Threads([self.write]):
+            self.ctl("growth", "rack", "n1", "r7")
+            self.ctl("growth", "on", "--lost-after-ms", "2000", "--groups-per-machine", "1", "--split-bytes", "1GiB")
+            wait_until("four new groups have all keys", lambda: owners() == {"g1", "g2", "g3", "g4"}, 90)
+            wait_until("nothing moves", lambda: all(task["state"] != "open" for task in self.status()["tasks"]), 60)
+        self.assertRegex(self.ctl("growth"), r"n1 +r7 +up")
+        self.assertEqual([len(group["voters"]) for group in self.status()["groups"]], [4, 3, 3, 3, 3])
+        self.cluster.kill(*nodes)
+        self.cluster.start()
+        for node in nodes:
+            self.asked = node
+            self.ctl("overview", "--wait")
+            self.check_all_written(node)
+        self.check_backup()
+
     def undo_a_move(self):
         moves = [task for task in self.status()["tasks"] if (task["rule"], task["state"]) == ("balance", "done")]
         task = moves[-1]
@@ -68,8 +93,10 @@ class Growth(RealTest):
     def check_backup(self):
         backup = os.path.join(self.children.folder, "backup")
         self.ctl("backup", "--out", backup)
+        groups = len(self.status()["groups"])
         self.cluster.kill(*self.cluster.nodes)
-        restored = Cluster(self.children, self.binary, loopback_nodes(1), SMALL, name="restored", cluster_id="again")
+        restored = Cluster(self.children, self.binary, loopback_nodes(1), small(groups), name=f"restored-{groups}",
+                           cluster_id="again")
         self.asked = restored.nodes[0]
         self.ctl("restore", "--from", backup, "--cluster-id", "again", "--node",
                  "n1=" + restored.data_directory(self.asked))
@@ -100,6 +127,7 @@ class Growth(RealTest):
                 ("PUT", "", {"on": "yes"}, 400, "true or false"),
                 ("PUT", "", {"replicas": -3}, 400, "whole number"),
                 ("PUT", "", {"replica": 3}, 400, "replica"),
+                ("PUT", "", {"split_bytes": 0}, 400, "at least 1024"),
                 ("PUT", "/machines/one", {}, 400, "n1, n2"),
                 ("PUT", "/machines/n1", {"zone": 1}, 400, "a text"),
                 ("PUT", "/machines/n9", {"zone": "a"}, 404, "not in the cluster"),

@@ -342,8 +342,8 @@ int go_on_alone(NodeId node, const std::string& directory, const std::string& cl
                "the highest index,\nand give its cluster another name: --cluster-id NAME\n");
   } else {
     fmt::print("{} is cluster {} now. Start it with that name; then add new nodes, with new "
-               "directories.\nNever start the old ones again.\n",
-               to_string(node), cluster_id);
+               "directories.\nEach needs --groups {}. Never start the old ones again.\n",
+               to_string(node), cluster_id, remains.empty() ? 1 : remains.back().group.value + 1);
   }
   return kDone;
 }

@@ -24,7 +24,9 @@ GrowthRequest request_of(const GrowthOptions& options) {
   const std::string name = api::percent_encode(options.name);
   if (verb.empty()) return {"GET", "growth"};
   if (verb == "undo") return {"POST", "growth/undo", {{"task", options.task}}};
-  if (verb == "zone") return {"PUT", "growth/machines/" + name, {{"zone", options.zone}}};
+  if (verb == "zone" || verb == "rack") {
+    return {"PUT", "growth/machines/" + name, {{verb, options.place}}};
+  }
   if (verb == "leave" || verb == "keep") {
     return {"PUT", "growth/machines/" + name, {{"leaving", verb == "leave"}}};
   }
@@ -40,17 +42,21 @@ GrowthRequest request_of(const GrowthOptions& options) {
   request.body["on"] = verb == "on";
   if (options.replicas) request.body["replicas"] = *options.replicas;
   if (options.lost_after_ms) request.body["lost_after_ms"] = *options.lost_after_ms;
+  if (options.groups_per_machine) request.body["groups_per_machine"] = *options.groups_per_machine;
+  if (options.split_bytes) request.body["split_bytes"] = *options.split_bytes;
+  if (options.split_load_us) request.body["split_load_us"] = *options.split_load_us;
   return request;
 }
 
 void print_machines(const json::array& machines) {
   std::vector<std::vector<std::string>> rows{
-      {"MACHINE", "ZONE", "STATE", "GROUPS", "LEADS", "MiB", "FULL"}};
+      {"MACHINE", "ZONE", "RACK", "STATE", "GROUPS", "LEADS", "MiB", "FULL"}};
   for (const json::value& value : machines) {
     const json::object& machine = value.as_object();
     const auto number = [&](const char* name) { return admin::number_in(machine, name); };
     rows.push_back(
         {admin::text_in(machine, "id"), admin::text_in(machine, "zone"),
+         admin::text_in(machine, "rack"),
          admin::text_in(machine, "state") + (admin::flag_in(machine, "leaving") ? ", leaving" : ""),
          std::to_string(number("groups")), std::to_string(number("leads")),
          std::to_string(number("bytes") >> 20), fmt::format("{} %", number("percent_full"))});

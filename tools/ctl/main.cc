@@ -204,12 +204,19 @@ CLI::App* add_growth_commands(CLI::App& app, GrowthOptions& options) {
   on->add_option("--replicas", options.replicas, "Voters of each group; 3 at first");
   on->add_option("--lost-after-ms", options.lost_after_ms,
                  "Replace a machine that is silent for this long; 15 minutes at first");
+  on->add_option("--groups-per-machine", options.groups_per_machine,
+                 "Split groups until there are this many; 2 at first. 0: never split or merge");
+  on->add_option("--split-bytes", options.split_bytes, "Split a larger group; 2 GiB at first")
+      ->transform(CLI::AsSizeValue(false));
+  on->add_option("--split-load-us", options.split_load_us,
+                 "Split a group that needs more microseconds a second; 500000 at first");
   verb("off", "Cancel all tasks and stop planning");
   for (CLI::App* const command : {verb("pause", "Stop moves"), verb("resume", "Allow moves")}) {
     command->add_option("what", options.name, "Default: both")
         ->transform(CLI::IsMember({"balance", "repair"}, CLI::ignore_case));
   }
-  verb("zone", "Name a machine's zone", "machine")->add_option("zone", options.zone)->required();
+  verb("zone", "Name a machine's zone", "machine")->add_option("zone", options.place)->required();
+  verb("rack", "Name a machine's rack", "machine")->add_option("rack", options.place)->required();
   verb("leave", "Move everything off a machine, then remove it", "machine");
   verb("keep", "Let a leaving machine stay", "machine");
   verb("pin", "Keep a group where it is", "group");

@@ -50,10 +50,13 @@ struct UserOptions {
 struct GrowthOptions {
   std::string verb;  // An empty verb shows the state.
   std::string name;  // Names a machine, a group, or what is paused.
-  std::string zone;
+  std::string place;  // Names a zone or a rack.
   std::uint64_t task = 0;
   std::optional<std::uint64_t> replicas;
   std::optional<std::uint64_t> lost_after_ms;
+  std::optional<std::uint64_t> groups_per_machine;
+  std::optional<std::uint64_t> split_bytes;
+  std::optional<std::uint64_t> split_load_us;
 };
 
 struct OperatorOptions {

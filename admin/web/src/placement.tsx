@@ -21,6 +21,7 @@ interface Machine {
 interface Task {
   number: number;
   rule: string;
+  source: string | null;
   state: "open" | "done" | "cancelled";
   group: string;
   from: string | null;
@@ -108,10 +109,15 @@ function MachineCard({ machine, ask }: { machine: Machine; ask: Ask }): JSX.Elem
   );
 }
 
+function moveText({ rule, group, source, from, to }: Task): string {
+  if (rule === "create") return group;
+  return source === null ? `${group}: ${from ?? "new"} → ${to ?? "removed"}` : `${source} → ${group}`;
+}
+
 function Moves(props: { id: string; tasks: Task[]; empty: string; ask: Ask }): JSX.Element {
-  const undoing = ({ number, state, group }: Task): Deed => ({
+  const undoing = ({ number, state, group, source }: Task): Deed => ({
     title: `${state === "open" ? "Cancel" : "Undo"} move ${number}`,
-    what: `This also pins ${group}, so that the cluster does not move it again.`,
+    what: `This also pins ${source === null ? group : `${source} and ${group}`}, so that the move is not repeated.`,
     command: `keelsonctl growth undo ${number}`,
     act: () => call("POST", "growth/undo", { task: number }),
   });
@@ -120,17 +126,14 @@ function Moves(props: { id: string; tasks: Task[]; empty: string; ask: Ask }): J
       {props.tasks.map((task) => (
         <tr key={task.number}>
           <th scope="row">
-            {task.rule === "keys"
-              ? `g0 → ${task.group}`
-              : `${task.group}: ${task.from ?? "new"} → ${task.to ?? "removed"}`}{" "}
-            <span class="badge">{task.rule}</span>
+            {moveText(task)} <span class="badge">{task.rule}</span>
           </th>
           <td>{task.text}</td>
           <td>
             {task.state === "open" ? "since" : task.state} {timeText(task.ended_at ?? task.begun_at)}
           </td>
           <td class="actions">
-            {task.state === "cancelled" || task.rule === "keys" ? null : (
+            {task.state === "cancelled" || task.rule === "create" ? null : (
               <DeedButton deed={undoing(task)} ask={props.ask} />
             )}
           </td>

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/placement/cuts.h"
 #include "core/placement/orders.h"
 #include "core/placement/planner.h"
 #include "core/placement/steps.h"
@@ -62,10 +63,11 @@ class ModelCluster {
   std::size_t round(std::int64_t ms) {
     survey.now_ms += ms;
     for (MachineReport& one : survey.machines) one.silent_ms += one.silent_ms > 0 ? ms : 0;
+    for (MachineReport& one : survey.machines) one.groups_known = survey.groups.size();
     Plan made = plan(std::move(directory), survey);
     directory = std::move(made.directory);
     waits = std::move(made.waits);
-    std::size_t steps = 0;
+    std::size_t steps = found_groups();
     for (const Task& task : directory.tasks) {
       if (const auto step = next_step(task, directory, survey)) {
         take(*step);
@@ -90,14 +92,49 @@ class ModelCluster {
                       [id](const GroupReport& group) { return contains(group.voters, id); }));
   }
 
+  // Gives each group the size of its rows, as its leader would.
+  void measure() {
+    for (GroupReport& group : survey.groups) {
+      Sizes sizes(group.id, survey.shards);
+      for (const auto& [key, bytes] : rows) {
+        if (group_of(survey.shards, key) == group.id) sizes.add(key, bytes);
+      }
+      group.bytes = sizes.total();
+      group.half = sizes.half();
+    }
+  }
+
+  std::map<Bytes, std::uint64_t> rows;  // Has the size of each row, for tests with shards.
   Directory directory;
   Survey survey;
   std::vector<std::string> waits;
   std::size_t moves_undone = 0;  // Counts replicas that came back to a machine within an hour.
 
  private:
+  std::size_t found_groups() {
+    if (directory.new_groups.empty()) return 0;
+    const NewGroup& last = directory.new_groups.back();
+    if (last.id.value < survey.groups.size()) return 0;
+    survey.groups.push_back({.id = last.id, .leader = last.founders.front().id, .bytes = 0});
+    for (const Founder& founder : last.founders) {
+      take({.kind = Step::Kind::add_learner, .group = last.id, .to = founder.id});
+      take({.kind = Step::Kind::promote, .group = last.id, .to = founder.id});
+    }
+    return 1;
+  }
+
+  void move_shard(const Step& step) {
+    ASSERT_EQ(group_of(survey.shards, step.shard), step.source);
+    auto at = std::partition_point(survey.shards.begin(), survey.shards.end(),
+                                   [&](const Shard& shard) { return shard.from < step.shard; });
+    if (at == survey.shards.end() || at->from != step.shard) at = survey.shards.insert(at, Shard{});
+    *at = {step.shard, step.group};
+    measure();
+  }
+
   void take(const Step& step) {
     using Kind = Step::Kind;
+    if (step.kind == Kind::move_shard) return move_shard(step);
     GroupReport& group = survey.groups[step.group.value];
     if (step.kind == Kind::hand_over) group.leader = step.to;
     if (step.kind == Kind::add_learner) {

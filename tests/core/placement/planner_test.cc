@@ -51,6 +51,20 @@ TEST(PlannerTest, NineCopiesBecomeThreeAndNineAgain) {
   EXPECT_EQ(cluster.groups_on(kN2), 36U);
 }
 
+TEST(PlannerTest, VotersLeaveASharedRack) {
+  ModelCluster cluster(6, 12, 3);
+  const auto rack_of = [](NodeId id) { return std::to_string((id.value - 1) / 2); };
+  for (const MachineReport& machine : cluster.survey.machines) {
+    ASSERT_TRUE(cluster.order(ConfigureMachine{.id = machine.id, .rack = rack_of(machine.id)}));
+  }
+  cluster.settle();
+  for (const GroupReport& group : cluster.survey.groups) {
+    std::set<std::string> racks;
+    for (const NodeId voter : group.voters) racks.insert(rack_of(voter));
+    EXPECT_EQ(racks.size(), 3U) << to_string(group.id);
+  }
+}
+
 TEST(PlannerTest, LeadsAreSpreadWithinAMinuteAndThenStay) {
   ModelCluster cluster(9, 36, 3);
   for (int second = 0; second < 60; ++second) cluster.round(1000);
@@ -156,6 +170,10 @@ TEST(PlannerTest, BadOrdersAreRefusedWithTheirCause) {
       {ConfigureMachine{.id = NodeId(7)}, "n7 is not in the cluster"},
       {ConfigureMachine{.id = kN2, .zone = std::string(65, 'z')}, "at most 64"},
       {ConfigureMachine{.id = kN2, .is_leaving = true}, "2 machines would stay"},
+      {ConfigureMachine{.id = kN2, .rack = std::string(65, 'r')}, "at most 64"},
+      {Configure{.groups_per_machine = 101}, "from 0 to 100"},
+      {Configure{.split_bytes = 2}, "at least 1024"},
+      {Configure{.split_load = 0}, "from 1 to"},
       {Pin{GroupId(9)}, "there is no g9"},
       {Undo{5}, "there is no task 5"}};
   for (const auto& [order, cause] : kCases) {

@@ -1,0 +1,44 @@
+// How a node adds a group, at its start or while it runs.
+// Tested by tests/core/node/new_groups_test.cc and the scenario split_and_merge.
+#include "core/node/node.h"
+#include "core/placement/group_file.h"
+
+namespace keelson {
+
+void Node::add_group(GroupId group, const std::map<NodeId, Incarnation>& founders) {
+  const raft::Options options{.id = config_.node_id,
+                              .incarnation = identity_.incarnation,
+                              .heartbeat_interval = config_.heartbeat_interval,
+                              .election_timeout = config_.election_timeout,
+                              .lease = config_.lease,
+                              .append_bytes_max = config_.append_bytes_max,
+                              .inflight_appends_max = config_.inflight_appends_max,
+                              .inflight_bytes_max = config_.inflight_bytes_max,
+                              .committed_bytes_max = config_.committed_bytes_max};
+  // A group begins with its founders. Any other node learns its members from a leader.
+  raft::Configuration first;
+  const auto self = founders.find(config_.node_id);
+  if (self != founders.end() && self->second == identity_.incarnation) {
+    for (const auto& [id, incarnation] : founders) {
+      first.members[id] = {.incarnation = incarnation, .is_voter = true};
+    }
+  }
+  auto recovered = wal_->take_recovered(group);
+  raft_->add_group(group, options,
+                   {.hard_state = recovered.hard_state,
+                    .start = recovered.start,
+                    .log = std::move(recovered.entries),
+                    .state = state_->label(group)},
+                   first);
+}
+
+// The file is written first, so that no restart finds a log of a group without its founders.
+Result<void> Node::adopt_group(const placement::NewGroup& group, Deadline deadline) {
+  TRY(group_file_->append(group, deadline));
+  add_group(group.id, group.incarnations());
+  SOMETIMES(env_.marks, "node: added a group while it ran");
+  env_.log.event("node", "adds the new group " + to_string(group.id));
+  return {};
+}
+
+}  // namespace keelson

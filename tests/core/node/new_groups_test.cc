@@ -1,0 +1,104 @@
+// Groups that the planner creates while the nodes run.
+#include <gmock/gmock.h>
+
+#include "core/kv/spread.h"
+#include "core/placement/placement.h"
+#include "sim/sim_disk.h"
+#include "tests/core/node/world_of_nodes.h"
+
+namespace keelson {
+namespace {
+
+using namespace std::chrono_literals;
+
+class NewGroupsTest : public testing::Test {
+ protected:
+  Deadline soon(std::size_t number) {
+    return Deadline::in(nodes_.cluster().machine(number).clock(), 5s);
+  }
+  bool put(std::size_t number, const Bytes& key) {
+    return nodes_.on(number, [&](Node& node) {
+      return node.coordinator().execute({.mutations = {{key, "v"}}}, soon(number)).has_value();
+    });
+  }
+  bool has(std::size_t number, const Bytes& key) {
+    return nodes_.on(number, [&](Node& node) {
+      const auto found = node.coordinator().get({key}, soon(number));
+      return found && found->at(0).has_value();
+    });
+  }
+  void order(const placement::Order& order) {
+    const std::size_t leader = nodes_.elect();
+    ASSERT_TRUE(nodes_.on(
+        leader, [&](Node& node) { return node.placement().change(order, soon(leader)); }));
+  }
+  void grow() {
+    order(placement::Configure{.is_on = true, .groups_per_machine = 1});
+    nodes_.run_for(20s);
+    ASSERT_TRUE(nodes_.cluster().node(1)->raft().has_group(GroupId(3)));
+  }
+
+  WorldOfNodes nodes_{3};
+};
+
+TEST_F(NewGroupsTest, TheyStartAfterAPowerLossWithoutTheDefaultGroup) {
+  const Bytes key = kv::nth_spread(kv::kSpreads - 1);
+  ASSERT_TRUE(put(nodes_.elect(), key));
+  grow();
+  for (sim::Machine* const machine : nodes_.cluster().machines()) machine->crash();
+  nodes_.cluster().machine(1).restart();
+  nodes_.run_for(1s);
+  const raft::Raft& alone = nodes_.cluster().node(1)->raft().core(GroupId(3));
+  EXPECT_EQ(alone.configuration().voters_count(), 3U);
+  nodes_.cluster().start();
+  nodes_.run_for(2s);
+  for (std::size_t number = 1; number <= 3; ++number) EXPECT_TRUE(has(number, key));
+}
+
+TEST_F(NewGroupsTest, EveryNodeIsReadyWhileTheyAreCreated) {
+  nodes_.run_for(2s);
+  order(placement::Configure{.is_on = true, .groups_per_machine = 1});
+  for (int step = 0; step < 1000; ++step) {
+    nodes_.run_for(10ms);
+    ASSERT_TRUE(nodes_.cluster().node(2)->coordinator().is_ready()) << step;
+  }
+  EXPECT_TRUE(nodes_.cluster().node(2)->raft().has_group(GroupId(2)));
+}
+
+TEST_F(NewGroupsTest, ANodeThatCannotAddThemServesTheirKeys) {
+  const std::size_t late = nodes_.elect() % 3 + 1;
+  const auto block = [&](bool is_blocked) {
+    nodes_.cluster().machine(late).spawn("test", [is_blocked](Env& env) {
+      CHECK(is_blocked ? env.disk.create_directory("GROUPS.tmp", Deadline::never())
+                       : env.disk.remove("GROUPS.tmp", Deadline::never()));
+    });
+  };
+  block(true);
+  order(placement::Configure{.is_on = true, .groups_per_machine = 1});
+  nodes_.run_for(10s);
+  Node& node = *nodes_.cluster().node(late);
+  ASSERT_EQ(node.coordinator().group_of("key"), GroupId(1));
+  ASSERT_FALSE(node.raft().has_group(GroupId(1)));
+  EXPECT_TRUE(put(late, "key"));
+  EXPECT_TRUE(has(late, "key"));
+  block(false);
+  nodes_.run_for(10s);
+  EXPECT_TRUE(node.raft().has_group(GroupId(3)));
+}
+
+TEST_F(NewGroupsTest, ADamagedFileIsNamed) {
+  grow();
+  nodes_.cluster().machine(1).spawn("test", [](Env& env) {
+    const auto file = env.disk.open("GROUPS", OpenMode::existing, Deadline::never());
+    CHECK(file && (*file)->pwrite("!", 20, Deadline::never()));
+  });
+  nodes_.run_for(1s);
+  nodes_.cluster().machine(1).kill();
+  nodes_.cluster().start();
+  nodes_.run_for(1s);
+  EXPECT_THAT(nodes_.cluster().start_failure(1),
+              testing::HasSubstr("GROUPS of the data directory"));
+}
+
+}  // namespace
+}  // namespace keelson
