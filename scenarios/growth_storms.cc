@@ -97,10 +97,13 @@ class GrowthStorm {
     return options;
   }
 
-  // Short logs leave the small disk to the planner, and no fault changes its size.
+  // Short logs leave the small disk to the planner, and no fault changes its size or leaves a
+  // damaged copy of the state on it.
   static void keep_disks_as_they_are(StormOptions& options) {
-    options.profile.set(FaultKind::full_disk, 0);
-    options.profile.set(FaultKind::wiped_disk, 0);
+    for (const FaultKind kind : {FaultKind::full_disk, FaultKind::wiped_disk, FaultKind::rot,
+                                 FaultKind::misdirected_write, FaultKind::misplaced_block}) {
+      options.profile.set(kind, 0);
+    }
     options.adjust = [](NodeConfig& config) {
       config.wal_segment_bytes = 16 << 10;
       config.wal_bytes_max = 64 << 10;
@@ -127,7 +130,7 @@ class GrowthStorm {
       if (!on_leader(write)) return false;
     }
     if (story_.has_small_disk) {
-      small_capacity_ = small_disk().used_bytes() + 4 * kGroupBytes;
+      small_capacity_ = small_disk().used_bytes() + 7 * kGroupBytes / 2;
       small_disk().set_capacity(small_capacity_);
     }
     return true;

@@ -44,6 +44,8 @@ struct Task {
   NodeId to = {};
   Bytes shard = {};     // The first key of the shard that moves. A shard is split there if need be.
   GroupId source = {};  // This group gives the shard away.
+  // The size of what moves, when the task began. A new planner may not know it yet.
+  std::uint64_t bytes = 0;
   std::string reason = {};
   State state = State::open;
   std::int64_t begun_ms = 0;

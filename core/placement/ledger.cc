@@ -63,11 +63,8 @@ void Ledger::book(const Task& task) {
   if (group == nullptr) return;
   Account* const from = find_by_id(accounts_, task.from);
   Account* const to = find_by_id(accounts_, task.to);
-  if (const GroupReport* const source = find_by_id(survey_.groups, task.source);
-      task.moves_shard() && source != nullptr) {
-    for (const NodeId voter : group->voters) {
-      account_in(accounts_, voter).arriving += source->bytes.value_or(0);
-    }
+  if (task.moves_shard()) {
+    for (const NodeId voter : group->voters) account_in(accounts_, voter).arriving += task.bytes;
   }
   if (task.rule == Rule::lead && from != nullptr && to != nullptr && group->leader == task.from) {
     from->load -= load_of(*group);
@@ -82,7 +79,7 @@ void Ledger::book(const Task& task) {
   }
   if (to != nullptr && !contains(group->voters, task.to)) {
     ++to->tasks;
-    to->arriving += group->bytes.value_or(0);
+    to->arriving += group->bytes.value_or(task.bytes);
     to->weight += weight_of(*group);
   }
 }

@@ -20,7 +20,7 @@ constexpr auto wire_form(Of<Task>) {
   return std::tuple(field(1, &Task::number), field(2, &Task::rule), field(3, &Task::group),
                     field(4, &Task::from), field(5, &Task::to), field(6, &Task::shard),
                     field(7, &Task::reason), field(8, &Task::state), field(9, &Task::begun_ms),
-                    field(10, &Task::ended_ms), field(11, &Task::source));
+                    field(10, &Task::ended_ms), field(11, &Task::source), field(12, &Task::bytes));
 }
 constexpr auto wire_form(Of<MachineSettings>) {
   return std::tuple(field(1, &MachineSettings::id), field(2, &MachineSettings::zone),

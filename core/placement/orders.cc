@@ -174,6 +174,7 @@ Result<void> take(Directory& directory, const Undo& order, const Survey& survey)
             .to = task->from,
             .shard = task->shard,
             .source = task->source,
+            .bytes = task->bytes,
             .reason = fmt::format("an operator undoes task {}", order.task)};
   if (back.moves_shard()) std::swap(back.group, back.source);
   TRY(check_way_back(back, directory, survey));

@@ -302,6 +302,7 @@ class Planner {
   }
 
   void begin(Task task) {
+    if (task.moves_replica()) task.bytes = *find_by_id(survey_.groups, task.group)->bytes;
     note_open(task);
     ledger_.book(task);
     directory_.add(std::move(task), survey_.now_ms);

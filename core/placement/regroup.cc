@@ -72,6 +72,7 @@ class Regrouper {
     Task task{.rule = Rule::keys,
               .shard = first_key_of(source),
               .source = source.id,
+              .bytes = *source.bytes,
               .reason = "every machine holds g0, so it should hold no user data"};
     const GroupReport* best = nullptr;
     for (const GroupReport& group : survey_.groups) {
@@ -131,6 +132,7 @@ class Regrouper {
         return give_to(group, {.rule = Rule::split,
                                .shard = part.from,
                                .source = source.id,
+                               .bytes = part.bytes,
                                .reason = std::move(reason)});
       }
       is_one_coming = is_one_coming || !is_whole(group);
@@ -158,6 +160,7 @@ class Regrouper {
             {.rule = Rule::merge,
              .shard = first_key_of(source),
              .source = source.id,
+             .bytes = *source.bytes,
              .reason = fmt::format("both have little load, and {} MiB together", together >> 20)});
   }
 

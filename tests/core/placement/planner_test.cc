@@ -126,6 +126,19 @@ TEST(PlannerTest, ANewMachineFillsAsFarAsItHasRoom) {
   }
 }
 
+TEST(PlannerTest, ANewPlannerCountsWhatIsOnItsWay) {
+  ModelCluster cluster(3, 12, 3);
+  const NodeId added = cluster.add_machine(3 * kGiB);
+  const auto to_added = [added](const Task& task) {
+    return task.rule == Rule::balance && task.to == added;
+  };
+  const Directory first = plan(cluster.directory, cluster.survey).directory;
+  const GroupId moving = std::find_if(first.tasks.begin(), first.tasks.end(), to_added)->group;
+  cluster.survey.groups[moving.value] = {.id = moving};  // Its leader has not answered yet.
+  const Directory second = plan(first, cluster.survey).directory;
+  EXPECT_EQ(std::count_if(second.tasks.begin(), second.tasks.end(), to_added), 1);
+}
+
 TEST(PlannerTest, ReplicasLeaveAFullDiskIfAnotherHasRoom) {
   ModelCluster cluster(4, 12, 3);
   for (MachineReport& machine : cluster.survey.machines) machine.free_bytes = kGiB / 2;
