@@ -49,6 +49,12 @@ void RaftNode::add_group(GroupId group, const Options& options, Recovered recove
                                "a snapshot",
                                to_string(group), core.log_start().index.value));
   }
+  // A removal cuts the log and deletes the state. A crash between the two leaves a state that the
+  // log cannot continue, and nothing else would delete it.
+  if (core.needs_snapshot() && last_applied(group) > LogIndex()) {
+    to_apply_.push_back({&find(group), RemoveState{}});
+    to_apply_changed_.notify_one();
+  }
   if (fibers_.size() > 0) start_group(find(group));
 }
 
