@@ -1,6 +1,7 @@
 // Groups go on while the default group is down (core/coordinator/timestamps.h).
 #include <gtest/gtest.h>
 
+#include "sim/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {
@@ -66,6 +67,24 @@ TEST_F(OwnCeilingTest, WritesGoOnForAMinuteAndTimeKeepsItsRate) {
   nodes_.cluster().start();
   nodes_.run_for(3s);
   EXPECT_GT(write(), last);
+}
+
+TEST_F(OwnCeilingTest, ANodeWithoutAShardMapDoesNotGuessOne) {
+  const std::size_t wiped = nodes_.leader(kGroup) == 5 ? 4 : 5;
+  kill(wiped);
+  nodes_.cluster().machine(wiped).disk().wipe();
+  nodes_.cluster().machine(wiped).restart();
+  nodes_.run_for(3s);
+  const auto get = [&](std::size_t number) {
+    const Deadline deadline = Deadline::in(nodes_.cluster().machine(number).clock(), 1s);
+    return nodes_.on(number,
+                     [&](Node& node) { return node.coordinator().get({"\xff"}, deadline); });
+  };
+  EXPECT_TRUE(get(2));
+  EXPECT_FALSE(get(wiped));
+  nodes_.cluster().start();
+  nodes_.run_for(3s);
+  EXPECT_TRUE(get(wiped));
 }
 
 TEST_F(OwnCeilingTest, ANewLeaderWritesAfterEverySnapshotThatWasRead) {
