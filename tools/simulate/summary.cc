@@ -42,7 +42,10 @@ void Summary::add(const Outcome& outcome) {
   ++seeds;
   if (outcome.failure) {
     ++failure_count;
-    if (failures.size() < kFailuresKept) failures.push_back(outcome);
+    // Sorted by seed, so the report does not depend on which worker finishes first.
+    const auto is_later = [&](const Outcome& kept) { return kept.seed > outcome.seed; };
+    failures.insert(std::find_if(failures.begin(), failures.end(), is_later), outcome);
+    if (failures.size() > kFailuresKept) failures.pop_back();
   }
   virtual_ns += outcome.virtual_ns;
   events += outcome.events;

@@ -16,7 +16,7 @@ enum class ExitCode { held = 0, broken = 1, usage = 2, not_deterministic = 3, va
 struct Summary {
   std::string scenario;  // One, or "gate".
   std::uint64_t seeds = 0;
-  std::vector<Outcome> failures;     // As far as they are kept: the first `kFailuresKept`.
+  std::vector<Outcome> failures;     // Has the `kFailuresKept` lowest seeds, in order.
   std::uint64_t failure_count = 0;
   std::vector<std::string> divergences;  // One sentence each: a seed with two digests.
   std::int64_t virtual_ns = 0;

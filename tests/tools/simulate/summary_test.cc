@@ -1,0 +1,23 @@
+#include "tools/simulate/summary.h"
+
+#include <gtest/gtest.h>
+
+namespace keelson::simulate {
+namespace {
+
+TEST(SummaryTest, ItKeepsTheLowestFailingSeedsInOrder) {
+  Summary summary;
+  for (std::uint64_t seed = 2 * Summary::kFailuresKept; seed > 0; --seed) {
+    Outcome outcome;
+    outcome.seed = seed;
+    outcome.failure.emplace();
+    summary.add(outcome);
+  }
+  ASSERT_EQ(summary.failures.size(), Summary::kFailuresKept);
+  for (std::size_t i = 0; i < summary.failures.size(); ++i) {
+    EXPECT_EQ(summary.failures[i].seed, i + 1);
+  }
+}
+
+}  // namespace
+}  // namespace keelson::simulate
