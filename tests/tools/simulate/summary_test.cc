@@ -10,7 +10,7 @@ TEST(SummaryTest, ItKeepsTheLowestFailingSeedsInOrder) {
   for (std::uint64_t seed = 2 * Summary::kFailuresKept; seed > 0; --seed) {
     Outcome outcome;
     outcome.seed = seed;
-    outcome.failure.emplace();
+    outcome.failure = Outcome::Failure{};
     summary.add(outcome);
   }
   ASSERT_EQ(summary.failures.size(), Summary::kFailuresKept);
