@@ -15,7 +15,7 @@ struct CoordinatorOptions {
   NodeId self;
   // The groups that the cluster was founded with. Sorted; the first is the default group.
   std::vector<GroupId> groups = {};
-  std::vector<NodeId> peers = {};  // As configured, for a node that belongs to no group.
+  std::vector<NodeId> peers = {};  // A node that belongs to no group asks these configured peers.
   // Between attempts when no leader is known or the known one refuses; a leader change ends it
   // early.
   Duration retry_interval = std::chrono::milliseconds(50);

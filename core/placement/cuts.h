@@ -27,7 +27,7 @@ class Sizes {
   void add(BytesView key, std::uint64_t bytes);
 
   std::uint64_t total() const { return total_; }
-  // Is empty if one spread has seven eighths of the bytes: a split would change little.
+  // Returns nothing if one spread has seven eighths of the bytes: a split would change little.
   std::optional<Part> half() const;
 
  private:

@@ -21,9 +21,9 @@ class GroupFile {
 
   // Reads the file, if there is one. Errors: corrupt, io_error, invalid_argument (a later version).
   Result<void> open(Deadline deadline);
-  // Is atomic, and durable when it succeeds. Errors: io_error, no_space.
+  // Adds the group to the file, atomically and durably. Errors: io_error, no_space.
   Result<void> append(const NewGroup& group, Deadline deadline);
-  // Is for a new cluster, which is founded with all groups. Errors: io_error.
+  // Deletes the file. A recovered cluster is founded with all its groups. Errors: io_error.
   Result<void> remove(Deadline deadline);
 
   const std::vector<NewGroup>& groups() const { return groups_; }

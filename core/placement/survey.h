@@ -29,7 +29,7 @@ struct GroupReport {
   std::vector<NodeId> caught_up = {};
   std::optional<std::uint64_t> bytes = {};  // Is empty until a leader has measured the group.
   std::uint64_t load = 0;         // The leader's processor time, in microseconds a second.
-  std::optional<Part> half = {};  // What a split would give away. Is empty if none would help.
+  std::optional<Part> half = {};  // A split gives this part away. It is empty if no cut helps.
 };
 
 struct MachineReport {
