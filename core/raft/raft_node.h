@@ -304,7 +304,7 @@ class RaftNode {
   };
   void balance_loop();
   std::optional<Handover> handover_that_balances() const;
-  std::map<NodeId, std::size_t> groups_led() const;
+  std::map<NodeId, std::size_t> groups_led(const Configuration& like) const;
 
   // snapshot_sender.cc
   void begin_snapshots(Group& group, const std::set<NodeId>& followers);

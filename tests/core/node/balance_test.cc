@@ -70,5 +70,35 @@ TEST_F(BalanceTest, NothingIsHandedToANodeThatIsGone) {
   EXPECT_EQ(led()[0] + led()[1], kGroups);
 }
 
+// n2 and n3 share g1, and each also leads a group that the other does not know.
+TEST(BalanceOfUnequalGroupsTest, NoLeadGoesBackAndForth) {
+  WorldOfNodes nodes(3, 4);
+  const auto soon = [&](std::size_t number) {
+    return Deadline::in(nodes.cluster().machine(number).clock(), 2s);
+  };
+  const auto give = [&](GroupId group, std::size_t to, std::size_t without) {
+    const std::size_t leader = nodes.elect(group);
+    (void)nodes.on(leader, [&](Node& node) {
+      return node.raft().transfer_leadership(group, NodeId(to), soon(leader));
+    });
+    nodes.run_for(100ms);
+    if (without == 0) return;
+    ASSERT_TRUE(nodes.on(to, [&](Node& node) {
+      raft::RaftNode& raft = node.raft();
+      const raft::LogIndex index = raft.core(group).configuration().index;
+      return raft.change_configuration(group, raft::Remove{NodeId(without)}, index, soon(to));
+    }));
+  };
+  give(GroupId(0), 1, 0);
+  give(GroupId(1), 2, 1);
+  give(GroupId(2), 2, 3);
+  give(GroupId(3), 3, 2);
+  nodes.run_for(30s);
+  const auto term = [&] { return nodes.cluster().node(2)->raft().core(GroupId(1)).current_term(); };
+  const raft::Term before = term();
+  nodes.run_for(90s);
+  EXPECT_EQ(term(), before);
+}
+
 }  // namespace
 }  // namespace keelson
