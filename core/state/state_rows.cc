@@ -96,6 +96,7 @@ Result<std::vector<Found>> StoreRows::scan_as(BytesView from, BytesView to, std:
       ++(row->second ? live : removed);
     }
   }
+  applied_.removals_passed += removed;
   const std::size_t wanted = limit > INT64_MAX - removed ? INT64_MAX : limit + removed;
   SqliteStatement& saved = to.empty() ? reader_.scan_to_end_ : reader_.scan_;
   saved.bind(1, store_).bind(2, from);

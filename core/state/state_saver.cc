@@ -22,7 +22,8 @@ void StateSaver::start() {
       (void)wanted_.wait(writer_.has_garbage() ? Deadline::in(env_.clock, kSweepPause)
                                                : Deadline::never());
       // What fails is told to whoever applies next.
-      if (applied_.unsaved.bytes() >= unsaved_limit()) {
+      if (are_scans_slowed()) SOMETIMES(env_.marks, "state: saved for slow scans");
+      if (applied_.unsaved.bytes() >= unsaved_limit() || are_scans_slowed()) {
         (void)save();
       } else if (writer_.has_garbage()) {
         sweep_some();
@@ -36,6 +37,14 @@ void StateSaver::sweep_some() {
   const auto swept =
       writer_.in_transaction([&] { return writer_.sweep(rows_with_room(env_.disk, 256)); });
   if (swept) bodies_.note_saved();
+}
+
+// A scan passes over each unsaved removal in its range, in memory and in the database. A save ends
+// that. It is due once the scans have passed as many rows as it has to write.
+bool StateSaver::are_scans_slowed() const {
+  constexpr std::uint64_t kRemovalsLeast = 10'000;
+  const std::uint64_t rows = applied_.unsaved.bytes() / Unsaved::kRowBytes;
+  return !error_ && applied_.removals_passed >= std::max(rows, kRemovalsLeast);
 }
 
 Result<void> StateSaver::make_room() {
@@ -88,6 +97,7 @@ void StateSaver::begin_saving() {
     group.is_saved = true;
   }
   std::swap(applied_.saving, applied_.unsaved);
+  applied_.removals_passed = 0;
 }
 
 Result<void> StateSaver::write_saving(bool has_no_checkpoint) {

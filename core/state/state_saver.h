@@ -39,6 +39,10 @@ class StateSaver {
   // Deletes the rows of stores that nobody refers to, a few at a time, although nothing is applied.
   // Never suspends.
   void sweep_garbage() { wanted_.notify_one(); }
+  // Wakes that fiber if scans are slowed by unsaved removals. Never suspends.
+  void after_scan() {
+    if (are_scans_slowed()) wanted_.notify_one();
+  }
   // Before entries are applied: wakes that fiber when there is enough to save, and waits until all
   // is saved when there is twice as much. Suspends. Errors: no_space (nothing may be applied),
   // io_error, corrupt.
@@ -52,6 +56,7 @@ class StateSaver {
 
  private:
   void sweep_some();
+  bool are_scans_slowed() const;
   std::uint64_t unsaved_limit() const;
   void begin_saving();
   // `has_no_checkpoint`: none can run meanwhile, as their lock is held.

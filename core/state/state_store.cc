@@ -186,7 +186,9 @@ Result<ReadOutcome> StateStore::read(GroupId group, const ReadRequest& request) 
   // Nothing is applied while the lock is held: what is read one by one is one moment.
   const FiberLock::Hold reading(parts_->applied.lock);
   StoreRows rows(parts_->reader, parts_->group(group).store);
-  return kv::read(rows, memory(group), request);
+  auto outcome = kv::read(rows, memory(group), request);
+  parts_->saver.after_scan();
+  return outcome;
 }
 
 Result<std::vector<Row>> StateStore::scan(GroupId group, BytesView from, BytesView to,

@@ -148,6 +148,8 @@ struct AppliedState {
   // First the rows on their way to the database, or kept because it had no space, then newer ones.
   Unsaved saving, unsaved;
   bool has_removed = false;  // Whether rows were removed since the last make_durable().
+  // Scans have passed over this many unsaved removals since the last save began.
+  std::uint64_t removals_passed = 0;
   WriteListener* listener = nullptr;
   ChangedKeys* changed = nullptr;  // See StateStore::watch().
 };

@@ -58,6 +58,35 @@ TEST_F(StateSavingTest, EveryEntryGivesTheResultAndTheStateOfTheModelBesideASave
   });
 }
 
+TEST_F(StateSavingTest, RemovalsThatScansKeepPassingAreSaved) {
+  options_.unsaved_bytes_limit = 16 << 20;
+  machine_.run([&](Env& env) {
+    const auto store = opened(env, options_);
+    const auto write_all = [&](std::uint64_t index, const std::optional<Bytes>& value) {
+      Batch batch;
+      for (int i = 0; i < 3000; ++i) batch.mutations.push_back({"key/" + std::to_string(i), value});
+      const raft::Entry entry{.index = raft::LogIndex(index),
+                              .term = raft::Term(1),
+                              .kind = raft::EntryKind::command,
+                              .data = stamped(batch, index)};
+      ASSERT_TRUE(store->apply({{kGroup, entry}}));
+    };
+    const auto saves = [&env] { return env.marks.counts().count("state: saved for slow scans"); };
+    const auto scan = [&] {
+      const auto found = store->read(kGroup, {.range = KeyRange{"key/", "key0"}, .rows_limit = 1});
+      ASSERT_TRUE(found && found->reply && found->reply->rows.empty());
+      env.scheduler.sleep_for(1s);
+    };
+    write_all(1, "value");
+    ASSERT_TRUE(store->make_durable());
+    write_all(2, std::nullopt);
+    scan();
+    EXPECT_EQ(saves(), 0U);
+    for (int i = 0; i < 4; ++i) scan();
+    EXPECT_EQ(saves(), 1U);
+  });
+}
+
 TEST_F(StateSavingTest, WhatIsMadeDurableWhileItSavesSurvives) {
   machine_.lose_all_unsynced();
   std::uint64_t durable = 0;
