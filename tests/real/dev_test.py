@@ -50,8 +50,12 @@ class Dev(RealTest):
         command = [os.path.join(tree, "tools", "dev"), "--haproxy", "--first-port", str(first)]
         process = self.children.start("dev", command, {"PATH": f"{tree}:{os.environ['PATH']}"})
         s3 = f"{HOST}:{first + 90}"
-        wait_until("a bucket is made through the balancer", lambda: request(s3, "PUT", "/tried").status == 200, 30)
-        self.assertEqual(request(s3, "PUT", "/tried/out", b"x").status, 200)
+        # HAProxy takes every node for healthy until its first check, and may answer 503 while it finds out.
+        wait_until("the balancer has found the leader", lambda: all(
+            request(s3, "GET", "/healthz/leader").status == 200 for _ in range(3)), 30)
+        for path, body in (("/tried", None), ("/tried/out", b"x")):
+            answer = request(s3, "PUT", path, body, timeout=20.0)
+            self.assertEqual(answer.status, 200, answer.body)
         for number in (1, 2):  # DynamoDB and SQS.
             wait_until("the others lead there, too", lambda: request(
                 f"{HOST}:{first + 90 + number}", "GET", "/healthz/leader").status == 200, 30)
