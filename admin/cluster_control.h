@@ -57,7 +57,7 @@ class ClusterControl {
   // no_space.
   virtual Result<void> compact_logs() = 0;
 
-  // As RaftNode::group_that_needs_this_node().
+  // Returns a group that would have no majority without this machine. Suspends.
   virtual std::optional<GroupId> group_that_needs_this_node() const = 0;
   // Asks this node to end in good order, as SIGTERM does. Never suspends.
   virtual void request_stop() = 0;

@@ -156,7 +156,7 @@ Result<void> NodeControl::check_address_is_free(GroupId group,
                                                 const raft::AddLearner& learner) const {
   if (learner.address.empty()) return {};
   for (const MemberStatus& member : describe(group).members) {
-    if (member.id == learner.id || member.address != learner.address) continue;
+    if (share_machine(member.id, learner.id) || member.address != learner.address) continue;
     return Error{ErrorCode::invalid_argument,
                  fmt::format("address: {} is that of {}", learner.address, to_string(member.id))};
   }

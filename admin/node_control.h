@@ -5,6 +5,7 @@
 #include "admin/cluster_control.h"
 #include "admin/cluster_view.h"
 #include "core/node/node.h"
+#include "core/node/siblings.h"
 
 namespace keelson::admin {
 
@@ -54,7 +55,7 @@ class NodeControl : public ClusterView, public ClusterControl {
                                                          Deadline deadline) override;
   Result<void> compact_logs() override { return node_.raft().compact_now(); }
   std::optional<GroupId> group_that_needs_this_node() const override {
-    return node_.raft().group_that_needs_this_node();
+    return node_.siblings().group_that_needs_this_machine();
   }
   void request_stop() override { env_.stop_requested.set(); }
   Result<Bytes> call(NodeId to, BytesView request, Deadline deadline) override {

@@ -187,9 +187,13 @@ OrRefusal<void> expect_no_fields(std::string_view text) {
 
 std::optional<NodeId> parse_node_id(std::string_view text) {
   if (!text.starts_with('n')) return std::nullopt;
-  const auto number = parse_number<std::uint32_t>(text.substr(1));
+  const std::size_t dot = std::min(text.find('.'), text.size());
+  const auto number = parse_number<std::uint32_t>(text.substr(1, dot - 1));
   if (!number || *number == 0) return std::nullopt;
-  return NodeId(*number);
+  if (dot == text.size()) return NodeId(*number);
+  const auto core = parse_number<std::uint32_t>(text.substr(dot + 1));
+  if (!core || *core == 0 || *core >= kCoresMax) return std::nullopt;
+  return node_on_core(NodeId(*number), *core);
 }
 
 std::optional<GroupId> parse_group_id(std::string_view text) {

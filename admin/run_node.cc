@@ -3,6 +3,7 @@
 
 #include "admin/admin_listener.h"
 #include "admin/node_control.h"
+#include "core/node/siblings.h"
 #include "core/runtime/address.h"
 
 namespace keelson {
@@ -35,7 +36,7 @@ class SharedConsole : public api::HttpHandler {
  public:
   SharedConsole(Env& env, Node& node, api::HttpHandler& console)
       : refusal_(node.config().shared_console_refusal),
-        probes_(env.clock, &node.coordinator(), node.metrics(),
+        probes_(env.clock, &node.siblings(), node.metrics(),
                 {.style = api::ProbeStyle::admin,
                  .listener = std::string(kSharedListener),
                  .budget = node.config().probe_timeout}),
@@ -88,11 +89,12 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
     if (auto reply = control->serve_backup_part(request)) return *std::move(reply);
     return listener->serve_peer(from, request);
   });
-  const auto serving = node.serve({.name = "admin",
-                                   .address = config.admin_listen,
-                                   .handler = listener->handler(),
-                                   .probes = api::ProbeStyle::admin,
-                                   .tls = &node.admin_keys().tls});
+  const ListenerEntry entry{.name = "admin",
+                            .address = config.admin_listen,
+                            .handler = listener->handler(),
+                            .probes = api::ProbeStyle::admin,
+                            .tls = &node.admin_keys().tls};
+  const auto serving = hooks.has_admin_port ? node.serve(entry) : Result<void>();
   if (!serving && env.stop_requested.is_set()) return end();
   if (!serving) return serving.error();
   if (!config.shared_listen.empty()) {
@@ -109,7 +111,7 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
   (void)env.stop_requested.wait(Deadline::never());
   node.begin_drain();
   if (hooks.on_stopping) hooks.on_stopping();
-  node.drain(Deadline::in(env.clock, config.drain_timeout));
+  node.drain(Deadline::in(env.clock, config.drain_timeout), hooks.on_drained);
   env.log.event("node", "stopped in good order");
   return end();
 }

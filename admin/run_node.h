@@ -17,12 +17,16 @@ struct RunNodeHooks {
   // Called when the node was told to stop and its probes are red, before it drains: what uses it
   // from outside ends here.
   std::function<void()> on_stopping = {};
+  // Called when the node has answered its last client. It still serves its peers.
+  std::function<void()> on_drained = {};
   // Outlives the node; may be null.
   raft::RaftObserver* observer = nullptr;
   // The console's files, served by the admin listener. Outlives the node; null: there is none.
   const admin::StaticBundle* console = nullptr;
   // Gives the size of the disk that holds the node's data, in bytes. A simulated disk has none.
   std::function<std::optional<std::uint64_t>()> disk_size = {};
+  // False leaves the admin port to a sibling. The node still answers its peers' admin calls.
+  bool has_admin_port = true;
 };
 
 // Runs a node until env.stop_requested is set and then drains it within config.drain_timeout; a

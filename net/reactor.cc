@@ -160,6 +160,11 @@ void Reactor::forget(Watch watch) {
   free_slots_.push_back(watch.slot);
 }
 
+void Reactor::unwatch(int descriptor, Watch watch) {
+  CHECK(epoll_ctl(epoll_, EPOLL_CTL_DEL, descriptor, nullptr) == 0);
+  forget(watch);
+}
+
 void Reactor::report_again(Watch watch, std::uint32_t events) {
   reports_for_next_turn_.push_back({watch, events});
 }

@@ -79,6 +79,8 @@ class Reactor {
   // No call reaches the watcher any more, even if its event was already fetched. REQUIRES: the
   // caller closes the descriptor at once, for that is what takes it out of epoll.
   void forget(Watch watch);
+  // Does the same for a descriptor that stays open.
+  void unwatch(int descriptor, Watch watch);
   // Reports `events` once more in the next turn: for who stops early to let others have a turn.
   void report_again(Watch watch, std::uint32_t events);
   // How many times the loop has turned.

@@ -53,7 +53,7 @@ RealEnv::RealEnv(Reactor& reactor, const Options& options)
       log_(reactor.clock(), options.node, options.log_format),
       process_(log_),
       workers_(reactor, scheduler_,
-               WorkerThreads::threads_for(std::thread::hardware_concurrency())),
+               WorkerThreads::threads_for(std::thread::hardware_concurrency() / options.loops)),
       stop_requested_(scheduler_) {
   reactor_.add(scheduler_);
 }

@@ -42,6 +42,7 @@ class RealEnv {
     LogFormat log_format = LogFormat::text;
     // How long another process that has the directory may take to end. The thread blocks meanwhile.
     Duration owner_patience = Duration::zero();
+    std::size_t loops = 1;  // This many loops share the machine's processors.
   };
 
   // The node's fibers run in `reactor`, which outlives this object. Logs one line, how the disk is
@@ -55,6 +56,7 @@ class RealEnv {
 
   Env& env() { return *env_; }
   Scheduler& scheduler() { return scheduler_; }
+  SocketNetwork& network() { return network_; }
   Event& stop_requested() { return stop_requested_; }
 
  private:

@@ -31,6 +31,20 @@ Error cannot_connect(const SocketAddress& where, int error) {
           "cannot connect to " + print_address(where) + ": " + std::strerror(error)};
 }
 
+Result<Socket> accept_socket(const Socket& listening, SocketAddress& peer) {
+  while (true) {
+    peer = {};
+    Socket accepted(accept4(listening.get(), peer.get(), &peer.size, SOCK_NONBLOCK | SOCK_CLOEXEC));
+    if (accepted.is_open() || errno == EAGAIN) return accepted;
+    if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
+      return Error{ErrorCode::io_error,
+                   std::string("cannot accept a connection: ") + std::strerror(errno)};
+    }
+    // Any other error concerns only that connection, which is gone (accept(2)).
+    CHECK(errno != EBADF && errno != EINVAL && errno != ENOTSOCK && errno != EFAULT);
+  }
+}
+
 SocketConnection::SocketConnection(Reactor& reactor, Scheduler& scheduler, Socket socket,
                                    SocketAddress peer, WaitQueue* progress)
     : reactor_(reactor),

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 
@@ -24,6 +25,9 @@ class SocketConnection final : public Connection, private Reactor::Watcher {
   void reset() override;
   void set_on_break(std::function<void()> on_break) override;
   Address peer() const override { return print_address(peer_); }
+
+  // Keeps the object alive for as long as this connection.
+  void hold(std::shared_ptr<const void> object) { held_ = std::move(object); }
 
   // How the connection that was begun has come out; nothing while it is under way.
   std::optional<Result<void>> outcome_of_connect();
@@ -50,7 +54,12 @@ class SocketConnection final : public Connection, private Reactor::Watcher {
   std::optional<int> broken_by_;  // The errno that broke the stream.
   bool break_is_told_ = false;
   std::function<void()> on_break_;
+  std::shared_ptr<const void> held_;
 };
+
+// Returns the next connection of a listening socket, or a closed socket if none waits. Errors:
+// io_error (out of descriptors or memory).
+Result<Socket> accept_socket(const Socket& listening, SocketAddress& peer);
 
 // The attempt failed with this errno.
 Error cannot_connect(const SocketAddress& where, int error);

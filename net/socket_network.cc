@@ -15,6 +15,7 @@
 #include "core/runtime/sync.h"
 #include "net/connect_race.h"
 #include "net/listen_places.h"
+#include "net/shared_ports.h"
 #include "net/socket_connection.h"
 
 namespace keelson {
@@ -71,25 +72,14 @@ Result<std::unique_ptr<Connection>> SocketListener::accept(Deadline deadline) {
       continue;
     }
     SocketAddress peer;
-    Socket accepted(accept4(socket_.get(), peer.get(), &peer.size, SOCK_NONBLOCK | SOCK_CLOEXEC));
+    TRY(Socket accepted, accept_socket(socket_, peer));
     if (accepted.is_open()) {
       budget_.spend(0);
       return std::unique_ptr<Connection>(
           new SocketConnection(reactor_, scheduler_, std::move(accepted), peer));
     }
-    switch (errno) {
-      case EAGAIN:
-        if (!acceptable_.wait(deadline))
-          return Error{ErrorCode::timed_out, "nobody connected before the deadline"};
-        break;
-      case EMFILE:
-      case ENFILE:
-      case ENOBUFS:
-      case ENOMEM:
-        return Error{ErrorCode::io_error, "cannot accept a connection: " + describe(errno)};
-      default:
-        // Everything else is trouble of the one connection, which is gone (accept(2)).
-        CHECK(errno != EBADF && errno != EINVAL && errno != ENOTSOCK && errno != EFAULT);
+    if (!acceptable_.wait(deadline)) {
+      return Error{ErrorCode::timed_out, "nobody connected before the deadline"};
     }
   }
 }
@@ -100,6 +90,26 @@ Error cannot_listen(const Address& address, int error) {
   const bool may_pass = error != EACCES && error != EPERM && error != EAFNOSUPPORT;
   return {may_pass ? ErrorCode::unavailable : ErrorCode::invalid_argument,
           "cannot listen on " + address + ": " + describe(error)};
+}
+
+// The address is for the message.
+Result<Socket> bind_to(const SocketAddress& where, const Address& address) {
+  Socket socket(::socket(where.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!socket.is_open()) return cannot_listen(address, errno);
+  const int on = 1;
+  // Without it, the connections of an earlier process would keep the address for a minute.
+  CHECK(setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0);
+  if (bind(socket.get(), where.get(), where.size) != 0 || ::listen(socket.get(), kBacklog) != 0) {
+    return cannot_listen(address, errno);
+  }
+  return socket;
+}
+
+Result<Socket> bind_to_first(const std::vector<SocketAddress>& places, const Address& address) {
+  for (std::size_t i = 0;; ++i) {
+    auto socket = bind_to(places[i], address);
+    if (socket || i + 1 == places.size()) return socket;
+  }
 }
 
 }  // namespace
@@ -114,7 +124,9 @@ Result<std::vector<SocketAddress>> SocketNetwork::addresses_of(const Address& ad
   return std::vector{literal};
 }
 
-Result<std::unique_ptr<Listener>> SocketNetwork::listen(const Address& address) {
+Result<std::unique_ptr<Listener>> SocketNetwork::listen(const Address& asked) {
+  const AddressAndCore where = ports_ != nullptr ? split_core(asked) : AddressAndCore{asked};
+  const Address& address = where.address;
   TRY(const HostAndPort parts, split_address(address));
   auto found = addresses_of(address, Deadline::in(reactor_.clock(), kResolverPatience));
   if (!found && parts.host != "localhost" && is_host_name(parts.host)) {
@@ -123,32 +135,25 @@ Result<std::unique_ptr<Listener>> SocketNetwork::listen(const Address& address) 
   }
   if (!found) return std::move(found).error();
   const auto places = places_to_listen(parts.host, name_of_this_machine(), *std::move(found));
-  for (std::size_t i = 0;; ++i) {
-    auto listener = listen_on(places[i], address);
-    if (listener || i + 1 == places.size()) return listener;
-  }
-}
-
-Result<std::unique_ptr<Listener>> SocketNetwork::listen_on(const SocketAddress& where,
-                                                           const Address& address) {
-  Socket socket(::socket(where.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  if (!socket.is_open()) return cannot_listen(address, errno);
-  const int on = 1;
-  // Without it, the connections of an earlier process would keep the address for a minute.
-  CHECK(setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0);
-  if (bind(socket.get(), where.get(), where.size) != 0 || ::listen(socket.get(), kBacklog) != 0) {
-    return cannot_listen(address, errno);
-  }
+  const auto bind = [&] { return bind_to_first(places, address); };
+  if (ports_ != nullptr) return ports_->listen({core_, reactor_, scheduler_}, where, bind);
+  TRY(Socket socket, bind());
   return std::unique_ptr<Listener>(new SocketListener(reactor_, scheduler_, std::move(socket)));
 }
 
-Result<std::unique_ptr<Connection>> SocketNetwork::connect(const Address& address,
+Result<std::unique_ptr<Connection>> SocketNetwork::connect(const Address& asked,
                                                            Deadline deadline) {
+  const auto [address, core] = split_core(asked);
   TRY(auto found, addresses_of(address, deadline));
   if (found.front().port() == 0) {
     return Error{ErrorCode::invalid_argument, "\"" + address + "\": nobody listens on port 0"};
   }
-  return ConnectRace(reactor_, scheduler_, std::move(found)).run(deadline);
+  TRY(auto connection, ConnectRace(reactor_, scheduler_, std::move(found)).run(deadline));
+  if (core) {
+    const auto routed = connection->write(route_to(*core), deadline);
+    if (!routed) return Error{ErrorCode::unavailable, routed.error().message};
+  }
+  return connection;
 }
 
 }  // namespace keelson

@@ -12,6 +12,8 @@
 
 namespace keelson {
 
+class SharedPorts;
+
 // The network of one node. Outlives its listeners and connections.
 class SocketNetwork final : public Network {
  public:
@@ -19,18 +21,24 @@ class SocketNetwork final : public Network {
   SocketNetwork(Reactor& reactor, Scheduler& scheduler)
       : reactor_(reactor), scheduler_(scheduler), host_names_(reactor, scheduler) {}
 
-  Result<std::unique_ptr<Listener>> listen(const Address& address) override;
-  Result<std::unique_ptr<Connection>> connect(const Address& address, Deadline deadline) override;
+  // From now on the node listens together with its siblings. `ports` outlives its listeners.
+  void share_ports(SharedPorts& ports, std::size_t core) {
+    ports_ = &ports;
+    core_ = core;
+  }
+
+  Result<std::unique_ptr<Listener>> listen(const Address& asked) override;
+  Result<std::unique_ptr<Connection>> connect(const Address& asked, Deadline deadline) override;
 
  private:
   // Those of a host that is given by name, or the one that is written there. Suspends.
   Result<std::vector<SocketAddress>> addresses_of(const Address& address, Deadline deadline);
-  // The address is for the message.
-  Result<std::unique_ptr<Listener>> listen_on(const SocketAddress& where, const Address& address);
 
   Reactor& reactor_;
   Scheduler& scheduler_;
   HostNames host_names_;
+  SharedPorts* ports_ = nullptr;  // Is null if the node has its ports to itself.
+  std::size_t core_ = 0;
 };
 
 }  // namespace keelson

@@ -21,6 +21,7 @@ struct GrowthStory {
   Fate fate = Fate::stays;  // This happens to one founder.
   Groups groups = Groups::fixed;
   bool has_small_disk = false;  // The last joiner has room for one group.
+  std::size_t cores = 1;
 };
 
 // An operator turns placement on just before the storm. After the storm the cluster must come to
@@ -36,7 +37,7 @@ class GrowthStorm {
         storm_(context, options()) {}
 
   void run() {
-    if (!storm_.set_up() || !fill_groups() || !give_orders()) return;
+    if (!storm_.set_up() || !fill_groups() || !give_orders() || !await_a_sibling()) return;
     storm_.rage();
     if (context_.report.failed()) return;
     storm_.heal();
@@ -94,6 +95,10 @@ class GrowthStorm {
       options.s3_interval = std::chrono::milliseconds(30);
     }
     if (story_.has_small_disk) keep_disks_as_they_are(options);
+    if (story_.cores > 1) {
+      options.probe_interval = std::chrono::milliseconds(150);
+      options.adjust = [cores = story_.cores](NodeConfig& config) { config.cores = cores; };
+    }
     return options;
   }
 
@@ -158,8 +163,9 @@ class GrowthStorm {
   bool give_orders() {
     std::vector<placement::Order> orders;
     for (std::size_t number = 1; number <= storm_.cluster().size(); ++number) {
-      const NodeId id(number);
-      zones_[id] = story_.has_zones ? fmt::format("zone-{}", number % 3) : "";
+      const NodeId id = storm_.cluster().id_of(number);
+      zones_[id] = story_.has_zones ? fmt::format("zone-{}", machine_of(id).value % 3) : "";
+      if (core_of(id) > 0) continue;  // The planner admits it.
       if (number > story_.founders && !admit(id)) return false;
       if (story_.has_zones) orders.emplace_back(placement::ConfigureMachine{id, zones_[id]});
     }
@@ -206,6 +212,14 @@ class GrowthStorm {
     return false;
   }
 
+  // The other siblings join during the storm.
+  bool await_a_sibling() {
+    if (story_.cores == 1) return true;
+    const NodeId first = node_on_core(NodeId(1), 1);
+    return context_.demand("placement", "a healthy cluster admitted no sibling", 10 * kQuiet,
+                           [&] { return checks_.is_member(GroupId(0), first); });
+  }
+
   bool come_to_rest() {
     const sim::TrueTime healed = context_.world.now();
     return context_.demand(
@@ -218,7 +232,7 @@ class GrowthStorm {
       context_.fail("placement", "leaving", to_string(chosen_) + " is still in the cluster");
     }
     for (const auto& [id, zone] : zones_) {
-      Node* const node = storm_.cluster().node(id.value);
+      Node* const node = storm_.cluster().node(storm_.cluster().number_of(id));
       for (GroupId group(0); node != nullptr && group.value < storm_.group_count();
            group = group.next()) {
         if (checks_.is_member(group, id) || node->state().label(group).index.value == 0) continue;
@@ -281,6 +295,10 @@ std::vector<Scenario> growth_storms() {
        .promise = "A machine with a small disk gets no more replicas than it has room for.",
        .must_reach = {"growth: a small disk took what it had room for"},
        .run = run_growth<GrowthStory{.joiners = 2, .has_small_disk = true}>},
+      {.name = "shared_port",
+       .promise = "Any node answers the leader probe for its machine, never 200 for a stale one.",
+       .must_reach = {"growth: a replica went to a sibling", "probe: a sibling answered 200"},
+       .run = run_growth<GrowthStory{.has_zones = true, .cores = 2}>},
   };
 }
 

@@ -85,6 +85,7 @@ Storm::Storm(RunContext& context, StormOptions options)
 
   ProbeWorkloadOptions probe_options;
   probe_options.nodes = cluster_->size();
+  probe_options.first_nodes = cluster_->first_nodes();
   probe_options.interval = options_.probe_interval;
   probe_options.bound.budget = config_.probe_timeout;
   probe_options.bound.allowance = allowance(nemesis_->plan().conditions.links);
@@ -108,6 +109,7 @@ void Storm::add_shard_operator(const S3WorkloadOptions& s3_options) {
 NemesisTargets Storm::nemesis_targets() {
   NemesisTargets targets;
   targets.nodes = cluster_->machines();
+  targets.cores = config_.cores;
   targets.clients = s3_->machines();
   targets.leader = [this] { return latest_leader(); };
   targets.leaders_seen = [this] { return claim_.reigns().size(); };
@@ -121,14 +123,14 @@ NemesisTargets Storm::nemesis_targets() {
     claim_.handed_over(NodeId(node + 1));
     if (options_.versions_change) draw_version(node);
     log_taps_[node]->on_restart();
-    raft_checks_.on_restart(NodeId(node + 1));
+    raft_checks_.on_restart(cluster_->id_of(node + 1));
   };
   targets.on_ended = [this](std::size_t node, sim::EndReason reason, const std::string& why) {
     return node_ended(node, reason, why);
   };
   targets.on_wiped = [this](std::size_t node) {
     log_taps_[node]->on_wiped();
-    raft_checks_.on_wiped(NodeId(node + 1));
+    raft_checks_.on_wiped(cluster_->id_of(node + 1));
     was_wiped_[node] = true;
   };
   targets.is_whole = [this](std::size_t node) { return is_whole(node); };
@@ -225,9 +227,9 @@ void Storm::add_oracles() {
   });
   for (std::size_t number = 1; number <= cluster_->size(); ++number) {
     sim::Machine& machine = cluster_->machine(number);
-    wire_tap_->add_node(machine, NodeId(number));
+    wire_tap_->add_node(machine, cluster_->id_of(number));
     log_taps_.push_back(
-        std::make_unique<LogTap>(machine, NodeId(number), raft_checks_, context_.report));
+        std::make_unique<LogTap>(machine, cluster_->id_of(number), raft_checks_, context_.report));
     machine.disk().set_tap(log_taps_.back().get());
   }
 }
@@ -239,7 +241,7 @@ std::optional<std::size_t> Storm::latest_leader() const {
 }
 
 void Storm::on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) {
-  raft_checks_.on_applied(NodeId(machine.index()), group, entry, context_.world.now());
+  raft_checks_.on_applied(cluster_->id_of(machine.index()), group, entry, context_.world.now());
   stamp_check_.on_applied(group, entry, context_.world.now());
   shard_checks_.on_applied(group, entry, context_.world.now());
   if (options_.on_applied) options_.on_applied(group, entry);
@@ -253,7 +255,7 @@ void Storm::on_applied(const sim::Machine& machine, GroupId group, const raft::E
 
 void Storm::on_installed(const sim::Machine& machine, GroupId group,
                          const raft::StateLabel& label) {
-  raft_checks_.on_installed(NodeId(machine.index()), group, label, context_.world.now());
+  raft_checks_.on_installed(cluster_->id_of(machine.index()), group, label, context_.world.now());
 }
 
 void Storm::on_founded(const sim::Machine& /*machine*/, GroupId group,
@@ -267,12 +269,13 @@ void Storm::on_founded(const sim::Machine& /*machine*/, GroupId group,
 }
 
 void Storm::on_removed(const sim::Machine& machine, GroupId group) {
-  raft_checks_.on_removed(NodeId(machine.index()), group);
+  raft_checks_.on_removed(cluster_->id_of(machine.index()), group);
 }
 
 void Storm::on_state(const sim::Machine& machine, GroupId group, raft::LogIndex index,
                      std::uint64_t digest) {
-  raft_checks_.on_state(NodeId(machine.index()), group, index, digest, context_.world.now());
+  const NodeId node = cluster_->id_of(machine.index());
+  raft_checks_.on_state(node, group, index, digest, context_.world.now());
 }
 
 bool Storm::is_whole(std::size_t node) {
@@ -297,7 +300,7 @@ bool Storm::is_admitted(std::size_t node) {
   if (!identity) return false;
   for (std::size_t number = 0; number < group_count_; ++number) {
     const auto& members = configurations_[GroupId(number)].configuration.members;
-    const auto member = members.find(NodeId(node + 1));
+    const auto member = members.find(cluster_->id_of(node + 1));
     if (member == members.end() || !member->second.is_voter) return false;
     const auto line = fmt::format("incarnation {:016x}\n", member->second.incarnation.value);
     if (identity->find(line) == Bytes::npos) return false;

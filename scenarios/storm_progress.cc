@@ -50,8 +50,8 @@ bool Storm::settle_membership() {
   return true;
 }
 
-// One node of the core answers 200, on all listeners, the others 503, and a write sent to it
-// succeeds.
+// One node of the core and its siblings answer 200, on all listeners, the others 503, and a write
+// sent to it succeeds.
 bool Storm::core_serves(Env& env) {
   std::optional<std::size_t> leader;
   for (const std::size_t position : core_) {
@@ -67,9 +67,10 @@ bool Storm::core_serves(Env& env) {
       if (result.end != CallResult::End::answered) return false;
       if (result.response.status == 200) ++answered_200;
     }
-    if (answered_200 == 0) continue;
-    if (answered_200 != http_listeners().size() || leader) return false;
-    leader = position;
+    const bool must_lead = leader == position % cluster_->first_nodes();
+    if (answered_200 == 0 && !must_lead) continue;
+    if (answered_200 != http_listeners().size() || (leader && !must_lead)) return false;
+    if (!leader) leader = position;
   }
   if (!leader) return false;
   S3Client s3(env, Cluster::address(*leader + 1, kS3Port), "bucket-a",
@@ -83,8 +84,9 @@ bool Storm::core_serves(Env& env) {
 bool Storm::belongs_to(GroupId group, std::size_t node) const {
   if (!options_.places_groups) return true;
   const auto changed = configurations_.find(group);
-  if (changed == configurations_.end()) return config_.peers.contains(NodeId(node + 1));
-  return changed->second.configuration.find(NodeId(node + 1)) != nullptr;
+  const NodeId id = cluster_->id_of(node + 1);
+  if (changed == configurations_.end()) return config_.peers.contains(id);
+  return changed->second.configuration.find(id) != nullptr;
 }
 
 void Storm::demand_progress() {

@@ -14,8 +14,10 @@
 #include "core/node/node_metrics.h"
 #include "core/node/peer_versions.h"
 #include "core/node/shared_handler.h"
+#include "core/node/siblings.h"
 #include "core/placement/group_file.h"
 #include "core/placement/placement.h"
+#include "core/runtime/address.h"
 #include "core/s3/expirer.h"
 #include "core/s3/janitor.h"
 #include "core/s3/log_time.h"
@@ -82,7 +84,7 @@ class Node::Log : public raft::Persistence {
 // Calls of one kind to the peers: the first octet says who answers them.
 class Node::Calls : public kv::PeerCaller {
  public:
-  enum class Kind : char { forwarded = 1, founding = 2, admin = 3, placement = 4 };
+  enum class Kind : char { forwarded = 1, founding = 2, admin = 3, placement = 4, sibling = 5 };
 
   Calls(const std::unique_ptr<raft::Transport>& transport, Kind kind)
       : transport_(transport), kind_(kind) {}
@@ -134,7 +136,6 @@ class Node::Adapters : public api::s3::BlobSharing {
             sqs.context(), store, coordinator, to_show,
             {.may_have = [&](const Bytes& key) { return may_have(coordinator, state, key); }}),
         shared(s3, dynamodb, sqs, config.s3_domains),
-        metrics(to_show),
         raft_(raft),
         transport_(transport),
         self_(config.node_id) {
@@ -194,7 +195,6 @@ class Node::Adapters : public api::s3::BlobSharing {
   api::events::Destinations event_destinations;
   api::events::Mover event_mover;
   SharedHandler shared;
-  api::MetricsHandler metrics;
 
  private:
   const raft::RaftNode& raft_;
@@ -226,7 +226,8 @@ Result<bool> Node::start() {
   TRY(open_tls());
   connect_peers();
   const auto listening = wait_to_listen(env_, config_.listen_patience, [this]() -> Result<void> {
-    auto started = transport_->start(config_.raft_listen);
+    const Address of_core = address_of_core(config_.raft_listen, core_of(config_.node_id));
+    auto started = transport_->start(config_.cores > 1 ? of_core : config_.raft_listen);
     if (started) return {};
     return Error{started.error().code, "raft-listen: " + started.error().message};
   });
@@ -379,6 +380,9 @@ void Node::build_groups() {
   }
   coordinator_ = std::make_unique<kv::Coordinator>(env_, std::move(coordinator_options), *raft_,
                                                    *forwarding_calls_, *state_);
+  sibling_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::sibling);
+  siblings_ = std::make_unique<Siblings>(env_.clock, config_, *coordinator_, *raft_, metrics_,
+                                         *sibling_calls_);
 }
 
 void Node::start_placement() {
@@ -388,6 +392,8 @@ void Node::start_placement() {
   const placement::Options options{.self = config_.node_id,
                                    .incarnation = identity_.incarnation,
                                    .cluster = cluster(),
+                                   .cores = config_.cores,
+                                   .peers = config_.peers,
                                    .interval = 5 * config_.heartbeat_interval,
                                    .disk_reserve_bytes = config_.disk_reserve_bytes,
                                    .adopt_group = adopt};
@@ -406,7 +412,7 @@ Result<void> Node::open_listeners() {
       ListenerLimits{.connections_max = config_.connections_max,
                      .handle_time = std::max(config_.request_timeout, config_.probe_timeout),
                      .probe_budget = config_.probe_timeout},
-      *coordinator_, metrics_);
+      *siblings_, metrics_);
   using api::ProbeStyle;
   TRY(const auto proxies, access::TrustedProxies::parse(config_.trusted_proxies));
   const auto serve_data = [&](ListenerEntry entry) {
@@ -426,7 +432,7 @@ Result<void> Node::open_listeners() {
                     .awaited = &adapters_->sqs}));
   }
   if (!config_.metrics_listen.empty()) {
-    TRY(serve({"metrics", config_.metrics_listen, adapters_->metrics}));
+    TRY(serve({"metrics", config_.metrics_listen, *siblings_}));
   }
   adapters_->s3_collector.start();
   adapters_->s3_clocks.start();
@@ -509,13 +515,14 @@ void Node::begin_drain() {
 }
 
 // The lead goes first, so that balancers find another green node while this one still serves.
-void Node::drain(Deadline deadline) {
+void Node::drain(Deadline deadline, const std::function<void()>& on_drained) {
   begin_drain();
   hand_leadership_over(deadline);
   env_.scheduler.sleep_until(std::min(env_.clock.now() + config_.drain_grace, deadline.at));
   hand_leadership_over(deadline);  // What it was elected for meanwhile.
   adapters_->sqs.end_waits();
   listeners_->drain(deadline);
+  if (on_drained) on_drained();
   adapters_->event_mover.stop();
   adapters_->s3_expirer.stop();
   adapters_->s3_clocks.stop();
@@ -526,23 +533,6 @@ void Node::drain(Deadline deadline) {
   coordinator_->stop();
   raft_->stop();
   transport_->stop();
-}
-
-// Before the listeners close, so that the end of this node costs the cluster no election timeout:
-// what clients ask meanwhile is forwarded to the new leaders.
-void Node::hand_leadership_over(Deadline deadline) {
-  TaskGroup transfers(env_.scheduler);
-  for (const GroupId group : raft_->groups()) {
-    if (raft_->core(group).role() != raft::Role::leader) continue;
-    transfers.spawn("hand over", [this, group, deadline] {
-      const auto leader = raft_->transfer_leadership(group, std::nullopt, deadline);
-      if (leader) SOMETIMES(env_.marks, "node: leadership handed over by a drain");
-      env_.log.event("node", fmt::format("drains: {}: {}", to_string(group),
-                                         leader ? "handed over to " + to_string(*leader)
-                                                : "not handed over: " + leader.error().message));
-    });
-  }
-  (void)transfers.join(deadline);
 }
 
 void Node::on_message(NodeId from, Incarnation incarnation, GroupId group,
@@ -578,6 +568,9 @@ Bytes Node::on_call(NodeId from, Bytes request) {
     case Calls::Kind::placement:
       if (placement_ == nullptr) return {};
       return placement_->serve(BytesView(request).substr(1));
+    case Calls::Kind::sibling:
+      if (siblings_ == nullptr) return {};
+      return siblings_->serve(from, BytesView(request).substr(1));
     case Calls::Kind::admin:
       if (!serve_admin_call_) return {};
       return serve_admin_call_(from, request.substr(1));

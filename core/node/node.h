@@ -44,6 +44,7 @@ class Placement;
 struct NewGroup;
 }
 class KeyHeat;
+class Siblings;
 
 class Node : private raft::TransportHandler {
  public:
@@ -80,8 +81,8 @@ class Node : private raft::TransportHandler {
 
   // An orderly stop, after which nothing runs: probes turn red, the lead of every group is handed
   // over, listeners take no more, requests in flight end, groups stop. Suspends at most until the
-  // deadline; then what is left is cut off.
-  void drain(Deadline deadline);
+  // deadline; then what is left is cut off. `on_drained` is called before the groups stop.
+  void drain(Deadline deadline, const std::function<void()>& on_drained = {});
 
   // Serves one more listener, whose handler outlives the node. Waits and fails as start() does; it
   // is unavailable, too, when env.stop_requested was set meanwhile.
@@ -104,6 +105,7 @@ class Node : private raft::TransportHandler {
 
   const NodeConfig& config() const { return config_; }
   kv::Coordinator& coordinator() { return *coordinator_; }
+  Siblings& siblings() { return *siblings_; }
   placement::Placement& placement() { return *placement_; }
   raft::RaftNode& raft() { return *raft_; }
   api::Metrics& metrics() { return metrics_; }
@@ -169,10 +171,12 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<Calls> forwarding_calls_;
   std::unique_ptr<Calls> admin_calls_;
   std::unique_ptr<Calls> placement_calls_;
+  std::unique_ptr<Calls> sibling_calls_;
   std::function<Bytes(NodeId from, Bytes request)> serve_admin_call_;
   std::unique_ptr<Founding> founding_;
   std::unique_ptr<raft::RaftNode> raft_;
   std::unique_ptr<kv::Coordinator> coordinator_;
+  std::unique_ptr<Siblings> siblings_;
   std::unique_ptr<placement::Placement> placement_;
   std::unique_ptr<raft::TlsContext> tls_;
   std::unique_ptr<raft::Transport> transport_;

@@ -129,6 +129,9 @@ Result<void> validate(const NodeConfig& config) {
   TRY(validate_listeners(config));
   TRY(validate_public_url(config.sqs_public_url));
   TRY(validate_peers(config));
+  if (config.cores < 1 || config.cores > kCoresMax) {
+    return wrong("cores", fmt::format("must be 1 to {}", kCoresMax));
+  }
   if (config.group_count < 1 || config.group_count > 1024) {
     return wrong("groups", "must be 1 to 1024");
   }

@@ -38,6 +38,8 @@ struct NodeConfig {
   bool peer_plaintext_off_loopback = false;
   // The highest version of the peer protocol that is offered: less makes this as an older node.
   std::uint32_t protocol_version_max = raft::kProtocolVersionMax;
+  // The number of nodes that this machine runs (core/node/siblings.h).
+  std::size_t cores = 1;
   // Raft groups g0, g1, ...; g0 is the default group.
   std::size_t group_count = 1;
   // Lets the node of the lowest id found a cluster, once, when all peers are there and none of them

@@ -1,5 +1,7 @@
-// How a node adds a group, at its start or while it runs.
+// How a node adds a group, at its start or while it runs, and hands its leads over at its end.
 // Tested by tests/core/node/new_groups_test.cc and the scenario split_and_merge.
+#include <fmt/format.h>
+
 #include "core/node/node.h"
 #include "core/placement/group_file.h"
 
@@ -39,6 +41,23 @@ Result<void> Node::adopt_group(const placement::NewGroup& group, Deadline deadli
   SOMETIMES(env_.marks, "node: added a group while it ran");
   env_.log.event("node", "adds the new group " + to_string(group.id));
   return {};
+}
+
+// The leads go before the listeners close, so that the end of this node costs the cluster no
+// election timeout. Requests that arrive meanwhile are forwarded to the new leaders.
+void Node::hand_leadership_over(Deadline deadline) {
+  TaskGroup transfers(env_.scheduler);
+  for (const GroupId group : raft_->groups()) {
+    if (raft_->core(group).role() != raft::Role::leader) continue;
+    transfers.spawn("hand over", [this, group, deadline] {
+      const auto leader = raft_->transfer_leadership(group, std::nullopt, deadline);
+      if (leader) SOMETIMES(env_.marks, "node: leadership handed over by a drain");
+      env_.log.event("node", fmt::format("drains: {}: {}", to_string(group),
+                                         leader ? "handed over to " + to_string(*leader)
+                                                : "not handed over: " + leader.error().message));
+    });
+  }
+  (void)transfers.join(deadline);
 }
 
 }  // namespace keelson

@@ -14,15 +14,6 @@ constexpr std::uint64_t kReadCost = 12;
 constexpr std::uint64_t kLagMax = 1000;
 constexpr int kRecentIntervals = 30;
 
-raft::ConfigurationChange change_of(const Step& step) {
-  if (step.kind == Step::Kind::add_learner) return raft::AddLearner{step.to, {}, {}};
-  if (step.kind == Step::Kind::promote) return raft::Promote{step.to};
-  if (step.kind == Step::Kind::replace) return raft::Replace{step.from, step.to};
-  if (step.kind == Step::Kind::demote) return raft::Demote{step.from};
-  CHECK(step.kind == Step::Kind::remove);
-  return raft::Remove{step.from};
-}
-
 }  // namespace
 
 std::vector<Shard> shards_of(const kv::ShardMap& map) {
@@ -47,9 +38,10 @@ Survey Agent::answer(const RollCall& call) {
   MachineReport machine{.id = options_.self,
                         .is_stopping = coordinator_.is_draining(),
                         .incarnation = options_.incarnation,
-                        .groups_known = raft_.groups().size()};
+                        .groups_known = raft_.groups().size(),
+                        .cores = options_.cores};
   if (const auto free = env_.disk.free_bytes()) {
-    machine.free_bytes = *free - std::min(*free, options_.disk_reserve_bytes);
+    machine.free_bytes = (*free - std::min(*free, options_.disk_reserve_bytes)) / options_.cores;
   }
   Survey survey{.machines = {machine}};
   for (const GroupId group : raft_.groups()) {
@@ -119,6 +111,26 @@ Result<void> Agent::take(const Step& step, Deadline deadline) {
     TRY(raft_.change_configuration(step.group, change_of(step), step.configuration, deadline));
   }
   return {};
+}
+
+raft::ConfigurationChange Agent::change_of(const Step& step) const {
+  if (step.kind == Step::Kind::add_learner) {
+    // The default group has the addresses. A sibling joins it with that of its machine.
+    const bool joins = step.group == kDefaultGroup;
+    return raft::AddLearner{step.to, joins ? address_of(machine_of(step.to)) : Address(), {}};
+  }
+  if (step.kind == Step::Kind::promote) return raft::Promote{step.to};
+  if (step.kind == Step::Kind::replace) return raft::Replace{step.from, step.to};
+  if (step.kind == Step::Kind::demote) return raft::Demote{step.from};
+  CHECK(step.kind == Step::Kind::remove);
+  return raft::Remove{step.from};
+}
+
+Address Agent::address_of(NodeId machine) const {
+  const raft::Member* const member = raft_.core(kDefaultGroup).configuration().find(machine);
+  if (member != nullptr && !member->address.empty()) return member->address;
+  const auto peer = options_.peers.find(machine);
+  return peer == options_.peers.end() ? Address() : peer->second;
 }
 
 // Splits the shard if no shard begins at the step's key. The next step then moves it.

@@ -18,6 +18,8 @@ struct Options {
   NodeId self;
   Incarnation incarnation;
   ClusterIdentity cluster;
+  std::size_t cores = 1;                        // This many nodes share the machine and its disk.
+  std::map<NodeId, Address> peers = {};         // Has the addresses that no configuration has.
   Duration interval = std::chrono::seconds(1);  // The time between roll calls.
   std::uint64_t disk_reserve_bytes = 0;         // This much of the disk does not count as free.
   // Adds a group that the planner has created to this node.
@@ -56,6 +58,8 @@ class Agent {
   std::uint64_t load_since_last_report(GroupId group);
   Measures& measures_of(GroupId group);
   Result<void> move_shard(const Step& step, Deadline deadline);
+  raft::ConfigurationChange change_of(const Step& step) const;
+  Address address_of(NodeId machine) const;
   Sizes sizes_of(GroupId group);
 
   Env& env_;

@@ -9,8 +9,9 @@
 namespace keelson::placement {
 
 const char* name_of(Rule rule) {
-  constexpr const char* kNames[] = {"repair",  "leave", "surplus", "zones", "keys",  "space",
-                                    "balance", "lead",  "create",  "split", "merge", "undo"};
+  constexpr const char* kNames[] = {"repair", "leave",   "surplus", "zones",  "keys",
+                                    "space",  "balance", "lead",    "create", "split",
+                                    "merge",  "join",    "undo"};
   return kNames[static_cast<std::size_t>(rule)];
 }
 
@@ -21,6 +22,7 @@ std::string describe(const Task& task) {
   if (task.to == kNoNode) form = is_vote ? "{1} gives up its part in {0}" : "{0} leaves {1}";
   if (task.rule == Rule::lead) form = "the lead of {0} goes from {1} to {2}";
   if (task.rule == Rule::create) form = "{0} is created";
+  if (task.rule == Rule::join) form = "{2} joins the cluster";
   if (task.moves_shard()) form = "{0} takes a shard of {3}";
   return fmt::format(fmt::runtime(form), to_string(task.group), to_string(task.from),
                      to_string(task.to), to_string(task.source)) +

@@ -28,12 +28,13 @@ enum class Rule {
   create,
   split,
   merge,
+  join,
   undo
 };
 const char* name_of(Rule rule);
 
-// Moves a replica, a lead (Rule::lead) or a shard, or creates a group. A task that only adds or
-// only removes a replica has kNoNode at the other end.
+// Moves a replica, a lead (Rule::lead) or a shard, creates a group, or admits a sibling
+// (Rule::join). A task that only adds or only removes a replica has kNoNode at the other end.
 struct Task {
   enum class State { open, done, cancelled };
 
@@ -55,7 +56,7 @@ struct Task {
     return rule == Rule::keys || rule == Rule::split || rule == Rule::merge;
   }
   bool moves_replica() const {
-    return rule != Rule::lead && rule != Rule::create && !moves_shard();
+    return rule != Rule::lead && rule != Rule::create && rule != Rule::join && !moves_shard();
   }
   bool operator==(const Task&) const = default;
 };

@@ -23,6 +23,13 @@ std::uint64_t weight_of(const GroupReport& group) {
   return std::max<std::uint64_t>(group.bytes.value_or(0), 64 << 20);
 }
 
+bool may_vote(const GroupReport& group, NodeId node, NodeId from) {
+  if (group.id == kDefaultGroup && core_of(node) > 0) return false;
+  return std::none_of(group.voters.begin(), group.voters.end(), [=](NodeId voter) {
+    return voter == node || (voter != from && share_machine(voter, node));
+  });
+}
+
 Ledger::Ledger(const Directory& directory, const Survey& survey) : survey_(survey) {
   for (const MachineReport& machine : survey.machines) {
     const std::int64_t patience = directory.lost_after_ms * (machine.is_stopping ? 4 : 1);
@@ -37,6 +44,14 @@ Ledger::Ledger(const Directory& directory, const Survey& survey) : survey_(surve
       account->rack = settings.rack;
       account->is_leaving = settings.is_leaving;
     }
+  }
+  for (Account& account : accounts_) {
+    if (core_of(account.id) == 0) continue;
+    const Account* const first = find_by_id(accounts_, machine_of(account.id));
+    if (first == nullptr) continue;
+    account.zone = first->zone;
+    account.rack = first->rack;
+    account.is_leaving = account.is_leaving || first->is_leaving;
   }
   for (const GroupReport& group : survey.groups) {
     if (group.leader != kNoNode) account_in(accounts_, group.leader).load += load_of(group);
@@ -105,7 +120,7 @@ const Account* Ledger::best_place(const GroupReport& group, NodeId from) const {
   const Account* best = nullptr;
   std::tuple<Neighbours, bool, bool, std::uint64_t> best_rank;
   for (const Account& machine : accounts_) {
-    if (!machine.is_usable() || contains(group.voters, machine.id)) continue;
+    if (!machine.is_usable() || !may_vote(group, machine.id, from)) continue;
     const bool is_learner = group.id == kDefaultGroup || contains(group.learners, machine.id);
     const bool has_data = group.id == kDefaultGroup || contains(group.caught_up, machine.id);
     if (!has_data && !machine.has_room(group.bytes.value_or(0))) continue;

@@ -49,6 +49,10 @@ inline std::uint64_t load_of(const GroupReport& group) {
   return group.load + kIdleLeadLoad;
 }
 
+// True if the node may get a vote in the group, while `from` gives one up. No two voters share a
+// machine, and only a machine's first node votes in the default group.
+bool may_vote(const GroupReport& group, NodeId node, NodeId from);
+
 // Fewer neighbours in the zone are better than fewer in the rack.
 struct Neighbours {
   std::size_t in_zone = 0;

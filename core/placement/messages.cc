@@ -9,9 +9,9 @@ using protobuf::field;
 using protobuf::Of;
 
 constexpr auto wire_form(Of<Rule>) {
-  return std::array{Rule::repair, Rule::leave,  Rule::surplus, Rule::zones,
-                    Rule::keys,   Rule::space,  Rule::balance, Rule::lead,
-                    Rule::undo,   Rule::create, Rule::split,   Rule::merge};
+  return std::array{Rule::repair, Rule::leave,   Rule::surplus, Rule::zones, Rule::keys,
+                    Rule::space,  Rule::balance, Rule::lead,    Rule::undo,  Rule::create,
+                    Rule::split,  Rule::merge,   Rule::join};
 }
 constexpr auto wire_form(Of<Task::State>) {
   return std::array{Task::State::open, Task::State::done, Task::State::cancelled};
@@ -62,7 +62,8 @@ constexpr auto wire_form(Of<GroupReport>) {
 constexpr auto wire_form(Of<MachineReport>) {
   return std::tuple(field(1, &MachineReport::id), field(2, &MachineReport::silent_ms),
                     field(3, &MachineReport::is_stopping), field(4, &MachineReport::free_bytes),
-                    field(5, &MachineReport::incarnation), field(6, &MachineReport::groups_known));
+                    field(5, &MachineReport::incarnation), field(6, &MachineReport::groups_known),
+                    field(7, &MachineReport::cores));
 }
 constexpr auto wire_form(Of<Shard>) {
   return std::tuple(field(1, &Shard::from), field(2, &Shard::group));

@@ -10,10 +10,18 @@ namespace keelson::placement {
 
 namespace {
 
-Result<void> check_ranges(const Configure& order) {
+bool has_one_machine(const Survey& survey) {
+  return std::all_of(survey.machines.begin(), survey.machines.end(), [&](const auto& node) {
+    return share_machine(node.id, survey.machines.front().id);
+  });
+}
+
+Result<void> check_ranges(const Configure& order, const Survey& survey) {
   constexpr std::uint64_t kWeekMs = 604'800'000;
-  if (order.replicas && (*order.replicas < 3 || *order.replicas > 99)) {
-    return Error{ErrorCode::invalid_argument, "replicas must be from 3 to 99"};
+  const bool is_single = order.replicas == 1U && has_one_machine(survey);
+  if (order.replicas && !is_single && (*order.replicas < 3 || *order.replicas > 99)) {
+    return Error{ErrorCode::invalid_argument,
+                 "replicas must be from 3 to 99, or 1 in a cluster of one machine"};
   }
   if (order.lost_after_ms && (*order.lost_after_ms < 1000 || *order.lost_after_ms > kWeekMs)) {
     return Error{ErrorCode::invalid_argument, "lost_after_ms must be from a second to a week"};
@@ -31,7 +39,7 @@ Result<void> check_ranges(const Configure& order) {
 }
 
 Result<void> take(Directory& directory, const Configure& order, const Survey& survey) {
-  TRY(check_ranges(order));
+  TRY(check_ranges(order, survey));
   if (order.is_on == true && !directory.is_on) {
     for (const MachineReport& machine : survey.machines) {
       if (machine.silent_ms == 0) continue;
@@ -65,7 +73,7 @@ Result<void> check_room_to_leave(const Directory& directory, const Survey& surve
   std::uint64_t needed = 0;
   for (const Account& machine : ledger.accounts()) {
     if (machine.is_leaving || machine.is_lost) continue;
-    ++staying;
+    if (core_of(machine.id) == 0) ++staying;
     room = std::min(room + machine.capacity / 100 * kFillPercentMax, std::uint64_t{1} << 62);
   }
   for (const GroupReport& group : survey.groups) {
@@ -89,6 +97,11 @@ Result<void> take(Directory& directory, const ConfigureMachine& order, const Sur
   }
   if (std::max(order.zone.value_or("").size(), order.rack.value_or("").size()) > kNameBytesMax) {
     return Error{ErrorCode::invalid_argument, "the name of a zone or rack has at most 64 bytes"};
+  }
+  if (core_of(order.id) > 0 && (order.zone || order.rack)) {
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("{} has the zone and rack of its machine, {}", to_string(order.id),
+                             to_string(machine_of(order.id)))};
   }
   MachineSettings settings = directory.settings_of(order.id);
   settings.zone = order.zone.value_or(settings.zone);
@@ -138,7 +151,7 @@ Result<void> check_way_back(const Task& back, const Directory& directory, const 
   if (back.moves_shard()) return check_shard_way_back(back, directory, survey);
   const bool has_moved_on = back.rule == Rule::lead
                                 ? group.leader != back.from || !contains(group.voters, back.to)
-                                : contains(group.voters, back.to) ||
+                                : !may_vote(group, back.to, back.from) ||
                                       (back.from != kNoNode && !contains(group.voters, back.from));
   if (has_moved_on) return refuse(to_string(group.id) + " has moved again since then");
   if (back.to == kNoNode) {
@@ -160,6 +173,9 @@ Result<void> take(Directory& directory, const Undo& order, const Survey& survey)
   }
   if (task->rule == Rule::create) {
     return Error{ErrorCode::conflict, "a group cannot be removed; pin it to keep it empty"};
+  }
+  if (task->rule == Rule::join) {
+    return Error{ErrorCode::conflict, "tell " + to_string(task->to) + " to leave instead"};
   }
   if (task->moves_shard()) TRY(take(directory, Pin{task->source}, survey));
   TRY(take(directory, Pin{task->group}, survey));

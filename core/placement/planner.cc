@@ -23,6 +23,7 @@ bool is_obsolete(const Task& task, const Directory& directory, const Survey& sur
                  const Ledger& ledger) {
   const GroupReport* const group = find_by_id(survey.groups, task.group);
   if (task.rule == Rule::create) return false;
+  if (task.rule == Rule::join) return directory.is_paused(task.rule);
   if (group == nullptr) return true;
   if (task.moves_shard()) {
     return !survey.is_shard_moving && (directory.is_paused(task.rule) || group->leader == kNoNode);
@@ -42,6 +43,7 @@ bool is_obsolete(const Task& task, const Directory& directory, const Survey& sur
     return !next_step(task, directory, survey);
   }
   if (to == nullptr || to->is_lost || to->is_leaving || directory.is_paused(task.rule)) return true;
+  if (!may_vote(*group, task.to, task.from)) return true;
   return task.group != kDefaultGroup && to->percent_full() > kTooFullPercent;
 }
 
@@ -80,18 +82,23 @@ class Planner {
     for (const GroupReport& group : survey_.groups) {
       if (group.leader == kNoNode) wait("{} has no leader and is left alone", to_string(group.id));
     }
-    const auto& machines = ledger_.accounts();
-    const auto silent = static_cast<std::size_t>(std::count_if(
-        machines.begin(), machines.end(), [](auto& one) { return !one.is_up && !one.is_leaving; }));
-    if (3 * silent >= machines.size()) {
+    std::size_t machines = 0;
+    std::size_t silent = 0;
+    for (const Account& node : ledger_.accounts()) {
+      if (core_of(node.id) > 0) continue;
+      ++machines;
+      if (!node.is_up && !node.is_leaving) ++silent;
+    }
+    if (3 * silent >= machines) {
       return wait("{} of {} machines are silent. The network may be at fault, so nothing moves",
-                  silent, machines.size());
+                  silent, machines);
     }
     apply(Rule::repair, &Planner::repair);
     apply(Rule::leave, &Planner::empty_leaving_machines);
     apply(Rule::surplus, &Planner::remove_surplus);
     apply(Rule::zones, &Planner::spread_over_zones);
     move_keys();
+    admit_siblings();
     relieve_full_disks();
     // Weights say little while replicas are still being removed.
     if (!has_surplus_) balance_replicas();
@@ -135,10 +142,17 @@ class Planner {
       for (const NodeId member : *members) {
         if (!ledger_[member].is_leaving) continue;
         // The default group has its address, so a machine leaves that group last.
-        if (group.id == kDefaultGroup && may_hold_data(member)) continue;
+        if (group.id == kDefaultGroup && (may_hold_data(member) || has_siblings(member))) continue;
         return move(group, Rule::leave, member, to_string(member) + " is leaving");
       }
     }
+  }
+
+  // True for a machine's first node while others of it are members.
+  bool has_siblings(NodeId first) const {
+    return std::any_of(survey_.machines.begin(), survey_.machines.end(), [first](const auto& node) {
+      return node.id != first && machine_of(node.id) == first;
+    });
   }
 
   bool may_hold_data(NodeId machine) const {
@@ -193,6 +207,34 @@ class Planner {
     if (next.task) begin(*std::move(next.task));
   }
 
+  std::optional<NodeId> next_sibling() const {
+    for (const MachineReport& machine : survey_.machines) {
+      if (core_of(machine.id) > 0 || !ledger_[machine.id].is_usable()) continue;
+      for (std::size_t core = 1; core < machine.cores; ++core) {
+        const NodeId id = node_on_core(machine.id, core);
+        if (find_by_id(survey_.machines, id) != nullptr) continue;
+        if (!directory_.settings_of(id).is_leaving) return id;
+      }
+    }
+    return std::nullopt;
+  }
+
+  // Every node gets a copy of the default group, so siblings wait until that has no user data.
+  void admit_siblings() {
+    const auto sibling = next_sibling();
+    if (!sibling || !may_move(survey_.groups.front(), Rule::join)) return;
+    const auto is_default = [](const Shard& shard) { return shard.group == kDefaultGroup; };
+    const std::vector<Shard>& shards = survey_.shards;
+    if (shards.empty() || std::any_of(shards.begin(), shards.end(), is_default)) {
+      return wait("{} joins once g0 has given its keys away", to_string(*sibling));
+    }
+    const MachineReport& machine = *find_by_id(survey_.machines, machine_of(*sibling));
+    begin({.rule = Rule::join,
+           .group = kDefaultGroup,
+           .to = *sibling,
+           .reason = fmt::format("{} runs on {} cores", to_string(machine.id), machine.cores)});
+  }
+
   void relieve_full_disks() {
     for (const Account& machine : ledger_.accounts()) {
       if (!machine.is_up || machine.percent_full() <= kTooFullPercent) continue;
@@ -231,8 +273,8 @@ class Planner {
   // A move of more than half the gap would only make the other machine the heavier one.
   void narrow_gap(const Account& from, const Account& to) {
     for (const GroupReport* const group : from.groups) {
-      if (2 * weight_of(*group) > from.weight - to.weight || contains(group->voters, to.id))
-        continue;
+      if (2 * weight_of(*group) > from.weight - to.weight) continue;
+      if (!may_vote(*group, to.id, from.id)) continue;
       if (!may_move(*group, Rule::balance) || !to.has_room(*group->bytes)) continue;
       if (!keeps_zones(*group, from, to)) continue;
       return begin({.rule = Rule::balance,
@@ -335,9 +377,11 @@ Plan plan(Directory directory, const Survey& survey) {
     return result;
   }
   end_tasks(result.directory, survey);
-  // A machine that has left may join again under the same name.
-  std::erase_if(result.directory.machines, [&](const MachineSettings& machine) {
-    return machine.is_leaving && find_by_id(survey.machines, machine.id) == nullptr;
+  // A node that has left may join again under the same name, but not while its core still runs.
+  std::erase_if(result.directory.machines, [&](const MachineSettings& node) {
+    if (!node.is_leaving || find_by_id(survey.machines, node.id) != nullptr) return false;
+    const MachineReport* const first = find_by_id(survey.machines, machine_of(node.id));
+    return first == nullptr || (first->is_up() && first->cores <= core_of(node.id));
   });
   Planner(result, survey).run();
   return result;

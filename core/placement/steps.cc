@@ -51,6 +51,7 @@ bool is_done(const Task& task, const Survey& survey) {
   if (group == nullptr || group->leader == kNoNode || group->is_changing) return false;
   if (task.rule == Rule::create) return group->bytes.has_value();
   if (task.rule == Rule::lead) return group->leader == task.to;
+  if (task.rule == Rule::join) return find_by_id(survey.machines, task.to) != nullptr;
   return (task.to == kNoNode || contains(group->voters, task.to)) &&
          !contains(group->voters, task.from) &&
          (only_loses_vote(task) || !contains(group->learners, task.from));
@@ -70,6 +71,7 @@ std::optional<Step> next_step(const Task& task, const Directory& directory, cons
     return step(Step::Kind::move_shard);
   }
   if (task.rule == Rule::lead) return step(Step::Kind::hand_over);
+  if (task.rule == Rule::join) return step(Step::Kind::add_learner);
   if (task.to != kNoNode && !contains(group->voters, task.to)) {
     if (!contains(group->learners, task.to)) return step(Step::Kind::add_learner);
     if (!is_healthy(task.to, *group, survey)) return std::nullopt;

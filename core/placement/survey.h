@@ -32,6 +32,7 @@ struct GroupReport {
   std::optional<Part> half = {};  // A split gives this part away. It is empty if no cut helps.
 };
 
+// Each node makes this report. Siblings each report their share of the free space.
 struct MachineReport {
   NodeId id;
   std::int64_t silent_ms = 0;  // Is 0 if it answered the last roll call.
@@ -39,6 +40,7 @@ struct MachineReport {
   std::uint64_t free_bytes = 0;
   Incarnation incarnation = {};
   std::uint64_t groups_known = 0;
+  std::uint64_t cores = 0;  // The number of nodes that its process runs.
 
   bool is_up() const { return silent_ms == 0 && !is_stopping; }
 };

@@ -85,6 +85,18 @@ class Changed {
   std::map<NodeId, Member> members_;
 };
 
+// Siblings fail together, so two votes on one machine would be lost together.
+Result<void> check_one_vote_a_machine(const std::map<NodeId, Member>& members) {
+  std::map<NodeId, NodeId> voters;  // By machine.
+  for (const auto& [id, member] : members) {
+    if (!member.is_voter && !member.regains_vote) continue;
+    const auto [other, is_new] = voters.emplace(machine_of(id), id);
+    if (is_new) continue;
+    return senseless(id, "shares a machine with the voter " + to_string(other->second));
+  }
+  return {};
+}
+
 // Who gets a vote by it, and must have caught up.
 std::optional<NodeId> promoted_by(const ConfigurationChange& change) {
   if (const auto* promote = std::get_if<Promote>(&change)) {
@@ -108,6 +120,7 @@ Result<std::map<NodeId, Member>> RaftNode::members_after(
   Changed changed(group.core.configuration().members);
   TRY(std::visit(changed, change));
   auto members = changed.take();
+  TRY(check_one_vote_a_machine(members));
   bool has_voter = false;
   for (const auto& [id, member] : members) {
     has_voter = has_voter || member.is_voter;

@@ -23,7 +23,21 @@ using GroupId = StrongInt<struct GroupIdTag>;
 // admitted it anew, for it does not know what it had promised.
 using Incarnation = StrongInt<struct IncarnationTag>;
 
-inline std::string to_string(NodeId id) { return "n" + std::to_string(id.value); }
+// A machine with several cores runs a node on each: "n1", "n1.1", "n1.2". They are siblings. The
+// upper half of an id is the core, so any node can tell which nodes fail together.
+constexpr std::size_t kCoresMax = 256;
+inline std::size_t core_of(NodeId id) { return id.value >> 32; }
+// Returns the id of the machine's first node, which is also the machine's name.
+inline NodeId machine_of(NodeId id) { return NodeId(id.value & UINT32_MAX); }
+inline NodeId node_on_core(NodeId id, std::size_t core) {
+  return NodeId(machine_of(id).value | std::uint64_t{core} << 32);
+}
+inline bool share_machine(NodeId a, NodeId b) { return machine_of(a) == machine_of(b); }
+
+inline std::string to_string(NodeId id) {
+  const std::string machine = "n" + std::to_string(machine_of(id).value);
+  return core_of(id) == 0 ? machine : machine + "." + std::to_string(core_of(id));
+}
 inline std::string to_string(GroupId id) { return "g" + std::to_string(id.value); }
 
 namespace raft {

@@ -20,6 +20,20 @@ Result<HostAndPort> split_address(const Address& address) {
   return parts;
 }
 
+AddressAndCore split_core(const Address& address) {
+  const std::size_t slash = address.rfind('/');
+  if (slash == Address::npos) return {address};
+  std::uint8_t core = 0;
+  const char* const end = address.data() + address.size();
+  const auto [stop, trouble] = std::from_chars(address.data() + slash + 1, end, core);
+  if (trouble != std::errc() || stop != end) return {address};
+  return {address.substr(0, slash), core};
+}
+
+Address address_of_core(const Address& address, std::size_t core) {
+  return address + "/" + std::to_string(core);
+}
+
 bool is_loopback(const HostAndPort& address) {
   // Of digits and dots only: "127.example.org" is a name like any other.
   const bool is_number = address.host.find_first_not_of("0123456789.") == std::string::npos;

@@ -81,10 +81,9 @@ Result<std::unique_ptr<SqliteDatabase>> SqliteDatabase::open(SqliteFiles& files,
 Result<void> SqliteDatabase::open_connection(const Options& options) {
   {
     const Call call(*this);
-    // The VFS is the default one of this moment: no name of it is needed.
     const int code = call.ended(sqlite3_open_v2(
         files_.path().c_str(), &connection_,
-        SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, nullptr));
+        SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, vfs_.name()));
     if (code != SQLITE_OK) return error_of(code, "open");
   }
   CHECK(sqlite3_db_config(connection_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr) == SQLITE_OK);

@@ -16,6 +16,13 @@
 
 namespace keelson {
 
+namespace {
+
+// allow_threads() sets this before any other thread runs. SQLite's own mode is global, too.
+bool has_threads = false;
+
+}  // namespace
+
 struct SqliteVfs::Parts {
   explicit Parts(SqliteFiles& the_files)
       : name(fmt::format("{}", fmt::ptr(this))), files(the_files) {}
@@ -29,6 +36,7 @@ struct SqliteVfs::Parts {
 
   // After a suspension, too, another connection may have been in SQLite.
   void become_default() {
+    if (has_threads) return;
     if (sqlite3_vfs_find(nullptr) != &vfs) CHECK(sqlite3_vfs_register(&vfs, 1) == SQLITE_OK);
     sqlite3_randomness(0, nullptr);
   }
@@ -294,14 +302,21 @@ void SqliteVfs::configure_sqlite() {
   // These fail once SQLite is initialised, which is after the first of them succeeded: only this
   // function makes use of SQLite first. One thread needs no mutexes, and a fiber that is suspended
   // within SQLite would keep them. Journals of statements stay in memory: there are no other files.
-  (void)sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
+  if (!has_threads) (void)sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
   (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
   (void)sqlite3_config(SQLITE_CONFIG_STMTJRNL_SPILL, -1);
   CHECK(sqlite3_initialize() == SQLITE_OK);
 }
 
-SqliteVfs::SqliteVfs(SqliteFiles& files) : parts_(std::make_unique<Parts>(files)) {
+// This mode locks only SQLite's global state, and no call of a VFS runs under such a lock.
+void SqliteVfs::allow_threads() {
+  CHECK(sqlite3_config(SQLITE_CONFIG_MULTITHREAD) == SQLITE_OK);
+  has_threads = true;
   configure_sqlite();
+}
+
+SqliteVfs::SqliteVfs(SqliteFiles& files) : parts_(std::make_unique<Parts>(files)) {
+  if (!has_threads) configure_sqlite();
   sqlite3_vfs& vfs = parts_->vfs;
   vfs.iVersion = 2;
   vfs.szOsFile = sizeof(OpenFile);
@@ -316,7 +331,10 @@ SqliteVfs::SqliteVfs(SqliteFiles& files) : parts_(std::make_unique<Parts>(files)
   vfs.xSleep = Methods::sleep;
   vfs.xGetLastError = Methods::last_error;
   vfs.xCurrentTimeInt64 = Methods::current_time;
+  CHECK(sqlite3_vfs_register(&vfs, 0) == SQLITE_OK);
 }
+
+const char* SqliteVfs::name() const { return parts_->name.c_str(); }
 
 SqliteVfs::~SqliteVfs() { CHECK(sqlite3_vfs_unregister(&parts_->vfs) == SQLITE_OK); }
 

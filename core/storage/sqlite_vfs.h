@@ -43,6 +43,13 @@ class SqliteVfs {
   // How SQLite is set up for the process; nothing happens when it is already.
   static void configure_sqlite();
 
+  // Lets several threads use SQLite, each with connections of its own. SQLite then takes its chance
+  // from the system. REQUIRES: nothing has used SQLite yet.
+  static void allow_threads();
+
+  // Returns the name under which SQLite knows this VFS.
+  const char* name() const;
+
   struct Parts;  // For the .cc file.
 
  private:

@@ -82,8 +82,8 @@ Result<void> TlsStream::write(BytesView bytes, Deadline deadline) {
 
 bool TlsStream::certifies(NodeId id) const {
   X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
-  CHECK(certificate != nullptr);  // No handshake succeeds without one.
-  const std::string name = to_string(id);
+  CHECK(certificate != nullptr);                       // No handshake succeeds without one.
+  const std::string name = to_string(machine_of(id));  // Siblings share one certificate.
   constexpr unsigned kFlags = X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_WILDCARDS;
   return X509_check_host(certificate, name.data(), name.size(), kFlags, nullptr) == 1;
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/runtime/address.h"
 #include "core/runtime/read_buffer.h"
 #include "core/runtime/sync.h"
 #include "core/transport/outbox.h"
@@ -21,7 +22,7 @@ constexpr std::size_t kReadBufferKept = 4 << 20;
 Result<void> check_certificate(const TlsConnection* secured, NodeId id) {
   if (secured == nullptr || secured->certifies(id)) return {};
   return Error{ErrorCode::invalid_argument,
-               fmt::format("its certificate does not name {}", to_string(id))};
+               fmt::format("its certificate does not name {}", to_string(machine_of(id)))};
 }
 
 Outbox::Lane lane_of(const Message& message) {
@@ -356,7 +357,14 @@ void Transport::dial(Peer& peer) {
 }
 
 Result<Session> Transport::begin_dialled(const Peer& peer, Deadline deadline) {
-  TRY(auto connection, env_.network.connect(peer.address, deadline));
+  Address address = peer.address;
+  if (core_of(peer.id) > 0) {
+    // A sibling moves with its machine.
+    const Peer* const first = find(machine_of(peer.id));
+    if (first != nullptr && !first->address.empty()) address = first->address;
+    address = address_of_core(address, core_of(peer.id));
+  }
+  TRY(auto connection, env_.network.connect(address, deadline));
   const TlsConnection* secured = nullptr;
   if (options_.tls != nullptr) {
     TRY(auto under_tls, options_.tls->dial(std::move(connection), deadline));

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <set>
 #include <utility>
 
 #include "core/base/check.h"
@@ -218,8 +219,9 @@ Nemesis::End Nemesis::begin_on_links(const FaultAction& action) {
     }
     default: break;
   }
-  const auto links = links_cut_by(action);
-  if (links.empty()) return nullptr;
+  const auto own_links = links_cut_by(action);
+  if (own_links.empty()) return nullptr;
+  const auto links = between_machines(own_links);
   for (const auto& [from, to] : links) cut(node(from), node(to));
   return [this, links] {
     for (const auto& [from, to] : links) heal(node(from), node(to));
@@ -276,6 +278,29 @@ std::vector<std::pair<std::size_t, std::size_t>> Nemesis::links_cut_by(
     default: break;
   }
   return links;
+}
+
+std::vector<std::size_t> Nemesis::with_siblings(std::size_t position) const {
+  const std::size_t machines = states_.size() / targets_.cores;
+  std::vector<std::size_t> all;
+  for (position %= machines; position < states_.size(); position += machines) {
+    all.push_back(position);
+  }
+  return all;
+}
+
+// Returns the links of all siblings for each link between two machines. Siblings stay connected.
+std::vector<std::pair<std::size_t, std::size_t>> Nemesis::between_machines(
+    std::vector<std::pair<std::size_t, std::size_t>> links) const {
+  if (targets_.cores == 1) return links;
+  std::set<std::pair<std::size_t, std::size_t>> all;
+  for (const auto& [one, other] : links) {
+    if (with_siblings(one) == with_siblings(other)) continue;
+    for (const std::size_t from : with_siblings(one)) {
+      for (const std::size_t to : with_siblings(other)) all.emplace(from, to);
+    }
+  }
+  return {all.begin(), all.end()};
 }
 
 // The links of one node go one by one in the first half, in the order of the targets, and come back
@@ -366,7 +391,7 @@ Nemesis::End Nemesis::begin_on_process(const FaultAction& action) {
       break;
     case FaultKind::crash:
     case FaultKind::kill:
-    case FaultKind::stop: victims.resize(1); break;
+    case FaultKind::stop: victims = with_siblings(victims[0]); break;
     case FaultKind::crash_loop:
       crash_again(action, world_.now() + action.duration);
       return [] {};

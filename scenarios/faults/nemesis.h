@@ -56,6 +56,9 @@ struct NemesisTargets {
   std::function<std::pair<std::string, std::uint64_t>(std::size_t node)> log_at_rest = {};
   // How many writes of the node's log have become durable so far.
   std::function<std::uint64_t(std::size_t node)> log_syncs = {};
+  // The nodes are those of core 0 of each machine, then those of core 1, and so on. Siblings lose
+  // power and links together, and are killed and stopped together.
+  std::size_t cores = 1;
 };
 
 class Nemesis {
@@ -130,6 +133,9 @@ class Nemesis {
 
   // Every directed link, between nodes, that the action cuts for all of its duration.
   std::vector<std::pair<std::size_t, std::size_t>> links_cut_by(const FaultAction& action) const;
+  std::vector<std::size_t> with_siblings(std::size_t position) const;
+  std::vector<std::pair<std::size_t, std::size_t>> between_machines(
+      std::vector<std::pair<std::size_t, std::size_t>> links) const;
   void swizzle(const FaultAction& action);
   void reset_connections(const FaultAction& action);
   void cut_clients(std::size_t node, bool on);

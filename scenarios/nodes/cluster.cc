@@ -4,6 +4,8 @@
 
 #include "admin/run_node.h"
 #include "core/base/check.h"
+#include "core/node/siblings.h"
+#include "core/runtime/address.h"
 
 namespace keelson::scenarios {
 
@@ -35,6 +37,29 @@ class Cluster::Observer : public raft::RaftObserver {
   ApplyObserver& told_;
 };
 
+// Takes a connection for "n1:7000/1" to the simulated machine of n1.1.
+class Cluster::CoreRoutes : public Network {
+ public:
+  CoreRoutes(const Cluster& cluster, Network& network) : cluster_(cluster), network_(network) {}
+
+  Result<std::unique_ptr<Listener>> listen(const Address& asked) override {
+    return network_.listen(split_core(asked).address);
+  }
+  Result<std::unique_ptr<Connection>> connect(const Address& asked, Deadline deadline) override {
+    const auto [of_machine, core] = split_core(asked);
+    for (std::size_t first = 1; core && first <= cluster_.first_nodes(); ++first) {
+      if (of_machine != address(first, kRaftPort)) continue;
+      const std::size_t number = cluster_.number_of(node_on_core(NodeId(first), *core));
+      return network_.connect(address(number, kRaftPort), deadline);
+    }
+    return network_.connect(asked, deadline);
+  }
+
+ private:
+  const Cluster& cluster_;
+  Network& network_;
+};
+
 Address Cluster::address(std::size_t node, int port) { return fmt::format("n{}:{}", node, port); }
 
 Cluster::Cluster(sim::World& world, const NodeConfig& config, ApplyObserver* observer,
@@ -42,7 +67,7 @@ Cluster::Cluster(sim::World& world, const NodeConfig& config, ApplyObserver* obs
     : world_(world), config_(config),
       console_(std::map<std::string, Bytes>{
           {"index.html", "<!doctype html><title>Keelson</title>"}}),
-      nodes_(config.peers.size() + joiners), clients_(nodes_.size()),
+      nodes_((config.peers.size() + joiners) * config.cores), clients_(nodes_.size()),
       start_failures_(nodes_.size()),
       protocol_versions_(nodes_.size(), config.protocol_version_max),
       admin_keys_(nodes_.size(), config.admin_keys) {
@@ -61,11 +86,27 @@ Cluster::~Cluster() {
   for (sim::Machine* const machine : machines_) machine->kill();
 }
 
+NodeConfig Cluster::config_of(std::size_t number) const {
+  NodeConfig config = config_;
+  config.node_id = machine_of(id_of(number));
+  config.peers.try_emplace(config.node_id, address(config.node_id.value, kRaftPort));
+  config.protocol_version_max = protocol_versions_[number - 1];
+  config.raft_listen = address(number, kRaftPort);
+  config.s3_listen = address(number, kS3Port);
+  config.dynamodb_listen = address(number, kDynamodbPort);
+  config.sqs_listen = address(number, kSqsPort);
+  config.admin_listen = address(number, kAdminPort);
+  return config_of_core(std::move(config), core_of(id_of(number)));
+}
+
 void Cluster::start() {
   for (std::size_t number = 1; number <= size(); ++number) {
     sim::Machine& started = machine(number);
     if (started.is_running()) continue;
-    started.start([this, number](Env& env) {
+    started.start([this, number](Env& own) {
+      CoreRoutes routes(*this, own.network);
+      Env env{own.clock,   routes,      own.disk,           own.random, own.scheduler,
+              own.workers, own.process, own.stop_requested, own.log,    own.marks};
       // However the incarnation ends, nobody finds its node any more.
       struct Registration {
         Node*& place;
@@ -77,15 +118,7 @@ void Cluster::start() {
       } registration{nodes_[number - 1], clients_[number - 1]};
       Clients clients{env, TaskGroup(env.scheduler)};
       start_failures_[number - 1].clear();
-      NodeConfig config = config_;
-      config.node_id = NodeId(number);
-      config.peers.try_emplace(config.node_id, address(number, kRaftPort));
-      config.protocol_version_max = protocol_versions_[number - 1];
-      config.raft_listen = address(number, kRaftPort);
-      config.s3_listen = address(number, kS3Port);
-      config.dynamodb_listen = address(number, kDynamodbPort);
-      config.sqs_listen = address(number, kSqsPort);
-      config.admin_listen = address(number, kAdminPort);
+      const NodeConfig config = config_of(number);
       const auto on_started = [&](Node& node) {
         CHECK(node.renew_admin(admin_keys_[number - 1]));
         registration.place = &node;

@@ -44,7 +44,8 @@ class Cluster {
  public:
   // Adds the machines n1, n2, ... to the world: the founders, who are config.peers, and then
   // `joiners`, who know of the founders and wait until an operator admits them; the founders learn
-  // of them from the log. `world` and `observer` (may be null) outlive it.
+  // of them from the log. `world` and `observer` (may be null) outlive it. With several
+  // config.cores each of their siblings gets a simulated machine of its own, with the next numbers.
   Cluster(sim::World& world, const NodeConfig& config, ApplyObserver* observer = nullptr,
           std::size_t joiners = 0);
   ~Cluster();
@@ -56,6 +57,14 @@ class Cluster {
 
   std::size_t size() const { return machines_.size(); }
   const std::vector<sim::Machine*>& machines() const { return machines_; }
+  // Counts the nodes that are the first of their siblings. They have the lowest numbers.
+  std::size_t first_nodes() const { return nodes_.size() / config_.cores; }
+  NodeId id_of(std::size_t number) const {
+    return node_on_core(NodeId((number - 1) % first_nodes() + 1), (number - 1) / first_nodes());
+  }
+  std::size_t number_of(NodeId id) const {
+    return core_of(id) * first_nodes() + machine_of(id).value;
+  }
   // From 1.
   sim::Machine& machine(std::size_t number) { return *machines_.at(number - 1); }
 
@@ -86,6 +95,9 @@ class Cluster {
 
  private:
   class Observer;
+  class CoreRoutes;
+
+  NodeConfig config_of(std::size_t number) const;
 
   sim::World& world_;
   // What is there while a node serves.

@@ -61,6 +61,19 @@ void PlacementChecks::check_groups_with_keys(std::size_t wanted, sim::TrueTime n
                now);
 }
 
+// A joint configuration has the new voters as its members.
+void PlacementChecks::check_machines(GroupId group, const raft::Configuration& configuration,
+                                     sim::TrueTime now) {
+  std::set<NodeId> machines;
+  for (const auto& [id, member] : configuration.members) {
+    if (!member.is_voter) continue;
+    if (core_of(id) > 0) report_.reached("growth: a replica went to a sibling");
+    if (machines.insert(machine_of(id)).second) continue;
+    report_.fail("placement", "shared machine",
+                 to_string(group) + " has two voters on " + to_string(machine_of(id)), now);
+  }
+}
+
 void PlacementChecks::on_applied(GroupId group, const raft::Entry& entry, sim::TrueTime now) {
   if (group == GroupId(0) && entry.kind == raft::EntryKind::command) follow_shards(entry, now);
   if (!raft::is_configuration(entry.kind) || entry.index <= groups_.at(group).index) return;
@@ -74,6 +87,7 @@ void PlacementChecks::on_applied(GroupId group, const raft::Entry& entry, sim::T
   groups_[group] = *next;
   last_change_ = now;
   if (next->is_joint()) report_.reached("growth: a replica was replaced");
+  check_machines(group, *next, now);
   if (kept >= 3 || !has_shrunk) return;
   report_.fail("placement", "too few voters",
                fmt::format("{} has {} voters", to_string(group), next->voters_count()), now);
@@ -84,12 +98,14 @@ void PlacementChecks::check_at_rest(const std::map<NodeId, std::string>& zones, 
     if (!holds) report_.fail("placement", what, fmt::format("at rest, {} has {}", who, what), now);
   };
   std::map<NodeId, std::size_t> held;
+  std::set<NodeId> machines;
+  for (const auto& [id, zone] : zones) machines.insert(machine_of(id));
+  const std::size_t default_voters = std::min<std::size_t>(5, machines.size());
   for (const auto& [group, configuration] : groups_) {
     const bool is_default = group == GroupId(0);
     const std::string name = to_string(group);
-    demand(
-        configuration.voters_count() == (is_default ? std::min<std::size_t>(5, zones.size()) : 3),
-        name, "the wrong number of voters");
+    demand(configuration.voters_count() == (is_default ? default_voters : 3), name,
+           "the wrong number of voters");
     std::set<std::string> used;
     for (const auto& [id, member] : configuration.members) {
       demand(!member.is_voter || zones.contains(id), name, "a voter that is gone");

@@ -34,6 +34,7 @@ class PlacementChecks {
   }
 
  private:
+  void check_machines(GroupId group, const raft::Configuration& configuration, sim::TrueTime now);
   void follow_shards(const raft::Entry& entry, sim::TrueTime now);
   std::set<GroupId> groups_with_keys() const;
 

@@ -123,7 +123,8 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
   if (caller.chance.chance(20'000)) call.method = "POST";
   const Manners manners = draw_manners(caller.chance, options_.bad_manners_per_thousand);
 
-  ProbeObservation seen{.node = NodeId(caller.node),
+  const std::size_t machines = options_.first_nodes.value_or(options_.nodes);
+  ProbeObservation seen{.node = NodeId((caller.node - 1) % machines + 1),
                         .listener = call.listener,
                         .target = call.target.target,
                         .start = world_.now(),
@@ -165,6 +166,9 @@ void ProbeWorkload::judge(const ProbeCall& call, const ProbeObservation& seen,
     const std::uint64_t contested_before = claim_.contested_200();
     if (const auto broken = claim_.judge(seen)) {
       report_.fail("probe claim", "stale 200", *broken, world_.now());
+    }
+    if (seen.status == 200 && call.node != to_string(seen.node)) {
+      report_.reached("probe: a sibling answered 200");
     }
     if (claim_.contested_200() > contested_before) {
       report_.reached("probe: a 200 while a newer leader appeared");

@@ -26,6 +26,8 @@ const std::vector<Listener>& http_listeners();
 
 struct ProbeWorkloadOptions {
   std::size_t nodes = 3;
+  // The nodes beyond these are their siblings, in turn, and answer for them. Empty: there are none.
+  std::optional<std::size_t> first_nodes = {};
   // Between a call to a listener and the next: half to one and a half of this.
   sim::Duration interval = std::chrono::milliseconds(100);
   std::uint32_t odd_path_per_thousand = 100;

@@ -15,6 +15,8 @@ ALLOWED = [
             "how a fiber's stack is unwound: thrown and caught inside this file, past no suspension"),
     Allowed("mutable_static", "core/base/check.cc", "installed",
             "the process's CHECK handler, installed by the outermost harness before a run"),
+    Allowed("mutable_static", "core/storage/sqlite_vfs.cc", "has_threads",
+            "SQLite's threading mode belongs to the process; no simulated run sets it"),
     Allowed("banned_name", "sim/tripwire/tripwire.cc", "",
             "it defines the banned functions, so that whoever calls one in a simulated run is ended"),
     Allowed("mutable_static", "sim/tripwire/tripwire.cc", "armed_depth",

@@ -8,7 +8,6 @@
 #include <filesystem>
 
 #include "admin/console_files.h"
-#include "admin/run_node.h"
 #include "tools/server/launch.h"
 #include "tools/server/tls_chance.h"
 
@@ -45,9 +44,24 @@ bool is_turn_of(const NodeConfig& config, std::int64_t wall_ms) {
   return wall_ms / kTurnMs % nodes == own && wall_ms % kTurnMs < kTurnMs / 2;
 }
 
+// A sibling gets clients only while it is a member that has caught up, and while its loop turns.
+void report_readiness(Env& env, Node& node, SharedPorts& ports) {
+  constexpr Duration kInterval = std::chrono::milliseconds(100);
+  const NodeId self = node.config().node_id;
+  while (true) {
+    const bool is_member = node.raft().core(GroupId(0)).configuration().find(self) != nullptr;
+    const bool is_ready = is_member && node.coordinator().is_ready();
+    ports.mark_ready(core_of(self), is_ready ? 3 * kInterval : Duration::zero());
+    env.scheduler.sleep_for(kInterval);
+  }
+}
+
 }  // namespace
 
-RealNodes::RealNodes() {
+RealNodes::RealNodes(Cores* cores) : cores_(cores) {
+  if (cores_ != nullptr) {
+    core_ = cores_->add({&reactor_, [this] { stop_own_nodes(); }, [this] { begin_reload(); }});
+  }
   auto files = admin::console_files();
   if (!files.empty()) console_.emplace(std::move(files));
 }
@@ -59,7 +73,9 @@ Result<void> RealNodes::add(NodeConfig config, const std::string& data_directory
                                               .data_directory = data_directory,
                                               .disk_io = disk_io,
                                               .log_format = log_format,
-                                              .owner_patience = config.drain_timeout}));
+                                              .owner_patience = config.drain_timeout,
+                                              .loops = config.cores}));
+  if (cores_ != nullptr) running->real->network().share_ports(cores_->ports(), core_);
   running->config = std::move(config);
   running->data_directory = data_directory;
   nodes_.push_back(std::move(running));
@@ -67,7 +83,8 @@ Result<void> RealNodes::add(NodeConfig config, const std::string& data_directory
 }
 
 void RealNodes::limit_clients() {
-  const std::size_t descriptors = raise_descriptor_limit() / nodes_.size();
+  const std::size_t descriptors =
+      raise_descriptor_limit() / (cores_ != nullptr ? cores_->count() : nodes_.size());
   const std::size_t for_clients = std::max(descriptors, 2 * kDescriptorsKept) - kDescriptorsKept;
   for (const auto& running : nodes_) {
     std::size_t& most = running->config.connections_max;
@@ -100,16 +117,8 @@ bool RealNodes::is_to_start_anew(std::size_t position) const {
 Result<void> RealNodes::run(const std::function<void(const std::vector<Node*>&)>& on_started,
                             const std::function<bool(const std::vector<Node*>&)>& on_hangup) {
   limit_clients();
-  std::signal(SIGPIPE, SIG_IGN);  // Whoever reads the log may go.
-  reactor_.on_signal(SIGHUP, [this, &on_hangup] {
-    nodes_.front()->real->scheduler().spawn("reload", [this, &on_hangup] { reload(on_hangup); });
-  });
-  for (const int signal : {SIGTERM, SIGINT}) {
-    reactor_.on_signal(signal, [this] {
-      if (stop_requested_) std::_Exit(1);  // Asked twice: the operator does not want to wait.
-      request_stop();
-    });
-  }
+  on_hangup_ = on_hangup;
+  if (core_ == 0) take_signals();
   for (const auto& running : nodes_) {
     running->real->scheduler().spawn("node", [this, &node = *running, &on_started] {
       run_one(node, on_started);
@@ -119,14 +128,52 @@ Result<void> RealNodes::run(const std::function<void(const std::vector<Node*>&)>
   return std::move(result_);
 }
 
-void RealNodes::reload(const std::function<bool(const std::vector<Node*>&)>& on_hangup) {
+void RealNodes::take_signals() {
+  std::signal(SIGPIPE, SIG_IGN);  // Whoever reads the log may go.
+  reactor_.on_signal(SIGHUP, [this] { cores_ != nullptr ? cores_->reload_all() : begin_reload(); });
+  for (const int signal : {SIGTERM, SIGINT}) {
+    reactor_.on_signal(signal, [this] {
+      if (stop_requested_) std::_Exit(1);  // Asked twice: the operator does not want to wait.
+      request_stop();
+    });
+  }
+}
+
+void RealNodes::begin_reload() {
+  nodes_.front()->real->scheduler().spawn("reload", [this] { reload(); });
+}
+
+void RealNodes::reload() {
   constexpr int kTries = 60;
   const std::uint64_t number = ++hangups_;
   for (int i = 0; i < kTries && number == hangups_; ++i) {
     const std::vector<Node*> nodes = serving();
-    if (nodes.empty() || on_hangup(nodes)) return;
+    if (nodes.empty() || on_hangup_(nodes)) return;
     nodes_.front()->real->scheduler().sleep_for(std::chrono::seconds(1));
   }
+}
+
+// Siblings are all red before the first hands a lead over, and all have answered their clients
+// before the first stops its groups.
+RunNodeHooks RealNodes::with_siblings(RunNodeHooks hooks, RunningNode& running, TaskGroup& fibers) {
+  if (cores_ == nullptr) return hooks;
+  Env& env = running.real->env();
+  const NodeConfig& config = running.config;
+  hooks.has_admin_port = core_ == 0;
+  hooks.on_started = [this, &env, &fibers, on_started = hooks.on_started](Node& node) {
+    cores_->enter(core_, Cores::Stage::serving);
+    SharedPorts& ports = cores_->ports();
+    fibers.spawn("readiness", [&env, &node, &ports] { report_readiness(env, node, ports); });
+    on_started(node);
+  };
+  hooks.on_stopping = [this, &env, &config, &fibers] {
+    fibers.stop();
+    request_stop();  // An operator may have drained this node alone.
+    cores_->meet(core_, Cores::Stage::red, env, Deadline::in(env.clock, config.probe_timeout));
+    drained_by_ = Deadline::in(env.clock, config.drain_timeout);
+  };
+  hooks.on_drained = [this, &env] { cores_->meet(core_, Cores::Stage::idle, env, drained_by_); };
+  return hooks;
 }
 
 void RealNodes::run_one(RunningNode& running,
@@ -134,14 +181,16 @@ void RealNodes::run_one(RunningNode& running,
   Env& env = running.recorder ? running.recorder->env() : running.real->env();
   std::optional<TlsChance> chance;
   if (running.recorder) chance.emplace(env.random);
-  const auto ended = run_node(env, running.config, {
+  TaskGroup fibers(env.scheduler);
+  const RunNodeHooks hooks{
       .on_started = [&](Node& node) {
         running.started = &node;
         if (running.recorder) running.recorder->on_started();
         if (const std::vector<Node*> started = serving(); !started.empty()) on_started(started);
       },
       .console = console_ ? &*console_ : nullptr,
-      .disk_size = [&running] { return size_of_disk(running.data_directory); }});
+      .disk_size = [&running] { return size_of_disk(running.data_directory); }};
+  const auto ended = run_node(env, running.config, with_siblings(hooks, running, fibers));
   running.started = nullptr;
   running.has_ended = true;
   if (!ended) {
@@ -167,6 +216,11 @@ std::vector<Node*> RealNodes::serving() const {
 }
 
 void RealNodes::request_stop() {
+  if (cores_ != nullptr) cores_->stop_all();
+  stop_own_nodes();
+}
+
+void RealNodes::stop_own_nodes() {
   stop_requested_ = true;
   for (const auto& running : nodes_) running->real->stop_requested().set();
 }

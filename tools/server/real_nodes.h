@@ -6,17 +6,20 @@
 #include <optional>
 #include <vector>
 
+#include "admin/run_node.h"
 #include "admin/static_bundle.h"
 #include "core/node/node.h"
 #include "net/real_env.h"
 #include "net/recorder/recorder.h"
+#include "tools/server/cores.h"
 
 namespace keelson::server {
 
 // Runs nodes on one reactor until all have ended.
 class RealNodes {
  public:
-  RealNodes();
+  // With `cores`, which outlives this object, it runs one node, on the next core of the machine.
+  explicit RealNodes(Cores* cores = nullptr);
 
   // Errors: those of RealEnv::open.
   Result<void> add(NodeConfig config, const std::string& data_directory,
@@ -63,8 +66,12 @@ class RealNodes {
 
   void run_one(RunningNode& running,
                const std::function<void(const std::vector<Node*>&)>& on_started);
-  void reload(const std::function<bool(const std::vector<Node*>&)>& on_hangup);
+  RunNodeHooks with_siblings(RunNodeHooks hooks, RunningNode& running, TaskGroup& fibers);
+  void take_signals();
+  void begin_reload();
+  void reload();
   void request_stop();
+  void stop_own_nodes();
   // All of them, or none while one does not serve yet, or any more.
   std::vector<Node*> serving() const;
 
@@ -72,6 +79,10 @@ class RealNodes {
   std::optional<admin::StaticBundle> console_;
   Reactor reactor_;
   std::vector<std::unique_ptr<RunningNode>> nodes_;
+  Cores* const cores_;  // Is null if this object has the process to itself.
+  std::size_t core_ = 0;
+  Deadline drained_by_ = Deadline::never();
+  std::function<bool(const std::vector<Node*>&)> on_hangup_;
   bool stop_requested_ = false;
   std::uint64_t hangups_ = 0;  // A newer one takes over from those that still try.
   Result<void> result_;

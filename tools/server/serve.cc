@@ -3,7 +3,10 @@
 #include <fmt/format.h>
 
 #include <cstdio>
+#include <deque>
 
+#include "core/node/siblings.h"
+#include "core/storage/sqlite_vfs.h"
 #include "tools/build_id.h"
 #include "tools/server/launch.h"
 #include "tools/server/real_nodes.h"
@@ -29,6 +32,44 @@ bool uses_certificates(const Node& node, const Result<NodeConfig>& config) {
          node.peer_certificate() == (*config).peer_tls.certificate;
 }
 
+void announce(const Node& node, EventLog& log, LogFormat log_format) {
+  std::string addresses =
+      fmt::format("serves s3 {} dynamodb {} sqs {} admin {} raft {}", node.address("s3"),
+                  node.address("dynamodb"), node.address("sqs"), node.address("admin"),
+                  node.address("raft"));
+  if (!node.config().shared_listen.empty()) addresses += " shared " + node.address("shared");
+  if (log_format == LogFormat::json) return log.event("node", addresses);
+  const std::string line =
+      fmt::format("keelson: {} {}\n", to_string(node.config().node_id), addresses);
+  std::fputs(line.c_str(), stderr);
+}
+
+// Runs a node on each core until all have ended.
+Result<void> serve_on_cores(const ServeOptions& options, const NodeConfig& config) {
+  TRY(const DiskIo disk_io, parse_disk_io(options.disk_io));
+  TRY(const LogFormat log_format, parse_log_format(options.log_format));
+  SqliteVfs::allow_threads();
+  Cores cores(config.cores);
+  std::deque<RealNodes> loops;
+  for (std::size_t core = 0; core < config.cores; ++core) {
+    TRY(loops.emplace_back(&cores).add(config_of_core(config, core),
+                                       directory_of_core(options.data_dir, core), disk_io,
+                                       log_format));
+  }
+  return run_on_threads(config.cores, [&](std::size_t core) {
+    EventLog& log = loops[core].env(0).log;
+    const auto on_started = [&](const std::vector<Node*>& started) {
+      Node& node = *started.front();
+      if (core == 0) return announce(node, log, log_format);
+      if (node.raft().core(GroupId(0)).configuration().find(node.config().node_id)) return;
+      log.event("node", "gets no clients and no data until `keelsonctl growth on` admits it");
+    };
+    return loops[core].run(on_started, [&](const std::vector<Node*>& serving) {
+      return renew(*serving.front(), log, to_config(options));
+    });
+  });
+}
+
 // Runs the node until it ends; whether it is to start again.
 Result<bool> serve_once(const ServeOptions& options, const NodeConfig& config, bool is_first) {
   RealNodes nodes;
@@ -43,16 +84,7 @@ Result<bool> serve_once(const ServeOptions& options, const NodeConfig& config, b
     if (!recorded) log.event("recorder", "records no more: " + recorded.error().message);
   }
   const auto on_started = [&](const std::vector<Node*>& started) {
-    const Node& node = *started.front();
-    std::string addresses =
-        fmt::format("serves s3 {} dynamodb {} sqs {} admin {} raft {}", node.address("s3"),
-                    node.address("dynamodb"), node.address("sqs"), node.address("admin"),
-                    node.address("raft"));
-    if (!config.shared_listen.empty()) addresses += " shared " + node.address("shared");
-    if (log_format == LogFormat::json) return log.event("node", addresses);
-    const std::string line =
-        fmt::format("keelson: {} {}\n", to_string(node.config().node_id), addresses);
-    std::fputs(line.c_str(), stderr);
+    announce(*started.front(), log, log_format);
   };
   // What an operator may renew while the node runs; other flags wait for the next start.
   const auto on_hangup = [&](const std::vector<Node*>& serving) {
@@ -76,6 +108,8 @@ Result<bool> serve_once(const ServeOptions& options, const NodeConfig& config, b
 Result<void> serve(const ServeOptions& options) {
   TRY(NodeConfig config, to_config(options));
   TRY(check_is_mounted(options.data_dir));
+  TRY(check_no_core_is_missing(options.data_dir, to_string(config.node_id), config.cores));
+  if (config.cores > 1) return serve_on_cores(options, config);
   for (bool is_first = true;; is_first = false) {
     TRY(const bool again, serve_once(options, config, is_first));
     if (!again) return {};

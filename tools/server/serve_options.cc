@@ -181,6 +181,9 @@ void add_serve_flags(CLI::App& app, ServeOptions& options) {
                  "Every voter with its raft listener, this one too: n1=HOST:PORT,n2=...")
       ->required();
   add_setting(app, "--groups", config.group_count, "Raft groups; g0 is the default group");
+  add_setting(app, "--cores", config.cores,
+              "Run this many nodes behind the same ports, each on a thread of its own; the others "
+              "join after `keelsonctl growth on`");
   add_peer_flags(app, options);
   add_setting(app, "--raft-listen", config.raft_listen, "Default: this node's address in --peers");
   add_setting(app, "--listen", config.shared_listen,
@@ -295,6 +298,9 @@ Result<NodeConfig> to_config(const ServeOptions& options) {
   }
   TRY(read_peer_files(options, config));
   if (config.raft_listen.empty()) config.raft_listen = config.peers.at(config.node_id);
+  if (!options.record_directory.empty() && config.cores > 1) {
+    return wrong("--record", "a recording has one node, so it needs --cores 1");
+  }
   if (!options.record_directory.empty()) shorten_logs(options.record_bytes, config);
   if (options.credentials_file.is_given()) {
     TRY(const std::string text, read_text_file(options.credentials_file));

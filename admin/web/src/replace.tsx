@@ -65,7 +65,7 @@ async function replace(
 
 // The next name that no node has: "n4".
 function nextName(cluster: Cluster): string {
-  const numbers = cluster.groups.flatMap((group) => group.members.map((member) => Number(member.id.slice(1))));
+  const numbers = cluster.groups.flatMap((group) => group.members.map((member) => parseInt(member.id.slice(1), 10)));
   return `n${Math.max(0, ...numbers) + 1}`;
 }
 

@@ -136,6 +136,11 @@ class ModelCluster {
     using Kind = Step::Kind;
     if (step.kind == Kind::move_shard) return move_shard(step);
     GroupReport& group = survey.groups[step.group.value];
+    if (step.kind == Kind::add_learner && find_by_id(survey.machines, step.to) == nullptr) {
+      const auto after = std::partition_point(survey.machines.begin(), survey.machines.end(),
+                                              [&](const auto& one) { return one.id < step.to; });
+      survey.machines.insert(after, {.id = step.to, .free_bytes = 100 * kGiB});
+    }
     if (step.kind == Kind::hand_over) group.leader = step.to;
     if (step.kind == Kind::add_learner) {
       ASSERT_GE(machine(step.to).free_bytes, *group.bytes) << "a move fills a disk";
@@ -159,6 +164,9 @@ class ModelCluster {
         std::erase(*nodes, step.from);
       machine(step.from).free_bytes += *group.bytes;
       left_at_[{group.id, step.from}] = survey.now_ms;
+      if (group.id == kDefaultGroup) {
+        std::erase_if(survey.machines, [&](const auto& one) { return one.id == step.from; });
+      }
     }
   }
 
