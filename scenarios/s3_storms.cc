@@ -67,19 +67,15 @@ void run_bucket_storm(RunContext& context, StormOptions options, const std::stri
   });
 }
 
-void s3_versions(RunContext& context) {
-  StormOptions options{.nodes = 3,
-                       .probes = false,
-                       .s3_clients = 1,
-                       .s3_interval = milliseconds(200),
-                       .adjust = use_small_bodies};
-  switch (context.choices.stream("s3_versions/workload").choose(4)) {
-    case 0:
-      return run_bucket_storm<S3VersionsWorkload>(context, options, "not all versions were read");
-    case 1: return run_bucket_storm<S3LocksWorkload>(context, options, "not all locks were read");
-    case 2: return run_bucket_storm<S3ExpiryWorkload>(context, options, "what was due did not go");
-    default: break;
-  }
+StormOptions bucket_storm_options() {
+  return {.nodes = 3,
+          .probes = false,
+          .s3_clients = 1,
+          .s3_interval = milliseconds(200),
+          .adjust = use_small_bodies};
+}
+
+void run_rights_storm(RunContext& context, StormOptions options) {
   const S3Keys root{kRootKey, "the secret of root"};
   options.adjust = [&](NodeConfig& config) {
     use_small_bodies(config);
@@ -88,6 +84,31 @@ void s3_versions(RunContext& context) {
   // A node remembers a user for half a second of its monotonic clock, so that clock has to run.
   options.profile.set(FaultKind::freeze_clock, 0);
   run_bucket_storm<S3RightsWorkload>(context, options, "no new session worked", root);
+}
+
+void s3_versions(RunContext& context) {
+  const StormOptions options = bucket_storm_options();
+  switch (context.choices.stream("s3_versions/workload").choose(4)) {
+    case 0:
+      return run_bucket_storm<S3VersionsWorkload>(context, options, "not all versions were read");
+    case 1: return run_bucket_storm<S3LocksWorkload>(context, options, "not all locks were read");
+    case 2: return run_bucket_storm<S3ExpiryWorkload>(context, options, "what was due did not go");
+    default: return run_rights_storm(context, options);
+  }
+}
+
+// The operator cuts a bucket's objects off from its settings, while clients change both.
+void split_bucket(RunContext& context) {
+  const bool has_versions = context.choices.stream("split_bucket/workload").choose(2) == 0;
+  const char* const bucket = has_versions ? S3VersionsWorkload::kBucket : "shared";
+  StormOptions options = bucket_storm_options();
+  options.groups = 3;
+  options.shards = {.interval = milliseconds(60), .splits_per_thousand = 400, .shards_most = 7};
+  // The storm adds the keys of its own clients, so these need more weight.
+  options.shards->keys.assign(16, api::s3::object_record_prefix(bucket));
+  options.shards->keys.resize(24, api::s3::versioning_record_key(bucket));
+  if (!has_versions) return run_rights_storm(context, options);
+  run_bucket_storm<S3VersionsWorkload>(context, options, "not all versions were read");
 }
 
 }  // namespace
@@ -125,6 +146,11 @@ std::vector<Scenario> s3_storms() {
                       "s3 rights: a user lost one",
                       "s3 rights: a Deny bound root"},
        .run = s3_versions},
+      {.name = "split_bucket",
+       .promise = "A bucket's policy and versioning bind all its objects, in whichever group.",
+       .must_reach = {"kv: a mirror decided a condition", "kv: a mirror was read",
+                      "kv: a change removes mirrors"},
+       .run = split_bucket},
       s3_upgrade(),
   };
 }

@@ -50,7 +50,8 @@ std::vector<Scenario> shard_storms() {
        .must_reach = {"shards: split", "shards: began to move", "kv: a shard has moved",
                       "kv: a batch over several groups", "kv: a read over several groups",
                       "kv: a key changed while its shard was copied",
-                      "kv: a batch came after its shard had moved"},
+                      "kv: a batch came after its shard had moved",
+                      "kv: a mirror decided a condition", "kv: a mirror was read"},
        .run = split_under_load},
       {.name = "move_range",
        .promise = "Transactions are serializable while the shards of their keys move from group to "

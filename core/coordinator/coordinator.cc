@@ -25,6 +25,7 @@ Coordinator::Coordinator(Env& env, CoordinatorOptions options, raft::RaftNode& r
       leader_(env, options_, raft, state, timestamps_, resolver_),
       shards_(options_, client_, state),
       shard_mover_(env, options_, client_, shards_, resolver_, raft, state),
+      mirrors_(env, options_, raft, *this),
       fibers_(env.scheduler) {
   CHECK(!options_.groups.empty());
   CHECK(std::is_sorted(options_.groups.begin(), options_.groups.end()));
@@ -38,6 +39,7 @@ void Coordinator::start() {
 }
 
 void Coordinator::stop() {
+  mirrors_.stop();
   shard_mover_.stop();
   resolver_.stop();
   fibers_.stop();
@@ -67,6 +69,11 @@ GroupCommit Coordinator::begin_commit(Bytes id) {
   return GroupCommit(env_.scheduler, client_, resolver_, options_.transaction_ttl, std::move(id));
 }
 
+GroupId Coordinator::group_of(BytesView key) const {
+  if (const auto group = group_of_mirror(key)) return *group;
+  return shards().group_of(key);
+}
+
 // --- Store ---
 
 // Does the work, and again for as long as a group has given away what this node took it to have.
@@ -92,11 +99,20 @@ Result<T> Coordinator::while_shards_move(Deadline deadline, const WorkOnce& work
 
 Result<BatchOutcome> Coordinator::execute(Batch batch, Deadline deadline) {
   TRY(client_.check_size(batch));
+  if (!mirrors_.is_mirrored_row_changed(batch)) return execute_as_it_is(std::move(batch), deadline);
+  return mirrors_.execute_and_remove(std::move(batch), deadline);
+}
+
+Result<BatchOutcome> Coordinator::execute_as_it_is(Batch batch, Deadline deadline) {
   Work work(std::move(batch));
   auto outcome = while_shards_move<BatchOutcome>(deadline, [&]() -> Result<BatchOutcome> {
     const Batch& whole = std::get<Batch>(work);
     const auto group = only_group_of(whole);
-    if (!group) return execute_across(whole, deadline);
+    if (!group) {
+      TRY(auto decided, mirrors_.try_execute(whole, deadline));
+      if (decided) return *std::move(decided);
+      return execute_across(whole, deadline);
+    }
     TRY(const Answer answer, client_.ask(*group, work, deadline));
     return std::get<BatchOutcome>(answer);
   });
@@ -111,7 +127,11 @@ Result<std::vector<std::optional<VersionedValue>>> Coordinator::get(std::vector<
   return while_shards_move<Values>(deadline, [&]() -> Result<Values> {
     const std::vector<Bytes>& all = std::get<ReadRequest>(work).keys;
     const auto group = only_group_of(all);
-    if (!group) return get_across(all, deadline);
+    if (!group) {
+      TRY(auto values, mirrors_.try_get(all, deadline));
+      if (values) return *std::move(values);
+      return get_across(all, deadline);
+    }
     TRY(Answer answer, client_.ask(*group, work, deadline));
     return std::get<ReadReply>(std::move(answer)).values;
   });

@@ -17,6 +17,7 @@
 #include "core/coordinator/group_client.h"
 #include "core/coordinator/group_commit.h"
 #include "core/coordinator/group_leader.h"
+#include "core/coordinator/mirrors.h"
 #include "core/coordinator/resolver.h"
 #include "core/coordinator/shard_directory.h"
 #include "core/coordinator/shard_mover.h"
@@ -66,7 +67,7 @@ class Coordinator : public Store, public Leadership {
   const ShardMover& shard_mover() const { return shard_mover_; }
   // As this node knows them; valid until the caller suspends.
   const ShardMap& shards() const { return shards_.map(); }
-  GroupId group_of(BytesView key) const { return shards().group_of(key); }
+  GroupId group_of(BytesView key) const;
   GroupId default_group() const { return options_.default_group(); }
   Scheduler& scheduler() { return env_.scheduler; }
 
@@ -75,6 +76,10 @@ class Coordinator : public Store, public Leadership {
   GroupCommit begin_commit(Bytes id);
 
  private:
+  friend class Mirrors;
+
+  // Does not look for mirrors that the batch must remove.
+  Result<BatchOutcome> execute_as_it_is(Batch batch, Deadline deadline);
   template <typename T, typename WorkOnce>
   Result<T> while_shards_move(Deadline deadline, const WorkOnce& work_once);
   bool is_leader_of(GroupId group) const;
@@ -102,6 +107,7 @@ class Coordinator : public Store, public Leadership {
   GroupLeader leader_;
   ShardDirectory shards_;
   ShardMover shard_mover_;
+  Mirrors mirrors_;
   bool draining_ = false;
   TaskGroup fibers_;
 };

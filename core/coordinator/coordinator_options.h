@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/base/cluster_identity.h"
 #include "core/coordinator/timestamps.h"
 #include "core/raft/types.h"
 #include "core/runtime/clock.h"
@@ -31,6 +32,9 @@ struct CoordinatorOptions {
   // For the circuit of a leader that does not answer.
   std::uint32_t failures_to_open = 3;
   Duration open_for = std::chrono::milliseconds(500);
+  // Returns the key of the list of a row's mirrors (mirrors.h), or nothing if it never has any.
+  Bytes (*mirror_list_of)(BytesView key) = nullptr;
+  ClusterIdentity cluster = {};
 
   GroupId default_group() const { return groups.front(); }
 };

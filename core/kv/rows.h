@@ -83,6 +83,7 @@ inline Bytes first_user_key(BytesView from) {
 inline constexpr BytesView kClockRow{"\0c", 2};
 inline constexpr BytesView kDirectoryRows{"\0d", 2};
 inline constexpr BytesView kHistoryRows{"\0h", 2};
+inline constexpr BytesView kMirrorRows{"\0i", 2};  // See core/coordinator/mirrors.h.
 inline constexpr BytesView kShardMapRow{"\0m", 2};
 inline constexpr BytesView kOwnershipRow{"\0o", 2};
 inline constexpr BytesView kPreparedRows{"\0p", 2};

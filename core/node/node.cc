@@ -369,7 +369,9 @@ void Node::build_groups() {
   kv::CoordinatorOptions coordinator_options{.self = config_.node_id,
                                              .timestamps = {.ahead = config_.timestamps_ahead},
                                              .transaction_ttl = config_.transaction_ttl,
-                                             .shard_interval = 5 * config_.heartbeat_interval};
+                                             .shard_interval = 5 * config_.heartbeat_interval,
+                                             .mirror_list_of = api::s3::mirror_list_of,
+                                             .cluster = cluster()};
   for (const auto& [id, address] : config_.peers) coordinator_options.peers.push_back(id);
   for (std::size_t i = 0; i < config_.group_count; ++i) {
     add_group(GroupId(i), identity_.founders);

@@ -117,6 +117,15 @@ Bytes denial_mark_key(std::string_view bucket) {
   return key_with(kBucket, bucket, "denials");
 }
 
+Bytes mirror_list_of(BytesView key) {
+  const BytesView rest = behind_spread(key);
+  if (!rest.starts_with(kBucket) && !rest.starts_with(kVersioning)) return {};
+  const BytesView bucket = parse_bucket_key(key).bucket;
+  const bool is_mirrored = key == bucket_record_key(bucket) || key == denial_mark_key(bucket) ||
+                           key == versioning_record_key(bucket);
+  return is_mirrored ? key_with(kBucket, bucket, "mirrors") : Bytes();
+}
+
 std::string bucket_of_record(BytesView key) {
   const BytesView rest = behind_spread(key);
   if (!rest.starts_with(kBucket)) return {};

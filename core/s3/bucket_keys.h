@@ -8,6 +8,7 @@
 //          | spread "s3/bucket/" bucket             BucketRecord
 //          | spread "s3/bucket/" bucket "/policy"   PolicyRecord, if the bucket has a policy
 //          | spread "s3/bucket/" bucket "/denials"  empty; there if that policy denies anything
+//          | spread "s3/bucket/" bucket "/mirrors"  there if other groups have mirrors of its rows
 //          | spread "s3/object/" bucket "/" object  ObjectRecord; a bucket's name has no "/"
 //          | spread "s3/blob/" bucket "/" id        BlobRecord
 //          | spread "s3/chunk/" bucket "/" id n     the n-th chunk of a blob, n big-endian
@@ -57,6 +58,9 @@ Bytes bucket_record_key(std::string_view bucket);
 std::string bucket_of_record(BytesView key);
 Bytes policy_record_key(std::string_view bucket);
 Bytes denial_mark_key(std::string_view bucket);
+// Returns the key of the list of mirrors (core/coordinator/mirrors.h) for the rows that requests
+// for objects check: a bucket's record, denial mark and VersioningRecord. Else it returns nothing.
+Bytes mirror_list_of(BytesView key);
 
 Bytes object_record_key(std::string_view bucket, std::string_view object);
 // Of all objects whose keys begin with the prefix.

@@ -71,7 +71,8 @@ Result<void> SnapshotCut::remember(const snapshot::Key& row) {
   if (Timestamp(row.version) > at_) return {};
   auto old = parse_history_row(row.key);
   if (!old) return malformed("an old version's row");
-  if (old->end <= at_) return {};
+  // Mirrors have old versions too, but no restored cluster reads them.
+  if (old->end <= at_ || !is_user_key(old->key)) return {};
   const bool is_only_one =
       old_.emplace(std::move(old->key), VersionedValue{Bytes(row.value), row.version}).second;
   CHECK(is_only_one);  // A version begins when the one before it ends.
