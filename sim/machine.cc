@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -221,6 +222,11 @@ void Machine::set_slowness(Duration span) {
   touch();
 }
 
+void Machine::occupy(Duration span) {
+  CHECK(span >= Duration::zero());
+  busy_until_ = std::max(busy_until_, world_.now()) + span;
+}
+
 std::size_t Machine::fiber_count() const {
   return is_running() ? incarnation_->scheduler.fiber_count() : 0;
 }
@@ -260,16 +266,17 @@ void Machine::run() {
   arm_timer();
 }
 
-// A slow machine looks at what is ready only some time after the first event that made it so.
+// A slow machine looks at what is ready only some time after the first event that made it so. A
+// busy one first finishes its work.
 bool Machine::waits_because_slow() {
-  if (run_is_due_ || slowness_ == Duration::zero()) {
+  if (run_is_due_ || (slowness_ == Duration::zero() && busy_until_ <= world_.now())) {
     run_is_due_ = false;
     return false;
   }
   if (run_event_ == 0) {
     run_event_ = ++last_event_number_;
-    world_.events().schedule(world_.now() + slowness_, *this, run_event_);
-    world_.ledger().effective("machine.slow");
+    world_.events().schedule(std::max(world_.now(), busy_until_) + slowness_, *this, run_event_);
+    if (slowness_ > Duration::zero()) world_.ledger().effective("machine.slow");
   }
   return true;
 }

@@ -83,6 +83,9 @@ class Machine : public EventTarget {
   void resume();
   // Fibers run only this long after an event has made them ready; 0 is a fast machine.
   void set_slowness(Duration span);
+  // Books this much processor time. No fiber gets another turn until all booked time has passed, so
+  // a harness that knows what work costs can limit the machine's throughput. Fibers may call it.
+  void occupy(Duration span);
 
   // --- questions ---
 
@@ -140,6 +143,7 @@ class Machine : public EventTarget {
   bool in_turn_ = false;  // run() is on the stack.
   bool paused_ = false;
   Duration slowness_{0};
+  TrueTime busy_until_;
 
   // Events of this machine in the world's queue carry a number each, from 1; one whose number is
   // neither of these two is out of date.
