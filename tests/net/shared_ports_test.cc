@@ -1,4 +1,4 @@
-// Two nodes of one machine behind one port. They share a loop here; tests/real has threads.
+// Two nodes of one machine behind one port. They share a thread here; tests/real has two.
 #include "net/shared_ports.h"
 
 #include <gtest/gtest.h>
@@ -45,8 +45,9 @@ class SharedPortsTest : public ReactorFixture {
   }
 
   SharedPorts ports_{2};
+  Reactor second_loop_;  // It never runs, so the tests poll.
   SocketNetwork first_{reactor_, scheduler_};
-  SocketNetwork second_{reactor_, scheduler_};
+  SocketNetwork second_{second_loop_, scheduler_};
   SocketNetwork client_{reactor_, scheduler_};
   std::vector<std::unique_ptr<Connection>> open_;
 };

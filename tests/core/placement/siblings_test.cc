@@ -12,7 +12,7 @@ namespace {
 using testing::Contains;
 using testing::HasSubstr;
 
-constexpr NodeId kN2(2);
+constexpr NodeId kSecond(2);
 
 // Has twelve groups, and no keys in the default group.
 ModelCluster with_cores(std::size_t machines, std::size_t cores) {
@@ -56,27 +56,27 @@ TEST(PlannerOfSiblingsTest, NoSiblingCopiesUserDataOfTheDefaultGroup) {
 TEST(PlannerOfSiblingsTest, AMachineLeavesWithAllItsNodes) {
   ModelCluster cluster = with_cores(4, 2);
   cluster.settle();
-  ASSERT_TRUE(cluster.order(ConfigureMachine{.id = kN2, .is_leaving = true}));
+  ASSERT_TRUE(cluster.order(ConfigureMachine{.id = kSecond, .is_leaving = true}));
   EXPECT_FALSE(cluster.order(ConfigureMachine{.id = NodeId(3), .is_leaving = true}));
   cluster.settle();
   EXPECT_EQ(cluster.survey.machines.size(), 6U);
-  for (const MachineReport& node : cluster.survey.machines) EXPECT_NE(machine_of(node.id), kN2);
+  for (const MachineReport& node : cluster.survey.machines) EXPECT_NE(machine_of(node.id), kSecond);
   expect_one_voter_a_machine(cluster);
 }
 
 TEST(PlannerOfSiblingsTest, ASiblingThatLeftStaysOutWhileItsCoreRuns) {
-  const NodeId sibling = node_on_core(kN2, 1);
+  const NodeId sibling = node_on_core(kSecond, 1);
   ModelCluster cluster = with_cores(3, 2);
   cluster.settle();
   EXPECT_FALSE(cluster.order(ConfigureMachine{.id = sibling, .zone = "a"}));
   ASSERT_TRUE(cluster.order(ConfigureMachine{.id = sibling, .is_leaving = true}));
   for (const std::uint64_t cores : {2, 1}) {
-    cluster.machine(kN2).cores = cores;
+    cluster.machine(kSecond).cores = cores;
     cluster.settle();
-    EXPECT_EQ(cluster.groups_on(kN2), 12U);
+    EXPECT_EQ(cluster.groups_on(kSecond), 12U);
     EXPECT_EQ(find_by_id(cluster.survey.machines, sibling), nullptr);
   }
-  cluster.machine(kN2).cores = 2;
+  cluster.machine(kSecond).cores = 2;
   cluster.settle();
   EXPECT_EQ(cluster.groups_on(sibling), 6U);
 }

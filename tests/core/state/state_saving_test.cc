@@ -65,8 +65,8 @@ TEST_F(StateSavingTest, RemovalsThatScansKeepPassingAreSaved) {
     const auto write_all = [&](std::uint64_t index, const std::optional<Bytes>& value) {
       Batch batch;
       for (int i = 0; i < 3000; ++i) batch.mutations.push_back({"key/" + std::to_string(i), value});
-      const raft::Entry entry{.index = raft::LogIndex(index),
-                              .term = raft::Term(1),
+      const raft::Entry entry{.term = raft::Term(1),
+                              .index = raft::LogIndex(index),
                               .kind = raft::EntryKind::command,
                               .data = stamped(batch, index)};
       ASSERT_TRUE(store->apply({{kGroup, entry}}));
