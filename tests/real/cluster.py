@@ -4,6 +4,7 @@ import http.client
 import json
 import os
 import signal
+import subprocess
 import time
 from collections import namedtuple
 
@@ -155,6 +156,15 @@ class Cluster:
         def created():
             return any(n.request("s3", "PUT", "/" + name).status == 200 for n in self.nodes)
         wait_until(f"bucket {name} is created", created, seconds)
+
+
+def peer_tls(folder):
+    """Makes one certificate for n1, n2 and n3, and returns the flags that name it."""
+    certificate, key = (os.path.join(folder, name) for name in ("peers.pem", "peers.key"))
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
+                    "-nodes", "-subj", "/CN=peers", "-addext", "subjectAltName=DNS:n1,DNS:n2,DNS:n3",
+                    "-days", "90", "-keyout", key, "-out", certificate], check=True, capture_output=True)
+    return ["--peer-cert", certificate, "--peer-key", key, "--peer-ca", certificate]
 
 
 def loopback_nodes(count, shares_address=False):

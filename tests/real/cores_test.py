@@ -11,7 +11,7 @@ import shutil
 import signal
 import subprocess
 
-from cluster import Cluster, loopback_nodes, request
+from cluster import Cluster, loopback_nodes, peer_tls, request
 from processes import RealTest, Threads, free_ports, main, wait_until
 
 BUCKETS = [f"kept{number}" for number in range(12)]
@@ -34,7 +34,7 @@ class Cores(RealTest):
         self.cluster.arguments = [*self.flags, "--cores", str(cores)]
 
     def test_three_machines_get_a_second_core_under_load(self):
-        self.start(3, 1)
+        self.start(3, 1, *peer_tls(self.children.folder))
         first, *others = self.cluster.nodes
         with Threads([self.write]):
             self.use_cores(2)
@@ -48,15 +48,25 @@ class Cores(RealTest):
             self.assertEqual(sorted(voter[:2] for voter in group["voters"]), ["n1", "n2", "n3"], group)
         self.assertIn("shares a machine", self.ctl("promote", "n2.1", "--group", "g0", code=1))
 
+        others[0].process.send_signal(signal.SIGHUP)
+        wait_until("both siblings read their files again", lambda: all(
+            f"{name} node: access keys and certificates were read again" in self.children.log_of("n2")
+            for name in ("n2", "n2.1")), 20)
+
         # Connections that are open together go to both siblings, and all answer for their machine.
-        wait_until("n2 leads", lambda: self.ctl("transfer-leader", "--to", "n2", code=None) and
-                   others[0].probe_leader().status == 200, 30)
+        def leads():
+            self.ctl("transfer-leader", "--to", "n2", code=None)
+            return others[0].probe_leader().status == 200
+        wait_until("n2 leads", leads, 30)
         connections = [self.connect(node, 6) for node in others]
         wait_until("only n2 is green", lambda: [self.probe(each) for each in connections] == [{200}, {503}], 20)
         for node in (first, others[1]):
             node.process.send_signal(signal.SIGSTOP)
         self.assertEqual(self.probe(connections[0]), {503})
         self.cluster.kill(*self.cluster.nodes)
+        # n2 has only some of the groups, so it cannot go on alone.
+        self.assertIn("backup", self.ctl("recover", "--node", "n2=" + self.cluster.data_directory(others[0]),
+                                         "--cluster-id", "alone", code=1))
         self.cluster.start()
         self.cluster.wait_settled()
         self.check_all_written(others[1])
@@ -71,10 +81,14 @@ class Cores(RealTest):
             self.ctl("growth", "on", "--replicas", "1", "--lost-after-ms", "5000", "--groups-per-machine", "1")
             self.wait_until_all_vote({"n1", "n1.1"})
         self.assertEqual(self.refused, [])
-        self.connect(self.asked, 6)
-        for core in (0, 1):
-            shown = request(metrics, "GET", f"/metrics?core={core}").body.decode()
-            self.assertRegex(shown, r'keelson_http_connections{listener="s3"} 3\n')
+
+        def are_spread():
+            connections = self.connect(self.asked, 6)
+            shown = [request(metrics, "GET", f"/metrics?core={core}").body.decode() for core in (0, 1)]
+            for connection in connections:
+                connection.close()
+            return all('keelson_http_connections{listener="s3"} 3\n' in text for text in shown)
+        wait_until("each sibling gets three of six connections", are_spread, 20, pause=0.2)
         self.assertEqual(request(metrics, "GET", "/metrics?core=2").status, 404)
         self.ctl("drain", "--force")
         self.assertEqual(self.asked.process.wait(20), 0)

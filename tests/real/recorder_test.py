@@ -12,7 +12,7 @@ import signal
 import subprocess
 import time
 
-from cluster import loopback_nodes
+from cluster import loopback_nodes, peer_tls
 from processes import main, require_programs, wait_until
 from recordings import Puts, Recordings
 
@@ -22,16 +22,8 @@ SMALL_LOGS = ["--wal-segment-bytes", str(256 << 10), "--wal-preallocate-bytes", 
 
 
 class Recorder(Recordings):
-    def peer_tls(self):
-        """One certificate, for all nodes."""
-        certificate, key = (os.path.join(self.children.folder, name) for name in ("peers.pem", "peers.key"))
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
-                        "-nodes", "-subj", "/CN=peers", "-addext", "subjectAltName=DNS:n1,DNS:n2,DNS:n3",
-                        "-days", "2", "-keyout", key, "-out", certificate], check=True, capture_output=True)
-        return ["--peer-cert", certificate, "--peer-key", key, "--peer-ca", certificate]
-
     def test_1_three_nodes_under_load_run_again(self):
-        cluster = self.recorded_cluster("load", 512 << 20, *SMALL_LOGS, *self.peer_tls())
+        cluster = self.recorded_cluster("load", 512 << 20, *SMALL_LOGS, *peer_tls(self.children.folder))
         cluster.start()
         cluster.create_bucket("kept")
         leader = cluster.wait_settled()
