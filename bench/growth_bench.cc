@@ -1,5 +1,6 @@
 // Measures the puts a second of a simulated cluster whose processors take time. Three machines
-// found it, the others join, and the planner places the groups. Then clients saturate it.
+// found it with two groups for each machine, the others join, and the planner places the groups.
+// Then clients saturate it.
 //
 //   keelson-growth-bench [--machines 9] [--clients 128] [--one-bucket GROUPS] [--milliseconds 200]
 //
@@ -41,7 +42,7 @@ struct Options {
 };
 
 NodeConfig config_of(const Options& options) {
-  NodeConfig config = scenarios::scenario_config(kFounders, 1);
+  NodeConfig config = scenarios::scenario_config(kFounders, 1 + 2 * options.machines);
   use_production_limits(config);
   config.request_timeout = kPatience;
   config.connections_max = options.clients + 1;
@@ -102,13 +103,13 @@ class Growth {
       });
     }
     on_leader([](Node& node, Deadline deadline) {
-      const placement::Configure order{.is_on = true, .lost_after_ms = 9000};
+      const placement::Configure order{.is_on = true, .lost_after_ms = 3000};
       return node.placement().change(order, deadline).has_value();
     });
-    // The cluster is at rest when a minute has passed without a new task.
+    // The cluster is at rest when 20 s have passed without a new task.
     for (std::uint64_t before = UINT64_MAX; before != tasks_;) {
       before = tasks_;
-      world_.run_for(seconds(60));
+      world_.run_for(seconds(20));
       on_leader([this](Node& node, Deadline deadline) { return read_status(node, deadline); });
       fmt::print(stderr, "  {} machines: {} groups have keys, after {} tasks\n", options_.machines,
                  groups_, tasks_);

@@ -75,7 +75,12 @@ boost::context::stack_context StackPool::take() {
   void* mapping = mmap(nullptr, stack_size_ + kGuardSize, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   CHECK(mapping != MAP_FAILED);
-  CHECK(mprotect(mapping, kGuardSize, PROT_NONE) == 0);
+  // A protected page splits the mapping, and a process may have only 65,530 mappings by default.
+  // Since Linux 6.13 a guard needs none, so a world of a hundred machines has enough stacks.
+  constexpr int kInstallGuard = 102;  // MADV_GUARD_INSTALL
+  if (madvise(mapping, kGuardSize, kInstallGuard) != 0) {
+    CHECK(mprotect(mapping, kGuardSize, PROT_NONE) == 0);
+  }
   boost::context::stack_context stack;
   stack.size = stack_size_;
   stack.sp = static_cast<char*>(mapping) + kGuardSize + stack_size_;

@@ -196,5 +196,14 @@ TEST_F(SchedulerTest, ManyTimersInAnyOrderFireInOrder) {
   EXPECT_TRUE(std::is_sorted(order.begin(), order.end()));
 }
 
+TEST(StackPoolDeathTest, AnOverflowHitsAGuardPage) {
+  StackPool stacks;
+  const boost::context::stack_context stack = stacks.take();
+  volatile char* const bottom = static_cast<char*>(stack.sp) - stack.size;
+  bottom[0] = 1;
+  EXPECT_DEATH(bottom[-1] = 1, "");
+  stacks.give_back(stack);
+}
+
 }  // namespace
 }  // namespace keelson
