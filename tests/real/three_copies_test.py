@@ -52,7 +52,7 @@ class ThreeCopies(RealTest):
             node = nodes[number % len(nodes)]
             answer = node.request("s3", "PUT", path_of(number), body=body_of(number), timeout=20.0)
             self.assertEqual(answer.status, 200, answer.body)
-        # A node holds a row in memory until it saves its state, which it does when it likes.
+        # All groups share the segments of a log. Until it is cut, a segment that one group needs keeps all its bytes.
         for node in nodes:
             for group in range(GROUPS):
                 self.ctl(node, "snapshot", "--group", f"g{group}")
