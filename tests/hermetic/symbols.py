@@ -60,7 +60,7 @@ ALLOWED_CPP = [
 
 # (member, symbol, reason): for one object file only (whole names, as patterns).
 ALLOWED_IN_MEMBER = [
-    (r"fiber\.cc\.o", r"mmap|munmap|mprotect", "guarded stacks for fibers: memory, nothing of the outside"),
+    (r"fiber\.cc\.o", r"mmap|munmap|mprotect|madvise", "guarded stacks for fibers: memory, nothing of the outside"),
     (r"check\.cc\.o", r"fprintf|__fprintf_chk|fputs|fwrite|fflush|stderr",
      "a failed CHECK says why on its way down, when no harness listens"),
 ]

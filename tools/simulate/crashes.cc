@@ -77,7 +77,9 @@ bool is_out_of_stack(int number, const siginfo_t& about, const void* context) {
   const auto stack = static_cast<std::uintptr_t>(registers.gregs[REG_RSP]);
 #endif
   const auto touched = reinterpret_cast<std::uintptr_t>(about.si_addr);
-  return number == SIGSEGV && about.si_code == SEGV_ACCERR && touched + kRedZone >= stack &&
+  // The kernel reports a protected page and an installed guard with different codes.
+  const bool is_guard = about.si_code == SEGV_ACCERR || about.si_code == SEGV_MAPERR;
+  return number == SIGSEGV && is_guard && touched + kRedZone >= stack &&
          touched < stack + kLocalsMost;
 }
 
