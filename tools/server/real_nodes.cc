@@ -129,7 +129,7 @@ Result<void> RealNodes::run(const std::function<void(const std::vector<Node*>&)>
 }
 
 void RealNodes::take_signals() {
-  std::signal(SIGPIPE, SIG_IGN);  // Whoever reads the log may go.
+  std::signal(SIGPIPE, SIG_IGN);  // The reader of the log may go away.
   reactor_.on_signal(SIGHUP, [this] { cores_ != nullptr ? cores_->reload_all() : begin_reload(); });
   for (const int signal : {SIGTERM, SIGINT}) {
     reactor_.on_signal(signal, [this] {
