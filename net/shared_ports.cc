@@ -21,6 +21,8 @@ namespace {
 // A routed connection is closed if it stays silent for this long, or if so many others are silent.
 constexpr Duration kRouteTimeout = std::chrono::seconds(5);
 constexpr std::size_t kUnroutedMax = 256;
+// A node that stands still must not collect the descriptors that its siblings need.
+constexpr std::size_t kWaitingMax = 1024;
 
 }  // namespace
 
@@ -196,6 +198,7 @@ void SharedPorts::hand_over(Port& port, Accepted accepted, std::optional<std::si
   const auto& seat =
       *std::min_element(port.seats.begin(), port.seats.end(),
                         [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
+  if (seat->waiting.size() >= kWaitingMax) return;
   accepted.ticket = seat->ticket;
   seat->waiting.push_back(std::move(accepted));
   seat->member.reactor.post([seat] {
