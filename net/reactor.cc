@@ -22,10 +22,17 @@ void Reactor::run() {
   CHECK(Fiber::current() == nullptr);
   while (true) {
     ++turn_;
-    run_fibers();
+    do {
+      run_fibers();
+    } while (batch_ && batch_->run());
     if (stop_requested_.exchange(false)) return;
     wait_for_events();
+    if (batch_) batch_->run();
   }
+}
+
+void Reactor::use_batches() {
+  if (!batch_) batch_ = SocketBatch::open();
 }
 
 void Reactor::run_fibers() {

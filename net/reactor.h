@@ -17,6 +17,7 @@
 
 #include "core/runtime/scheduler.h"
 #include "core/runtime/turns.h"
+#include "net/socket_batch.h"
 #include "net/system_clock.h"
 
 struct epoll_event;
@@ -86,6 +87,11 @@ class Reactor {
   // How many times the loop has turned.
   std::uint64_t turn() const { return turn_; }
 
+  // Makes small sends and receives go in batches from now on, if the kernel permits io_uring.
+  void use_batches();
+  // Returns null without batches. The loop runs the batch when all fibers wait, and after epoll.
+  SocketBatch* batch() { return batch_.get(); }
+
  private:
   struct Slot {
     Watcher* watcher = nullptr;
@@ -123,6 +129,7 @@ class Reactor {
   std::vector<std::uint32_t> free_slots_;
   std::vector<Report> reports_for_next_turn_;
   std::vector<std::unique_ptr<SignalWatcher>> signals_;
+  std::unique_ptr<SocketBatch> batch_;
 
   // Shared with other threads.
   std::atomic<bool> stop_requested_ = false;

@@ -19,6 +19,8 @@ void RealProcess::fail_stop(std::string_view why) {
 Result<std::unique_ptr<RealEnv>> RealEnv::open(Reactor& reactor, const Options& options) {
   std::unique_ptr<RealEnv> real(new RealEnv(reactor, options));
   TRY(real->disk_, real->open_disk(options));
+  // An operator who chooses threads may forbid io_uring in a way that ends the process.
+  if (options.disk_io != DiskIo::threads) reactor.use_batches();
   real->log_.event("disk", real->disk_->describe_io());
   real->env_.emplace(Env{.clock = reactor.clock(),
                          .network = real->network_,

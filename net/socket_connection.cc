@@ -63,11 +63,16 @@ SocketConnection::SocketConnection(Reactor& reactor, Scheduler& scheduler, Socke
   socket_.watch(reactor_, EPOLLIN | EPOLLOUT | EPOLLRDHUP, *this);
 }
 
+SocketConnection::~SocketConnection() {
+  if (receive_is_queued_) reactor_.batch()->cancel_all(*this);
+}
+
 Result<std::size_t> SocketConnection::read(std::span<char> into, Deadline deadline) {
   CHECK(!into.empty());
   while (true) {
     // A reset discards bytes that arrived before it, even if the kernel still has them.
     if (broken_by_) return lost(*broken_by_);
+    if (!read_ahead_.empty()) return take_read_ahead(into);
     if (may_have_input_ && may_go_on()) {
       const ssize_t got = recv(socket_.get(), into.data(), into.size(), 0);
       if (got >= 0) {
@@ -75,6 +80,7 @@ Result<std::size_t> SocketConnection::read(std::span<char> into, Deadline deadli
         // A short read has emptied the socket, and what comes later is an event of its own. An end
         // that has been reported already is not.
         if (count < into.size() && !end_is_near_) may_have_input_ = false;
+        reads_little_ = count < SocketBatch::kReceiveBytes;
         budget_.spend(count);
         return count;
       }
@@ -89,7 +95,69 @@ Result<std::size_t> SocketConnection::read(std::span<char> into, Deadline deadli
   }
 }
 
+std::size_t SocketConnection::take_read_ahead(std::span<char> into) {
+  const std::size_t count = read_ahead_.copy(into.data(), into.size());
+  read_ahead_.erase(0, count);
+  return count;
+}
+
+void SocketConnection::on_received(BytesView bytes, int error) {
+  receive_is_queued_ = false;
+  if (error != 0 && error != EAGAIN) return mark_broken(error);
+  read_ahead_.append(bytes);
+  reads_little_ = bytes.size() < SocketBatch::kReceiveBytes;
+  // The reader finds the end of the stream, or that nothing came, by a call of its own.
+  if (reads_little_ && !bytes.empty() && !end_is_near_) may_have_input_ = false;
+}
+
+// BatchedSend lives on the writer's stack. It leaves the batch if the writer is killed.
+class SocketConnection::BatchedSend {
+ public:
+  BatchedSend(SocketConnection& connection, BytesView to_send)
+      : bytes(to_send), connection_(connection) {
+    connection_.batched_send_ = this;
+    connection_.reactor_.batch()->send(connection_.socket_.get(), connection_);
+  }
+  ~BatchedSend() {
+    if (!sent) connection_.reactor_.batch()->cancel_send(connection_);
+    connection_.batched_send_ = nullptr;
+  }
+  BatchedSend(const BatchedSend&) = delete;
+  BatchedSend& operator=(const BatchedSend&) = delete;
+
+  const BytesView bytes;
+  std::optional<std::size_t> sent;
+
+ private:
+  SocketConnection& connection_;
+};
+
+// Suspends until all other fibers wait, and returns how many bytes the kernel took.
+std::size_t SocketConnection::send_in_batch(BytesView bytes) {
+  const BatchedSend send(*this, bytes);
+  while (!send.sent && !broken_by_ && !write_is_shut_) (void)writable_.wait(Deadline::never());
+  return send.sent.value_or(0);
+}
+
+BytesView SocketConnection::unsent() {
+  return batched_send_->bytes;
+}
+
+void SocketConnection::on_sent(std::size_t count, int error) {
+  batched_send_->sent = count;
+  budget_.spend(count);
+  if (error != 0 && error != EAGAIN) mark_broken(error);
+  writable_.notify_all();
+}
+
 Result<void> SocketConnection::write(BytesView bytes, Deadline deadline) {
+  // A write whose deadline has passed must not suspend.
+  const bool suits_batch = reactor_.batch() != nullptr && !bytes.empty() &&
+                           bytes.size() <= SocketBatch::kSendBytesMax &&
+                           deadline.at > reactor_.clock().now();
+  if (suits_batch && !broken_by_ && !write_is_shut_ && may_go_on()) {
+    bytes.remove_prefix(send_in_batch(bytes));
+  }
   while (!bytes.empty()) {
     if (broken_by_) return lost(*broken_by_);
     if (write_is_shut_) return lost(EPIPE);
@@ -113,6 +181,7 @@ Result<void> SocketConnection::write(BytesView bytes, Deadline deadline) {
 
 void SocketConnection::shutdown_write() {
   write_is_shut_ = true;
+  writable_.notify_all();  // A writer that waits for the batch leaves it, and fails.
   if (socket_.is_open()) ::shutdown(socket_.get(), SHUT_WR);
 }
 
@@ -121,6 +190,7 @@ void SocketConnection::reset() {
   break_is_told_ = true;  // The caller that resets needs no notice.
   const linger at_once{.l_onoff = 1, .l_linger = 0};
   setsockopt(socket_.get(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+  if (reactor_.batch() != nullptr) reactor_.batch()->cancel_all(*this);
   socket_.shut();
   mark_broken(ECONNRESET);
 }
@@ -154,6 +224,11 @@ void SocketConnection::on_events(std::uint32_t events) {
   if (events & (EPOLLRDHUP | EPOLLERR | EPOLLHUP)) end_is_near_ = true;
   if (events & (EPOLLIN | EPOLLRDHUP | EPOLLERR | EPOLLHUP)) {
     may_have_input_ = true;
+    const bool suits_batch = reactor_.batch() != nullptr && reads_little_ && !end_is_near_ &&
+                             readable_.has_waiters() && read_ahead_.empty();
+    if (suits_batch && !std::exchange(receive_is_queued_, true)) {
+      reactor_.batch()->receive(socket_.get(), *this);
+    }
     readable_.notify_all();
   }
   if (events & (EPOLLOUT | EPOLLERR | EPOLLHUP)) {

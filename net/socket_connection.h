@@ -13,11 +13,14 @@
 
 namespace keelson {
 
-class SocketConnection final : public Connection, private Reactor::Watcher {
+class SocketConnection final : public Connection,
+                               private Reactor::Watcher,
+                               private SocketBatch::Caller {
  public:
   // `progress`, which may be null, is notified as well until the connection is there.
   SocketConnection(Reactor& reactor, Scheduler& scheduler, Socket socket, SocketAddress peer,
                    WaitQueue* progress = nullptr);
+  ~SocketConnection() override;
 
   Result<std::size_t> read(std::span<char> into, Deadline deadline) override;
   Result<void> write(BytesView bytes, Deadline deadline) override;
@@ -33,7 +36,14 @@ class SocketConnection final : public Connection, private Reactor::Watcher {
   std::optional<Result<void>> outcome_of_connect();
 
  private:
+  class BatchedSend;
+
   void on_events(std::uint32_t events) override;
+  BytesView unsent() override;
+  void on_sent(std::size_t count, int error) override;
+  void on_received(BytesView bytes, int error) override;
+  std::size_t take_read_ahead(std::span<char> into);
+  std::size_t send_in_batch(BytesView bytes);
   bool may_go_on();
   void mark_broken(int error);
 
@@ -50,6 +60,12 @@ class SocketConnection final : public Connection, private Reactor::Watcher {
   bool may_have_input_ = true;  // False while the next bytes will be reported by an event.
   bool end_is_near_ = false;    // The peer has closed its half, or worse.
   bool write_is_shut_ = false;
+
+  // A batch receives into this buffer, not the reader's: the reader may be killed before it runs.
+  Bytes read_ahead_;
+  bool reads_little_ = true;  // The last read would have fitted into a batch.
+  bool receive_is_queued_ = false;
+  BatchedSend* batched_send_ = nullptr;  // Is set while the writer waits for the batch.
 
   std::optional<int> broken_by_;  // The errno that broke the stream.
   bool break_is_told_ = false;

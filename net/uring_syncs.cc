@@ -4,17 +4,10 @@
 #include <errno.h>
 #include <sys/epoll.h>
 
-#include <cstring>
 #include <utility>
 
 #include "core/base/check.h"
-
-// The library's header is C, and not as clean as we are.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wpedantic"
-#pragma GCC diagnostic ignored "-Wshadow"
-#include <liburing.h>
-#pragma GCC diagnostic pop
+#include "net/liburing.h"
 
 namespace keelson {
 
@@ -23,42 +16,13 @@ namespace {
 // More syncs at once than that wait their turn here.
 constexpr unsigned kEntries = 64;
 
-// Asks for nothing, and waits for the answer. A kernel or a seccomp profile may permit to set a
-// ring up and then refuse to use it.
-int try_out(io_uring* ring) {
-  io_uring_prep_nop(io_uring_get_sqe(ring));
-  const int submitted = io_uring_submit_and_wait(ring, 1);
-  if (submitted < 0) return -submitted;
-  io_uring_cqe* completion = nullptr;
-  if (io_uring_peek_cqe(ring, &completion) != 0) return EIO;
-  const int result = completion->res;
-  io_uring_cqe_seen(ring, completion);
-  return -result;
-}
-
-Error not_permitted(int error) {
-  return {ErrorCode::invalid_argument,
-          std::string("io_uring is not permitted: ") + std::strerror(error)};
-}
-
 }  // namespace
 
-void UringSyncs::CloseRing::operator()(io_uring* ring) const {
-  io_uring_queue_exit(ring);
-  delete ring;
-}
-
 Result<std::unique_ptr<UringSyncs>> UringSyncs::open(Reactor& reactor) {
-  auto memory = std::make_unique<io_uring>();
-  io_uring_params params{};
-  const int error = io_uring_queue_init_params(kEntries, memory.get(), &params);
-  if (error != 0) return not_permitted(-error);
-  Ring ring(memory.release());
-  io_uring_probe* const probe = io_uring_get_probe_ring(ring.get());
-  const bool can_sync = probe != nullptr && io_uring_opcode_supported(probe, IORING_OP_FSYNC);
-  if (probe != nullptr) io_uring_free_probe(probe);
-  if (!can_sync) return Error{ErrorCode::invalid_argument, "this io_uring cannot sync files"};
-  if (const int refused = try_out(ring.get()); refused != 0) return not_permitted(refused);
+  TRY(Ring ring, open_ring(kEntries));
+  if (!supports(ring, IORING_OP_FSYNC)) {
+    return Error{ErrorCode::invalid_argument, "this io_uring cannot sync files"};
+  }
   return std::unique_ptr<UringSyncs>(new UringSyncs(reactor, std::move(ring)));
 }
 

@@ -5,8 +5,7 @@
 #include <vector>
 
 #include "net/disk_syncs.h"
-
-struct io_uring;
+#include "net/ring.h"
 
 namespace keelson {
 
@@ -20,11 +19,6 @@ class UringSyncs final : public DiskSyncs, private Reactor::Watcher {
   std::string describe() const override { return "io_uring"; }
 
  private:
-  struct CloseRing {
-    void operator()(io_uring* ring) const;
-  };
-  using Ring = std::unique_ptr<io_uring, CloseRing>;
-
   UringSyncs(Reactor& reactor, Ring ring);
 
   void on_events(std::uint32_t events) override;

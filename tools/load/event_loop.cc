@@ -30,7 +30,16 @@ void EventLoop::watch(int descriptor, Watcher& watcher) {
   CHECK(epoll_ctl(epoll_, EPOLL_CTL_ADD, descriptor, &event) == 0);
 }
 
+// Returns whether there was a call to make.
+bool EventLoop::run_batch() {
+  if (!batch_ || !batch_->run()) return false;
+  while (batch_->run()) {
+  }
+  return true;
+}
+
 void EventLoop::turn(std::int64_t until) {
+  if (run_batch()) return;  // A send may have failed, which ends the wait for its answer.
   const std::int64_t wait = std::max<std::int64_t>(until - now_ns(), 0);
   const timespec timeout{.tv_sec = wait / 1'000'000'000, .tv_nsec = wait % 1'000'000'000};
   std::array<epoll_event, 256> events;
@@ -40,6 +49,7 @@ void EventLoop::turn(std::int64_t until) {
   for (int i = 0; i < count; ++i) {
     static_cast<Watcher*>(events[i].data.ptr)->on_events(events[i].events);
   }
+  run_batch();
 }
 
 }  // namespace keelson::load

@@ -3,6 +3,9 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
+
+#include "net/socket_batch.h"
 
 namespace keelson::load {
 
@@ -31,8 +34,14 @@ class EventLoop {
   // Waits until `until` at most and calls whom it concerns.
   void turn(std::int64_t until);
 
+  // Returns null if the kernel does not permit io_uring. turn() runs the batch.
+  SocketBatch* batch() { return batch_.get(); }
+
  private:
+  bool run_batch();
+
   const int epoll_;
+  const std::unique_ptr<SocketBatch> batch_ = SocketBatch::open();
 };
 
 }  // namespace keelson::load

@@ -9,16 +9,11 @@ namespace keelson::load {
 
 namespace {
 
-// The value of a field, or "".
-BytesView value_of_field(BytesView head, BytesView name) {
-  for (std::size_t at = head.find("\r\n"); at != BytesView::npos; at = head.find("\r\n", at + 2)) {
-    const BytesView line = head.substr(at + 2, head.find("\r\n", at + 2) - at - 2);
-    if (line.size() > name.size() && line[name.size()] == ':' &&
-        api::equal_without_case(line.substr(0, name.size()), name)) {
-      return api::trim(line.substr(name.size() + 1));
-    }
-  }
-  return {};
+// Returns the value if the line is a field of this name.
+std::optional<BytesView> value_of_field(BytesView line, BytesView name) {
+  const bool is_named = line.size() > name.size() && line[name.size()] == ':' &&
+                        api::equal_without_case(line.substr(0, name.size()), name);
+  return is_named ? std::optional(api::trim(line.substr(name.size() + 1))) : std::nullopt;
 }
 
 bool parse_number(BytesView text, auto& number) {
@@ -34,11 +29,17 @@ std::optional<AnswerHead> parse_answer_head(BytesView text) {
       !parse_number(text.substr(9, 3), head.status)) {
     return std::nullopt;
   }
-  const bool has_body = head.status != 204 && head.status != 304;
-  if (has_body && !parse_number(value_of_field(text, "Content-Length"), head.body_bytes)) {
-    return std::nullopt;
+  std::optional<BytesView> length;
+  std::optional<BytesView> connection;
+  for (std::size_t end = text.find("\r\n"); end != BytesView::npos;) {
+    text.remove_prefix(end + 2);
+    end = text.find("\r\n");
+    if (!length) length = value_of_field(text.substr(0, end), "Content-Length");
+    if (!connection) connection = value_of_field(text.substr(0, end), "Connection");
   }
-  head.is_last = api::equal_without_case(value_of_field(text, "Connection"), "close");
+  const bool has_body = head.status != 204 && head.status != 304;
+  if (has_body && !parse_number(length.value_or(""), head.body_bytes)) return std::nullopt;
+  head.is_last = connection && api::equal_without_case(*connection, "close");
   return head;
 }
 

@@ -29,8 +29,8 @@ class S3Session final : public Session {
     if (act_ == Act::probe) {
       target = kind().probe_path;
     } else {
-      target = act_ == Act::prepare ? fmt::format("/{}", kind().bucket)
-                                    : fmt::format("/{}/{}", kind().bucket, operation.key);
+      target.append("/").append(kind().bucket);
+      if (act_ != Act::prepare) target.append("/").append(operation.key);
     }
     const bool is_put = act_ == Act::put || act_ == Act::prepare;
     write_head(is_put ? "PUT" : "GET", target);
@@ -39,14 +39,14 @@ class S3Session final : public Session {
 
  private:
   void write_head(std::string_view method, const std::string& target) {
-    fmt::format_to(std::back_inserter(out()), "{} {} HTTP/1.1\r\n", method, target);
+    out().append(method).append(" ").append(target).append(" HTTP/1.1\r\n");
     if (kind().signing && act_ != Act::probe) {
       write_signed_fields(method, target);
     } else {
-      fmt::format_to(std::back_inserter(out()), "Host: {}\r\n", address());
+      out().append("Host: ").append(address()).append("\r\n");
     }
     if (method == "PUT") {
-      fmt::format_to(std::back_inserter(out()), "Content-Length: {}\r\n", value_.size());
+      out().append("Content-Length: ").append(std::to_string(value_.size())).append("\r\n");
     }
     out().append("\r\n");
   }

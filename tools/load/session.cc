@@ -53,6 +53,7 @@ void sign(api::HttpRequest& request, const Signing& signing, std::string service
 }
 
 Session::~Session() {
+  if (options_.loop.batch() != nullptr) options_.loop.batch()->cancel_all(*this);
   if (descriptor_ >= 0) close(descriptor_);
 }
 
@@ -85,7 +86,17 @@ void Session::on_events(std::uint32_t events) {
     on_connected();
   }
   const bool is_over = (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
-  if (events & ~static_cast<std::uint32_t>(EPOLLOUT)) receive(is_over);
+  const bool is_readable = (events & ~static_cast<std::uint32_t>(EPOLLOUT)) != 0;
+  SocketBatch* const batch = options_.loop.batch();
+  if (is_readable && !is_over && reads_little_ && batch != nullptr) {
+    return batch->receive(descriptor_, *this);
+  }
+  if (is_readable) receive(is_over);
+  flush();
+}
+
+void Session::on_received(BytesView bytes, int error) {
+  if (error != EAGAIN && take_received(bytes, error) && !reads_little_) receive(false);
   flush();
 }
 
@@ -93,31 +104,61 @@ void Session::receive(bool is_over) {
   char buffer[64 * 1024];
   while (descriptor_ >= 0) {
     const ssize_t got = recv(descriptor_, buffer, sizeof buffer, 0);
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0 && errno == EAGAIN) return;
-    if (got <= 0) return lose(got == 0 ? "closed by the server" : std::strerror(errno));
-    // Most often all of an answer comes at once, and nothing needs to be kept.
-    BytesView bytes(buffer, static_cast<std::size_t>(got));
-    if (!in_.empty()) {
-      in_.append(bytes);
-      bytes = in_;
-    }
-    const auto used = take(bytes);
-    if (!used) return lose("the server talks nonsense");
-    if (has_heard_last_) return lose("closed by the server");
-    std::string rest(bytes.substr(*used));
-    in_.swap(rest);
-    // A short read has emptied the socket; what comes later is a new event, but for an end that
-    // came with these octets.
-    if (static_cast<std::size_t>(got) < sizeof buffer && !is_over) return;
+    const int error = got < 0 ? errno : 0;
+    if (error == EINTR) continue;
+    const std::size_t count = got < 0 ? 0 : static_cast<std::size_t>(got);
+    if (error == EAGAIN || !take_received({buffer, count}, error)) return;
+    // A short read has emptied the socket, and later bytes raise a new event. An end of the stream
+    // that came with these bytes does not.
+    if (count < sizeof buffer && !is_over) return;
   }
 }
 
+bool Session::take_received(BytesView bytes, int error) {
+  if (bytes.empty()) {
+    lose(error == 0 ? "closed by the server" : std::strerror(error));
+    return false;
+  }
+  reads_little_ = bytes.size() < SocketBatch::kReceiveBytes;
+  // Most often a whole answer comes at once, and nothing needs to be kept.
+  if (!in_.empty()) {
+    in_.append(bytes);
+    bytes = in_;
+  }
+  const auto used = take(bytes);
+  if (!used || has_heard_last_) {
+    lose(used ? "closed by the server" : "the server talks nonsense");
+    return false;
+  }
+  std::string rest(bytes.substr(*used));
+  in_.swap(rest);
+  return true;
+}
+
 void Session::flush() {
-  if (!is_connected_) return;
-  do {
-    gather();
-  } while (!out_.empty() && send());
+  if (!is_connected_ || send_is_queued_) return;
+  gather();
+  if (out_.empty()) return;
+  SocketBatch* const batch = options_.loop.batch();
+  if (batch == nullptr || out_.size() > SocketBatch::kSendBytesMax) return send_all();
+  send_is_queued_ = true;
+  batch->send(descriptor_, *this);
+}
+
+void Session::on_sent(std::size_t count, int error) {
+  send_is_queued_ = false;
+  if (error != 0 && error != EAGAIN) return lose_by_send(error);
+  sent_ += count;
+  send_all();
+}
+
+void Session::send_all() {
+  while (!out_.empty() && send()) gather();
+}
+
+void Session::lose_by_send(int error) {
+  receive(true);  // The server may have answered before it closed the connection.
+  if (descriptor_ >= 0) lose(std::strerror(error));
 }
 
 bool Session::send() {
@@ -127,10 +168,7 @@ bool Session::send() {
     if (put < 0 && errno == EINTR) continue;
     if (put < 0 && errno == EAGAIN) return false;
     if (put < 0) {
-      // It may have answered before it hung up.
-      const std::string why = std::strerror(errno);
-      receive(true);
-      if (descriptor_ >= 0) lose(why);
+      lose_by_send(errno);
       return false;
     }
     sent_ += static_cast<std::size_t>(put);
@@ -141,6 +179,8 @@ bool Session::send() {
 }
 
 void Session::lose(const std::string& why) {
+  if (options_.loop.batch() != nullptr) options_.loop.batch()->cancel_all(*this);
+  send_is_queued_ = false;
   close(std::exchange(descriptor_, -1));
   is_connected_ = false;
   give_up();

@@ -88,7 +88,7 @@ struct SessionOptions {
   std::string address;
 };
 
-class Session : private EventLoop::Watcher {
+class Session : private EventLoop::Watcher, private SocketBatch::Caller {
  public:
   explicit Session(SessionOptions options) : options_(std::move(options)) {}
   virtual ~Session();
@@ -127,6 +127,13 @@ class Session : private EventLoop::Watcher {
 
  private:
   void on_events(std::uint32_t events) override;
+  BytesView unsent() override { return BytesView(out_).substr(sent_); }
+  void on_sent(std::size_t count, int error) override;
+  void on_received(BytesView bytes, int error) override;
+  // Takes the result of one recv(). Returns false if the connection is lost.
+  bool take_received(BytesView bytes, int error);
+  void send_all();
+  void lose_by_send(int error);
   // is_over: the server says no more than what is there.
   void receive(bool is_over);
   // Whether all of out() is sent.
@@ -137,6 +144,8 @@ class Session : private EventLoop::Watcher {
   int descriptor_ = -1;
   bool is_connected_ = false;
   bool has_heard_last_ = false;
+  bool reads_little_ = true;  // The last read would have fitted into a batch.
+  bool send_is_queued_ = false;
   std::string in_;
   std::string out_;
   std::size_t sent_ = 0;  // So much of out_ is sent already.

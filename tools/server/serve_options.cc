@@ -214,7 +214,8 @@ void add_serve_flags(CLI::App& app, ServeOptions& options) {
       "How long an unfinished upload that has gone silent keeps its space");
   app.add_flag("--bootstrap", config.bootstrap, "Let this node begin in an empty data directory");
   app.add_option("--disk-io", options.disk_io,
-                 "How syncs are waited for: io_uring, threads, or auto (io_uring if permitted)")
+                 "How syncs are waited for: io_uring, threads, or auto (io_uring if permitted). "
+                 "With threads, sockets do not use io_uring either")
       ->capture_default_str();
   add_time_flags(app, config);
   add_size_flags(app, config);
