@@ -12,7 +12,8 @@
 namespace keelson::kv {
 
 Result<void> StateReader::open(SqliteFiles& files) {
-  TRY(database_, SqliteDatabase::open(files, {.cache_bytes = options_.cache_bytes / 2}));
+  // The writer has half of the memory, and the cache of rows an eighth.
+  TRY(database_, SqliteDatabase::open(files, {.cache_bytes = options_.cache_bytes / 8 * 3}));
   TRY(find_version_, database_->prepare(sql::kFindVersion));
   TRY(find_value_, database_->prepare(sql::kFindValue));
   TRY(find_token_, database_->prepare(sql::kFindToken));
@@ -30,12 +31,20 @@ const std::optional<VersionedValue>* StoreRows::find_unsaved(BytesView key) cons
 
 Result<std::optional<VersionedValue>> StoreRows::get(BytesView key) {
   if (const auto* const unsaved = find_unsaved(key)) return *unsaved;
-  // Some rows are looked for with every request and are seldom there, such as a bucket's denials.
-  const auto* const known = reader_.versions_.find(store_, key);
-  if (known != nullptr && !*known) return std::optional<VersionedValue>();
-  TRY(auto row, find_saved(key));
-  if (!row) reader_.versions_.remember(store_, key, std::nullopt);
+  if (const auto known = reader_.cache_.find(store_, key)) {
+    if (!known->version) return std::optional<VersionedValue>();
+    if (known->value) {
+      return std::optional<VersionedValue>({Bytes(*known->value), *known->version});
+    }
+  }
+  TRY(auto&& row, find_saved(key));
+  remember(key, row ? RowCache::Row{row->value.version, row->value.value} : RowCache::Row{});
   return row ? std::optional(std::move(row->value)) : std::nullopt;
+}
+
+void StoreRows::remember(BytesView key, const RowCache::Row& row) {
+  // The saver writes the clock's row without write(), so nothing would remove it from the cache.
+  if (key != kClockRow) reader_.cache_.remember(store_, key, row);
 }
 
 Result<std::optional<StoreRows::SavedRow>> StoreRows::find_saved(BytesView key) {
@@ -57,9 +66,9 @@ Result<std::optional<std::uint64_t>> StoreRows::version(BytesView key) {
   if (const auto* const unsaved = find_unsaved(key)) {
     return *unsaved ? std::optional((*unsaved)->version) : std::nullopt;
   }
-  if (const auto* const known = reader_.versions_.find(store_, key)) return *known;
+  if (const auto known = reader_.cache_.find(store_, key)) return known->version;
   TRY(const std::optional<std::uint64_t> version, saved_version(key));
-  reader_.versions_.remember(store_, key, version);
+  remember(key, {.version = version});
   return version;
 }
 
@@ -181,14 +190,14 @@ Result<void> StoreRows::copy(BytesView from, BytesView to) {
     if (row && row->body) source = *row->body;
   }
   if (!value) return {};
-  reader_.versions_.forget(store_, to);
+  reader_.cache_.forget(store_, to);
   applied_.unsaved.put(store_, to, std::move(value), source);
   return {};
 }
 
 void StoreRows::write(BytesView key, std::optional<VersionedValue> value) {
   CHECK(applied_.lock.is_held() && store_ > 0);
-  reader_.versions_.forget(store_, key);
+  reader_.cache_.forget(store_, key);
   if (!value) applied_.has_removed = true;
   if (entry_ != nullptr && applied_.listener != nullptr && is_user_key(key)) {
     applied_.listener->on_write(key, value ? &*value : nullptr);

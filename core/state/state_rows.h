@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "core/kv/group_machine.h"
+#include "core/state/row_cache.h"
 #include "core/state/state_bodies.h"
 #include "core/state/state_store.h"
 #include "core/state/state_unsaved.h"
@@ -30,7 +31,7 @@ class StateReader {
   StateBodies& bodies_;
   std::unique_ptr<SqliteDatabase> database_;  // The statements end before it.
   SqliteStatement find_version_, find_value_, find_token_, scan_, scan_to_end_;
-  VersionCache versions_;
+  RowCache cache_{options_.cache_bytes / 8};
 };
 
 // The content of one store. What is written is in memory at once. REQUIRES: the lock of what was
@@ -64,6 +65,7 @@ class StoreRows final : public Rows {
   const std::optional<VersionedValue>* find_unsaved(BytesView key) const;
   Result<std::optional<SavedRow>> find_saved(BytesView key);
   Result<std::optional<std::uint64_t>> saved_version(BytesView key);
+  void remember(BytesView key, const RowCache::Row& row);
   bool is_only_unsaved(BytesView key);
   void write(BytesView key, std::optional<VersionedValue> value);
 

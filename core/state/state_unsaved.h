@@ -94,37 +94,6 @@ class Unsaved {
   std::uint64_t bytes_ = 0;
 };
 
-// Which version the database has of the keys that were asked for lately: a condition on a key that
-// seldom changes (that a bucket exists) costs no look at it each time. A key that is among the
-// unsaved rows is not asked for here.
-class VersionCache {
- public:
-  // Null if it is not known; points to nothing if the key is absent.
-  const std::optional<std::uint64_t>* find(std::uint64_t store, BytesView key) const {
-    const auto found = known_.find(hash64(key, store));
-    if (found == known_.end() || found->second.store != store || found->second.key != key) {
-      return nullptr;
-    }
-    return &found->second.version;
-  }
-  void remember(std::uint64_t store, BytesView key, std::optional<std::uint64_t> version) {
-    if (known_.size() == kKeysMost) known_.clear();
-    known_.insert_or_assign(hash64(key, store), Known{store, Bytes(key), version});
-  }
-  // It is about to change.
-  void forget(std::uint64_t store, BytesView key) { known_.erase(hash64(key, store)); }
-
- private:
-  static constexpr std::size_t kKeysMost = 1000;  // More than this, and it begins anew.
-  struct Known {
-    std::uint64_t store;
-    Bytes key;
-    std::optional<std::uint64_t> version;
-  };
-
-  boost::unordered_flat_map<std::uint64_t, Known> known_;  // By hash; of two with one, the newer.
-};
-
 // A group as of the last entry applied.
 struct GroupState {
   explicit GroupState(std::uint64_t tokens_limit) : tokens(tokens_limit) {}

@@ -113,7 +113,7 @@ void add_size_flags(CLI::App& app, NodeConfig& config) {
   add_setting(app, "--snapshot-chunk-bytes", config.snapshot_chunk_bytes,
               "Of one message that carries a part of a snapshot");
   add_setting(app, "--state-cache-bytes", config.state_cache_bytes,
-              "Memory for pages of the state's database");
+              "Memory for pages and rows of the state's database");
   add_setting(app, "--disk-reserve-bytes", config.disk_reserve_bytes,
               "A disk with less free space is full: the node takes only what frees space");
 }

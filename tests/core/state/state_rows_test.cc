@@ -61,6 +61,26 @@ TEST(StoreRowsTest, WhatIsInMemoryCountsBeforeWhatIsSaved) {
   });
 }
 
+TEST(StoreRowsTest, ASavedRowIsReadFromMemoryUntilItIsWritten) {
+  OneMachine machine;
+  machine.run([](Env& env) {
+    OpenReader open(env);
+    const FiberLock::Hold applying(open.applied.lock);
+    StoreRows rows(open.reader, 1);
+    open.save("a", 1);
+    EXPECT_EQ(*rows.version("a"), 1u);
+    EXPECT_EQ((*rows.get("a"))->value, "saved");
+    open.save("a", 2);  // Only a test changes the database without a write.
+    EXPECT_EQ((*rows.get("a"))->version, 1u);
+
+    rows.put("a", {.value = "saved", .version = 3});
+    open.save("a", 3);
+    open.applied.unsaved = {};
+    EXPECT_EQ((*rows.get("a"))->version, 3u);
+    EXPECT_EQ(*rows.version("a"), 3u);
+  });
+}
+
 TEST(StoreRowsTest, ARowThatWasNeverSavedLeavesNoTraceWhenItIsRemoved) {
   OneMachine machine;
   machine.run([](Env& env) {

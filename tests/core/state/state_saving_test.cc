@@ -186,23 +186,5 @@ TEST(UnsavedTest, WhatIsForgottenWasNeverThere) {
   EXPECT_EQ(unsaved.bytes(), bytes);
 }
 
-TEST(VersionCacheTest, ItKnowsWhatItWasToldUntilThatChanges) {
-  VersionCache cache;
-  EXPECT_EQ(cache.find(1, "a"), nullptr);
-  cache.remember(1, "a", 7);
-  cache.remember(1, "b", std::nullopt);
-  ASSERT_NE(cache.find(1, "a"), nullptr);
-  EXPECT_EQ(*cache.find(1, "a"), 7u);
-  EXPECT_EQ(*cache.find(1, "b"), std::nullopt);
-  EXPECT_EQ(cache.find(2, "a"), nullptr);
-  cache.forget(1, "a");
-  EXPECT_EQ(cache.find(1, "a"), nullptr);
-  for (int i = 0; i < 5000; ++i) cache.remember(1, std::to_string(i), 1);
-  int known = 0;
-  for (int i = 0; i < 5000; ++i) known += cache.find(1, std::to_string(i)) != nullptr;
-  EXPECT_GT(known, 0);
-  EXPECT_LE(known, 1000);
-}
-
 }  // namespace
 }  // namespace keelson::kv
