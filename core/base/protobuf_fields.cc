@@ -52,15 +52,13 @@ void FieldWriter::varint(std::uint64_t value) {
   if (out_ != nullptr) put_varint(*out_, value);
 }
 
-void FieldWriter::number(int field, std::uint64_t value, bool is_present) {
-  if (value == 0 && !is_present) return;
+void FieldWriter::add_number(int field, std::uint64_t value) {
   const std::uint64_t head = tag(field, FieldType::varint);
   size_ += varint_size(head) + varint_size(value);
   if (out_ != nullptr) put_field(*out_, head, value);
 }
 
-void FieldWriter::octets(int field, BytesView octets, bool is_present) {
-  if (octets.empty() && !is_present) return;
+void FieldWriter::add_octets(int field, BytesView octets) {
   const std::uint64_t head = tag(field, FieldType::octets);
   size_ += varint_size(head) + varint_size(octets.size()) + octets.size();
   if (out_ != nullptr) put_octets(*out_, head, octets);

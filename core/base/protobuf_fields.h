@@ -17,8 +17,12 @@ class FieldWriter {
   explicit FieldWriter(Bytes& out) : out_(&out) {}
 
   // `is_present`: the field has a presence of its own, and is written though it is 0 or empty.
-  void number(int field, std::uint64_t value, bool is_present = false);
-  void octets(int field, BytesView octets, bool is_present = false);
+  void number(int field, std::uint64_t value, bool is_present = false) {
+    if (value != 0 || is_present) add_number(field, value);
+  }
+  void octets(int field, BytesView octets, bool is_present = false) {
+    if (!octets.empty() || is_present) add_octets(field, octets);
+  }
   // The head of a message, or of packed numbers, that follow and take `size` octets.
   void begin_message(int field, std::size_t size);
   void varint(std::uint64_t value);
@@ -26,6 +30,9 @@ class FieldWriter {
   std::size_t size() const { return size_; }
 
  private:
+  void add_number(int field, std::uint64_t value);
+  void add_octets(int field, BytesView octets);
+
   Bytes* const out_ = nullptr;
   std::size_t size_ = 0;
 };

@@ -43,8 +43,13 @@ class [[nodiscard]] Result {
  public:
   using Value = T;
 
-  Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}
-  Result(E error) : state_(std::in_place_index<1>, std::move(error)) {}
+  // These take references, because a parameter would be one more copy on the caller's stack.
+  Result(const T& value) : state_(std::in_place_index<0>, value) {}
+  Result(T&& value) : state_(std::in_place_index<0>, std::move(value)) {}
+  Result(const E& error) : state_(std::in_place_index<1>, error) {}
+  Result(E&& error) : state_(std::in_place_index<1>, std::move(error)) {}
+  // Holds a T with its defaults, for a function that fills a large value in place.
+  explicit Result(std::in_place_t) : state_(std::in_place_index<0>) {}
 
   bool has_value() const { return state_.index() == 0; }
   explicit operator bool() const { return has_value(); }
@@ -69,8 +74,10 @@ class [[nodiscard]] Result<void, E> {
  public:
   using Value = void;
 
-  Result() = default;
-  Result(E error) : error_(std::move(error)) {}
+  // With a defaulted constructor, each `return {}` would fill the room of an error with zeros.
+  Result() : error_(std::nullopt) {}
+  Result(const E& error) : error_(error) {}
+  Result(E&& error) : error_(std::move(error)) {}
 
   bool has_value() const { return !error_.has_value(); }
   explicit operator bool() const { return has_value(); }

@@ -113,7 +113,7 @@ Result<BatchOutcome> Coordinator::execute_as_it_is(Batch batch, Deadline deadlin
       if (decided) return *std::move(decided);
       return execute_across(whole, deadline);
     }
-    TRY(const Answer answer, client_.ask(*group, work, deadline));
+    TRY(const Answer& answer, client_.ask(*group, work, deadline));
     return std::get<BatchOutcome>(answer);
   });
   if (outcome && !outcome->applied) outcome->mutations = std::move(std::get<Batch>(work).mutations);
@@ -132,7 +132,7 @@ Result<std::vector<std::optional<VersionedValue>>> Coordinator::get(std::vector<
       if (values) return *std::move(values);
       return get_across(all, deadline);
     }
-    TRY(Answer answer, client_.ask(*group, work, deadline));
+    TRY(Answer&& answer, client_.ask(*group, work, deadline));
     return std::get<ReadReply>(std::move(answer)).values;
   });
 }

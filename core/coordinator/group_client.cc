@@ -93,7 +93,7 @@ Result<Answer> GroupClient::ask(GroupId group, const Work& work, Deadline deadli
     }
     return code;
   };
-  const auto refused = ask_leader(*this, group, effect, attempt, deadline);
+  const auto refused = ask_leader(*this, group, effect, std::ref(attempt), deadline);
   if (!refused) return answer;
   return Error{*refused, std::move(answer).error().message};
 }

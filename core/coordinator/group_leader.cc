@@ -76,7 +76,7 @@ Result<Bytes> GroupLeader::propose_stamped(GroupId group, Bytes entry, Timestamp
 Result<Answer> GroupLeader::work_on(GroupId group, const Batch& batch, Deadline deadline) {
   const Room room = room_of(batch);
   while (true) {
-    TRY(const Bytes bytes, propose_stamped(group, encode_command(batch), {}, deadline, room));
+    TRY(const Bytes& bytes, propose_stamped(group, encode_command(batch), {}, deadline, room));
     BatchResult result = decode_batch_result(bytes);
     if (result.outcome) return Answer(*result.outcome);
     if (result.has_moved) return has_moved(group);
@@ -113,10 +113,12 @@ Result<Answer> GroupLeader::work_on(GroupId group, const CommandRequest& request
 // --- reading ---
 
 Result<Answer> GroupLeader::work_on(GroupId group, const ReadRequest& asked, Deadline deadline) {
-  ReadRequest request = asked;
-  if (request.at) {
-    TRY(request, begin_read(group, std::move(request), deadline));
-  }
+  if (!asked.at) return read(group, asked, deadline);
+  TRY(const ReadRequest& request, begin_read(group, asked, deadline));
+  return read(group, request, deadline);
+}
+
+Result<Answer> GroupLeader::read(GroupId group, const ReadRequest& request, Deadline deadline) {
   // What is stamped from here on is after the snapshot; what was stamped before must be there.
   const raft::LogIndex stamped_before = raft_.core(group).last_log_index();
   while (true) {

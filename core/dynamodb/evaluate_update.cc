@@ -186,11 +186,11 @@ struct Changes {
 Outcome<Changes> evaluate(const Update& update, const Item& before) {
   Changes changes{.assigned = {}, .removed = update.remove};
   for (const Update::Assignment& assignment : update.set) {
-    TRY(AttributeValue value, evaluate(assignment.value, before));
+    TRY(AttributeValue && value, evaluate(assignment.value, before));
     TRY(changes.assign(assignment.path, std::move(value)));
   }
   for (const Update::Change& change : update.add) {
-    TRY(AttributeValue value, added(find(before, change.path), change.value));
+    TRY(AttributeValue && value, added(find(before, change.path), change.value));
     TRY(changes.assign(change.path, std::move(value)));
   }
   for (const Update::Change& change : update.delete_) {

@@ -7,6 +7,7 @@
 #include <array>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
+#include <cstring>
 #include <iterator>
 #include <string_view>
 #include <utility>
@@ -177,11 +178,12 @@ namespace {
 
 // Of what a host and a port may consist (RFC 3986 §3.2); nothing at all is one, too.
 bool is_host(std::string_view text) {
-  constexpr std::string_view kOthers = "-._~%!$&'()*+,;=:[]";
+  constexpr std::string_view kOthers = "-_~%!$&'()*+,;=[]";
   return std::all_of(text.begin(), text.end(), [kOthers](char letter) {
     const bool is_word = (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') ||
                          (letter >= '0' && letter <= '9');
-    return is_word || kOthers.find(letter) != std::string_view::npos;
+    return is_word || letter == '.' || letter == ':' ||
+           kOthers.find(letter) != std::string_view::npos;
   });
 }
 
@@ -336,23 +338,45 @@ bool HttpResponseParser::keep_alive() const {
 
 namespace {
 
+// Tests eight bytes at once. It also returns true for a tab, and for some text that is not ASCII.
+bool may_have_control(std::string_view text) {
+  constexpr std::uint64_t kEachByte = 0x0101010101010101;
+  std::uint64_t word = 0;
+  if (text.size() < sizeof word) return true;
+  std::uint64_t high_bits = 0;
+  for (std::size_t at = 0; at < text.size(); at += sizeof word) {
+    std::memcpy(&word, &text[std::min(at, text.size() - sizeof word)], sizeof word);
+    high_bits |= word | (word - 0x20 * kEachByte) | (word + kEachByte);
+  }
+  return (high_bits & 0x80 * kEachByte) != 0;
+}
+
+constexpr std::size_t kFieldFrameBytes = 4;  // ": " and the line end.
+
 // A value that came from a client (stored metadata, response-* overrides) must not end its line.
-void append_field(std::string& out, std::string_view name, std::string_view value) {
-  static constexpr auto kWritten = [] {
-    std::array<char, 256> written{};
-    for (std::size_t c = 0; c < written.size(); ++c) {
-      written[c] = (c < 0x20 && c != '\t') || c == 0x7f ? ' ' : static_cast<char>(c);
-    }
-    return written;
-  }();
-  const std::size_t begin = out.size();
-  out.resize(begin + name.size() + value.size() + 4);
-  char* next = std::copy(name.begin(), name.end(), &out[begin]);
+char* put_field(char* next, std::string_view name, std::string_view value) {
+  next = std::copy(name.begin(), name.end(), next);
   *next++ = ':';
   *next++ = ' ';
-  for (const char c : value) *next++ = kWritten[static_cast<unsigned char>(c)];
-  *next++ = '\r';
-  *next = '\n';
+  char* const end = std::copy(value.begin(), value.end(), next);
+  if (may_have_control(value)) {
+    const auto is_control = [](unsigned char c) { return (c < 0x20 && c != '\t') || c == 0x7f; };
+    std::replace_if(next, end, is_control, ' ');
+  }
+  end[0] = '\r';
+  end[1] = '\n';
+  return end + 2;
+}
+
+// An empty `date` is left out.
+void append_fields(std::string& out, std::string_view date, const HttpHeaders& headers) {
+  constexpr std::string_view kDate = "Date";
+  std::size_t size = date.empty() ? 0 : kDate.size() + date.size() + kFieldFrameBytes;
+  for (const auto& [name, value] : headers) size += name.size() + value.size() + kFieldFrameBytes;
+  out.resize(out.size() + size);
+  char* next = &out[out.size() - size];
+  if (!date.empty()) next = put_field(next, kDate, date);
+  for (const auto& [name, value] : headers) next = put_field(next, name, value);
 }
 
 }  // namespace
@@ -366,8 +390,7 @@ void serialize(const HttpResponse& response, const HttpFraming& framing, std::st
   out += ' ';
   out += reason_phrase(response.status);
   out += "\r\n";
-  if (!framing.date.empty()) append_field(out, "Date", framing.date);
-  for (const auto& [name, value] : response.headers) append_field(out, name, value);
+  append_fields(out, framing.date, response.headers);
   const auto size = response.source ? response.source->size() : response.body.size();
   if (may_have_body && size) {
     out += "Content-Length: ";
@@ -398,7 +421,7 @@ void serialize(const HttpRequest& request, std::string& out) {
   out += " HTTP/1.";
   out += std::to_string(request.minor_version);
   out += "\r\n";
-  for (const auto& [name, value] : request.headers) append_field(out, name, value);
+  append_fields(out, {}, request.headers);
   if (!request.body.empty() || request.method == "PUT" || request.method == "POST") {
     out += "Content-Length: ";
     out += std::to_string(request.body.size());

@@ -37,11 +37,12 @@ Result<void> for_each_row(Rows& rows, BytesView from, BytesView to, const Visit&
 
 class SnapshotReader {
  public:
-  SnapshotReader(Rows& rows, const ReadRequest& request) : rows_(rows), request_(request) {}
+  SnapshotReader(Rows& rows, const ReadRequest& request, Timestamp uncertain_until)
+      : rows_(rows), request_(request), uncertain_until_(uncertain_until) {}
 
   Result<std::optional<VersionedValue>> get(BytesView key) {
+    if (!request_.at) return rows_.get(key);
     TRY(std::optional<VersionedValue> newest, rows_.get(key));
-    if (!request_.at) return newest;
     if (newest) {
       TRY(const bool is_visible, sees(Timestamp(newest->version)));
       if (is_visible) return newest;
@@ -138,7 +139,7 @@ class SnapshotReader {
 
   Result<void> check_certain(Timestamp changed) {
     CHECK(request_.at && changed > *request_.at);
-    if (changed > request_.uncertain_until) return {};
+    if (changed > uncertain_until_) return {};
     return Error{ErrorCode::conflict,
                  fmt::format("a version of {} may be older than the reader at {}",
                              to_string(changed), to_string(*request_.at))};
@@ -162,11 +163,12 @@ class SnapshotReader {
 
   Rows& rows_;
   const ReadRequest& request_;
+  const Timestamp uncertain_until_;
 };
 
 }  // namespace
 
-Result<ReadOutcome> read(Rows& rows, const GroupMemory& group, ReadRequest request) {
+Result<ReadOutcome> read(Rows& rows, const GroupMemory& group, const ReadRequest& request) {
   const auto& [clock, locks, ownership, shards] = group;
   for (const Bytes& key : request.keys) {
     if (!ownership.serves(key)) return ReadOutcome{};
@@ -177,12 +179,13 @@ Result<ReadOutcome> read(Rows& rows, const GroupMemory& group, ReadRequest reque
                  fmt::format("a snapshot at {} is too old: versions before {} are gone",
                              to_string(*request.at), to_string(clock.safe_point))};
   }
-  if (request.uncertain_until == Timestamp()) {
-    request.uncertain_until = locks.is_empty() ? clock.last : Timestamp(UINT64_MAX);
+  Timestamp uncertain_until = request.uncertain_until;
+  if (uncertain_until == Timestamp()) {
+    uncertain_until = locks.is_empty() ? clock.last : Timestamp(UINT64_MAX);
   }
   // A transaction that was prepared later commits later.
   const Timestamp until =
-      request.at ? std::max(*request.at, request.uncertain_until) : Timestamp(UINT64_MAX);
+      request.at ? std::max(*request.at, uncertain_until) : Timestamp(UINT64_MAX);
   for (const Bytes& key : request.keys) {
     if (const Lock* const lock = locks.writer_of(key, until)) return ReadOutcome{.lock = *lock};
   }
@@ -190,16 +193,16 @@ Result<ReadOutcome> read(Rows& rows, const GroupMemory& group, ReadRequest reque
     const Lock* const lock = locks.writer_in(request.range->from, request.range->to, until);
     if (lock != nullptr) return ReadOutcome{.lock = *lock};
   }
-  SnapshotReader reader(rows, request);
+  SnapshotReader reader(rows, request, uncertain_until);
   ReadReply reply;
   reply.values.reserve(request.keys.size());
   for (const Bytes& key : request.keys) {
-    TRY(std::optional<VersionedValue> value, reader.get(key));
+    TRY(auto&& value, reader.get(key));
     reply.values.push_back(std::move(value));
   }
   if (request.range) TRY(reader.get_range(reply));
   reply.at = request.at.value_or(Timestamp());
-  reply.uncertain_until = request.uncertain_until;
+  reply.uncertain_until = uncertain_until;
   return ReadOutcome{.reply = std::move(reply)};
 }
 

@@ -52,7 +52,7 @@ struct ReadOutcome {
 // another group may have committed at any time. REQUIRES: nothing changes meanwhile. May suspend.
 // Errors: conflict (an uncertain version; or `at` is before the safe point, which the message
 // says), io_error, corrupt.
-Result<ReadOutcome> read(Rows& rows, const GroupMemory& group, ReadRequest request);
+Result<ReadOutcome> read(Rows& rows, const GroupMemory& group, const ReadRequest& request);
 
 // Puts a new version in the place of the newest, or removes the key.
 // REQUIRES: `at` is after the newest version.

@@ -135,72 +135,65 @@ void Scheduler::sleep_until(Instant wake_at) {
 
 std::optional<Instant> Scheduler::next_timer() const {
   if (timers_.empty()) return std::nullopt;
-  return timers_.front()->at_;
+  return timers_.front().at;
 }
 
 void Scheduler::fire_timers() {
   const Instant now = clock_.now();
-  while (!timers_.empty() && timers_.front()->at_ <= now) {
-    Timer& due = *timers_.front();
+  while (!timers_.empty() && timers_.front().at <= now) {
+    Timer& due = *timers_.front().timer;
     Fiber& fiber = *due.fiber_;
     disarm(due);
     wake(fiber);
   }
 }
 
-bool Scheduler::earlier(const Timer& a, const Timer& b) {
-  return a.at_ != b.at_ ? a.at_ < b.at_ : a.sequence_ < b.sequence_;
+bool Scheduler::earlier(const Armed& a, const Armed& b) {
+  return a.at != b.at ? a.at < b.at : a.sequence < b.sequence;
 }
 
-void Scheduler::place(Timer* timer, std::size_t index) {
-  timers_[index] = timer;
-  timer->heap_index_ = index;
+void Scheduler::place(const Armed& armed, std::size_t index) {
+  timers_[index] = armed;
+  armed.timer->heap_index_ = index;
 }
 
-void Scheduler::sift_up(std::size_t index) {
-  Timer* const timer = timers_[index];
+std::size_t Scheduler::sift_up(const Armed& armed, std::size_t index) {
   while (index > 0) {
     const std::size_t parent = (index - 1) / 2;
-    if (!earlier(*timer, *timers_[parent])) break;
+    if (!earlier(armed, timers_[parent])) break;
     place(timers_[parent], index);
     index = parent;
   }
-  place(timer, index);
+  return index;
 }
 
-void Scheduler::sift_down(std::size_t index) {
-  Timer* const timer = timers_[index];
+std::size_t Scheduler::sift_down(const Armed& armed, std::size_t index) {
   while (true) {
     std::size_t child = 2 * index + 1;
     if (child >= timers_.size()) break;
-    if (child + 1 < timers_.size() && earlier(*timers_[child + 1], *timers_[child])) ++child;
-    if (!earlier(*timers_[child], *timer)) break;
+    if (child + 1 < timers_.size() && earlier(timers_[child + 1], timers_[child])) ++child;
+    if (!earlier(timers_[child], armed)) break;
     place(timers_[child], index);
     index = child;
   }
-  place(timer, index);
+  return index;
 }
 
 void Scheduler::arm(Timer& timer, Instant at, Fiber& fiber) {
   CHECK(timer.heap_index_ == Timer::kUnarmed);
-  timer.at_ = at;
-  timer.sequence_ = next_timer_sequence_++;
   timer.fiber_ = &fiber;
-  timers_.push_back(&timer);
-  timer.heap_index_ = timers_.size() - 1;
-  sift_up(timer.heap_index_);
+  const Armed armed{.at = at, .sequence = next_timer_sequence_++, .timer = &timer};
+  timers_.push_back(armed);
+  place(armed, sift_up(armed, timers_.size() - 1));
 }
 
 void Scheduler::disarm(Timer& timer) {
   if (timer.heap_index_ == Timer::kUnarmed) return;
-  const std::size_t index = timer.heap_index_;
-  timer.heap_index_ = Timer::kUnarmed;
-  Timer* const last = timers_.back();
+  const std::size_t index = std::exchange(timer.heap_index_, Timer::kUnarmed);
+  const Armed last = timers_.back();
   timers_.pop_back();
-  if (last == &timer) return;
-  place(last, index);
-  sift_up(index);
-  sift_down(last->heap_index_);
+  if (last.timer == &timer) return;
+  place(last, sift_down(last, sift_up(last, index)));
 }
 
 }  // namespace keelson

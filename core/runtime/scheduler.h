@@ -35,8 +35,6 @@ class Timer {
   friend class Scheduler;
   static constexpr std::size_t kUnarmed = SIZE_MAX;
 
-  Instant at_;
-  std::uint64_t sequence_ = 0;  // Equal instants fire in the order of arming.
   Fiber* fiber_ = nullptr;
   std::size_t heap_index_ = kUnarmed;
 };
@@ -90,13 +88,21 @@ class Scheduler {
   std::size_t fiber_count() const { return fiber_count_; }
 
  private:
+  // The heap holds what it compares. Each Timer is on another stack, and so in another cache line.
+  struct Armed {
+    Instant at;
+    std::uint64_t sequence;  // Equal instants fire in the order of arming.
+    Timer* timer;
+  };
+
   Fiber& take_next_ready();
   void remove_from_ready(Fiber& fiber);
   void forget(Fiber& fiber);
-  static bool earlier(const Timer& a, const Timer& b);
-  void sift_up(std::size_t index);
-  void sift_down(std::size_t index);
-  void place(Timer* timer, std::size_t index);
+  static bool earlier(const Armed& a, const Armed& b);
+  // Both move the free place at `index` to where `armed` belongs, and return it.
+  std::size_t sift_up(const Armed& armed, std::size_t index);
+  std::size_t sift_down(const Armed& armed, std::size_t index);
+  void place(const Armed& armed, std::size_t index);
 
   const Clock& clock_;
   StackPool& stacks_;
@@ -113,7 +119,7 @@ class Scheduler {
   std::size_t ready_count_ = 0;
 
   // Armed timers: a binary heap by (instant, sequence).
-  std::vector<Timer*> timers_;
+  std::vector<Armed> timers_;
   std::uint64_t next_timer_sequence_ = 0;
 };
 

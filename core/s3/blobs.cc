@@ -145,7 +145,7 @@ Outcome<StoredBody> store_with(BlobWriter& writer, const Context& context, const
   StoredBody body;
   Bytes chunk;
   while (true) {
-    TRY(const Bytes piece, source.next(call.deadline()));
+    TRY(const Bytes& piece, source.next(call.deadline()));
     if (piece.empty()) break;
     body.size += piece.size();
     for (BytesView rest = piece; !rest.empty();) {

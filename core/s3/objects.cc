@@ -274,7 +274,7 @@ Outcome<std::optional<std::size_t>> commit_object(const Context& context, const 
     TRY(plain != 0 ? plan_plain_put(context, call, record, whole)
                    : plan_put(context, call, version, attempt > 0, record, whole));
     if (note) whole.mutations.push_back(note(record.head));
-    TRY(kv::BatchOutcome outcome, context.store.execute(std::move(whole), call.deadline()));
+    TRY(kv::BatchOutcome&& outcome, context.store.execute(std::move(whole), call.deadline()));
     if (outcome.applied) return std::optional<std::size_t>();
     if (outcome.failed_condition == 0) {
       if (std::exchange(plain, 0) == 0) return Refusal{error::no_such_bucket};
@@ -311,7 +311,7 @@ Answer Objects::put(const Call& call, CheckedSource& source) {
   TRY(record.tags, tags_of_header(call.http.headers));
   TRY(record.lock, asked_lock_of_put(call.http.headers));
   TRY(record.acl, acl_of_upload(context_, call));
-  TRY(const WriteCondition condition, write_condition(context_, call));
+  TRY(const WriteCondition& condition, write_condition(context_, call));
   if (is_large(call)) TRY(context_.store.find_bucket(bucket, call.deadline()));
   TRY(StoredBody&& body, store_body(context_, call, {.bucket = bucket, .key = key}, source));
   record.head = {
@@ -319,7 +319,8 @@ Answer Objects::put(const Call& call, CheckedSource& source) {
   set_checksums(record, source.checksums());
   TRY(const bool is_lost, commit_body(context_, call, condition, record, std::move(body)));
   if (is_lost) return was_collected();
-  HttpResponse response{.headers = {{"ETag", record.head.quoted_etag()}}};
+  HttpResponse response;
+  response.headers.add("ETag", record.head.quoted_etag());
   add_checksums(record.checksums, response.headers);
   add_new_version(record.head, response.headers);
   if (context_.store.known_settings(bucket).record.has_rules) {
@@ -331,12 +332,12 @@ Answer Objects::put(const Call& call, CheckedSource& source) {
 Answer Objects::get(const Call& call) {
   TRY(FoundVersion&& found, find_version(context_, call));
   ObjectRecord& record = found.record;
-  const std::string etag = record.head.quoted_etag();
+  std::string etag = record.head.quoted_etag();
   HttpResponse response{
       .status = judge_read_conditions(call.http.headers, etag, record.head.modified_ms),
       .headers = record.headers};
   if (response.status == 412) return Refusal{error::precondition_failed};
-  response.headers.set("ETag", etag);
+  response.headers.set("ETag", std::move(etag));
   add_version(found, response.headers);
   add_lock(record.lock, response.headers);
   if (found.bucket_has_rules && !call.request.parameter("versionId")) {
@@ -348,7 +349,9 @@ Answer Objects::get(const Call& call) {
   TRY(const Selection selection, select(call, record));
   add_body_headers(call, record, selection, response);
   if (record.pieces.empty()) {
-    response.body = record.body.substr(selection.range.first, selection.range.count);
+    const auto& [first, count] = selection.range;
+    response.body =
+        count == record.body.size() ? std::move(record.body) : record.body.substr(first, count);
   } else {
     response.source = std::make_unique<BlobSource>(context_, call.request.bucket,
                                                    std::move(record.pieces), selection.range);

@@ -200,9 +200,12 @@ Result<T> decode_record(BytesView bytes, const char* what) {
 // The two parts of an object's record, each behind its size.
 template <typename T>
 void append_part(Bytes& out, const T& part) {
-  const Bytes message = protobuf::encode_record(part);
-  append_u32(out, static_cast<std::uint32_t>(message.size()));
-  out += message;
+  protobuf::FieldWriter counter;
+  protobuf::write_fields(counter, part);
+  CHECK(counter.size() <= INT_MAX);
+  append_u32(out, static_cast<std::uint32_t>(counter.size()));
+  protobuf::FieldWriter writer(out);
+  protobuf::write_fields(writer, part);
 }
 
 template <typename T>
@@ -315,10 +318,15 @@ Bytes ObjectRecord::encode() const {
 
 Result<ObjectRecord> ObjectRecord::decode(BytesView bytes) {
   ObjectRecord record;
+  TRY(decode(bytes, record));
+  return record;
+}
+
+Result<void> ObjectRecord::decode(BytesView bytes, ObjectRecord& record) {
   TRY(take_head(bytes, record.head));
   TRY(take_part(bytes, record));
   record.body = bytes;
-  return record;
+  return {};
 }
 
 Bytes BlobRecord::encode() const {

@@ -148,7 +148,11 @@ struct ObjectHead {
   // Of the head alone: what lies at the version's place.
   Bytes encode() const;
 
-  std::string quoted_etag() const { return '"' + etag + '"'; }
+  std::string quoted_etag() const {
+    std::string quoted(etag.size() + 2, '"');
+    etag.copy(&quoted[1], etag.size());
+    return quoted;
+  }
 };
 
 // Octets that lie in a blob.
@@ -186,6 +190,8 @@ struct ObjectRecord {
 
   Bytes encode() const;
   static Result<ObjectRecord> decode(BytesView bytes);
+  // Decodes in place, because a record is costly to move.
+  static Result<void> decode(BytesView bytes, ObjectRecord& record);
   // The head with what listings show besides.
   ObjectHead whole_head() const;
 };

@@ -53,6 +53,7 @@ bool is_utf8(std::string_view text) {
 // The bucket that the host names, or nothing.
 std::optional<std::string> bucket_of_host(std::string_view host,
                                           const std::vector<std::string>& domains) {
+  if (domains.empty()) return std::nullopt;
   const std::string name = to_lower(host.substr(0, host.rfind(':')));
   for (const std::string& domain : domains) {
     const std::string suffix = "." + to_lower(domain);
@@ -323,13 +324,13 @@ Outcome<Request> parse_s3_request(const HttpRequest& http, std::vector<QueryPara
   if (const auto arn = tagged_resource(http)) {
     return parse_tagging(http.method, *arn, std::move(parameters));
   }
-  TRY(Request request, parse_resource(http, domains));
+  TRY(Request&& request, parse_resource(http, domains));
   request.parameters = std::move(parameters);
   TRY(check_key(request.key));
   const Rule* const rule = find_rule(http.method, request);
   if (rule == nullptr) return not_allowed(request.parameters);
   request.operation = with_source(rule->operation, http.headers);
-  return request;
+  return std::move(request);
 }
 
 namespace {

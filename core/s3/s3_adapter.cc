@@ -58,15 +58,6 @@ Refusal refusal_of(const AuthFailure& failure, bool presigned) {
   return {error::internal_error};
 }
 
-Outcome<Bytes> read_whole(Body& body) {
-  Bytes all;
-  while (true) {
-    TRY(const Bytes piece, body.next(Deadline::never()));
-    if (piece.empty()) return all;
-    all += piece;
-  }
-}
-
 // Whether the operation reads the bucket's record, or writes on condition that it is there, before
 // it tells or changes anything.
 bool looks_at_bucket(Operation operation) {
@@ -161,7 +152,8 @@ HttpResponse S3Adapter::handle(const HttpRequest& request, Deadline deadline) {
 }
 
 // A request for a session, whose body the signature covers.
-Answer S3Adapter::begin_session(const HttpRequest& sent, const std::string& id, Deadline deadline) {
+[[gnu::noinline]] Answer S3Adapter::begin_session(const HttpRequest& sent, const std::string& id,
+                                                  Deadline deadline) {
   HttpRequest whole = sent;
   whole.body_source = nullptr;
   while (sent.body_source != nullptr) {
@@ -177,12 +169,25 @@ Answer S3Adapter::begin_session(const HttpRequest& sent, const std::string& id, 
                                          : Deadline::in(clock_, sent.step_time));
 }
 
-Answer S3Adapter::dispatch(const HttpRequest& sent, const std::string& id,
-                                          Deadline deadline) {
+// A request keeps its stack while it waits for the log, and with hundreds of requests the stacks do
+// not fit into the processor's cache. So what only some requests need is in functions of its own,
+// which are not inlined.
+Answer S3Adapter::dispatch(const HttpRequest& sent, const std::string& id, Deadline deadline) {
   if (access::is_for_sts(sent)) return begin_session(sent, id, deadline);
+  if (!sent.query.empty()) return dispatch_with_query(sent, id, deadline);
+  return route(sent, sent, {}, id, deadline);
+}
+
+[[gnu::noinline]] Answer S3Adapter::dispatch_with_query(const HttpRequest& sent,
+                                                        const std::string& id, Deadline deadline) {
   TRY(std::vector<QueryParameter> parameters, parameters_of(sent));
-  TRY(const std::optional<HttpRequest> unhoisted, with_headers_of_query(sent, parameters));
-  const HttpRequest& http = unhoisted ? *unhoisted : sent;
+  TRY(const std::optional<HttpRequest>& unhoisted, with_headers_of_query(sent, parameters));
+  return route(sent, unhoisted ? *unhoisted : sent, std::move(parameters), id, deadline);
+}
+
+Answer S3Adapter::route(const HttpRequest& sent, const HttpRequest& http,
+                        std::vector<QueryParameter> parameters, const std::string& id,
+                        Deadline deadline) {
   TRY(const Request& request, parse_s3_request(http, std::move(parameters), options_.domains));
   if (request.operation == Operation::preflight) {
     return cors_.preflight(Call{http, request, id, clock_, deadline});
@@ -200,47 +205,73 @@ Answer S3Adapter::dispatch(const HttpRequest& sent, const std::string& id,
   BytesSource at_hand(http.body);
   BodySource& source = http.body_source == nullptr ? at_hand : *http.body_source;
   if (!who.is_unlimited() || !may_be_undenied(request, source)) {
-    return perform(call, authentication, source);
+    return judge_and_perform(call, authentication, source);
   }
   RewindableBody body(source);
-  auto answer = perform(Call{http, request, id, clock_, deadline}, authentication, body);
+  auto answer = perform(Call{http, request, id, clock_, deadline}, authentication, body, nullptr);
   if (answer || !UndeniedStore::asks_for_judgement(answer.error())) return answer;
   body.rewind();
-  return perform(call, authentication, body);
+  return judge_and_perform(call, authentication, body);
 }
 
-Answer S3Adapter::perform(Call call, const Authentication& authentication, BodySource& source) {
-  const HttpRequest& http = call.http;
-  const Request& request = call.request;
-  BucketRules rules;
-  if (call.who != nullptr) {
-    TRY(rules, judge(context_, *call.who, call));
-    undenied_.remember(request.bucket, rules.has_denials());
-  }
-  const bool has_length = http.headers.find("Content-Length") != nullptr ||
-                          http.headers.find("Transfer-Encoding") != nullptr;
-  if (has_object_body(request.operation) && !has_length) {
-    return Refusal{error::missing_content_length};
-  }
-  const bool is_large = has_object_body(request.operation);
-  Body body(http.headers, source, authentication,
-            {.bytes_max = is_large ? options_.object_bytes_max : kSmallBodyBytesMax,
-             .checksums_are_its_own = has_checksum_of_body(request.operation),
-             .workers = options_.workers,
-             .worker_bytes_least = options_.worker_bytes_least});
-  TRY(body.check_head());
+[[gnu::noinline]] Answer S3Adapter::judge_and_perform(const Call& call,
+                                                      const Authentication& authentication,
+                                                      BodySource& source) {
+  TRY(const BucketRules& rules, judge(context_, *call.who, call));
+  undenied_.remember(call.request.bucket, rules.has_denials());
+  return perform(call, authentication, source, &rules);
+}
+
+Answer S3Adapter::perform(Call call, const Authentication& authentication, BodySource& source,
+                          const BucketRules* rules) {
+  const Operation operation = call.request.operation;
+  const bool is_upload = has_object_body(operation);
   Bytes small;
-  if (!is_large) {
-    TRY(small, read_whole(body));
+  if (!is_upload) {
+    TRY(small, read_small_body(call, authentication, source));
   }
   call.body = small;
-  Operations& operations = call.who == nullptr ? undenied_operations_ : operations_;
+  Operations& operations = rules == nullptr ? undenied_operations_ : operations_;
   const bool is_read_by_others =
-      call.who != nullptr && !call.who->is_unlimited() && !is_write(request.operation);
-  auto answer =
-      is_read_by_others ? read_by_rules(call, body, rules) : operations.carry_out(call, body);
-  if (answer) confirm_encryption(options_, request.operation, answer->headers);
+      rules != nullptr && !call.who->is_unlimited() && !is_write(operation);
+  auto answer = is_upload ? operations.upload(call, authentication, source, body_rules(operation))
+                : is_read_by_others ? read_by_rules(call, *rules)
+                                    : operations.carry_out(call);
+  if (answer) confirm_encryption(options_, operation, answer->headers);
   return answer;
+}
+
+BodyRules S3Adapter::body_rules(Operation operation) const {
+  return {.bytes_max = has_object_body(operation) ? options_.object_bytes_max : kSmallBodyBytesMax,
+          .checksums_are_its_own = has_checksum_of_body(operation),
+          .workers = options_.workers,
+          .worker_bytes_least = options_.worker_bytes_least};
+}
+
+[[gnu::noinline]] Outcome<Bytes> S3Adapter::read_small_body(const Call& call,
+                                                            const Authentication& authentication,
+                                                            BodySource& source) const {
+  Body body(call.http.headers, source, authentication, body_rules(call.request.operation));
+  TRY(body.check_head());
+  Bytes all;
+  while (true) {
+    TRY(const Bytes& piece, body.next(Deadline::never()));
+    if (piece.empty()) return all;
+    all += piece;
+  }
+}
+
+[[gnu::noinline]] Answer S3Adapter::Operations::upload(const Call& call,
+                                                       const Authentication& authentication,
+                                                       BodySource& source, const BodyRules& rules) {
+  const HttpHeaders& headers = call.http.headers;
+  if (headers.find("Content-Length") == nullptr && headers.find("Transfer-Encoding") == nullptr) {
+    return Refusal{error::missing_content_length};
+  }
+  Body body(headers, source, authentication, rules);
+  TRY(body.check_head());
+  return call.request.operation == Operation::put_object ? objects_.put(call, body)
+                                                         : multipart_.upload_part(call, body);
 }
 
 bool S3Adapter::may_be_undenied(const Request& request, const BodySource& body) const {
@@ -250,18 +281,19 @@ bool S3Adapter::may_be_undenied(const Request& request, const BodySource& body) 
 }
 
 // What is read may be of a time when the rules were others, unless they stayed the same.
-Answer S3Adapter::read_by_rules(const Call& call, CheckedSource& body, BucketRules before) {
+[[gnu::noinline]] Answer S3Adapter::read_by_rules(const Call& call, const BucketRules& judged) {
+  std::optional<BucketRules> newer;
   for (int attempt = 0; attempt < kReadAttemptsMax; ++attempt) {
-    auto answer = operations_.carry_out(call, body);
+    auto answer = operations_.carry_out(call);
     TRY(BucketRules after, judge(context_, *call.who, call));
-    if (after.are_as(before, *call.who))
+    if (after.are_as(newer ? *newer : judged, *call.who))
       return after.hide_absence(*call.who, call, std::move(answer));
-    before = std::move(after);
+    newer = std::move(after);
   }
   return Refusal{error::slow_down};
 }
 
-Answer S3Adapter::Operations::carry_out(const Call& call, CheckedSource& body) {
+Answer S3Adapter::Operations::carry_out(const Call& call) {
   switch (call.request.operation) {
     case Operation::list_buckets: return buckets_.list(call);
     case Operation::create_bucket: return buckets_.create(call);
@@ -314,8 +346,9 @@ Answer S3Adapter::Operations::carry_out(const Call& call, CheckedSource& body) {
     case Operation::put_object_tagging: return tags_.put_of_object(call);
     case Operation::delete_object_tagging: return tags_.remove_of_object(call);
     case Operation::delete_objects: return delete_objects(context_, call);
-    case Operation::post_object: break;  // Has a body and a signature of its own: dispatch().
-    case Operation::put_object: return objects_.put(call, body);
+    case Operation::post_object: break;  // Has a body and a signature of its own: route().
+    case Operation::put_object:
+    case Operation::upload_part: break;  // See upload().
     case Operation::get_object:
     case Operation::head_object: return objects_.get(call);
     case Operation::delete_object: return objects_.remove(call);
@@ -326,7 +359,6 @@ Answer S3Adapter::Operations::carry_out(const Call& call, CheckedSource& body) {
       return answer_early(context_, call,
                           [this](const Call& its_call) { return copies_.copy_part(its_call); });
     case Operation::create_multipart_upload: return multipart_.create(call);
-    case Operation::upload_part: return multipart_.upload_part(call, body);
     case Operation::complete_multipart_upload: return multipart_.complete(call);
     case Operation::abort_multipart_upload: return multipart_.abort(call);
   }

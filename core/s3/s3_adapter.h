@@ -20,6 +20,7 @@
 #include "core/kv/store.h"
 #include "core/runtime/random.h"
 #include "core/s3/acls.h"
+#include "core/s3/body.h"
 #include "core/s3/buckets.h"
 #include "core/s3/call.h"
 #include "core/s3/copies.h"
@@ -59,22 +60,36 @@ class S3Adapter : public HttpHandler {
  private:
   Answer begin_session(const HttpRequest& sent, const std::string& id, Deadline deadline);
   Answer dispatch(const HttpRequest& sent, const std::string& id, Deadline deadline);
+  Answer dispatch_with_query(const HttpRequest& sent, const std::string& id, Deadline deadline);
+  // `http` is `sent` with the headers that a presigned URL has in its query.
+  Answer route(const HttpRequest& sent, const HttpRequest& http,
+               std::vector<QueryParameter> parameters, const std::string& id, Deadline deadline);
   // Who asks. Without credentials that is root.
   Outcome<access::SignedRequest> authenticate(const HttpRequest& http, const Request& request,
                                               Deadline deadline);
   // Whether root's request may go to the undenied store, without a judgement.
   bool may_be_undenied(const Request& request, const BodySource& body) const;
-  // Judges the call, reads its body and carries it out. A call without `who` is root's and goes to
-  // the undenied store.
-  Answer perform(Call call, const Authentication& authentication, BodySource& source);
+  // Reads the bucket's rules, and performs the call if they allow it.
+  Answer judge_and_perform(const Call& call, const Authentication& authentication,
+                           BodySource& source);
+  // Reads the body and carries out the call. A call without `rules` is root's and goes to the
+  // undenied store.
+  Answer perform(Call call, const Authentication& authentication, BodySource& source,
+                 const BucketRules* rules);
+  Outcome<Bytes> read_small_body(const Call& call, const Authentication& authentication,
+                                 BodySource& source) const;
+  BodyRules body_rules(Operation operation) const;
   // Reads for those whom the rules of the bucket let in: they must be the same all the while.
-  Answer read_by_rules(const Call& call, CheckedSource& body, BucketRules before);
+  Answer read_by_rules(const Call& call, const BucketRules& judged);
   HttpResponse answer(const HttpRequest& http, const std::string& id, const Refusal& refusal) const;
 
   // All operations, over one store.
   struct Operations {
     Operations(const Context& context, Cors& cors);
-    Answer carry_out(const Call& call, CheckedSource& body);
+    // REQUIRES: has_object_body() is false for the first, and true for the second.
+    Answer carry_out(const Call& call);
+    Answer upload(const Call& call, const Authentication& authentication, BodySource& source,
+                  const BodyRules& rules);
 
     const Context& context_;
     Buckets buckets_;

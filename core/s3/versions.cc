@@ -98,13 +98,15 @@ Outcome<bool> find_once(const Context& context, Deadline deadline, const std::st
   keys.push_back(bucket_record_key(bucket));
   keys.push_back(row(1));
   if (id) keys.push_back(row(2));
-  TRY(auto found, context.store.get(std::move(keys), deadline));
+  TRY(const auto& found, context.store.get(std::move(keys), deadline));
   if (!found[0]) return Refusal{error::no_such_bucket};
   version.bucket_has_versions = BucketRecord::has_versions_in(found[0]->value);
   version.bucket_has_rules = BucketRecord::has_rules_in(found[0]->value);
   for (std::size_t i = 1; i < found.size(); ++i) {
     if (!found[i]) continue;
-    TRY(version.record, decode_record<ObjectRecord>(found[i]->value));
+    if (auto decoded = ObjectRecord::decode(found[i]->value, version.record); !decoded) {
+      return Refusal{error::internal_error, decoded.error().message};
+    }
     const ObjectHead& head = version.record.head;
     if (id && head.write != id->write) continue;
     if (head.is_marker) return is_a_marker(head);
@@ -121,22 +123,30 @@ Outcome<bool> find_once(const Context& context, Deadline deadline, const std::st
   return false;
 }
 
+Outcome<void> find_into(const Context& context, Deadline deadline, const std::string& bucket,
+                        const std::string& key, const std::optional<VersionId>& id,
+                        FoundVersion& version) {
+  if (!is_valid_bucket_name(bucket)) return Refusal{error::invalid_bucket_name};
+  for (int attempt = 0; attempt < kKeyAttemptsMax; ++attempt) {
+    TRY(const bool is_found, find_once(context, deadline, bucket, key, id, version));
+    if (is_found) return {};
+  }
+  return Refusal{error::slow_down};
+}
+
 }  // namespace
 
 Outcome<FoundVersion> find_version(const Context& context, Deadline deadline,
                                    const std::string& bucket, const std::string& key,
                                    const std::optional<VersionId>& id) {
-  if (!is_valid_bucket_name(bucket)) return Refusal{error::invalid_bucket_name};
-  FoundVersion version;
-  for (int attempt = 0; attempt < kKeyAttemptsMax; ++attempt) {
-    TRY(const bool is_found, find_once(context, deadline, bucket, key, id, version));
-    if (is_found) return version;
-  }
-  return Refusal{error::slow_down};
+  Outcome<FoundVersion> version(std::in_place);
+  auto found = find_into(context, deadline, bucket, key, id, *version);
+  if (!found) version = std::move(found).error();
+  return version;
 }
 
 Outcome<FoundVersion> find_version(const Context& context, const Call& call) {
-  TRY(const auto id, asked_version(call.request));
+  TRY(const auto& id, asked_version(call.request));
   return find_version(context, call.deadline(), call.request.bucket, call.request.key, id);
 }
 

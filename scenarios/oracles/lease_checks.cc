@@ -8,6 +8,10 @@
 namespace keelson::scenarios {
 
 void LeaseChecks::start() {
+  clocks_.assign(cluster_.size(), Instant());
+  for (std::size_t i = 0; i < clocks_.size(); ++i) {
+    if (cluster_.node(i + 1) != nullptr) clocks_[i] = cluster_.machines()[i]->clock().reading();
+  }
   for (std::size_t number = 0; number < groups_; ++number) look(GroupId(number));
   world_.at(world_.now() + std::chrono::milliseconds(1), [this] { start(); });
 }
@@ -17,8 +21,7 @@ void LeaseChecks::look(GroupId group) {
   for (std::size_t number = 1; number <= cluster_.size(); ++number) {
     Node* const node = cluster_.node(number);
     if (node == nullptr || !node->raft().has_group(group)) continue;
-    const Instant local = cluster_.machines()[number - 1]->clock().reading();
-    if (!node->raft().core(group).lease_read_index(local)) continue;
+    if (!node->raft().core(group).lease_read_index(clocks_[number - 1])) continue;
     ++seen_;
     if (!holder) {
       holder = number;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "scenarios/nodes/cluster.h"
 #include "scenarios/stage/report.h"
@@ -33,6 +34,7 @@ class LeaseChecks {
   const Cluster& cluster_;
   std::size_t groups_;
   Report& report_;
+  std::vector<Instant> clocks_;  // Is read once for all groups, by node.
   std::uint64_t seen_ = 0;
 };
 

@@ -155,6 +155,23 @@ TEST(Serialize, AnAnswerIsFramed) {
             "Connection: close\r\n\r\ngone");
 }
 
+TEST(Serialize, EveryControlCharacterIsReplacedAtEveryPlace) {
+  for (const char filler : {'x', ' ', '~', '\xff'}) {
+    for (const std::size_t size : {1, 7, 8, 9, 16, 21}) {
+      for (std::size_t at = 0; at < size; ++at) {
+        for (int byte = 0; byte < 256; ++byte) {
+          std::string value(size, filler);
+          value[at] = static_cast<char>(byte);
+          std::string out;
+          serialize({.status = 204, .headers = {{"A", value}}}, {}, out);
+          if ((byte < 0x20 && byte != '\t') || byte == 0x7f) value[at] = ' ';
+          ASSERT_EQ(out, "HTTP/1.1 204 No Content\r\nA: " + value + "\r\n\r\n");
+        }
+      }
+    }
+  }
+}
+
 TEST(Serialize, HeadKeepsTheLengthAndSomeStatusesHaveNone) {
   std::string out;
   serialize({.status = 200, .headers = {}, .body = "body"}, {.head_request = true}, out);
