@@ -131,6 +131,10 @@ Watchdog::Watchdog(const RunTimes& times) {
   struct sigaction action = {};
   action.sa_sigaction = on_look;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTART;
+  // The two timers may fire together. If one interrupted the other, the report would name on_look.
+  sigemptyset(&action.sa_mask);
+  sigaddset(&action.sa_mask, SIGPROF);
+  sigaddset(&action.sa_mask, SIGALRM);
   CHECK(sigaction(SIGPROF, &action, nullptr) == 0);
   CHECK(sigaction(SIGALRM, &action, nullptr) == 0);
   set_timers(state.tick_ms);
