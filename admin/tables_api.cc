@@ -44,8 +44,7 @@ api::HttpResponse explain_dynamodb(const api::HttpResponse& refused) {
 // {"name":"id","type":"S"}
 OrRefusal<json::object> parse_key(const JsonBody& body, const char* field) {
   const json::value* const value = body.find(field);
-  const json::object key =
-      value != nullptr && value->is_object() ? value->get_object() : json::object();
+  json::object key = value != nullptr && value->is_object() ? value->get_object() : json::object();
   const std::string type = text_in(key, "type");
   if (text_in(key, "name").empty() || (type != "S" && type != "N" && type != "B") ||
       key.size() != 2) {

@@ -116,7 +116,7 @@ Result<void> Users::set_enabled(const std::string& name, bool is_enabled, Deadli
 }
 
 Result<AccessKey> Users::add_key(const std::string& name, Deadline deadline) {
-  const AccessKey key = make_access_key("AKIA", clock_, random_);
+  AccessKey key = make_access_key("AKIA", clock_, random_);
   const Change add = [&](UserRecord& user) -> Result<void> {
     if (user.keys.size() >= kKeysOfUserMax) {
       return Error{ErrorCode::conflict, "a user has at most 2 access keys: remove one first"};

@@ -22,8 +22,7 @@ void append_utf8(std::string& out, std::uint32_t point) {
 }
 
 Result<std::string> from_utf16(std::string_view bytes, bool is_little_endian) {
-  const Error malformed{ErrorCode::invalid_argument,
-                        "begins as UTF-16 and is none: save it as UTF-8"};
+  Error malformed{ErrorCode::invalid_argument, "begins as UTF-16 and is none: save it as UTF-8"};
   if (bytes.size() % 2 != 0) return malformed;
   const auto unit_at = [&](std::size_t i) -> std::uint32_t {
     const auto first = static_cast<unsigned char>(bytes[i]);

@@ -102,7 +102,7 @@ Bytes Mirrors::mirror_of(GroupId group, const Condition& fact) const {
 // --- using mirrors ---
 
 Result<std::optional<BatchOutcome>> Mirrors::try_execute(const Batch& batch, Deadline deadline) {
-  const std::optional<BatchOutcome> nothing;
+  std::optional<BatchOutcome> nothing;
   if (batch.mutations.empty()) return nothing;
   const GroupId group = coordinator_.group_of(batch.mutations.front().key);
   Batch local = batch;
@@ -130,7 +130,7 @@ Result<std::optional<BatchOutcome>> Mirrors::try_execute(const Batch& batch, Dea
 
 Result<std::optional<Mirrors::Values>> Mirrors::try_get(const std::vector<Bytes>& keys,
                                                         Deadline deadline) {
-  const std::optional<Values> nothing;
+  std::optional<Values> nothing;
   const auto plain = std::find_if(keys.begin(), keys.end(),
                                   [this](const Bytes& key) { return list_of(key).empty(); });
   if (plain == keys.end()) return nothing;

@@ -89,7 +89,7 @@ Result<void> ShardCopy::send(std::vector<KeyRange> ranges) {
   rows_sent_ += copy.rows.size();
   const Command command(std::move(copy));
   const Timestamp at_least = source_time();
-  const Error too_old{ErrorCode::unsupported, "the target takes fenced rows only"};
+  Error too_old{ErrorCode::unsupported, "the target takes fenced rows only"};
   while (true) {
     const auto result =
         client_.command(move_.target, command, at_least, Deadline::in(env_.clock, kCopyStepTime));

@@ -177,7 +177,7 @@ void Decimal::append_to(Bytes& out) const {
 }
 
 Result<Decimal> Decimal::take_from(BytesView& bytes) {
-  const Error corrupt{ErrorCode::corrupt, "a number that cannot be read"};
+  Error corrupt{ErrorCode::corrupt, "a number that cannot be read"};
   if (bytes.empty() || bytes[0] < 1 || bytes[0] > 3) return corrupt;
   const char sign = bytes[0];
   bytes.remove_prefix(1);

@@ -86,7 +86,7 @@ Outcome<std::string> ExpressionReader::take_name() {
   if (token.kind != Token::Kind::name_placeholder && token.kind != Token::Kind::word) {
     return unexpected();
   }
-  const std::string text(take());
+  std::string text(take());
   if (token.kind == Token::Kind::word) {
     if (is_reserved_word(text)) {
       note(Fault::reserved_word, "Attribute name is a reserved keyword; reserved keyword: " + text);

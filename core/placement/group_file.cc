@@ -15,7 +15,7 @@ constexpr BytesView kGroupsFirstLine = "keelson groups 1\n";
 constexpr std::size_t kGroupsChecksumBytes = 8;
 
 Result<std::vector<NewGroup>> decode_file(BytesView bytes) {
-  const Error damaged{ErrorCode::corrupt, "GROUPS of the data directory is damaged"};
+  Error damaged{ErrorCode::corrupt, "GROUPS of the data directory is damaged"};
   if (bytes.size() < kGroupsChecksumBytes) return damaged;
   const BytesView content = bytes.substr(0, bytes.size() - kGroupsChecksumBytes);
   if (read_u64(bytes.substr(content.size())) != hash64(content)) return damaged;

@@ -115,7 +115,7 @@ void Placement::call_roll(bool is_on) {
 }
 
 Result<Survey> Placement::own_survey(bool is_fresh) {
-  const Error deposed{ErrorCode::not_leader, "this node does not lead the default group"};
+  Error deposed{ErrorCode::not_leader, "this node does not lead the default group"};
   if (!coordinator_.is_leader()) return deposed;
   const raft::Raft& core = raft_.core(kDefaultGroup);
   const GroupReport& known = surveyor_.survey().groups.front();

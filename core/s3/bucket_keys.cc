@@ -244,7 +244,7 @@ kv::KeyRange all_places(std::string_view bucket, std::string_view prefix) {
 
 Result<PlaceName> place_of_key(std::string_view bucket, BytesView key) {
   key.remove_prefix(std::min(key.size(), place_key_prefix(bucket).size()));
-  const Error error{ErrorCode::corrupt, "the key of a version's place"};
+  Error error{ErrorCode::corrupt, "the key of a version's place"};
   if (key.size() < kPlaceOctets + 1 || key[key.size() - kPlaceOctets - 1] != '\0') return error;
   const auto place = read_place(key.substr(key.size() - kPlaceOctets));
   if (!place) return error;

@@ -45,7 +45,7 @@ std::optional<std::int64_t> parse_expiration(std::string_view text) {
 class Policy {
  public:
   static Outcome<Policy> parse(const std::string& base64, std::int64_t now_ms) {
-    const Refusal malformed{error::invalid_policy};
+    Refusal malformed{error::invalid_policy};
     const auto text = base64_decode(base64);
     const auto document = text ? parse_json(*text) : Result<json::value>(Error{});
     if (!document || !document->is_object()) return malformed;

@@ -146,8 +146,7 @@ bool bypasses_governance(const HttpHeaders& headers) {
 Outcome<void> check_removal(const Context& context, Deadline deadline,
                             const std::optional<ObjectLock>& lock, bool bypasses) {
   if (!lock) return {};
-  const Refusal refusal{error::access_denied,
-                        "Access Denied because object protected by object lock."};
+  Refusal refusal{error::access_denied, "Access Denied because object protected by object lock."};
   if (lock->hold == "ON") return refusal;
   if (lock->mode.empty() || (lock->mode == kGovernance && bypasses)) return {};
   TRY(const std::int64_t now_ms, log_time(context, deadline));

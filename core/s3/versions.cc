@@ -46,7 +46,7 @@ std::string VersionId::text() const {
 Outcome<std::optional<VersionId>> asked_version(const Request& request) {
   const std::string* const text = request.parameter("versionId");
   if (text == nullptr) return std::optional<VersionId>();
-  const auto id = VersionId::parse(*text);
+  auto id = VersionId::parse(*text);
   if (!id) return Refusal{error::invalid_argument, "Invalid version id specified"};
   return id;
 }

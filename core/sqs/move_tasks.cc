@@ -315,7 +315,7 @@ Answer list_message_move_tasks(const Context& context, const Call& call) {
 
 Answer cancel_message_move_task(const Context& context, const Call& call) {
   TRY(const std::string handle, call.request.required_text("TaskHandle"));
-  const Refusal none{ErrorType::resource_not_found, "Task does not exist."};
+  Refusal none{ErrorType::resource_not_found, "Task does not exist."};
   const auto id = base64_decode(handle);
   if (!id || id->size() != 16) return none;
   const Bytes key = move_task_key(*id);

@@ -239,7 +239,7 @@ Outcome<void> set_attributes(Queue& queue, const std::map<std::string, std::stri
 }
 
 Outcome<std::string> queue_of_arn(std::string_view arn) {
-  const Refusal none = invalid_parameter("\"" + std::string(arn) + "\" is no ARN of a queue.");
+  Refusal none = invalid_parameter("\"" + std::string(arn) + "\" is no ARN of a queue.");
   if (!arn.starts_with(kArnBeginning)) return none;
   arn.remove_prefix(kArnBeginning.size());
   const std::size_t account = arn.find(':');

@@ -258,7 +258,7 @@ class Receipting {
       carried_out.push_back(i);
     }
     if (carried_out.empty()) return kv::BatchOutcome{.applied = true};
-    TRY(const auto outcome, context_.store.execute(std::move(batch), call_.deadline));
+    TRY(auto outcome, context_.store.execute(std::move(batch), call_.deadline));
     for (const std::size_t i : carried_out) done_[i] = outcome.applied;
     if (outcome.applied && deed_ == Deed::remove) {
       context_.metrics.note_deleted(queue.name, carried_out.size());

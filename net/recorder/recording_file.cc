@@ -167,7 +167,7 @@ Result<std::unique_ptr<RecordingFile>> RecordingFile::create(const Shelf& shelf)
 }
 
 Result<std::unique_ptr<RecordingFile>> RecordingFile::open(const std::string& path) {
-  const Error unknown{ErrorCode::invalid_argument, path + " is no recording of this version"};
+  Error unknown{ErrorCode::invalid_argument, path + " is no recording of this version"};
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) return Error{ErrorCode::invalid_argument, failed(errno, path).message};
   std::unique_ptr<RecordingFile> opened(new RecordingFile(path, file));
