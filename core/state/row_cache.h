@@ -1,5 +1,5 @@
-// RowCache remembers what the database said about recently read keys. A look into the database
-// costs as much as all the rest of a small read. Only the state store uses this file.
+// RowCache remembers what the database said about recently read keys. Without it, each GET would
+// look up the same bucket record in SQLite. Only the state store uses this file.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
