@@ -211,8 +211,13 @@ def latency(figures: Row, of: str = "latency_us") -> list[str]:
     return [f"{figures[of][part] / 1000:.2f}" if of in figures else "-" for part in ("p50", "p99")]
 
 
+def ratio_of_rates(ours: Row, theirs: Row) -> str:
+    return f"{ours['operations_per_second'] / theirs['operations_per_second']:.2f}"
+
+
 def compare(options: argparse.Namespace, titles: list[str], results: Results,
-            latencies: tuple[tuple[str, str], ...] = (("", "latency_us"),)) -> tuple[list[Row], bool]:
+            latencies: tuple[tuple[str, str], ...] = (("", "latency_us"),),
+            ratio: Callable[[Row, Row], str] = ratio_of_rates) -> tuple[list[Row], bool]:
     """Prints a row for each load: the figures of each system, and how many times the rate of each peer Keelson's is.
 
     Returns what `run` wants.
@@ -222,15 +227,16 @@ def compare(options: argparse.Namespace, titles: list[str], results: Results,
     print(heading(*titles, *(title for name in options.systems for title in (f"{name} ops/s", *parts)),
                   *(f"Keelson / {name}" for name in peers)))
     for load, found in results.items():
-        cells, rates = list(load), {}
+        cells, measured = list(load), {}
         for name in options.systems:
             figures = found[name]
             if isinstance(figures, str):
                 cells += [figures] + ["-"] * len(parts)
                 continue
-            rates[name] = figures["operations_per_second"]
-            cells += [f"{rates[name]:,.0f}", *(cell for _, of in latencies for cell in latency(figures, of))]
-        cells += [f"{rates['keelson'] / rates[name]:.2f}" if "keelson" in rates and name in rates else "-"
+            measured[name] = figures
+            cells.append(f"{figures['operations_per_second']:,.0f}")
+            cells += [cell for _, of in latencies for cell in latency(figures, of)]
+        cells += [ratio(measured["keelson"], measured[name]) if "keelson" in measured and name in measured else "-"
                   for name in peers]
         print(row(*cells))
     return ([{**dict(zip(titles, load)), **found} for load, found in results.items()],
