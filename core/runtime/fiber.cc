@@ -3,6 +3,8 @@
 
 #include <sys/mman.h>
 
+#include <algorithm>
+
 #include "core/base/check.h"
 
 #if defined(__SANITIZE_ADDRESS__)
@@ -140,6 +142,17 @@ void Fiber::switch_to(bool to_unwind) {
   current_fiber = previous;
 }
 
+void Fiber::prefetch_stack() const {
+  constexpr std::size_t kCacheLine = 64;
+  constexpr std::size_t kSavedRegisters = 256;  // A switch pushes them below the last frame.
+  constexpr std::size_t kLimit = 16 * 1024;
+  const char* const top = static_cast<const char*>(stack_.sp);
+  const std::size_t depth = std::min({deepest_suspend_ + kSavedRegisters, kLimit, stack_.size});
+  for (const char* line = top - depth; line < top; line += kCacheLine) {
+    __builtin_prefetch(line, /*for writing*/ 0, /*second-level cache*/ 2);
+  }
+}
+
 void Fiber::resume() {
   CHECK(state_ == State::fresh || state_ == State::suspended);
   state_ = State::running;
@@ -161,6 +174,9 @@ void Fiber::suspend() {
   CHECK(self != nullptr);
   CHECK(self->state_ == State::running);  // A killed fiber's destructors must not suspend.
   self->state_ = State::suspended;
+  const auto depth = reinterpret_cast<std::uintptr_t>(self->stack_.sp) -
+                     reinterpret_cast<std::uintptr_t>(__builtin_frame_address(0));
+  self->deepest_suspend_ = std::max(self->deepest_suspend_, static_cast<std::uint32_t>(depth));
   void* fake_stack = nullptr;
   leave_stack(&fake_stack, self->resumer_stack_bottom_, self->resumer_stack_size_);
   self->resumer_ = std::move(self->resumer_).resume();

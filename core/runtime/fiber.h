@@ -7,6 +7,7 @@
 #pragma once
 
 #include <boost/context/fiber.hpp>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -78,6 +79,9 @@ class Fiber {
   boost::context::fiber run(boost::context::fiber&& resumer);
   void switch_to(bool to_unwind);
 
+  // Asks the processor to cache the part of the stack that the fiber is likely to use next.
+  void prefetch_stack() const;
+
   StackPool& stacks_;
   const std::string name_;
   Task body_;
@@ -85,6 +89,7 @@ class Fiber {
   boost::context::fiber context_;  // Valid while suspended or fresh.
   boost::context::fiber resumer_;  // Valid while running.
   State state_ = State::fresh;
+  std::uint32_t deepest_suspend_ = 0;  // The most bytes of stack in use at any suspend().
 
   // What AddressSanitizer wants to know about the resumer's stack.
   const void* resumer_stack_bottom_ = nullptr;

@@ -17,10 +17,27 @@ Scheduler::~Scheduler() {
 }
 
 void Scheduler::run_ready() {
+  // Under load the stacks of waiting fibers do not stay in the processor's cache. A long queue is
+  // the sign of that. A policy may pick any fiber, so the next one is not known then.
+  constexpr std::size_t kManyFibers = 16;
+  bool are_many = false;
   while (ready_count_ > 0 && !halted_) {
+    are_many = are_many || ready_count_ > kManyFibers;
     Fiber& fiber = take_next_ready();
+    if (are_many && policy_ == nullptr) prefetch_next_ready();
     fiber.resume();
     if (fiber.ended()) forget(fiber);
+  }
+}
+
+// The Fiber object says where its stack is, so the object is fetched one turn earlier.
+void Scheduler::prefetch_next_ready() const {
+  if (ready_count_ > 0) ready_ring_[ready_head_]->prefetch_stack();
+  if (ready_count_ > 1) {
+    const Fiber& after_next = *ready_ring_[(ready_head_ + 1) & (ready_ring_.size() - 1)];
+    __builtin_prefetch(&after_next.stack_);
+    __builtin_prefetch(&after_next.deepest_suspend_);
+    __builtin_prefetch(&after_next.in_ready_queue_);
   }
 }
 

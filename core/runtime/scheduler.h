@@ -96,6 +96,7 @@ class Scheduler {
   };
 
   Fiber& take_next_ready();
+  void prefetch_next_ready() const;
   void remove_from_ready(Fiber& fiber);
   void forget(Fiber& fiber);
   static bool earlier(const Armed& a, const Armed& b);
