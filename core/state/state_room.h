@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 
 #include "core/runtime/disk.h"
+#include "core/state/state_writer.h"
 #include "core/storage/sqlite_files.h"
 
 namespace keelson::kv {
@@ -22,9 +24,40 @@ inline std::uint64_t rows_with_room(Disk& disk, std::uint64_t rows) {
   return free ? std::clamp<std::uint64_t>(*free / (8 * kWalFrameBytes), 1, rows) : rows;
 }
 
-inline bool is_short_of_space(Disk& disk) {
+// `promised` bytes of the free space are needed for something else.
+inline bool is_short_of_space(Disk& disk, std::uint64_t promised = 0) {
   constexpr std::uint64_t kManyRows = 512;
-  return rows_with_room(disk, kManyRows) < kManyRows;
+  const auto free = disk.free_bytes();
+  return free && *free < promised + kManyRows * 8 * kWalFrameBytes;
 }
+
+// GrowingWriter holds the writer's lock for transactions that may add pages to the database.
+//
+// An open snapshot keeps the -wal file from being copied, so that file may grow until the disk is
+// full. No checkpoint would fit after that, and only a checkpoint frees the -wal file. So when
+// space is short, a transaction commits only once the database file has room for its pages.
+class GrowingWriter {
+ public:
+  // Suspends. `checkpoints` is the lock of checkpoints, or null if the caller holds it.
+  GrowingWriter(Disk& disk, StateWriter& writer, FiberLock* checkpoints)
+      : writer_(writer), takes_room_first_(is_short_of_space(disk, writer.wal_bytes())) {
+    if (takes_room_first_ && checkpoints != nullptr) no_checkpoint_.emplace(*checkpoints);
+    writing_.emplace(writer.lock);
+  }
+
+  // See StateWriter::in_transaction.
+  Result<void> in_transaction(const StateWriter::Work& work) const {
+    return writer_.in_transaction([&]() -> Result<void> {
+      TRY(work());
+      return takes_room_first_ ? writer_.make_room_for_checkpoint() : Result<void>();
+    });
+  }
+
+ private:
+  StateWriter& writer_;
+  const bool takes_room_first_;
+  std::optional<FiberLock::Hold> no_checkpoint_;
+  std::optional<FiberLock::Hold> writing_;
+};
 
 }  // namespace keelson::kv

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/raft/messages.h"
-#include "core/state/state_room.h"
 
 namespace keelson::kv {
 
@@ -65,22 +64,19 @@ std::uint64_t StateSaver::unsaved_limit() const {
 }
 
 Result<void> StateSaver::save() {
-  std::optional<FiberLock::Hold> no_checkpoint;
-  if (is_short_of_space(env_.disk)) no_checkpoint.emplace(checkpoints_);
-  const FiberLock::Hold writing(writer_.lock);
-  if (!applied_.saving.is_empty()) TRY(write_saving(no_checkpoint.has_value()));
+  const GrowingWriter writing(env_.disk, writer_, &checkpoints_);
+  if (!applied_.saving.is_empty()) TRY(write_saving(writing));
   {
     const FiberLock::Hold applying(applied_.lock);
     begin_saving();
   }
-  return write_saving(no_checkpoint.has_value());
+  return write_saving(writing);
 }
 
-Result<void> StateSaver::save_everything() {
-  CHECK(writer_.lock.is_held());
-  if (!applied_.saving.is_empty()) TRY(write_saving());
+Result<void> StateSaver::save_everything(const GrowingWriter& writing) {
+  if (!applied_.saving.is_empty()) TRY(write_saving(writing));
   begin_saving();
-  return write_saving();
+  return write_saving(writing);
 }
 
 void StateSaver::begin_saving() {
@@ -100,10 +96,10 @@ void StateSaver::begin_saving() {
   applied_.removals_passed = 0;
 }
 
-Result<void> StateSaver::write_saving(bool has_no_checkpoint) {
+Result<void> StateSaver::write_saving(const GrowingWriter& writing) {
   if (applied_.saving.is_empty() && !writer_.has_garbage()) return {};
   std::uint64_t rows_written = 0;
-  auto done = writer_.in_transaction([&]() -> Result<void> {
+  auto done = writing.in_transaction([&]() -> Result<void> {
     for (const auto& [store, rows] : applied_.saving.stores()) {
       // Removals come first: new rows take the pages that these free, and the file need not grow.
       for (const bool is_removal : {true, false}) {
@@ -123,7 +119,7 @@ Result<void> StateSaver::write_saving(bool has_no_checkpoint) {
     }
     TRY(writer_.sweep(rows_with_room(env_.disk, 256)));
     for (const auto& [id, row] : applied_.saving.groups()) TRY(writer_.put_group(id, row));
-    return has_no_checkpoint ? writer_.make_room_for_checkpoint() : Result<void>();
+    return {};
   });
   if (!done) {
     error_ = done.error();

@@ -14,6 +14,7 @@
 #include "core/runtime/env.h"
 #include "core/runtime/task_group.h"
 #include "core/state/state_bodies.h"
+#include "core/state/state_room.h"
 #include "core/state/state_store.h"
 #include "core/state/state_unsaved.h"
 #include "core/state/state_writer.h"
@@ -50,17 +51,16 @@ class StateSaver {
   // Brings the database up to what was applied before the call, beside what is applied meanwhile.
   // Suspends. Errors: no_space (it may be tried again), io_error, corrupt.
   Result<void> save();
-  // The same while nothing is applied: afterwards the database has all. REQUIRES: the locks of the
-  // writer and of what was applied are held.
-  Result<void> save_everything();
+  // The same while nothing is applied: afterwards the database has all. REQUIRES: the lock of
+  // what was applied is held.
+  Result<void> save_everything(const GrowingWriter& writing);
 
  private:
   void sweep_some();
   bool are_scans_slowed() const;
   std::uint64_t unsaved_limit() const;
   void begin_saving();
-  // `has_no_checkpoint`: none can run meanwhile, as their lock is held.
-  Result<void> write_saving(bool has_no_checkpoint = false);
+  Result<void> write_saving(const GrowingWriter& writing);
   Result<void> write_row(std::uint64_t store, const UnsavedRows& rows, const Bytes& key,
                          const std::optional<VersionedValue>& value);
   void pause_if_ahead(std::uint64_t rows_written);

@@ -46,8 +46,11 @@ using snapshot::malformed;
 // One group's row of `staging`. Holds the writer's lock as long as it lives.
 class StateStore::Stager {
  public:
-  Stager(Parts& parts, GroupId group)
-      : parts_(parts), writer_(parts.writer), group_(group), writing_(writer_.lock) {}
+  Stager(Parts& parts, GroupId group, bool holds_checkpoints = false)
+      : parts_(parts),
+        writer_(parts.writer),
+        group_(group),
+        writing_(parts.env.disk, writer_, holds_checkpoints ? nullptr : &parts.durability.lock) {}
 
   // The number of the chunk that is wanted next.
   Result<std::uint64_t> staged(const raft::SnapshotId& id) {
@@ -71,7 +74,7 @@ class StateStore::Stager {
     }
     const bool replaces = is_another && before.has_value();
     if (replaces) SOMETIMES(parts_.env.marks, "kv: another snapshot replaces a staged one");
-    return writer_.in_transaction([&]() -> Result<void> {
+    return writing_.in_transaction([&]() -> Result<void> {
       TRY(writer_.sweep());
       if (replaces) TRY(drop(*before));
       TRY(take(staging, chunk.data, chunk.is_last));
@@ -85,7 +88,7 @@ class StateStore::Stager {
     const FiberLock::Hold applying(parts_.applied.lock);
     TRY(std::optional<Staging> staging, load());
     CHECK(staging && staging->id == id && staging->has_end);
-    TRY(parts_.saver.save_everything());  // For the other groups: this one is replaced.
+    TRY(parts_.saver.save_everything(writing_));  // For the other groups: this one is replaced.
     const GroupState& before = parts_.group(group_);
     CHECK(before.label.index <= label.index);
     TRY(raft::Configuration configuration, raft::decode_configuration(staging->configuration));
@@ -109,7 +112,7 @@ class StateStore::Stager {
                        .configuration = staging->configuration,
                        .digest = staging->digest,
                        .tokens = staging->tokens};
-    const auto installed = writer_.in_transaction([&]() -> Result<void> {
+    const auto installed = writing_.in_transaction([&]() -> Result<void> {
       // A group that was never saved has a store without a row: that one is no garbage.
       if (before.label.index > raft::LogIndex()) TRY(writer_.discard(before.store));
       TRY(forget());
@@ -125,7 +128,7 @@ class StateStore::Stager {
   Result<void> empty() {
     const FiberLock::Hold applying(parts_.applied.lock);
     TRY(const std::optional<Staging> staging, load());
-    TRY(parts_.saver.save_everything());
+    TRY(parts_.saver.save_everything(writing_));
     const GroupState& before = parts_.group(group_);
     GroupRow row;
     row.store = writer_.new_store();
@@ -244,7 +247,7 @@ class StateStore::Stager {
   Parts& parts_;
   StateWriter& writer_;
   const GroupId group_;
-  const FiberLock::Hold writing_;
+  const GrowingWriter writing_;
 };
 
 Result<std::uint64_t> StateStore::staged(GroupId group, const raft::SnapshotId& id) {
@@ -274,7 +277,7 @@ Result<void> StateStore::remove_group(GroupId group) {
   {
     const FiberLock::Hold one_at_a_time(parts_->durability.lock);
     TRY(parts_->durability.forget(group));
-    TRY(Stager(*parts_, group).empty());
+    TRY(Stager(*parts_, group, /*holds_checkpoints=*/true).empty());
   }
   TRY(make_durable());
   parts_->saver.sweep_garbage();

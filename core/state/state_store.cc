@@ -204,9 +204,9 @@ Result<std::vector<RowSize>> StateStore::scan_sizes(GroupId group, BytesView fro
 }
 
 Result<std::uint64_t> StateStore::content_digest(GroupId group) {
-  const FiberLock::Hold writing(parts_->writer.lock);
+  const GrowingWriter writing(parts_->env.disk, parts_->writer, &parts_->durability.lock);
   const FiberLock::Hold applying(parts_->applied.lock);
-  TRY(parts_->saver.save_everything());
+  TRY(parts_->saver.save_everything(writing));
   const GroupState& state = parts_->group(group);
   FieldDigest digest(0);
   TRY(SqliteStatement rows, parts_->writer.database().prepare(sql::kWalkContent));

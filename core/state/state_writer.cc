@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/state/state_schema.h"
+#include "core/storage/sqlite_wal.h"
 
 namespace keelson::kv {
 
@@ -144,6 +145,10 @@ Result<void> StateWriter::sweep(std::uint64_t rows) {
   garbage_.erase(garbage_.begin());
   TRY(run(sql::kSweepTokens, store));
   return run(sql::kDropGarbage, store);
+}
+
+std::uint64_t StateWriter::wal_bytes() const {
+  return std::uint64_t{wal_extent(files_).frames} * SqliteFiles::kPageSize;
 }
 
 Result<void> StateWriter::run(const char* sql, std::uint64_t store) {

@@ -64,6 +64,8 @@ class StateWriter {
 
   // --- at any time, never suspending ---
 
+  // Returns the size of the pages in the -wal file. A checkpoint needs no more space than that.
+  std::uint64_t wal_bytes() const;
   bool has_garbage() const { return !garbage_.empty(); }
   const std::map<GroupId, GroupRow>& committed() const { return committed_; }
   // A number that no store has had.

@@ -91,6 +91,67 @@ TEST_F(StateSpaceTest, AReaderOfASnapshotSeesWhatWasThereBeforeTheDatabaseWasSho
   });
 }
 
+constexpr std::size_t kLargeRowBytes = 20'000;
+
+Result<void> add_large_row(StateStore& store) {
+  const raft::LogIndex index = store.label(kGroup).index.next();
+  const Batch batch{.mutations = {{std::to_string(index.value), Bytes(kLargeRowBytes, 'x')}}};
+  const raft::Entry entry{
+      .term = raft::Term(1), .index = index, .data = stamped(batch, index.value)};
+  TRY(store.apply({{kGroup, entry}}));
+  return {};
+}
+
+// Returns a snapshot that is larger than `bytes`.
+std::vector<raft::SnapshotChunk> snapshot_larger_than(std::uint64_t bytes, raft::SnapshotId& id) {
+  std::vector<raft::SnapshotChunk> chunks;
+  OneMachine().run([&](Env& env) {
+    StateStoreOptions options = small_options();
+    options.chunk_bytes = bytes / 50;
+    const auto store = opened(env, options);
+    for (std::uint64_t i = 0; i <= bytes / kLargeRowBytes; ++i) {
+      ASSERT_TRUE(add_large_row(*store));
+    }
+    const auto snapshot = store->open_snapshot(kGroup);
+    ASSERT_TRUE(snapshot);
+    id = {.number = 1, .index = (*snapshot)->label().index, .term = (*snapshot)->label().term};
+    chunks = read_all(**snapshot);
+  });
+  return chunks;
+}
+
+TEST_F(StateSpaceTest, WhatFillsTheDiskDuringAnOpenSnapshotLeavesRoomForItsCheckpoint) {
+  struct Case {
+    std::uint64_t free_bytes;
+    bool is_staged;  // Otherwise entries are applied.
+  };
+  for (const Case one :
+       {Case{1 << 20, false}, {1 << 20, true}, {48 << 20, false}, {48 << 20, true}}) {
+    SCOPED_TRACE(testing::Message() << one.free_bytes << (one.is_staged ? " staged" : " applied"));
+    raft::SnapshotId id;
+    const auto chunks = snapshot_larger_than(one.is_staged ? one.free_bytes : 1000, id);
+    OneMachine machine;
+    machine.run([&](Env& env) {
+      const auto store = opened(env);
+      ASSERT_TRUE(add_large_row(*store));
+      auto reader = store->open_snapshot(kGroup);
+      ASSERT_TRUE(reader);
+      machine.disk().leave_free(one.free_bytes);
+      Result<void> written;
+      for (std::size_t i = 0; written; ++i) {
+        written =
+            one.is_staged ? store->stage(GroupId(9), id, chunks.at(i)) : add_large_row(*store);
+      }
+      ASSERT_EQ(written.error().code, ErrorCode::no_space);
+      reader->reset();
+      make_durable(*store);
+      ASSERT_TRUE(add_large_row(*store));
+      make_durable(*store);
+      EXPECT_GT(*env.disk.free_bytes(), one.free_bytes / 8);
+    });
+  }
+}
+
 TEST_F(StateSpaceTest, ItKnowsWhetherItIsSmall) {
   machine_.run([](Env& env) {
     const auto store = opened(env, options());
