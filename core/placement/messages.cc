@@ -57,7 +57,7 @@ constexpr auto wire_form(Of<GroupReport>) {
                     field(5, &GroupReport::is_changing), field(6, &GroupReport::voters),
                     field(7, &GroupReport::learners), field(8, &GroupReport::caught_up),
                     field(9, &GroupReport::bytes), field(10, &GroupReport::load),
-                    field(11, &GroupReport::half));
+                    field(11, &GroupReport::half), field(12, &GroupReport::unfit));
 }
 constexpr auto wire_form(Of<MachineReport>) {
   return std::tuple(field(1, &MachineReport::id), field(2, &MachineReport::silent_ms),

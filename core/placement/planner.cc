@@ -33,7 +33,7 @@ bool is_obsolete(const Task& task, const Directory& directory, const Survey& sur
   const Account* const to = find_by_id(ledger.accounts(), task.to);
   if (task.rule == Rule::lead) {
     return group->leader != task.from || !contains(group->voters, task.to) || !to->is_usable() ||
-           directory.is_paused(task.rule);
+           contains(group->unfit, task.to) || directory.is_paused(task.rule);
   }
   if (from != nullptr && task.rule == Rule::repair && from->is_up) return true;
   if (from != nullptr && task.rule == Rule::leave && !from->is_leaving) return true;
@@ -296,7 +296,7 @@ class Planner {
       const Account& machine = ledger_[voter];
       if (!leader.is_leaving && machine.load + 2 * load_of(group) > leader.load) continue;
       if (!machine.is_usable() || !contains(group.caught_up, voter)) continue;
-      if (former_leaders_.contains({group.id, voter})) continue;
+      if (contains(group.unfit, voter) || former_leaders_.contains({group.id, voter})) continue;
       if (best == nullptr || machine.load < best->load) best = &machine;
     }
     if (best == nullptr || best->took_lead) return;

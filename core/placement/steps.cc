@@ -1,6 +1,8 @@
 // Tested by tests/core/placement/planner_test.cc.
 #include "core/placement/steps.h"
 
+#include <utility>
+
 #include "core/placement/cuts.h"
 
 namespace keelson::placement {
@@ -15,6 +17,13 @@ bool is_healthy(NodeId member, const GroupReport& group, const Survey& survey) {
 // A machine that gives up its vote in the default group stays a learner until it leaves for good.
 bool only_loses_vote(const Task& task) {
   return task.group == kDefaultGroup && (task.rule != Rule::leave || task.to != kNoNode);
+}
+
+// An unfit voter is asked only if no other is left, because the lead has to go somewhere.
+NodeId successor(const Task& task, const GroupReport& group, std::vector<NodeId> staying) {
+  const auto is_unfit = [&group](NodeId id) { return contains(group.unfit, id); };
+  if (!std::all_of(staying.begin(), staying.end(), is_unfit)) std::erase_if(staying, is_unfit);
+  return staying[task.number % staying.size()];
 }
 
 std::optional<Step> step_that_removes(Step step, const Task& task, const GroupReport& group,
@@ -32,7 +41,7 @@ std::optional<Step> step_that_removes(Step step, const Task& task, const GroupRe
   }
   if (group.leader == task.from && !staying.empty()) {
     step.kind = Step::Kind::hand_over;
-    step.to = staying[task.number % staying.size()];
+    step.to = successor(task, group, std::move(staying));
   } else if (is_replaced) {
     step.kind = Step::Kind::replace;
   } else {

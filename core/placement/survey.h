@@ -27,6 +27,7 @@ struct GroupReport {
   std::vector<NodeId> voters = {};
   std::vector<NodeId> learners = {};
   std::vector<NodeId> caught_up = {};
+  std::vector<NodeId> unfit = {};           // These should not be asked to lead.
   std::optional<std::uint64_t> bytes = {};  // Is empty until a leader has measured the group.
   std::uint64_t load = 0;         // The leader's processor time, in microseconds a second.
   std::optional<Part> half = {};  // A split gives this part away. It is empty if no cut helps.

@@ -14,6 +14,8 @@ namespace {
 
 // A learner that lacks no more entries than this has caught up: what is missing is on its way.
 constexpr std::uint64_t kLagMax = 16;
+// After a failed handover, the target is left alone for this many election timeouts.
+constexpr int kHandoverRest = 30;
 
 Error senseless(NodeId id, std::string_view what) {
   return {ErrorCode::invalid_argument, fmt::format("{} {}", to_string(id), what)};
@@ -216,6 +218,16 @@ Result<LogIndex> RaftNode::change_configuration(GroupId id, const ConfigurationC
                fmt::format("{}: the change is not known to be committed", to_string(id))};
 }
 
+bool RaftNode::is_fit_to_lead(GroupId id, NodeId peer) const {
+  const Group& group = find(id);
+  if (group.core.is_reluctant(peer)) return false;
+  const auto failed = group.failed_handovers.find(peer);
+  if (failed == group.failed_handovers.end()) return true;
+  // A follower of a quiet group may be stuck only a few entries behind, so time alone is no cure.
+  return env_.clock.now() >= failed->second.retry_at &&
+         group.core.match_indexes()[peer] >= failed->second.last_index;
+}
+
 Result<NodeId> RaftNode::transfer_leadership(GroupId id, std::optional<NodeId> target,
                                              Deadline deadline) {
   Group& group = find(id);
@@ -236,6 +248,9 @@ Result<NodeId> RaftNode::transfer_leadership(GroupId id, std::optional<NodeId> t
   wake(group);
   while (core.current_term() == term || !core.leader()) {
     if (core.current_term() == term && !core.is_transferring()) {
+      group.failed_handovers[*chosen] = {
+          .last_index = core.last_log_index(),
+          .retry_at = env_.clock.now() + kHandoverRest * group.options.election_timeout};
       return not_now(id, to_string(*chosen) + " did not take over");
     }
     if (!group.leader_changed.wait(deadline)) {

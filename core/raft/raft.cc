@@ -193,6 +193,11 @@ void Raft::set_reluctant(bool reluctant, Instant now) {
   after_input(now);
 }
 
+bool Raft::is_reluctant(NodeId peer) const {
+  const auto progress = progress_.find(peer);
+  return progress != progress_.end() && progress->second.is_reluctant();
+}
+
 bool Raft::quorum_is_reluctant() const {
   const auto is_reluctant = [](const auto& entry) { return entry.second.is_reluctant(); };
   const bool all_write =

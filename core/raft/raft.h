@@ -168,6 +168,8 @@ class Raft {
   void set_reluctant(bool reluctant, Instant now);
   // True if too few voters can write for a leader to accept more commands.
   bool quorum_is_reluctant() const;
+  // True if the peer has told this leader that it cannot write.
+  bool is_reluctant(NodeId peer) const;
 
   // Hands out, once, what all inputs since the last call ask for. A caller that cannot sync it must
   // stop the node: nothing may be promised that a restart would forget. What is committed waits for

@@ -182,6 +182,10 @@ class RaftNode {
   Result<LogIndex> change_configuration(GroupId group, const ConfigurationChange& change,
                                         LogIndex expected_configuration_index, Deadline deadline);
 
+  // False if the peer's disk is full, or if a handover to it has failed and would fail again. Each
+  // attempt pauses the group, so whatever moves leads by itself asks this first.
+  bool is_fit_to_lead(GroupId group, NodeId peer) const;
+
   // Hands the lead to that voter, or to the one whose log is most caught up, and returns who leads
   // then. Meanwhile proposals, reads and confirm_leadership are refused. Errors: not_leader,
   // invalid_argument (the target is no other voter), unsupported (by its version), unavailable (a

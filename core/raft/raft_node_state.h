@@ -64,6 +64,13 @@ struct RaftNode::Group {
   // Members whose version cannot read what comes next in the log, as far as this leader was told.
   std::set<NodeId> cannot_read_on;
 
+  // The last handover that each voter did not take.
+  struct FailedHandover {
+    LogIndex last_index;  // The end of the log at that time.
+    Instant retry_at;
+  };
+  std::map<NodeId, FailedHandover> failed_handovers;
+
   // Snapshots being sent, by follower; each on its sender's stack.
   std::map<NodeId, SnapshotStream*> snapshot_streams;
 };

@@ -1,6 +1,8 @@
 // Leaders that spread themselves over the nodes.
 #include <gtest/gtest.h>
 
+#include "core/kv/spread.h"
+#include "sim/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {
@@ -35,6 +37,18 @@ class BalanceTest : public testing::Test {
     }
     return counts;
   }
+  bool hands_over_within(sim::Duration span) {
+    const auto hands_over = [this] {
+      for (std::uint64_t group = 0; group < kGroups; ++group) {
+        const std::size_t leader = nodes_.leader(GroupId(group));
+        if (leader == 0 || nodes_.cluster().node(leader)->raft().is_transferring(GroupId(group))) {
+          return true;
+        }
+      }
+      return false;
+    };
+    return nodes_.world().run_until(hands_over, nodes_.world().now() + span);
+  }
 
   WorldOfNodes nodes_;
 };
@@ -68,6 +82,34 @@ TEST_F(BalanceTest, NothingIsHandedToANodeThatIsGone) {
   EXPECT_EQ(led()[2], 0u);
   EXPECT_LE(led()[1], kGroups / 2 + 1);
   EXPECT_EQ(led()[0] + led()[1], kGroups);
+}
+
+TEST_F(BalanceTest, AHandoverToAStuckNodeIsNotRepeatedUntilItCatchesUp) {
+  gather_on(2);
+  nodes_.cluster().machine(3).disk().stick();
+  for (std::uint64_t group = 0; group < kGroups; ++group) {
+    ASSERT_TRUE(nodes_.on(2, [&](Node& node) {
+      const kv::Batch batch{
+          .mutations = {{kv::nth_spread(kv::kSpreads * group / kGroups + 1), "v"}}};
+      return node.coordinator().execute(batch,
+                                        Deadline::in(nodes_.cluster().machine(2).clock(), 2s));
+    }));
+  }
+  ASSERT_TRUE(hands_over_within(20s));
+  nodes_.run_for(200s);
+  EXPECT_FALSE(hands_over_within(60s));
+  nodes_.cluster().machine(3).disk().unstick();
+  nodes_.run_for(90s);
+  EXPECT_GE(led()[2], kGroups / 3);
+}
+
+TEST_F(BalanceTest, NothingIsHandedToAFullDisk) {
+  gather_on(2);
+  nodes_.cluster().machine(3).disk().leave_free(0);
+  nodes_.run_for(90s);
+  EXPECT_FALSE(nodes_.cluster().node(2)->raft().is_fit_to_lead(GroupId(0), NodeId(3)));
+  EXPECT_FALSE(hands_over_within(60s));
+  EXPECT_EQ(led()[2], 0u);
 }
 
 // n2 and n3 share g1, and each also leads a group that the other does not know.

@@ -74,6 +74,25 @@ TEST(PlannerTest, LeadsAreSpreadWithinAMinuteAndThenStay) {
   EXPECT_EQ(cluster.directory.last_task, tasks);
 }
 
+TEST(PlannerTest, NoLeadGoesToAnUnfitVoter) {
+  ModelCluster cluster(4, 12, 3);
+  for (GroupReport& group : cluster.survey.groups) group.unfit = {NodeId(3)};
+  cluster.settle();
+  ASSERT_TRUE(cluster.order(ConfigureMachine{.id = NodeId(1), .is_leaving = true}));
+  cluster.settle();
+  ASSERT_EQ(cluster.groups_on(NodeId(1)), 0U);
+  for (const GroupReport& group : cluster.survey.groups) EXPECT_NE(group.leader, NodeId(3));
+}
+
+TEST(PlannerTest, AHandoverThatFailedIsCancelled) {
+  ModelCluster cluster(3, 6, 3);
+  const Directory begun = plan(cluster.directory, cluster.survey).directory;
+  const Task& task = begun.tasks.front();
+  ASSERT_EQ(task.rule, Rule::lead);
+  cluster.survey.groups[task.group.value].unfit = {task.to};
+  EXPECT_EQ(plan(begun, cluster.survey).directory.tasks.front().state, Task::State::cancelled);
+}
+
 TEST(PlannerTest, AMachineIsReplacedOnlyWhenItIsLost) {
   for (const bool is_stopping : {false, true}) {
     ModelCluster cluster(6, 12, 3);
