@@ -35,6 +35,11 @@ std::uint64_t checksum_of_frame(BytesView page) {
   return std::max<std::uint64_t>(1, hash64(page));  // 0 stands for "not known".
 }
 
+std::uint32_t short_checksum(std::span<const char> page) {
+  const auto low = static_cast<std::uint32_t>(read_u64(view(page).substr(kChecked)));
+  return std::max<std::uint32_t>(1, low);  // 0 stands for "not written".
+}
+
 // What SQLite looks for in the header before it opens the -wal file: the size of pages, the bytes
 // reserved in each, and that there is a -wal file.
 void put_constant_header(std::span<char> page) {
@@ -108,9 +113,17 @@ bool SqliteFiles::is_whole(std::span<const char> page, std::uint64_t offset) con
 }
 
 Result<void> SqliteFiles::check_page(std::span<const char> page, std::uint64_t offset) {
-  if (is_whole(page, offset)) return {};
-  return Error{ErrorCode::corrupt, fmt::format("{}: page {} at offset {} fails its checksum", path_,
-                                               page_number(offset), offset)};
+  const auto damaged = [&](std::string_view how) {
+    return Error{ErrorCode::corrupt, fmt::format("{}: page {} at offset {} {}", path_,
+                                                 page_number(offset), offset, how)};
+  };
+  if (!is_whole(page, offset)) return damaged("fails its checksum");
+  const std::uint64_t index = offset / kPageSize;
+  const auto run = written_checksums_.find(index / kPagesInRun);
+  const std::uint32_t written =
+      run == written_checksums_.end() ? 0 : run->second[index % kPagesInRun];
+  if (written == 0 || written == short_checksum(page)) return {};
+  return damaged("is an older version: the disk has lost a write");
 }
 
 // --- the database file ---
@@ -155,6 +168,8 @@ Result<void> SqliteFiles::write_page(BytesView page, std::uint64_t offset) {
   number.clear();
   append_u64(number, checksum_of(page_to_write_, offset));
   std::copy(number.begin(), number.end(), page_to_write_.begin() + kChecked);
+  const std::uint64_t index = offset / kPageSize;
+  written_checksums_[index / kPagesInRun][index % kPagesInRun] = short_checksum(page_to_write_);
   if (pages_together_bytes_ <= kPageSize) return put(database_, view(page_to_write_), offset);
   if (!pages_.empty() && offset != pages_at_ + pages_.size()) TRY(write_pages());
   if (pages_.empty()) pages_at_ = offset;

@@ -13,6 +13,10 @@
 // damaged it gets what never changes in it (the size of pages), and page 1 itself only if it is
 // whole.
 //
+// A LOST WRITE leaves the page's older version, which passes its checksum. So the checksums of the
+// pages written since the file was opened are kept in memory, and compared at each read. A write
+// that was lost before the file was opened is not found here.
+//
 // WRITE-AHEAD LOG ("state.db-wal"). SQLite's format: a header of 32 bytes, frames of 24 + 4096,
 // chained by checksums of SQLite's own that end the recovery at the first frame that does not fit.
 // While the database is open, the XXH3 of every frame's page is kept in memory and compared when
@@ -38,6 +42,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -169,6 +174,11 @@ class SqliteFiles {
   Bytes pages_;
   std::uint64_t pages_at_ = 0;
   std::size_t pages_together_bytes_ = kPageSize;
+
+  // 32 bits of the checksum of each page that was written, or 0. The key is the number of a run of
+  // pages, so that parts of a large file that are never written take no memory.
+  static constexpr std::size_t kPagesInRun = 1024;
+  std::map<std::uint64_t, std::array<std::uint32_t, kPagesInRun>> written_checksums_;
 
   // XXH3 of the page in each frame of the -wal file, from frame 1 at [0]; 0 where it is not known.
   std::vector<std::uint64_t> frame_checksums_;

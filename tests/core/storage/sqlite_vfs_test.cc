@@ -240,6 +240,29 @@ TEST_F(SqliteVfsTest, APageOfAnotherPlaceIsFound) {
   });
 }
 
+TEST_F(SqliteVfsTest, EachPageWhoseWriteWasLostIsFound) {
+  make_checkpointed();
+  machine_.run([&](Env& env) {
+    const auto texts = opened(env);
+    const Bytes before = *machine_.disk().read_visible(kPath);
+    for (std::uint64_t id = 0; id < 20; ++id) ASSERT_TRUE(texts->put(id, long_text(id + 100)));
+    ASSERT_TRUE(texts->database->checkpoint());
+    const Bytes after = *machine_.disk().read_visible(kPath);
+    auto file = *env.disk.open(kPath, OpenMode::existing, Deadline::never());
+    ASSERT_TRUE(file->pwrite(before, 0, Deadline::never()));
+    std::size_t lost = 0;
+    Bytes page(kPageSize, '\0');
+    for (std::uint64_t offset = 0; offset < before.size(); offset += kPageSize) {
+      const auto read = texts->files->read_page(page, offset);
+      ASSERT_EQ(read.has_value(), page == after.substr(offset, kPageSize)) << offset;
+      if (read) continue;
+      ++lost;
+      EXPECT_EQ(read.error().code, ErrorCode::corrupt);
+    }
+    EXPECT_GT(lost, 20u);
+  });
+}
+
 TEST_F(SqliteVfsTest, AFileThatIsTooShortIsFound) {
   make_checkpointed();
   machine_.run([&](Env& env) {
