@@ -4,7 +4,9 @@ Whatever is started here ends with the test, however the test ends: Children sto
 way out, and the kernel kills it when the test itself is killed.
 """
 
+import errno
 import os
+import secrets
 import shutil
 import signal
 import socket
@@ -60,18 +62,27 @@ def own_loopback_host():
 GIVEN_PORTS = set()
 
 
+def ports_to_choose_from():
+    """Ports outside the ephemeral range, from which the kernel serves port 0 and outgoing connections."""
+    with open("/proc/sys/net/ipv4/ip_local_port_range", encoding="ascii") as file:
+        first, last = map(int, file.read().split())
+    usable = range(11_000, 65_536)  # Lower ports are defaults of other programs, or blocked by browsers.
+    outside = [port for port in usable if not first <= port <= last]
+    return outside if len(outside) >= 1000 else list(usable)
+
+
 def free_ports(host, count):
-    """Ports that the kernel chose, all different, also from those of earlier calls: who asked may not listen yet."""
-    held = []
-    while len(held) < count:
-        listener = socket.create_server((host, 0))
-        if listener.getsockname()[1] not in GIVEN_PORTS:
-            held.append(listener)
-        else:
-            listener.close()
-    ports = [listener.getsockname()[1] for listener in held]
-    for listener in held:
-        listener.close()
+    """Free ports that stay free until their server starts: neither the kernel nor a later call gives them out."""
+    candidates = [port for port in ports_to_choose_from() if port not in GIVEN_PORTS]
+    ports = []
+    while len(ports) < count:
+        port = candidates.pop(secrets.randbelow(len(candidates)))  # Not seeded: other tests may share the host.
+        try:
+            socket.create_server((host, port)).close()
+            ports.append(port)
+        except OSError as error:
+            if error.errno != errno.EADDRINUSE:
+                raise
     GIVEN_PORTS.update(ports)
     return ports
 

@@ -14,6 +14,9 @@ import tempfile
 import threading
 import unittest
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "real"))
+from processes import free_ports  # noqa: E402
+
 FLOOR, KEELSON, BENCH = (os.path.abspath(sys.argv.pop()) for _ in range(3))
 
 
@@ -189,9 +192,7 @@ class Signed(unittest.TestCase):
         with open(credentials, "w", encoding="utf-8") as file:
             file.write('[[credential]]\naccess_key = "AKIDBENCH"\n'
                        'secret_key = "secret/of+the=bench"\n')
-        with socket.create_server(("127.0.0.1", 0)) as first, \
-                socket.create_server(("127.0.0.1", 0)) as second:
-            raft, s3 = ("127.0.0.1:%d" % each.getsockname()[1] for each in (first, second))
+        raft, s3 = ("127.0.0.1:%d" % port for port in free_ports("127.0.0.1", 2))
         server = Server(KEELSON, "serve", "--node-id", "n1", "--data-dir", folder + "/n1",
                         "--cluster-id", "bench", "--peers", "n1=" + raft, "--bootstrap",
                         "--s3-listen", s3, "--dynamodb-listen", "127.0.0.1:0", "--sqs-listen",
