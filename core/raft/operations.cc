@@ -14,8 +14,6 @@ namespace {
 
 // A learner that lacks no more entries than this has caught up: what is missing is on its way.
 constexpr std::uint64_t kLagMax = 16;
-// After a failed handover, the target is left alone for this many election timeouts.
-constexpr int kHandoverRest = 30;
 
 Error senseless(NodeId id, std::string_view what) {
   return {ErrorCode::invalid_argument, fmt::format("{} {}", to_string(id), what)};
@@ -243,14 +241,12 @@ Result<NodeId> RaftNode::transfer_leadership(GroupId id, std::optional<NodeId> t
   const Term term = core.current_term();
   const auto chosen = core.transfer_leadership(target, env_.clock.now());
   if (!chosen) return not_now(id, "there is nobody to lead");
+  group.handover_target = chosen;
   env_.log.event("raft",
                  fmt::format("{}: hands over to {}", to_string(id), to_string(*chosen)));
   wake(group);
   while (core.current_term() == term || !core.leader()) {
     if (core.current_term() == term && !core.is_transferring()) {
-      group.failed_handovers[*chosen] = {
-          .last_index = core.last_log_index(),
-          .retry_at = env_.clock.now() + kHandoverRest * group.options.election_timeout};
       return not_now(id, to_string(*chosen) + " did not take over");
     }
     if (!group.leader_changed.wait(deadline)) {

@@ -297,6 +297,9 @@ void RaftNode::notice_leader_change(Group& group) {
   if (stands && core.current_term() != group.seen_term) ++group.elections;
   const bool leads_on = core.role() == Role::leader && core.current_term() == group.seen_term;
   const bool lost_leadership = group.seen_role == Role::leader && !leads_on;
+  if (!core.is_transferring()) {
+    group.note_end_of_handover(core.current_term() == group.seen_term, env_.clock.now());
+  }
   group.seen_role = core.role();
   group.seen_term = core.current_term();
   group.seen_leader = core.leader();

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "core/base/check.h"
 #include "core/raft/raft_node.h"
@@ -70,6 +71,18 @@ struct RaftNode::Group {
     Instant retry_at;
   };
   std::map<NodeId, FailedHandover> failed_handovers;
+  std::optional<NodeId> handover_target;  // Is set while a requested handover runs.
+
+  // Records how a handover ended. The group does that itself, because the caller that asked for the
+  // handover may have stopped waiting.
+  void note_end_of_handover(bool has_failed, Instant now) {
+    constexpr int kElectionTimeoutsOfRest = 30;
+    const auto target = std::exchange(handover_target, std::nullopt);
+    if (!target || !has_failed) return;
+    failed_handovers[*target] = {
+        .last_index = core.last_log_index(),
+        .retry_at = now + kElectionTimeoutsOfRest * options.election_timeout};
+  }
 
   // Snapshots being sent, by follower; each on its sender's stack.
   std::map<NodeId, SnapshotStream*> snapshot_streams;

@@ -103,6 +103,29 @@ TEST_F(BalanceTest, AHandoverToAStuckNodeIsNotRepeatedUntilItCatchesUp) {
   EXPECT_GE(led()[2], kGroups / 3);
 }
 
+// The planner waits five heartbeats for a step, which is less than a transfer may take.
+TEST(FailedHandoverTest, IsRememberedHoweverLongItsCallerWaited) {
+  for (const Duration patience : {0ms, 10ms, 2000ms}) {
+    WorldOfNodes nodes(3, 1);
+    nodes.elect(GroupId(0));
+    const std::size_t leader = nodes.leader(GroupId(0));
+    const std::size_t stuck = leader % 3 + 1;
+    const Clock& clock = nodes.cluster().machine(leader).clock();
+    nodes.cluster().machine(stuck).disk().stick();
+    ASSERT_TRUE(nodes.on(leader, [&](Node& node) {
+      return node.coordinator().execute({.mutations = {{"k", "v"}}}, Deadline::in(clock, 2s));
+    }));
+    ASSERT_FALSE(nodes.on(leader, [&](Node& node) {
+      return node.raft().transfer_leadership(GroupId(0), NodeId(stuck),
+                                             Deadline::in(clock, patience));
+    }));
+    nodes.run_for(2s);
+    const raft::RaftNode& raft = nodes.cluster().node(leader)->raft();
+    EXPECT_FALSE(raft.is_fit_to_lead(GroupId(0), NodeId(stuck))) << patience.count();
+    EXPECT_TRUE(raft.is_fit_to_lead(GroupId(0), NodeId(stuck % 3 + 1))) << patience.count();
+  }
+}
+
 TEST_F(BalanceTest, NothingIsHandedToAFullDisk) {
   gather_on(2);
   nodes_.cluster().machine(3).disk().leave_free(0);
