@@ -26,7 +26,7 @@ struct alignas(64) Line {
   const Line* volatile next = nullptr;
 };
 
-// The links form one cycle, in an order that a prefetcher cannot guess (Hull and Dobell, 1962).
+// The links form one cycle through all lines, in an order that a prefetcher cannot guess.
 void link(std::vector<Line>& lines) {
   for (std::size_t i = 0; i < kLines; ++i) lines[i].next = &lines[(i * 6061 + 12345) % kLines];
 }
