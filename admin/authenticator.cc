@@ -1,6 +1,8 @@
 // Tested by tests/admin/sessions_test.cc and tests/admin/admin_router_test.cc.
 #include "admin/authenticator.h"
 
+#include <algorithm>
+
 #include "core/digest/digest.h"
 
 namespace keelson::admin {
@@ -24,6 +26,14 @@ bool names_this_machine(std::string_view host) {
   return api::equal_without_case(host, "localhost") || (is_number && host.starts_with("127."));
 }
 
+// A proxy on this machine connects from loopback and passes on any Host that its client names.
+bool came_through_proxy(const api::HttpRequest& request) {
+  constexpr std::string_view kHeaders[] = {
+      "Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP"};
+  return std::ranges::any_of(
+      kHeaders, [&](std::string_view name) { return request.headers.find(name) != nullptr; });
+}
+
 api::HttpResponse unauthenticated(std::string_view message) {
   api::HttpResponse response = api::json_error(401, "unauthenticated", message);
   response.headers.add("WWW-Authenticate", "Bearer");
@@ -42,6 +52,11 @@ bool Authenticator::is_token(std::string_view authorization) const {
 Result<Caller, api::HttpResponse> Authenticator::admit(const api::HttpRequest& request,
                                                        Deadline deadline) const {
   if (is_open()) {
+    if (access_.is_loopback && came_through_proxy(request)) {
+      return api::json_error(403, "forbidden",
+                             "a request through a proxy must authenticate: start the node with "
+                             "--admin-token-file or --admin-credentials");
+    }
     if (!access_.is_loopback || names_this_machine(request.headers.get("Host"))) {
       return Caller{.name = "loopback", .role = AdminRole::full};
     }

@@ -5,7 +5,8 @@
 //                                 gives today (admin/sessions.h)
 //   nothing                       full, if there are neither a token nor operators. On loopback the
 //                                 request must then name the machine itself as its Host: a page in
-//                                 an operator's browser speaks for another (DNS rebinding)
+//                                 an operator's browser speaks for another (DNS rebinding). It must
+//                                 not have come through a proxy
 //
 // What a node forwards for somebody goes with a proof, "Bearer TOKEN" or "Session TOKEN", which the
 // other node checks by itself.

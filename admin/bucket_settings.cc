@@ -19,14 +19,16 @@ constexpr int kSettingDaysMax = 36'500;
 
 // Returns an empty document if the setting was never made.
 OrRefusal<api::XmlElement> read_setting(const BucketCall& call, const char* query) {
-  auto answer = ask_s3(call.s3, {"GET", target_of(call.bucket) + query}, call.deadline);
+  auto answer =
+      ask_s3(call.s3, call.request, {"GET", target_of(call.bucket) + query}, call.deadline);
   if (answer) return std::move(answer->document);
   if (answer.error().status == 404) return api::XmlElement();
   return std::move(answer).error();
 }
 
 api::HttpResponse write_setting(const BucketCall& call, const char* query, api::XmlWriter& xml) {
-  TRY(ask_s3(call.s3, {"PUT", target_of(call.bucket) + query, {}, xml.finish()}, call.deadline));
+  TRY(ask_s3(call.s3, call.request, {"PUT", target_of(call.bucket) + query, {}, xml.finish()},
+             call.deadline));
   return no_content();
 }
 
@@ -72,7 +74,7 @@ api::HttpResponse edit_rules(const BucketCall& call, const RulesEdit& edit) {
   constexpr int kAttemptsMax = 8;
   const std::string target = target_of(call.bucket) + "?lifecycle";
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-    auto read = ask_s3(call.s3, {"GET", target}, call.deadline);
+    auto read = ask_s3(call.s3, call.request, {"GET", target}, call.deadline);
     if (!read && read.error().status != 404) return std::move(read).error();
     api::XmlElement document = read ? std::move(read->document) : api::XmlElement();
     TRY(edit(document.children));
@@ -84,7 +86,7 @@ api::HttpResponse edit_rules(const BucketCall& call, const RulesEdit& edit) {
       write_children(document, xml);
       write.body = xml.finish();
     }
-    auto written = ask_s3(call.s3, std::move(write), call.deadline);
+    auto written = ask_s3(call.s3, call.request, std::move(write), call.deadline);
     if (written) return no_content();
     if (written.error().status != 412) return std::move(written).error();
   }
@@ -123,7 +125,8 @@ json::object lock_entry(const api::XmlElement& configuration) {
 api::HttpResponse describe_settings(const BucketCall& call) {
   TRY(expect_method(call.request, {"GET", "HEAD"}));
   TRY(const S3Answer versioning,
-      ask_s3(call.s3, {"GET", target_of(call.bucket) + "?versioning"}, call.deadline));
+      ask_s3(call.s3, call.request, {"GET", target_of(call.bucket) + "?versioning"},
+             call.deadline));
   TRY(const api::XmlElement lock, read_setting(call, "?object-lock"));
   TRY(const api::XmlElement lifecycle, read_setting(call, "?lifecycle"));
   const std::string_view status = versioning.document.get("Status");

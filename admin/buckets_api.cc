@@ -94,7 +94,7 @@ api::HttpResponse BucketsApi::create(const api::HttpRequest& request, Deadline d
   if (s3().context().store.find_bucket(name, deadline)) {
     return api::json_error(409, "already_exists", "there is a bucket of this name");
   }
-  TRY(ask_s3(s3(), {"PUT", target_of(name), {{"x-amz-acl", acl}}}, deadline));
+  TRY(ask_s3(s3(), request, {"PUT", target_of(name), {{"x-amz-acl", acl}}}, deadline));
   return json_answer(201, json::object{{"name", name}, {"acl", acl}});
 }
 
@@ -102,7 +102,7 @@ api::HttpResponse BucketsApi::bucket(const api::HttpRequest& request, const std:
                                      Deadline deadline) {
   TRY(expect_method(request, {"GET", "HEAD", "DELETE"}));
   if (!is_read(request)) {
-    TRY(ask_s3(s3(), {"DELETE", target_of(name)}, deadline));
+    TRY(ask_s3(s3(), request, {"DELETE", target_of(name)}, deadline));
     return no_content();
   }
   const auto found = s3().context().store.find_bucket(name, deadline);
@@ -124,7 +124,7 @@ api::HttpResponse BucketsApi::set_acl(const api::HttpRequest& request, const std
   TRY(expect_method(request, {"PUT"}));
   TRY(const JsonBody body, JsonBody::of(request, {"acl"}));
   TRY(const std::string acl, body.text("acl"));
-  TRY(ask_s3(s3(), {"PUT", target_of(name) + "?acl", {{"x-amz-acl", acl}}}, deadline));
+  TRY(ask_s3(s3(), request, {"PUT", target_of(name) + "?acl", {{"x-amz-acl", acl}}}, deadline));
   return no_content();
 }
 
@@ -141,7 +141,7 @@ api::HttpResponse BucketsApi::objects(const api::HttpRequest& request, const std
   if (!page.next_token.empty()) {
     target += "&continuation-token=" + api::percent_encode(page.next_token);
   }
-  TRY(const S3Answer listed, ask_s3(s3(), {"GET", target}, deadline));
+  TRY(const S3Answer listed, ask_s3(s3(), request, {"GET", target}, deadline));
   json::object answer = listing_of(listed.document);
   const std::string_view token = listed.document.get("NextContinuationToken");
   if (!token.empty()) answer["next_token"] = token;
@@ -153,7 +153,7 @@ api::HttpResponse BucketsApi::object(const api::HttpRequest& request, const std:
   TRY(const std::string key, object_key_of(id));
   TRY(expect_method(request, {"GET", "HEAD", "PUT", "DELETE"}));
   // The request as a client of S3 would have sent it; what is about this API stays behind.
-  api::HttpRequest asked;
+  api::HttpRequest asked = request_from_client_of(request);
   asked.method = request.method;
   asked.set_target(with_version(target_of(name, key), query_value(request, "version")));
   for (const char* const header : {"Content-Length", "Transfer-Encoding", "Content-Type", "Range",

@@ -163,6 +163,8 @@ Result<PeerQuestions::Message> DataForwarding::send(NodeId leader, const Asked& 
                         {"id", asked.caller.request_id},
                         {"token", api::percent_encode(asked.token)},
                         {"headers", encode_headers(headers)}};
+  // The version is empty if TLS ended at a trusted proxy.
+  if (request.is_secure) question["tls"] = request.tls_version;
   TaskGroup sending(parts_.scheduler);
   if (request.body_source != nullptr) {
     question["step_us"] =
@@ -216,6 +218,8 @@ PeerQuestions::Message DataForwarding::serve(NodeId from, const std::string& aut
   request.set_target(api::percent_decode(text_in(asked, "target")).value_or(""));
   request.headers = decode_headers(text_in(asked, "headers"));
   request.peer = text_in(asked, "from");
+  request.is_secure = asked.contains("tls");
+  request.tls_version = text_in(asked, "tls");
   request.arrived = parts_.clock.now();
   request.body = std::move(question.octets);
   std::optional<ForwardedBodies::Body> body;

@@ -71,14 +71,14 @@ OrRefusal<S3Request> parse_lock_change(const api::HttpRequest& request, const st
 api::HttpResponse delete_many(const BucketCall& call) {
   TRY(expect_method(call.request, {"POST"}));
   TRY(const std::vector<Deletion> deletions, parse_deletions(call));
-  TRY(ask_s3(call.s3, {"GET", target_of(call.bucket) + "?location"}, call.deadline));
+  TRY(ask_s3(call.s3, call.request, {"GET", target_of(call.bucket) + "?location"}, call.deadline));
   std::size_t next = 0;
   bool is_interrupted = false;
   json::array kept;
   const auto work = [&] {
     while (next < deletions.size() && !is_interrupted) {
       const Deletion& deletion = deletions[next++];
-      const auto answer = ask_s3(call.s3, deletion.request, call.deadline);
+      const auto answer = ask_s3(call.s3, call.request, deletion.request, call.deadline);
       if (answer || answer.error().status == 404) continue;
       if (answer.error().status >= 500) is_interrupted = true;
       kept.push_back(json::object{{"key", deletion.key}, {"message", why_kept(answer.error())}});
@@ -108,7 +108,7 @@ api::HttpResponse list_versions(const BucketCall& call) {
   const std::size_t blank = page.next_token.find(' ');
   add("version-id-marker", page.next_token.substr(0, blank));
   add("key-marker", page.next_token.substr(blank + 1));
-  TRY(const S3Answer listed, ask_s3(call.s3, {"GET", target}, call.deadline));
+  TRY(const S3Answer listed, ask_s3(call.s3, call.request, {"GET", target}, call.deadline));
   json::object answer = listing_of(listed.document);
   if (listed.document.get("IsTruncated") == "true") {
     answer["next_token"] = std::string(listed.document.get("NextVersionIdMarker")) + ' ' +
@@ -124,12 +124,12 @@ api::HttpResponse restore_version(const BucketCall& call, const std::string& key
   if (version.empty()) return invalid_request("version: is missing");
   const std::string target = target_of(call.bucket, key);
   const std::string source = with_version(target, version);
-  TRY(const S3Answer head, ask_s3(call.s3, {"HEAD", source}, call.deadline));
+  TRY(const S3Answer head, ask_s3(call.s3, call.request, {"HEAD", source}, call.deadline));
   // S3 copies the version "null" onto its own key only if the request names a storage class.
   const std::string* const storage_class = head.headers.find("x-amz-storage-class");
   S3Request copy{"PUT", target, {{"x-amz-copy-source", source}}};
   copy.headers.add("x-amz-storage-class", storage_class == nullptr ? "STANDARD" : *storage_class);
-  TRY(ask_s3(call.s3, std::move(copy), call.deadline));
+  TRY(ask_s3(call.s3, call.request, std::move(copy), call.deadline));
   return no_content();
 }
 
@@ -140,7 +140,7 @@ api::HttpResponse object_lock(const BucketCall& call, const std::string& key) {
     TRY(asked, parse_lock_change(call.request, asked.target));
   }
   asked.target = with_version(asked.target, query_value(call.request, "version"));
-  TRY(const S3Answer answer, ask_s3(call.s3, std::move(asked), call.deadline));
+  TRY(const S3Answer answer, ask_s3(call.s3, call.request, std::move(asked), call.deadline));
   if (!is_read(call.request)) return no_content();
   const api::HttpHeaders& headers = answer.headers;
   return json_answer(200,

@@ -63,7 +63,7 @@ api::HttpResponse make_link(const BucketCall& call, const std::string& key, acce
   link.method = "GET";
   link.set_target(with_version(target_of(call.bucket, key), query_value(call.request, "version")));
   link.headers.add("Host", origin.host);
-  TRY(ask_s3(call.s3, {"HEAD", link.target}, call.deadline));
+  TRY(ask_s3(call.s3, call.request, {"HEAD", link.target}, call.deadline));
   json::object answer;
   if (users != nullptr) {
     const auto user = link_user(*users, call.deadline);

@@ -89,11 +89,13 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
     if (auto reply = control->serve_backup_part(request)) return *std::move(reply);
     return listener->serve_peer(from, request);
   });
+  TRY(const auto proxies, access::TrustedProxies::parse(config.trusted_proxies));
   const ListenerEntry entry{.name = "admin",
                             .address = config.admin_listen,
                             .handler = listener->handler(),
                             .probes = api::ProbeStyle::admin,
-                            .tls = &node.admin_keys().tls};
+                            .tls = &node.admin_keys().tls,
+                            .proxies = proxies};
   const auto serving = hooks.has_admin_port ? node.serve(entry) : Result<void>();
   if (!serving && env.stop_requested.is_set()) return end();
   if (!serving) return serving.error();

@@ -33,8 +33,17 @@ json::object object_entry(const api::XmlElement& element) {
 
 }  // namespace
 
-OrRefusal<S3Answer> ask_s3(api::S3Adapter& s3, S3Request asked, Deadline deadline) {
+api::HttpRequest request_from_client_of(const api::HttpRequest& origin) {
   api::HttpRequest request;
+  request.peer = origin.peer;
+  request.is_secure = origin.is_secure;
+  request.tls_version = origin.tls_version;
+  return request;
+}
+
+OrRefusal<S3Answer> ask_s3(api::S3Adapter& s3, const api::HttpRequest& origin, S3Request asked,
+                           Deadline deadline) {
+  api::HttpRequest request = request_from_client_of(origin);
   request.method = std::move(asked.method);
   request.set_target(asked.target);
   request.headers = std::move(asked.headers);

@@ -30,8 +30,13 @@ struct S3Answer {
   api::XmlElement document;  // Empty if the answer has no body.
 };
 
-// REQUIRES: the request does not read the content of an object.
-OrRefusal<S3Answer> ask_s3(api::S3Adapter& s3, S3Request asked, Deadline deadline);
+// Returns an empty request with the client address and the TLS of `origin`. A bucket's policy then
+// sees the operator's own connection.
+api::HttpRequest request_from_client_of(const api::HttpRequest& origin);
+
+// `origin` is the request to the admin API. REQUIRES: `asked` does not read an object's content.
+OrRefusal<S3Answer> ask_s3(api::S3Adapter& s3, const api::HttpRequest& origin, S3Request asked,
+                           Deadline deadline);
 
 // Translates a refusal of S3 into this API's errors.
 api::HttpResponse explain_s3(const api::HttpResponse& refused);

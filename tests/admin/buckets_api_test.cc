@@ -221,6 +221,27 @@ TEST_F(BucketsApiTest, BadSettingsAndActionsNameTheirCause) {
   }
 }
 
+TEST_F(BucketsApiTest, ABucketsPolicySeesTheConnectionOfTheOperator) {
+  api::S3Adapter s3(clock, scheduler, chance, store, nullptr, {});
+  const auto is_served = [&](const api::HttpRequest& origin, const S3Request& asked) {
+    return on_fiber([&] { return ask_s3(s3, origin, asked, Deadline::never()).has_value(); });
+  };
+  const std::string deny = R"({"Effect":"Deny","Principal":"*","Action":"*","Resource":"*",)";
+  const std::string policy = R"({"Statement":[)" + deny +
+                             R"("Condition":{"Bool":{"aws:SecureTransport":false}}},)" + deny +
+                             R"("Condition":{"NotIpAddress":{"aws:SourceIp":"10.0.0.0/8"}}}]})";
+  ASSERT_TRUE(is_served({}, {"PUT", "/guarded"}));
+  ASSERT_TRUE(is_served({}, {"PUT", "/guarded?policy", {}, policy}));
+  const std::tuple<const char*, bool, bool> rows[] = {
+      {"10.0.0.9:1", true, true}, {"10.0.0.9:1", false, false}, {"192.0.2.1:1", true, false}};
+  for (const auto& [client, is_secure, expected] : rows) {
+    api::HttpRequest origin;
+    origin.peer = client;
+    origin.is_secure = is_secure;
+    EXPECT_EQ(is_served(origin, {"GET", "/guarded"}), expected) << client;
+  }
+}
+
 TEST_F(BucketsApiTest, AnEditOfOneRuleKeepsARuleThatIsWrittenMeanwhile) {
   api::S3Adapter other(clock, scheduler, chance, store, nullptr, {});
   // Just before the next write, a client of S3 replaces all rules by these.
@@ -233,7 +254,7 @@ TEST_F(BucketsApiTest, AnEditOfOneRuleKeepsARuleThatIsWrittenMeanwhile) {
     store.before_execute = [&, rules, is_done = false]() mutable {
       if (std::exchange(is_done, true)) return;
       const std::string body = "<LifecycleConfiguration>" + rules + "</LifecycleConfiguration>";
-      EXPECT_TRUE(ask_s3(other, {"PUT", "/photos?lifecycle", {}, body},
+      EXPECT_TRUE(ask_s3(other, {}, {"PUT", "/photos?lifecycle", {}, body},
                          Deadline::in(clock, std::chrono::seconds(5)))
                       .has_value());
     };

@@ -402,6 +402,12 @@ TEST_F(OperatorApiTest, WithoutATokenOnLoopbackTheHostIsThisMachine) {
                            "localhost.evil.example", "[::2]"}) {
     EXPECT_EQ(told(host), 403) << host;
   }
+  for (const char* proxied : {"Forwarded", "Via", "x-forwarded-for", "X-Real-IP"}) {
+    EXPECT_EQ(
+        ListenerTest::ask("GET", "cluster", "", {{"Host", "localhost"}, {proxied, "x"}}).status,
+        403)
+        << proxied;
+  }
 }
 
 }  // namespace
