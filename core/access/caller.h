@@ -9,20 +9,27 @@ namespace keelson::access {
 
 // There is one account.
 inline constexpr std::string_view kAccount = "000000000000";
+// The principals under which buckets and topics deliver messages.
+inline constexpr std::string_view kS3Service = "s3.amazonaws.com";
+inline constexpr std::string_view kSnsService = "sns.amazonaws.com";
 
 struct Caller {
   enum class Kind {
     anonymous,  // Did not sign.
     root,       // Has a key of the credentials file, or there is no such file.
     user,
+    service,  // A bucket or topic that delivers a message.
   };
   Kind kind = Kind::anonymous;
-  std::string name = {};  // Of a user.
+  std::string name = {};  // Of a user or service.
 
   static Caller root() { return {Kind::root, {}}; }
   static Caller user(std::string name) { return {Kind::user, std::move(name)}; }
-  // Empty for those who did not sign.
+  static Caller service(std::string_view name) { return {Kind::service, std::string(name)}; }
+  // Empty for services and for those who did not sign.
   std::string arn() const;
+  // Empty unless the caller is a user.
+  std::string_view username() const { return kind == Kind::user ? name : std::string_view(); }
 };
 
 // What is known of a request, by the condition key that asks for it. Keys are in lower case, but

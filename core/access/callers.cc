@@ -149,9 +149,8 @@ Result<std::optional<Callers::Known>> Callers::read_session(const SessionRecord&
   TRY(const auto time, store_.get({MajorityTime::key()}, deadline));
   if (MajorityTime::of(time[0]).ms >= session.ends_ms) known.ends_ms = kLongAgoMs;
   if (session.user.empty()) {
-    const bool has_parent =
-        session.parent_key.empty() || file_.find_secret(session.parent_key) != nullptr;
-    if (!has_parent) return std::optional<Known>();
+    // A session from before the node had a credentials file has no parent key, and so ends here.
+    if (file_.find_secret(session.parent_key) == nullptr) return std::optional<Known>();
   } else {
     TRY(const auto found, store_.get({key_row(session.parent_key)}, deadline));
     if (!found[0]) return std::optional<Known>();

@@ -15,28 +15,8 @@ namespace keelson::access {
 
 namespace {
 
-constexpr std::string_view kKeys[] = {"aws:securetransport",
-                                      "aws:sourceaccount",
-                                      "aws:sourcearn",
-                                      kSourceIp,
-                                      kPrincipalArn,
-                                      "s3:prefix",
-                                      "s3:tlsversion",
-                                      "s3:x-amz-acl",
-                                      "s3:x-amz-server-side-encryption"};
-
 Error wrong(std::string message) {
   return {ErrorCode::invalid_argument, std::move(message)};
-}
-
-// The key as Facts have it; nothing if it is not supported.
-std::optional<std::string> known_key(std::string_view key) {
-  const std::string lower = api::to_lower(key);
-  if (lower.starts_with(kObjectTag) && lower.size() > kObjectTag.size()) {
-    return std::string(kObjectTag) + std::string(key.substr(kObjectTag.size()));
-  }
-  const bool is_known = std::find(std::begin(kKeys), std::end(kKeys), lower) != std::end(kKeys);
-  return is_known ? std::optional(lower) : std::nullopt;
 }
 
 // "1.2" in millionths, so that no number is rounded. Nothing if there are more decimals, or digits.
@@ -57,7 +37,11 @@ std::optional<std::int64_t> parse_decimal(std::string_view text) {
 
 // "2026-12-24", "2026-12-24T18:00:00Z", or seconds since 1970; in milliseconds.
 std::optional<std::int64_t> parse_date(std::string_view text) {
-  if (const auto seconds = parse_number<std::int64_t>(text)) return *seconds * 1000;
+  constexpr std::int64_t kSecondsMax = INT64_MAX / 1000;
+  if (const auto seconds = parse_number<std::int64_t>(text)) {
+    return std::clamp(*seconds, -kSecondsMax, kSecondsMax) * 1000;
+  }
+  if (const auto date = api::parse_iso_date(text)) return date;
   std::string plain;
   for (const char c : text.substr(0, text.find('.'))) {
     if (c != '-' && c != ':') plain += c;
@@ -102,25 +86,33 @@ const Condition::Operator Condition::kOperators[] = {
     {"Null", Comparison::absence},
 };
 
+Result<void> Condition::read_operator(std::string_view operation) {
+  constexpr std::string_view kIfExists = "IfExists";
+  std::string_view name = operation;
+  const bool for_any = name.starts_with("ForAnyValue:");
+  const bool for_all = name.starts_with("ForAllValues:");
+  if (for_any || for_all) name.remove_prefix(name.find(':') + 1);
+  const bool if_exists = name.ends_with(kIfExists);
+  if (if_exists) name.remove_suffix(kIfExists.size());
+  operator_ = std::ranges::find(kOperators, name, &Operator::name);
+  if (operator_ == std::end(kOperators) ||
+      (operator_->comparison == Comparison::absence && name != operation)) {
+    return wrong("the condition operator " + std::string(operation) + " is not supported");
+  }
+  holds_without_key_ = if_exists || for_all || (operator_->is_negated && !for_any);
+  return {};
+}
+
 Result<Condition> Condition::parse(std::string_view operation, std::string_view key,
                                    const std::vector<std::string>& values,
                                    Pattern::Variables variables) {
-  constexpr std::string_view kIfExists = "IfExists";
   Condition condition;
-  std::string_view name = operation;
-  condition.if_exists_ = name.ends_with(kIfExists);
-  if (condition.if_exists_) name.remove_suffix(kIfExists.size());
-  const auto found = std::find_if(std::begin(kOperators), std::end(kOperators),
-                                  [&](const Operator& known) { return known.name == name; });
-  const bool is_known = found != std::end(kOperators) &&
-                        !(condition.if_exists_ && found->comparison == Comparison::absence);
-  if (!is_known) {
-    return wrong("the condition operator " + std::string(operation) + " is not supported");
-  }
-  condition.operator_ = found;
-  const auto known = known_key(key);
-  if (!known) return wrong("the condition key " + std::string(key) + " is not supported");
-  condition.key_ = *known;
+  TRY(condition.read_operator(operation));
+  const Operator* const found = condition.operator_;
+  const ConditionKey* const known = find_condition_key(key);
+  if (known == nullptr) return wrong("the condition key " + std::string(key) + " is not supported");
+  condition.known_key_ = known;
+  condition.key_ = std::string(known->name) + std::string(key.substr(known->name.size()));
   condition.values_ = values;
   for (const std::string& value : values) {
     const Comparison comparison = found->comparison;
@@ -135,6 +127,9 @@ Result<Condition> Condition::parse(std::string_view operation, std::string_view 
       return wrong("\"" + value + "\" is no value for the condition operator " +
                    std::string(operation));
     }
+    if (comparison == Comparison::absence && api::equal_without_case(value, "true")) {
+      condition.holds_without_key_ = true;
+    }
     const bool ignores_case = comparison == Comparison::text_without_case;
     if (comparison != Comparison::text && comparison != Comparison::arn && !ignores_case) continue;
     TRY(Pattern pattern,
@@ -146,20 +141,37 @@ Result<Condition> Condition::parse(std::string_view operation, std::string_view 
   return condition;
 }
 
-bool Condition::holds(const Facts& facts, std::string_view username) const {
-  const auto fact = facts.find(key_);
-  if (operator_->comparison == Comparison::absence) {
-    const bool is_absent = fact == facts.end();
-    return std::any_of(values_.begin(), values_.end(), [&](const std::string& value) {
-      return api::equal_without_case(value, "true") == is_absent;
-    });
-  }
-  if (fact == facts.end()) return operator_->is_negated || if_exists_;
+bool Condition::holds(const Question& question, KeyGroups groups) const {
+  if ((groups & key_group()) == 0) return holds_without_key_;
+  const auto fact = value_of_key(key_, question);
+  if (!fact) return holds_without_key_;
   bool is_one = false;
   for (std::size_t i = 0; i < values_.size(); ++i) {
-    is_one = is_one || matches(fact->second, i, username);
+    is_one = is_one || matches(*fact, i, question.caller.username());
   }
   return is_one != operator_->is_negated;
+}
+
+bool Condition::can_match_a_value() const {
+  using Type = ConditionKey::Type;
+  const Comparison comparison = operator_->comparison;
+  const Type type = known_key_->type;
+  if (operator_->is_negated || comparison == Comparison::absence) return true;
+  if (comparison == Comparison::flag) return type == Type::flag || key_group() == keys::kObjectTags;
+  if (comparison == Comparison::ip) return type == Type::ip;
+  std::string_view shapes = known_key_->values;
+  if (comparison == Comparison::date) return type == Type::time || shapes.empty();
+  if (comparison == Comparison::number)
+    return type != Type::ip && type != Type::flag && type != Type::arn;
+  if (shapes.empty()) return true;
+  while (!shapes.empty()) {
+    std::string shape(shapes.substr(0, shapes.find('|')));
+    shapes.remove_prefix(std::min(shape.size() + 1, shapes.size()));
+    if (comparison == Comparison::text_without_case) shape = api::to_lower(shape);
+    const auto fits = [&](const Pattern& pattern) { return pattern.can_match(shape); };
+    if (std::ranges::any_of(patterns_, fits)) return true;
+  }
+  return false;
 }
 
 bool Condition::matches(const std::string& fact, std::size_t value,
@@ -180,13 +192,19 @@ bool Condition::matches(const std::string& fact, std::size_t value,
     }
     return false;
   };
+  const auto in_any_region = [&](auto match, std::string_view text, std::string_view name) {
+    if ((patterns_[value].*match)(text, name)) return true;
+    if (known_key_->type != ConditionKey::Type::arn) return false;
+    const auto moved = patterns_[value].in_region_of(text);
+    return moved && ((*moved).*match)(text, name);
+  };
   switch (operator_->comparison) {
     case Comparison::text:
-      return patterns_[value].matches(fact, username);
+      return in_any_region(&Pattern::matches, fact, username);
     case Comparison::text_without_case:
-      return patterns_[value].matches(api::to_lower(fact), api::to_lower(username));
+      return in_any_region(&Pattern::matches, api::to_lower(fact), api::to_lower(username));
     case Comparison::arn:
-      return patterns_[value].matches_arn(fact, username);
+      return in_any_region(&Pattern::matches_arn, fact, username);
     case Comparison::flag:
       return api::equal_without_case(fact, values_[value]);
     case Comparison::ip: {
@@ -198,7 +216,7 @@ bool Condition::matches(const std::string& fact, std::size_t value,
     case Comparison::date:
       return compare(parse_date(fact), parse_date(values_[value]));
     case Comparison::absence:
-      break;
+      return api::equal_without_case(values_[value], "false");
   }
   return false;
 }
@@ -206,9 +224,13 @@ bool Condition::matches(const std::string& fact, std::size_t value,
 bool Condition::narrows_source() const {
   // As AWS judges it: half the world is no source.
   constexpr int kBitsMinV4 = 8, kBitsMinV6 = 32;
-  const bool is_of_source = key_ == kSourceIp || key_ == kPrincipalArn || key_ == "aws:sourcearn" ||
-                            key_ == "aws:sourceaccount";
-  if (!is_of_source || operator_->is_negated || if_exists_) return false;
+  if (!known_key_->identifies_source || operator_->is_negated || holds_without_key_) return false;
+  if (key_ == "aws:principalaccount") {
+    const auto is_anonymous = [](const Pattern& pattern) {
+      return pattern.matches("anonymous", {});
+    };
+    if (std::ranges::any_of(patterns_, is_anonymous)) return false;
+  }
   if (operator_->comparison == Comparison::absence) return false;
   if (operator_->comparison != Comparison::ip) {
     return !patterns_.empty() &&

@@ -3,7 +3,8 @@
 //   "Condition": {"IpAddress": {"aws:SourceIp": ["10.0.0.0/8", "192.168.0.0/16"]}}
 //
 // It holds if one value matches; with a "Not" operator, if none does. A request that lacks the key
-// fails the condition, unless the operator is a "Not" one or ends in IfExists.
+// fails the condition, unless the operator is a "Not" one or ends in IfExists. Every key has
+// at most one value, so ForAnyValue and ForAllValues only decide what a missing key means.
 #pragma once
 
 #include <string>
@@ -11,14 +12,11 @@
 #include <vector>
 
 #include "core/access/caller.h"
+#include "core/access/condition_keys.h"
 #include "core/access/pattern.h"
 #include "core/base/result.h"
 
 namespace keelson::access {
-
-inline constexpr std::string_view kSourceIp = "aws:sourceip";
-inline constexpr std::string_view kPrincipalArn = "aws:principalarn";
-inline constexpr std::string_view kObjectTag = "s3:existingobjecttag/";  // A tag's name follows.
 
 class Condition {
  public:
@@ -27,10 +25,15 @@ class Condition {
                                  const std::vector<std::string>& values,
                                  Pattern::Variables variables);
 
-  bool holds(const Facts& facts, std::string_view username) const;
+  // A key outside of `groups` counts as missing.
+  bool holds(const Question& question, KeyGroups groups) const;
+  bool holds_without_key() const { return holds_without_key_; }
+  // False if the condition fails for every value that its key can have.
+  bool can_match_a_value() const;
 
   // In lower case, as in Facts.
   const std::string& key() const { return key_; }
+  KeyGroups key_group() const { return known_key_->group; }
   // Whether only requests from few places can meet it.
   bool narrows_source() const;
 
@@ -46,10 +49,12 @@ class Condition {
   };
   static const Operator kOperators[];
 
+  Result<void> read_operator(std::string_view operation);
   bool matches(const std::string& fact, std::size_t value, std::string_view username) const;
 
   const Operator* operator_ = nullptr;
-  bool if_exists_ = false;
+  bool holds_without_key_ = false;
+  const ConditionKey* known_key_ = nullptr;
   std::string key_;
   std::vector<std::string> values_;
   std::vector<Pattern> patterns_;  // Of texts and ARNs, one for each value.

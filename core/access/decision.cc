@@ -17,10 +17,17 @@ bool repairs_policy(std::string_view action) {
 }
 
 Decision refused(const Question& question, const std::string& because) {
-  const std::string arn = question.caller.arn();
+  const Caller& caller = question.caller;
+  const std::string arn = caller.kind == Caller::Kind::service ? caller.name : caller.arn();
   return {false, "User: " + (arn.empty() ? "anonymous" : arn) +
                      " is not authorized to perform: " + std::string(question.action) +
                      " on resource: \"" + std::string(question.resource) + "\" " + because};
+}
+
+Decision denied_by(const Question& question, const std::string& policy) {
+  Decision decision = refused(question, "with an explicit deny in " + policy + " policy");
+  decision.is_explicit_deny = true;
+  return decision;
 }
 
 }  // namespace
@@ -31,15 +38,15 @@ Decision decide(const Identity& who, std::string_view action, std::string_view r
   const Question question{who.caller, action, resource, facts};
   const auto denies = [&](const Policy& policy) { return policy.denies(question); };
   const auto allows = [&](const Policy& policy) { return policy.allows(question); };
-  const bool is_exempt = who.is_root() && repairs_policy(action);
+  const bool is_exempt = who.is_unlimited() && repairs_policy(action);
   if (!is_exempt && rules.policy != nullptr && denies(*rules.policy)) {
-    return refused(question, "with an explicit deny in a resource-based policy");
+    return denied_by(question, "a resource-based");
   }
   if (std::any_of(who.policies.begin(), who.policies.end(), denies)) {
-    return refused(question, "with an explicit deny in an identity-based policy");
+    return denied_by(question, "an identity-based");
   }
   if (std::any_of(who.session_policies.begin(), who.session_policies.end(), denies)) {
-    return refused(question, "with an explicit deny in a session policy");
+    return denied_by(question, "a session");
   }
   const std::string nobody_allows = " policy allows the " + std::string(action) + " action";
   if (!std::all_of(who.session_policies.begin(), who.session_policies.end(), allows)) {

@@ -3,9 +3,10 @@
 //
 //   1. A Deny that matches refuses, whoever wrote it. One exception: the policy of a bucket, queue
 //      or topic cannot keep root from reading and changing it, so nobody is locked out for good.
+//      A session with a policy is not exempt.
 //   2. A session with a policy of its own may do only what that allows.
 //   3. One Allow is enough: a policy of the user, that of the bucket or queue, or an ACL. Root
-//      needs none.
+//      needs none. An Allow for the account grants nothing to its users (statement.cc).
 #pragma once
 
 #include <string>
@@ -42,6 +43,7 @@ struct Decision {
   // Otherwise why, in the words that clients look for: it names caller, action, resource and the
   // kind of policy.
   std::string reason = {};
+  bool is_explicit_deny = false;  // A Deny refused, rather than the lack of an Allow.
 };
 
 Decision decide(const Identity& who, std::string_view action, std::string_view resource,

@@ -1,7 +1,8 @@
 // Tested by tests/core/s3/judge_test.cc.
 #include "core/access/facts.h"
 
-#include "core/access/condition.h"
+#include "core/access/condition_keys.h"
+#include "core/http/date.h"
 
 namespace keelson::access {
 
@@ -9,6 +10,18 @@ std::string source_ip(const api::HttpRequest& request) {
   std::string host = request.peer.substr(0, request.peer.rfind(':'));
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   return host;
+}
+
+Facts facts_of_time(std::int64_t now_ms) {
+  const std::int64_t seconds = now_ms / 1000;
+  return {{"aws:currenttime", api::iso_date(seconds * 1000)},
+          {"aws:epochtime", std::to_string(seconds)}};
+}
+
+Facts facts_of(const api::HttpRequest& request, std::int64_t now_ms) {
+  Facts facts = facts_of_time(now_ms);
+  facts.merge(facts_of(request));
+  return facts;
 }
 
 Facts facts_of(const api::HttpRequest& request) {

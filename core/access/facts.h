@@ -9,7 +9,13 @@ namespace keelson::access {
 // Returns the client's IP address, without port and brackets.
 std::string source_ip(const api::HttpRequest& request);
 
+// Returns aws:CurrentTime and aws:EpochTime.
+Facts facts_of_time(std::int64_t now_ms);
+
 // Returns aws:SecureTransport, aws:SourceIp and s3:TlsVersion.
 Facts facts_of(const api::HttpRequest& request);
+
+// Returns the facts of both the request and the time.
+Facts facts_of(const api::HttpRequest& request, std::int64_t now_ms);
 
 }  // namespace keelson::access

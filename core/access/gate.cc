@@ -7,15 +7,16 @@
 
 namespace keelson::access {
 
-Decision Requester::may(std::string_view action, std::string_view resource,
-                        const Policy* policy) const {
+Decision Requester::may(std::string_view action, std::string_view resource, const Policy* policy,
+                        Facts facts) const {
   const bool needs_facts = request != nullptr && (policy != nullptr || !who.is_unlimited());
-  return decide(who, action, resource, needs_facts ? facts_of(*request) : Facts(),
-                {.policy = policy});
+  if (needs_facts) facts.merge(facts_of(*request, now_ms));
+  return decide(who, action, resource, facts, {.policy = policy});
 }
 
 Gate::Gate(const api::Credentials* credentials, const Clock& clock, kv::Store& store,
-           std::string service) {
+           std::string service)
+    : clock_(clock) {
   if (credentials == nullptr) return;
   callers_.emplace(*credentials, clock, store,
                    api::SigV4Verifier::Options{.region = "", .service = std::move(service)});
@@ -23,11 +24,12 @@ Gate::Gate(const api::Credentials* credentials, const Clock& clock, kv::Store& s
 
 std::variant<Requester, api::AuthFailure> Gate::identify(const api::HttpRequest& request,
                                                          Deadline deadline) {
-  if (!callers_) return Requester{.request = &request};
+  if (!callers_) return Requester{.request = &request, .now_ms = clock_.wall_ms()};
   auto identified = callers_->identify(request, deadline);
   if (auto* const failure = std::get_if<api::AuthFailure>(&identified)) return std::move(*failure);
   auto& [authentication, who] = std::get<SignedRequest>(identified);
-  return Requester{&request, std::move(who), std::move(authentication.access_key)};
+  return Requester{&request, std::move(who), std::move(authentication.access_key),
+                   clock_.wall_ms()};
 }
 
 }  // namespace keelson::access

@@ -17,13 +17,16 @@ struct Requester {
   const api::HttpRequest* request = nullptr;
   Identity who = Identity::root();
   std::string access_key = {};  // Empty if no signature was checked.
+  std::int64_t now_ms = 0;      // When the request was identified.
 
-  static Requester anonymous(const api::HttpRequest& request) { return {&request, Identity()}; }
+  static Requester anonymous(const api::HttpRequest& request, std::int64_t now_ms) {
+    return {&request, Identity(), {}, now_ms};
+  }
 
   // Decides on one action ("sqs:SendMessage") and one ARN. `policy` is that of the queue or topic,
-  // if it has one.
-  Decision may(std::string_view action, std::string_view resource,
-               const Policy* policy = nullptr) const;
+  // if it has one. `facts` are those that only this action has.
+  Decision may(std::string_view action, std::string_view resource, const Policy* policy = nullptr,
+               Facts facts = {}) const;
 };
 
 class Gate {
@@ -38,6 +41,7 @@ class Gate {
                                                      Deadline deadline);
 
  private:
+  const Clock& clock_;
   std::optional<Callers> callers_;
 };
 

@@ -60,10 +60,32 @@ std::vector<std::string_view> parts_of_arn(std::string_view text) {
   return parts;
 }
 
+bool is_shape_class(char c) {
+  return c == '%' || c == '#' || c == '^' || c == '~';
+}
+
+// True if `c` can stand where a shape has `place`.
+bool fits_shape(char c, char place) {
+  if (c == kOne || place == '~') return true;
+  if (!is_shape_class(place)) return c == place;
+  if (place == '^') return std::string_view("0123456789-T:.").find(c) != kMarks.npos;
+  const bool is_plain = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '.' || c == '-';
+  if (is_plain || c == kUsername) return true;
+  return place == '#' &&
+         ((c >= 'A' && c <= 'Z') || std::string_view("_+=,@").find(c) != kMarks.npos);
+}
+
+// True for "eu-west-1" and "eu-*".
+bool looks_like_region(std::string_view field) {
+  const auto is_plain = [](char c) { return c == kAny || fits_shape(c, '%'); };
+  return !field.empty() && field.front() != kAny && std::ranges::all_of(field, is_plain);
+}
+
 }  // namespace
 
 Result<Pattern> Pattern::parse(std::string_view text, Wildcards wildcards, Variables variables) {
   Pattern pattern;
+  pattern.has_unresolved_variable_ = variables == Variables::no && text.find("${") != text.npos;
   while (!text.empty()) {
     const char c = text.front();
     if (kMarks.find(c) != kMarks.npos) {
@@ -116,6 +138,42 @@ bool Pattern::matches_arn(std::string_view arn, std::string_view username) const
     if (!part.matches(given[i], username)) return false;
   }
   return true;
+}
+
+std::optional<Pattern> Pattern::in_region_of(std::string_view arn) const {
+  constexpr std::size_t kService = 2, kRegion = 3;
+  if (arn.starts_with("arn:aws:s3:")) return std::nullopt;  // Buckets have no region in their ARN.
+  const auto wanted = parts_of_arn(marked_);
+  const auto given = parts_of_arn(arn);
+  if (wanted.size() <= kRegion || given.size() <= kRegion || given[kRegion].empty()) return {};
+  const std::string_view region = wanted[kRegion];
+  const bool is_last = wanted.size() == kRegion + 1;
+  const bool is_same_service = wanted[kService] == given[kService] || wanted.size() == given.size();
+  if (!is_same_service || !looks_like_region(region)) return std::nullopt;
+  if (is_last && !region.ends_with(kAny)) return std::nullopt;
+  Pattern moved = *this;
+  moved.marked_.replace(static_cast<std::size_t>(region.data() - marked_.data()),
+                        region.size() - (is_last ? 1 : 0), given[kRegion]);
+  return moved;
+}
+
+// `reached[i]` is true if the pattern so far can match the first `i` places of the shape.
+bool Pattern::can_match(std::string_view shape) const {
+  std::vector<bool> reached(shape.size() + 1);
+  reached[0] = true;
+  for (const char c : marked_) {
+    std::vector<bool> next(reached.size());
+    for (std::size_t i = 0; i < reached.size(); ++i) {
+      if (c == kAny) {
+        next[i] = reached[i] || (i > 0 && next[i - 1]);
+      } else if (i > 0 && fits_shape(c, shape[i - 1])) {
+        next[i] = reached[i - 1] || (reached[i] && is_shape_class(shape[i - 1]));
+      }
+    }
+    if (std::ranges::count(next, true) == 0) return false;
+    reached = std::move(next);
+  }
+  return reached.back();
 }
 
 bool Pattern::is_fixed() const {

@@ -3,6 +3,7 @@
 // themselves.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,12 +25,24 @@ class Pattern {
   // As matches(), in each of the six parts of an ARN separately: no "*" goes beyond a colon.
   bool matches_arn(std::string_view arn, std::string_view username) const;
 
+  // Tables, queues and topics are the same in every region. If this pattern names a region of the
+  // service of `arn`, returns the pattern with the region of `arn` instead.
+  std::optional<Pattern> in_region_of(std::string_view arn) const;
+
+  // True if the pattern matches some text of this shape. Four characters of a shape stand for one
+  // or more: "%" for a-z, 0-9, "." and "-"; "#" for those of any name; "^" for those of a
+  // timestamp; "~" for all characters.
+  bool can_match(std::string_view shape) const;
+
+  // True if "${" was taken as plain text, because the policy's version has no variables.
+  bool has_unresolved_variable() const { return has_unresolved_variable_; }
   // Whether it is a name that stands for itself alone.
   bool is_fixed() const;
 
  private:
   // The text with a control character in the place of each "*", "?" and variable.
   std::string marked_;
+  bool has_unresolved_variable_ = false;
 };
 
 }  // namespace keelson::access

@@ -7,8 +7,7 @@
 #include <vector>
 
 #include "core/access/caller.h"
-#include "core/access/condition.h"
-#include "core/access/pattern.h"
+#include "core/access/statement.h"
 #include "core/base/result.h"
 
 namespace keelson::access {
@@ -23,7 +22,8 @@ class Policy {
     of_caller,    // Of a user or session: no statement does.
   };
 
-  // Errors: invalid_argument; the message names the element at fault.
+  // Errors: invalid_argument; the message names the element at fault. A policy that is being
+  // written must also pass check_new_policy().
   static Result<Policy> parse(std::string_view json, Kind kind);
 
   bool allows(const Question& question) const { return has(Effect::allow, question); }
@@ -34,33 +34,10 @@ class Policy {
   bool is_public() const;
   // Whether a decision may need facts about the tags of an object.
   bool asks_for_tags() const;
-  // The patterns of its Resource and NotResource elements.
-  std::vector<std::string> resources() const;
+  const std::vector<Statement>& statements() const { return statements_; }
 
  private:
-  enum class Effect { allow, deny };
-  // Whom a statement is for. Principals of other accounts, and services, are nobody here.
-  struct Principals {
-    bool is_everyone = false;
-    bool is_account = false;
-    std::vector<std::string> arns = {};
-
-    bool include(const Caller& caller) const;
-  };
-  struct Statement {
-    Effect effect = Effect::deny;
-    bool has_principals = false;
-    bool is_not_principals = false;
-    Principals principals = {};
-    bool is_not_actions = false;
-    std::vector<Pattern> actions = {};  // In lower case.
-    bool is_not_resources = false;
-    std::vector<Pattern> resources = {};
-    std::vector<std::string> resource_texts = {};
-    std::vector<Condition> conditions = {};
-
-    bool matches(const Question& question, const Facts& facts) const;
-  };
+  using Effect = Statement::Effect;
   class Reader;
 
   bool has(Effect effect, const Question& question) const;

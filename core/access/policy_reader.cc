@@ -86,14 +86,7 @@ class Policy::Reader {
           return malformed("Resource and NotResource exclude each other");
         }
         statement.is_not_resources = name == "NotResource";
-        TRY(statement.resource_texts, texts_of(member, name));
-        for (const std::string& text : statement.resource_texts) {
-          if (text != "*" && !text.starts_with("arn:")) {
-            return malformed("the resource " + text + " is no ARN");
-          }
-          TRY(Pattern pattern, Pattern::parse(text, Pattern::Wildcards::yes, variables_));
-          statement.resources.push_back(std::move(pattern));
-        }
+        TRY(statement.resources, read_resources(member, name));
       } else if (name == "Condition") {
         TRY(statement.conditions, read_conditions(member));
       } else {
@@ -111,6 +104,12 @@ class Policy::Reader {
     }
     if (statement.is_not_principals && statement.effect == Effect::allow) {
       return malformed("NotPrincipal needs the Effect Deny");
+    }
+    // Where an Allow names a text that is no ARN, it grants nothing, which is safe.
+    const bool needs_arns = statement.effect == Effect::deny || statement.is_not_resources;
+    for (const PolicyEntry& resource : statement.resources) {
+      if (!needs_arns || resource.text == "*" || resource.text.starts_with("arn:")) continue;
+      return malformed("the resource " + resource.text + " is no ARN");
     }
     return statement;
   }
@@ -140,8 +139,15 @@ class Policy::Reader {
         return malformed("the Principal " + std::string(type) + " is not known");
       }
       TRY(const std::vector<std::string> names, texts_of(member, "Principal"));
-      if (type != "AWS") continue;
-      for (const std::string& name : names) TRY(add_principal(name, principals));
+      for (const std::string& name : names) {
+        if (type == "AWS") {
+          TRY(add_principal(name, principals));
+        } else {
+          // The type keeps a name from being taken for a user or a service.
+          const bool is_service = type == "Service" && !name.starts_with("arn:");
+          principals.names.push_back(is_service ? name : std::string(type) + " " + name);
+        }
+      }
     }
     return principals;
   }
@@ -152,18 +158,19 @@ class Policy::Reader {
       principals.is_everyone = true;
     } else if (name == kAccount || name == root) {
       principals.is_account = true;
-    } else if (name.starts_with("arn:") && name.find('*') == name.npos) {
-      principals.arns.push_back(name);
-    } else if (!is_account(name)) {
+    } else if (is_account(name) || (name.starts_with("arn:") && name.find('*') == name.npos)) {
+      principals.names.push_back(name);
+    } else {
       return malformed("Invalid principal in policy: " + name);
     }
     return {};
   }
 
   // Actions of other services are kept: a policy may be for several.
-  Result<std::vector<Pattern>> read_actions(const json::value& value, std::string_view name) const {
+  Result<std::vector<PolicyEntry>> read_actions(const json::value& value,
+                                                std::string_view name) const {
     TRY(const std::vector<std::string> texts, texts_of(value, name));
-    std::vector<Pattern> actions;
+    std::vector<PolicyEntry> actions;
     for (const std::string& text : texts) {
       const std::size_t colon = text.find(':');
       const bool is_good = text == "*" || (colon != text.npos && colon > 0 &&
@@ -171,9 +178,20 @@ class Policy::Reader {
       if (!is_good) return malformed("the action " + text + " is not of the form service:Action");
       TRY(Pattern pattern,
           Pattern::parse(api::to_lower(text), Pattern::Wildcards::yes, Pattern::Variables::no));
-      actions.push_back(std::move(pattern));
+      actions.push_back({text, std::move(pattern)});
     }
     return actions;
+  }
+
+  Result<std::vector<PolicyEntry>> read_resources(const json::value& value,
+                                                  std::string_view name) const {
+    TRY(const std::vector<std::string> texts, texts_of(value, name));
+    std::vector<PolicyEntry> resources;
+    for (const std::string& text : texts) {
+      TRY(Pattern pattern, Pattern::parse(text, Pattern::Wildcards::yes, variables_));
+      resources.push_back({text, std::move(pattern)});
+    }
+    return resources;
   }
 
   Result<std::vector<Condition>> read_conditions(const json::value& value) const {

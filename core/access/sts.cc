@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/access/facts.h"
 #include "core/access/majority_time.h"
+#include "core/access/policy_check.h"
 #include "core/access/users.h"
 #include "core/aws/digest.h"
 #include "core/aws/service_store.h"
@@ -54,6 +56,27 @@ void add_credentials(api::XmlWriter& xml, const AccessKey& key, const SessionRec
 std::string role_of(std::string_view arn) {
   const std::string_view name = arn.substr(arn.rfind('/') + 1);  // npos + 1 is 0.
   return name.empty() ? "keelson" : std::string(name);
+}
+
+// Every role trusts every user, so AssumeRole needs no Allow. A Deny binds; this returns its
+// reason.
+std::optional<std::string> deny_of_role(const Identity& who, const Facts& facts,
+                                        const std::vector<api::QueryParameter>& form) {
+  constexpr std::string_view kRole = ":role/";
+  // The role counts as one of this account, so that another spelling cannot evade a Deny.
+  const std::string_view asked = value_of(form, "RoleArn");
+  const std::size_t path = asked.find(kRole);
+  const std::string arn =
+      "arn:aws:iam::" + std::string(kAccount) +
+      (path == asked.npos ? std::string(kRole) + role_of(asked) : std::string(asked.substr(path)));
+  std::vector<std::string_view> actions = {"sts:AssumeRole"};
+  if (!value_of(form, "Tags.member.1.Key").empty()) actions.emplace_back("sts:TagSession");
+  if (!value_of(form, "SourceIdentity").empty()) actions.emplace_back("sts:SetSourceIdentity");
+  for (const std::string_view action : actions) {
+    Decision decision = decide(who, action, arn, facts, {});
+    if (decision.is_explicit_deny) return std::move(decision.reason);
+  }
+  return std::nullopt;
 }
 
 std::string describe_role(const std::vector<api::QueryParameter>& form, const AccessKey& key,
@@ -158,11 +181,17 @@ SessionService::Outcome<std::string> SessionService::answer(const api::HttpReque
                                                             const std::string& id,
                                                             Deadline deadline) {
   TRY(const SignedRequest caller, identify(request, deadline));
-  const auto form = api::parse_query(request.body, /*plus_is_space=*/true);
+  // Parameters may also be in the URL. Ignoring a Policy there would leave the session unlimited.
+  const std::string fields =
+      request.query.empty() ? request.body : request.body + "&" + request.query;
+  const auto form = api::parse_query(fields, /*plus_is_space=*/true);
   if (!form) return Problem{400, "ValidationError", "The form is malformed."};
   const std::string_view action = value_of(*form, "Action");
   if (action == "GetCallerIdentity") return describe_caller(caller.who.caller, id);
   if (action == "AssumeRole") {
+    if (auto reason = deny_of_role(caller.who, facts_of(request, clock_.wall_ms()), *form)) {
+      return Problem{403, "AccessDenied", *std::move(reason)};
+    }
     TRY(const Session session, begin(caller, *form, kSecondsOfRole, deadline));
     return describe_role(*form, session.key, session.record, id);
   }
@@ -233,8 +262,8 @@ SessionService::Outcome<SessionService::Session> SessionService::begin(const Sig
     if (policy.size() > kPolicyBytesMax) {
       return Problem{400, "PackedPolicyTooLarge", "The Policy has more than 20480 octets."};
     }
-    const auto parsed = Policy::parse(policy, Policy::Kind::of_caller);
-    if (!parsed) return Problem{400, "MalformedPolicyDocument", parsed.error().message};
+    const auto checked = check_new_policy_of_caller(policy);
+    if (!checked) return Problem{400, "MalformedPolicyDocument", checked.error().message};
     record.policies.emplace_back(policy);
   }
   session.key = make_access_key(session_key_prefix(record.ends_ms), clock_, random_);

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/access/policy.h"
+#include "core/access/policy_check.h"
 #include "core/aws/digest.h"
 #include "core/aws/service_store.h"
 #include "core/base/check.h"
@@ -158,7 +158,7 @@ Result<bool> Users::put_policy(const std::string& name, const NamedPolicy& polic
   if (!is_valid_user_name(policy.name)) {
     return invalid("a policy's name has up to 64 letters, digits and +=,.@_-");
   }
-  TRY(Policy::parse(policy.document, Policy::Kind::of_caller));
+  TRY(check_new_policy_of_caller(policy.document));
   const Change put = [&](UserRecord& user) -> Result<void> {
     std::erase_if(user.policies, [&](const auto& other) { return other.name == policy.name; });
     user.policies.push_back(policy);

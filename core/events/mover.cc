@@ -7,6 +7,7 @@
 #include "core/events/event_message.h"
 #include "core/sns/fan_out.h"
 #include "core/sqs/receivers.h"
+#include "core/sqs/rights.h"
 
 namespace keelson::api::events {
 
@@ -28,17 +29,22 @@ kv::ScanRequest first_rows(const kv::KeyRange& range) {
   return {.from = range.from, .to = range.to, .rows_limit = kRowsPerMove};
 }
 
-// Returns nothing if the destination does not exist.
+// Returns nothing if the destination does not exist, or its policy denies the bucket.
 sqs::Outcome<std::optional<sns::FanOut>> targets_of(const sqs::Context& queues,
-                                                    const s3::Destination& destination,
-                                                    Deadline deadline) {
+                                                    const s3::Outbox& outbox, Deadline deadline) {
+  const s3::Destination& destination = outbox.destination;
+  const std::string source = "arn:aws:s3:::" + outbox.bucket;
   std::optional<sns::FanOut> targets;
   if (destination.is_topic) {
     TRY(const auto topic, sns::load_topic(queues, destination.name, deadline));
     if (!topic) return targets;
+    const std::string arn = sns::topic_arn(queues, topic->name);
+    TRY(const bool is_denied,
+        sqs::is_feed_denied(queues, {source, "sns:Publish", arn, topic->policy}));
+    if (is_denied) return targets;
     TRY(targets, sns::FanOut::of_topic(queues, *topic, deadline));
   } else {
-    TRY(auto queue, sqs::if_exists(queues.store.find(destination.name, deadline)));
+    TRY(auto queue, sqs::find_fed_queue(queues, source, destination.name, deadline));
     if (queue) targets = sns::FanOut::of_queue(*std::move(queue));
   }
   return targets;
@@ -156,7 +162,7 @@ sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox) {
   TRY(const kv::ScanReply reply, queues_.store.scan_some(first_rows(range), deadline()));
   if (reply.rows.empty()) return Progress::emptied;
   // The topic is read after the rows, so a queue that subscribed before a change gets its event.
-  TRY(const auto targets, targets_of(queues_, outbox.destination, deadline()));
+  TRY(const auto targets, targets_of(queues_, outbox, deadline()));
   if (!targets) return drop_expired(outbox);
   sqs::Delivery delivery(queues_);
   std::size_t moved = 0;

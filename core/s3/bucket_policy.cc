@@ -1,9 +1,9 @@
 // Tested by tests/core/s3/judge_test.cc.
 #include "core/s3/bucket_policy.h"
 
-#include <algorithm>
 #include <chrono>
 
+#include "core/access/policy_check.h"
 #include "core/kv/spread.h"
 #include "core/s3/records.h"
 #include "core/s3/settings.h"
@@ -15,27 +15,14 @@ namespace {
 
 constexpr int kPolicyAttemptsMax = 100;
 
-// Whether the resource, which may have wildcards, can be in the bucket.
-bool may_be_in(const std::string& resource, const std::string& bucket) {
-  const std::string_view text = resource;
-  constexpr std::string_view kPrefix = "arn:aws:s3:::";
-  if (text == "*") return true;
-  if (!text.starts_with(kPrefix)) return false;
-  const std::string_view name = text.substr(kPrefix.size());
-  const auto pattern =
-      access::Pattern::parse(name.substr(0, name.find('/')), access::Pattern::Wildcards::yes);
-  return pattern && pattern->matches(bucket, {});
-}
-
 // Errors: PolicyTooLarge, MalformedPolicy.
 Outcome<access::Policy> parse_sent_policy(const Call& call) {
   if (call.body.size() > access::kPolicyBytesMax) return Refusal{error::policy_too_large};
   auto policy = access::Policy::parse(call.body, access::Policy::Kind::of_resource);
   if (!policy) return Refusal{error::malformed_policy, policy.error().message};
-  for (const std::string& resource : policy->resources()) {
-    if (may_be_in(resource, call.request.bucket)) continue;
-    return Refusal{error::malformed_policy, "Policy has invalid resource: " + resource};
-  }
+  const auto checked = access::check_new_policy(call.body, *policy,
+                                                access::PolicyOwner::bucket(call.request.bucket));
+  if (!checked) return Refusal{error::malformed_policy, checked.error().message};
   return *std::move(policy);
 }
 

@@ -136,7 +136,9 @@ Answer Buckets::create(const Call& call) {
     record.public_read = asked.acl == CannedAcl::public_read;
     if (asked.tags) record.tags = *asked.tags;
     TRY(keep_ownership(call.http.headers, record));
-    return check_public_acl(record, /*is_new=*/false);
+    TRY(check_public_acl(record, /*is_new=*/false));
+    // A bucket that is created again may have a public access block.
+    return check_public_acl(record, /*is_new=*/true);
   };
   BucketRecord record{.created_ms = context_.clock.wall_ms()};
   TRY(describe(record));

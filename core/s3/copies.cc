@@ -6,6 +6,7 @@
 #include "core/aws/digest.h"
 #include "core/http/date.h"
 #include "core/s3/acls.h"
+#include "core/s3/judge.h"
 #include "core/s3/lifecycle.h"
 #include "core/s3/locks.h"
 #include "core/s3/multipart.h"
@@ -269,6 +270,7 @@ Answer Copies::copy_object(const Call& call) {
   TRY(record.acl, acl_of_upload(context_, call));
   TRY(const WriteCondition condition, write_condition(context_, call));
   TRY(const FoundVersion source, find_source(context_, call, name));
+  TRY(authorize_copy_source(context_, call, name, source.record));
   const std::uint64_t size = source.record.head.size;
   if (size > context_.options.object_bytes_max) {
     return Refusal{error::invalid_request,

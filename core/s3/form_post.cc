@@ -66,11 +66,7 @@ class Policy {
     for (const Condition& wanted : conditions_) {
       const auto found = std::find_if(fields.begin(), fields.end(),
                                       [&](const auto& field) { return field.name == wanted.name; });
-      const std::string_view given = found == fields.end() ? std::string_view() : found->value;
-      const bool holds =
-          found != fields.end() &&
-          (wanted.kind == Kind::equal ? given == wanted.value : given.starts_with(wanted.value));
-      if (!holds) {
+      if (found == fields.end() || !holds(wanted, found->value)) {
         return denied("Invalid according to Policy: Policy Condition failed: " + wanted.name);
       }
     }
@@ -95,9 +91,18 @@ class Policy {
     std::string value;
   };
 
+  static bool holds(const Condition& wanted, std::string_view given) {
+    if (wanted.kind == Kind::equal) return given == wanted.value;
+    // Browsers use the last type of a list such as "image/png, text/html", so each type counts.
+    while (wanted.name == "content-type" && given.find(',') != given.npos) {
+      if (!given.starts_with(wanted.value)) return false;
+      given = trim(given.substr(given.find(',') + 1));
+    }
+    return given.starts_with(wanted.value);
+  }
+
   static bool is_exempt(std::string_view name) {
-    return name == "x-amz-signature" || name == "policy" || name == "bucket" ||
-           name.starts_with("x-ignore-");
+    return name == "x-amz-signature" || name == "policy" || name.starts_with("x-ignore-");
   }
 
   bool take(const json::value& condition) {
@@ -210,6 +215,10 @@ Outcome<HttpRequest> as_put(const Call& call, const Form& form, BodySource& file
     const bool is_of_form =
         std::find(std::begin(kOfForm), std::end(kOfForm), name) != std::end(kOfForm);
     if (is_of_form || name.starts_with("x-ignore-")) continue;
+    // Only one of two spellings would be written, and the policy may restrict only the other.
+    if ((name == "acl" || name == "tagging") && form.find("x-amz-" + name) != nullptr) {
+      return Refusal{error::invalid_argument, "The form has both " + name + " and x-amz-" + name};
+    }
     if (name == "acl") {
       put.headers.add("x-amz-acl", value);
     } else if (name == "tagging") {
@@ -273,6 +282,8 @@ Answer post_object(const Context& context, const Call& call, access::Callers* ca
   if (const std::string* const text = form.find("policy")) {
     TRY(const Policy policy, Policy::parse(*text, context.clock.wall_ms()));
     Fields fields = form.fields();
+    // The policy must allow the bucket that is written, whatever a field of that name says.
+    std::erase_if(fields, [](const auto& each) { return each.name == "bucket"; });
     fields.push_back({"bucket", call.request.bucket});
     TRY(policy.check(fields));
     bytes_min = policy.bytes_min();

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/access/condition_keys.h"
 #include "core/access/facts.h"
 #include "core/s3/acls.h"
 #include "core/s3/bucket_policy.h"
@@ -15,14 +16,38 @@ namespace keelson::api::s3 {
 
 namespace {
 
+bool continues_upload(Operation operation) {
+  return operation == Operation::upload_part || operation == Operation::upload_part_copy ||
+         operation == Operation::complete_multipart_upload;
+}
+
+// Headers of GetObject and HeadObject that tell what another operation would.
+struct GuardedHeader {
+  std::string_view name;
+  const char* action;
+  const char* action_for_version;
+};
+constexpr GuardedHeader kGuardedHeaders[] = {
+    {"x-amz-object-lock-mode", "s3:GetObjectRetention", "s3:GetObjectRetention"},
+    {"x-amz-object-lock-retain-until-date", "s3:GetObjectRetention", "s3:GetObjectRetention"},
+    {"x-amz-object-lock-legal-hold", "s3:GetObjectLegalHold", "s3:GetObjectLegalHold"},
+    {"x-amz-tagging-count", "s3:GetObjectTagging", "s3:GetObjectVersionTagging"},
+};
+
+// core/access/actions.h decides which of these facts an action has. The headers of a part and the
+// parameters of HeadBucket have no effect, although their actions have such keys.
 access::Facts facts_of(const Call& call, const std::optional<ObjectRecord>& object) {
-  access::Facts facts = access::facts_of(call.http);
+  access::Facts facts = access::facts_of(call.http, call.clock.wall_ms());
+  const Operation operation = call.request.operation;
   for (const std::string name : {"x-amz-acl", "x-amz-server-side-encryption"}) {
     const std::string* const value = call.http.headers.find(name);
-    if (value != nullptr) facts.emplace("s3:" + name, *value);
+    if (value != nullptr && !continues_upload(operation)) facts.emplace("s3:" + name, *value);
   }
-  const std::string* const prefix = call.request.parameter("prefix");
-  if (prefix != nullptr && call.request.key.empty()) facts.emplace("s3:prefix", *prefix);
+  for (const std::string name : {"prefix", "delimiter", "max-keys"}) {
+    const std::string* const value = call.request.parameter(name);
+    if (value != nullptr && operation != Operation::head_bucket)
+      facts.emplace("s3:" + name, *value);
+  }
   if (!object) return facts;
   for (const auto& [name, value] : object->tags) {
     facts.emplace(std::string(access::kObjectTag) + name, value);
@@ -35,11 +60,8 @@ access::Facts facts_of(const Call& call, const std::optional<ObjectRecord>& obje
 Outcome<access::Facts> facts_of_upload(const Context& context, const Call& call) {
   access::Facts facts;
   const auto& [bucket, key, operation, parameters] = call.request;
-  const bool continues = operation == Operation::upload_part ||
-                         operation == Operation::upload_part_copy ||
-                         operation == Operation::complete_multipart_upload;
   const auto id = parse_id(call.request.get("uploadId"));
-  if (!continues || !id) return facts;
+  if (!continues_upload(operation) || !id) return facts;
   TRY(const auto found, context.store.get({upload_record_key(bucket, key, *id)}, call.deadline()));
   if (!found[0]) return facts;
   TRY(const UploadRecord upload, decode_record<UploadRecord>(found[0]->value));
@@ -91,13 +113,26 @@ bool BucketRules::acl_allows(const Right& right) const {
 
 Outcome<void> BucketRules::check(const access::Identity& who, const Call& call,
                                  const Right& right) const {
+  access::Facts facts = upload_facts_;
+  facts.merge(facts_of(call, object_));
+  return check(who, right, facts);
+}
+
+// A listing with the key as its prefix would show whether the object exists.
+Outcome<void> BucketRules::check_may_list(const access::Identity& who, const Call& call,
+                                          const ObjectName& name) const {
+  access::Facts facts = access::facts_of(call.http, call.clock.wall_ms());
+  facts.emplace("s3:prefix", name.key);
+  return check(who, {"s3:ListBucket", name.bucket, {}}, facts);
+}
+
+Outcome<void> BucketRules::check(const access::Identity& who, const Right& right,
+                                 const access::Facts& facts) const {
   const access::ResourceRules rules{
       .policy = policy_ ? &*policy_ : nullptr,
       .acl_allows = acl_allows(right),
       .excludes_anonymous = bucket_ && policy_ && policy_->is_public() &&
                             has_access_block(*bucket_, "RestrictPublicBuckets")};
-  access::Facts facts = upload_facts_;
-  facts.merge(facts_of(call, object_));
   const access::Decision decision = access::decide(who, right.action, right.arn(), facts, rules);
   if (decision.is_allowed) return {};
   const bool is_anonymous = who.caller.kind == access::Caller::Kind::anonymous;
@@ -120,11 +155,29 @@ bool BucketRules::are_as(const BucketRules& earlier, const access::Identity& who
          (!depends_on_object || object_versions_ == earlier.object_versions_);
 }
 
-Answer BucketRules::hide_absence(const access::Identity& who, const Call& call,
-                                 Answer answer) const {
-  const bool is_absent = !answer && (answer.error().error.code == error::no_such_key.code ||
-                                     answer.error().error.code == error::no_such_version.code);
-  if (is_absent) TRY(check(who, call, {"s3:ListBucket", call.request.bucket, {}}));
+Answer BucketRules::redact(const access::Identity& who, const Call& call, Answer answer) const {
+  const auto& [bucket, key, operation, parameters] = call.request;
+  if (!answer) {
+    const bool is_absent = answer.error().error.code == error::no_such_key.code ||
+                           answer.error().error.code == error::no_such_version.code;
+    // judge() has done this for the source of a copy.
+    const bool copies =
+        operation == Operation::copy_object || operation == Operation::upload_part_copy;
+    if (is_absent && !copies) TRY(check_may_list(who, call, {bucket, key}));
+    return answer;
+  }
+  if (operation != Operation::get_object && operation != Operation::head_object) return answer;
+  const bool names_version = call.request.parameter("versionId") != nullptr;
+  HttpHeaders shown;
+  for (const auto& [name, value] : answer->headers) {
+    const auto* const guarded = std::ranges::find(kGuardedHeaders, name, &GuardedHeader::name);
+    if (guarded != std::end(kGuardedHeaders)) {
+      const char* const action = names_version ? guarded->action_for_version : guarded->action;
+      if (!check(who, call, {action, bucket, key})) continue;
+    }
+    shown.add(name, value);
+  }
+  answer->headers = std::move(shown);
   return answer;
 }
 
@@ -155,8 +208,28 @@ Outcome<BucketRules> judge(const Context& context, const access::Identity& who, 
     const Right right{source.version ? "s3:GetObjectVersion" : "s3:GetObject", source.bucket,
                       source.key};
     TRY(of_source.check(who, call, right));
+    // A "null" version has no row of its own to look for, so the copy reports its absence.
+    const bool is_null = source.version && source.version->write.empty();
+    if (of_source.has_bucket() && !of_source.object_ && !is_null) {
+      TRY(of_source.check_may_list(who, call, source));
+    }
   }
   return rules;
+}
+
+Outcome<void> authorize_copy_source(const Context& context, const Call& call,
+                                    const ObjectName& name, const ObjectRecord& source) {
+  const bool copies_tags =
+      !source.tags.empty() && call.http.headers.get("x-amz-tagging-directive") != "REPLACE";
+  if (!copies_tags || call.who == nullptr) return {};
+  TRY(BucketRules of_source, BucketRules::read(context, call.deadline(), {name.bucket, {}}));
+  of_source.object_ = source;
+  const char* const action = name.version ? "s3:GetObjectVersionTagging" : "s3:GetObjectTagging";
+  TRY(of_source.check(*call.who, call, {action, name.bucket, name.key}));
+  const Request& target = call.request;
+  TRY(const BucketRules of_target,
+      BucketRules::read(context, call.deadline(), {target.bucket, target.key}));
+  return of_target.check(*call.who, call, {"s3:PutObjectTagging", target.bucket, target.key});
 }
 
 }  // namespace keelson::api::s3

@@ -27,8 +27,9 @@ class BucketRules {
   // Errors: AccessDenied.
   Outcome<void> check(const access::Identity& who, const Call& call, const Right& right) const;
 
-  // An object that is not there is 404 only for those who may list the bucket; else 403.
-  Answer hide_absence(const access::Identity& who, const Call& call, Answer answer) const;
+  // Removes from an answer what the caller may not know. A missing object is 403 instead of 404
+  // unless the caller may list its key; the headers about locks and tags need permissions, too.
+  Answer redact(const access::Identity& who, const Call& call, Answer answer) const;
 
   bool has_bucket() const { return bucket_.has_value(); }
   bool has_denials() const { return policy_ && policy_->has_denials(); }
@@ -40,7 +41,13 @@ class BucketRules {
  private:
   friend Outcome<BucketRules> judge(const Context& context, const access::Identity& who,
                                     const Call& call);
+  friend Outcome<void> authorize_copy_source(const Context& context, const Call& call,
+                                             const ObjectName& name, const ObjectRecord& source);
   bool acl_allows(const Right& right) const;
+  Outcome<void> check(const access::Identity& who, const Right& right,
+                      const access::Facts& facts) const;
+  Outcome<void> check_may_list(const access::Identity& who, const Call& call,
+                               const ObjectName& name) const;
 
   std::optional<BucketRecord> bucket_;
   std::optional<ObjectRecord> object_;
@@ -53,5 +60,10 @@ class BucketRules {
 // Checks all rights that the call needs, also those to the source of a copy. Errors: AccessDenied;
 // NoSuchBucket for those who did not sign; those of the store.
 Outcome<BucketRules> judge(const Context& context, const access::Identity& who, const Call& call);
+
+// Checks the permissions to copy the tags of `source`, which is the record that is really copied.
+// Suspends if there are tags to copy. Errors: AccessDenied; those of the store.
+Outcome<void> authorize_copy_source(const Context& context, const Call& call,
+                                    const ObjectName& name, const ObjectRecord& source);
 
 }  // namespace keelson::api::s3

@@ -3,6 +3,9 @@
 
 #include <algorithm>
 #include <iterator>
+#include <span>
+
+#include "core/http/xml.h"
 
 namespace keelson::api::s3 {
 
@@ -86,20 +89,36 @@ constexpr SubjectName kSubjects[] = {
     {"website", "BucketWebsite"},
 };
 
-// Headers that do what other operations do, and need the same rights.
+constexpr Operation kNewBucket[] = {Operation::create_bucket};
+constexpr Operation kNewObject[] = {Operation::put_object, Operation::copy_object,
+                                    Operation::create_multipart_upload};
+constexpr Operation kReplacing[] = {Operation::put_object, Operation::copy_object,
+                                    Operation::complete_multipart_upload};
+constexpr Operation kDeleting[] = {Operation::delete_object};
+constexpr Operation kBypassing[] = {Operation::delete_object, Operation::put_object_retention};
+constexpr std::string_view kBypass = "x-amz-bypass-governance-retention";
+
+// A header that makes some operations need a further permission.
 struct HeaderRight {
   std::string_view header;
-  std::string_view on_bucket;  // For CreateBucket; empty: it has no meaning there.
-  std::string_view on_object;
+  std::span<const Operation> operations;
+  std::string_view action;
+  std::string_view free_value = {};  // This value, like an empty one, needs nothing.
 };
 constexpr HeaderRight kHeaderRights[] = {
-    {"x-amz-acl", "PutBucketAcl", "PutObjectAcl"},
-    {"x-amz-object-ownership", "PutBucketOwnershipControls", ""},
-    {"x-amz-bucket-object-lock-enabled", "PutBucketObjectLockConfiguration", ""},
-    {"x-amz-tagging", "", "PutObjectTagging"},
-    {"x-amz-object-lock-mode", "", "PutObjectRetention"},
-    {"x-amz-object-lock-retain-until-date", "", "PutObjectRetention"},
-    {"x-amz-object-lock-legal-hold", "", "PutObjectLegalHold"},
+    {"x-amz-acl", kNewBucket, "PutBucketAcl", "private"},
+    {"x-amz-object-ownership", kNewBucket, "PutBucketOwnershipControls"},
+    {"x-amz-bucket-object-lock-enabled", kNewBucket, "PutBucketObjectLockConfiguration", "false"},
+    {"x-amz-bucket-object-lock-enabled", kNewBucket, "PutBucketVersioning", "false"},
+    {"x-amz-acl", kNewObject, "PutObjectAcl"},
+    {"x-amz-tagging", kNewObject, "PutObjectTagging"},
+    {"x-amz-object-lock-mode", kNewObject, "PutObjectRetention"},
+    {"x-amz-object-lock-retain-until-date", kNewObject, "PutObjectRetention"},
+    {"x-amz-object-lock-legal-hold", kNewObject, "PutObjectLegalHold"},
+    {kBypass, kBypassing, "BypassGovernanceRetention", "false"},
+    // The answer tells whether the object has this ETag.
+    {"If-Match", kReplacing, "GetObject"},
+    {"If-Match", kDeleting, "GetObject", "*"},
 };
 
 // An operation that no table has needs every right.
@@ -114,13 +133,6 @@ std::string setting_action(std::string_view method, const Request& request) {
                                 : method == "DELETE" && has_own ? "Delete"
                                                                 : "Put";
   return std::string(verb) + std::string(named->subject);
-}
-
-constexpr std::string_view kBypass = "x-amz-bypass-governance-retention";
-
-bool makes_object(Operation operation) {
-  return operation == Operation::put_object || operation == Operation::copy_object ||
-         operation == Operation::create_multipart_upload;
 }
 
 }  // namespace
@@ -154,15 +166,20 @@ std::vector<Right> rights_of(const HttpRequest& http, const Request& request) {
     }
     need(names_version ? rule->action_for_version : rule->action);
   }
-  if (equal_without_case(http.headers.get(kBypass), "true")) {
-    need("BypassGovernanceRetention");
-  }
   for (const HeaderRight& header : kHeaderRights) {
-    if (http.headers.find(header.header) == nullptr) continue;
-    if (operation == Operation::create_bucket && !header.on_bucket.empty()) need(header.on_bucket);
-    if (makes_object(operation) && !header.on_object.empty()) need(header.on_object);
+    if (std::ranges::count(header.operations, operation) == 0) continue;
+    const std::string_view value = http.headers.get(header.header);
+    if (!value.empty() && !equal_without_case(value, header.free_value)) need(header.action);
   }
   return rights;
+}
+
+std::vector<Right> rights_of_body(const Request& request, BytesView body) {
+  if (request.operation != Operation::create_bucket || body.empty()) return {};
+  // The operation refuses a malformed body. Empty Tags count, because they replace existing ones.
+  const auto configuration = parse_xml(body);
+  if (!configuration || configuration->find("Tags") == nullptr) return {};
+  return {{"s3:TagResource", request.bucket}};
 }
 
 std::vector<Right> rights_to_delete(const HttpRequest& http, std::string_view bucket,

@@ -25,6 +25,9 @@ struct Right {
 // All of these are needed. Empty for what everyone may ask (OPTIONS).
 std::vector<Right> rights_of(const HttpRequest& http, const Request& request);
 
+// Returns the permissions that depend on the body of a request.
+std::vector<Right> rights_of_body(const Request& request, BytesView body);
+
 // For one key of DeleteObjects. `names_version`: a certain version is to go.
 std::vector<Right> rights_to_delete(const HttpRequest& http, std::string_view bucket,
                                     std::string_view key, bool names_version);

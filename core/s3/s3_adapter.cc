@@ -231,6 +231,11 @@ Answer S3Adapter::perform(Call call, const Authentication& authentication, BodyS
     TRY(small, read_small_body(call, authentication, source));
   }
   call.body = small;
+  if (rules != nullptr) {
+    for (const Right& right : rights_of_body(call.request, small)) {
+      TRY(rules->check(*call.who, call, right));
+    }
+  }
   Operations& operations = rules == nullptr ? undenied_operations_ : operations_;
   const bool is_read_by_others =
       rules != nullptr && !call.who->is_unlimited() && !is_write(operation);
@@ -238,6 +243,9 @@ Answer S3Adapter::perform(Call call, const Authentication& authentication, BodyS
                 : is_read_by_others ? read_by_rules(call, *rules)
                                     : operations.carry_out(call);
   if (answer) confirm_encryption(options_, operation, answer->headers);
+  if (rules != nullptr && !is_read_by_others) {
+    answer = rules->redact(*call.who, call, std::move(answer));
+  }
   return answer;
 }
 
@@ -287,7 +295,7 @@ bool S3Adapter::may_be_undenied(const Request& request, const BodySource& body) 
     auto answer = operations_.carry_out(call);
     TRY(BucketRules after, judge(context_, *call.who, call));
     if (after.are_as(newer ? *newer : judged, *call.who))
-      return after.hide_absence(*call.who, call, std::move(answer));
+      return after.redact(*call.who, call, std::move(answer));
     newer = std::move(after);
   }
   return Refusal{error::slow_down};

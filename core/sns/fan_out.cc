@@ -5,6 +5,7 @@
 
 #include "core/aws/digest.h"
 #include "core/http/date.h"
+#include "core/sqs/rights.h"
 
 namespace keelson::api::sns {
 
@@ -19,7 +20,7 @@ Outcome<FanOut> FanOut::of_topic(const Context& context, const Topic& topic, Dea
   fan_out.topic_arn_ = topic_arn(context, topic.name);
   fan_out.now_ms_ = context.store.now_ms();
   for (const auto& [id, subscription] : topic.subscriptions) {
-    TRY(auto queue, sqs::if_exists(context.store.find(subscription.queue, deadline)));
+    TRY(auto queue, sqs::find_fed_queue(context, fan_out.topic_arn_, subscription.queue, deadline));
     if (!queue) continue;
     TRY(FilterPolicy filter, FilterPolicy::parse(subscription.filter_policy));
     fan_out.targets_.push_back({*std::move(queue), subscription.is_raw, std::move(filter)});

@@ -44,7 +44,7 @@ Outcome<void> set_attributes(Topic& topic, const std::map<std::string, std::stri
       if (value.size() > kTopicPolicyBytesMax) {
         return invalid_parameter("The Policy is longer than 30 KiB.");
       }
-      if (!value.empty()) TRY(sqs::parse_policy(value));
+      if (!value.empty()) TRY(sqs::check_policy(value, access::PolicyOwner::topic(topic.name)));
       topic.policy = value;
     } else if (!asks_for_nothing(name, value)) {
       return unsupported_attribute(name, value);

@@ -76,10 +76,17 @@ Outcome<access::Policy> parse_policy(std::string_view document) {
   return *std::move(policy);
 }
 
+Outcome<void> check_policy(std::string_view document, const access::PolicyOwner& owner) {
+  TRY(const access::Policy policy, parse_policy(document));
+  const auto checked = access::check_new_policy(document, policy, owner);
+  if (!checked) return invalid_attribute_value("Policy", checked.error().message + ".");
+  return {};
+}
+
 Outcome<void> enforce_policy(const Context& context, Queue& queue) {
   queue.enforces_policy = queue.attributes.contains("Policy");
   if (!queue.enforces_policy) return {};
-  TRY(parse_policy(queue.enforced_policy()));
+  TRY(check_policy(queue.enforced_policy(), access::PolicyOwner::queue(queue.name)));
   return check_upgraded(context, "queue policies");
 }
 
@@ -107,7 +114,9 @@ Outcome<void> add_permission(const Context& context, Queue& queue, const std::st
   policy["Statement"] = std::move(statements);
   const bool stays_inactive = queue.attributes.contains("Policy") && !queue.enforces_policy;
   TRY(set_attributes(queue, {{"Policy", json::serialize(policy)}}));
-  return stays_inactive ? Outcome<void>() : enforce_policy(context, queue);
+  // The statements that were there are not checked again.
+  if (stays_inactive || queue.enforces_policy) return {};
+  return enforce_policy(context, queue);
 }
 
 Outcome<void> remove_permission(Queue& queue, const std::string& label) {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/access/policy.h"
+#include "core/access/policy_check.h"
 #include "core/sqs/call.h"
 
 namespace keelson::api::sqs {
@@ -17,6 +17,9 @@ namespace keelson::api::sqs {
 // Parses the policy of a queue or topic. Unlike a bucket's it may have no statements, and a
 // statement may omit its Resource. Errors: InvalidAttributeValue, which names the cause.
 Outcome<access::Policy> parse_policy(std::string_view document);
+
+// Checks a policy that a client is setting (core/access/policy_check.h). Errors: as above.
+Outcome<void> check_policy(std::string_view document, const access::PolicyOwner& owner);
 
 // Puts the policy that a client has just set into force. Errors: InvalidAttributeValue;
 // ServiceUnavailable during an upgrade.

@@ -5,6 +5,7 @@
 // writes on condition that the queue is unchanged, and otherwise comes back here.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -39,12 +40,20 @@ struct Feed {
   std::string_view target_policy;
 };
 
-// Checks that the caller may set the feed up, which needs the right to send to its target. Policies
-// see the source as aws:SourceArn. Errors: AccessDenied.
+// Checks that the caller may set the feed up. The target's policy must allow the source's service
+// to send, as at AWS, or the caller must be allowed to. A Deny of either refuses. Policies see the
+// source as aws:SourceArn. Errors: AccessDenied.
 Outcome<void> check_feed(const Context& context, const access::Identity& who, const Feed& feed);
 // Checks a feed into the named queue, and returns whether the queue exists. Suspends.
 Outcome<bool> check_feed_of_queue(const Context& context, const access::Identity& who,
                                   const std::string& source_arn, const std::string& name,
                                   Deadline deadline);
+
+// True if the target's policy denies the deliveries of a feed that is already set up.
+Outcome<bool> is_feed_denied(const Context& context, const Feed& feed);
+// Returns the queue that a feed delivers to; nothing if the queue is missing or denies the feed.
+// The queue may be a cached one, but a cached policy never refuses. Suspends.
+Outcome<std::optional<Queue>> find_fed_queue(const Context& context, const std::string& source_arn,
+                                             const std::string& name, Deadline deadline);
 
 }  // namespace keelson::api::sqs

@@ -194,7 +194,7 @@ sqs::Outcome<access::Requester> SqsAdapter::authenticate(const HttpRequest& requ
   const auto* const failure = std::get_if<AuthFailure>(&identified);
   if (failure == nullptr) return std::get<access::Requester>(std::move(identified));
   if (failure->error == AuthError::missing && !asked.is_for_topics) {
-    return access::Requester::anonymous(request);
+    return access::Requester::anonymous(request, context_.clock.wall_ms());
   }
   return Refusal::of(*failure);
 }

@@ -185,8 +185,8 @@ class FewRights(HttpsTest):
 
     def test_calls_of_kopia(self):
         """Kopia locks each blob, extends the locks, and reads the repository as it was before a deletion."""
-        s3 = self.client(self.worker("kopia", FILES + " PutObjectRetention GetBucketVersioning ListBucketVersions"
-                                     " *ObjectVersion", ObjectLockEnabledForBucket=True))
+        s3 = self.client(self.worker("kopia", FILES + " PutObjectRetention GetObjectRetention GetBucketVersioning"
+                                     " ListBucketVersions *ObjectVersion", ObjectLockEnabledForBucket=True))
         blob, day = {"Bucket": "kopia", "Key": "p0123"}, datetime.timedelta(days=1)
         until = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0) + day
         s3.put_object(**blob, Body=b"pack", ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=until)

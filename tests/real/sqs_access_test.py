@@ -21,7 +21,7 @@ MATRIX = [
     ([], "srt s-- s-- ---"),
     ([ALLOW], "srt srt sr- srt"),
     ([{**ALLOW, "Principal": BOB, "Action": "SQS:Receive*"}], "srt sr- sr- ---"),
-    ([{**ALLOW, "Principal": {"AWS": "000000000000"}}], "srt srt sr- ---"),
+    ([{**ALLOW, "Principal": {"AWS": "000000000000"}}], "srt s-- s-- ---"),
     ([{**ALLOW, "Principal": {"Service": "s3.amazonaws.com"}}], "srt s-- s-- ---"),
     ([{**ALLOW, "Resource": queue_arn("other")}], "srt s-- s-- ---"),
     ([{**ALLOW, "Condition": {"ArnEquals": {"aws:SourceArn": "arn:aws:s3:::photos"}}}], "srt s-- s-- ---"),

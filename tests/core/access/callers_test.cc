@@ -97,13 +97,19 @@ TEST_F(CallersTest, HeedsTheTokenAndTheEndOfASession) {
 
 TEST_F(CallersTest, ASessionEndsByTheMajorityOfTheClocks) {
   const std::int64_t end_ms = clock_.wall_ms() + 3'600'000;
-  const SessionRecord session{.secret = "s", .token = "t", .ends_ms = end_ms};
+  const SessionRecord session{.secret = "s", .token = "t", .ends_ms = end_ms, .parent_key = "root"};
   store_.values[session_row("ASIA")] = {session.encode(), 1};
   store_.version = kv::timestamp_of(2 * end_ms).value;  // A leader's clock once jumped ahead.
   EXPECT_EQ(ask("ASIA", "s", "t"), "root");
   store_.values[MajorityTime::key()] = {std::to_string(end_ms), 1};
   wait();
   EXPECT_EQ(ask("ASIA", "s", "t"), error(AuthError::ended_session));
+}
+
+TEST_F(CallersTest, ASessionThatNoKeyBeganEndsWhenKeysAreRequired) {
+  const SessionRecord session{.secret = "s", .token = "t", .ends_ms = clock_.wall_ms() + 60'000};
+  store_.values[session_row("ASIA")] = {session.encode(), 1};
+  EXPECT_EQ(ask("ASIA", "s", "t"), error(AuthError::unknown_key));
 }
 
 TEST_F(CallersTest, AGateIgnoresATokenOfRootAndSuppliesTheFacts) {

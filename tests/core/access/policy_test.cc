@@ -8,7 +8,7 @@ namespace {
 // A policy of a bucket that allows reading, with more in its statement.
 std::string reading(const std::string& more) {
   return R"({"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*",)"
-         R"("Action":"s3:GetObject","Resource":"arn:aws:s3:::b/*")" +
+         R"("Action":["s3:GetObject","s3:ListBucket"],"Resource":"arn:aws:s3:::b/*")" +
          more + "}]}";
 }
 
@@ -17,10 +17,11 @@ std::string with_condition(const std::string& condition) {
 }
 
 // Whether the policy lets somebody read b/k.
-bool allows(const std::string& json, const Caller& caller, const Facts& facts) {
+bool allows(const std::string& json, const Caller& caller, const Facts& facts,
+            std::string_view action = "s3:GetObject") {
   const auto policy = Policy::parse(json, Policy::Kind::of_resource);
   EXPECT_TRUE(policy.has_value()) << json << (policy ? "" : policy.error().message);
-  return policy && policy->allows({caller, "s3:GetObject", "arn:aws:s3:::b/k", facts});
+  return policy && policy->allows({caller, action, "arn:aws:s3:::b/k", facts});
 }
 
 TEST(Policy, TakesOneValueOrAList) {
@@ -39,8 +40,8 @@ TEST(Policy, KnowsItsPrincipals) {
   const Row rows[] = {
       {R"("Principal":"*")", true, true, true, true},
       {R"("Principal":{"AWS":"*"})", true, true, true, true},
-      {R"("Principal":{"AWS":"000000000000"})", false, true, true, true},
-      {R"("Principal":{"AWS":"arn:aws:iam::000000000000:root"})", false, true, true, true},
+      {R"("Principal":{"AWS":"000000000000"})", false, true, false, false},
+      {R"("Principal":{"AWS":"arn:aws:iam::000000000000:root"})", false, true, false, false},
       {R"("Principal":{"AWS":["arn:aws:iam::000000000000:user/bob"]})", false, false, true, false},
       {R"("Principal":{"AWS":"arn:aws:iam::123456789012:user/bob"})", false, false, false, false},
       {R"("Principal":{"AWS":"123456789012"})", false, false, false, false},
@@ -111,7 +112,10 @@ TEST(Policy, HeedsItsConditions) {
       {R"({"Bool":{"aws:SecureTransport":"false"},"Null":{"aws:SourceIp":"true"}})", false},
   };
   for (const Row& row : rows) {
-    EXPECT_EQ(allows(with_condition(row.condition), Caller::user("bob"), facts), row.holds)
+    const bool lists = row.condition.find("s3:prefix") != std::string::npos;
+    EXPECT_EQ(allows(with_condition(row.condition), Caller::user("bob"), facts,
+                     lists ? "s3:ListBucket" : "s3:GetObject"),
+              row.holds)
         << row.condition;
   }
 }

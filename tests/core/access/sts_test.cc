@@ -81,6 +81,22 @@ TEST_F(StsTest, BeginsSessionsThatDoNoMoreThanTheirCaller) {
   EXPECT_EQ(who_is({cut.key, whole.token}), std::nullopt);
 }
 
+TEST_F(StsTest, ADenyOfAssumeRoleBinds) {
+  const Begun session =
+      begin("Action=AssumeRole&Policy=" +
+            api::percent_encode(
+                R"({"Statement":[{"Effect":"Deny","Action":"sts:TagSession","Resource":"*"},)"
+                R"({"Effect":"Deny","Action":"sts:*","Resource":"arn:aws:iam::*:role/admin"}]})"));
+  const std::pair<std::string, int> rows[] = {{"arn:aws:iam::000000000000:role/job", 200},
+                                              {"arn:aws:iam::000000000000:role/admin", 403},
+                                              {"admin", 403},
+                                              {"job&Tags.member.1.Key=a", 403}};
+  for (const auto& [role, status] : rows) {
+    EXPECT_EQ(ask("Action=AssumeRole&RoleArn=" + role, session.key, session.token).status, status)
+        << role;
+  }
+}
+
 TEST_F(StsTest, EndsSessions) {
   const Begun session = begin("Action=AssumeRole&DurationSeconds=900");
   EXPECT_TRUE(who_is(session).has_value());

@@ -87,6 +87,25 @@ TEST_F(S3FormPostTest, ASignedPolicyLetsInWhatItNamesAndNothingElse) {
   EXPECT_EQ(answer(kUsual, {{"key", "up/1"}}, "1234"), "403 AccessDenied") << "it has expired";
 }
 
+TEST_F(S3FormPostTest, ConditionsAreCheckedAgainstWhatIsWritten) {
+  const std::string usual = kUsual, any_bucket = usual.substr(usual.find(',') + 1);
+  const std::string image = usual + R"(,["starts-with","$Content-Type","image/"])";
+  const std::tuple<std::string, Fields, int> rows[] = {
+      {usual, {{"bucket", "bucket"}}, 204},
+      {any_bucket + R"(,{"bucket":"other"})", {{"bucket", "other"}}, 403},
+      {any_bucket, {}, 403},
+      {image, {{"Content-Type", "image/png, image/gif"}}, 204},
+      {image, {{"Content-Type", "image/png, text/html"}}, 403},
+      {usual + R"(,{"acl":"private"},["starts-with","$x-amz-acl",""])",
+       {{"x-amz-acl", "public-read"}, {"acl", "private"}},
+       400}};
+  for (auto [conditions, fields, status] : rows) {
+    fields.push_back({"key", "up/1"});
+    EXPECT_EQ(post(*closed_, form_of(signed_fields(conditions, fields), "1234")).status, status)
+        << conditions;
+  }
+}
+
 TEST_F(S3FormPostTest, TheFilesNameIsPutInBeforeThePolicyIsJudged) {
   const auto send = [&](const Fields& fields, const std::string& name) {
     const std::string conditions = std::string(kUsual) + R"(,["starts-with","$x-amz-meta-a",""])";

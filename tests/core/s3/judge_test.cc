@@ -200,6 +200,7 @@ TEST_F(S3JudgeTest, HeedsThePublicAccessBlock) {
   EXPECT_EQ(root_ask("PUT", "/bucket?acl", {{"x-amz-acl", "public-read"}}), "200 ");
   EXPECT_EQ(block("BlockPublicAcls"), "200 ");
   EXPECT_EQ(root_ask("PUT", "/bucket?acl", {{"x-amz-acl", "public-read"}}), "403 AccessDenied");
+  EXPECT_EQ(root_ask("PUT", "/bucket", {{"x-amz-acl", "public-read"}}), "403 AccessDenied");
 }
 
 TEST_F(S3JudgeTest, LetsEveryoneReadAPublicObject) {
@@ -213,6 +214,44 @@ TEST_F(S3JudgeTest, LetsEveryoneReadAPublicObject) {
   EXPECT_EQ(unsigned_ask("GET", "/bucket/key"), "403 AccessDenied");
   EXPECT_EQ(put("content").status, 200);
   EXPECT_EQ(unsigned_ask("GET", "/bucket/key"), "200 ");
+}
+
+TEST_F(S3JudgeTest, APrefixCountsOnlyForListingsAndForMissingKeys) {
+  const std::string policy = "{'Statement':[{" + everyone_reads_ +
+                             "},{'Effect':'Allow','Principal':'*','Action':'s3:*','Resource':'*',"
+                             "'Condition':{'StringLike':{'s3:prefix':'own/*'}}}]}";
+  EXPECT_EQ(root_ask("PUT", "/bucket?policy", {}, quoted(policy)), "204 ");
+  const std::pair<std::string, std::string> rows[] = {
+      {"?prefix=own/", "200 "},
+      {"?versions&prefix=own/", "200 "},
+      {"?policy&prefix=own/", "403 AccessDenied"},
+      {"/own/none", "404 NoSuchKey"},
+      {"/other/none?prefix=own/", "403 AccessDenied"}};
+  for (const auto& [target, answer] : rows) {
+    EXPECT_EQ(unsigned_ask("GET", "/bucket" + target), answer) << target;
+  }
+}
+
+TEST_F(S3JudgeTest, TagsNeedTheirPermissionsWhereverTheyTravel) {
+  EXPECT_EQ(put("content", {{"x-amz-tagging", "a=b"}}).status, 200);
+  const auto deny = [&](const std::string& action) {
+    EXPECT_EQ(
+        set_policy("'Effect':'Deny','Principal':'*','Resource':'*','Action':'" + action + "'"),
+        "204 ");
+  };
+  HttpHeaders copy = {{"x-amz-copy-source", "bucket/key"}}, without_tags = copy;
+  without_tags.add("x-amz-tagging-directive", "REPLACE");
+  for (const std::string action : {"s3:GetObjectTagging", "s3:PutObjectTagging"}) {
+    deny(action);
+    EXPECT_EQ(root_ask("PUT", "/bucket/copy", copy), "403 AccessDenied") << action;
+    EXPECT_EQ(root_ask("PUT", "/bucket/copy", without_tags), "200 ") << action;
+    EXPECT_EQ(ask("GET", "/bucket/key").headers.get("x-amz-tagging-count"),
+              action == "s3:GetObjectTagging" ? "" : "1");
+  }
+  deny("s3:TagResource");
+  EXPECT_EQ(root_ask("PUT", "/bucket", {},
+                     "<CreateBucketConfiguration><Tags/></CreateBucketConfiguration>"),
+            "403 AccessDenied");
 }
 
 TEST_F(S3JudgeTest, DecidesByTheTagsOfAnObject) {

@@ -14,7 +14,7 @@ TEST(SqsQueuePolicyTest, APolicyIsAcceptedOnlyIfItCanBeEnforced) {
       {deny + R"(,"Condition":{"BoolIfExists":{"AWS:SECURETRANSPORT":[false]}}})", "accepted"},
       {R"({"Effect":"Allow","Principal":{"Service":"sns.amazonaws.com"},"Action":"*"})",
        "accepted"},
-      {deny + R"(,"Condition":{"StringNotEquals":{"aws:SourceVpce":"1"}}})", "aws:SourceVpce"},
+      {deny + R"(,"Condition":{"StringNotEquals":{"aws:SourceVpx":"1"}}})", "aws:SourceVpx"},
       {deny + R"(,"Resource":"jobs"})", "jobs"},
       {R"({"Effect":"Allow","Action":"*"})", "Principal"},
       {R"({"Effect":"Maybe"})", "Effect"},

@@ -2,6 +2,7 @@
 
 #include "core/access/users.h"
 #include "core/http/json.h"
+#include "core/sqs/rights.h"
 #include "tests/core/sqs/sqs_fixture.h"
 
 namespace keelson::api::sqs {
@@ -162,6 +163,34 @@ TEST_F(SqsRightsTest, APolicyCanDemandTlsButCannotLockRootOut) {
   EXPECT_EQ(ask_as(root_, "SetQueueAttributes", "'QueueUrl':'q','Attributes':{'Policy':''}").status,
             200);
   EXPECT_EQ(ask_as(root_, "SendMessage", kSend).status, 200);
+}
+
+TEST_F(SqsRightsTest, TheQueuesPolicyDecidesWhetherATopicMayFeedIt) {
+  const std::string topic = "arn:aws:sns:us-east-1:000000000000:t";
+  const std::string sns = ",'Action':'sqs:SendMessage','Principal':{'Service':'sns.amazonaws.com'}";
+  const std::string only = ",'Condition':{'ArnEquals':{'aws:SourceArn':'arn:aws:sns:eu-west-1:*:";
+  const struct {
+    std::string statement;
+    bool may_subscribe, is_delivered;
+  } rows[] = {{"", false, true},
+              {"'Effect':'Allow'" + sns + only + "t'}}", true, true},
+              {"'Effect':'Allow'" + sns + only + "other'}}", false, true},
+              {"'Effect':'Deny'" + sns, false, false},
+              {"", false, true}};
+  const Context& context = guarded_.context();
+  const access::Identity bob{.caller = access::Caller::user("bob")};
+  for (const auto& row : rows) {
+    EXPECT_EQ(set_policy(row.statement), "{}");
+    on_fiber([&] {
+      EXPECT_EQ(check_feed_of_queue(context, bob, topic, "q", Deadline::never()).has_value(),
+                row.may_subscribe)
+          << row.statement;
+      EXPECT_EQ(find_fed_queue(context, topic, "q", Deadline::never())->has_value(),
+                row.is_delivered)
+          << row.statement;
+      return true;
+    });
+  }
 }
 
 TEST_F(SqsRightsTest, ThePolicyOfAnEarlierReleaseHasNoEffectUntilItIsSetAgain) {

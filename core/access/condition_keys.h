@@ -1,0 +1,35 @@
+// The condition keys that policies can use. Keelson accepts a key only if it knows the true value
+// for every request; that includes keys that no request has, such as aws:SourceVpce.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/access/actions.h"
+#include "core/access/caller.h"
+
+namespace keelson::access {
+
+inline constexpr std::string_view kSourceIp = "aws:sourceip";
+inline constexpr std::string_view kObjectTag = "s3:existingobjecttag/";  // A tag's name follows.
+
+struct ConditionKey {
+  enum class Type { text, arn, flag, ip, number, time };
+
+  std::string_view name;  // In lower case. If it ends in "/", the name of a tag follows.
+  KeyGroups group = 0;    // Empty if no request has the key.
+  Type type = Type::text;
+  // True if a policy that demands a fixed value is not public.
+  bool identifies_source = false;
+  // The possible values, as shapes for Pattern::can_match() with "|" between them. Empty: any text.
+  std::string_view values = {};
+};
+
+// Ignores case. Returns null if the key is not supported.
+const ConditionKey* find_condition_key(std::string_view name);
+
+// Returns the value of a key, from the facts or from the caller. `name` is spelled as in Facts.
+std::optional<std::string> value_of_key(std::string_view name, const Question& question);
+
+}  // namespace keelson::access
