@@ -1,14 +1,11 @@
-# keelson_tests(NAME FOLDER DEPENDENCY...): the test program of a folder, from its *_test.cc.
-include(GoogleTest)
-function(keelson_tests name folder)
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*_test.cc)
-  add_executable(${name} ${sources})
-  target_link_libraries(${name} PRIVATE ${ARGN} GTest::gtest GTest::gmock GTest::gtest_main)
-  keelson_options(${name})
-  # What is tested is optimised; the tests themselves compile a third faster so.
-  target_compile_options(${name} PRIVATE -O1)
-  add_test(NAME ${name} COMMAND ${name} --gtest_brief=1)
-endfunction()
+include(functions.cmake)
+
+# Helpers that several test programs share. Each is compiled once.
+keelson_test_library(test_directory net/temporary_directory.cc)
+keelson_test_library(test_map_store core/kv/map_store.cc)
+keelson_test_library(test_promise properties/promise.cc)
+file(GLOB conformance_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/conformance/*_properties.cc)
+keelson_test_library(test_conformance ${conformance_sources} conformance/sim_world.cc)
 
 keelson_alone(
   admin/admin_router_test.cc core/http/http_server_test.cc core/http/request_body_test.cc core/node/snapshot_test.cc
@@ -24,12 +21,10 @@ keelson_tests(runtime_test core/runtime keelson_runtime)
 keelson_tests(storage_test core/storage keelson_storage keelson_sim)
 keelson_tests(raft_test core/raft keelson_raft keelson_raft_proto)
 target_compile_definitions(raft_test PRIVATE GOLDEN_FOLDER="${CMAKE_CURRENT_SOURCE_DIR}/golden/raft")
-keelson_tests(transport_test core/transport keelson_scenarios keelson_net)
-target_sources(transport_test PRIVATE core/transport/certificates.cc net/temporary_directory.cc)
-keelson_tests(kv_test core/kv keelson_kv keelson_kv_proto rapidcheck)
-target_sources(kv_test PRIVATE core/kv/map_store.cc)
-keelson_tests(state_test core/state keelson_state keelson_sim rapidcheck)
-target_sources(state_test PRIVATE core/kv/map_store.cc)
+keelson_tests(transport_test core/transport keelson_scenarios keelson_net test_directory)
+target_sources(transport_test PRIVATE core/transport/certificates.cc)
+keelson_tests(kv_test core/kv keelson_kv keelson_kv_proto rapidcheck test_map_store)
+keelson_tests(state_test core/state keelson_state keelson_sim rapidcheck test_map_store)
 keelson_tests(http_test core/http keelson_http)
 keelson_tests(access_test core/access keelson_access)
 target_sources(access_test PRIVATE core/access/naive_evaluator.cc)
@@ -47,9 +42,7 @@ keelson_tests(admin_test admin keelson_admin)
 target_sources(admin_test PRIVATE admin/backup/backup_format_test.cc admin/listener_under_test.cc)
 keelson_tests(admin_nodes_test admin/nodes keelson_scenarios)
 keelson_tests(sim_test sim keelson_sim keelson_tripwire rapidcheck)
-keelson_tests(recorder_test net/recorder keelson_recorder keelson_net keelson_sim)
-file(GLOB recorder_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/conformance/*_properties.cc)
-target_sources(recorder_test PRIVATE ${recorder_sources} conformance/sim_world.cc net/temporary_directory.cc)
+keelson_tests(recorder_test net/recorder keelson_recorder keelson_net keelson_sim test_conformance test_directory)
 if(KEELSON_LINUX_PROGRAMS)
   # A program as others write them, that posix_test runs on simulated machines.
   add_library(guest MODULE sim/posix/guest.cc sim/posix/guest_on_linux.cc)
@@ -63,24 +56,20 @@ if(KEELSON_LINUX_PROGRAMS)
   add_executable(counter sim/linux/ordinary/counter.cc)
   target_link_libraries(ordinary PRIVATE Threads::Threads)
   target_link_libraries(counter PRIVATE Threads::Threads)
-  keelson_tests(packaged_test sim/linux keelson_packaged)
-  target_sources(packaged_test PRIVATE sim/linux/storm.cc net/temporary_directory.cc)
+  keelson_tests(packaged_test sim/linux keelson_packaged test_directory)
+  target_sources(packaged_test PRIVATE sim/linux/storm.cc)
   add_dependencies(packaged_test ordinary)
 endif()
-keelson_tests(net_test net keelson_net)
-target_sources(net_test PRIVATE net/refused_calls.cc net/temporary_directory.cc)
+keelson_tests(net_test net keelson_net test_directory)
+target_sources(net_test PRIVATE net/refused_calls.cc)
 keelson_tests(scenarios_test scenarios keelson_scenarios rapidcheck)
 file(GLOB scenarios_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/clients/*_test.cc
      ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/faults/*_test.cc ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/oracles/*_test.cc)
 target_sources(scenarios_test PRIVATE scenarios/metamorphic_story.cc ${scenarios_sources})
 
 # The properties that both worlds promise, and the worlds.
-keelson_tests(conformance_test conformance keelson_net keelson_sim)
-file(GLOB conformance_sources CONFIGURE_DEPENDS
-     ${CMAKE_CURRENT_SOURCE_DIR}/conformance/*_properties.cc
-     ${CMAKE_CURRENT_SOURCE_DIR}/conformance/*_world.cc
-     ${CMAKE_CURRENT_SOURCE_DIR}/net/temporary_directory.cc)
-target_sources(conformance_test PRIVATE ${conformance_sources})
+keelson_tests(conformance_test conformance keelson_net keelson_sim test_conformance test_directory)
+target_sources(conformance_test PRIVATE conformance/net_world.cc)
 
 # Tests of the tree and of the object code, and the tests of those tests.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
@@ -131,8 +120,7 @@ keelson_script_test(keelson_bench tools/keelson_bench_test.py $<TARGET_FILE:keel
                     $<TARGET_FILE:keelson> $<TARGET_FILE:keelson-floor>)
 
 keelson_tests(ctl_test tools/ctl keelson_ctl)
-keelson_tests(server_test tools/server keelson_server)
-target_sources(server_test PRIVATE net/temporary_directory.cc)
+keelson_tests(server_test tools/server keelson_server test_directory)
 
 # Real processes on real sockets: real/README.md. Alone on the machine, as they live in real time.
 function(keelson_real_script name seconds script)
@@ -208,13 +196,12 @@ set_tests_properties(package_library package_debian package_image package_tutori
                      SKIP_RETURN_CODE 77)
 
 # Promises over generated stories, shrunk by rapidcheck.
-keelson_tests(properties_test properties keelson_scenarios keelson_property)
-target_sources(properties_test PRIVATE scenarios/property/property_test.cc properties/promise.cc properties/stories.cc properties/story.cc)
+keelson_tests(properties_test properties keelson_scenarios keelson_property test_promise)
+target_sources(properties_test PRIVATE scenarios/property/property_test.cc properties/stories.cc properties/story.cc)
 
 keelson_script_test(keelson_check tools/keelson_check_test.py $<TARGET_FILE:keelson-check>)
-keelson_tests(checker_test scenarios/checker keelson_checker rapidcheck)
-target_sources(checker_test PRIVATE scenarios/checker/generated_histories.cc scenarios/checker/naive_checker.cc
-                                    properties/promise.cc)
+keelson_tests(checker_test scenarios/checker keelson_checker rapidcheck test_promise)
+target_sources(checker_test PRIVATE scenarios/checker/generated_histories.cc scenarios/checker/naive_checker.cc)
 
 # Every schedule within a bound: the search, and the cluster that it is for.
 keelson_tests(explore_test sim/explore keelson_explore)

@@ -1,13 +1,15 @@
 # One program a parser. With KEELSON_FUZZ it is a fuzzer (tools/fuzz_parsers); without, it replays the
 # corpus, which ctest does.
+keelson_test_library(test_replay replay.cc)
 function(keelson_fuzz_target name)
   add_executable(fuzz_${name} ${name}.cc)
   target_link_libraries(fuzz_${name} PRIVATE keelson_s3 keelson_dynamodb keelson_sqs)
-  keelson_options(fuzz_${name})
   if(KEELSON_FUZZ)
+    keelson_options(fuzz_${name})
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
   else()
-    target_sources(fuzz_${name} PRIVATE replay.cc)
+    target_link_libraries(fuzz_${name} PRIVATE test_replay)
+    keelson_test_options(fuzz_${name})
     add_test(NAME fuzz_${name} COMMAND fuzz_${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
   endif()
 endfunction()

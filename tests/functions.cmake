@@ -1,0 +1,53 @@
+# How test programs are built and registered.
+
+# Test code is not optimized, which nearly halves its compile time. The libraries under test are optimized.
+function(keelson_unoptimized name)
+  keelson_options(${name})
+  target_compile_options(${name} PRIVATE -O0 $<$<AND:$<CONFIG:Release>,$<NOT:$<BOOL:${KEELSON_SANITIZE}>>>:-g0>)
+  target_link_libraries(${name} PRIVATE GTest::gtest GTest::gmock fmt::fmt)
+endfunction()
+
+# The large headers that most tests include are parsed once. ccache can share the result between checkouts for GCC only.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  if(CCACHE)
+    list(INSERT CMAKE_CXX_COMPILER_LAUNCHER 3 CCACHE_SLOPPINESS=pch_defines,time_macros)
+  endif()
+  file(CONFIGURE OUTPUT test_headers.cc CONTENT "")
+  add_library(test_headers OBJECT ${CMAKE_CURRENT_BINARY_DIR}/test_headers.cc)
+  keelson_unoptimized(test_headers)
+  target_precompile_headers(test_headers PRIVATE <gmock/gmock.h> <gtest/gtest.h> <fmt/format.h> <boost/json.hpp>
+                            <chrono> <deque> <filesystem> <fstream> <span>)
+endif()
+
+function(keelson_test_options name)
+  keelson_unoptimized(${name})
+  if(TARGET test_headers)
+    target_precompile_headers(${name} REUSE_FROM test_headers)
+    target_compile_options(${name} PRIVATE -fpch-preprocess)
+  endif()
+  # Copying the libraries' line tables takes much of the link time. The debug and asan presets keep them.
+  target_link_options(${name} PRIVATE $<$<AND:$<CONFIG:Release>,$<NOT:$<BOOL:${KEELSON_SANITIZE}>>>:LINKER:--strip-debug>)
+endfunction()
+
+# keelson_test_library(NAME SOURCE...): test code that several programs link.
+function(keelson_test_library name)
+  add_library(${name} OBJECT ${ARGN})
+  keelson_test_options(${name})
+endfunction()
+
+# keelson_tests(NAME FOLDER DEPENDENCY...): the test program of a folder, from its *_test.cc.
+function(keelson_tests name folder)
+  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*_test.cc)
+  add_executable(${name} ${sources})
+  target_link_libraries(${name} PRIVATE ${ARGN} GTest::gtest_main)
+  keelson_test_options(${name})
+  add_test(NAME ${name} COMMAND ${name} --gtest_brief=1)
+endfunction()
+
+# keelson_optimized(NAME...): test programs that spend their time in their own code, such as a model or a slow oracle.
+function(keelson_optimized)
+  foreach(name ${ARGN})
+    target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
+    set_target_properties(${name} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+  endforeach()
+endfunction()
