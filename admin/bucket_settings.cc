@@ -90,7 +90,7 @@ api::HttpResponse edit_rules(const BucketCall& call, const RulesEdit& edit) {
     if (written) return no_content();
     if (written.error().status != 412) return std::move(written).error();
   }
-  return api::json_error(409, "conflict", "others change these rules at the same time");
+  return api::json_error(409, "conflict", "another client is changing these rules: try again");
 }
 
 json::object rule_entry(const api::s3::LifecycleRule& rule) {
@@ -173,7 +173,7 @@ api::HttpResponse add_rule(const BucketCall& call) {
   return edit_rules(call, [&](std::vector<api::XmlElement>& rules) -> OrRefusal<void> {
     for (const api::XmlElement& other : rules) {
       if (other.get("ID") != rule.get("ID")) continue;
-      return api::json_error(409, "already_exists", "there is a rule of this name");
+      return api::json_error(409, "already_exists", "a rule of this name already exists");
     }
     rules.push_back(rule);
     return {};

@@ -107,7 +107,7 @@ api::HttpResponse DataForwarding::handle(const api::HttpRequest& request, const 
               .endpoint = std::string(endpoint),
               .token = std::string(request.headers.get(kTokenHeader))};
   if (asked.token.size() > kTokenBytesMax) {
-    return invalid_request("Idempotency-Key: has more than 255 octets");
+    return invalid_request("Idempotency-Key: has more than 255 bytes");
   }
   std::optional<BegunBody> rest;
   if (request.body_source != nullptr && !leads()) {

@@ -100,7 +100,7 @@ OrRefusal<void> read_field(const JsonBody& body, std::string_view name, std::opt
     return {};
   }
   if (std::is_same_v<T, bool>) return bad_field(name, "must be true or false");
-  return bad_field(name, std::is_integral_v<T> ? "must be a whole number" : "must be a text");
+  return bad_field(name, std::is_integral_v<T> ? "must be a whole number" : "must be a string");
 }
 
 OrRefusal<placement::Order> settings_order(const api::HttpRequest& request) {

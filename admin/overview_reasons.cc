@@ -21,7 +21,7 @@ void judge_disk(const NodeReport& node, std::vector<Reason>& reasons) {
   if (!node.is_disk_full && !node.is_disk_low) return;
   const std::string name = to_string(node.id);
   const std::string free =
-      node.disk_free ? in_gigabytes(*node.disk_free) + " are free" : "nobody knows what is free";
+      node.disk_free ? in_gigabytes(*node.disk_free) + " are free" : "its free space is unknown";
   reasons.push_back({.code = node.is_disk_full ? "disk_full" : "disk_low",
                      .text = node.is_disk_full
                                  ? fmt::format("The disk of {} is full ({}): it takes no writes. "
@@ -153,7 +153,7 @@ void Overview::judge_leaders(const NodeReports& reports, std::vector<Reason>& re
     const bool has_majority = missing_for_majority(group, reports, false).empty();
     if (!has_majority || clock_.now() < seen + kElection) continue;
     reasons.push_back({.code = "no_leader",
-                       .text = fmt::format("Nobody leads {}: its data can be neither read nor "
+                       .text = fmt::format("{} has no leader: its data can be neither read nor "
                                            "written until a majority of its voters is back.",
                                            to_string(id)),
                        .group = id});

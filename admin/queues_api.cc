@@ -165,7 +165,7 @@ api::HttpResponse QueuesApi::create(const api::HttpRequest& request, Deadline de
   if (sqs::Queue::is_fifo_name(name)) attributes.emplace("FifoQueue", "true");
   // To SQS, whoever creates the same queue again has succeeded.
   if (queues_->store.read(name, deadline)) {
-    return api::json_error(409, "already_exists", "there is a queue of this name");
+    return api::json_error(409, "already_exists", "a queue of this name already exists");
   }
   TRY(ask(sqs::create_queue, {{"QueueName", name}, {"Attributes", std::move(attributes)}},
           deadline));
@@ -235,7 +235,8 @@ api::HttpResponse QueuesApi::peek(const api::HttpRequest& request, const std::st
                                   Deadline deadline) {
   TRY(const PageRequest page, PageRequest::of(request, kMessagesOnPage, kMessagesOnPageMax));
   const auto from = base64url_decode(page.next_token);
-  if (!from) return invalid_request("next_token: is none of ours");
+  if (!from)
+    return invalid_request("next_token: is not valid; pass the one from the previous page");
   TRY(const sqs::Queue queue, find(name, deadline));
   const auto peeked = sqs::peek_messages(
       *queues_, queue,

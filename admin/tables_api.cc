@@ -95,8 +95,8 @@ std::optional<json::object> parse_id(std::string_view id) {
 
 api::HttpResponse changed_meanwhile() {
   return api::json_error(412, "precondition_failed",
-                         "Somebody has changed or deleted this item since it was read. Nothing was "
-                         "changed now: read it again.");
+                         "Another client has changed or deleted this item since it was read. "
+                         "Nothing was saved: read it again.");
 }
 
 api::HttpResponse exists_already() {
@@ -163,7 +163,8 @@ OrRefusal<json::object> search_of(const api::HttpRequest& request, const PageReq
   }
   if (!page.next_token.empty()) {
     auto from = parse_id(page.next_token);
-    if (!from) return invalid_request("next_token: is none of ours");
+    if (!from)
+      return invalid_request("next_token: is not valid; pass the one from the previous page");
     search["ExclusiveStartKey"] = *std::move(from);
   }
   // One item more than the page holds shows whether there is a next page.

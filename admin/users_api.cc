@@ -55,7 +55,7 @@ api::HttpResponse UsersApi::change_policy(const api::HttpRequest& request, const
   return api::json_error(412, "precondition_failed",
                          condition.must_be_new
                              ? "There is a policy of this name already. It was not replaced."
-                             : "Somebody has changed or deleted this policy. Read it again.");
+                             : "Another client has changed or deleted this policy. Read it again.");
 }
 
 api::HttpResponse UsersApi::users(const api::HttpRequest& request, Deadline deadline) {
@@ -65,7 +65,8 @@ api::HttpResponse UsersApi::users(const api::HttpRequest& request, Deadline dead
     TRY(const std::string name, body.text("user_name"));
     const auto is_new = users_.create(name, deadline);
     if (!is_new) return explain_error(is_new.error());
-    if (!*is_new) return api::json_error(409, "already_exists", "there is a user of this name");
+    if (!*is_new)
+      return api::json_error(409, "already_exists", "a user of this name already exists");
     return json_answer(201, json::object{{"name", name}});
   }
   const auto add = [](json::array& list, const std::string&, const kv::VersionedValue& record) {

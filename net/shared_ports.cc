@@ -96,7 +96,7 @@ class SharedPorts::SeatListener final : public Listener, private Reactor::Watche
         if (has_accepted) continue;
       }
       if (!changed_.wait(deadline)) {
-        return Error{ErrorCode::timed_out, "nobody connected before the deadline"};
+        return Error{ErrorCode::timed_out, "no client connected before the deadline"};
       }
     }
   }

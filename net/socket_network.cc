@@ -79,7 +79,7 @@ Result<std::unique_ptr<Connection>> SocketListener::accept(Deadline deadline) {
           new SocketConnection(reactor_, scheduler_, std::move(accepted), peer));
     }
     if (!acceptable_.wait(deadline)) {
-      return Error{ErrorCode::timed_out, "nobody connected before the deadline"};
+      return Error{ErrorCode::timed_out, "no client connected before the deadline"};
     }
   }
 }
@@ -146,7 +146,7 @@ Result<std::unique_ptr<Connection>> SocketNetwork::connect(const Address& asked,
   const auto [address, core] = split_core(asked);
   TRY(auto found, addresses_of(address, deadline));
   if (found.front().port() == 0) {
-    return Error{ErrorCode::invalid_argument, "\"" + address + "\": nobody listens on port 0"};
+    return Error{ErrorCode::invalid_argument, "\"" + address + "\": cannot connect to port 0"};
   }
   TRY(auto connection, ConnectRace(reactor_, scheduler_, std::move(found)).run(deadline));
   if (core) {

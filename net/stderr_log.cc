@@ -44,7 +44,8 @@ void StderrLog::event(std::string_view component, std::string_view text) {
     return;
   }
   if (lost_ > 0) {
-    const std::string gap = line_of("log", fmt::format("{} lines were lost: nobody read", lost_));
+    const std::string gap =
+        line_of("log", fmt::format("{} lines were lost: standard error was not being read", lost_));
     lost_ = 0;
     line.insert(0, gap);
     if (line.size() > PIPE_BUF) line = gap;

@@ -30,14 +30,11 @@ void small_logs(NodeConfig& config) {
 
 void torn_write(RunContext& context) {
   FaultProfile profile = disks_alone();
-  profile.set(FaultKind::crash, 1000)
-      .set(FaultKind::crash_all, 700)
-      .set(FaultKind::slow_disk, 500);
+  profile.set(FaultKind::crash, 1000).set(FaultKind::crash_all, 700).set(FaultKind::slow_disk, 500);
   profile.slot = milliseconds(150);
-  run_storm(context, {.profile = profile,
-                      .probes = false,
-                      .s3_clients = 4,
-                      .s3_interval = milliseconds(15)});
+  run_storm(
+      context,
+      {.profile = profile, .probes = false, .s3_clients = 4, .s3_interval = milliseconds(15)});
 }
 
 // Writes take as long as elections do: a leader whose disk stalls is replaced while entries that
@@ -71,17 +68,14 @@ void lost_sync(RunContext& context) {
       .set(FaultKind::crash_all, 300);
   profile.leader_aim_per_thousand = 700;
   profile.slot = milliseconds(150);
-  run_storm(context, {.profile = profile,
-                      .probes = false,
-                      .s3_clients = 4,
-                      .s3_interval = milliseconds(15)});
+  run_storm(
+      context,
+      {.profile = profile, .probes = false, .s3_clients = 4, .s3_interval = milliseconds(15)});
 }
 
 void disk_full(RunContext& context) {
   FaultProfile profile = disks_alone();
-  profile.set(FaultKind::full_disk, 1000)
-      .set(FaultKind::crash, 300)
-      .set(FaultKind::isolate, 300);
+  profile.set(FaultKind::full_disk, 1000).set(FaultKind::crash, 300).set(FaultKind::isolate, 300);
   profile.leader_aim_per_thousand = 600;
   run_storm(context, {.profile = profile,
                       .s3_clients = 4,
@@ -171,10 +165,9 @@ void crash_loop(RunContext& context) {
   profile.set(FaultKind::crash_loop, 1000)
       .set(FaultKind::crash, 500)
       .set(FaultKind::slow_disk, 500);
-  run_storm(context, {.profile = profile,
-                      .s3_clients = 3,
-                      .s3_interval = milliseconds(20),
-                      .adjust = small_logs});
+  run_storm(
+      context,
+      {.profile = profile, .s3_clients = 3, .s3_interval = milliseconds(20), .adjust = small_logs});
 }
 
 }  // namespace
@@ -182,13 +175,12 @@ void crash_loop(RunContext& context) {
 std::vector<Scenario> disk_storms() {
   return {
       {.name = "torn_write",
-       .promise = "Power lost in the middle of a write tears what was not promised, and nothing "
-                  "else.",
+       .promise = "A power loss in the middle of a write tears only data that was not synced.",
        .must_reach = {"wal: torn tail cut"},
        .run = torn_write},
       {.name = "slow_disks",
-       .promise = "However long writes take, and whoever leads meanwhile, nothing is acknowledged "
-                  "before it is durable as it stands.",
+       .promise = "No write is acknowledged before it is durable, however slow the disks are and "
+                  "however often the leader changes.",
        .must_reach = {"raft: conflicting suffix truncated"},
        .run = slow_disks},
       {.name = "lost_sync",
@@ -197,14 +189,14 @@ std::vector<Scenario> disk_storms() {
        .must_reach = {"node: ended itself when its disk failed"},
        .run = lost_sync},
       {.name = "disk_full",
-       .promise = "A node without space acknowledges nothing, leaves the lead to one that has "
-                  "some, and takes writes again when there is space.",
+       .promise = "A node without space acknowledges nothing, hands leadership to a node that has "
+                  "space, and takes writes again when there is space.",
        .must_reach = {"raft: leader without space handed over", "raft: space returned",
                       "raft: a full disk took what frees space"},
        .run = disk_full},
       {.name = "rot",
-       .promise = "What rotted or went astray on a minority of disks is found before anybody "
-                  "relies on it, and comes back from the peers.",
+       .promise = "Corrupt or misdirected data on a minority of disks is detected before it is "
+                  "used, and is restored from the peers.",
        .must_reach = {"node: refused to start on a harmed disk", "node: damaged state put aside",
                       "raft: lost disk admitted as learner"},
        .run = rot},

@@ -109,8 +109,8 @@ std::vector<Scenario> dynamodb_storms() {
                       "dynamodb: all accounts were read at one moment", kRepeated},
        .run = dynamodb_bank},
       {.name = "dynamodb_append",
-       .promise = "Of transactions that append to lists of several groups and read others, some "
-                  "serial order explains what each has read, whoever tries a token again where.",
+       .promise = "Transactions that append to lists in several groups and read others are "
+                  "serializable, even when a token is retried at another node.",
        .must_reach = {"dynamodb: a transaction appended to lists and read others",
                       "dynamodb: a list had changed since it was read",
                       "dynamodb: a token was known again at another node", kRepeated},

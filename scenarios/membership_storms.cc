@@ -131,8 +131,8 @@ std::vector<Scenario> membership_storms() {
        .must_reach = {"operator: leadership handed over"},
        .run = transfer},
       {.name = "rolling_restart",
-       .promise = "Nodes that stop in good order, one after another, break no promise, and probes "
-                  "are red from the moment they are told to stop.",
+       .promise = "Nodes that stop gracefully, one after another, break no promise, and their "
+                  "probes fail from the moment they are told to stop.",
        .must_reach = {"kv: forwarded to the leader"},
        .run = rolling_restart},
       {.name = "mixed_version",

@@ -91,9 +91,12 @@ void s3_versions(RunContext& context) {
   switch (context.choices.stream("s3_versions/workload").choose(4)) {
     case 0:
       return run_bucket_storm<S3VersionsWorkload>(context, options, "not all versions were read");
-    case 1: return run_bucket_storm<S3LocksWorkload>(context, options, "not all locks were read");
-    case 2: return run_bucket_storm<S3ExpiryWorkload>(context, options, "what was due did not go");
-    default: return run_rights_storm(context, options);
+    case 1:
+      return run_bucket_storm<S3LocksWorkload>(context, options, "not all locks were read");
+    case 2:
+      return run_bucket_storm<S3ExpiryWorkload>(context, options, "what was due did not go");
+    default:
+      return run_rights_storm(context, options);
   }
 }
 
@@ -127,23 +130,19 @@ std::vector<Scenario> s3_storms() {
                       "s3 full: an upload was completed again", "s3 full: an upload was aborted"},
        .run = s3_full},
       {.name = "s3_versions",
-       .promise =
-           "A version that was acknowledged stays, with all its octets and in its order, until "
-           "somebody removes it by its id or a rule makes it due. Locks hold against a wrong "
-           "clock, and nobody uses a right after losing it.",
+       .promise = "An acknowledged version keeps its content and its order until a client deletes "
+                  "it by its id or a rule expires it. Locks hold against a wrong clock, and a "
+                  "revoked permission cannot be used.",
        .must_reach = {"s3 versions: they were switched on", "s3 versions: a delete marker was made",
                       "s3 versions: one was removed", "s3 versions: one was read by its id",
                       "s3 versions: an old one was copied", "s3 versions: a listing went on",
-                      "calendar: a clock was a year ahead",
-                      "calendar: a clock was a year behind",
+                      "calendar: a clock was a year ahead", "calendar: a clock was a year behind",
                       "s3 locks: a shorter retention was refused",
                       "s3 locks: a lock held against a wrong clock",
                       "s3 locks: a version went after its date",
                       "s3 expiry: an object expired in the storm",
-                      "s3 expiry: an old version went in the storm",
-                      "s3 rights: a session ended",
-                      "s3 rights: a session was let in",
-                      "s3 rights: a user lost one",
+                      "s3 expiry: an old version went in the storm", "s3 rights: a session ended",
+                      "s3 rights: a session was let in", "s3 rights: a user lost one",
                       "s3 rights: a Deny bound root"},
        .run = s3_versions},
       {.name = "split_bucket",

@@ -55,7 +55,7 @@ std::vector<Scenario> shard_storms() {
        .run = split_under_load},
       {.name = "move_range",
        .promise = "Transactions are serializable while the shards of their keys move from group to "
-                  "group, whoever dies.",
+                  "group, whichever node crashes.",
        .must_reach = {"kv: a shard has moved", "kv: a move waited for a transaction",
                       "kv: a transaction came after a shard had moved",
                       "cycle: the ring was permuted"},

@@ -44,9 +44,9 @@ std::vector<Scenario> sqs_storms() {
       "sqs: a send of unknown outcome was answered through another node";
   return {
       {.name = "sqs_standard",
-       .promise = "What was acknowledged is received until it is deleted by its latest receipt, by "
-                  "nobody else while it is hidden, and is a dead letter after as many receives as "
-                  "the queue allows.",
+       .promise = "An acknowledged message is delivered until its latest receipt deletes it, is "
+                  "not delivered while it is hidden, and becomes a dead letter after as many "
+                  "receives as the queue allows.",
        .must_reach = {kAgain, kKept, kDeleted, kDead, kRepeated, kWaited, kInvalid,
                       "sqs: a message was received after its delay",
                       "sqs: an older receipt deleted nothing"},

@@ -159,10 +159,8 @@ void lease_edges(RunContext& context) {
 }
 
 const std::vector<std::string_view> kAlwaysReached = {
-    "kv: forwarded to the leader",
-    "raft: append rejected, backed up",
-    "raft: conflicting suffix truncated",
-    "raft: leader stepped down without quorum",
+    "kv: forwarded to the leader",        "raft: append rejected, backed up",
+    "raft: conflicting suffix truncated", "raft: leader stepped down without quorum",
     "raft: older term message answered",
 };
 
@@ -188,8 +186,8 @@ std::vector<Scenario> storms() {
        .must_reach = {"raft: conflicting suffix truncated"},
        .run = election_storm},
       {.name = "one_way_partition",
-       .promise = "A node that can speak but not hear, or hear but not speak, breaks no promise "
-                  "and holds nobody up for long.",
+       .promise = "A node that can only send, or only receive, breaks no promise and does not "
+                  "stall the others for long.",
        .must_reach = {"raft: leader stepped down without quorum",
                       "storm: the leader stayed although a follower did not hear it"},
        .run = one_way_partition},

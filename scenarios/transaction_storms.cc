@@ -40,7 +40,9 @@ void cross_group_cycle(RunContext& context) {
   run_storm_with_cycle(context, beside_transactions());
 }
 
-void list_append(RunContext& context) { run_storm_with_appends(context, beside_transactions()); }
+void list_append(RunContext& context) {
+  run_storm_with_appends(context, beside_transactions());
+}
 
 // A coordinator waits for its answers while others roll its transaction back and forget it. Silence
 // of four seconds ends a connection, and with it what was held back.
@@ -68,14 +70,12 @@ void run_storm_with_appends(RunContext& context, StormOptions options,
 std::vector<Scenario> transaction_storms() {
   return {
       {.name = "cross_group_cycle",
-       .promise = "Transactions over several groups are serializable, happen wholly or not at "
-                  "all, and leave no lock behind, whoever dies.",
-       .must_reach = {"cycle: the ring was permuted",
-                      "cycle: the ring was read beside those who permute it",
-                      "cycle: a transaction of unknown outcome",
-                      "kv: a lock was resolved by somebody else",
-                      "kv: a transaction was rolled forward",
-                      "kv: an expired transaction was rolled back"},
+       .promise = "Transactions over several groups are serializable, happen wholly or not at all, "
+                  "and leave no lock behind, whichever node crashes.",
+       .must_reach =
+           {"cycle: the ring was permuted", "cycle: the ring was read beside those who permute it",
+            "cycle: a transaction of unknown outcome", "kv: a lock was resolved by somebody else",
+            "kv: a transaction was rolled forward", "kv: an expired transaction was rolled back"},
        .run = cross_group_cycle},
       {.name = "list_append",
        .promise = "Of transactions that read and append to lists of several groups, what each has "

@@ -137,8 +137,8 @@ void run_without_leader(RunContext& context) {
 Scenario without_leader() {
   return {.name = "without_leader",
           .promise =
-              "When a short cut is over, and when a leader stops or has no space left, "
-              "somebody leads within half an election timeout, unless votes are split.",
+              "After a short partition, and when a leader stops or runs out of space, there is a "
+              "leader within half an election timeout, unless votes are split.",
           .must_reach = {"without leader: a cut was over", "without leader: a disk was full",
                          "without leader: one was stopped", "raft: heard that the leader gave up",
                          "raft: leader without space handed over"},

@@ -90,7 +90,7 @@ class Parser {
                                : name == "oracle"      ? &repro_.oracle
                                : name == "fingerprint" ? &repro_.fingerprint
                                                        : nullptr;
-    if (field == nullptr) return bad(fmt::format("no header is named \"{}\"", name));
+    if (field == nullptr) return bad(fmt::format("unknown header \"{}\"", name));
     *field = value;
     return {};
   }
@@ -142,6 +142,8 @@ std::string to_text(const Repro& repro) {
   return text;
 }
 
-Result<Repro> parse_repro(std::string_view text) { return Parser(text).parse(); }
+Result<Repro> parse_repro(std::string_view text) {
+  return Parser(text).parse();
+}
 
 }  // namespace keelson::sim

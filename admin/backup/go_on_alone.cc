@@ -70,7 +70,7 @@ Result<Survivor> open(Env& env) {
   Survivor survivor;
   TRY(const auto identity, storage::read_identity(env.disk, Deadline::never()));
   if (!identity || identity->founders.empty()) {
-    return Error{ErrorCode::invalid_argument, "the directory is of no node that was in a cluster"};
+    return Error{ErrorCode::invalid_argument, "the data directory has never belonged to a cluster"};
   }
   survivor.identity = *identity;
   TRY(survivor.wal, storage::open_data_directory(env, survivor.identity, {}, Deadline::never()));
@@ -84,9 +84,9 @@ Result<GroupRemains> take_group(Survivor& survivor, GroupId group) {
   GroupRemains remains{.log = survivor.wal->take_recovered(group),
                        .state = {.index = label.index, .term = label.term}};
   if (remains.state.index < remains.log.start.index) {
-    return Error{ErrorCode::corrupt,
-                 fmt::format("{}: its state is lost, and its log begins after {}", to_string(group),
-                             remains.log.start.index.value)};
+    return Error{ErrorCode::corrupt, fmt::format("cannot recover {}: it has no state, and its log "
+                                                 "is compacted up to index {}; restore a backup",
+                                                 to_string(group), remains.log.start.index.value)};
   }
   if (!remains.log_has_state()) {
     survivor.wal->restart(group, remains.state);
@@ -133,8 +133,8 @@ Result<std::vector<Remains>> look_at_remains(Env& env) {
 Result<std::vector<Remains>> go_on_alone(Env& env, const std::string& new_cluster_id) {
   if (!storage::is_valid_cluster_id(new_cluster_id)) {
     return Error{ErrorCode::invalid_argument,
-                 fmt::format("\"{}\" is no name for a cluster: 1 to 128 printable characters of "
-                             "ASCII, without blanks",
+                 fmt::format("\"{}\" is not a valid cluster name: use 1 to 128 printable ASCII "
+                             "characters, without spaces",
                              new_cluster_id)};
   }
   TRY(Survivor survivor, open(env));

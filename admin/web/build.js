@@ -72,7 +72,7 @@ if (output === undefined) {
 const files = await makeFiles();
 const size = [...files.values()].reduce((sum, content) => sum + gzipSync(content, { level: 9 }).length, 0);
 if (size > COMPRESSED_BYTES_MAX) {
-  console.error(`the console has ${size} compressed octets; at most ${COMPRESSED_BYTES_MAX}`);
+  console.error(`the console has ${size} compressed bytes; at most ${COMPRESSED_BYTES_MAX}`);
   process.exit(1);
 }
 for (const [path, content] of [...files]) {
@@ -93,4 +93,4 @@ ${[...files].map(([path, content]) => statements(path, content)).join("")}  retu
 }  // namespace keelson::admin
 `,
 );
-console.log(`console: ${files.size} files, ${size} octets compressed`);
+console.log(`console: ${files.size} files, ${size} bytes compressed`);

@@ -260,7 +260,7 @@ SessionService::Outcome<SessionService::Session> SessionService::begin(const Sig
   }
   if (const std::string_view policy = value_of(form, "Policy"); !policy.empty()) {
     if (policy.size() > kPolicyBytesMax) {
-      return Problem{400, "PackedPolicyTooLarge", "The Policy has more than 20480 octets."};
+      return Problem{400, "PackedPolicyTooLarge", "The Policy has more than 20480 bytes."};
     }
     const auto checked = check_new_policy_of_caller(policy);
     if (!checked) return Problem{400, "MalformedPolicyDocument", checked.error().message};

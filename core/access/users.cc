@@ -165,7 +165,7 @@ Result<bool> Users::put_policy(const std::string& name, const NamedPolicy& polic
     std::size_t size = 0;
     for (const NamedPolicy& each : user.policies) size += each.document.size();
     if (size <= kPolicyBytesMax) return {};
-    return invalid("all policies of a user together have at most 20480 octets");
+    return invalid("all policies of a user together have at most 20480 bytes");
   };
   return change_policy(name, policy.name, may_change, put, deadline);
 }

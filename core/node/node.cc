@@ -47,8 +47,9 @@ bool may_have(kv::Coordinator& coordinator, kv::StateStore& state, const Bytes& 
 Result<void> check_renewal(const raft::TlsMaterial& used, const raft::TlsMaterial& renewed,
                            const std::string& flag, const Clock& clock) {
   if (renewed.empty() != used.empty()) {
-    return wrong(flag + "cert",
-                 "TLS can be renewed, and neither begun nor ended: restart the node");
+    return wrong(
+        flag + "cert",
+        "a reload can replace certificates, but cannot turn TLS on or off: restart the node");
   }
   if (renewed != used) TRY(raft::TlsContext::make_for_server(renewed, clock, flag));
   return {};
@@ -65,17 +66,13 @@ class Node::Log : public raft::Persistence {
               const std::vector<raft::Entry>& entries) override {
     wal_.append(group, hard_state, entries);
   }
-  void compact(GroupId group, const raft::LogStart& start) override {
-    wal_.compact(group, start);
-  }
+  void compact(GroupId group, const raft::LogStart& start) override { wal_.compact(group, start); }
   void restart(GroupId group, const raft::LogStart& start) override { wal_.restart(group, start); }
   Result<void> write_and_sync(Deadline deadline) override { return wal_.write_and_sync(deadline); }
   Result<void> remove_unneeded(Deadline limit) override { return wal_.remove_unneeded(limit); }
   void begin_new_part() override { wal_.begin_new_segment(); }
   std::uint64_t bytes() const override { return wal_.bytes(); }
-  std::vector<GroupId> groups_in_oldest() const override {
-    return wal_.groups_in_oldest_segment();
-  }
+  std::vector<GroupId> groups_in_oldest() const override { return wal_.groups_in_oldest_segment(); }
 
  private:
   storage::Wal& wal_;
@@ -211,8 +208,7 @@ Node::Node(Env& env, NodeConfig config, raft::RaftObserver* observer)
       observer_(observer) {
   metrics_.before_rendering([this] {
     if (!raft_) return;
-    refresh_metrics(metrics_,
-                    {*raft_, *coordinator_, *wal_, *state_, env_.disk, config_.node_id});
+    refresh_metrics(metrics_, {*raft_, *coordinator_, *wal_, *state_, env_.disk, config_.node_id});
   });
 }
 
@@ -256,9 +252,9 @@ Result<void> Node::open_data_directory(Deadline deadline) {
   const storage::WalOptions options{.segment_bytes = config_.wal_segment_bytes,
                                     .preallocate_bytes = config_.wal_preallocate_bytes,
                                     .large_entry_bytes = config_.body_bytes_least};
-  TRY(wal_, storage::open_data_directory(
-                env_, {.cluster_id = config_.cluster_id, .node_id = config_.node_id}, options,
-                deadline));
+  TRY(wal_,
+      storage::open_data_directory(
+          env_, {.cluster_id = config_.cluster_id, .node_id = config_.node_id}, options, deadline));
   TRY(const auto identity, storage::read_identity(env_.disk, deadline));
   CHECK(identity.has_value());
   identity_ = *identity;
@@ -364,8 +360,8 @@ void Node::build_groups() {
                                            .disk_reserve_bytes = config_.disk_reserve_bytes,
                                            .snapshot_patience = config_.election_timeout,
                                            .balance_interval = config_.balance_interval};
-  raft_ = std::make_unique<raft::RaftNode>(env_, node_options, *log_, *state_, *transport_,
-                                           observer_);
+  raft_ =
+      std::make_unique<raft::RaftNode>(env_, node_options, *log_, *state_, *transport_, observer_);
   kv::CoordinatorOptions coordinator_options{.self = config_.node_id,
                                              .timestamps = {.ahead = config_.timestamps_ahead},
                                              .transaction_ttl = config_.transaction_ttl,
@@ -456,7 +452,9 @@ Result<void> Node::renew(const api::Credentials& credentials, const raft::TlsMat
   if (fits) adapters_->credentials = credentials;
   TRY(renew_peer_tls(peer_tls));
   if (!fits) {
-    return wrong("credentials", "keys are renewed, and neither begun nor ended: restart the node");
+    return wrong("credentials",
+                 "a reload can replace access keys, but cannot turn authentication on or off: "
+                 "restart the node");
   }
   env_.log.event("node", "access keys and certificates were read again");
   return {};
@@ -464,7 +462,9 @@ Result<void> Node::renew(const api::Credentials& credentials, const raft::TlsMat
 
 Result<void> Node::renew_peer_tls(const raft::TlsMaterial& peer_tls) {
   if (peer_tls.empty() != (tls_ == nullptr)) {
-    return wrong("peer-cert", "TLS can be renewed, and neither begun nor ended: restart the node");
+    return wrong(
+        "peer-cert",
+        "a reload can replace certificates, but cannot turn TLS on or off: restart the node");
   }
   if (tls_ == nullptr) return {};
   TRY(const auto renewed, raft::TlsContext::make(peer_tls, env_.clock));
@@ -486,7 +486,9 @@ Result<void> Node::renew_admin(AdminKeys keys) {
   return taken;
 }
 
-void Node::share_address_with(api::HttpHandler& console) { adapters_->shared.add_console(console); }
+void Node::share_address_with(api::HttpHandler& console) {
+  adapters_->shared.add_console(console);
+}
 
 void Node::serve_admin_calls(std::function<Bytes(NodeId from, Bytes request)> serve) {
   serve_admin_call_ = std::move(serve);
@@ -505,11 +507,17 @@ std::string_view Node::scheme(const std::string& listener_name) const {
   return listeners_->has_tls(listener_name) ? "https" : "http";
 }
 
-const api::sqs::Context& Node::queues() const { return adapters_->sqs.context(); }
+const api::sqs::Context& Node::queues() const {
+  return adapters_->sqs.context();
+}
 
-const api::s3::Options& Node::s3() const { return adapters_->s3.context().options; }
+const api::s3::Options& Node::s3() const {
+  return adapters_->s3.context().options;
+}
 
-std::size_t Node::connections() const { return listeners_ ? listeners_->connections() : 0; }
+std::size_t Node::connections() const {
+  return listeners_ ? listeners_->connections() : 0;
+}
 
 void Node::begin_drain() {
   coordinator_->begin_drain();
@@ -563,7 +571,8 @@ void Node::on_foreign_peer() {
 Bytes Node::on_call(NodeId from, Bytes request) {
   if (request.empty()) return {};
   switch (static_cast<Calls::Kind>(request.front())) {
-    case Calls::Kind::founding: return founding_->answer();
+    case Calls::Kind::founding:
+      return founding_->answer();
     case Calls::Kind::forwarded:
       if (coordinator_ == nullptr) return {};
       return coordinator_->client().serve_forwarded(BytesView(request).substr(1));

@@ -76,10 +76,11 @@ Result<void> validate_public_url(const std::string& url) {
 Result<void> validate_unprotected(std::string_view field, const Address& address) {
   TRY(const HostAndPort parts, split_address(address));
   if (is_loopback(parts)) return {};
-  return wrong(field, fmt::format("{} is not on loopback, and nothing would protect what peers "
-                                  "say: give --peer-secret-file, or --peer-cert, --peer-key and "
-                                  "--peer-ca, or accept that by --peer-plaintext-off-loopback",
-                                  address));
+  return wrong(field,
+               fmt::format("{} is not on loopback, and peer traffic would be unauthenticated and "
+                           "unencrypted: give --peer-secret-file, or --peer-cert, --peer-key and "
+                           "--peer-ca, or accept that by --peer-plaintext-off-loopback",
+                           address));
 }
 
 Result<void> validate_peers(const NodeConfig& config) {
@@ -92,9 +93,10 @@ Result<void> validate_peers(const NodeConfig& config) {
                                                      raft::kProtocolVersionMax));
   }
   if (!config.peer_secret.empty() && config.peer_secret.size() < kPeerSecretSizeMin) {
-    return wrong("peer-secret-file", fmt::format("the secret must have {} octets at least: "
-                                                 "openssl rand -hex 32 makes a good one",
-                                                 kPeerSecretSizeMin));
+    return wrong(
+        "peer-secret-file",
+        fmt::format("the secret must have at least {} bytes: openssl rand -hex 32 makes a good one",
+                    kPeerSecretSizeMin));
   }
   const raft::TlsMaterial& tls = config.peer_tls;
   if (!tls.empty() && (tls.certificate.empty() || tls.key.empty() || tls.authorities.empty())) {
@@ -122,8 +124,8 @@ api::s3::Options s3_options(const NodeConfig& config, Workers& workers) {
 Result<void> validate(const NodeConfig& config) {
   using std::chrono::milliseconds;
   if (!storage::is_valid_cluster_id(config.cluster_id)) {
-    return wrong("cluster-id", fmt::format("\"{}\" is no name for a cluster: 1 to 128 of ASCII's "
-                                           "letters, digits and signs, without blanks",
+    return wrong("cluster-id", fmt::format("\"{}\" is not a valid cluster name: use 1 to 128 "
+                                           "printable ASCII characters, without spaces",
                                            config.cluster_id));
   }
   TRY(validate_listeners(config));

@@ -61,7 +61,7 @@ void write_group(api::Metrics& metrics, const MeasuredNode& node, GroupId id) {
   to.gauge("keelson_raft_term", "Current term", core.current_term().value);
   to.gauge("keelson_raft_is_leader", "1 while this node believes it leads the group",
            core.role() == raft::Role::leader ? 1 : 0);
-  to.gauge("keelson_raft_leader", "Number of the node that this one takes for the leader, 0: none",
+  to.gauge("keelson_raft_leader", "Id of the leader known to this node; 0 if there is none",
            core.leader() ? core.leader()->value : 0);
   write_role(metrics, group, core.role());
   to.gauge("keelson_raft_commit_index", "Commit index", core.commit_index().value);
@@ -114,8 +114,7 @@ void write_shards(api::Metrics& metrics, Writer& to, const MeasuredNode& node) {
   const kv::ShardMap& map = node.coordinator.shards();
   for (const GroupId group : node.raft.groups()) {
     const auto has_it = [group](const kv::Shard& shard) { return shard.group == group; };
-    metrics
-        .gauge("keelson_shards", "Shards of the group", {{"group", to_string(group)}})
+    metrics.gauge("keelson_shards", "Shards of the group", {{"group", to_string(group)}})
         .set(std::count_if(map.shards().begin(), map.shards().end(), has_it));
   }
   to.gauge("keelson_shard_map_version", "Version of the shard map, 0: not written down yet",
@@ -123,8 +122,7 @@ void write_shards(api::Metrics& metrics, Writer& to, const MeasuredNode& node) {
   to.gauge("keelson_shard_moving", "1 while a shard is moving to another group",
            map.move() ? 1 : 0);
   const kv::ShardCounts counts = node.coordinator.shard_mover().counts();
-  to.counter("keelson_shard_moves_total", "Moves of shards that this node has brought to their end",
-             counts.moved);
+  to.counter("keelson_shard_moves_total", "Shard moves that this node has completed", counts.moved);
   to.counter("keelson_shard_rows_sent_total", "Rows that this node has sent to a shard's new group",
              counts.rows_sent);
 }

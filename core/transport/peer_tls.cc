@@ -48,7 +48,7 @@ CertificatePtr next_certificate(BIO* bio) {
 Result<void> use_certificate(SSL_CTX* context, const std::string& text) {
   const BioPtr bio = reader_of(text);
   const CertificatePtr own = next_certificate(bio.get());
-  if (own == nullptr) return wrong("peer-cert", "is no certificate in PEM");
+  if (own == nullptr) return wrong("peer-cert", "is not a PEM certificate");
   if (SSL_CTX_use_certificate(context, own.get()) != 1) return wrong("peer-cert", tls_reason());
   while (CertificatePtr between = next_certificate(bio.get())) {
     if (SSL_CTX_add1_chain_cert(context, between.get()) != 1) {
@@ -64,7 +64,7 @@ Result<void> use_key(SSL_CTX* context, const std::string& text) {
   const auto no_phrase = [](char*, int, int, void*) { return 0; };
   const KeyPtr key(PEM_read_bio_PrivateKey(bio.get(), nullptr, no_phrase, nullptr));
   ERR_clear_error();
-  if (key == nullptr) return wrong("peer-key", "is no private key in PEM without a pass phrase");
+  if (key == nullptr) return wrong("peer-key", "is not a PEM private key without a passphrase");
   if (SSL_CTX_use_PrivateKey(context, key.get()) != 1 || SSL_CTX_check_private_key(context) != 1) {
     return wrong("peer-key", "does not belong to the certificate: " + tls_reason());
   }
@@ -80,7 +80,7 @@ Result<void> use_authorities(SSL_CTX* context, const std::string& text) {
     }
     ++count;
   }
-  if (count == 0) return wrong("peer-ca", "is no certificate in PEM");
+  if (count == 0) return wrong("peer-ca", "is not a PEM certificate");
   return {};
 }
 
@@ -101,7 +101,9 @@ TlsContext::TlsContext(std::unique_ptr<Handle> handle, const Clock& clock)
 
 TlsContext::~TlsContext() = default;
 
-void TlsContext::renew(TlsContext& other) { std::swap(handle_, other.handle_); }
+void TlsContext::renew(TlsContext& other) {
+  std::swap(handle_, other.handle_);
+}
 
 Result<std::unique_ptr<TlsContext::Handle>> TlsContext::make_handle(const TlsMaterial& material) {
   // The machine's configuration of OpenSSL has no say in what a node does.

@@ -68,7 +68,7 @@ std::uint64_t digest_of(const Call& call, std::uint64_t before) {
 
 std::string_view name_of(CallKind kind) {
   const auto number = static_cast<std::size_t>(kind);
-  return number < kNames.size() ? kNames[number] : "no call that is known";
+  return number < kNames.size() ? kNames[number] : "an unknown call";
 }
 
 std::string describe(const Call& call) {
@@ -77,7 +77,7 @@ std::string describe(const Call& call) {
   if (!call.octets.empty() && says_text(call.kind)) {
     text += fmt::format(" \"{}\"", call.octets.substr(0, kOctetsShown));
   } else if (!call.octets.empty()) {
-    text += fmt::format(", {} octets", call.octets.size());
+    text += fmt::format(", {} bytes", call.octets.size());
   }
   if (call.offset != 0) text += fmt::format(", at {}", call.offset);
   if (call.amount != 0) text += fmt::format(", at most {}", call.amount);

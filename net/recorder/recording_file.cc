@@ -139,7 +139,7 @@ Result<void> RecordingFile::map(std::uint64_t size, bool to_write) {
 Result<std::unique_ptr<RecordingFile>> RecordingFile::create(const Shelf& shelf) {
   if (shelf.bytes_max < kBytesMaxLeast) {
     return Error{ErrorCode::invalid_argument,
-                 fmt::format("a recording takes {} octets at least", kBytesMaxLeast)};
+                 fmt::format("a recording needs at least {} bytes", kBytesMaxLeast)};
   }
   if (mkdir(shelf.directory.c_str(), 0700) != 0 && errno != EEXIST) {
     return failed(errno, shelf.directory);

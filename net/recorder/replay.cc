@@ -124,8 +124,8 @@ void Replay::play_let_go() {
     keep(back);
     const auto held = waiting_.extract(calls_ - back);
     if (held.empty()) {
-      return part(fmt::format("call {} was answered late; in the replay nobody waits for it",
-                              calls_ - back));
+      return part(
+          fmt::format("call {} was answered late; the replay does not wait for it", calls_ - back));
     }
     let_go(*held.mapped());
   }

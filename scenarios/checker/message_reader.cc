@@ -93,7 +93,7 @@ class MessageReader {
     for (const auto& [receipt, number] : used_receipts_) {
       if (!receipts_.contains(receipt)) {
         return malformed(
-            fmt::format("line {}: nobody was given the receipt \"{}\"", number, receipt));
+            fmt::format("line {}: no receive returned the receipt \"{}\"", number, receipt));
       }
     }
     return std::move(history_);
@@ -162,8 +162,8 @@ class MessageReader {
     const auto [sent, is_new] = sent_.emplace(operation.value, operation.called_line);
     if (is_new || !operation.group.empty()) return {};
     return malformed(
-        fmt::format("\"{}\" was sent in line {} already: without a group that makes "
-                    "two messages, which nobody can tell apart",
+        fmt::format("\"{}\" was sent in line {} already: without a group, the checker cannot tell "
+                    "the two messages apart",
                     operation.value, sent->second));
   }
 

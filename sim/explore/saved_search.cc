@@ -115,7 +115,7 @@ Bytes Search::save(const std::string& name) const {
 }
 
 Result<void> Search::load(BytesView saved, const std::string& name) {
-  const Error corrupt{ErrorCode::corrupt, "no saved search, or not all of one"};
+  const Error corrupt{ErrorCode::corrupt, "not a saved search, or a truncated one"};
   if (saved.size() < 16 || read_u64(saved) != kMagic) return corrupt;
   const BytesView hashed = saved.substr(0, saved.size() - 8);
   if (read_u64(saved.substr(hashed.size())) != hash64(hashed)) return corrupt;

@@ -59,7 +59,7 @@ TEST_F(StderrLogTest, AReaderThatStopsHoldsNobodyUpAndIsToldWhatItMissed) {
     if (read.find("lines were lost") != std::string::npos) break;
   }
   EXPECT_NE(read.find("log: "), std::string::npos);
-  EXPECT_NE(read.find("lines were lost: nobody read"), std::string::npos);
+  EXPECT_NE(read.find("lines were lost: standard error was not being read"), std::string::npos);
 }
 
 TEST_F(StderrLogTest, NothingHappensWhenNobodyListens) {

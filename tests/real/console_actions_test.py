@@ -136,7 +136,7 @@ class Actions(ConsoleTest):
         self.write_item("milk")
         self.put_item("water")
         browser.press_on("Save")
-        browser.reads("Somebody has changed or deleted this item since it was read.")
+        browser.reads("Another client has changed or deleted this item since it was read.")
         self.assertIn("water", browser.text("#other"))
         self.assertIn("milk", browser.run("return document.querySelector('textarea').value"))
 

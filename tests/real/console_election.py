@@ -25,7 +25,7 @@ HOLD = """
     };"""
 VERDICT = """
     const problem = document.querySelector(':is(form, fieldset, .drop) .problem')?.innerText;
-    if (problem) return problem.includes('It may have happened') ? 'unknown' : 'failed';
+    if (problem) return problem.includes('It may have taken effect') ? 'unknown' : 'failed';
     const notice = document.querySelector('.notice').innerText;
     return notice && (notice === 'No message is waiting.' ? 'failed' : 'done');"""
 

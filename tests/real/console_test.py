@@ -330,7 +330,7 @@ class Console(ConsoleTest):
         self.cluster.kill(victim)
         browser.reads("Something is wrong")
         browser.reads(f"{victim.name} does not answer.")
-        self.assertNotIn("Nobody leads", browser.text("#verdict"))
+        self.assertNotIn("has no leader", browser.text("#verdict"))
         self.cluster.start_node(victim)
         browser.reads("All is well", 30)
 
@@ -427,7 +427,7 @@ class Console(ConsoleTest):
         self.cluster.wait_settled()
         browser.press_on("Overview", "a")
         browser.press_on(f"Drain {self.node.name}")
-        browser.reads("Then this page has nobody to ask: open the console of another node.")
+        browser.reads("This page then stops working: open the console of another node.")
         browser.say_yes()  # With another node dead it would be refused.
         self.assertEqual(self.node.process.wait(30), 0)
 

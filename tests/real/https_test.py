@@ -94,7 +94,7 @@ class Https(HttpsTest):
         empty, words = self.children.write("empty", ""), self.children.write("words", "no certificate")
         for flags, message in ((["--tls-cert", words], "give --tls-key"),
                                (["--tls-cert", empty, "--tls-key", empty], "is empty"),
-                               (["--tls-cert", words, "--tls-key", words], "tls-cert: is no certificate"),
+                               (["--tls-cert", words, "--tls-key", words], "tls-cert: is not a PEM certificate"),
                                (["--trusted-proxy", "10.0.0.0/33"], 'trusted-proxy: "10.0.0.0/33"')):
             node = self.cluster.nodes[1]
             done = subprocess.run([self.binary, "serve", "--node-id", "n1", "--cluster-id", "bad", "--peers",

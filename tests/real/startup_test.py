@@ -95,7 +95,7 @@ class Startup(RealTest):
         code, text = self.refuse("--node-id", "n1", "--cluster-id", "Büro", "--data-dir", folder,
                                  "--peers", "n1=127.0.0.1:1")
         self.assertEqual(code, 2, text)
-        self.assertIn('cluster-id: "Büro" is no name for a cluster', text)
+        self.assertIn('cluster-id: "Büro" is not a valid cluster name', text)
 
     def refuse_admin(self, *arguments):
         """What is said to these flags of the admin listener. Nothing listens: the lease is wrong as well, which is

@@ -55,15 +55,13 @@ TEST(ReproTest, ErrorsNameTheLine) {
   EXPECT_EQ(complaint("keelson-repro 2\n"), "line 1: a repro file begins with \"keelson-repro 1\"");
   EXPECT_EQ(complaint("keelson-repro 1\nseed: 1\n\n"),
             "line 3: the headers end without a scenario");
-  EXPECT_EQ(complaint("keelson-repro 1\ncolour: red\n\n"),
-            "line 2: no header is named \"colour\"");
+  EXPECT_EQ(complaint("keelson-repro 1\ncolour: red\n\n"), "line 2: unknown header \"colour\"");
   EXPECT_EQ(complaint("keelson-repro 1\nseed: 1\nseed: 2\n"), "line 3: a second \"seed\"");
   EXPECT_EQ(complaint("keelson-repro 1\nseed: -1\n"), "line 2: the seed is not a number");
   EXPECT_EQ(complaint("keelson-repro 1\na 0 1\n"),
             "line 2: neither a header (\"name: value\") nor the empty line that ends them");
   EXPECT_EQ(complaint(head + "a 1\n"), "line 4: a choice is \"stream nth value\"");
-  EXPECT_EQ(complaint(head + "a b 1 x\n"),
-            "line 4: nth and value of a choice are decimal numbers");
+  EXPECT_EQ(complaint(head + "a b 1 x\n"), "line 4: nth and value of a choice are decimal numbers");
   EXPECT_EQ(complaint(head + "a 0 18446744073709551616\n"),
             "line 4: nth and value of a choice are decimal numbers");
   EXPECT_EQ(complaint(head + "a 0 1\nb 0 1\na 0 2\n"), "line 6: a second choice \"a 0\"");

@@ -9,7 +9,7 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: "Nobody leads {{ $labels.group }}: its data can be neither read nor written."
+          summary: "{{ $labels.group }} has no leader: its data can be neither read nor written."
           runbook: tools/server/lost_majority.md
 
       - alert: KeelsonGone
@@ -64,7 +64,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "Every hundredth sync of {{ $labels.instance }} takes more than a quarter of a second, and writes wait for it."
+          summary: "One in a hundred syncs of {{ $labels.instance }} takes more than a quarter of a second, and writes wait for it."
           runbook: tools/monitoring/README.md
 
       # Followers answer 503 to every balancer that asks whether they lead; those are no failures.

@@ -18,7 +18,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: keelson, group: g0}
             exp_annotations:
-              summary: "Nobody leads g0: its data can be neither read nor written."
+              summary: "g0 has no leader: its data can be neither read nor written."
               runbook: tools/server/lost_majority.md
 
   - name: Balancers that are told 503 by followers are no failing requests.

@@ -50,7 +50,7 @@ const ADVICE: Record<string, string> = {
   unreachable: "Start this node again, or use the console of another one.",
   not_found: "It may have been deleted meanwhile.",
   bucket_not_empty: "Use “Empty the bucket” first.",
-  forbidden: "Ask somebody with the role full.",
+  forbidden: "Ask an operator who has the role full.",
   payload_too_large: "Make it smaller, or send it through the S3, DynamoDB or SQS address.",
 };
 
@@ -75,7 +75,7 @@ export function errorOf(status: number, text: string, isWrite = false): ApiError
   // A proxy that fails cannot say what the node has done.
   const mayHaveHappened = said.outcome === "unknown" || (isWrite && status >= 500 && said.error === undefined);
   const message = sentenceOf(said.message ?? code.replaceAll("_", " "));
-  const advice = mayHaveHappened ? "It may have happened all the same: look before you try again." : ADVICE[code];
+  const advice = mayHaveHappened ? "It may have taken effect anyway: check before you try again." : ADVICE[code];
   return new ApiError(status, code, advice === undefined ? message : `${message} ${advice}`, mayHaveHappened);
 }
 

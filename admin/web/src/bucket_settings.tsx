@@ -30,7 +30,7 @@ export interface Settings {
 
 export const LOCK_MODE: Field = { name: "mode", label: "Mode", choices: ["GOVERNANCE", "COMPLIANCE"] };
 export const LOCK_WARNING =
-  "An S3 client with the right to bypass it can lift a GOVERNANCE retention. Nobody can lift a COMPLIANCE retention.";
+  "An S3 client with the bypass permission can lift a GOVERNANCE retention. A COMPLIANCE retention cannot be lifted.";
 
 function scopeText(rule: Rule): string {
   const parts = Object.entries(rule.tags).map(([name, value]) => `tag ${name}=${value}`);

@@ -51,7 +51,7 @@ export function Connect(): JSX.Element {
       <h1>How to connect</h1>
       <Reading of={[health.value]} />
       <p>
-        Every node serves every client. Give programs the addresses of several nodes, or a load balancer before them.
+        Every node serves every client. Give programs the addresses of several nodes, or a load balancer in front of them.
       </p>
       <div class="card scroll" tabIndex={0}>
         <table id="addresses">

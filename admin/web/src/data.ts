@@ -43,7 +43,7 @@ export interface Shown<Answer> {
 // What was read before stays on the page, and the problem says how old it is.
 function withAge(error: ApiError, readAt: number): ApiError {
   const time = new Date(readAt).toLocaleTimeString();
-  return new ApiError(error.status, error.code, `${error.message} What you see is of ${time}.`, error.mayHaveHappened);
+  return new ApiError(error.status, error.code, `${error.message} This page shows data from ${time}.`, error.mayHaveHappened);
 }
 
 // Whoever only looks must not keep a node busy: where an answer takes work, a page pauses for this many times what it

@@ -61,7 +61,7 @@ export function Group(props: { id: string }): JSX.Element {
     };
     const lead: Deed = {
       title: `Let ${node} lead`,
-      what: `${group.leader_id ?? "The leader"} hands the lead of ${id} over to ${node}. Requests wait for a moment.`,
+      what: `${group.leader_id ?? "The leader"} hands leadership of ${id} over to ${node}. Requests wait for a moment.`,
       command: `keelsonctl transfer-leader --group ${id} --to ${node}`,
       act: () => call("POST", `cluster/groups/${id}/transfer`, { target: node }),
     };
@@ -88,7 +88,7 @@ export function Group(props: { id: string }): JSX.Element {
   };
   const replacement: Deed = {
     title: "Replace a voter",
-    what: "The learner votes in the place of the voter, at once. Who leaves gets none of the data any more.",
+    what: "The learner replaces the voter at once. The replaced node gets no more data.",
     fields: [
       { name: "voter", label: "Leaves", choices: voting },
       { name: "learner", label: "Votes from then on", choices: learners },
@@ -102,7 +102,7 @@ export function Group(props: { id: string }): JSX.Element {
   };
   const cut: Deed = {
     title: "Cut the logs of this node",
-    what: "It makes its state durable and drops what its logs have of the time before: that gives back space on its disk.",
+    what: "The node makes its state durable and drops older log entries, which frees disk space.",
     command: `keelsonctl snapshot --group ${id}`,
     act: () => call("POST", `cluster/groups/${id}/snapshot`, {}),
   };
@@ -111,7 +111,7 @@ export function Group(props: { id: string }): JSX.Element {
       <h1>Group {id}</h1>
       <Reading of={[shown]} />
       <p>
-        {group.leader_id ?? "Nobody"} leads in term {group.term}.{" "}
+        {group.leader_id ?? "No node"} leads in term {group.term}.{" "}
         {group.is_joint ? "A change of its members is under way." : ""}
       </p>
       <div class="card scroll" tabIndex={0}>

@@ -129,12 +129,12 @@ export function HeatMap(): JSX.Element {
         </p>
       </div>
       <p class="hint" hidden={shown.value === undefined}>
-        The last {columns.length} minutes, a column each. What is busiest is on top, and a stronger colour says more.
+        The last {columns.length} minutes, a column each. The busiest rows are on top; a stronger colour means more load.
       </p>
       <Reading of={[shown]} />
       {silent.length === 0 ? null : <p class="problem">Without what {silent.join(", ")} was asked for: no answer.</p>}
       {shown.value === undefined ? null : busy.length === 0 ? (
-        <p class="card empty">Nobody has asked for anything.</p>
+        <p class="card empty">There have been no requests.</p>
       ) : (
         <div class="card heatmap" id="heat">
           {busy.map((range) => (

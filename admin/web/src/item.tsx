@@ -113,7 +113,7 @@ export function Item(props: { table: string; id?: string }): JSX.Element {
               <section id="other">
                 <h2>What is there now</h2>
                 <pre>{other.text}</pre>
-                <p class="hint">Take over what you need. “Save” replaces it by your text.</p>
+                <p class="hint">Copy what you need. “Save” replaces it with your text.</p>
               </section>
             )}
             <p class="buttons">

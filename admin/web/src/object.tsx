@@ -22,7 +22,7 @@ function Lock(props: { path: string }): JSX.Element {
   const changeHold = (): void =>
     deeds.ask({
       title: holdTitle,
-      what: "Nobody can delete this version while it has a legal hold.",
+      what: "This version cannot be deleted while it has a legal hold.",
       act: () => call("PUT", path, { hold: !hold }),
     });
   const retain = (): void =>

@@ -43,7 +43,7 @@ function reachOf(node: NodeInfo): { text: string; isGood: boolean } {
   const seen = Object.entries(node.seen_by);
   const blind = seen.filter(([, ms]) => ms === null).map(([other]) => other);
   if (seen.length === 0) return { text: "It is alone", isGood: true };
-  if (blind.length === seen.length) return { text: "Reached by nobody", isGood: false };
+  if (blind.length === seen.length) return { text: "Unreachable", isGood: false };
   if (blind.length > 0) return { text: `Not reached by ${blind.join(", ")}`, isGood: false };
   return { text: "Reached by all", isGood: true };
 }
@@ -64,7 +64,7 @@ function draining(self: string): Deed {
   return {
     title: `Drain ${self}`,
     what:
-      "It hands over what it leads, ends what it has begun, and stops. Then this page has nobody to ask: open the " +
+      "The node hands over leadership, finishes its requests, and stops. This page then stops working: open the " +
       "console of another node. It is refused while a group needs this node for a majority.",
     command: "keelsonctl drain",
     isGrave: true,
@@ -140,7 +140,7 @@ function Groups(props: { groups: Group[] }): JSX.Element {
                 <th scope="row">
                   <Link to={["groups", group.group_id]}>{group.group_id}</Link>
                 </th>
-                <td class={group.leader_id === null ? "bad" : ""}>{group.leader_id ?? "nobody"}</td>
+                <td class={group.leader_id === null ? "bad" : ""}>{group.leader_id ?? "none"}</td>
                 <td>
                   {group.members
                     .map((each) => (each.role === "voter" ? each.id : `${each.id} (${each.role})`))

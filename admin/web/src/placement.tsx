@@ -60,7 +60,7 @@ function DeedButton(props: { deed: Deed; ask: Ask }): JSX.Element {
 function switchOf(growth: Growth): Deed {
   const paused = (isPaused: boolean): object => ({ repair_paused: isPaused, balance_paused: isPaused });
   if (!growth.on) {
-    const what = `The cluster moves replicas and leads by itself, and keeps ${growth.replicas} replicas of each group.`;
+    const what = `The cluster moves replicas and leadership by itself, and keeps ${growth.replicas} replicas of each group.`;
     return change("Turn placement on", what, "on", "", { on: true });
   }
   return growth.repair_paused || growth.balance_paused

@@ -148,9 +148,9 @@ function Messages(props: { messages: Message[] }): JSX.Element {
 }
 
 const SETTINGS = [
-  { name: "VisibilityTimeout", label: "A worker has a message for so many seconds" },
-  { name: "DelaySeconds", label: "A message waits at first for so many seconds" },
-  { name: "MessageRetentionPeriod", label: "A message is kept for so many seconds" },
+  { name: "VisibilityTimeout", label: "Visibility timeout, in seconds" },
+  { name: "DelaySeconds", label: "Delivery delay, in seconds" },
+  { name: "MessageRetentionPeriod", label: "Retention period, in seconds" },
 ];
 
 const RECEIVES = "10"; // Before a message is a dead letter, unless somebody says otherwise.
@@ -279,7 +279,7 @@ export function Queue(props: { name: string }): JSX.Element {
   const remove = (): void =>
     deeds.ask({
       title: `Delete the queue ${name}`,
-      what: `${messagesText(counted)} will be lost with it, and whoever sends to it is refused.`,
+      what: `${messagesText(counted)} will be lost with it, and sends to it will fail.`,
       isGrave: true,
       act: async () => {
         await call("DELETE", path);

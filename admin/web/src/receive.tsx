@@ -72,7 +72,7 @@ export function Receive(props: { path: string; reload: () => void }): JSX.Elemen
     <fieldset disabled={action.isBusy}>
       <p class="buttons">
         <Verb onClick={receive}>Receive a message</Verb>
-        <span class="hint">Receiving counts as a delivery. The list below only looks.</span>
+        <span class="hint">Receiving counts as a delivery. The list below does not receive.</span>
       </p>
       <Problem error={action.error} />
       {held.map((message, at) => (

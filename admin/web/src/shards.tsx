@@ -67,7 +67,7 @@ export function Shards(): JSX.Element {
                       <code>{shard.to || "the end"}</code>
                     </td>
                     <td>{shard.group}</td>
-                    <td class={shard.leader_id === null ? "bad" : ""}>{shard.leader_id ?? "nobody"}</td>
+                    <td class={shard.leader_id === null ? "bad" : ""}>{shard.leader_id ?? "none"}</td>
                   </tr>
                 ))}
               </tbody>

@@ -134,8 +134,8 @@ void run_dqlite(RunContext& context) {
 scenarios::Scenario dqlite() {
   return {.name = "dqlite",
           .promise =
-              "Whoever takes a row has every one that was acknowledged before, and none that "
-              "nobody has inserted.",
+              "A read returns every row that was acknowledged before, and no row that was never "
+              "inserted.",
           .must_reach = {},
           .run = run_dqlite};
 }

@@ -42,10 +42,10 @@ TEST(MessageReaderTest, WhatIsWrongIsNamedWithItsLine) {
   EXPECT_EQ(complaint(R"({"event":"invoke","process":"r","op":"receive"})"),
             "h:1: \"hidden_ms\" is missing");
   EXPECT_EQ(complaint(R"({"event":"invoke","process":"r","op":"delete","receipt":"r1"})"),
-            "h: line 1: nobody was given the receipt \"r1\"");
+            "h: line 1: no receive returned the receipt \"r1\"");
   EXPECT_EQ(complaint(std::string(kSent) + kSent),
-            "h:3: \"a\" was sent in line 1 already: without a group that makes two messages, which "
-            "nobody can tell apart");
+            "h:3: \"a\" was sent in line 1 already: without a group, the checker cannot tell the "
+            "two messages apart");
   EXPECT_EQ(complaint(R"({"event":"queue","key":"q","dead_letters":"d"})"),
             "h:1: \"dead_letters\" and \"receives_max\", of at least 1, belong together");
   EXPECT_EQ(complaint(""), "h: there is no operation in it");
