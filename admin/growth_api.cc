@@ -1,4 +1,4 @@
-// Tested by tests/real/growth_test.py.
+// Tested by tests/real/cluster/growth_test.py.
 #include "admin/growth_api.h"
 
 #include <boost/json.hpp>

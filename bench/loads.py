@@ -15,8 +15,9 @@ from typing import Any, Callable, Iterable
 ROOT = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
 sys.path.insert(0, os.path.join(ROOT, "tests", "real"))
 
-from cluster import Cluster, request  # type: ignore[import]  # noqa: E402
-from processes import Children, free_ports, wait_until  # type: ignore[import]  # noqa: E402
+from tests.support.cluster import Cluster  # noqa: E402
+from tests.support.http_client import request  # noqa: E402
+from tests.support.processes import Children, free_ports, wait_until  # noqa: E402
 
 Row = dict[str, Any]
 Outcome = Row | str  # The figures, or why there are none.

@@ -1,4 +1,4 @@
-// Tested by tests/net/shared_ports_test.cc and tests/real/cores_test.py.
+// Tested by tests/net/shared_ports_test.cc and tests/real/cluster/cores_test.py.
 #include "net/shared_ports.h"
 
 #include <sys/epoll.h>

@@ -1,4 +1,4 @@
-// Tested by tests/real/growth_test.py.
+// Tested by tests/real/cluster/growth_test.py.
 #include "admin/backup/backup_parts.h"
 
 #include <utility>

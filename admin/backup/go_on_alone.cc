@@ -1,4 +1,4 @@
-// Tested by tests/core/node/backup_test.cc and tests/real/operator_test.py.
+// Tested by tests/core/node/backup_test.cc and tests/real/operations/operator_test.py.
 #include "admin/backup/go_on_alone.h"
 
 #include <fmt/format.h>

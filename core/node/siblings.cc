@@ -1,4 +1,4 @@
-// Tested by the scenario shared_port and tests/real/cores_test.py.
+// Tested by the scenario shared_port and tests/real/cluster/cores_test.py.
 #include "core/node/siblings.h"
 
 #include <fmt/format.h>

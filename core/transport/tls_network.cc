@@ -1,4 +1,4 @@
-// Tested by tests/real/console_test.py and https_test.py.
+// Tested by tests/real/console/console_test.py and https_test.py.
 #include "core/transport/tls_network.h"
 
 #include <optional>

@@ -1,4 +1,4 @@
-// Tested by tests/net/recorder/recorder_test.cc and tests/real/recorder_test.py.
+// Tested by tests/net/recorder/recorder_test.cc and tests/real/server/recorder_test.py.
 #include "net/recorder/recorder.h"
 
 #include <fmt/format.h>

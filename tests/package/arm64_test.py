@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3
 """The ARM64 build under qemu-user, beside the x86-64 build of the same tree: digests, packages and the image.
 
     tests/package/arm64_test.py BUILD-FOLDER ARM64-BUILD-FOLDER
@@ -11,10 +11,10 @@ import sys
 import tarfile
 import unittest
 
-from image_test import TOOL, UNPACKED_BYTES_MAX  # Also puts tests/real on the path.
-from cluster import Cluster, loopback_nodes
-from debian_test import run
-from processes import Children
+from tests.package.image_test import TOOL, UNPACKED_BYTES_MAX
+from tests.support.cluster import Cluster, loopback_nodes
+from tests.support.commands import run
+from tests.support.processes import Children
 
 QEMU = "qemu-aarch64-static"
 SCENARIOS = ["leader_probe", "swarm", "s3_full", "dynamodb_bank", "sqs_fifo"]

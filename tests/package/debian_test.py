@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3
 """The Debian packages on a machine that has nothing else: no compiler, no checkout.
 
     tests/package/debian_test.py BUILD-FOLDER
@@ -16,8 +16,8 @@ import unittest
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "real"))
 # pylint: disable=wrong-import-position
-from cluster import request  # noqa: E402
-from processes import Children, free_ports, own_loopback_host, require_programs, skip, wait_until  # noqa: E402
+from tests.support.http_client import request
+from tests.support.processes import Children, free_ports, own_loopback_host, require_programs, skip, wait_until
 
 # How this machine reaches Debian's packages is how the bare one does, too.
 APT_FILES = ["etc/apt/sources.list.d", "etc/apt/apt.conf.d", "etc/resolv.conf", "etc/hosts"]

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3
 """The container image: made twice, unpacked, and run as its configuration says, with clients at its one address; and
 the first screen of the README, line by line.
 
@@ -19,13 +19,13 @@ import unittest
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(os.path.dirname(HERE), folder) for folder in ("real", "pages")]
 # pylint: disable=wrong-import-position
-from cluster import request  # noqa: E402
-from debian_test import run  # noqa: E402
-from dev_test import make_tree  # noqa: E402
-from namespaces import reenter_in_namespace  # noqa: E402
-from page_commands import commands_of  # noqa: E402
-from processes import Children, free_ports, own_loopback_host, require_programs, skip, wait_until  # noqa: E402
-from rolling_load import dynamodb  # noqa: E402
+from tests.pages.page_commands import commands_of
+from tests.real.operations.dev_test import make_tree
+from tests.support.commands import run
+from tests.support.http_client import request
+from tests.support.namespaces import reenter_in_namespace
+from tests.support.processes import Children, free_ports, own_loopback_host, require_programs, skip, wait_until
+from tests.support.rolling_load import dynamodb
 
 ROOT = os.path.dirname(os.path.dirname(HERE))
 TOOL = os.path.join(ROOT, "tools", "package", "image")

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3
 """The tutorial, as its reader does it: every command of the page, against the installed package alone.
 
     tests/package/tutorial_test.py BUILD-FOLDER
@@ -18,7 +18,7 @@ ROOT = os.path.dirname(os.path.dirname(HERE))
 TUTORIAL = os.path.join(ROOT, "tools", "simulate", "tutorial")
 
 sys.path.insert(0, os.path.join(ROOT, "tests", "pages"))
-from page_commands import commands_of, matches  # noqa: E402
+from tests.pages.page_commands import commands_of, matches
 
 
 class Tutorial(unittest.TestCase):

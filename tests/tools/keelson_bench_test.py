@@ -15,7 +15,7 @@ import threading
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "real"))
-from processes import free_ports  # noqa: E402
+from tests.support.processes import free_ports
 
 FLOOR, KEELSON, BENCH = (os.path.abspath(sys.argv.pop()) for _ in range(3))
 

@@ -15,7 +15,7 @@ import tempfile
 import time
 import unittest
 
-from browser import Browser, missing_programs
+from tests.support.browser import Browser, missing_programs
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 SKIPPED = 77

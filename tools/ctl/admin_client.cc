@@ -1,4 +1,4 @@
-// Tested by tests/real/operator_test.py and tests/real/ctl_test.py.
+// Tested by tests/real/operations/operator_test.py and tests/real/operations/ctl_test.py.
 #include "tools/ctl/admin_client.h"
 
 #include <arpa/inet.h>

@@ -1,4 +1,4 @@
-// The command `keelsonctl growth`. Tested by tests/real/growth_test.py.
+// The command `keelsonctl growth`. Tested by tests/real/cluster/growth_test.py.
 #include <fmt/format.h>
 
 #include <boost/json.hpp>

@@ -1,4 +1,4 @@
-// Tested by tests/real/operator_test.py.
+// Tested by tests/real/operations/operator_test.py.
 #include "tools/ctl/operator.h"
 
 #include <fmt/format.h>

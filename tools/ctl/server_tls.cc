@@ -1,4 +1,4 @@
-// Tested by tests/real/ctl_test.py.
+// Tested by tests/real/operations/ctl_test.py.
 #include "tools/ctl/server_tls.h"
 
 #include <openssl/ssl.h>

@@ -1,4 +1,4 @@
-// The commands of keelsonctl about the shard map. Tested by tests/real/operator_test.py.
+// The commands of keelsonctl about the shard map. Tested by tests/real/operations/operator_test.py.
 #include <fmt/format.h>
 
 #include <boost/json.hpp>

@@ -1,4 +1,4 @@
-// The commands of keelsonctl about users. Tested by tests/real/access_test.py.
+// The commands of keelsonctl about users. Tested by tests/real/access/access_test.py.
 #include <fmt/format.h>
 
 #include <boost/json.hpp>

@@ -1,5 +1,5 @@
 # Alerts for a Keelson cluster. `page` wakes somebody: data cannot be read or written, or soon will not be. `ticket` has time until the
-# morning. Each names the page that says what to do. Tested by tests/real/monitoring_test.py.
+# morning. Each names the page that says what to do. Tested by tests/real/operations/monitoring_test.py.
 groups:
   - name: keelson
     rules:

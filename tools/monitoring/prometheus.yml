@@ -2,7 +2,7 @@
 #
 #   prometheus --config.file=prometheus.yml
 #
-# Tested by tests/real/monitoring_test.py.
+# Tested by tests/real/operations/monitoring_test.py.
 global:
   scrape_interval: 10s
   evaluation_interval: 10s

@@ -1,4 +1,4 @@
-// Tested by tests/real/console_test.py and tests/real/startup_test.py.
+// Tested by tests/real/console/console_test.py and tests/real/server/startup_test.py.
 #include "tools/server/admin_options.h"
 
 #include <fmt/format.h>

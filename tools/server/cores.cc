@@ -1,4 +1,4 @@
-// Tested by tests/tools/server/cores_test.cc and tests/real/cores_test.py.
+// Tested by tests/tools/server/cores_test.cc and tests/real/cluster/cores_test.py.
 #include "tools/server/cores.h"
 
 #include <fmt/format.h>

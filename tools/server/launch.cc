@@ -1,4 +1,4 @@
-// Tested by tests/real/recorder_test.py.
+// Tested by tests/real/server/recorder_test.py.
 #include "tools/server/launch.h"
 
 #include <sys/mman.h>

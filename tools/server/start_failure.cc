@@ -1,4 +1,4 @@
-// Tested by tests/tools/server/start_failure_test.cc and tests/real/startup_test.py.
+// Tested by tests/tools/server/start_failure_test.cc and tests/real/server/startup_test.py.
 #include "tools/server/start_failure.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 // `keelson-sim resemble`: a scenario's choices that come near what recorded nodes went through.
-// Tested by tests/real/recorder_test.py and recorder_netns_test.py.
+// Tested by tests/real/server/recorder_test.py and recorder_netns_test.py.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>

@@ -4,7 +4,7 @@ usage: faults_test.py FOLDER-OF-PROGRAMS
 """
 import unittest
 
-from described_system import DescribedSystem
+from tests.scenarios.programs.described_system import DescribedSystem
 
 # It prints what goes wrong with its files.
 PROGRAM = """

@@ -10,10 +10,10 @@ import sys
 import tempfile
 import unittest
 
-from described_system import PROGRAMS, ROOT, SHIPPED, DescribedSystem, run
+from tests.scenarios.programs.described_system import PROGRAMS, ROOT, SHIPPED, DescribedSystem, run
 
 sys.path.append(os.path.join(ROOT, "tests", "pages"))
-from page_commands import commands_of, matches  # noqa: E402  # pylint: disable=wrong-import-position
+from tests.pages.page_commands import commands_of, matches
 
 MACHINE = '[[machine]]\nname = "n1"\nprogram = "/bin/sleep"\narguments = ["1000"]\n'
 CLIENT = '[[client]]\nname = "c"\nprogram = "/bin/true"\n'

@@ -5,7 +5,7 @@ usage: stores_test.py FOLDER-OF-PROGRAMS
 import os
 import unittest
 
-from described_system import PROGRAMS, DescribedSystem
+from tests.scenarios.programs.described_system import PROGRAMS, DescribedSystem
 
 REDIS = """
 [[machine]]

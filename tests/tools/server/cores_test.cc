@@ -1,4 +1,4 @@
-// Two siblings on threads of their own. tests/real/cores_test.py has whole processes.
+// Two siblings on threads of their own. tests/real/cluster/cores_test.py has whole processes.
 #include "tools/server/cores.h"
 
 #include <fmt/format.h>

@@ -1,0 +1,235 @@
+#!/usr/bin/env -S PYTHONPATH=. python3
+"""The manifests of tools/kubernetes, made by the commands of their page, and acted upon as Kubernetes would.
+
+kubectl puts them together. Then this test is the kubelet: it starts each container's command with its variables, files
+and names, in a network namespace and a root folder of its own, and replaces the nodes one after the other under load.
+Each comes back at another address. No request fails but with a 503 that may be sent again.
+"""
+
+import base64
+import hashlib
+import importlib.machinery
+import importlib.util
+import os
+import re
+import shutil
+import signal
+import subprocess
+import time
+
+from tests.support.clients import signature_of
+from tests.support.cluster import Cluster
+from tests.support.commands import run as run_in_system
+from tests.support.http_client import request
+from tests.support.namespaces import Fabric, reenter_in_namespace, require_kernel_support
+from tests.support.processes import RealTest, find_program, main, require_programs, skip, wait_until
+from tests.support.rolling_load import Client, ItemClient, Load, MessageClient, ObjectClient
+
+try:
+    import yaml
+except ImportError:
+    skip("python3-yaml is not installed (tools/setup --all)")
+
+TOOLS = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "tools")
+PATIENCE_S = 60
+LEADER = "127.0.0.1:4566"  # The balancer runs in this test's own namespace.
+
+
+def load_image_tool():
+    loader = importlib.machinery.SourceFileLoader("image", os.path.join(TOOLS, "package", "image"))
+    module = importlib.util.module_from_spec(importlib.util.spec_from_loader("image", loader))
+    loader.exec_module(module)
+    return module
+
+
+def render(folder):
+    """Types the page's commands, with `kubectl kustomize` for the one that needs a cluster."""
+    for name in ("kubernetes", "balancers"):
+        shutil.copytree(os.path.join(TOOLS, name), os.path.join(folder, name))
+    here = os.path.join(folder, "kubernetes")
+    with open(os.path.join(here, "README.md"), encoding="utf-8") as page:
+        commands = re.findall("^    (.*)$", page.read(), re.MULTILINE)
+    assert commands.pop() == "kubectl apply -k ."
+    done = subprocess.run(["bash", "-e"], input="\n".join([*commands, "kubectl kustomize ."]), cwd=here, text=True,
+                          capture_output=True, check=False)
+    assert done.returncode == 0, done.stderr
+    return [each for each in yaml.safe_load_all(done.stdout) if each]
+
+
+def variables_of(container, labels):
+    """As the kubelet makes them: $(NAME) stands for an earlier one."""
+    found = {}
+    for each in container["env"]:
+        if "valueFrom" in each:
+            label = re.fullmatch(r"metadata\.labels\['(.*)'\]", each["valueFrom"]["fieldRef"]["fieldPath"])[1]
+            found[each["name"]] = labels[label]
+        else:
+            found[each["name"]] = re.sub(r"\$\((\w+)\)", lambda name: found[name[1]], each["value"])
+    return found
+
+
+class Kubernetes(RealTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.objects = {(each["kind"], each["metadata"]["name"]): each for each in render(cls.children.folder)}
+        cls.nodes = cls.objects["StatefulSet", "keelson"]["spec"]
+        cls.balancer = cls.objects["Deployment", "keelson-balancer"]["spec"]
+
+    def write_volume(self, volumes, name, volume_of_container):
+        """The folder that a secret or a configuration is mounted as."""
+        volume = next(each for each in volumes if each["name"] == volume_of_container)
+        source = (("Secret", volume["secret"]["secretName"]) if "secret" in volume else
+                  ("ConfigMap", volume["configMap"]["name"]))
+        folder = os.path.join(self.children.folder, name)
+        os.mkdir(folder)
+        for file, text in self.objects[source]["data"].items():
+            with open(os.path.join(folder, file), "wb") as out:
+                out.write(base64.b64decode(text) if source[0] == "Secret" else text.encode())
+        return folder
+
+    def test_1_what_the_manifests_name_is_there(self):
+        templates = [self.nodes["template"], self.balancer["template"]]
+        for index in range(1, 4):
+            templates[0]["metadata"]["labels"]["statefulset.kubernetes.io/pod-name"] = f"keelson-{index}"
+            for (kind, name), each in self.objects.items():
+                if kind != "Service" or name[-1] in "123" and name[-1] != str(index):
+                    continue
+                selected = [template for template in templates
+                            if each["spec"]["selector"].items() <= template["metadata"]["labels"].items()]
+                self.assertEqual(len(selected), 1, name)
+                ports = {port["name"] for port in selected[0]["spec"]["containers"][0]["ports"]}
+                self.assertLessEqual({port["targetPort"] for port in each["spec"]["ports"]}, ports, name)
+        self.assertIn(("Service", self.nodes["serviceName"]), self.objects)
+        budget = self.objects["PodDisruptionBudget", "keelson"]["spec"]
+        self.assertEqual((budget["maxUnavailable"], budget["selector"]), (1, self.nodes["selector"]))
+        drain_ms = int(variables_of(templates[0]["spec"]["containers"][0],
+                                    {"apps.kubernetes.io/pod-index": "1"})["KEELSON_DRAIN_TIMEOUT_MS"])
+        self.assertGreater(templates[0]["spec"]["terminationGracePeriodSeconds"] * 1000, drain_ms)
+
+    def write_names(self):
+        """What the cluster's name server says: pods by their present addresses, services by theirs, which stay."""
+        lines = ["127.0.0.1 localhost"]
+        for index, node in enumerate(self.cluster.nodes, 1):
+            lines += [f"{node.addresses['raft'].split(':')[0]} keelson-{index}.{self.nodes['serviceName']}",
+                      f"{node.addresses['s3'].split(':')[0]} keelson-{index}"]
+        with open(self.names, "w", encoding="ascii") as file:  # In place, as it is bound elsewhere.
+            file.write("\n".join(lines) + "\n")
+
+    def make_root(self):
+        """What the image has, without its package. All pods share it."""
+        image = load_image_tool()
+        root = os.path.join(self.children.folder, "root")
+        sources = {"usr/bin/keelson": self.binary, **image.libraries(self.binary)}
+        for path, source in sources.items():
+            os.makedirs(os.path.dirname(os.path.join(root, path)), exist_ok=True)
+            shutil.copy(source, os.path.join(root, path))
+        for path, text in {**image.FILES, "etc/hosts": ""}.items():
+            os.makedirs(os.path.dirname(os.path.join(root, path)), exist_ok=True)
+            with open(os.path.join(root, path), "w", encoding="ascii") as file:
+                file.write(text)
+        for folder in ("data", "tmp", "etc/keelson"):
+            os.mkdir(os.path.join(root, folder))
+        return root, image.ENVIRONMENT, f"{image.USER}:{image.USER}"
+
+    def start_pod(self, index):
+        """The container of that pod, as its manifest and the image have it."""
+        node = self.cluster.nodes[index - 1]
+        pod = self.nodes["template"]["spec"]
+        container = pod["containers"][0]
+        variables = {**self.environment, **variables_of(container, {"apps.kubernetes.io/pod-index": str(index)})}
+        data = os.path.join(self.children.folder, f"data-{index}")
+        os.makedirs(data, exist_ok=True)
+        shutil.chown(data, pod["securityContext"]["runAsUser"], pod["securityContext"]["fsGroup"])
+        sources = {"data": data, "secrets": self.secrets}
+        mounts = [(sources[each["name"]], each["mountPath"]) for each in container["volumeMounts"]]
+        binds = "".join(f"mount --bind {source} {self.root}{path} && "
+                        for source, path in [*mounts, (self.names, "/etc/hosts")])
+        node.process = self.children.start(f"keelson-{index}", [
+            *node.prefix, find_program("unshare"), "--mount", "sh", "-c", binds + 'exec "$@"', "sh",
+            find_program("env"), "-i", *(f"{name}={value}" for name, value in variables.items()),
+            find_program("chroot"), f"--userspec={self.user}", self.root, "/usr/bin/keelson", *container["args"]])
+
+    def wait_ready(self, index):
+        probe = self.nodes["template"]["spec"]["containers"][0]["readinessProbe"]["httpGet"]
+        node = self.cluster.nodes[index - 1]
+
+        def is_ready():
+            self.assertIsNone(node.process.poll(), f"{node} ended")
+            return request(node.addresses["s3"], "GET", probe["path"]).status == 200
+        wait_until(f"{node} is ready", is_ready, PATIENCE_S)
+        time.sleep(self.nodes["minReadySeconds"])
+
+    def start_balancer(self):
+        container = self.balancer["template"]["spec"]["containers"][0]
+        folder = self.write_volume(self.balancer["template"]["spec"]["volumes"], "haproxy", "configuration")
+        place = container["volumeMounts"][0]["mountPath"]
+        binds = f"mount --bind {self.names} /etc/hosts && mount --bind {folder} {place}"
+        self.children.start("haproxy", [
+            "unshare", "--mount", "sh", "-c", binds + ' && exec "$@"', "sh", find_program(container["command"][0]),
+            *container["command"][1:]], variables_of(container, {}))
+
+    def sign_with_the_key_of_the_page(self):
+        with open(os.path.join(self.secrets, "credentials.toml"), encoding="ascii") as file:
+            access_key, secret = re.findall('"(.*)"', file.read())
+
+        def sign(service, address, method, path, body, headers):
+            octets = body.encode() if isinstance(body, str) else body
+            headers = {"Host": address, "X-Amz-Date": time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()),
+                       "X-Amz-Content-Sha256": hashlib.sha256(octets).hexdigest(), **headers}
+            signature = signature_of(path, octets, headers, secret, method, service, access_key, "us-east-1")
+            return {**headers, "Authorization": signature}
+        Client.sign = sign
+
+    def test_2_nodes_are_replaced_one_after_the_other(self):
+        self.cluster = Cluster(self.children, self.binary, Fabric(self.children, 3).nodes)
+        for node in self.cluster.nodes:
+            host = node.addresses["s3"].split(":")[0]
+            node.addresses.update({name: f"{host}:4566" for name in ("s3", "dynamodb", "sqs")})
+        self.names = os.path.join(self.children.folder, "hosts")
+        self.write_names()
+        self.root, self.environment, self.user = self.make_root()
+        self.secrets = self.write_volume(self.nodes["template"]["spec"]["volumes"], "secrets", "secrets")
+        self.sign_with_the_key_of_the_page()
+        for index in (1, 2, 3):
+            self.start_pod(index)
+        for index in (1, 2, 3):
+            self.wait_ready(index)
+        self.start_balancer()
+        kinds = [ObjectClient, ItemClient, MessageClient]
+        for kind in kinds:
+            wait_until(f"{kind.listener} is ready", lambda of=kind: of.prepare(LEADER).status in (200, 409), PATIENCE_S)
+        self.assertEqual(request(LEADER, "PUT", "/stolen").status, 403)
+        load = Load([kind(LEADER) for kind in kinds])
+        with load:
+            for index in (3, 2, 1):  # As a StatefulSet does it.
+                self.replace(index)
+                before = load.counts()
+                wait_until("every client writes", lambda counts=before: load.failures() or all(
+                    now - then >= 30 for now, then in zip(load.counts(), counts)), PATIENCE_S)
+        self.assertEqual(load.failures(), [], load.told())
+        for client in load.clients:
+            self.assertEqual(client.missing_at(self.cluster.nodes[0]), [])
+        print(f"\n  {load.told()}", flush=True)
+
+    def replace(self, index):
+        node = self.cluster.nodes[index - 1]
+        node.process.send_signal(signal.SIGTERM)
+        self.assertEqual(node.process.wait(self.nodes["template"]["spec"]["terminationGracePeriodSeconds"]), 0)
+        host, port = node.addresses["raft"].split(":")
+        other = f"10.77.0.{10 + index}"
+        run_in_system("ip", "address", "delete", f"{host}/24", "dev", "peers", enter=node.prefix)
+        run_in_system("ip", "address", "add", f"{other}/24", "dev", "peers", enter=node.prefix)
+        node.addresses["raft"] = f"{other}:{port}"
+        self.write_names()
+        self.start_pod(index)
+        self.wait_ready(index)
+
+
+if __name__ == "__main__":
+    require_programs("kubectl", "haproxy", "unshare", "nsenter", "setpriv", "ip", "nft", "openssl")
+    if os.getuid() != 0:
+        skip("the containers run as another user, which takes root")
+    reenter_in_namespace()
+    require_kernel_support()
+    main()

@@ -1,0 +1,79 @@
+"""A signed cluster and boto3 clients of it, for the tests of events, topics and the rights of SQS."""
+
+import functools
+import itertools
+import json
+import os
+import subprocess
+
+from tests.support.clients import ACCESS_KEY, REGION, SECRET_KEY, signed_cluster
+from tests.support.processes import RealTest, skip
+
+try:
+    import boto3
+    import botocore.config
+    import botocore.exceptions
+except ImportError:
+    skip("not installed: boto3 (tools/setup --all)")
+
+ROOT = (ACCESS_KEY, SECRET_KEY, None)
+ANONYMOUS = (None, None, None)
+Refused = botocore.exceptions.ClientError
+Unreachable = botocore.exceptions.BotoCoreError
+
+
+def queue_arn(name):
+    return f"arn:aws:sqs:{REGION}:000000000000:{name}"
+
+
+@functools.cache
+def client_of(node, service, key):
+    """Returns a client that sends each request once."""
+    signature = botocore.UNSIGNED if key == ANONYMOUS else "s3v4" if service == "s3" else "v4"
+    config = botocore.config.Config(signature_version=signature, retries={"total_max_attempts": 1})
+    return boto3.client(service, REGION, endpoint_url=f"http://{node.addresses['s3']}", config=config,
+                        aws_access_key_id=key[0], aws_secret_access_key=key[1], aws_session_token=key[2])
+
+
+def take(sqs, queue, wait=0):
+    """Receives and deletes up to ten messages, and returns them."""
+    messages = sqs.receive_message(QueueUrl=queue, MaxNumberOfMessages=10, WaitTimeSeconds=wait,
+                                   MessageAttributeNames=["All"]).get("Messages", [])
+    if messages:
+        sqs.delete_message_batch(QueueUrl=queue, Entries=receipts(messages))
+    return messages
+
+
+def receipts(messages):
+    return [{"Id": each["MessageId"], "ReceiptHandle": each["ReceiptHandle"]} for each in messages]
+
+
+class QueueStory(RealTest):
+    flags = ["--groups", "3"]
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.cluster = signed_cluster(cls.children, cls.binary, *cls.flags)
+        cls.cluster.wait_settled()
+        cls.turns = itertools.cycle(cls.cluster.nodes)
+
+    def client(self, service, key=ROOT):
+        """Returns a client of the next node in turn."""
+        return client_of(next(self.turns), service, key)
+
+    def create_bucket(self, name):
+        self.client("s3").create_bucket(Bucket=name, CreateBucketConfiguration={"LocationConstraint": REGION})
+
+    def ctl(self, *arguments):
+        command = [os.path.join(os.path.dirname(self.binary), "keelsonctl"), "--json",
+                   "--admin", "http://" + self.cluster.nodes[0].addresses["admin"]]
+        return subprocess.check_output([*command, *arguments], text=True, timeout=120)
+
+    def user(self, name, actions, resource="*"):
+        """Makes a user with these rights, and returns the key."""
+        rights = json.dumps({"Statement": {"Effect": "Allow", "Action": actions, "Resource": resource}})
+        self.ctl("user", "add", name)
+        self.ctl("user", "put-policy", name, "rights", self.children.write(name + ".json", rights))
+        made = json.loads(self.ctl("user", "add-key", name))
+        return made["access_key"], made["secret_key"], None

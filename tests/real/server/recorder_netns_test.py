@@ -1,0 +1,38 @@
+#!/usr/bin/env -S PYTHONPATH=. python3
+"""A leader that is cut off from its peers, and one that is killed, are recorded and run again.
+
+    recorder_netns_test.py KEELSON     keelson-sim is beside it
+"""
+
+import time
+
+from tests.real.server.recordings import Puts, Recordings
+from tests.support.namespaces import Fabric, reenter_in_namespace, require_kernel_support
+from tests.support.processes import main, require_programs
+
+
+class CutRecorder(Recordings):
+    def test_a_cut_and_a_kill_run_again(self):
+        fabric = Fabric(self.children, 3)
+        cluster = self.recorded_cluster("cut", 256 << 20, "--admin-open-off-loopback", nodes=fabric.nodes)
+        cluster.start()
+        cluster.create_bucket("kept")
+        bench = self.start_load(cluster, 6)
+        with Puts(cluster, "kept") as puts:
+            lonely = cluster.wait_settled()
+            fabric.pull_cable(lonely)
+            time.sleep(3)
+            fabric.heal(lonely)
+            victim = self.kill_leader(cluster)
+        bench.wait(timeout=30)
+        self.assertGreater(puts.taken, 0)
+        self.stop(cluster)
+        self.assertEqual(sorted(self.replay_all()), ["the node ended"] * 3 + ["the process was killed"])
+        self.expect_resemblance(("isolate", lonely), ("kill", victim))
+
+
+if __name__ == "__main__":
+    require_programs("ip", "nft", "unshare", "nsenter", "setpriv")
+    reenter_in_namespace()
+    require_kernel_support()
+    main()
