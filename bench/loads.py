@@ -1,6 +1,6 @@
 """What the programs of this folder share: options, Keelson and its peers, asking them with `keelson-bench`, and tables.
 
-It also lets the modules of tests/real be found.
+It also lets the modules of tests be found.
 """
 
 import argparse
@@ -13,7 +13,7 @@ import tempfile
 from typing import Any, Callable, Iterable
 
 ROOT = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
-sys.path.insert(0, os.path.join(ROOT, "tests", "real"))
+sys.path.insert(0, ROOT)
 
 from tests.support.cluster import Cluster  # noqa: E402
 from tests.support.http_client import request  # noqa: E402

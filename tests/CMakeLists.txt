@@ -72,10 +72,6 @@ keelson_tests(conformance_test conformance keelson_net keelson_sim test_conforma
 target_sources(conformance_test PRIVATE conformance/net_world.cc)
 
 # Tests of the tree and of the object code, and the tests of those tests.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-function(keelson_script_test name script)
-  add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
-endfunction()
 keelson_script_test(house_rules house_rules/house_rules.py ${PROJECT_SOURCE_DIR})
 keelson_script_test(action_names core/access/action_names_test.py)
 keelson_script_test(house_rules_self_test house_rules/house_rules_test.py)
@@ -110,11 +106,9 @@ endif()
 keelson_script_test(lint tools/lint_test.py)
 keelson_script_test(ci tools/ci_test.py $<TARGET_FILE:keelson-sim>)
 keelson_script_test(release_check tools/release_check_test.py $<TARGET_FILE:keelson-sim>)
-set_tests_properties(ci PROPERTIES SKIP_RETURN_CODE 77)
 keelson_tests(show_test tools/show keelson_show keelson_scenarios)
 keelson_tests(simulate_test tools/simulate keelson_main boost_json)
 keelson_script_test(show_page tools/show_page_test.py $<TARGET_FILE:keelson-sim>)
-set_tests_properties(show_page PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
 keelson_tests(load_test tools keelson_load)
 keelson_script_test(keelson_bench tools/keelson_bench_test.py $<TARGET_FILE:keelson-bench>
                     $<TARGET_FILE:keelson> $<TARGET_FILE:keelson-floor>)
@@ -122,78 +116,29 @@ keelson_script_test(keelson_bench tools/keelson_bench_test.py $<TARGET_FILE:keel
 keelson_tests(ctl_test tools/ctl keelson_ctl)
 keelson_tests(server_test tools/server keelson_server test_directory)
 
-# Real processes on real sockets: real/README.md. Alone on the machine, as they live in real time.
-function(keelson_real_script name seconds script)
-  keelson_script_test(real_${name} real/${script} ${ARGN})
-  set_tests_properties(real_${name} PROPERTIES LABELS real RUN_SERIAL TRUE TIMEOUT ${seconds}
-                       SKIP_RETURN_CODE 77)
-endfunction()
-function(keelson_real_test name seconds)
-  keelson_real_script(${name} ${seconds} ${name}_test.py ${ARGN})
-endfunction()
-keelson_real_test(probing 20)
-keelson_real_test(durable_load 60)
-keelson_real_test(probe_table 120 $<TARGET_FILE:keelson>)
-keelson_real_test(haproxy 180 $<TARGET_FILE:keelson>)
-keelson_real_test(caddy 180 $<TARGET_FILE:keelson>)
-keelson_real_test(netns 240 $<TARGET_FILE:keelson>)
-keelson_real_test(s3_smoke 300 $<TARGET_FILE:keelson>)
-keelson_real_test(javascript 120 $<TARGET_FILE:keelson>)
-keelson_real_test(https 120 $<TARGET_FILE:keelson>)
-keelson_real_test(few_rights 300 $<TARGET_FILE:keelson>)
-keelson_real_test(s3_buckets 300 $<TARGET_FILE:keelson>)
+# Real processes on real sockets. These scripts take the server as their argument; pytest files need no line.
+keelson_script_test(real_probing support/probing_test.py)
+keelson_script_test(real_durable_load support/durable_load_test.py)
+file(GLOB real_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} real/*/*_test.py)
+foreach(script ${real_tests})
+  string(REGEX REPLACE ".*/(.*)_test.py" "real_\\1" name ${script})
+  keelson_script_test(${name} ${script} $<TARGET_FILE:keelson>)
+endforeach()
 # Its short form; the whole table has the AWS CLI, the balancer, and killed leaders too.
-keelson_real_script(s3_matrix 600 s3_matrix.py $<TARGET_FILE:keelson> --clients boto3,s3cmd,s3cmd-default,restic
-                    --kinds follower)
-keelson_real_script(s3_differential 600 s3_differential.py $<TARGET_FILE:keelson> --steps 200)
+keelson_script_test(real_s3_matrix real/s3/s3_matrix.py $<TARGET_FILE:keelson>
+                    --clients boto3,s3cmd,s3cmd-default,restic --kinds follower)
+keelson_script_test(real_s3_differential real/s3/s3_differential.py $<TARGET_FILE:keelson> --steps 200)
 # 5 GiB by hand.
-keelson_real_script(s3_large 600 s3_large.py $<TARGET_FILE:keelson> --bytes 256MiB)
-keelson_real_test(access 120 $<TARGET_FILE:keelson>)
-keelson_real_test(dynamodb 300 $<TARGET_FILE:keelson>)
-keelson_real_test(dynamodb_access 300 $<TARGET_FILE:keelson>)
-keelson_real_test(streams 300 $<TARGET_FILE:keelson>)
+keelson_script_test(real_s3_large real/s3/s3_large.py $<TARGET_FILE:keelson> --bytes 256MiB)
 # Without the AWS CLI, which is a process a request.
-keelson_real_script(sqs_matrix 300 sqs_matrix.py $<TARGET_FILE:keelson> --clients json,query,boto3)
-keelson_real_test(sqs 300 $<TARGET_FILE:keelson>)
-keelson_real_test(sqs_access 120 $<TARGET_FILE:keelson>)
-keelson_real_test(topics 120 $<TARGET_FILE:keelson>)
-keelson_real_test(events 300 $<TARGET_FILE:keelson>)
-keelson_real_test(stored_data 120 $<TARGET_FILE:keelson>)
-keelson_real_test(startup 180 $<TARGET_FILE:keelson>)
-keelson_real_test(reboot 180 $<TARGET_FILE:keelson>)
-keelson_real_test(kill 600 $<TARGET_FILE:keelson>)
-keelson_real_test(operator 600 $<TARGET_FILE:keelson>)
-keelson_real_test(console 300 $<TARGET_FILE:keelson>)
-keelson_real_test(console_actions 300 $<TARGET_FILE:keelson>)
-keelson_real_test(console_data 600 $<TARGET_FILE:keelson>)
-keelson_real_test(console_elections 600 $<TARGET_FILE:keelson>)
-keelson_real_test(console_orders 600 $<TARGET_FILE:keelson>)
-keelson_real_test(console_pages 600 $<TARGET_FILE:keelson>)
-keelson_real_test(console_placement 600 $<TARGET_FILE:keelson>)
-keelson_real_test(console_tasks 300 $<TARGET_FILE:keelson>)
-keelson_real_test(recorder 120 $<TARGET_FILE:keelson>)
-keelson_real_test(recorder_netns 120 $<TARGET_FILE:keelson>)
-keelson_real_test(rolling 240 $<TARGET_FILE:keelson>)
-keelson_real_test(kubernetes 240 $<TARGET_FILE:keelson>)
-keelson_real_test(three_copies 240 $<TARGET_FILE:keelson>)
-keelson_real_test(growth 400 $<TARGET_FILE:keelson>)
-keelson_real_test(cores 400 $<TARGET_FILE:keelson>)
-keelson_real_test(guards 180 $<TARGET_FILE:keelson>)
-keelson_real_test(runbooks 400 $<TARGET_FILE:keelson>)
-keelson_real_test(ctl 180 $<TARGET_FILE:keelson>)
-keelson_real_test(monitoring 120 $<TARGET_FILE:keelson>)
-keelson_real_test(dev 120 $<TARGET_FILE:keelson>)
-# These only wait for what has to come some time: two at once take their time better.
-set_tests_properties(real_s3_matrix real_sqs_matrix real_dynamodb real_stored_data real_operator real_console real_guards
-                     real_runbooks real_ctl real_monitoring PROPERTIES RUN_SERIAL FALSE)
+keelson_script_test(real_sqs_matrix real/queues/sqs_matrix.py $<TARGET_FILE:keelson> --clients json,query,boto3)
+keelson_pytest_files()
 
-# What is installed, and who builds on it. They build, so they run alone.
+# What is installed, and who builds on it.
 keelson_script_test(package_library package/library_test.py ${PROJECT_BINARY_DIR})
 keelson_script_test(package_debian package/debian_test.py ${PROJECT_BINARY_DIR})
 keelson_script_test(package_image package/image_test.py ${PROJECT_BINARY_DIR})
 keelson_script_test(package_tutorial package/tutorial_test.py ${PROJECT_BINARY_DIR})
-set_tests_properties(package_library package_debian package_image package_tutorial PROPERTIES LABELS package RUN_SERIAL TRUE TIMEOUT 1800
-                     SKIP_RETURN_CODE 77)
 
 # Promises over generated stories, shrunk by rapidcheck.
 keelson_tests(properties_test properties keelson_scenarios keelson_property test_promise)
@@ -206,5 +151,7 @@ target_sources(checker_test PRIVATE scenarios/checker/generated_histories.cc sce
 # Every schedule within a bound: the search, and the cluster that it is for.
 keelson_tests(explore_test sim/explore keelson_explore)
 keelson_tests(explored_cluster_test scenarios/explore keelson_explored_cluster)
+
+keelson_optimized(state_test storage_test placement_test)
 
 add_subdirectory(fuzz)

@@ -1,4 +1,6 @@
 # How test programs are built and registered.
+include(schedule.cmake)
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 # Test code is not optimized, which nearly halves its compile time. The libraries under test are optimized.
 function(keelson_unoptimized name)
@@ -41,7 +43,7 @@ function(keelson_tests name folder)
   add_executable(${name} ${sources})
   target_link_libraries(${name} PRIVATE ${ARGN} GTest::gtest_main)
   keelson_test_options(${name})
-  add_test(NAME ${name} COMMAND ${name} --gtest_brief=1)
+  keelson_add_test(${name} $<TARGET_FILE:${name}> --gtest_brief=1)
 endfunction()
 
 # keelson_optimized(NAME...): test programs that spend their time in their own code, such as a model or a slow oracle.
@@ -49,5 +51,23 @@ function(keelson_optimized)
   foreach(name ${ARGN})
     target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
     set_target_properties(${name} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+  endforeach()
+endfunction()
+
+# keelson_script_test(NAME SCRIPT ARGUMENT...): a Python program. Exit code 77 means that it cannot run here.
+function(keelson_script_test name script)
+  keelson_add_test(${name} ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77
+                       ENVIRONMENT_MODIFICATION PYTHONPATH=path_list_prepend:${PROJECT_SOURCE_DIR})
+endfunction()
+
+# Each test_*.py below tests is a pytest file. real/s3/test_tags.py becomes the test real_s3_tags.
+function(keelson_pytest_files)
+  file(GLOB_RECURSE files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
+  foreach(file ${files})
+    string(REGEX REPLACE "test_([^/]*)\\.py$" "\\1" name ${file})
+    string(REPLACE "/" "_" name ${name})
+    keelson_script_test(${name} ../tools/pytest ${CMAKE_CURRENT_SOURCE_DIR}/${file}
+                        --programs=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   endforeach()
 endfunction()

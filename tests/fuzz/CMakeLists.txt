@@ -10,7 +10,7 @@ function(keelson_fuzz_target name)
   else()
     target_link_libraries(fuzz_${name} PRIVATE test_replay)
     keelson_test_options(fuzz_${name})
-    add_test(NAME fuzz_${name} COMMAND fuzz_${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+    keelson_add_test(fuzz_${name} $<TARGET_FILE:fuzz_${name}> ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
   endif()
 endfunction()
 

@@ -33,7 +33,7 @@ class Arm64(unittest.TestCase):
         for scenario in SCENARIOS:
             with self.subTest(scenario):
                 arguments = ["run", scenario, "--seeds", "10", "--json"]
-                digests = [json.loads(run(*program, *arguments))["digest"]
+                digests = [json.loads(run(*program, *arguments).stdout)["digest"]
                            for program in ([f"{self.native}/bin/keelson-sim"], emulated)]
                 print(scenario, *digests, flush=True)
                 self.assertEqual(*digests)
@@ -42,7 +42,7 @@ class Arm64(unittest.TestCase):
         run("cpack", "-B", folder, cwd=self.arm64)
         self.assertEqual(len(glob.glob(f"{folder}/*_arm64.deb")), 2)
         package = glob.glob(f"{folder}/keelson_*_arm64.deb")[0]
-        self.assertIn("libsqlite3-0", run("dpkg-deb", "--field", package, "Depends"))
+        self.assertIn("libsqlite3-0", run("dpkg-deb", "--field", package, "Depends").stdout)
         run(TOOL, package, "--sysroot", f"{self.arm64}/sysroot", "--out", f"{folder}/image.tar")
         with tarfile.open(f"{folder}/image.tar") as archive:
             archive.extractall(f"{folder}/layout")
@@ -52,7 +52,7 @@ class Arm64(unittest.TestCase):
     def test_the_image_serves_what_an_x86_node_wrote(self):
         with Children() as children:
             root = self.unpack_image(children.folder)
-            size = int(run("du", "--summarize", "--bytes", root).split()[0])
+            size = int(run("du", "--summarize", "--bytes", root).stdout.split()[0])
             print(f"the image has {size / 1e6:.0f} MB", flush=True)
             self.assertLess(size, UNPACKED_BYTES_MAX)
             cluster = Cluster(children, f"{self.native}/bin/keelson", loopback_nodes(1, shares_address=True))

@@ -9,13 +9,10 @@ the unit's user, puts and gets an object, and runs a storm. Needs root.
 
 import os
 import shutil
-import subprocess
 import sys
 import unittest
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(os.path.dirname(HERE), "real"))
-# pylint: disable=wrong-import-position
+from tests.support.commands import run
 from tests.support.http_client import request
 from tests.support.processes import Children, free_ports, own_loopback_host, require_programs, skip, wait_until
 
@@ -23,16 +20,8 @@ from tests.support.processes import Children, free_ports, own_loopback_host, req
 APT_FILES = ["etc/apt/sources.list.d", "etc/apt/apt.conf.d", "etc/resolv.conf", "etc/hosts"]
 
 
-def run(*command, cwd=None):
-    result = subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL, cwd=cwd, check=False)
-    if result.returncode != 0:
-        said = (result.stdout + result.stderr)[-4000:]
-        raise AssertionError(f"{' '.join(command)}: exit {result.returncode}\n{said}")
-    return result.stdout
-
-
 def mirror():
-    sites = run("apt-get", "indextargets", "--format", "$(SITE) $(RELEASE)", "Created-By: Packages").split("\n")
+    sites = run("apt-get", "indextargets", "--format", "$(SITE) $(RELEASE)", "Created-By: Packages").stdout.split("\n")
     return next(line.split()[0] for line in sites if line.endswith(" bookworm"))
 
 
@@ -61,7 +50,7 @@ class Debian(unittest.TestCase):
 
     def inside(self, *command):
         return run("chroot", self.root, "/usr/bin/env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C.UTF-8",
-                   "DEBIAN_FRONTEND=noninteractive", *command)
+                   "DEBIAN_FRONTEND=noninteractive", *command).stdout
 
     def install(self):
         packages = ["/packages/" + name for name in os.listdir(self.root + "/packages") if name.endswith(".deb")]
@@ -110,7 +99,7 @@ class Debian(unittest.TestCase):
         self.assertEqual([node.wait(60) for node in nodes], [0, 0, 0])
         # Its workers are found by /proc, which is mounted for this command alone.
         storm = "mount -t proc proc $0/proc && exec chroot $0 keelson-sim run leader_probe --seeds 20"
-        self.assertIn("20 seeds", run("unshare", "--mount", "sh", "-c", storm, self.root))
+        self.assertIn("20 seeds", run("unshare", "--mount", "sh", "-c", storm, self.root).stdout)
 
 
 if __name__ == "__main__":

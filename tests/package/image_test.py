@@ -11,23 +11,19 @@ import json
 import os
 import re
 import shlex
-import subprocess
 import sys
 import tarfile
 import unittest
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(os.path.dirname(HERE), folder) for folder in ("real", "pages")]
-# pylint: disable=wrong-import-position
 from tests.pages.page_commands import commands_of
 from tests.real.operations.dev_test import make_tree
+from tests.support import ROOT
 from tests.support.commands import run
 from tests.support.http_client import request
 from tests.support.namespaces import reenter_in_namespace
 from tests.support.processes import Children, free_ports, own_loopback_host, require_programs, skip, wait_until
 from tests.support.rolling_load import dynamodb
 
-ROOT = os.path.dirname(os.path.dirname(HERE))
 TOOL = os.path.join(ROOT, "tools", "package", "image")
 ADDRESS = "127.0.0.1:4566"  # The README's.
 UNPACKED_BYTES_MAX = 60 << 20
@@ -130,10 +126,8 @@ class Image(unittest.TestCase):
 
     def use(self, commands):
         """Types them as a person would, and looks for what they have written."""
-        done = subprocess.run(["bash", "-O", "expand_aliases", "-e"], input="\n".join(commands), text=True, timeout=120,
-                              cwd=self.children.folder, env={"PATH": "/usr/bin:/bin", "HOME": self.children.folder},
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-        self.assertEqual(done.returncode, 0, done.stdout)
+        run("bash", "-O", "expand_aliases", "-e", stdin="\n".join(commands), cwd=self.children.folder,
+            env={"PATH": "/usr/bin:/bin", "HOME": self.children.folder})
         self.assertEqual(request(ADDRESS, "GET", "/photos/cat.jpg").body, b"meow")
         received = request(ADDRESS, "GET", "/000000000000/orders?Action=ReceiveMessage")
         self.assertIn(b"<Body>one cat</Body>", received.body)

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3
 """Projects outside the tree take Keelson as a library, by find_package and by FetchContent.
 
     tests/package/library_test.py BUILD-FOLDER
@@ -11,10 +11,11 @@ without.
 import json
 import os
 import shutil
-import subprocess
 import sys
 import tempfile
 import unittest
+
+from tests.support.commands import run
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
@@ -22,11 +23,7 @@ TUTORIAL = os.path.join(ROOT, "tools", "simulate", "tutorial")
 
 
 def output_of(*command):
-    result = subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL, check=False)
-    if result.returncode != 0:
-        said = (result.stdout + result.stderr)[-4000:]
-        raise AssertionError(f"{' '.join(command)}: exit {result.returncode}\n{said}")
-    return result.stdout
+    return run(*command, timeout=1800).stdout
 
 
 class Library(unittest.TestCase):
@@ -54,7 +51,7 @@ class Library(unittest.TestCase):
     def digest_of_run(self, program, scenario):
         command = [program, "run", scenario, "--seed", "1", "--trace", os.path.join(self.folder, "trace"), "--json"]
         # Whether the seed breaks the promise is not asked here: the tutorial's one does.
-        return json.loads(subprocess.run(command, capture_output=True, text=True, check=False).stdout)["digest"]
+        return json.loads(run(*command, expect=None).stdout)["digest"]
 
     def test_a_project_finds_what_was_installed(self):
         digest = self.digest_of_run(os.path.join(self.build, "bin", "keelson-sim"), "leader_probe")

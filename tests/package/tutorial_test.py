@@ -8,17 +8,15 @@ What is printed has to be what the page shows (tests/pages/page_commands.py).
 
 import os
 import shutil
-import subprocess
 import sys
 import tempfile
 import unittest
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-TUTORIAL = os.path.join(ROOT, "tools", "simulate", "tutorial")
-
-sys.path.insert(0, os.path.join(ROOT, "tests", "pages"))
 from tests.pages.page_commands import commands_of, matches
+from tests.support import ROOT
+from tests.support.commands import run
+
+TUTORIAL = os.path.join(ROOT, "tools", "simulate", "tutorial")
 
 
 class Tutorial(unittest.TestCase):
@@ -30,13 +28,11 @@ class Tutorial(unittest.TestCase):
 
     def run_command(self, command):
         environment = {**os.environ, "HOME": self.folder}
-        done = subprocess.run(["bash", "-c", command], cwd=os.path.join(self.folder, "tutorial"), env=environment,
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-        return done.stdout + done.stderr
+        return run("bash", "-c", command, cwd=os.path.join(self.folder, "tutorial"), env=environment, expect=None).output
 
     def test_every_command_of_the_page(self):
         prefix = os.path.join(self.folder, "keelson")
-        subprocess.run(["cmake", "--install", self.build, "--prefix", prefix], check=True, stdout=subprocess.DEVNULL)
+        run("cmake", "--install", self.build, "--prefix", prefix)
         shutil.copytree(TUTORIAL, os.path.join(self.folder, "tutorial"))
         with open(os.path.join(TUTORIAL, "README.md"), encoding="utf-8") as page:
             commands = commands_of(page.read())

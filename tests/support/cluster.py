@@ -1,13 +1,11 @@
 """Three `keelson serve` processes, and the requests that tests send them."""
 
-import http.client
 import json
 import os
 import signal
-import subprocess
-import time
-from collections import namedtuple
 
+from tests.support.commands import run
+from tests.support.http_client import request
 from tests.support.processes import free_ports, own_loopback_host, wait_until
 
 LISTENERS = ("s3", "dynamodb", "sqs", "admin")
@@ -15,26 +13,6 @@ ELECTION_MS = 1000  # Stalls of half a second are common where many tests share 
 HEARTBEAT_MS = 100
 DRAIN_GRACE_MS = 800
 DRAIN_TIMEOUT_MS = 5000
-
-# What came back for a request, and when: `start` is before its first octet was sent, `end` after the
-# last one was read, both of the one monotonic clock of this machine. Status None: there was no answer.
-Answer = namedtuple("Answer", "node start end status headers body")
-
-
-def request(address, method, path, body=None, headers=None, timeout=5.0, node=None, tls=None):
-    """One request on a connection of its own. Never raises for what a server or a network does."""
-    start = time.monotonic()
-    connection = (http.client.HTTPSConnection(address, timeout=timeout, context=tls) if tls
-                  else http.client.HTTPConnection(address, timeout=timeout))
-    try:
-        connection.request(method, path, body, headers or {})
-        response = connection.getresponse()
-        content = response.read()
-        return Answer(node, start, time.monotonic(), response.status, response.headers, content)
-    except (OSError, http.client.HTTPException):
-        return Answer(node, start, time.monotonic(), None, {}, b"")
-    finally:
-        connection.close()
 
 
 def leader_path(listener):
@@ -152,18 +130,28 @@ class Cluster:
         for node in nodes:
             node.process.wait()
 
+    def ctl(self, *arguments, node=None, expect=0):
+        """Runs keelsonctl against that node, or the first."""
+        return keelsonctl(self.binary, node or self.nodes[0], *arguments, expect=expect)
+
     def create_bucket(self, name, seconds=20):
         def created():
             return any(n.request("s3", "PUT", "/" + name).status == 200 for n in self.nodes)
         wait_until(f"bucket {name} is created", created, seconds)
 
 
+def keelsonctl(binary, node, *arguments, expect=0):
+    """Runs the keelsonctl that lies beside `binary` against a node."""
+    return run(os.path.join(os.path.dirname(binary), "keelsonctl"), "--admin", f"http://{node.addresses['admin']}",
+               *arguments, expect=expect)
+
+
 def peer_tls(folder):
     """Makes one certificate for n1, n2 and n3, and returns the flags that name it."""
     certificate, key = (os.path.join(folder, name) for name in ("peers.pem", "peers.key"))
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
-                    "-nodes", "-subj", "/CN=peers", "-addext", "subjectAltName=DNS:n1,DNS:n2,DNS:n3",
-                    "-days", "90", "-keyout", key, "-out", certificate], check=True, capture_output=True)
+    run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
+        "-nodes", "-subj", "/CN=peers", "-addext", "subjectAltName=DNS:n1,DNS:n2,DNS:n3",
+        "-days", "90", "-keyout", key, "-out", certificate)
     return ["--peer-cert", certificate, "--peer-key", key, "--peer-ca", certificate]
 
 

@@ -8,11 +8,11 @@ alone until nothing can carry that request out any more.
 """
 
 import hashlib
-import http.client
 import random
 import threading
 import time
 
+from tests.support.http_client import Connection
 from tests.support.processes import Threads
 
 CLIENT_TIMEOUT = 4.0
@@ -30,38 +30,22 @@ class Clients:
     """Connections of one thread to all nodes, kept open as clients do. Never raises."""
 
     def __init__(self, nodes, timeout=CLIENT_TIMEOUT):
-        self._nodes = {node.name: node.addresses["s3"] for node in nodes}
-        self._connections = {}
-        self._timeout = timeout
+        self._connections = {node.name: Connection(node.addresses["s3"], timeout) for node in nodes}
 
     def request(self, node, method, path, body=None):
         """(status, content), or (None, b"") when there was no answer, or (0, b"") when nothing was
         sent, as nobody listened."""
-        connection = self._connections.pop(node.name, None)
+        connection = self._connections[node.name]
         try:
-            if connection is None:
-                connection = http.client.HTTPConnection(self._nodes[node.name],
-                                                        timeout=self._timeout)
-                connection.connect()
+            connection.open()
         except OSError:
             return 0, b""
-        try:
-            connection.request(method, path, body)
-            response = connection.getresponse()
-            content = response.read()
-        except (OSError, http.client.HTTPException):
-            connection.close()
-            return None, b""
-        if response.will_close:
-            connection.close()
-        else:
-            self._connections[node.name] = connection
-        return response.status, content
+        answer = connection.request(method, path, body)
+        return answer.status, answer.body
 
     def close(self):
         for connection in self._connections.values():
             connection.close()
-        self._connections = {}
 
 
 class Overwritten:

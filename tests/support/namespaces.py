@@ -15,20 +15,12 @@ import subprocess
 import sys
 
 from tests.support.cluster import LISTENERS, Node
+from tests.support.commands import run
 from tests.support.processes import find_program, skip, wait_until
 
 INSIDE = "KEELSON_TEST_IN_NAMESPACE"
 RAFT_PORT = 7000  # In namespaces of our own every port is free.
 CLIENT_PORTS = {name: 9000 + i for i, name in enumerate(LISTENERS)}
-
-
-def run(*command, enter=()):
-    """A command of the system that has to succeed."""
-    whole = [*enter, find_program(command[0]), *command[1:]]
-    done = subprocess.run(whole, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    if done.returncode != 0:
-        raise RuntimeError(f"{' '.join(whole)}: {done.stdout.strip()}")
-    return done.stdout
 
 
 def reenter_in_namespace():
@@ -37,8 +29,7 @@ def reenter_in_namespace():
         return
     unshare = find_program("unshare")
     for how in (["--net"], ["--user", "--map-root-user", "--net"]):
-        tried = subprocess.run([unshare, *how, find_program("ip"), "link", "set", "lo", "up"],
-                               stderr=subprocess.PIPE, text=True, check=False)
+        tried = run(unshare, *how, find_program("ip"), "link", "set", "lo", "up", expect=None)
         if tried.returncode == 0:
             os.environ[INSIDE] = "1"
             os.execv(unshare, [unshare, *how, sys.executable, "-B", *sys.argv])
@@ -56,7 +47,7 @@ def require_kernel_support():
         run("nft", "add", "chain", "inet", "trial", "in", "{ type filter hook input priority 0; }")
         run("nft", "add", "rule", "inet", "trial", "in", "iifname", "trial-a", "counter", "drop")
         run("nft", "delete", "table", "inet", "trial")
-    except RuntimeError as error:
+    except AssertionError as error:
         skip(f"virtual links or packet filters are not permitted here: {error}")
 
 
@@ -91,10 +82,13 @@ class Fabric:
         run("ip", "link", "set", here, "up")
         for command in (["ip", "link", "set", "lo", "up"], ["ip", "link", "set", there, "up"],
                         ["ip", "address", "add", address, "dev", there]):
-            run(*command, enter=self._enter(name))
+            run(*self._enter(name), find_program(command[0]), *command[1:])
 
     def _enter(self, name):
         return [find_program("nsenter"), "--net", "--target", str(self._holders[name].pid)]
+
+    def _nft(self, node, *arguments, expect=0):
+        return run(*self._enter(node.name), find_program("nft"), *arguments, expect=expect)
 
     def pull_cable(self, node):
         """Nothing from or to the node's peers passes any more."""
@@ -103,18 +97,15 @@ class Fabric:
     def drop(self, node, direction):
         """Drops what the node would hear from its peers ("in") or what it says to them ("out")."""
         hook, interface = {"in": ("input", "iifname"), "out": ("output", "oifname")}[direction]
-        enter = self._enter(node.name)
-        run("nft", "add", "table", "inet", "cut", enter=enter)
-        run("nft", "add", "chain", "inet", "cut", direction,
-            f"{{ type filter hook {hook} priority 0; }}", enter=enter)
-        run("nft", "add", "rule", "inet", "cut", direction, interface, "peers", "counter", "drop", enter=enter)
+        self._nft(node, "add", "table", "inet", "cut")
+        self._nft(node, "add", "chain", "inet", "cut", direction, f"{{ type filter hook {hook} priority 0; }}")
+        self._nft(node, "add", "rule", "inet", "cut", direction, interface, "peers", "counter", "drop")
 
     def dropped(self, node):
         """How many packets its rules have dropped."""
-        words = run("nft", "list", "table", "inet", "cut", enter=self._enter(node.name)).split()
+        words = self._nft(node, "list", "table", "inet", "cut").stdout.split()
         return sum(int(words[i + 1]) for i, word in enumerate(words) if word == "packets")
 
     def heal(self, node):
         run("ip", "link", "set", f"to-{node.name}", "up")
-        subprocess.run([*self._enter(node.name), find_program("nft"), "delete", "table", "inet", "cut"],
-                       stderr=subprocess.DEVNULL, check=False)  # There may be none.
+        self._nft(node, "delete", "table", "inet", "cut", expect=None)  # There may be none.

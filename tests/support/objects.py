@@ -1,12 +1,10 @@
 """A client that writes S3 objects all the time and remembers which writes were acknowledged."""
 
-import http.client
 import os
 import threading
-import time
 from collections import namedtuple
 
-from tests.support.http_client import request
+from tests.support.http_client import Connection, request
 
 # Acknowledged: `start` before its first octet was sent, `end` after the answer.
 Write = namedtuple("Write", "key content start end")
@@ -37,23 +35,16 @@ class Writer:
 
     def _write(self):
         # Kept open from one write to the next, as clients do: a balancer routes each request.
-        connection = http.client.HTTPConnection(self._address, timeout=self._timeout)
+        connection = Connection(self._address, self._timeout)
         number = 0
         while not self._stop.wait(self._pause):
             number += 1
             key, content = f"{self._prefix}{number}", os.urandom(100 + number % 900)
-            start = time.monotonic()
-            try:
-                connection.request("PUT", f"/{self._bucket}/{key}", content)
-                response = connection.getresponse()
-                response.read()
-                status = response.status
-            except (OSError, http.client.HTTPException):
+            answer = connection.request("PUT", f"/{self._bucket}/{key}", content)
+            if answer.status is None:
                 self.unanswered += 1
-                connection.close()  # The next request opens it anew.
-                continue
-            if status == 200:
-                self.acknowledged.append(Write(key, content, start, time.monotonic()))
+            elif answer.status == 200:
+                self.acknowledged.append(Write(key, content, answer.start, answer.end))
             else:
                 self.refused += 1
         connection.close()

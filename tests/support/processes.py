@@ -17,11 +17,13 @@ import threading
 import time
 import unittest
 
-SKIPPED = 77  # SKIP_RETURN_CODE in tests/CMakeLists.txt.
+SKIPPED = 77  # SKIP_RETURN_CODE in tests/functions.cmake.
 
 
 def skip(reason):
     """Ends a test program that cannot run here. Says what is missing: a skip is not a pass."""
+    if "pytest" in sys.modules:
+        sys.modules["pytest"].skip(reason, allow_module_level=True)
     print(f"SKIPPED: {reason}", flush=True)
     sys.exit(SKIPPED)
 
@@ -55,8 +57,8 @@ def own_loopback_host():
     Outgoing connections come from 127.0.0.1, so none of them can take a port here between the death
     of a server and its restart, and no other test's server can.
     """
-    pid = os.getpid()
-    return f"127.{1 + (pid >> 16) % 254}.{(pid >> 8) & 255}.{1 + (pid & 255) % 254}"
+    high, low = divmod(os.getpid(), 254)
+    return f"127.{1 + (high >> 8)}.{high & 255}.{1 + low}"
 
 
 GIVEN_PORTS = set()
@@ -176,11 +178,15 @@ class Children:
         self._running = []
         shutil.rmtree(self.folder, ignore_errors=True)
 
-    def print_logs(self, lines=40):
+    def log_tails(self, lines=40):
+        tails = []
         for path in self.logs:
             with open(path, encoding="utf-8", errors="replace") as log:
-                tail = log.read().splitlines()[-lines:]
-            print(f"--- the end of {os.path.basename(path)}", *tail, sep="\n", flush=True)
+                tails += [f"--- the end of {os.path.basename(path)}", *log.read().splitlines()[-lines:]]
+        return "\n".join(tails)
+
+    def print_logs(self):
+        print(self.log_tails(), flush=True)
 
 
 class RealTest(unittest.TestCase):
@@ -193,6 +199,11 @@ class RealTest(unittest.TestCase):
     def setUpClass(cls):
         cls.children = Children()
         cls.addClassCleanup(cls.children.stop)
+
+    @classmethod
+    def program(cls, name):
+        """The path of another program of the same build."""
+        return os.path.join(os.path.dirname(cls.binary), name)
 
     def run(self, result=None):
         problems = len(result.failures) + len(result.errors)

@@ -4,11 +4,10 @@ They do what every AWS client does: what is answered with 503 is sent again, the
 other failure is written down, and must not be. What was acknowledged is asked for afterwards.
 """
 
-import http.client
 import json
 import time
 
-from tests.support.http_client import request
+from tests.support.http_client import Connection, request
 from tests.support.processes import Threads
 
 # A node answers or gives up within ten seconds, and a balancer may wait for a leader before.
@@ -29,7 +28,7 @@ class Client:
         self.retried = 0
         self.failures = []  # Of any other kind than a 503: there must be none.
         self.ends = []
-        self._connection = http.client.HTTPConnection(address, timeout=PATIENCE_S)
+        self._connection = Connection(address, PATIENCE_S)
 
     @classmethod
     def ask(cls, address, *asked, **options):
@@ -62,18 +61,14 @@ class Client:
     def _write_until_it_is_known(self, number):
         deadline = time.monotonic() + PATIENCE_S
         while time.monotonic() < deadline:
-            try:
-                self._connection.request(*self.signed(self.address, *self.write(number)))
-                answer = self._connection.getresponse()
-                body = answer.read()
-            except (OSError, http.client.HTTPException) as error:
-                self._connection.close()
-                self.failures.append(f"{type(self).__name__} {number}: {error!r}")
+            answer = self._connection.request(*self.signed(self.address, *self.write(number)))
+            if answer.status is None:
+                self.failures.append(f"{type(self).__name__} {number}: {answer.error!r}")
                 return False
             if answer.status == 200:
                 return True
             if answer.status != 503:
-                self.failures.append(f"{type(self).__name__} {number}: {answer.status} {body[:300]}")
+                self.failures.append(f"{type(self).__name__} {number}: {answer.status} {answer.body[:300]}")
                 return False
             self.retried += 1
             time.sleep(0.05)

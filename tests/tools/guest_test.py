@@ -4,21 +4,18 @@ usage: guest_test.py PATH_TO_C_RAFT_SIM
 """
 import json
 import os
-import subprocess
 import sys
 import tempfile
 import unittest
+
+from tests.support import commands
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 SEEDS = "1000"
 
 
 def run(*arguments, expect):
-    done = subprocess.run([PROGRAM, *arguments], capture_output=True, text=True, timeout=300, stdin=subprocess.DEVNULL,
-                          check=False)
-    if done.returncode != expect:
-        raise AssertionError(f"{arguments}: exit {done.returncode}, not {expect}\n{done.stdout[-2000:]}\n{done.stderr}")
-    return done.stdout
+    return commands.run(PROGRAM, *arguments, expect=expect).stdout
 
 
 class Guest(unittest.TestCase):
@@ -42,8 +39,7 @@ class Guest(unittest.TestCase):
                 self.assertIn(failure["message"], run(*arguments, expect=1))
 
     def test_the_adapter_keeps_its_own_promise(self):
-        failures = json.loads(subprocess.run([PROGRAM, "run", "adapter", "--seeds", SEEDS, "--json"], check=False,
-                                             capture_output=True, text=True, timeout=300).stdout)["failures"]
+        failures = json.loads(run("run", "adapter", "--seeds", SEEDS, "--json", expect=None))["failures"]
         self.assertEqual([failure for failure in failures if failure["oracle"] == "adapter"], [])
 
     def test_a_crash_is_shrunk_like_any_failure(self):
@@ -56,9 +52,8 @@ class Guest(unittest.TestCase):
             self.assertLess(shrunk["choices"], shrunk["choices_before"])
 
     def test_a_seed_has_one_digest_in_two_processes(self):
-        report = subprocess.run([PROGRAM, "run", "adapter", "--seeds", "2000", "--twice", "--json"], check=False,
-                                capture_output=True, text=True, timeout=300)
-        self.assertEqual(json.loads(report.stdout)["divergences"], [])
+        report = run("run", "adapter", "--seeds", "2000", "--twice", "--json", expect=None)
+        self.assertEqual(json.loads(report)["divergences"], [])
 
 
 if __name__ == "__main__":

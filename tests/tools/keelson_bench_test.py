@@ -2,7 +2,6 @@
 
 usage: keelson_bench_test.py KEELSON-BENCH KEELSON KEELSON-FLOOR
 """
-import http.client
 import json
 import os
 import shutil
@@ -14,20 +13,15 @@ import tempfile
 import threading
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "real"))
+from tests.support import http_client
+from tests.support.commands import run
 from tests.support.processes import free_ports
 
 FLOOR, KEELSON, BENCH = (os.path.abspath(sys.argv.pop()) for _ in range(3))
 
 
 def bench(*arguments, expect):
-    command = [BENCH, "--seconds", "0.5", "--warm-up", "0.1", "--timeout", "5", *arguments]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=60,
-                          stdin=subprocess.DEVNULL)
-    if done.returncode != expect:
-        raise AssertionError(f"{arguments}: exit {done.returncode}, not {expect}\n"
-                             f"{done.stdout}\n{done.stderr}")
-    return done
+    return run(BENCH, "--seconds", "0.5", "--warm-up", "0.1", "--timeout", "5", *arguments, expect=expect, timeout=60)
 
 
 def bench_json(*arguments, expect=0):
@@ -169,12 +163,10 @@ class AgainstACluster(unittest.TestCase):
         self.assertEqual(self.waiting("waits"), "50")
 
     def waiting(self, queue):
-        host, port = self.sqs.split(",")[0].rsplit(":", 1)
-        connection = http.client.HTTPConnection(host, int(port), timeout=10)
-        connection.request("POST", "/", json.dumps({"QueueUrl": queue, "AttributeNames": ["All"]}), {
-            "X-Amz-Target": "AmazonSQS.GetQueueAttributes", "Content-Type": "application/x-amz-json-1.0"})
-        attributes = json.loads(connection.getresponse().read())["Attributes"]
-        connection.close()
+        answer = http_client.request(
+            self.sqs.split(",")[0], "POST", "/", json.dumps({"QueueUrl": queue, "AttributeNames": ["All"]}),
+            {"X-Amz-Target": "AmazonSQS.GetQueueAttributes", "Content-Type": "application/x-amz-json-1.0"}, timeout=10)
+        attributes = json.loads(answer.body)["Attributes"]
         self.assertEqual(attributes["ApproximateNumberOfMessagesNotVisible"], "0")
         return attributes["ApproximateNumberOfMessages"]
 

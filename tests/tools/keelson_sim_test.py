@@ -2,6 +2,7 @@
 
 usage: keelson_sim_test.py PATH_TO_KEELSON_SIM
 """
+import functools
 import json
 import os
 import re
@@ -10,16 +11,10 @@ import sys
 import tempfile
 import unittest
 
+from tests.support import commands
+
 PROGRAM = os.path.abspath(sys.argv.pop(1))
-
-
-def run(*arguments, expect=None, **options):
-    done = subprocess.run([PROGRAM, *arguments], capture_output=True, text=True, timeout=300,
-                          stdin=subprocess.DEVNULL, **options)
-    if expect is not None and done.returncode != expect:
-        raise AssertionError(f"{arguments}: exit {done.returncode}, not {expect}\n"
-                             f"{done.stdout}\n{done.stderr}")
-    return done
+run = functools.partial(commands.run, PROGRAM, expect=None)
 
 
 class KeelsonSim(unittest.TestCase):

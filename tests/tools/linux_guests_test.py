@@ -2,32 +2,30 @@
 
 usage: linux_guests_test.py PATH_TO_LINUX_SIM
 """
+import functools
 import json
 import os
 import re
-import subprocess
 import sys
 import tempfile
 import unittest
 
+from tests.support import commands
+
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-
-
-def run(*arguments, folder=None):
-    return subprocess.run([PROGRAM, *arguments], capture_output=True, text=True, timeout=300, stdin=subprocess.DEVNULL,
-                          check=False, cwd=folder)
+run = functools.partial(commands.run, PROGRAM, expect=None)
 
 
 class LinuxGuests(unittest.TestCase):
     def test_the_commands_of_the_page(self):
         with open(os.path.join(ROOT, "scenarios", "guests", "linux", "README.md"), encoding="utf-8") as page:
-            commands = re.findall(r"^    \$ build/bin/linux-sim (.*)$", page.read(), re.MULTILINE)
-        self.assertGreater(len(commands), 3)
+            lines = re.findall(r"^    \$ build/bin/linux-sim (.*)$", page.read(), re.MULTILINE)
+        self.assertGreater(len(lines), 3)
         with tempfile.TemporaryDirectory() as folder:
-            for command in commands:
+            for command in lines:
                 with self.subTest(command):
-                    done = run(*command.split(), folder=folder)
+                    done = run(*command.split(), cwd=folder)
                     # The library's bugs are failures, too.
                     self.assertEqual(done.returncode, 1 if command.startswith("run raft_uv") else 0, done.stderr)
 

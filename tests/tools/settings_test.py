@@ -8,10 +8,11 @@ usage: settings_test.py PATH_TO_KEELSON [MANUAL_PAGE]
 import glob
 import os
 import re
-import subprocess
 import sys
 import tempfile
 import unittest
+
+from tests.support import commands
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 KEELSON = os.path.abspath(sys.argv.pop(1))
@@ -28,8 +29,7 @@ def text_of(pattern):
 
 
 def run(*arguments):
-    done = subprocess.run([KEELSON, *arguments], capture_output=True, text=True, stdin=subprocess.DEVNULL, check=False)
-    return done.stdout + done.stderr
+    return commands.run(KEELSON, *arguments, expect=None).output
 
 
 class Settings(unittest.TestCase):

@@ -9,22 +9,21 @@ import base64
 import json
 import os
 import re
-import subprocess
 import sys
 import tempfile
 import time
 import unittest
 
-from tests.support.browser import Browser, missing_programs
+from tests.support import commands
+from tests.support.browser import Browser, require_browser
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
-SKIPPED = 77
 DATA = re.compile(r'(<script type="application/json" id="run">)(.*?)(</script>)', re.S)
 MARGIN_LEFT = 92  # Of draw.js: where the lanes begin.
 
 
 def show(path, *arguments):
-    subprocess.run([PROGRAM, "show", *arguments, "--out", path], check=True, capture_output=True, timeout=120)
+    commands.run(PROGRAM, "show", *arguments, "--out", path)
 
 
 def data_of(page):
@@ -57,7 +56,7 @@ class Page(unittest.TestCase):
         cls.run_data = data_of(cls.page)
         cls.wrong = declare_wrong(cls.run_data)
         cls.broken = cls.write("broken.html", cls.run_data)
-        cls.browser = Browser(settled="return window.keelson?.isSettled")
+        cls.browser = Browser(settled="return window.keelson?.isSettled", records_requests=True)
 
     @classmethod
     def tearDownClass(cls):
@@ -145,8 +144,8 @@ class Page(unittest.TestCase):
         self.assertIn("held", self.browser.text("#verdict"))
 
     def test_a_world_without_nodes_opens_at_its_failure_too(self):
-        seed = json.loads(subprocess.run([PROGRAM, "run", "canary", "--seeds", "200", "--until-failure", "--json"],
-                                         capture_output=True, text=True, timeout=100).stdout)["failures"][0]["seed"]
+        found = commands.run(PROGRAM, "run", "canary", "--seeds", "200", "--until-failure", "--json", expect=1)
+        seed = json.loads(found.stdout)["failures"][0]["seed"]
         path = os.path.join(self.folder.name, "canary.html")
         show(path, "canary", "--seed", str(seed))
         self.open(path)
@@ -252,9 +251,7 @@ class Page(unittest.TestCase):
         self.open()
         first, last = self.window()
         x, y = self.place_of(first + (last - first) * 0.5, "n2")
-        self.browser.point(x, y, {"type": "pointerDown", "button": 0},
-                           {"type": "pointerMove", "x": int(x) - 200, "y": int(y), "duration": 0},
-                           {"type": "pointerUp", "button": 0})
+        self.browser.drag(x, y, int(x) - 200, y)
         self.assertGreater(self.window()[0], first)
         self.browser.press("f")
         line = self.browser.run("""
@@ -262,7 +259,7 @@ class Page(unittest.TestCase):
             document.getElementById("stage").scrollIntoView();
             const box = keelson.diagram.canvas.getBoundingClientRect();
             return [box.left + (m.x0 + m.x1) / 2, box.top + (m.y0 + m.y1) / 2];""")
-        self.browser.point(*line, {"type": "pointerDown", "button": 0}, {"type": "pointerUp", "button": 0})
+        self.browser.click_at(*line)
         self.assertEqual(self.browser.run("return keelson.diagram.selected.type"), "message")
         self.assertRegex(self.browser.text("#selected"), "n. → n.: .*(received|lost)")
 
@@ -302,12 +299,10 @@ class Page(unittest.TestCase):
 
     def test_every_control_has_a_name_and_the_picture_has_words(self):
         self.open()
-        controls = self.browser.ask("POST", "/elements", {
-            "using": "css selector", "value": "#tools button, #tools select, #tools input[type=search], #diagram"})
+        controls = self.browser.find_all("#tools button, #tools select, #tools input[type=search], #diagram")
         self.assertGreater(len(controls), 8)
         for control in controls:
-            (element,) = control.values()
-            self.assertNotEqual(self.browser.label(element).strip(), "")
+            self.assertNotEqual(control.accessible_name.strip(), "")
         self.browser.wait_for("the list", "return document.querySelectorAll('#story li button').length > 5")
         self.browser.run("document.querySelector('#story li button').focus()")
         self.browser.press("Enter")
@@ -357,7 +352,5 @@ class Page(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if missing_programs():
-        print(f"SKIPPED: not installed: {', '.join(missing_programs())} (tools/setup --all)")
-        sys.exit(SKIPPED)
+    require_browser()
     unittest.main()

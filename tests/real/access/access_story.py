@@ -2,16 +2,12 @@
 
 import functools
 import json
-import os
-import subprocess
 
-from tests.support.clients import ACCESS_KEY, REGION, SECRET_KEY, signed_cluster
+from tests.support.clients import ACCESS_KEY, SECRET_KEY, boto, signed_cluster
+from tests.support.commands import run
 from tests.support.processes import RealTest, skip
 
 try:
-    import boto3
-    from botocore import UNSIGNED
-    from botocore.config import Config
     from botocore.exceptions import ClientError
 except ImportError:
     skip("not installed: boto3 (tools/setup --all)")
@@ -41,10 +37,7 @@ def rights(effect, actions, bucket, **more):
 @functools.cache
 def boto_client(service, url, key, authorities=None):
     """Without a key the client does not sign. An S3 client never retries, so that a stray 503 is seen."""
-    config = Config(retries={"total_max_attempts": 1} if service == "s3" else None, proxies={},
-                    **({} if key else {"signature_version": UNSIGNED}))
-    parts = dict(zip(("aws_access_key_id", "aws_secret_access_key", "aws_session_token"), key or ROOT))
-    return boto3.client(service, endpoint_url=url, region_name=REGION, verify=authorities, config=config, **parts)
+    return boto(service, url, key, verify=authorities, retries={"total_max_attempts": 1} if service == "s3" else None)
 
 
 class AccessStory(RealTest):
@@ -82,10 +75,7 @@ class AccessStory(RealTest):
 
     def ctl(self, *arguments):
         """What keelsonctl prints, as JSON."""
-        program = os.path.join(os.path.dirname(self.binary), "keelsonctl")
-        done = subprocess.run([program, *self.admin_flags(), "--json", "user", *arguments], stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, check=False, timeout=60)
-        self.assertEqual(done.returncode, 0, done.stdout)
+        done = run(self.program("keelsonctl"), *self.admin_flags(), "--json", "user", *arguments)
         return json.loads(done.stdout) if done.stdout else None
 
     def user(self, name, *statements):

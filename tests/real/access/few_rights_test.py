@@ -8,16 +8,16 @@ usage: few_rights_test.py KEELSON-PROGRAM
 
 import datetime
 import os
-import subprocess
 from pathlib import Path
 
 from tests.real.access.access_story import ClientError, outcome, policy, rights
 from tests.real.access.https_cluster import HttpsTest
 from tests.real.s3.s3_client import LARGE, ODD, tree
-from tests.real.server.javascript_test import HERE
-from tests.support.clients import CLIENTS, REGION
+from tests.support.clients import JAVASCRIPT_CLIENTS, REGION, aws_environment
+from tests.support.commands import run
 from tests.support.processes import main, require_programs, skip
 
+HERE = os.path.dirname(os.path.realpath(__file__))
 FILES = "ListBucket GetObject PutObject DeleteObject"
 
 
@@ -41,17 +41,14 @@ class FewRights(HttpsTest):
 
     def program(self, key, *command, **variables):
         """Returns a function that runs the command with more arguments, and returns its output."""
-        environment = {"PATH": os.environ["PATH"], "HOME": self.folder, "LC_ALL": "C.UTF-8",
-                       "AWS_ACCESS_KEY_ID": key[0], "AWS_SECRET_ACCESS_KEY": key[1], "AWS_REGION": REGION,
-                       "AWS_DEFAULT_REGION": REGION, "AWS_EC2_METADATA_DISABLED": "true", **variables}
+        environment = aws_environment(self.folder, key, **variables)
 
-        def run(*arguments, is_denied=False, folder=self.folder):
-            done = subprocess.run([*command, *arguments], env=environment, cwd=folder, stdin=subprocess.DEVNULL,
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=180, check=False)
-            self.assertEqual((done.returncode != 0, "is not authorized to perform" in done.stdout),
-                             (is_denied, is_denied), done.stdout)
-            return done.stdout
-        return run
+        def run_program(*arguments, is_denied=False, folder=self.folder):
+            done = run(*command, *arguments, env=environment, cwd=folder, expect=None)
+            self.assertEqual((done.returncode != 0, "is not authorized to perform" in done.output),
+                             (is_denied, is_denied), done.output)
+            return done.output
+        return run_program
 
     def assert_restored(self, folder):
         self.assertEqual(tree(self.folder / folder), tree(self.folder / "tree"))
@@ -131,7 +128,8 @@ class FewRights(HttpsTest):
         self.root.put_bucket_versioning(Bucket="javascript", VersioningConfiguration={"Status": "Enabled"})
         node = self.program(key, "node", NODE_EXTRA_CA_CERTS=self.authorities,
                             AWS_ENDPOINT_URL=f"https://{self.address}")
-        self.assertIn("both clients did their work", node(os.path.join(HERE, "few_rights_clients.mjs"), folder=CLIENTS))
+        self.assertIn("both clients did their work",
+                      node(os.path.join(HERE, "few_rights_clients.mjs"), folder=JAVASCRIPT_CLIENTS))
 
     def test_calls_of_terraform(self):
         """Terraform waits until a setting reads back as it was put, and for its 404 after deleting it."""
@@ -203,6 +201,6 @@ class FewRights(HttpsTest):
 
 if __name__ == "__main__":
     require_programs("aws", "node", "rclone", "restic", "s3cmd")
-    if not os.path.isdir(os.path.join(CLIENTS, "node_modules", "minio")):
+    if not os.path.isdir(os.path.join(JAVASCRIPT_CLIENTS, "node_modules", "minio")):
         skip("MinIO's client for JavaScript is not installed (tools/setup --all)")
     main(failfast=False)

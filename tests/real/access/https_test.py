@@ -4,15 +4,14 @@
 usage: https_test.py KEELSON-PROGRAM
 """
 
-import http.client
 import os
 import signal
 import ssl
-import subprocess
 
 from tests.real.access.access_story import INSECURE, ROOT, policy, rights
 from tests.real.access.https_cluster import HttpsTest
-from tests.support.http_client import request
+from tests.support.commands import run
+from tests.support.http_client import Connection, request
 from tests.support.processes import main, wait_until
 
 PROXY, STRANGER = "127.0.0.2", "127.0.0.3"
@@ -25,9 +24,9 @@ class Https(HttpsTest):
     def connect(self, address, source=STRANGER, version=ssl.TLSVersion.TLSv1_3):
         context = ssl.create_default_context(cafile=self.authorities)
         context.maximum_version = version
-        connection = http.client.HTTPSConnection(address, context=context, source_address=(source, 0), timeout=20)
+        connection = Connection(address, timeout=20, tls=context, source=source)
         self.addCleanup(connection.close)
-        connection.connect()
+        connection.open()
         return connection
 
     def test_1_probes_answer_and_plain_http_does_not(self):
@@ -70,14 +69,14 @@ class Https(HttpsTest):
                 rights("Allow", "ListBucket", "facts", Principal="*"),
                 rights("Deny", "*", "facts", Principal="*", Condition=denied)))
             client = self.connect(self.cluster.nodes[1].addresses["s3"], **connection)
-            client.request("GET", "/facts", headers=headers)
-            self.assertEqual(client.getresponse().status, status, (denied, connection, headers))
+            answer = client.request("GET", "/facts", headers=headers)
+            self.assertEqual(answer.status, status, (denied, connection, headers))
 
     def test_4_certificates_are_renewed_without_a_restart(self):
         nodes = self.cluster.nodes
 
         def names_shown():
-            return {self.connect(node.addresses[listener]).sock.getpeercert()["subject"][0][0][1]
+            return {self.connect(node.addresses[listener]).open().getpeercert()["subject"][0][0][1]
                     for node in nodes for listener in DATA_LISTENERS}
         earlier = self.connect(nodes[0].addresses["s3"])
         self.children.write("tls.pem", self.second[0])
@@ -87,8 +86,7 @@ class Https(HttpsTest):
         self.assertEqual(names_shown(), {"first"})
         self.children.write("tls.key", self.second[1])
         wait_until("every listener shows the new certificate", lambda: names_shown() == {"second"}, 20, pause=0.5)
-        earlier.request("GET", "/healthz")
-        self.assertEqual(earlier.getresponse().status, 200)
+        self.assertEqual(earlier.request("GET", "/healthz").status, 200)
 
     def test_5_bad_flags_are_named(self):
         empty, words = self.children.write("empty", ""), self.children.write("words", "no certificate")
@@ -97,9 +95,8 @@ class Https(HttpsTest):
                                (["--tls-cert", words, "--tls-key", words], "tls-cert: is not a PEM certificate"),
                                (["--trusted-proxy", "10.0.0.0/33"], 'trusted-proxy: "10.0.0.0/33"')):
             node = self.cluster.nodes[1]
-            done = subprocess.run([self.binary, "serve", "--node-id", "n1", "--cluster-id", "bad", "--peers",
-                                   f"n1={node.addresses['raft']}", "--data-dir", empty + "-data", *flags],
-                                  capture_output=True, text=True, timeout=30, check=False)
+            done = run(self.binary, "serve", "--node-id", "n1", "--cluster-id", "bad", "--peers",
+                       f"n1={node.addresses['raft']}", "--data-dir", empty + "-data", *flags, expect=None, timeout=30)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn(message, done.stderr)
 

@@ -7,7 +7,6 @@ through the balancer must be readable afterwards.
 
 import concurrent.futures
 import gzip
-import http.client
 import http.server
 import signal
 import threading
@@ -101,14 +100,10 @@ class BalancerStory(RealTest):
         packed = gzip.compress(b"a page " * 1000)
         stored = {"Content-Encoding": "gzip", "Content-Type": "text/html", "Cache-Control": "no-transform"}
         self.assertEqual(request(self.balancer, "PUT", f"/{BUCKET}/packed", packed, stored).status, 200)
-        connection = http.client.HTTPConnection(self.balancer, timeout=PATIENCE_S)
-        # Without Accept-Encoding, which http.client adds: a balancer may then ask for gzip by itself.
-        connection.putrequest("GET", f"/{BUCKET}/packed", skip_accept_encoding=True)
-        connection.endheaders()
-        answer = connection.getresponse()
-        self.assertEqual((answer.read(), answer.getheader("Content-Length")), (packed, str(len(packed))))
-        self.assertEqual({name: answer.getheader(name) for name in stored}, stored)
-        connection.close()
+        # Without Accept-Encoding: a balancer may then ask for gzip by itself.
+        answer = request(self.balancer, "GET", f"/{BUCKET}/packed", None, {"Accept-Encoding": None}, PATIENCE_S)
+        self.assertEqual((answer.body, answer.headers.get("Content-Length")), (packed, str(len(packed))))
+        self.assertEqual({name: answer.headers.get(name) for name in stored}, stored)
 
     def test_1_the_leader_is_killed(self):
         def restart(leader, _):

@@ -4,9 +4,10 @@
 import os
 
 from tests.real.balancers import balancer_story
+from tests.support import ROOT
 from tests.support.processes import main, require_programs
 
-CONFIGURATION = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools", "balancers", "haproxy.cfg")
+CONFIGURATION = os.path.join(ROOT, "tools", "balancers", "haproxy.cfg")
 
 
 class HaproxyTest(balancer_story.BalancerStory):

@@ -12,7 +12,6 @@ import argparse
 import os
 import shutil
 import signal
-import subprocess
 import sys
 
 from tests.real.balancers.balancer_story import PATIENCE_S
@@ -93,13 +92,9 @@ class Rolling(RealTest):
 
     def transfer_to(self, node):
         """Whoever lacks a snapshot at that moment cannot take over yet: then it is asked again."""
-        command = [os.path.join(os.path.dirname(self.binary), "keelsonctl"), "--admin",
-                   f"http://{node.addresses['admin']}", "transfer-leader", "--to", node.name]
-
         def transferred():
-            done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                  text=True, timeout=90, check=False)
-            self.assertIn(done.returncode, (0, 4), done.stdout)
+            done = self.cluster.ctl("transfer-leader", "--to", node.name, node=node, expect=None)
+            self.assertIn(done.returncode, (0, 4), done.output)
             return done.returncode == 0
         wait_until(f"{node} leads", transferred, PATIENCE_S, pause=0.2)
 

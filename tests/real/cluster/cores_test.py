@@ -4,15 +4,13 @@
     cores_test.py KEELSON [unittest's arguments]        (keelsonctl lies beside it)
 """
 
-import http.client
 import json
 import re
 import shutil
 import signal
-import subprocess
 
-from tests.support.cluster import Cluster, loopback_nodes, peer_tls
-from tests.support.http_client import request
+from tests.support.cluster import Cluster, keelsonctl, loopback_nodes, peer_tls
+from tests.support.http_client import Connection, request
 from tests.support.processes import RealTest, Threads, free_ports, main, wait_until
 
 BUCKETS = [f"kept{number}" for number in range(12)]
@@ -120,7 +118,7 @@ class Cores(RealTest):
         self.cluster.wait_settled()
 
     def connect(self, node, count):
-        connections = [http.client.HTTPConnection(node.addresses["s3"], timeout=10) for _ in range(count)]
+        connections = [Connection(node.addresses["s3"], timeout=10) for _ in range(count)]
         for connection in connections:
             self.addCleanup(connection.close)
         self.probe(connections)
@@ -128,9 +126,8 @@ class Cores(RealTest):
 
     def probe(self, connections):
         for connection in connections:
-            connection.request("GET", "/healthz/leader")
-        answers = [connection.getresponse() for connection in connections]
-        return {answer.status for answer in answers if answer.read()}
+            connection.send("GET", "/healthz/leader")
+        return {connection.receive().status for connection in connections}
 
     def write(self, stop):
         while not stop.wait(0.02):
@@ -161,10 +158,7 @@ class Cores(RealTest):
         return wait_until("the planner answers", answered, 40)
 
     def ctl(self, *arguments, code=0):
-        done = subprocess.run([self.binary + "ctl", "--admin", f"http://{self.asked.addresses['admin']}", *arguments],
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=100, check=False)
-        self.assertIn(code, (None, done.returncode), f"{arguments}: {done.stdout}{done.stderr}")
-        return done.stdout + done.stderr
+        return keelsonctl(self.binary, self.asked, *arguments, expect=code).output
 
 
 if __name__ == "__main__":

@@ -6,10 +6,9 @@
 
 import json
 import os
-import subprocess
 import time
 
-from tests.support.cluster import Cluster, loopback_nodes
+from tests.support.cluster import Cluster, keelsonctl, loopback_nodes
 from tests.support.processes import RealTest, Threads, main, wait_until
 
 GROUPS = 7
@@ -174,10 +173,7 @@ class Growth(RealTest):
         return wait_until("the planner answers", answered, 40)
 
     def ctl(self, *arguments, code=0):
-        done = subprocess.run([self.binary + "ctl", "--admin", f"http://{self.asked.addresses['admin']}", *arguments],
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=100, check=False)
-        self.assertIn(code, (None, done.returncode), f"{arguments}: {done.stdout}{done.stderr}")
-        return done.stdout + done.stderr
+        return keelsonctl(self.binary, self.asked, *arguments, expect=code).output
 
 
 if __name__ == "__main__":

@@ -7,10 +7,9 @@ group gives back its disk space.
 
 import json
 import os
-import subprocess
 import time
 
-from tests.support.cluster import Cluster, loopback_nodes
+from tests.support.cluster import Cluster, keelsonctl, loopback_nodes
 from tests.support.processes import RealTest, Threads, main, wait_until
 
 GROUPS = 5
@@ -99,12 +98,7 @@ class ThreeCopies(RealTest):
         return [[member["id"] for member in group["members"]] for group in groups]
 
     def ctl(self, node, *arguments):
-        command = [os.path.join(os.path.dirname(self.binary), "keelsonctl"),
-                   "--admin", f"http://{node.addresses['admin']}", *arguments]
-        done = subprocess.run(command, stdin=subprocess.DEVNULL, timeout=100, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-        self.assertEqual(done.returncode, 0, f"{' '.join(arguments)}\n{done.stdout}")
-        return done.stdout
+        return keelsonctl(self.binary, node, *arguments).stdout
 
 
 if __name__ == "__main__":

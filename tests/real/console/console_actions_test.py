@@ -11,6 +11,7 @@ import signal
 import time
 
 from tests.real.console.console_story import ConsoleTest
+from tests.support.browser import WebDriverException
 from tests.support.processes import main
 
 # Whether the browser would ask before it leaves the page.
@@ -66,7 +67,7 @@ class Actions(ConsoleTest):
 
     def test_12_the_focus_returns_and_a_button_says_what_it_deletes(self):
         browser = self.browser
-        self.assertEqual(browser.label(browser.by_text("button", "Delete")), "Delete sea.txt")
+        self.assertEqual(browser.by_text("button", "Delete").accessible_name, "Delete sea.txt")
         browser.press_on("Delete")
         browser.reads("Delete sea.txt?")
         browser.press_on("Cancel")
@@ -145,10 +146,10 @@ class Actions(ConsoleTest):
         browser.run("document.querySelector('textarea').value = arguments[0]",
                     json.dumps({"id": {"S": "ann"}, "likes": {"S": "milk" * 25_000}}))
         save = browser.by_text("button", "Save")
-        browser.ask("DELETE", "/cookie")
+        browser.driver.delete_all_cookies()
         try:
-            browser.ask("POST", f"/element/{save}/click", {})
-        except AssertionError:
+            save.click()
+        except WebDriverException:
             pass  # A poll has noticed the end of the session first, and the login hides the button.
         browser.reads("Your session is over.")
         browser.fill("[name=access_key]", "alice")

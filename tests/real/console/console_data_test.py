@@ -108,7 +108,7 @@ class Data(ConsoleTest):
         self.expect_lines([33, 23, 13])
         browser.work("Columns: 4 of 4")
         browser.click("[value=customer]")
-        browser.ask("POST", "/refresh", {})
+        browser.driver.refresh()
         browser.lists("#items th", ["id", "line", "total"])
         self.expect_lines([33, 23, 13])
         browser.work({"f1_value": '"3"'}, "Find")
@@ -278,7 +278,7 @@ class Data(ConsoleTest):
                 return False
         self.assertFalse(may_read())
         browser.work("Close", "New policy", {"name": "read", "document": allowing("s3:GetObject", "nightly")})
-        browser.ask("DELETE", "/cookie")
+        browser.driver.delete_all_cookies()
         browser.reads("Your session is over.")
         browser.shows("dialog[open]", False)
         self.admin("PUT", "users/backup/policies/read", json.loads(allowing("s3:GetObject", "other")))

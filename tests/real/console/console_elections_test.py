@@ -169,7 +169,8 @@ class Elections(ElectionTest):
         self.assertEqual(len(self.admin("GET", "users/console-links", {})["keys"]), 1)
 
     def test_5_a_logout_ends_the_session_or_says_that_it_failed(self):
-        cookie = {"Cookie": "; ".join(f"{each['name']}={each['value']}" for each in self.browser.ask("GET", "/cookie"))}
+        cookies = self.browser.driver.get_cookies()
+        cookie = {"Cookie": "; ".join(f"{each['name']}={each['value']}" for each in cookies)}
 
         def status():
             return self.node.request("admin", "GET", "/admin/api/v1/cluster", headers=cookie).status

@@ -15,9 +15,10 @@ import time
 
 from tests.real.console.console_reader import YES
 from tests.real.console.console_story import PAGE, PDF, PICTURE, ConsoleTest
+from tests.support import ROOT
 from tests.support.processes import main
 
-AXE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../admin/web/node_modules/axe-core/axe.min.js")
+AXE = os.path.join(ROOT, "admin", "web", "node_modules", "axe-core", "axe.min.js")
 LOOKS = {"wide": (1200, 800, "light"), "phone": (390, 800, "light"), "dark": (1200, 800, "dark")}
 PAGES = {
     "overview": "", "group": "groups/g0", "shards": "shards", "heat": "heat?of=writes", "connect": "connect",

@@ -2,29 +2,12 @@
 
 import base64
 import json
-import os
-import sys
 
+from tests.support.browser import Browser, By, WebDriverException
 from tests.support.processes import own_loopback_host, wait_until
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "tools"))
-from tests.support.browser import ELEMENT, FLAGS, Browser, missing_programs
 
 # A name of this test's own nodes, which a browser takes for another machine.
 ELSEWHERE = "keelson.test"
-FLAGS.append(f"--host-resolver-rules=MAP {ELSEWHERE} {own_loopback_host()}")
-
-OPERATORS = """
-[[operator]]
-access_key = "alice"
-secret_key = "wonderland"
-role = "full"
-
-[[operator]]
-access_key = "bob"
-secret_key = "builder"
-role = "read_only"
-"""
 SETTLED = "return document.readyState === 'complete' && document.querySelector('main') !== null"
 YES = object()
 PATIENCE = 60  # Seconds that a busy machine may take to show something.
@@ -36,16 +19,15 @@ class Reader(Browser):
     steps = 0  # What was pressed or filled in so far.
     clicks = 0  # Presses, and moves into a field that did not have the focus.
 
-    def visit(self, url):
-        self.ask("POST", "/url", {"url": url})
-        self.wait_for_settled()
+    def __init__(self, records_requests=False):
+        super().__init__(SETTLED, [f"--host-resolver-rules=MAP {ELSEWHERE} {own_loopback_host()}"], records_requests)
 
     def by_text(self, kind, text):
         """The first such element that is not disabled and says exactly this, to the eye or to a screen reader."""
         words = json.dumps(text, ensure_ascii=False)
         path = f"//{kind}[(normalize-space()={words} or @aria-label={words}) and not(ancestor-or-self::*[@disabled])]"
         path += "[ancestor::dialog or not(//dialog[@open])]"  # An open dialog covers the page.
-        return self.ask("POST", "/element", {"using": "xpath", "value": path})[ELEMENT]
+        return self.driver.find_element(By.XPATH, path)
 
     def press_on(self, text, kind="button"):
         self.steps += 1
@@ -53,9 +35,9 @@ class Reader(Browser):
 
         def pressed():
             try:
-                self.ask("POST", f"/element/{self.by_text(kind, text)}/click", {})
+                self.by_text(kind, text).click()
                 return True
-            except AssertionError:  # It is not there yet, or the page has just drawn it anew.
+            except WebDriverException:  # It is not there yet, or the page has just drawn it anew.
                 return False
         self.expect(f"there is a {kind} {text!r}", pressed)
 
@@ -112,7 +94,7 @@ class Reader(Browser):
     def has(self, text, kind="button"):
         try:
             return self.by_text(kind, text)
-        except AssertionError:
+        except WebDriverException:
             return None
 
     def reads(self, text, seconds=PATIENCE):

@@ -13,12 +13,12 @@ import os
 import sys
 import time
 
-from tests.real.console.console_reader import SETTLED, Reader
-from tests.support.browser import missing_programs
+from tests.real.console.console_reader import Reader
+from tests.support import ROOT
+from tests.support.browser import require_browser
 from tests.support.cluster import Cluster
-from tests.support.processes import Children, skip, wait_until
+from tests.support.processes import Children, wait_until
 
-TREE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BYTES_MAX = 150_000
 BUCKETS = ("photos", "backups", "web-assets")
 TABLES = ("customers", "orders", "sessions")
@@ -84,13 +84,13 @@ class Company:
 
 
 def photograph(address):
-    with Reader(settled=SETTLED) as browser:
+    with Reader() as browser:
         browser.emulate(1200, 760, "light")
         for page, view in PAGES.items():
             browser.visit(f"http://{address}/admin{view}")
             browser.shows("main .card")
             time.sleep(2)  # The page reads more after its first card.
-            path = os.path.join(TREE, "admin", "web", page + ".png")
+            path = os.path.join(ROOT, "admin", "web", page + ".png")
             browser.save_picture(path)
             print(f"{path}: {os.path.getsize(path)} octets")
             if os.path.getsize(path) > BYTES_MAX:
@@ -102,8 +102,7 @@ def main():
     parser.add_argument("keelson")
     parser.add_argument("--minutes", type=int, default=15)
     options = parser.parse_args()
-    if missing_programs():
-        skip(f"not installed: {', '.join(missing_programs())} (tools/setup --all)")
+    require_browser()
     with Children() as children:
         cluster = Cluster(children, os.path.abspath(options.keelson), arguments=["--groups", "3"], cluster_id="bergen")
         cluster.start()

@@ -3,17 +3,11 @@
 import json
 import os
 
-from tests.real.console.console_reader import SETTLED, Reader
-from tests.support.browser import missing_programs
-from tests.support.clients import ACCESS_KEY, CREDENTIALS, OPERATORS, SECRET_KEY
+from tests.real.console.console_reader import Reader
+from tests.support.browser import require_browser
+from tests.support.clients import ACCESS_KEY, CREDENTIALS, OPERATORS, SECRET_KEY, boto
 from tests.support.cluster import Cluster, loopback_nodes
 from tests.support.processes import RealTest, skip, wait_until
-
-try:
-    import boto3
-    import botocore.config
-except ImportError:
-    skip("not installed: boto3 (tools/setup --all)")
 
 TOKEN = "a token of sixteen octets and more"
 # Objects for previews. Their scripts must never run.
@@ -35,12 +29,12 @@ trailer <</Root 1 0 R>>
 class ConsoleTest(RealTest):
     is_patient = False  # Whether the leader dies in every change that can do without it.
     node_count = 3
-    is_signed = False  # Whether clients need the keys of s3_client.py.
+    records_requests = False
+    is_signed = False  # Whether clients need the keys of support/clients.py.
 
     @classmethod
     def setUpClass(cls):
-        if missing_programs():
-            skip(f"not installed: {', '.join(missing_programs())} (tools/setup --all)")
+        require_browser()
         super().setUpClass()
         cls.keys = cls.children.write("operators.toml", OPERATORS)
         cls.session_key = cls.children.write("session-key", "0123456789abcdef" * 8 + "\n")
@@ -57,7 +51,7 @@ class ConsoleTest(RealTest):
         cls.address = cls.node.addresses["admin"]
         if cls.node.request("admin", "GET", "/admin").status == 404:
             skip("the server was built without the console (tools/setup --all, then build again)")
-        cls.browser = Reader(settled=SETTLED)
+        cls.browser = Reader(records_requests=cls.records_requests)
         cls.addClassCleanup(cls.browser.close)
 
     def admin(self, method, path, body):
@@ -70,9 +64,7 @@ class ConsoleTest(RealTest):
     @classmethod
     def client(cls, service, access_key=ACCESS_KEY, secret_key=SECRET_KEY):
         """AWS's own client: it checks what the console says it has done."""
-        return boto3.client(service, endpoint_url=f"http://{cls.address}", region_name="us-east-1",
-                            aws_access_key_id=access_key, aws_secret_access_key=secret_key,
-                            config=botocore.config.Config(proxies={}))
+        return boto(service, cls.address, (access_key, secret_key, None), "us-east-1")
 
     @classmethod
     def enter(cls, access_key="alice", secret_key="wonderland"):

@@ -14,8 +14,8 @@ import os
 import subprocess
 import time
 
-from tests.real.console.console_reader import SETTLED, Reader
-from tests.support.browser import missing_programs
+from tests.real.console.console_reader import Reader
+from tests.support.browser import require_browser
 from tests.support.cluster import Cluster, loopback_nodes
 from tests.support.processes import RealTest, find_program, main, require_programs, skip, wait_until
 
@@ -62,7 +62,7 @@ class Tasks(RealTest):
         if cls.node.request("admin", "GET", "/admin").status == 404:
             skip("the server was built without the console (tools/setup --all, then build again)")
         cls.cluster.create_bucket("documents")
-        cls.browser = Reader(settled=SETTLED)
+        cls.browser = Reader()
         cls.addClassCleanup(cls.browser.close)
 
     def begin(self):
@@ -149,7 +149,6 @@ class Tasks(RealTest):
 
 
 if __name__ == "__main__":
-    if missing_programs():
-        skip(f"not installed: {', '.join(missing_programs())} (tools/setup --all)")
+    require_browser()
     require_programs("unshare", "mount")
     main()

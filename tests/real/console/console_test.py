@@ -48,6 +48,8 @@ def read(path):
 
 
 class Console(ConsoleTest):
+    records_requests = True
+
     def test_10_the_verdict_is_the_first_thing_to_see(self):
         browser = self.browser
         browser.log_in(f"{ELSEWHERE}:{self.address.split(':')[1]}", "alice", "wonderland")
@@ -101,7 +103,7 @@ class Console(ConsoleTest):
         self.change("Delete the bucket holiday")
         browser.reads("The bucket you tried to delete is not empty.")
         browser.press_on("Cancel")
-        self.assertEqual(browser.label(browser.by_text("button", "Delete")), "Delete sea & sand.txt")
+        self.assertEqual(browser.by_text("button", "Delete").accessible_name, "Delete sea & sand.txt")
         browser.press_on("Delete")
         browser.reads("Delete sea & sand.txt?")
         browser.press_on("Cancel")
@@ -359,17 +361,17 @@ class Console(ConsoleTest):
 
     def test_72_tabs_that_nobody_sees_keep_no_connection(self):
         browser = self.browser
-        first = browser.ask("GET", "/window")
+        first = browser.driver.current_window_handle
         opened = []
         for _ in range(TABS):
-            opened.append(browser.ask("POST", "/window/new", {"type": "tab"})["handle"])
-            browser.ask("POST", "/window", {"handle": opened[-1]})
+            browser.driver.switch_to.new_window("tab")
+            opened.append(browser.driver.current_window_handle)
             browser.visit(f"http://{self.address}/admin")
             browser.reads("All is well")
         for tab in opened:
-            browser.ask("POST", "/window", {"handle": tab})
-            browser.ask("DELETE", "/window")
-        browser.ask("POST", "/window", {"handle": first})
+            browser.driver.switch_to.window(tab)
+            browser.driver.close()
+        browser.driver.switch_to.window(first)
 
     def test_80_whoever_may_only_read_sees_what_it_would_take(self):
         browser = self.browser

@@ -5,14 +5,12 @@ The last test kills the leader again and again while counters are counted up by 
 counts once.
 """
 
-import os
-import subprocess
 import sys
 import threading
 from decimal import Decimal
 
-from tests.support.clients import ACCESS_KEY, REGION, SECRET_KEY, signed_cluster
-from tests.support.processes import RealTest, find_program, main, require_programs, wait_until
+from tests.support.clients import ACCESS_KEY, REGION, SECRET_KEY, aws_cli, signed_cluster
+from tests.support.processes import RealTest, main, require_programs, wait_until
 
 try:
     import boto3
@@ -174,20 +172,8 @@ class DynamoDb(RealTest):
         self.expect_refused("ResourceNotFoundException", self.client.describe_table, TableName="no-such-table")
 
     def test_the_command_line(self):
-        environment = {key: value for key, value in os.environ.items() if not key.startswith("AWS_")}
-        environment.update({
-            "AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": SECRET_KEY, "AWS_DEFAULT_REGION": REGION,
-            "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull, "AWS_PAGER": "",
-            "AWS_EC2_METADATA_DISABLED": "true", "HOME": self.children.folder, "NO_PROXY": "*"})
-
         def aws(*arguments):
-            done = subprocess.run(
-                [find_program("aws"), "--endpoint-url", f"http://{self.follower.addresses['dynamodb']}",
-                 "--output", "json", "dynamodb", *arguments],
-                env=environment, cwd=self.children.folder, stdin=subprocess.DEVNULL, timeout=120,
-                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-            self.assertEqual(done.returncode, 0, done.stdout)
-            return done.stdout
+            return aws_cli(self.children.folder, self.follower.addresses["dynamodb"], "dynamodb", *arguments).stdout
         aws("create-table", "--table-name", "shell", "--attribute-definitions", "AttributeName=p,AttributeType=S",
             "--key-schema", "AttributeName=p,KeyType=HASH", "--provisioned-throughput",
             "ReadCapacityUnits=1,WriteCapacityUnits=1")

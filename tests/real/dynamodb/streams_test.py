@@ -10,24 +10,22 @@ usage: streams_test.py KEELSON-PROGRAM
 import json
 import os
 import random
-import subprocess
 import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.real.server.javascript_test import HERE
-from tests.support.clients import ACCESS_KEY, CLIENTS, REGION, SECRET_KEY, signed_cluster
+from tests.support.clients import ACCESS_KEY, JAVASCRIPT_CLIENTS, REGION, SECRET_KEY, boto, signed_cluster
 from tests.support.cluster import Cluster, loopback_nodes
+from tests.support.commands import run
 from tests.support.processes import RealTest, main, require_programs, skip, wait_until
 
 try:
-    import boto3
-    from botocore.config import Config
     from botocore.exceptions import BotoCoreError, ClientError
 except ImportError:
     skip("not installed: boto3 (tools/setup --all)")
 
+HERE = os.path.dirname(os.path.realpath(__file__))
 TABLE = {"TableName": "followed"}
 
 
@@ -35,9 +33,8 @@ class AnyNode:
     """Sends each call to some node, and to another one while nodes are down or have no leader."""
 
     def __init__(self, cluster, service):
-        self.clients = [boto3.client(service, endpoint_url=f"http://{node.addresses['dynamodb']}", region_name=REGION,
-                                     aws_access_key_id=ACCESS_KEY, aws_secret_access_key=SECRET_KEY,
-                                     config=Config(retries={"total_max_attempts": 1})) for node in cluster.nodes]
+        self.clients = [boto(service, node.addresses["dynamodb"], retries={"total_max_attempts": 1})
+                        for node in cluster.nodes]
         for client in self.clients:
             unittest.addModuleCleanup(client.close)
 
@@ -108,7 +105,7 @@ class Streams(RealTest):
         cluster.wait_settled(60)
 
     def ctl(self, *arguments):
-        subprocess.run([os.path.join(os.path.dirname(self.binary), "keelsonctl"), *arguments], check=True, timeout=120)
+        run(self.program("keelsonctl"), *arguments)
 
     def expect_rebuilt(self, shards, tables, marks):
         """Each record continues its item's history, the records give the table, and they have these writes."""
@@ -128,7 +125,7 @@ class Streams(RealTest):
 
     def start_javascript_reader(self, cluster, arn, output):
         reader = self.children.start(
-            "javascript", ["node", os.path.join(HERE, "stream_reader.mjs"), CLIENTS, output, arn,
+            "javascript", ["node", os.path.join(HERE, "stream_reader.mjs"), JAVASCRIPT_CLIENTS, output, arn,
                            *(node.addresses["dynamodb"] for node in cluster.nodes)],
             {"AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": SECRET_KEY, "AWS_REGION": REGION})
         wait_until("the JavaScript reader follows", lambda: "follows" in self.children.log_of("javascript"), 60)
@@ -184,6 +181,6 @@ class Streams(RealTest):
 
 if __name__ == "__main__":
     require_programs("node", "setpriv")
-    if not os.path.isdir(os.path.join(CLIENTS, "node_modules", "@aws-sdk", "client-dynamodb-streams")):
+    if not os.path.isdir(os.path.join(JAVASCRIPT_CLIENTS, "node_modules", "@aws-sdk", "client-dynamodb-streams")):
         skip("AWS's client for DynamoDB Streams is not installed (tools/setup --all)")
     main()

@@ -5,10 +5,10 @@
 """
 
 import os
-import subprocess
 
 from tests.support.cluster import Cluster, loopback_nodes
-from tests.support.processes import RealTest, find_program, free_ports, main, require_programs, wait_until
+from tests.support.commands import run
+from tests.support.processes import RealTest, free_ports, main, require_programs, wait_until
 
 
 class Authority:
@@ -22,7 +22,7 @@ class Authority:
                       "/CN=" + name, "-days", "2", "-keyout", self._key, "-out", self.certificate)
 
     def _openssl(self, *arguments):
-        subprocess.run([find_program("openssl"), *arguments], check=True, capture_output=True, timeout=30)
+        run("openssl", *arguments)
 
     def sign(self, name, host):
         """`host` as openssl writes it: DNS:NAME or IP:ADDRESS. The paths of a certificate and its key."""
@@ -39,12 +39,8 @@ class Authority:
 class Ctl(RealTest):
     def ctl(self, *arguments, expect=0, environment=None):
         """What it said, on both outputs."""
-        done = subprocess.run([os.path.join(os.path.dirname(self.binary), "keelsonctl"), *arguments], text=True,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=90,
-                              env={**os.environ, **(environment or {})}, check=False)
-        if expect is not None:
-            self.assertEqual(done.returncode, expect, f"{arguments}\n{done.stdout}")
-        return done.stdout
+        variables = {**os.environ, **(environment or {})}
+        return run(self.program("keelsonctl"), *arguments, expect=expect, env=variables).output
 
     def serve(self, name, host, *arguments):
         """A node of its own whose admin listener is at `host`; its address there."""

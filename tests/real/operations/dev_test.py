@@ -8,10 +8,11 @@ import os
 import shutil
 import socket
 
+from tests.support import ROOT
 from tests.support.http_client import request
 from tests.support.processes import RealTest, free_ports, main, require_programs, wait_until
 
-TOOLS = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "tools")
+TOOLS = os.path.join(ROOT, "tools")
 HOST = "127.0.0.1"
 
 

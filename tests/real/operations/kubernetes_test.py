@@ -14,12 +14,12 @@ import os
 import re
 import shutil
 import signal
-import subprocess
 import time
 
+from tests.support import ROOT
 from tests.support.clients import signature_of
 from tests.support.cluster import Cluster
-from tests.support.commands import run as run_in_system
+from tests.support.commands import run
 from tests.support.http_client import request
 from tests.support.namespaces import Fabric, reenter_in_namespace, require_kernel_support
 from tests.support.processes import RealTest, find_program, main, require_programs, skip, wait_until
@@ -30,7 +30,7 @@ try:
 except ImportError:
     skip("python3-yaml is not installed (tools/setup --all)")
 
-TOOLS = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "tools")
+TOOLS = os.path.join(ROOT, "tools")
 PATIENCE_S = 60
 LEADER = "127.0.0.1:4566"  # The balancer runs in this test's own namespace.
 
@@ -50,9 +50,7 @@ def render(folder):
     with open(os.path.join(here, "README.md"), encoding="utf-8") as page:
         commands = re.findall("^    (.*)$", page.read(), re.MULTILINE)
     assert commands.pop() == "kubectl apply -k ."
-    done = subprocess.run(["bash", "-e"], input="\n".join([*commands, "kubectl kustomize ."]), cwd=here, text=True,
-                          capture_output=True, check=False)
-    assert done.returncode == 0, done.stderr
+    done = run("bash", "-e", stdin="\n".join([*commands, "kubectl kustomize ."]), cwd=here)
     return [each for each in yaml.safe_load_all(done.stdout) if each]
 
 
@@ -218,8 +216,8 @@ class Kubernetes(RealTest):
         self.assertEqual(node.process.wait(self.nodes["template"]["spec"]["terminationGracePeriodSeconds"]), 0)
         host, port = node.addresses["raft"].split(":")
         other = f"10.77.0.{10 + index}"
-        run_in_system("ip", "address", "delete", f"{host}/24", "dev", "peers", enter=node.prefix)
-        run_in_system("ip", "address", "add", f"{other}/24", "dev", "peers", enter=node.prefix)
+        run(*node.prefix, find_program("ip"), "address", "delete", f"{host}/24", "dev", "peers")
+        run(*node.prefix, find_program("ip"), "address", "add", f"{other}/24", "dev", "peers")
         node.addresses["raft"] = f"{other}:{port}"
         self.write_names()
         self.start_pod(index)

@@ -13,11 +13,12 @@ import shutil
 import subprocess
 import tempfile
 
+from tests.support import ROOT
 from tests.support.commands import run
 from tests.support.http_client import request
 from tests.support.processes import find_program, skip, wait_until
 
-PACKAGE = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "tools", "package")
+PACKAGE = os.path.join(ROOT, "tools", "package")
 USER = 990  # Of the service; nobody else's here.
 # Shorter than by default, so that tests are.
 TIMING = 'election-timeout-ms = 1000\nheartbeat-ms = 100\ndrain-grace-ms = 500\n'

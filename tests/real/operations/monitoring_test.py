@@ -10,17 +10,17 @@ import argparse
 import json
 import os
 import re
-import subprocess
 import sys
 from collections import defaultdict
 
+from tests.support import ROOT
 from tests.support.cluster import Cluster
+from tests.support.commands import run
 from tests.support.http_client import request
 from tests.support.processes import (RealTest, find_program, free_ports, main, own_loopback_host, require_programs,
                                      wait_until)
 from tests.support.rolling_load import sqs
 
-ROOT = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..")
 FOLDER = os.path.join(ROOT, "tools", "monitoring")
 LATE = {"keelson_sqs_oldest_message_age_seconds": {"queue": {"seen"}}}
 PROMETHEUS_LABELS = {"job", "instance", "le"}  # It adds the first two itself.
@@ -96,9 +96,7 @@ class Monitoring(RealTest):
         return known
 
     def promtool(self, *arguments):
-        done = subprocess.run([find_program("promtool"), *arguments], text=True, cwd=FOLDER, stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, check=False)
-        self.assertEqual(done.returncode, 0, done.stdout)
+        run("promtool", *arguments, cwd=FOLDER)
 
     def test_1_alerts_and_panels_ask_for_what_is_told(self):
         queries = alert_queries()

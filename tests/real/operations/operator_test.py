@@ -11,7 +11,7 @@ import signal
 import subprocess
 import time
 
-from tests.support.cluster import Cluster, loopback_nodes
+from tests.support.cluster import Cluster, keelsonctl, loopback_nodes
 from tests.support.durable_load import DurableLoad
 from tests.support.probing import Prober, judge
 from tests.support.processes import RealTest, main, require_programs, wait_until
@@ -42,13 +42,9 @@ class Operator(RealTest):
 
     # --- what the chapters have in common ---
 
-    def ctl(self, node, *arguments, expect=0, timeout=150):
+    def ctl(self, node, *arguments, expect=0):
         """Runs keelsonctl against that node; what it printed."""
-        command = [self.ctl_binary, "--admin", f"http://{node.addresses['admin']}", *arguments]
-        done = subprocess.run(command, stdin=subprocess.DEVNULL, timeout=timeout, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, check=False)
-        said = f"{' '.join(arguments)}: {done.returncode}\n{done.stdout}{done.stderr}"
-        self.assertEqual(done.returncode, expect, said)
+        done = keelsonctl(self.binary, node, *arguments, expect=expect)
         return done.stdout if expect == 0 else done.stderr
 
     def load(self, name):

@@ -14,10 +14,11 @@ import subprocess
 import sys
 
 from tests.real.operations.machines import Machine, Site, read, require_mounts
+from tests.support import ROOT
 from tests.support.namespaces import reenter_in_namespace, require_kernel_support
 from tests.support.processes import SKIPPED, RealTest, main, require_programs, skip, wait_until
 
-PAGES = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "tools", "server")
+PAGES = os.path.join(ROOT, "tools", "server")
 OBJECTS = 40
 
 options = argparse.Namespace(released=None)

@@ -3,15 +3,11 @@
 import functools
 import itertools
 import json
-import os
-import subprocess
 
-from tests.support.clients import ACCESS_KEY, REGION, SECRET_KEY, signed_cluster
+from tests.support.clients import ACCESS_KEY, REGION, SECRET_KEY, boto, signed_cluster
 from tests.support.processes import RealTest, skip
 
 try:
-    import boto3
-    import botocore.config
     import botocore.exceptions
 except ImportError:
     skip("not installed: boto3 (tools/setup --all)")
@@ -29,10 +25,8 @@ def queue_arn(name):
 @functools.cache
 def client_of(node, service, key):
     """Returns a client that sends each request once."""
-    signature = botocore.UNSIGNED if key == ANONYMOUS else "s3v4" if service == "s3" else "v4"
-    config = botocore.config.Config(signature_version=signature, retries={"total_max_attempts": 1})
-    return boto3.client(service, REGION, endpoint_url=f"http://{node.addresses['s3']}", config=config,
-                        aws_access_key_id=key[0], aws_secret_access_key=key[1], aws_session_token=key[2])
+    return boto(service, node.addresses["s3"], None if key == ANONYMOUS else key, retries={"total_max_attempts": 1},
+                signature_version="s3v4" if service == "s3" else "v4")
 
 
 def take(sqs, queue, wait=0):
@@ -66,9 +60,7 @@ class QueueStory(RealTest):
         self.client("s3").create_bucket(Bucket=name, CreateBucketConfiguration={"LocationConstraint": REGION})
 
     def ctl(self, *arguments):
-        command = [os.path.join(os.path.dirname(self.binary), "keelsonctl"), "--json",
-                   "--admin", "http://" + self.cluster.nodes[0].addresses["admin"]]
-        return subprocess.check_output([*command, *arguments], text=True, timeout=120)
+        return self.cluster.ctl("--json", *arguments).stdout
 
     def user(self, name, actions, resource="*"):
         """Makes a user with these rights, and returns the key."""

@@ -8,19 +8,18 @@ lack. The MD5s of what is sent and received are checked for all of them.
 
 import base64
 import hashlib
-import hmac
-import http.client
 import json
 import os
 import re
 import struct
-import subprocess
 import tempfile
 import time
 import urllib.parse
 import xml.etree.ElementTree
 
-from tests.real.s3 import s3_client
+from tests.support import http_client
+from tests.support.clients import ACCESS_KEY, REGION, SECRET_KEY, signature_of
+from tests.support.commands import run
 from tests.support.processes import find_program
 
 # What lists and maps are called in a form: the name of an element and, for maps, of its parts.
@@ -35,23 +34,6 @@ ELEMENTS = {"QueueUrl": "QueueUrls", "Message": "Messages", "BatchResultErrorEnt
             "SendMessageBatchResultEntry": "Successful", "DeleteMessageBatchResultEntry": "Successful",
             "ChangeMessageVisibilityBatchResultEntry": "Successful", "ListMessageMoveTasksResultEntry": "Results"}
 ONE_URL = ("CreateQueue", "GetQueueUrl")  # Their answers have no list of them.
-
-
-def signature_of(path, body, headers, secret, method="POST", service="sqs", access_key=s3_client.ACCESS_KEY,
-                 region=s3_client.REGION):
-    """The Authorization header of a request that has these headers, all of them signed (SigV4)."""
-    names = sorted(headers, key=str.lower)
-    signed = ";".join(names).lower()
-    canonical = "\n".join([method, path, "", *(f"{name.lower()}:{headers[name]}" for name in names), "", signed,
-                           hashlib.sha256(body).hexdigest()])
-    when = headers["X-Amz-Date"]
-    scope = f"{when[:8]}/{region}/{service}/aws4_request"
-    key = ("AWS4" + secret).encode()
-    for part in scope.split("/"):
-        key = hmac.digest(key, part.encode(), "sha256")
-    text = "\n".join(["AWS4-HMAC-SHA256", when, scope, hashlib.sha256(canonical.encode()).hexdigest()])
-    return (f"AWS4-HMAC-SHA256 Credential={access_key}/{scope}, SignedHeaders={signed}, "
-            f"Signature={hmac.digest(key, text.encode(), 'sha256').hex()}")
 
 
 class Refused(Exception):
@@ -102,7 +84,7 @@ class Client:
     next_request_s = 1  # An answer and the request after it are never further apart than this.
     octets = b"\0\xff"  # What it can send as the value of an attribute.
 
-    def __init__(self, address, secret=s3_client.SECRET_KEY):
+    def __init__(self, address, secret=SECRET_KEY):
         self.address, self.secret = address, secret
 
     def ask(self, action, **request):
@@ -124,13 +106,10 @@ class Client:
         if self.secret:
             headers = {"Host": self.address, "X-Amz-Date": time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()), **headers}
             headers["Authorization"] = signature_of(path, body, headers, self.secret)
-        connection = http.client.HTTPConnection(self.address, timeout=40)
-        try:
-            connection.request("POST", path, body, headers)
-            answer = connection.getresponse()
-            return answer.status, answer.headers, answer.read()
-        finally:
-            connection.close()
+        answer = http_client.request(self.address, "POST", path, body, headers, timeout=40)
+        if answer.status is None:
+            raise ConnectionError(answer.error)
+        return answer.status, answer.headers, answer.body
 
 
 def with_octets(value, convert):
@@ -231,13 +210,13 @@ class Boto(Client):
 
     name = "boto3"
 
-    def __init__(self, address, secret=s3_client.SECRET_KEY):
+    def __init__(self, address, secret=SECRET_KEY):
         super().__init__(address, secret)
         import boto3  # pylint: disable=import-outside-toplevel
         from botocore.config import Config  # pylint: disable=import-outside-toplevel
         self.client = boto3.client(
-            "sqs", endpoint_url="http://" + address, region_name=s3_client.REGION,
-            aws_access_key_id=s3_client.ACCESS_KEY, aws_secret_access_key=secret,
+            "sqs", endpoint_url="http://" + address, region_name=REGION,
+            aws_access_key_id=ACCESS_KEY, aws_secret_access_key=secret,
             config=Config(parameter_validation=False, read_timeout=40, retries={"max_attempts": 1}))
         self.protocol = self.client.meta.service_model.metadata["protocol"]
 
@@ -275,12 +254,12 @@ class Aws(Client):
             members = os.path.join(folder, "request.json")
             with open(members, "w", encoding="utf-8") as file:
                 json.dump(with_octets(request, bytes.decode), file)
-            environment = {**os.environ, "AWS_ACCESS_KEY_ID": s3_client.ACCESS_KEY, "AWS_CONFIG_FILE": config,
-                           "AWS_SECRET_ACCESS_KEY": self.secret, "AWS_DEFAULT_REGION": s3_client.REGION,
+            environment = {**os.environ, "AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_CONFIG_FILE": config,
+                           "AWS_SECRET_ACCESS_KEY": self.secret, "AWS_DEFAULT_REGION": REGION,
                            "AWS_MAX_ATTEMPTS": "1", "AWS_PAGER": ""}
             command = [find_program("aws"), "--endpoint-url", "http://" + self.address, "--output", "json", "sqs",
                        words_of(action, "-"), "--no-paginate", "--cli-input-json", "file://" + members]
-            done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+            done = run(*command, env=environment, expect=None)
         if "invalid choice" in done.stderr.lower():
             raise Unknown(action)
         refusal = re.search(r"An error occurred \(([^)]*)\)[^:]*: (.*)", done.stderr)

@@ -1,6 +1,5 @@
 """What clients asked of a queue and were told, as keelson-check reads it (scenarios/checker/README.md)."""
 
-import http.client
 import json
 import random
 import threading
@@ -44,7 +43,7 @@ class Worker:
             if refusal.status < 500:
                 self.recorder.write(event="fail", process=self.name)
                 return None
-        except (OSError, http.client.HTTPException):
+        except ConnectionError:
             pass
         self.recorder.write(event="unknown", process=self.name)
         self.unknown += 1

@@ -7,20 +7,20 @@ QueueUrl, as old SDKs do; Celery's are Debian's, with the SQS transport of kombu
 
 import os
 import signal
-import subprocess
 import sys
 import threading
 import time
 import urllib.parse
-import urllib.request
 
 from tests.real.queues.sqs_client import Json, Query
 from tests.real.queues.sqs_history import Recorder, Worker, consume, drain, produce
+from tests.support import ROOT
 from tests.support.clients import ACCESS_KEY, REGION, SECRET_KEY, signed_cluster
+from tests.support.commands import run
+from tests.support.http_client import request_url
 from tests.support.processes import RealTest, main, wait_until
 
 PYTHON = "/usr/bin/python3"  # Debian's, which has Debian's packages.
-HERE = os.path.dirname(os.path.realpath(__file__))
 
 # Takes ten messages, deletes half of them, and is busy with the rest until it is killed.
 BATCH_WORKER = """
@@ -122,7 +122,7 @@ class Workers(RealTest):
         queue = self.create("batches")
         texts = [f"job-{number}" for number in range(10)]
         self.send(queue, *texts)
-        worker = self.children.start("batch", [sys.executable, "-c", BATCH_WORKER, HERE, self.client.address, queue])
+        worker = self.children.start("batch", [sys.executable, "-c", BATCH_WORKER, ROOT, self.client.address, queue])
         line = wait_until("half is done", lambda: self.children.log_of("batch").strip(), 30)
         worker.send_signal(signal.SIGKILL)
         worker.wait()
@@ -143,15 +143,13 @@ class Workers(RealTest):
 
     def test_a_presigned_url_does_what_it_says(self):
         self.create("presigned")
-        made = subprocess.run([PYTHON, "-c", PRESIGN, self.client.address, ACCESS_KEY, SECRET_KEY, REGION],
-                              capture_output=True, text=True, check=False)
+        made = run(PYTHON, "-c", PRESIGN, self.client.address, ACCESS_KEY, SECRET_KEY, REGION, expect=None)
         if made.returncode:
             self.skipTest("boto3 is not installed (tools/setup --all)")
-        with urllib.request.urlopen(made.stdout.strip()) as answer:
-            self.assertIn(b"/presigned</QueueUrl>", answer.read())
+        self.assertIn(b"/presigned</QueueUrl>", request_url(made.stdout.strip()).body)
 
     def test_celery_does_each_task_though_a_worker_is_killed(self):
-        if subprocess.call([PYTHON, "-c", "import celery, kombu, pycurl, boto3"], stderr=subprocess.DEVNULL):
+        if run(PYTHON, "-c", "import celery, kombu, pycurl, boto3", expect=None).returncode:
             self.skipTest("Celery is not installed (tools/setup --all)")
         notes = self.children.write("notes", "")
         self.children.write("tasks.py", CELERY_TASKS.format(
@@ -201,8 +199,7 @@ class Workers(RealTest):
         last = Worker("last", self.cluster, queue, recorder)
         wait_until("the queue is empty", lambda: drain(last), 90)
         recorder.close()
-        checker = os.path.join(os.path.dirname(self.binary), "keelson-check")
-        checked = subprocess.run([checker, path, "--model", "queue"], capture_output=True, text=True, check=False)
+        checked = run(self.program("keelson-check"), path, "--model", "queue", expect=None)
         print(checked.stdout.strip(), f"{sum(worker.unknown for worker in workers)} outcomes are unknown", flush=True)
         self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
 

@@ -6,18 +6,9 @@ raises Failed with the client's own words if that is not so.
 
 import hashlib
 import os
-import subprocess
-import urllib.request
 
-from tests.support.cluster import Cluster, loopback_nodes
-
-ACCESS_KEY = "AKIAKEELSONTEST"
-SECRET_KEY = "a secret/with+odd=characters"
-REGION = "eu-central-1"
-CREDENTIALS = f'''[[credential]]
-access_key = "{ACCESS_KEY}"
-secret_key = "{SECRET_KEY}"
-'''
+from tests.support.commands import run
+from tests.support.http_client import request_url
 
 MIB = 1 << 20
 LARGE = 9 * MIB  # More than the clients send in one part.
@@ -25,16 +16,6 @@ PART = 5 * MIB
 PATIENCE_S = 180
 # A name that must be escaped wherever it goes.
 ODD = "a folder/ünd & <odd>+name%.txt"
-
-
-def signed_cluster(children, binary, *arguments, **options):
-    """A cluster that serves, and knows the credentials above. Each node has one address for clients of all services."""
-    file = children.write("credentials.toml", CREDENTIALS)
-    options.setdefault("nodes", loopback_nodes(3, shares_address=True))
-    cluster = Cluster(children, os.path.abspath(binary), arguments=["--credentials", file, "--region", REGION, *arguments],
-                      **options)
-    cluster.start()
-    return cluster
 
 
 class Failed(Exception):
@@ -92,11 +73,10 @@ class Client:
 
     def run(self, command, environment=None, may_fail=()):
         """The output of a command that succeeds, or fails with one of the words that it may fail with."""
-        done = subprocess.run(command, env={"PATH": os.environ["PATH"], "HOME": self.folder, "NO_PROXY": "*",
-                                            "LC_ALL": "C.UTF-8", **(environment or {})},
-                              cwd=self.folder, stdin=subprocess.DEVNULL, timeout=PATIENCE_S, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, check=False)
-        said = done.stdout + done.stderr
+        done = run(*command, env={"PATH": os.environ["PATH"], "HOME": self.folder, "NO_PROXY": "*",
+                                  "LC_ALL": "C.UTF-8", **(environment or {})},
+                   cwd=self.folder, timeout=PATIENCE_S, expect=None)
+        said = done.output
         if done.returncode != 0 and not any(word in said for word in may_fail):
             raise Failed(f"{' '.join(command)}\nexit code {done.returncode}\n{said}")
         return done.stdout
@@ -105,9 +85,10 @@ class Client:
         """Words that a client which tried again may fail with: the first try had done it."""
         return words if self.has_disturbance else ()
 
-    def fetch(self, url):
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=60) as answer:
-            return answer.read()
+    def fetch(self, url, method="GET", body=None):
+        answer = request_url(url, method, body)
+        self.demand(answer.status == 200, f"{method} {url}: {answer.status} {answer.error or answer.body}")
+        return answer.body
 
 
 def filecmp_equal(one, other):

@@ -4,13 +4,12 @@ makes a table of them. The AWS CLI is s3_aws_cli.py, what they have in common s3
 import base64
 import os
 import re
-import urllib.error
-import urllib.request
 import zlib
 
 from tests.real.s3.s3_aws_cli import AwsCli
 from tests.real.s3.s3_client import LARGE, ODD, PART, Client, Failed, tree
 from tests.support.clients import ACCESS_KEY, REGION, SECRET_KEY
+from tests.support.http_client import request_url
 from tests.support.processes import find_program
 
 
@@ -203,9 +202,7 @@ class Boto3(Client):
     def op_presigned_urls(self):
         body = os.urandom(100)
         names = {"Bucket": self.bucket, "Key": ODD}
-        put = urllib.request.Request(self.s3.generate_presigned_url("put_object", names), body, method="PUT")
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(put, timeout=60):
-            pass
+        self.fetch(self.s3.generate_presigned_url("put_object", names), "PUT", body)
         self.demand_equal(self.fetch(self.s3.generate_presigned_url("get_object", names)), body)
 
     def op_presigned_headers(self):
@@ -218,13 +215,9 @@ class Boto3(Client):
                  "x-amz-checksum-crc32": base64.b64encode(zlib.crc32(body).to_bytes(4, "big")).decode()}
         request = AWSRequest("PUT", f"http://{self.address}/{self.bucket}/a", params=meant)
         S3SigV4QueryAuth(Credentials(ACCESS_KEY, SECRET_KEY), "s3", REGION).add_auth(request)
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        try:
-            opener.open(urllib.request.Request(request.url, body[1:], method="PUT"), timeout=60).close()
-            raise Failed("a body that does not have the checksum was taken")
-        except urllib.error.HTTPError as refused:
-            self.demand(b"<Code>BadDigest</Code>" in refused.read(), refused)
-        opener.open(urllib.request.Request(request.url, body, method="PUT"), timeout=60).close()
+        refused = request_url(request.url, "PUT", body[1:])
+        self.demand(refused.status == 400 and b"<Code>BadDigest</Code>" in refused.body, refused)
+        self.fetch(request.url, "PUT", body)
         self.demand_equal(self.get("a"), body)
         head = self.call("head_object", Key="a", ChecksumMode="ENABLED")
         self.demand_equal((head["Metadata"], head["ChecksumCRC32"]),

@@ -19,10 +19,11 @@ import traceback
 
 from tests.real.s3.s3_client import Failed
 from tests.real.s3.s3_clients import CLIENTS
+from tests.support import ROOT
 from tests.support.clients import signed_cluster
 from tests.support.processes import SKIPPED, Children, free_ports, own_loopback_host
 
-HAPROXY = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools", "balancers", "haproxy.cfg")
+HAPROXY = os.path.join(ROOT, "tools", "balancers", "haproxy.cfg")
 KINDS = ("leader", "follower", "haproxy", "killed")
 
 

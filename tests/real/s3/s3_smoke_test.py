@@ -2,10 +2,9 @@
 """The AWS CLI at a follower of a cluster with credentials: signed requests work, others are refused."""
 
 import os
-import subprocess
 
-from tests.support.clients import ACCESS_KEY, REGION, SECRET_KEY, signed_cluster
-from tests.support.processes import RealTest, find_program, main, require_programs
+from tests.support.clients import ACCESS_KEY, REGION, SECRET_KEY, aws_cli, signed_cluster
+from tests.support.processes import RealTest, main, require_programs
 
 
 class S3Smoke(RealTest):
@@ -16,26 +15,16 @@ class S3Smoke(RealTest):
 
     def aws(self, node, *arguments, access_key=ACCESS_KEY, secret_key=SECRET_KEY):
         """Runs `aws s3api` at a node; the process with its output."""
-        environment = {key: value for key, value in os.environ.items() if not key.startswith("AWS_")}
-        environment.update({
-            "AWS_ACCESS_KEY_ID": access_key, "AWS_SECRET_ACCESS_KEY": secret_key,
-            "AWS_DEFAULT_REGION": REGION, "AWS_CONFIG_FILE": os.devnull, "AWS_PAGER": "",
-            "AWS_SHARED_CREDENTIALS_FILE": os.devnull, "AWS_EC2_METADATA_DISABLED": "true",
-            "HOME": self.children.folder, "AWS_MAX_ATTEMPTS": "3", "NO_PROXY": "*",
-        })
-        return subprocess.run(
-            [find_program("aws"), "--endpoint-url", f"http://{node.addresses['s3']}", "--output", "json",
-             "s3api", *arguments],
-            env=environment, cwd=self.children.folder, stdin=subprocess.DEVNULL, timeout=120,
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+        return aws_cli(self.children.folder, node.addresses["s3"], "s3api", *arguments, expect=None,
+                       key=(access_key, secret_key, None), AWS_MAX_ATTEMPTS="3")
 
     def expect_done(self, done):
-        self.assertEqual(done.returncode, 0, done.stdout)
-        return done.stdout
+        self.assertEqual(done.returncode, 0, done.output)
+        return done.output
 
     def expect_refused(self, done, *codes):
-        self.assertNotEqual(done.returncode, 0, done.stdout)
-        self.assertTrue(any(code in done.stdout for code in codes), f"none of {codes} in {done.stdout}")
+        self.assertNotEqual(done.returncode, 0, done.output)
+        self.assertTrue(any(code in done.output for code in codes), f"none of {codes} in {done.output}")
 
     def follower(self):
         return self.cluster.others(self.cluster.wait_settled())[0]

@@ -13,10 +13,11 @@ import subprocess
 import time
 
 from tests.real.server.recordings import Puts, Recordings
+from tests.support import ROOT
 from tests.support.cluster import loopback_nodes, peer_tls
 from tests.support.processes import main, require_programs, wait_until
 
-PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "net", "recorder", "README.md")
+PAGE = os.path.join(ROOT, "net", "recorder", "README.md")
 SMALL_LOGS = ["--wal-segment-bytes", str(256 << 10), "--wal-preallocate-bytes", str(64 << 10),
               "--wal-bytes-max", str(1 << 20), "--log-bytes-max", str(512 << 10)]
 

@@ -4,11 +4,11 @@ import glob
 import os
 import re
 import signal
-import subprocess
 import threading
 import time
 
 from tests.support.cluster import Cluster
+from tests.support.commands import run
 from tests.support.processes import RealTest
 
 
@@ -45,9 +45,6 @@ class Puts(threading.Thread):
 class Recordings(RealTest):
     """Whose nodes are recorded."""
 
-    def program(self, name):
-        return os.path.join(os.path.dirname(self.binary), name)
-
     def recorded_cluster(self, name, bytes_max, *arguments, nodes=None):
         self.shelf = os.path.join(self.children.folder, name + "-recordings")
         return Cluster(self.children, self.binary, nodes, name=name, arguments=[
@@ -76,10 +73,8 @@ class Recordings(RealTest):
 
     def sim(self, *arguments):
         """What keelson-sim prints, with success."""
-        done = subprocess.run([self.program("keelson-sim"), *arguments], capture_output=True, text=True,
-                              timeout=60)
+        done = run(self.program("keelson-sim"), *arguments)
         print(done.stdout.replace(self.children.folder + "/", ""), end="", flush=True)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
     def replay_all(self):

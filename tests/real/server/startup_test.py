@@ -8,6 +8,7 @@ import time
 
 from tests.support.clients import OPERATORS
 from tests.support.cluster import LISTENERS, Cluster, loopback_nodes
+from tests.support.commands import run
 from tests.support.http_client import request
 from tests.support.processes import RealTest, main, require_programs, wait_until
 
@@ -15,9 +16,8 @@ from tests.support.processes import RealTest, main, require_programs, wait_until
 class Startup(RealTest):
     def refuse(self, *arguments):
         """Runs a `keelson serve` that must end by itself; (exit code, what it said)."""
-        done = subprocess.run([self.binary, "serve", *arguments], stdin=subprocess.DEVNULL, timeout=30,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-        return done.returncode, done.stdout
+        done = run(self.binary, "serve", *arguments, expect=None, timeout=30)
+        return done.returncode, done.output
 
     def test_1_a_node_whose_peers_are_missing_says_so_and_stops_when_asked(self):
         nodes = loopback_nodes(3)

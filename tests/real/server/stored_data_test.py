@@ -8,10 +8,11 @@ import os
 import sys
 import tarfile
 
+from tests.support import ROOT
 from tests.support.cluster import Cluster, loopback_nodes
 from tests.support.processes import Children, RealTest, main
 
-STORED = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "golden", "data_format_2.tar.xz")
+STORED = os.path.join(ROOT, "tests", "golden", "data_format_2.tar.xz")
 # Values below and above the size from which they are no longer in the rows, and one in several chunks.
 OBJECTS = {f"object-{size}": f"{size:08} ".encode() * (size // 9 + 1) for size in (1, 5000, 200_000, 1_500_000)}
 

@@ -1,19 +1,17 @@
 """Runs systems that a file describes, for the tests of this folder."""
+import functools
 import json
 import os
-import subprocess
 import sys
 import tempfile
 import unittest
 
+from tests.support import commands
+
 PROGRAMS = os.path.abspath(sys.argv.pop(1))
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 SHIPPED = os.path.join(ROOT, "scenarios", "programs")
-
-
-def run(*arguments, folder=None):
-    return subprocess.run([os.path.join(PROGRAMS, "keelson-sim"), *arguments], capture_output=True, text=True,
-                          timeout=300, stdin=subprocess.DEVNULL, check=False, cwd=folder)
+run = functools.partial(commands.run, os.path.join(PROGRAMS, "keelson-sim"), expect=None)
 
 
 class DescribedSystem(unittest.TestCase):
@@ -27,7 +25,7 @@ class DescribedSystem(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             with open(os.path.join(folder, "my.toml"), "w", encoding="utf-8") as file:
                 file.write(text)
-            done = run("run", "my.toml", "--json", *arguments, folder=folder)
+            done = run("run", "my.toml", "--json", *arguments, cwd=folder)
         self.skip_if_it_cannot_run(done)
         self.assertIn(done.returncode, (0, 1), done.stderr)
         return done.returncode, json.loads(done.stdout)

@@ -6,14 +6,11 @@ import json
 import os
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 
-from tests.scenarios.programs.described_system import PROGRAMS, ROOT, SHIPPED, DescribedSystem, run
-
-sys.path.append(os.path.join(ROOT, "tests", "pages"))
 from tests.pages.page_commands import commands_of, matches
+from tests.scenarios.programs.described_system import PROGRAMS, ROOT, SHIPPED, DescribedSystem, run
 
 MACHINE = '[[machine]]\nname = "n1"\nprogram = "/bin/sleep"\narguments = ["1000"]\n'
 CLIENT = '[[client]]\nname = "c"\nprogram = "/bin/true"\n'
@@ -127,7 +124,7 @@ class Programs(DescribedSystem):
         with tempfile.TemporaryDirectory() as folder:
             with open(os.path.join(folder, "my.toml"), "w", encoding="utf-8") as file:
                 file.write(machine + machine.replace("n1", "n2") + CLIENT + '[storm]\nfaults = ["pause"]\n')
-            done = run("run", "my.toml", "--trace", "-", folder=folder)
+            done = run("run", "my.toml", "--trace", "-", cwd=folder)
         self.skip_if_it_cannot_run(done)
         first, second = (int(time) for time in re.findall(r"program: it is (\d+)", done.stdout))
         self.assertGreater(abs(first - second), 500_000)
@@ -147,7 +144,7 @@ class Programs(DescribedSystem):
                 with self.subTest(message):
                     with open(os.path.join(folder, "my.toml"), "w", encoding="utf-8") as file:
                         file.write(text)
-                    done = run("run", "my.toml", folder=folder)
+                    done = run("run", "my.toml", cwd=folder)
                     self.assertEqual(done.returncode, 2, done.stdout)
                     self.assertIn("my.toml, line ", done.stderr)
                     self.assertIn(message, done.stderr)
@@ -158,7 +155,7 @@ class Programs(DescribedSystem):
                 with self.subTest(form):
                     with open(os.path.join(folder, "my.toml"), "wb") as file:
                         file.write(octets)
-                    done = run("run", "my.toml", folder=folder)
+                    done = run("run", "my.toml", cwd=folder)
                     self.skip_if_it_cannot_run(done)
                     self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 

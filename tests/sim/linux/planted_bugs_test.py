@@ -4,11 +4,12 @@ usage: planted_bugs_test.py FOLDER-OF-PROGRAMS
 """
 import json
 import os
-import subprocess
 import sys
 import tempfile
 import unittest
 from typing import NamedTuple
+
+from tests.support import commands
 
 PROGRAMS = os.path.abspath(sys.argv.pop(1))
 SEEDS = 20
@@ -52,8 +53,7 @@ BUGS = {
 
 
 def run(folder, *arguments):
-    return subprocess.run([os.path.join(PROGRAMS, "keelson-sim"), *arguments], capture_output=True, text=True,
-                          timeout=300, stdin=subprocess.DEVNULL, check=False, cwd=folder)
+    return commands.run(os.path.join(PROGRAMS, "keelson-sim"), *arguments, expect=None, cwd=folder)
 
 
 class PlantedBugs(unittest.TestCase):

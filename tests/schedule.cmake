@@ -1,0 +1,69 @@
+# Which tests run side by side. `ctest --preset release`, or any large -j, fills two lanes:
+#
+#   foreground  Tests that depend on real time. The lane has two slots for each core. A test that mostly waits takes
+#               one slot; one that keeps a core or the disk busy, or asserts a time, takes more.
+#   background  Tests that only compute, one for each core. They run at a low priority, and so use the processor time
+#               that the foreground leaves without delaying it.
+#
+# Longer tests start first. A test that is not listed below takes one slot: in the background if it is a C++ program,
+# and otherwise in the foreground.
+
+# keelson_lane(LANE SLOTS NAME:SECONDS...): SECONDS is about what the test takes alone on two cores.
+macro(keelson_lane lane slots)
+  foreach(entry ${ARGN})
+    string(REPLACE ":" ";" entry ${entry})
+    list(POP_FRONT entry name seconds)
+    set(schedule_of_${name} ${lane} ${slots} ${seconds})
+  endforeach()
+endmacro()
+
+keelson_lane(foreground 1
+  real_growth:40 real_kubernetes:39 real_sqs:33 real_cores:33 real_netns:27 real_operator:21 conformance_test:18
+  real_guards:13 real_kill:13 real_rolling:13 recorder_test:11 real_startup:11 real_dynamodb:11 real_durable_load:10
+  real_streams:8 real_caddy:7 real_haproxy:6 server_test:4 net_test:2 transport_test:1 simulate_test:1)
+keelson_lane(foreground 2
+  real_console_elections:77 real_console:48 package_debian:48 keelson_bench:31 real_s3_matrix:26 real_console_data:23
+  real_console_pages:23 show_page:19 real_recorder:18 real_recorder_netns:16 package_image:15 real_console_tasks:15
+  real_few_rights:14 real_console_actions:14 real_events:13 real_runbooks:11 keelson_sim:9 real_console_orders:7
+  real_console_placement:7 real_s3_smoke:7 real_sqs_matrix:6 real_three_copies:6)
+# One shrinks within a budget of real time, and the other's writes delay every sync on the disk. They need the whole
+# lane, which is only empty at the start, so their times are overstated.
+keelson_lane(foreground 4 planted_bugs:100 real_s3_large:99)
+keelson_lane(background 1
+  guest:58 described_programs:52 package_library:51 linux_guests:41 state_test:27 properties_test:24
+  mutants_self_test:18 packaged_test:16 ci:14 house_rules:13 scenarios_test:9 hermetic_self_test:8 described_stores:8
+  described_faults:7 storage_test:5 debugger:5 lint:4 placement_test:4 package_tutorial:4 release_check:3
+  house_rules_self_test:2 hermetic:2)
+
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+math(EXPR foreground_slots "2 * ${cores}")
+set(CTEST_RESOURCE_SPEC_FILE ${PROJECT_BINARY_DIR}/test_lanes.json)
+set(CTEST_RESOURCE_SPEC_FILE ${CTEST_RESOURCE_SPEC_FILE} PARENT_SCOPE)
+file(CONFIGURE OUTPUT ${CTEST_RESOURCE_SPEC_FILE} CONTENT [[{"version": {"major": 1, "minor": 0}, "local": [{
+  "foreground": [{"id": "0", "slots": ${foreground_slots}}], "background": [{"id": "0", "slots": ${cores}}]}]}
+]])
+
+# keelson_add_test(NAME COMMAND...): registers a test in its lane.
+function(keelson_add_test name)
+  set(schedule background 1 1)
+  if(DEFINED schedule_of_${name})
+    set(schedule ${schedule_of_${name}})
+  elseif(NOT TARGET ${name})
+    set(schedule foreground 1 5)
+  endif()
+  list(POP_FRONT schedule lane slots seconds)
+  if(slots GREATER foreground_slots)
+    set(slots ${foreground_slots})
+  endif()
+  if(lane STREQUAL background)
+    list(PREPEND ARGN nice -n 10)
+  endif()
+  add_test(NAME ${name} COMMAND ${ARGN})
+  set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS ${lane}:${slots} COST ${seconds})
+  if(name MATCHES "^(real|package)_")
+    set_tests_properties(${name} PROPERTIES LABELS ${CMAKE_MATCH_1})
+  endif()
+  if(name MATCHES "^real_")
+    set_tests_properties(${name} PROPERTIES TIMEOUT 600)
+  endif()
+endfunction()
