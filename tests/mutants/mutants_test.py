@@ -136,7 +136,7 @@ class Mutants(unittest.TestCase):
         root = cls.folder.name
         os.makedirs(os.path.join(root, "tests", "mutants"))
         files = {"CMakeLists.txt": CMAKE, "sim.cc": SIM, "test.cc": TEST, "rule.inc": RULE, ".gitignore": "/build/\n",
-                 "tests/mutants/results.md": "before\n<!-- mutants: begin -->\nold\n<!-- mutants: end -->\nafter\n"}
+                 "tests/mutants/results.csv": "old\n"}
         files.update({f"tests/mutants/{i}.patch": text for i, (text, _) in PATCHES.items()})
         for path, text in files.items():
             with open(os.path.join(root, path), "w", encoding="utf-8") as file:
@@ -154,7 +154,7 @@ class Mutants(unittest.TestCase):
 
     @classmethod
     def stored(cls):
-        with open(os.path.join(cls.folder.name, "tests", "mutants", "results.md"), encoding="utf-8") as file:
+        with open(os.path.join(cls.folder.name, "tests", "mutants", "results.csv"), encoding="utf-8") as file:
             return file.read()
 
     @classmethod
@@ -181,18 +181,17 @@ class Mutants(unittest.TestCase):
         self.assertEqual(self.all.returncode, 1)
         self.assertIn("6 of 19 killed", self.all.stdout)
 
-    def test_the_table_stands_between_its_marks_and_nothing_else_is_touched(self):
+    def test_the_table_is_replaced_by_a_row_for_each_mutant(self):
         text = self.stored()
-        self.assertTrue(text.startswith("before\n<!-- mutants: begin -->\n| id |"))
-        self.assertTrue(text.endswith("\n<!-- mutants: end -->\nafter\n"))
-        self.assertRegex(text, r"\| K1 \| storm \| 7 \| 30 \| [\d.]+ \| [\d.]+ \| claim \| 900 \| 7 \| 1.5 \| yes \| A rule")
-        self.assertIn("| S1 | storm | **survived** |", text)
-        self.assertNotIn("old", text)
+        self.assertTrue(text.startswith("id,scenario,"))
+        self.assertEqual(len(text.splitlines()), 1 + len(PATCHES))
+        self.assertRegex(text, r"\nK1,storm,7,30,[\d.]+,[\d.]+,claim,900,7,1.5,yes\n")
+        self.assertIn("\nS1,storm,survived,", text)
 
     def test_the_sums_count_what_a_gate_finds_and_what_shrinking_leaves(self):
-        text = self.stored()
         # Of K1, K2 and K3, which need 7, 9 and 9 seeds, the gate of 8 seeds finds the first.
-        self.assertIn("| 9 | 1.5 | no |", text)
+        self.assertIn(",9,1.5,no\n", self.stored())
+        text = self.all.stdout
         self.assertIn("6 of 19 are killed.", text)
         self.assertIn("3 failures were shrunk, from a median of 900 choices to 9 (wanted: at most 25; 3 are)", text)
         self.assertIn("finds 2 of 19: 10 %", text)

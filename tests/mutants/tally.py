@@ -1,12 +1,12 @@
-"""What the results of tools/mutants come to: the table of results.md, its sums, and what to try in
+"""What the results of tools/mutants come to: the table of results.csv, its sums, and what to try in
 a hurry."""
 
+import csv
 import json
 import statistics
 
-BEGIN, END = "<!-- mutants: begin -->", "<!-- mutants: end -->"
 COLUMNS = ("id", "scenario", "seeds to kill", "virtual s", "build s", "real s", "oracle", "choices", "shrunk to",
-           "shrink s", "in a gate", "story")
+           "shrink s", "in a gate")
 CHOICES_WANTED, SECONDS_WANTED, SHARE_WANTED = 25, 60, 90
 # What --quick may take; restoring and building the tree as it is comes on top.
 QUICK_SECONDS = 180
@@ -25,17 +25,17 @@ def is_found_by_gate(mutant, result, gate_seeds):
 
 def row(mutant, result, gate_seeds):
     if result["status"] != "killed":
-        return [mutant.id, mutant.scenario, f"**{result['status']}**", *[""] * 8, mutant.story]
+        return [mutant.id, mutant.scenario, result["status"], *[""] * 8]
     shrunk = result.get("shrunk") or {}
     seconds = f"{shrunk['seconds']:.1f}" if shrunk else ""
     return [mutant.id, mutant.scenario, result["seeds"], f"{float(result['virtual_seconds']):.0f}",
             result["build_seconds"], result["wall_seconds"], result["oracle"], shrunk.get("choices_before", ""),
             shrunk.get("choices", ""), seconds,
-            "yes" if is_found_by_gate(mutant, result, gate_seeds) else "no", mutant.story]
+            "yes" if is_found_by_gate(mutant, result, gate_seeds) else "no"]
 
 
 def sums(mutants, results, gate_seeds):
-    """The sentences below the table."""
+    """The sentences that sum up the table."""
     killed = [(m, results[m.id]) for m in mutants.values() if results.get(m.id, {}).get("status") == "killed"]
     lines = [f"{len(killed)} of {len(mutants)} are killed."]
     shrunk = {m.id: r["shrunk"] for m, r in killed if r.get("shrunk")}
@@ -55,33 +55,19 @@ def sums(mutants, results, gate_seeds):
     return lines
 
 
-def table(mutants, results, gate_seeds):
-    def line(cells):
-        return "| " + " | ".join(str(cell).replace("|", "\\|") for cell in cells) + " |"
-
-    lines = [line(COLUMNS), "|" + "---|" * len(COLUMNS)]
-    for mutant in mutants.values():
-        lines.append(line(row(mutant, results.get(mutant.id, {"status": "not run"}), gate_seeds)))
-    return "\n".join([*lines, "", *sums(mutants, results, gate_seeds)])
-
-
-def write_table(path, text):
-    with open(path, encoding="utf-8") as file:
-        whole = file.read()
-    if whole.count(BEGIN) != 1 or whole.count(END) != 1:
-        raise SystemExit(f"{path}: the marks {BEGIN} and {END} should be there once")
-    before, rest = whole.split(BEGIN)
-    with open(path, "w", encoding="utf-8") as file:
-        file.write(f"{before}{BEGIN}\n{text}\n{END}{rest.split(END)[1]}")
+def write_table(path, mutants, results, gate_seeds):
+    """Writes a row for every mutant. Times are in seconds; "choices" counts the draws other than 0."""
+    with open(path, "w", encoding="utf-8", newline="") as file:
+        writer = csv.writer(file, lineterminator="\n")
+        writer.writerow(COLUMNS)
+        for mutant in mutants.values():
+            writer.writerow(row(mutant, results.get(mutant.id, {"status": "not run"}), gate_seeds))
 
 
 def stored_rows(path):
-    """The rows of the table that stands in the file, as dictionaries by id."""
-    with open(path, encoding="utf-8") as file:
-        lines = file.read().split(BEGIN)[-1].split(END)[0].splitlines()
-    cells = [[c.strip() for c in line.strip().strip("|").split("|", len(COLUMNS) - 1)]
-             for line in lines if line.startswith("| ")]
-    return {c[0]: dict(zip(COLUMNS, c)) for c in cells if len(c) == len(COLUMNS) and c[0] != COLUMNS[0]}
+    """The rows of the stored table, as dictionaries by id."""
+    with open(path, encoding="utf-8", newline="") as file:
+        return {each["id"]: each for each in csv.DictReader(file)}
 
 
 def quick(mutants, path):
