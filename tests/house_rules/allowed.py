@@ -67,3 +67,42 @@ ALLOWED = [
     Allowed("banned_name", "tests/net/reactor_test.cc", "std::this_thread::sleep_for(",
             "so that the other thread finds the loop asleep; what is tested holds if it does not, too"),
 ]
+
+# These texts, or their lengths, are part of simulated runs: log lines, replies, failures and the names of paths. Rewording
+# one changes the digests or reports of existing seeds.
+WORDS_IN_RUNS = {
+    "admin/run_node.cc": ["in good order"],
+    "admin/write_tokens.cc": ["nobody"],
+    "core/coordinator/group_commit.cc": ["somebody"],
+    "core/coordinator/resolver.cc": ["somebody"],
+    "core/coordinator/shard_mover.cc": ["somebody"],
+    "core/node/founding.cc": ["founded"],
+    "core/placement/directory.cc": ["the lead"],
+    "core/raft/operations.cc": ["nobody"],
+    "core/sqs/queue_receiver.cc": ["Nobody", "somebody"],
+    "scenarios/admin_storms.cc": ["nobody"],
+    "scenarios/checker/message_rules.cc": ["nobody"],
+    "scenarios/checker/queue_rules.cc": ["nobody"],
+    "scenarios/deleted_space.cc": ["octets"],
+    "scenarios/disk_storms.cc": ["harmed"],
+    "scenarios/explore/facts.cc": ["nobody"],
+    "scenarios/faults/fault_plan.cc": ["whoever"],
+    "scenarios/foreign_directory.cc": ["is not there"],
+    "scenarios/guests/c_raft/storage.cc": ["harmed"],
+    "scenarios/oracles/event_history.cc": ["was not there"],
+    "scenarios/oracles/quorum_checks.cc": ["founded"],
+    "scenarios/oracles/raft_checks.cc": ["nobody"],
+    "scenarios/oracles/serializability.cc": ["nobody"],
+    "scenarios/s3_storms.cc": ["rights"],
+    "scenarios/storm.cc": ["harmed"],
+    "scenarios/transaction_storms.cc": ["somebody"],
+    "scenarios/workloads/admin_workload.h": ["whoever"],
+    "scenarios/workloads/dynamodb_item_workload.cc": ["somebody"],
+    "scenarios/workloads/operator.cc": ["whoever"],
+    "scenarios/workloads/s3_rights_workload.cc": ["rights"],
+    "scenarios/workloads/s3_versions_workload.cc": ["octets"],
+    "sim/posix/refusals.cc": ["is not there"],
+    "sim/posix/system_calls.cc": ["is not there"],
+    "sim/sim_connection.cc": ["nobody"],
+}
+ALLOWED += [Allowed("wording", path, word, "part of simulated runs") for path, words in WORDS_IN_RUNS.items() for word in words]

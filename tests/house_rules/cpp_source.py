@@ -45,6 +45,21 @@ def comments(text):
     return found
 
 
+def string_literals(text):
+    """(offset, contents) of every string literal. Adjacent ones are joined by the line ends between them."""
+    found, end = [], None
+    for match in _TOKEN.finditer(text):
+        if not (match.group("string") or match.group("raw_string")):
+            continue
+        contents = match.group(0)[1:-1]
+        if end is not None and not text[end:match.start()].strip():
+            found[-1] = (found[-1][0], found[-1][1] + "\n" * text.count("\n", end, match.start()) + contents)
+        else:
+            found.append((match.start(), contents))
+        end = match.end()
+    return found
+
+
 def without_preprocessor(code):
     """Blanks directives, with their continuation lines. `code` has no comments any more."""
     return re.sub(r"^[ \t]*#(?:[^\n]*\\\n)*[^\n]*", lambda m: _blank(m.group(0)), code, flags=re.M)

@@ -14,12 +14,13 @@ from collections import namedtuple
 
 from allowed import ALLOWED
 from cpp_source import comments, statements, types_of, without_comments_and_literals, without_preprocessor
+from wording import replaced_words
 
 Breach = namedtuple("Breach", "path line rule message")
 
 TOP_LEVEL = {
     "CMakeLists.txt", "CMakePresets.json", "README.md", "LICENSE",
-    "core", "sim", "net", "admin", "scenarios", "bench", "tests", "tools",
+    "core", "sim", "net", "admin", "scenarios", "bench", "tests", "tools", "docs",
 }
 CODE_FOLDERS = ["core", "admin", "sim", "net", "scenarios", "bench", "tests", "tools"]
 DETERMINISTIC = ["core", "admin", "sim", "scenarios"]
@@ -148,7 +149,7 @@ MACHINE_PATHS = re.compile(r"(?<![\w.~$}*-])/(?:" + MACHINES + ")/")
 
 
 # A path from the root of the tree, and no part of a URL, of a glob or of a path elsewhere.
-NAMED_PATH = re.compile(r"(?<![\w/.$}*%-])(?:" + "|".join(CODE_FOLDERS) + r")/[\w-]+(?:[/.][\w-]+)*(?![\w/*{<>$-])")
+NAMED_PATH = re.compile(r"(?<![\w/.$}*%-])(?:" + "|".join([*CODE_FOLDERS, "docs"]) + r")/[\w-]+(?:[/.][\w-]+)*(?![\w/*{<>$-])")
 
 
 class Tree:
@@ -167,7 +168,7 @@ class Tree:
             subfolders[:] = [s for s in subfolders if s not in cls.SKIPPED]
             if folder == root:
                 subfolders[:] = [s for s in subfolders if not re.fullmatch(r"build(-.*)?", s)]
-            for name in names:
+            for name in set(names) - cls.SKIPPED:  # In a worktree, .git is a file.
                 full = os.path.join(folder, name)
                 try:
                     with open(full, encoding="utf-8", newline="") as file:
@@ -370,7 +371,7 @@ def todo(tree):
     for path, text in tree.cpp():
         for line, comment in comments(text):
             if re.search(r"\b(FIXME|XXX|HACK)\b", comment):
-                yield path, line, "mend it, or write a TODO that says what would make it matter"
+                yield path, line, "fix it, or write a TODO that says what would make it matter"
             for match in re.finditer(r"\bTODO\b(.*)", comment, re.S):
                 if not re.search(r"\b(when|once|if|unless|as soon as)\b", match.group(1)):
                     yield path, line, "a TODO says what would make it matter (when, once, if, unless)"
@@ -397,7 +398,7 @@ def named_path(tree):
                 is_form = re.search(r"/(ID|NAME)\b", name)  # "ID.patch" stands for any.
                 if not is_form and not any(n in tree.files or n in folders or n in stems
                            for n in (name, os.path.normpath(os.path.join(near, name)))):
-                    yield path, line + words.count("\n", 0, match.start()), f"{name} is not there"
+                    yield path, line + words.count("\n", 0, match.start()), f"{name} does not exist"
 
 
 # --- Sizes ---
@@ -476,10 +477,14 @@ def machine_path(tree):
             yield path, text.count("\n", 0, match.start()) + 1, f"{match.group(0)}: a path of some machine"
 
 
+def wording(tree):
+    return replaced_words(tree.files)
+
+
 RULES = [
     include_direction, include_form, heavy_header, wrapped_library, outside_header,
     banned_name, mutable_static, one_definition, two_draws, macros, header_shape, todo, named_path,
-    sizes, function_size, check_density, top_level, readme, machine_path,
+    sizes, function_size, check_density, top_level, readme, machine_path, wording,
 ]
 
 

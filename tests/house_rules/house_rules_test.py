@@ -76,6 +76,13 @@ OFFENDERS = [
     ("mutable_static", "sim/a.cc", "namespace {\nint count = 0;\n}\n", 2),
     ("mutable_static", "sim/a.cc", "static int count;\n", 1),
     ("mutable_static", "sim/a.h", HEADER + "struct A {\n  inline static int count = 0;\n};\n", 4),
+    ("wording", "docs/a.md", "# A\n\nIt has 8 octets.\n", 3),
+    ("wording", "core/README.md", "It stops in good\norder.\n", 1),
+    ("wording", "sim/a.cc", 'auto f() {\n  return "the file "\n         "is not "\n         "there";\n}\n', 3),
+    ("wording", "tools/a.cc", 'auto f() { return R"(Usage:\n  Nobody knows.)"; }\n', 2),
+    ("wording", "admin/web/src/a.tsx", "const a = 1;\nconst b = <p>Ask somebody.</p>;\n", 2),
+    ("wording", "tools/a", "#!/bin/sh\ncat <<'TXT'\n  --time  60s at first\nTXT\n", 3),
+    ("wording", "bench/a", '#!/usr/bin/env python3\n"""Puts 100 octets."""\n', 2),
     ("top_level", "notes.txt", "hello\n", 0),
     ("top_level", "src/a.txt", "hello\n", 0),
     ("readme", "bench/a.txt", "hello\n", 0),
@@ -107,6 +114,8 @@ BANNED_CODE = {
 
 # Text that must offend nothing where it stands.
 INNOCENT = [
+    ("docs/a.md", "The user `nobody` reads [the history](story.md).\n\n    su nobody\n"),
+    ("sim/a.cc", '// Nobody counts octets.\nauto f(int octets) { return g("lost/story", "type application/octet-stream"); }\n'),
     ("core/state/a.cc", '#include "core/raft/raft.h"\n#include "core/storage/wal.h"\n'),
     ("core/s3/a.cc", '#include "core/http/http.h"\n#include "core/kv/store.h"\n'),
     ("sim/a.cc", "namespace {\nstruct World {};\n}\nnamespace keelson::sim {\nclass World;\nstruct World::Part {};\n}\n"),

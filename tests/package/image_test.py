@@ -1,6 +1,6 @@
 #!/usr/bin/env -S PYTHONPATH=. python3
 """The container image: made twice, unpacked, and run as its configuration says, with clients at its one address; and
-the first screen of the README, line by line.
+the manual's three ways to start a node, and the README's requests.
 
     tests/package/image_test.py BUILD-FOLDER
 """
@@ -96,11 +96,13 @@ class Image(unittest.TestCase):
             self.children.print_logs()
             raise
 
-    def test_the_first_screen_of_the_readme(self):
+    def test_the_ways_to_start_a_node_and_the_requests_of_the_readme(self):
         with open(os.path.join(ROOT, "README.md"), encoding="utf-8") as readme:
-            page = re.sub(r"\\\n +", "", readme.read().split("\n## ")[1])
-        commands = [command for command, _ in commands_of(page)]
-        ways, uses = commands[:3], commands[3:]
+            page = re.sub(r"\\\n +", "", readme.read().split("\n## The node with AWS")[1].split("\n## ")[0])
+        start, *uses = re.findall(r"^    (.*)$", page, re.MULTILINE)
+        with open(os.path.join(ROOT, "docs", "node", "run.md"), encoding="utf-8") as run_page:
+            ways = [command for command, _ in commands_of(run_page.read())]
+        self.assertIn(start, ways)
         self.assertEqual([way.split()[0] for way in ways], ["keelson", "docker", "tools/dev"])
         keelson = os.path.join(self.build, "bin", "keelson")
         tree = make_tree(self.children.folder, keelson)
@@ -109,7 +111,6 @@ class Image(unittest.TestCase):
         with open(os.path.join(tree, "docker"), "w", encoding="ascii") as docker:  # A stand-in that knows one command.
             docker.write(f'#!/bin/sh\n[ "$*" = "run --publish 4566:4566 keelson" ] && exec {in_container}\n')
         os.chmod(os.path.join(tree, "docker"), 0o755)
-        self.children.write("cat.jpg", "meow")
         for number, way in enumerate(ways):
             with self.subTest(way):
                 node = self.children.start(f"way-{number}", ["sh", "-c", f"cd {tree} && PATH={tree}:$PATH exec {way}"])
@@ -128,7 +129,7 @@ class Image(unittest.TestCase):
         """Types them as a person would, and looks for what they have written."""
         run("bash", "-O", "expand_aliases", "-e", stdin="\n".join(commands), cwd=self.children.folder,
             env={"PATH": "/usr/bin:/bin", "HOME": self.children.folder})
-        self.assertEqual(request(ADDRESS, "GET", "/photos/cat.jpg").body, b"meow")
+        self.assertEqual(request(ADDRESS, "GET", "/photos/cat.txt").body, b"meow\n")
         received = request(ADDRESS, "GET", "/000000000000/orders?Action=ReceiveMessage")
         self.assertIn(b"<Body>one cat</Body>", received.body)
         found = request(ADDRESS, *dynamodb("GetItem", TableName="people", Key={"id": {"S": "ada"}}))

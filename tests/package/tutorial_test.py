@@ -17,6 +17,7 @@ from tests.support import ROOT
 from tests.support.commands import run
 
 TUTORIAL = os.path.join(ROOT, "tools", "simulate", "tutorial")
+PAGE = os.path.join(ROOT, "docs", "testing", "library.md")
 
 
 class Tutorial(unittest.TestCase):
@@ -34,7 +35,7 @@ class Tutorial(unittest.TestCase):
         prefix = os.path.join(self.folder, "keelson")
         run("cmake", "--install", self.build, "--prefix", prefix)
         shutil.copytree(TUTORIAL, os.path.join(self.folder, "tutorial"))
-        with open(os.path.join(TUTORIAL, "README.md"), encoding="utf-8") as page:
+        with open(PAGE, encoding="utf-8") as page:
             commands = commands_of(page.read())
         self.assertGreaterEqual(len(commands), 5)
         for command, lines in commands:
@@ -44,7 +45,7 @@ class Tutorial(unittest.TestCase):
     def test_the_page_shows_the_program_as_it_is(self):
         with open(os.path.join(TUTORIAL, "counter.cc"), encoding="utf-8") as file:
             program = file.read()
-        with open(os.path.join(TUTORIAL, "README.md"), encoding="utf-8") as file:
+        with open(PAGE, encoding="utf-8") as file:
             self.assertIn(f"```cpp\n{program}```\n", file.read())
         self.assertLessEqual(len(program.splitlines()), 50)
 

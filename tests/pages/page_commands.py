@@ -5,6 +5,7 @@ how long something took. A line "[...]" stands for any lines. An indented line w
 is a command without output.
 """
 
+import os
 import re
 
 
@@ -21,6 +22,13 @@ def commands_of(page):
         elif line.strip():
             is_output = False  # Prose: what is indented behind it belongs to no command.
     return found
+
+
+def save_files(page, folder):
+    """Writes each fenced block to the file that the paragraph before it names with "saved as" or "Save this as"."""
+    for name, text in re.findall(r"(?:saved|Save\s+this)\s+as\s+`([^`]+)`.*?^```\w*\n(.*?)^```", page, re.MULTILINE | re.DOTALL):
+        with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
+            file.write(text)
 
 
 def without_times(text):

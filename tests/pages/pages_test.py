@@ -11,11 +11,13 @@ import sys
 import tempfile
 import unittest
 
-from page_commands import commands_of, matches
+from page_commands import commands_of, matches, save_files
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-PATH_OF_A_PUT = "core/path_of_a_put.md"
-FROM_SEED_TO_CAUSE = "tools/simulate/from_seed_to_cause.md"
+PATH_OF_A_PUT = "docs/internals/path-of-a-put.md"
+# Page -> the least number of commands that it has. Those that need packaged programs run in tests/scenarios/programs.
+WITH_COMMANDS = {PATH_OF_A_PUT: 1, "docs/testing/seed-to-cause.md": 6, "docs/testing/first-steps.md": 3,
+                 "docs/testing/checker.md": 1}
 
 
 def read(path):
@@ -49,32 +51,34 @@ class Pages(unittest.TestCase):
                 self.assertTrue(defines(texts, function), f"{function} is not in {files}")
 
     def test_every_name_of_how_to_add_is_in_a_file_beside_it(self):
-        rows = [line for line in read("core/how_to_add.md").splitlines() if re.match(r"\| [a-z]", line)]
+        rows = [line for line in read("docs/internals/how-to-add.md").splitlines() if re.match(r"\| [a-z]", line)]
         self.assertGreaterEqual(len(rows), 15)
         for row in rows:
             names, files = names_of(row)
-            if not files or "see below" in row:
+            if not files:
                 continue
             texts = "".join(read(file) for file in files)
             for name in names:
                 self.assertRegex(texts, r"\b" + re.escape(name) + r"\b", f"{name} is not in {files}")
 
     def test_every_file_of_the_glossary_speaks_of_its_term(self):
-        rows = re.findall(r"^\| ([a-z]+) \|.*\| `(\S+)` \|$", read("core/glossary.md"), re.MULTILINE)
+        rows = re.findall(r"^\| ([a-z]+) \|.*\| \[`(\S+)`\]\S+ \|$", read("docs/internals/glossary.md"), re.MULTILINE)
         self.assertGreaterEqual(len(rows), 12)
         for term, file in rows:
             self.assertIn(term, read(file).lower(), file)
 
     def test_the_commands_print_what_the_pages_show(self):
-        for page, least in ((PATH_OF_A_PUT, 1), (FROM_SEED_TO_CAUSE, 6)):
+        for page, least in WITH_COMMANDS.items():
             commands = commands_of(read(page))
             self.assertGreaterEqual(len(commands), least, page)
             with tempfile.TemporaryDirectory() as folder:
                 os.mkdir(os.path.join(folder, "build"))
                 os.symlink(self.programs, os.path.join(folder, "build", "bin"))
+                save_files(read(page), folder)
                 for command, lines in commands:
                     done = subprocess.run(["bash", "-c", command], cwd=folder, stdin=subprocess.DEVNULL,
                                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+                    self.assertIn(done.returncode, (0, 1) if "canary" in command else (0,), done.stdout[-3000:])
                     self.assertTrue(matches(lines, done.stdout), f"{page}: $ {command}\n{done.stdout[-3000:]}")
 
 

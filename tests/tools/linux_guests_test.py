@@ -19,7 +19,7 @@ run = functools.partial(commands.run, PROGRAM, expect=None)
 
 class LinuxGuests(unittest.TestCase):
     def test_the_commands_of_the_page(self):
-        with open(os.path.join(ROOT, "scenarios", "guests", "linux", "README.md"), encoding="utf-8") as page:
+        with open(os.path.join(ROOT, "docs", "testing", "shared-objects.md"), encoding="utf-8") as page:
             lines = re.findall(r"^    \$ build/bin/linux-sim (.*)$", page.read(), re.MULTILINE)
         self.assertGreater(len(lines), 3)
         with tempfile.TemporaryDirectory() as folder:

@@ -1,4 +1,4 @@
-// c-raft-sim: C-Raft (Debian's libraft-dev) in simulated worlds; scenarios/guests/README.md
+// c-raft-sim: C-Raft (Debian's libraft-dev) in simulated worlds; docs/testing/c-libraries.md
 // explains it.
 #include "scenarios/guests/c_raft/scenarios.h"
 #include "tools/simulate/program.h"

@@ -1,4 +1,4 @@
-# README.md says how the files of the secret are made.
+# docs/node/kubernetes.md says how the files of the secret are made.
 bases: [../balancers]  # Not among the resources, where kubectl before 1.21 takes files alone.
 resources: [nodes.yaml, services.yaml, balancer.yaml]
 secretGenerator:

@@ -10,7 +10,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.group }} has no leader: its data can be neither read nor written."
-          runbook: tools/server/lost_majority.md
+          runbook: docs/node/runbooks/lost-majority.md
 
       - alert: KeelsonGone
         expr: absent(up{job="keelson"} == 1)
@@ -18,7 +18,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "No node answers."
-          runbook: tools/server/lost_majority.md
+          runbook: docs/node/runbooks/lost-majority.md
 
       - alert: KeelsonNodeDown
         expr: up{job="keelson"} == 0
@@ -26,14 +26,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} does not answer. One more, and three nodes have no majority."
-          runbook: tools/server/replace_node.md
+          runbook: docs/node/runbooks/replace-node.md
 
       - alert: KeelsonDiskFull
         expr: keelson_disk_full == 1
         labels: {severity: page}
         annotations:
           summary: "The disk of {{ $labels.instance }} is full: it takes no writes."
-          runbook: tools/server/full_disk.md
+          runbook: docs/node/runbooks/full-disk.md
 
       - alert: KeelsonDiskFullSoon
         expr: predict_linear(keelson_disk_free_bytes[6h], 24 * 3600) < 0
@@ -41,7 +41,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The disk of {{ $labels.instance }} is full within a day, if it goes on as in the last six hours."
-          runbook: tools/server/full_disk.md
+          runbook: docs/node/runbooks/full-disk.md
 
       - alert: KeelsonPeerLags
         expr: keelson_raft_peer_lag_entries > 10000
@@ -49,7 +49,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.peer }} is {{ $value }} entries behind in {{ $labels.group }} and does not catch up."
-          runbook: tools/server/replace_node.md
+          runbook: docs/node/runbooks/replace-node.md
 
       # A node that is stopped in good order costs one.
       - alert: KeelsonLeadersChange
@@ -57,7 +57,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.group }} has had more than five elections in a quarter of an hour: look at its network and disks."
-          runbook: tools/monitoring/README.md
+          runbook: docs/node/monitoring.md
 
       - alert: KeelsonSlowDisk
         expr: histogram_quantile(0.99, rate(keelson_log_sync_seconds_bucket[5m])) > 0.25
@@ -65,7 +65,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "One in a hundred syncs of {{ $labels.instance }} takes more than a quarter of a second, and writes wait for it."
-          runbook: tools/monitoring/README.md
+          runbook: docs/node/monitoring.md
 
       # Followers answer 503 to every balancer that asks whether they lead; those are no failures.
       - alert: KeelsonRequestsFail
@@ -78,7 +78,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "More than one in a hundred requests to {{ $labels.listener }} fails."
-          runbook: tools/monitoring/README.md
+          runbook: docs/node/monitoring.md
 
       - alert: KeelsonConnectionsRefused
         expr: rate(keelson_http_connections_refused_total[5m]) > 0
@@ -86,4 +86,4 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} refuses connections to {{ $labels.listener }}: there are too many."
-          runbook: tools/monitoring/README.md
+          runbook: docs/node/monitoring.md

@@ -19,7 +19,7 @@ tests:
           - exp_labels: {severity: page, job: keelson, group: g0}
             exp_annotations:
               summary: "g0 has no leader: its data can be neither read nor written."
-              runbook: tools/server/lost_majority.md
+              runbook: docs/node/runbooks/lost-majority.md
 
   - name: Balancers that are told 503 by followers are no failing requests.
     interval: 10s
@@ -41,7 +41,7 @@ tests:
           - exp_labels: {severity: page, job: keelson, listener: sqs}
             exp_annotations:
               summary: "More than one in a hundred requests to sqs fails."
-              runbook: tools/monitoring/README.md
+              runbook: docs/node/monitoring.md
 
   - name: A disk that fills is told of while there is time.
     interval: 10m
@@ -57,4 +57,4 @@ tests:
           - exp_labels: {severity: ticket, job: keelson, instance: a}
             exp_annotations:
               summary: "The disk of a is full within a day, if it goes on as in the last six hours."
-              runbook: tools/server/full_disk.md
+              runbook: docs/node/runbooks/full-disk.md

@@ -1,4 +1,4 @@
-# What `cmake --install` puts where, and the Debian packages that CPack makes of it. README.md has the commands.
+# What `cmake --install` puts where, and the Debian packages that CPack makes of it. docs/node/packages.md has the commands.
 include(GNUInstallDirs)
 set(KEELSON_HEADERS ${CMAKE_INSTALL_INCLUDEDIR}/keelson)
 set(KEELSON_PACKAGE ${CMAKE_INSTALL_LIBDIR}/cmake/keelson)

@@ -1,4 +1,4 @@
-# find_package(keelson): the libraries of Keelson as keelson::NAME. The README says which there are for other projects.
+# find_package(keelson): the libraries of Keelson as keelson::NAME. docs/testing/library.md lists them.
 include(CMakeFindDependencyMacro)
 find_dependency(fmt)
 find_dependency(Threads)

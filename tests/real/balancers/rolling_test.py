@@ -5,7 +5,7 @@ that may be sent again, and nothing that was acknowledged is lost.
     rolling_test.py KEELSON [--released OLDER-KEELSON] [unittest's arguments]
 
 With the program of an earlier release (or its path in KEELSON_RELEASED) the nodes are also upgraded from it, and each
-version leads the other on the way. How to build one: tools/server/README.md.
+version leads the other on the way. Build that program in a git worktree of its release.
 """
 
 import argparse

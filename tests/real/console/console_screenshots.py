@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. python3
-"""Takes the screenshots of the console that the READMEs show: admin/web/*.png.
+"""Takes the screenshots of the console that the manual shows in docs/images.
 
     console_screenshots.py KEELSON [--minutes 15]
 
@@ -90,7 +90,7 @@ def photograph(address):
             browser.visit(f"http://{address}/admin{view}")
             browser.shows("main .card")
             time.sleep(2)  # The page reads more after its first card.
-            path = os.path.join(ROOT, "admin", "web", page + ".png")
+            path = os.path.join(ROOT, "docs", "images", page + ".png")
             browser.save_picture(path)
             print(f"{path}: {os.path.getsize(path)} octets")
             if os.path.getsize(path) > BYTES_MAX:

@@ -47,7 +47,7 @@ def render(folder):
     for name in ("kubernetes", "balancers"):
         shutil.copytree(os.path.join(TOOLS, name), os.path.join(folder, name))
     here = os.path.join(folder, "kubernetes")
-    with open(os.path.join(here, "README.md"), encoding="utf-8") as page:
+    with open(os.path.join(TOOLS, "..", "docs", "node", "kubernetes.md"), encoding="utf-8") as page:
         commands = re.findall("^    (.*)$", page.read(), re.MULTILINE)
     assert commands.pop() == "kubectl apply -k ."
     done = run("bash", "-e", stdin="\n".join([*commands, "kubectl kustomize ."]), cwd=here)

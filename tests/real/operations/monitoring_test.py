@@ -114,8 +114,8 @@ class Monitoring(RealTest):
             self.assertLessEqual(set(re.findall(r"\$labels\.(\w+)", rule)), known, rule)
             page = re.search(r"runbook: (\S+)", rule)[1]
             self.assertTrue(os.path.exists(os.path.join(ROOT, page)), page)
-            if page.startswith("tools/monitoring"):
-                self.assertIn(f"**{rule.split()[0]}**", read("README.md"))
+            if "runbooks" not in page:
+                self.assertIn(f"**{rule.split()[0]}**", read(os.path.join(ROOT, page)))
 
     def test_3_prometheus_understands_all_of_it(self):
         if find_program("promtool") is None:

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. python3
-"""The runbooks of tools/server, typed as they stand by root on machines of the test's own.
+"""The runbooks of docs/node/runbooks, typed as they stand by root on machines of the test's own.
 
     runbooks_test.py KEELSON [--released OLDER-KEELSON] [unittest's arguments]
 
@@ -18,7 +18,7 @@ from tests.support import ROOT
 from tests.support.namespaces import reenter_in_namespace, require_kernel_support
 from tests.support.processes import SKIPPED, RealTest, main, require_programs, skip, wait_until
 
-PAGES = os.path.join(ROOT, "tools", "server")
+PAGES = os.path.join(ROOT, "docs", "node", "runbooks")
 OBJECTS = 40
 
 options = argparse.Namespace(released=None)
@@ -33,7 +33,7 @@ def steps_of(page):
         elif part.startswith("#"):
             heading = part.strip("# ")
         else:
-            machines = re.findall(r"\bn\d\b", re.split(r"(?<=[.?:*]) |\n(?=On )", part)[-1])
+            machines = re.findall(r"\bn\d\b", re.split(r"(?<=[.?:*])\s", part)[-1])
     return steps
 
 
@@ -101,8 +101,8 @@ class Runbooks(RealTest):
     def test_2_replace_node(self):
         self.begin()
         empty, other = (
-            [step for step in steps_of("replace_node") if step[0] == heading]
-            for heading in ("Its disk is lost, or to be emptied", "Another machine takes its place"))
+            [step for step in steps_of("replace-node") if step[0] == heading]
+            for heading in ("Replace a lost disk", "Replace a machine"))
         self.follow(empty)
         self.expect_all_kept("n3")
         self.machines.pop("n3").destroy()
@@ -119,7 +119,7 @@ class Runbooks(RealTest):
         self.begin()
         for name in ("n2", "n3"):
             self.machines.pop(name).destroy()
-        steps = steps_of("lost_majority")
+        steps = steps_of("lost-majority")
         self.follow(steps[:2])
         self.expect_all_kept("n1")
         for name in ("n2", "n3"):
@@ -134,7 +134,7 @@ class Runbooks(RealTest):
         wait_until("the node has noticed", lambda: "The disk of n2 is full" in self.machines["n1"].type(
             "keelsonctl overview")[1], 30)
         self.assertEqual(self.machines["n1"].s3("PUT", "/kept/meanwhile", b"x").status, 200)
-        told = self.follow(steps_of("full_disk"))
+        told = self.follow(steps_of("full-disk"))
         self.assertIn("The disk of n2 is full", told)
         self.assertIn("all is well", told)
         self.expect_all_kept("n1", "n2", "n3")

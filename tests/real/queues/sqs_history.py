@@ -1,4 +1,4 @@
-"""What clients asked of a queue and were told, as keelson-check reads it (scenarios/checker/README.md)."""
+"""What clients asked of a queue and were told, as keelson-check reads it (docs/testing/checker.md)."""
 
 import json
 import random

@@ -17,7 +17,7 @@ from tests.support import ROOT
 from tests.support.cluster import loopback_nodes, peer_tls
 from tests.support.processes import main, require_programs, wait_until
 
-PAGE = os.path.join(ROOT, "net", "recorder", "README.md")
+PAGE = os.path.join(ROOT, "docs", "testing", "recorder.md")
 SMALL_LOGS = ["--wal-segment-bytes", str(256 << 10), "--wal-preallocate-bytes", str(64 << 10),
               "--wal-bytes-max", str(1 << 20), "--log-bytes-max", str(512 << 10)]
 

@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
-from tests.pages.page_commands import commands_of, matches
+from tests.pages.page_commands import commands_of, matches, save_files
 from tests.scenarios.programs.described_system import PROGRAMS, ROOT, SHIPPED, DescribedSystem, run
 
 MACHINE = '[[machine]]\nname = "n1"\nprogram = "/bin/sleep"\narguments = ["1000"]\n'
@@ -160,14 +160,18 @@ class Programs(DescribedSystem):
                     self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_the_commands_print_what_the_page_shows(self):
-        with open(os.path.join(SHIPPED, "README.md"), encoding="utf-8") as page:
-            commands = commands_of(page.read())
+        pages = ""
+        for name in ("README.md", "docs/testing/your-program.md"):
+            with open(os.path.join(ROOT, name), encoding="utf-8") as page:
+                pages += page.read()
+        commands = commands_of(pages)
         self.assertGreater(len(commands), 3)
         self.skip_if_it_cannot_run(run("run", os.path.join(SHIPPED, "redis.toml")))
         with tempfile.TemporaryDirectory() as folder:
             os.mkdir(os.path.join(folder, "build"))
             os.symlink(PROGRAMS, os.path.join(folder, "build", "bin"))
             os.symlink(os.path.join(ROOT, "scenarios"), os.path.join(folder, "scenarios"))
+            save_files(pages, folder)
             for command, lines in commands:
                 done = subprocess.run(["bash", "-c", command], cwd=folder, stdin=subprocess.DEVNULL,
                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)

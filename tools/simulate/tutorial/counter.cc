@@ -11,13 +11,13 @@ void serve(Env& env) {
   auto file = *env.disk.open("count", OpenMode::create, Deadline::never());
   auto listener = *env.network.listen("server:1");
   while (auto connection = listener->accept(Deadline::never())) {
-    const std::uint64_t count = *file->size();  // The file has an octet for each request.
+    const std::uint64_t count = *file->size();  // The file has one byte for each request.
     *file->pwrite("+", count, Deadline::never());
     (void)(*connection)->write(std::to_string(count + 1), Deadline::never());
   }
 }
 
-int ask(Env& env) {  // 0: nobody knows.
+int ask(Env& env) {  // Returns 0 if there is no answer.
   const Deadline deadline = Deadline::in(env.clock, 100ms);
   const auto connection = env.network.connect("server:1", deadline);
   std::string answer;
