@@ -92,7 +92,7 @@ class Recorder(Recordings):
             done = subprocess.run([self.program(program), *arguments], cwd=self.children.folder,
                                   capture_output=True, text=True, timeout=60)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        with open(os.path.join(self.children.folder, "story.txt"), encoding="utf-8") as story:
+        with open(os.path.join(self.children.folder, "trace.txt"), encoding="utf-8") as story:
             self.assertIn("raft: g0: term 0 -> 1", story.read())
 
     def test_4_another_build_is_refused_by_its_name(self):
