@@ -525,7 +525,7 @@ class Page {
     return this.diagram.groups().map((group) => {
       const state = this.model.stateAt(machine, group, time);
       if (!state || state.role === "gone" || state.role === "starting") return `g${group}: ${state?.role ?? "not started"}`;
-      const who = (number) => number === 0 ? "nobody known" : `n${number}`;
+      const who = (number) => number === 0 ? "none known" : `n${number}`;
       return `g${group}: ${state.role}, term ${state.term}, leader ${who(state.leader)}, ` +
         `vote ${state.vote === 0 ? "none seen" : `n${state.vote}`}\n` +
         `commit ${state.commit}, applied ${state.applied}, last ${state.last}\n` +
