@@ -12,7 +12,7 @@ from tests.support.processes import SKIPPED, Children
 
 
 def pytest_addoption(parser):
-    parser.addoption("--programs", default=f"{ROOT}/build/bin", help="the folder that has keelson and keelson-sim")
+    parser.addoption("--programs", default=f"{ROOT}/build/bin", help="the folder of the built programs")
 
 
 def pytest_sessionstart():

@@ -74,4 +74,5 @@ def request(address, method, path, body=None, headers=None, timeout=5.0, node=No
 def request_url(url, method="GET", body=None, headers=None, timeout=60.0):
     """One request to an http:// URL, such as a presigned one."""
     parts = urllib.parse.urlsplit(url)
-    return request(parts.netloc, method, parts.path + (f"?{parts.query}" if parts.query else ""), body, headers, timeout)
+    target = f"{parts.path}?{parts.query}" if parts.query else parts.path
+    return request(parts.netloc, method, target, body, headers, timeout)

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools", "lint")
 OFFENDERS = {
@@ -32,6 +33,7 @@ class Lint(unittest.TestCase):
     def setUp(self):
         self.folder = tempfile.mkdtemp(prefix="keelson-lint-")
         self.addCleanup(shutil.rmtree, self.folder)
+        self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=self.enterContext(tempfile.TemporaryDirectory())))
 
     def write(self, name, text):
         with open(os.path.join(self.folder, name), "w", encoding="utf-8") as file:
@@ -68,6 +70,27 @@ class Lint(unittest.TestCase):
         self.assertFalse(passed)
         for name in names:
             self.assertEqual(f"{name}:3:" in told, name != "old.cc", told)
+
+    def test_clang_tidy_skips_a_file_until_it_or_its_includes_or_the_rules_change(self):
+        files = {"a.cc": '#include "a.h"\nint f() { return 1 / g(); }\n', "a.h": '#include "b.h"\n',
+                 "b.h": "inline int g() { return 1; }\n", ".clang-tidy": "Checks: '-*,clang-analyzer-core.*'\n"}
+
+        def check_in_fresh_checkout(changes):
+            """Whether a.cc passes, and whether clang-tidy ran."""
+            lint = load_lint()
+            lint.ROOT = self.folder = self.enterContext(tempfile.TemporaryDirectory())
+            for name, text in {**files, **changes}.items():
+                self.write(name, text)
+            check = next(one for one in lint.CHECKS if one.command[0] == "clang-tidy")
+            with mock.patch.object(lint.ClangTidy, "call", wraps=check.call) as call:
+                return check.run(["a.cc"])[0], call.called
+
+        zero = {"b.h": "inline int g() { return 0; }\n"}
+        for changes, expected in (({}, (True, True)), ({}, (True, False)), ({"other.h": "?"}, (True, False)),
+                                  (zero, (False, True)), (zero, (False, True)),
+                                  ({"a.cc": files["a.cc"] + "// More.\n"}, (True, True)),
+                                  ({".clang-tidy": "Checks: '-*,modernize-use-trailing-*'\n"}, (False, True))):
+            self.assertEqual(check_in_fresh_checkout(changes), expected, changes)
 
     def test_what_moves_is_as_old_as_it_was(self):
         self.git("init", "-q")

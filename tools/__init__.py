@@ -1,0 +1,1 @@
+"""Lets Python import tools.changed from the root of the tree."""

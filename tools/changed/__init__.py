@@ -1,0 +1,1 @@
+"""Chooses and runs the checks for one change: tools/test --changed."""

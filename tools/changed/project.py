@@ -1,0 +1,89 @@
+"""The targets and tests of a build folder, as CMake and ctest describe them. Nothing needs to be built for that."""
+
+import glob
+import json
+import os
+import re
+import subprocess
+from typing import Any, NamedTuple
+
+from tools.changed.sources import Sources
+
+
+class Target(NamedTuple):
+    folder: str  # The folder of its CMakeLists.txt.
+    files: set[str]  # Its sources, and the headers that they include.
+    dependencies: set[str]
+    artifact: str  # The absolute path of the program or library, or "".
+
+
+class Test(NamedTuple):
+    seconds: float
+    files: set[str]  # Its own code: test sources, or a script with its imports.
+    folders: set[str]  # Where that code is, without shared helpers.
+    targets: set[str]  # The targets that it runs or reads.
+    outputs: set[str]  # Other things that must be built for it.
+
+
+def read_json(path: str) -> Any:
+    with open(path, encoding="utf-8") as file:
+        return json.load(file)
+
+
+class Project:
+    """Configures the release preset."""
+
+    def __init__(self, root: str) -> None:
+        self.root = root
+        self.build = os.path.join(root, "build")
+        self.sources = Sources(root)
+        self.targets = self._read_targets()
+        listed = subprocess.run(["ctest", "--test-dir", self.build, "--show-only=json-v1"], check=True,
+                                stdout=subprocess.PIPE).stdout
+        tests = {test["name"]: test for test in json.loads(listed)["tests"]}
+        self._programs = {name for name, target in self.targets.items()
+                          if name not in tests and os.path.dirname(target.artifact) == os.path.join(self.build, "bin")}
+        self.tests = {name: self._to_test(test) for name, test in tests.items()}
+
+    def _read_targets(self) -> dict[str, Target]:
+        api = os.path.join(self.build, ".cmake", "api", "v1")
+        os.makedirs(os.path.join(api, "query"), exist_ok=True)
+        open(os.path.join(api, "query", "codemodel-v2"), "ab").close()
+        subprocess.run(["cmake", "--preset", "release"], cwd=self.root, check=True, stdout=subprocess.DEVNULL)
+        replies = os.path.join(api, "reply")
+        index = read_json(max(glob.glob(os.path.join(glob.escape(replies), "index-*.json"))))
+        model = read_json(os.path.join(replies, index["reply"]["codemodel-v2"]["jsonFile"]))
+        return {entry["name"]: self._to_target(read_json(os.path.join(replies, entry["jsonFile"])))
+                for entry in model["configurations"][0]["targets"]}
+
+    def _to_target(self, target: Any) -> Target:
+        sources = [source["path"] for source in target.get("sources", []) if source["path"].endswith(".cc")]
+        artifacts = [os.path.join(self.build, artifact["path"]) for artifact in target.get("artifacts", [])]
+        return Target(os.path.normpath(target["paths"]["source"]), self.sources.closure(sources),
+                      {each["id"].split("::")[0] for each in target.get("dependencies", [])},
+                      artifacts[0] if artifacts else "")
+
+    def _to_test(self, test: Any) -> Test:
+        seconds = next((each["value"] for each in test.get("properties", []) if each["name"] == "COST"), 1)
+        if test["name"] in self.targets:
+            files = {path for path in self.targets[test["name"]].files if path.startswith("tests/")}
+            folders = {os.path.dirname(path) for path in files if path.endswith("_test.cc")}
+            return Test(seconds, files, folders, {test["name"]}, set())
+        paths = [os.path.normpath(word) for word in test.get("command", []) if word.startswith(self.root + "/")]
+        built = {path for path in paths if (path + "/").startswith(self.build + "/")}
+        scripts = [os.path.relpath(path, self.root) for path in paths if path not in built and os.path.isfile(path)]
+        files = self.sources.closure(scripts)
+        targets = {name for name, target in self.targets.items() if target.artifact in built}
+        outputs = {os.path.relpath(path, self.build) for path in built - {self.targets[n].artifact for n in targets}}
+        if "." in outputs:  # A test that gets the whole build folder installs or packages it.
+            return Test(seconds, files, {os.path.dirname(scripts[-1])}, set(), {"all"})
+        if scripts[:1] == ["tools/pytest"]:
+            files |= self.sources.closure(["tests/support/fixtures.py"])
+        if built:
+            targets |= self._programs_named_in(files)
+        return Test(seconds, files, {os.path.dirname(script) for script in scripts[-1:]}, targets, outputs - {"bin"})
+
+    def _programs_named_in(self, files: set[str]) -> set[str]:
+        """A script finds further programs beside the one that it is given."""
+        words = {word for path in files for word in re.findall(r"[\w-]+", self.sources.text(path))}
+        return words & self._programs
