@@ -22,13 +22,13 @@ keelson_lane(foreground 1
   real_guards:13 real_kill:13 real_rolling:13 recorder_test:11 real_startup:11 real_dynamodb:11 real_durable_load:10
   real_streams:8 real_caddy:7 real_haproxy:6 server_test:4 net_test:2 transport_test:1 simulate_test:1)
 keelson_lane(foreground 2
-  real_console_elections:77 real_console:48 package_debian:48 keelson_bench:31 real_s3_matrix:26 real_console_data:23
+  real_console_elections:77 real_console:48 package_debian:48 real_s3_matrix:26 real_console_data:23
   real_console_pages:23 show_page:19 real_recorder:18 real_recorder_netns:16 package_image:15 real_console_tasks:15
   real_few_rights:14 real_console_actions:14 real_events:13 real_runbooks:11 keelson_sim:9 real_console_orders:7
   real_console_placement:7 real_s3_smoke:7 real_sqs_matrix:6 real_three_copies:6)
-# One shrinks within a budget of real time, and the other's writes delay every sync on the disk. They need the whole
+# These shrink or measure within a span of real time, or their writes delay every sync on the disk. They need the whole
 # lane, which is only empty at the start, so their times are overstated.
-keelson_lane(foreground 4 planted_bugs:100 real_s3_large:99)
+keelson_lane(foreground 4 planted_bugs:100 keelson_bench:99 real_s3_large:98)
 keelson_lane(background 1
   guest:58 described_programs:52 package_library:51 linux_guests:41 state_test:27 properties_test:24
   mutants_self_test:18 packaged_test:16 ci:14 house_rules:13 scenarios_test:9 hermetic_self_test:8 described_stores:8
@@ -48,7 +48,7 @@ function(keelson_add_test name)
   set(schedule background 1 1)
   if(DEFINED schedule_of_${name})
     set(schedule ${schedule_of_${name}})
-  elseif(NOT TARGET ${name})
+  elseif(Python3_EXECUTABLE IN_LIST ARGN)
     set(schedule foreground 1 5)
   endif()
   list(POP_FRONT schedule lane slots seconds)

@@ -20,7 +20,9 @@ except ImportError:
 KEYS = {"Enter": Keys.ENTER, "Escape": Keys.ESCAPE, "ArrowLeft": Keys.LEFT, "ArrowRight": Keys.RIGHT, "Tab": Keys.TAB}
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run",
          "--disable-background-networking", "--disable-component-update", "--disable-sync",
-         "--window-size=1400,1100", "--force-device-scale-factor=1"]
+         "--window-size=1400,1100", "--force-device-scale-factor=1",
+         # Even without a window, Chromium would start a renderer for its own toolbar.
+         "--disable-features=InitialWebUI,WebUIReloadButton,WebUIOmniboxPopup,WebUIOmniboxAimPopup"]
 
 
 def require_browser():

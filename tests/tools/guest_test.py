@@ -2,6 +2,7 @@
 
 usage: guest_test.py PATH_TO_C_RAFT_SIM
 """
+import functools
 import json
 import os
 import sys
@@ -12,18 +13,26 @@ from tests.support import commands
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 SEEDS = "1000"
+FIRST_SEEDS = "100"  # Most bugs show in these.
 
 
 def run(*arguments, expect):
     return commands.run(PROGRAM, *arguments, expect=expect).stdout
 
 
+@functools.cache
+def adapter_report():
+    return json.loads(run("run", "adapter", "--seeds", "2000", "--twice", "--json", expect=None))
+
+
 class Guest(unittest.TestCase):
     def find(self, scenario, oracle, words):
-        failures = json.loads(run("run", scenario, "--seeds", SEEDS, "--json", expect=1))["failures"]
-        found = [failure for failure in failures if failure["oracle"] == oracle and words in failure["message"]]
-        self.assertTrue(found, f"{scenario}: {failures}")
-        return found[0]
+        for seeds in (FIRST_SEEDS, SEEDS):
+            failures = json.loads(run("run", scenario, "--seeds", seeds, "--json", expect=None))["failures"]
+            for failure in failures:
+                if failure["oracle"] == oracle and words in failure["message"]:
+                    return failure
+        self.fail(f"{scenario}: {failures}")
 
     def test_each_known_bug_is_found_and_repeats(self):
         known = [("acknowledged_writes", "acknowledged writes", "was replaced by another"),
@@ -39,7 +48,7 @@ class Guest(unittest.TestCase):
                 self.assertIn(failure["message"], run(*arguments, expect=1))
 
     def test_the_adapter_keeps_its_own_promise(self):
-        failures = json.loads(run("run", "adapter", "--seeds", SEEDS, "--json", expect=None))["failures"]
+        failures = adapter_report()["failures"]
         self.assertEqual([failure for failure in failures if failure["oracle"] == "adapter"], [])
 
     def test_a_crash_is_shrunk_like_any_failure(self):
@@ -52,8 +61,7 @@ class Guest(unittest.TestCase):
             self.assertLess(shrunk["choices"], shrunk["choices_before"])
 
     def test_a_seed_has_one_digest_in_two_processes(self):
-        report = run("run", "adapter", "--seeds", "2000", "--twice", "--json", expect=None)
-        self.assertEqual(json.loads(report)["divergences"], [])
+        self.assertEqual(adapter_report()["divergences"], [])
 
 
 if __name__ == "__main__":

@@ -18,6 +18,7 @@ class Target(NamedTuple):
 
 
 class Test(NamedTuple):
+    is_cpp: bool
     seconds: float
     files: set[str]  # Its own code: test sources, or a script with its imports.
     folders: set[str]  # Where that code is, without shared helpers.
@@ -65,23 +66,24 @@ class Project:
 
     def _to_test(self, test: Any) -> Test:
         seconds = next((each["value"] for each in test.get("properties", []) if each["name"] == "COST"), 1)
-        if test["name"] in self.targets:
+        # ctest leaves out the command of a program that is not built yet.
+        if test["name"] in self.targets and not any(word.endswith(".py") for word in test.get("command", [])):
             files = {path for path in self.targets[test["name"]].files if path.startswith("tests/")}
             folders = {os.path.dirname(path) for path in files if path.endswith("_test.cc")}
-            return Test(seconds, files, folders, {test["name"]}, set())
+            return Test(True, seconds, files, folders, {test["name"]}, set())
         paths = [os.path.normpath(word) for word in test.get("command", []) if word.startswith(self.root + "/")]
         built = {path for path in paths if (path + "/").startswith(self.build + "/")}
         scripts = [os.path.relpath(path, self.root) for path in paths if path not in built and os.path.isfile(path)]
-        files = self.sources.closure(scripts)
+        files, folders = self.sources.closure(scripts), {os.path.dirname(script) for script in scripts[-1:]}
         targets = {name for name, target in self.targets.items() if target.artifact in built}
         outputs = {os.path.relpath(path, self.build) for path in built - {self.targets[n].artifact for n in targets}}
         if "." in outputs:  # A test that gets the whole build folder installs or packages it.
-            return Test(seconds, files, {os.path.dirname(scripts[-1])}, set(), {"all"})
+            return Test(False, seconds, files, folders, set(), {"all"})
         if scripts[:1] == ["tools/pytest"]:
             files |= self.sources.closure(["tests/support/fixtures.py"])
         if built:
             targets |= self._programs_named_in(files)
-        return Test(seconds, files, {os.path.dirname(script) for script in scripts[-1:]}, targets, outputs - {"bin"})
+        return Test(False, seconds, files, folders, targets, outputs - {"bin"})
 
     def _programs_named_in(self, files: set[str]) -> set[str]:
         """A script finds further programs beside the one that it is given."""

@@ -32,13 +32,14 @@ def select(project: Project, changed: set[str], budget_seconds: float) -> Select
 
     def rank(name: str) -> tuple[bool, bool, float, str]:
         """C++ tests come first, then those that are named after a changed folder, then the quickest."""
-        return name not in project.targets, subjects.isdisjoint(name.split("_")), project.tests[name].seconds, name
+        test = project.tests[name]
+        return not test.is_cpp, subjects.isdisjoint(name.split("_")), test.seconds, name
 
     chosen, left_out = sorted(own), []
     for name in sorted(others, key=rank):
         test = project.tests[name]
         # A C++ test that is not in the schedule counts one second, and takes far less.
-        is_cheap = name in project.targets and test.seconds <= 1
+        is_cheap = test.is_cpp and test.seconds <= 1
         if is_cheap or (spent + test.seconds <= budget_seconds and "all" not in test.outputs):
             chosen.append(name)
             spent += 0 if is_cheap else test.seconds
@@ -71,11 +72,10 @@ def targets_around(project: Project, path: str) -> set[str]:
 def is_own_test(project: Project, name: str, changed: set[str]) -> bool:
     """The test is in the changed folder or in its mirror below tests, or a changed file says "Tested by" it."""
     test = project.tests[name]
-    is_program = name in project.targets
     for path in changed:
         if path in test.files and os.path.dirname(path) in test.folders:
             return True
-        if is_program and mirror_of(project, path) in test.folders:
+        if test.is_cpp and mirror_of(project, path) in test.folders:
             return True
         named = re.findall(r"tests/[\w/]+\.cc", "".join(re.findall(r"Tested by.*", project.sources.text(path))))
         if test.files.intersection(named):

@@ -39,12 +39,12 @@ class FewRights(HttpsTest):
         self.make_bucket(name, **settings)
         return self.user(name, rights("Allow", actions, name))
 
-    def program(self, key, *command, **variables):
+    def command(self, key, *words, **variables):
         """Returns a function that runs the command with more arguments, and returns its output."""
         environment = aws_environment(self.folder, key, **variables)
 
         def run_program(*arguments, is_denied=False, folder=self.folder):
-            done = run(*command, *arguments, env=environment, cwd=folder, expect=None)
+            done = run(*words, *arguments, env=environment, cwd=folder, expect=None)
             self.assertEqual((done.returncode != 0, "is not authorized to perform" in done.output),
                              (is_denied, is_denied), done.output)
             return done.output
@@ -60,7 +60,7 @@ class FewRights(HttpsTest):
         key = self.worker("restic", FILES, ObjectLockEnabledForBucket=True)
         self.root.put_object_lock_configuration(Bucket="restic", ObjectLockConfiguration={
             "ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 1}}})
-        restic = self.program(key, "restic", "--no-cache", "--cacert", self.authorities, RESTIC_PASSWORD="a secret",
+        restic = self.command(key, "restic", "--no-cache", "--cacert", self.authorities, RESTIC_PASSWORD="a secret",
                               RESTIC_REPOSITORY=f"s3:https://{self.address}/restic")
         restic("init")
         restic("backup", "tree", "tls.pem")
@@ -73,7 +73,7 @@ class FewRights(HttpsTest):
 
     def test_rclone(self):
         key = self.worker("rclone", FILES + " PutObjectAcl")  # rclone sends x-amz-acl with each upload.
-        rclone = self.program(key, "rclone", "--ca-cert", self.authorities, "--retries", "1", "--s3-provider", "Other",
+        rclone = self.command(key, "rclone", "--ca-cert", self.authorities, "--retries", "1", "--s3-provider", "Other",
                               "--s3-endpoint", f"https://{self.address}", "--s3-region", REGION,
                               "--s3-no-check-bucket", "--s3-upload-cutoff", "5M",
                               RCLONE_S3_ACCESS_KEY_ID=key[0], RCLONE_S3_SECRET_ACCESS_KEY=key[1])
@@ -86,7 +86,7 @@ class FewRights(HttpsTest):
         rclone("ls", ":s3:foreign", is_denied=True)
 
     def test_s3cmd(self):
-        s3cmd = self.program(self.worker("s3cmd", FILES), "s3cmd", "--ssl", "--ca-certs", self.authorities,
+        s3cmd = self.command(self.worker("s3cmd", FILES), "s3cmd", "--ssl", "--ca-certs", self.authorities,
                              "--host", self.address, "--host-bucket", self.address, "--region", REGION,
                              "--multipart-chunk-size-mb", "5", "--config", self.children.write("s3cfg", "[default]\n"))
         s3cmd("sync", "tree/", "s3://s3cmd/")
@@ -97,7 +97,7 @@ class FewRights(HttpsTest):
         s3cmd("rb", "s3://s3cmd", is_denied=True)
 
     def test_aws_cli_in_a_bucket_that_demands_encryption(self):
-        aws = self.program(self.worker("cli", FILES), "aws", "--endpoint-url", f"https://{self.address}",
+        aws = self.command(self.worker("cli", FILES), "aws", "--endpoint-url", f"https://{self.address}",
                            "--ca-bundle", self.authorities, "s3")
         unencrypted = {"StringNotEquals": {"s3:x-amz-server-side-encryption": "AES256"}}
         self.root.put_bucket_policy(Bucket="cli", Policy=policy(
@@ -126,7 +126,7 @@ class FewRights(HttpsTest):
         # MinIO's client asks for the region, and looks for an upload that it can resume.
         key = self.worker("javascript", FILES + " GetObjectVersion GetBucketLocation ListBucketMultipartUploads")
         self.root.put_bucket_versioning(Bucket="javascript", VersioningConfiguration={"Status": "Enabled"})
-        node = self.program(key, "node", NODE_EXTRA_CA_CERTS=self.authorities,
+        node = self.command(key, "node", NODE_EXTRA_CA_CERTS=self.authorities,
                             AWS_ENDPOINT_URL=f"https://{self.address}")
         self.assertIn("both clients did their work",
                       node(os.path.join(HERE, "few_rights_clients.mjs"), folder=JAVASCRIPT_CLIENTS))

@@ -128,7 +128,7 @@ class Growth(RealTest):
                 ("PUT", "", {"replica": 3}, 400, "replica"),
                 ("PUT", "", {"split_bytes": 0}, 400, "at least 1024"),
                 ("PUT", "/machines/one", {}, 400, "n1, n2"),
-                ("PUT", "/machines/n1", {"zone": 1}, 400, "a text"),
+                ("PUT", "/machines/n1", {"zone": 1}, 400, "must be a string"),
                 ("PUT", "/machines/n9", {"zone": "a"}, 404, "not in the cluster"),
                 ("PUT", "/groups/g1", {}, 400, "missing"),
                 ("POST", "/undo", {"task": 7}, 404, "no task 7")]:
