@@ -1,6 +1,9 @@
 # How test programs are built and registered.
 include(schedule.cmake)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
+# The python3 in PATH may be a version manager's script, which is slow to start.
+execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executable)" OUTPUT_VARIABLE Python3_EXECUTABLE
+                OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 
 # Test code is not optimized, which nearly halves its compile time. The libraries under test are optimized.
 function(keelson_unoptimized name)
