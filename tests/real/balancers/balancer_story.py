@@ -47,6 +47,13 @@ class BalancerStory(RealTest):
         wait_until("the balancer leads to the leader", lambda: request(
             cls.balancer, "PUT", f"/{BUCKET}/first", b"x").status == 200, PATIENCE_S)
 
+    def test_0_a_put_is_stored_whatever_the_client_calls_the_balancer(self):
+        for number, host in enumerate(["localhost", "localhost:1", "s3.example.com", "[::1]:9090", self.balancer]):
+            path = f"/{BUCKET}/host-{number}"
+            self.assertEqual(request(self.balancer, "PUT", path, b"precious", {"Host": host}, PATIENCE_S).status, 200)
+            stored = request(self.cluster.nodes[0].addresses["s3"], "GET", path, timeout=PATIENCE_S)
+            self.assertEqual(stored.body, b"precious", host)
+
     def runTest(self):
         """Nothing; lets setUpClass make an instance."""
 
