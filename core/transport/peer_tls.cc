@@ -7,6 +7,7 @@
 #include <openssl/ssl.h>
 
 #include <algorithm>
+#include <chrono>
 #include <climits>
 
 #include "core/base/check.h"
@@ -84,9 +85,52 @@ Result<void> use_authorities(SSL_CTX* context, const std::string& text) {
   return {};
 }
 
+std::optional<std::int64_t> wall_ms_of(const ASN1_TIME* time) {
+  const std::unique_ptr<ASN1_TIME, Freed<ASN1_TIME, ASN1_TIME_free>> epoch(
+      ASN1_TIME_set(nullptr, 0));
+  CHECK(epoch != nullptr);
+  int days = 0;
+  int seconds = 0;
+  if (ASN1_TIME_diff(&days, &seconds, epoch.get(), time) != 1) return std::nullopt;
+  return 1000 * (std::int64_t{days} * 86'400 + seconds);
+}
+
+std::string day_of(std::int64_t wall_ms) {
+  const std::chrono::year_month_day date(std::chrono::sys_days(
+      std::chrono::floor<std::chrono::days>(std::chrono::milliseconds(wall_ms))));
+  return fmt::format("{}-{:02}-{:02}", int{date.year()}, unsigned{date.month()},
+                     unsigned{date.day()});
+}
+
+// Returns an entry for each certificate of the text. It is empty if the certificate is valid.
+std::vector<std::string> validity_problems(const std::string& pem, std::int64_t wall_ms) {
+  const BioPtr bio = reader_of(pem);
+  std::vector<std::string> problems;
+  while (const CertificatePtr certificate = next_certificate(bio.get())) {
+    const auto begin_ms = wall_ms_of(X509_get0_notBefore(certificate.get()));
+    const auto end_ms = wall_ms_of(X509_get0_notAfter(certificate.get()));
+    std::string& problem = problems.emplace_back();
+    if (begin_ms && wall_ms < *begin_ms) problem = "is not valid before " + day_of(*begin_ms);
+    if (end_ms && wall_ms >= *end_ms) problem = "expired on " + day_of(*end_ms);
+  }
+  return problems;
+}
+
+// Returns what is wrong with this node's own certificates, or an empty string.
+std::string own_problem(const TlsMaterial& own, std::int64_t wall_ms) {
+  if (std::string problem = validity_problem(own.certificate, wall_ms); !problem.empty()) {
+    return "this node's own certificate " + problem;
+  }
+  if (std::string problem = validity_problem_of_all(own.authorities, wall_ms); !problem.empty()) {
+    return "this node's --peer-ca " + problem;
+  }
+  return {};
+}
+
 }  // namespace
 
 struct TlsContext::Handle {
+  TlsMaterial certificates;  // Without the key. They explain a failed handshake.
   SSL_CTX* const context = SSL_CTX_new(TLS_method());
   ~Handle() { SSL_CTX_free(context); }
 };
@@ -117,6 +161,7 @@ Result<std::unique_ptr<TlsContext::Handle>> TlsContext::make_handle(const TlsMat
   CHECK(SSL_CTX_set_num_tickets(context, 0) == 1);
   TRY(use_certificate(context, material.certificate));
   TRY(use_key(context, material.key));
+  handle->certificates.certificate = material.certificate;
   return handle;
 }
 
@@ -125,6 +170,7 @@ Result<std::unique_ptr<TlsContext>> TlsContext::make(const TlsMaterial& material
   TRY(auto handle, make_handle(material));
   SSL_CTX_set_verify(handle->context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   TRY(use_authorities(handle->context, material.authorities));
+  handle->certificates.authorities = material.authorities;
   return std::unique_ptr<TlsContext>(new TlsContext(std::move(handle), clock));
 }
 
@@ -148,8 +194,12 @@ Result<std::unique_ptr<TlsConnection>> TlsContext::begin(std::unique_ptr<Connect
     SSL_set_accept_state(secured->ssl());
   }
   X509_VERIFY_PARAM_set_time(SSL_get0_param(secured->ssl()), clock_.wall_ms() / 1000);
-  TRY(secured->shake_hands(deadline));
-  return std::unique_ptr<TlsConnection>(std::move(secured));
+  const auto shaken = secured->shake_hands(deadline);
+  if (shaken) return std::unique_ptr<TlsConnection>(std::move(secured));
+  // OpenSSL's reason reads as if the other side were at fault.
+  const std::string problem = own_problem(handle_->certificates, clock_.wall_ms());
+  if (problem.empty()) return shaken.error();
+  return Error{shaken.error().code, fmt::format("{} ({})", problem, shaken.error().message)};
 }
 
 Result<std::unique_ptr<TlsConnection>> TlsContext::dial(std::unique_ptr<Connection> stream,
@@ -164,19 +214,25 @@ Result<std::unique_ptr<TlsConnection>> TlsContext::accept(std::unique_ptr<Connec
 
 std::optional<std::int64_t> certificate_end_ms(const std::string& pem) {
   const BioPtr bio = reader_of(pem);
-  const std::unique_ptr<ASN1_TIME, Freed<ASN1_TIME, ASN1_TIME_free>> epoch(
-      ASN1_TIME_set(nullptr, 0));
-  CHECK(epoch != nullptr);
   std::optional<std::int64_t> first;
   while (const CertificatePtr certificate = next_certificate(bio.get())) {
-    int days = 0;
-    int seconds = 0;
-    const ASN1_TIME* const end = X509_get0_notAfter(certificate.get());
-    if (ASN1_TIME_diff(&days, &seconds, epoch.get(), end) != 1) continue;
-    const std::int64_t end_ms = 1000 * (std::int64_t{days} * 86'400 + seconds);
-    first = std::min(first.value_or(end_ms), end_ms);
+    const auto end_ms = wall_ms_of(X509_get0_notAfter(certificate.get()));
+    if (end_ms) first = std::min(first.value_or(*end_ms), *end_ms);
   }
   return first;
+}
+
+std::string validity_problem(const std::string& chain, std::int64_t wall_ms) {
+  for (const std::string& problem : validity_problems(chain, wall_ms)) {
+    if (!problem.empty()) return problem;
+  }
+  return {};
+}
+
+std::string validity_problem_of_all(const std::string& authorities, std::int64_t wall_ms) {
+  const std::vector<std::string> problems = validity_problems(authorities, wall_ms);
+  const bool has_valid = std::find(problems.begin(), problems.end(), "") != problems.end();
+  return has_valid || problems.empty() ? std::string() : problems.front();
 }
 
 }  // namespace keelson::raft

@@ -21,6 +21,16 @@ TEST(AddressTest, WhatIsNoneIsQuoted) {
   }
 }
 
+TEST(AddressTest, ATypingMistakeIsNotTakenForTheNameOfAHost) {
+  for (const char* text : {"127.0.0.1 :1", " 127.0.0.1:1", "a\tb:1", "a\r:1", "a\u00a0:1",
+                           "http://127.0.0.1:1", "a:1,b:2", "a;b:2", "n1=a:1", "'a:1", "user@a:1",
+                           "::1:1", "[::1:1", "a:1:2"}) {
+    const auto parts = split_address(text);
+    ASSERT_FALSE(parts.has_value()) << text;
+    EXPECT_NE(parts.error().message.find("is not an address"), std::string::npos);
+  }
+}
+
 TEST(AddressTest, OnlyTheMachinesOwnAddressesAreLoopback) {
   for (const char* host : {"127.0.0.1", "127.9.9.9", "localhost", "[::1]"}) {
     EXPECT_TRUE(is_loopback({.host = host, .port = 1})) << host;

@@ -124,6 +124,16 @@ TEST_F(PeerTlsTest, ACertificateOfAnotherAuthorityOrPastItsTimeIsRefused) {
   EXPECT_TRUE(sound.has_value()) << sound.error().message;
 }
 
+TEST_F(PeerTlsTest, AFailedHandshakeSaysWhoseCertificateHasExpired) {
+  const auto ours = handshake(authority_.sign("n1", -60), authority_.sign("n2"));
+  ASSERT_FALSE(ours.has_value());
+  EXPECT_TRUE(ours.error().message.starts_with("this node's own certificate expired on 2"))
+      << ours.error().message;
+  const auto theirs = handshake(authority_.sign("n1"), authority_.sign("n2", -60));
+  ASSERT_FALSE(theirs.has_value());
+  EXPECT_EQ(theirs.error().message.find("own certificate"), std::string::npos);
+}
+
 TEST_F(PeerTlsTest, WhoDoesNotSpeakTlsIsRefused) {
   const auto n1 = context(authority_.sign("n1"));
   run(
