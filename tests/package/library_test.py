@@ -35,6 +35,7 @@ class Library(unittest.TestCase):
         cls.addClassCleanup(shutil.rmtree, cls.folder, ignore_errors=True)
         shutil.copytree(os.path.join(HERE, "example"), os.path.join(cls.folder, "example"))
         prefix = os.path.join(cls.folder, "prefix")
+        cls.headers = os.path.join(prefix, "include", "keelson")
         output_of("cmake", "--install", cls.build, "--prefix", prefix)
         cls.installed = cls.build_example("installed", ["storm", "counter"], f"-DCMAKE_PREFIX_PATH={prefix}",
                                           f"-DTUTORIAL={TUTORIAL}")
@@ -56,6 +57,16 @@ class Library(unittest.TestCase):
     def test_a_project_finds_what_was_installed(self):
         digest = self.digest_of_run(os.path.join(self.build, "bin", "keelson-sim"), "leader_probe")
         self.assertEqual(output_of(os.path.join(self.installed, "storm")), f"held {digest}\n")
+
+    def test_every_released_header_is_still_installed(self):
+        with open(os.path.join(HERE, "released_headers.txt"), encoding="ascii") as file:
+            released = [line.strip() for line in file if not line.startswith("#")]
+        self.assertEqual([path for path in released if not os.path.isfile(os.path.join(self.headers, path))], [])
+        moved = [path for path in released if not os.path.isfile(os.path.join(ROOT, path))]
+        source = os.path.join(self.folder, "moved.cc")
+        with open(source, "w", encoding="ascii") as file:
+            file.writelines(f'#include "{path}"\n' for path in moved)
+        output_of("c++", "-std=c++20", "-fsyntax-only", "-I", self.headers, source)
 
     def test_a_project_fetches_the_sources(self):
         commit = output_of("git", "-c", "safe.directory=*", "-C", ROOT, "rev-parse", "HEAD").strip()

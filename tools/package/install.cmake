@@ -30,13 +30,22 @@ endforeach()
 # For find_package(keelson): headers as they are in the tree, below one folder.
 install(DIRECTORY core admin sim net scenarios DESTINATION ${KEELSON_HEADERS} COMPONENT development
         FILES_MATCHING PATTERN "*.h" REGEX "core/kv/wire\\.h$" EXCLUDE)
-# Headers that have moved, for programs that were written for earlier releases.
+
+# keelson_moved_header(OLD NEW [DECLARATIONS]): installs a header OLD that includes NEW, for programs that were written
+# for an earlier release. tests/package/released_headers.txt lists the headers that must stay.
+function(keelson_moved_header old new)
+  set(header ${PROJECT_BINARY_DIR}/generated/${old})
+  file(CONFIGURE OUTPUT ${header} CONTENT "#pragma once\n#include \"${new}\"\n${ARGN}\n")
+  cmake_path(GET old PARENT_PATH folder)
+  install(FILES ${header} DESTINATION ${KEELSON_HEADERS}/${folder} COMPONENT development)
+endfunction()
+keelson_moved_header(admin/admin_router.h admin/admin_listener.h)
+keelson_moved_header(admin/tls_network.h core/transport/tls_network.h "namespace keelson::admin { using raft::TlsNetwork; }")
+keelson_moved_header(sim/posix/streams.h sim/posix/process.h)
 foreach(name acls attributes blobs body buckets call checksum collector copies cors deletes error form form_post listing long_answer multipart object_checksum objects page records request sharing store tags xml)
-  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/core/s3/s3_${name}.h
-       CONTENT "#pragma once\n#include \"core/s3/former_names.h\"\n")
+  keelson_moved_header(core/s3/s3_${name}.h core/s3/former_names.h)
 endforeach()
-install(DIRECTORY ${PROJECT_BINARY_DIR}/generated/core/s3 DESTINATION ${KEELSON_HEADERS}/core COMPONENT development
-        FILES_MATCHING PATTERN "s3_*.h")
+
 install(FILES tools/simulate/program.h DESTINATION ${KEELSON_HEADERS}/tools/simulate COMPONENT development)
 install(EXPORT keelson NAMESPACE keelson:: FILE keelson-targets.cmake DESTINATION ${KEELSON_PACKAGE}
         COMPONENT development)
