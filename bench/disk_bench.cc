@@ -14,6 +14,7 @@
 
 #include "core/base/check.h"
 #include "net/real_env.h"
+#include "tools/command_line.h"
 
 namespace keelson::bench {
 namespace {
@@ -108,16 +109,20 @@ class DiskBench {
 
 int main(int argc, char** argv) {
   using namespace keelson;
-  if (argc < 2) {
-    fmt::print(stderr, "usage: keelson-disk-bench DIRECTORY [io_uring|threads] [APPENDERS] "
-                       "[MILLISECONDS] [growing|prepared]\n");
-    return 2;
-  }
-  bench::Setting setting{.directory = argv[1]};
-  setting.io = argc > 2 && std::string(argv[2]) == "threads" ? DiskIo::threads : DiskIo::io_uring;
-  if (argc > 3) setting.appenders = static_cast<std::size_t>(std::max(1, std::atoi(argv[3])));
-  if (argc > 4) setting.span = std::chrono::milliseconds(std::max(1, std::atoi(argv[4])));
-  setting.prepared = argc > 5 && std::string(argv[5]) == "prepared";
+  bench::Setting setting;
+  std::string io = "io_uring";
+  int milliseconds = 1000;
+  std::string file = "growing";
+  cli::Program app("keelson-disk-bench", "Measures what a disk sync costs a fiber");
+  app.add("directory DIR", setting.directory, "Directory for the files").required();
+  app.add("io MODE", io, "How to wait for syncs").one_of({"io_uring", "threads"});
+  app.add("appenders N", setting.appenders, "Number of concurrent writers").range(1, INT32_MAX);
+  app.add("time MS", milliseconds, "How long to measure").range(1, INT32_MAX);
+  app.add("file KIND", file, "Whether the files are preallocated").one_of({"growing", "prepared"});
+  if (const auto exit_code = app.parse({argv + 1, argv + argc})) return *exit_code;
+  setting.io = io == "threads" ? DiskIo::threads : DiskIo::io_uring;
+  setting.span = std::chrono::milliseconds(milliseconds);
+  setting.prepared = file == "prepared";
   bench::DiskBench(setting).run();
   return 0;
 }

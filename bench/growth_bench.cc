@@ -7,7 +7,6 @@
 // Prints one line of JSON. bench/growth runs it for several sizes, and draws the curve.
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <functional>
 #include <set>
@@ -22,6 +21,7 @@
 #include "scenarios/nodes/cluster.h"
 #include "scenarios/stage/scenario.h"
 #include "sim/choices.h"
+#include "tools/command_line.h"
 
 namespace keelson::bench {
 namespace {
@@ -214,14 +214,15 @@ class Growth {
 
 int run(int argc, char** argv) {
   Options options;
-  CLI::App app("Measures the puts a second of a simulated cluster whose processors take time");
-  app.add_option("--machines", options.machines, "Each has one core")->check(CLI::Range(3, 500));
-  app.add_option("--clients", options.clients, "For each machine")->check(CLI::Range(1, 4096));
-  app.add_option("--milliseconds", options.milliseconds, "Of virtual time that is measured")
-      ->check(CLI::PositiveNumber);
-  app.add_option("--one-bucket", options.bucket_groups, "Use one bucket, in this many groups")
-      ->check(CLI::Range(1, 6));
-  CLI11_PARSE(app, argc, argv);
+  cli::Program app("keelson-growth-bench",
+                   "Measures puts per second in a simulated cluster whose processors take time");
+  app.add("--machines N", options.machines, "Number of machines, with one core each").range(3, 500);
+  app.add("--clients N", options.clients, "Number of clients per machine").range(1, 4096);
+  app.add("--milliseconds MS", options.milliseconds, "Virtual time to measure").range(1, INT32_MAX);
+  app.add("--one-bucket N", options.bucket_groups, "Use one bucket, split over this many groups")
+      .range(1, 6)
+      .by_default("many buckets");
+  if (const auto exit_code = app.parse({argv + 1, argv + argc})) return *exit_code;
   Growth(options).run();
   return 0;
 }

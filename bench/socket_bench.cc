@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "tools/command_line.h"
 
 namespace keelson {
 namespace {
@@ -183,12 +184,13 @@ void measure(const char* name, std::size_t connections, double seconds) {
 }  // namespace keelson
 
 int main(int argc, char** argv) {
-  const std::size_t connections = argc > 1 ? std::strtoul(argv[1], nullptr, 10) : 256;
-  const double seconds = argc > 2 ? std::strtod(argv[2], nullptr) : 2;
-  if (connections == 0 || seconds <= 0) {
-    fmt::print(stderr, "usage: {} [CONNECTIONS] [SECONDS]\n", argv[0]);
-    return 2;
-  }
+  std::size_t connections = 256;
+  double seconds = 2;
+  keelson::cli::Program app("keelson-socket-bench",
+                            "Measures what a request costs a server, with epoll and with io_uring");
+  app.add("connections N", connections, "Number of connections").range(1, INT32_MAX);
+  app.add("time SECONDS", seconds, "How long to measure each").decimal_range(0.001, 86'400);
+  if (const auto exit_code = app.parse({argv + 1, argv + argc})) return *exit_code;
   keelson::measure("epoll", connections, seconds);
   keelson::measure("io_uring", connections, seconds);
 }

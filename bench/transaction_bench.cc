@@ -11,7 +11,6 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <charconv>
 #include <stdexcept>
@@ -25,6 +24,7 @@
 #include "scenarios/stage/scenario.h"
 #include "sim/choices.h"
 #include "sim/world.h"
+#include "tools/command_line.h"
 
 namespace keelson::bench {
 namespace {
@@ -193,11 +193,12 @@ void run(const Options& options) {
 
 int main(int argc, char** argv) {
   keelson::bench::Options options;
-  CLI::App app("What transactions over two groups cost in a simulated world");
-  app.add_option("--keys", options.keys, "To draw from")->check(CLI::Range(2, 10'000'000));
-  app.add_option("--clients", options.clients, "Transactions at a time");
-  app.add_option("--seconds", options.seconds, "Virtual ones")->check(CLI::PositiveNumber);
-  CLI11_PARSE(app, argc, argv);
+  keelson::cli::Program app("keelson-transaction-bench",
+                            "Measures transactions over two groups in a simulated cluster");
+  app.add("--keys N", options.keys, "Number of different keys").range(2, 10'000'000);
+  app.add("--clients N", options.clients, "Number of concurrent transactions");
+  app.add("--seconds SECONDS", options.seconds, "Virtual time to measure").range(1, INT32_MAX);
+  if (const auto exit_code = app.parse({argv + 1, argv + argc})) return *exit_code;
   keelson::bench::run(options);
   return 0;
 }

@@ -17,6 +17,7 @@
 #include "scenarios/storm.h"
 #include "sim/choices.h"
 #include "sim/world.h"
+#include "tools/command_line.h"
 
 namespace keelson::bench {
 namespace {
@@ -125,11 +126,19 @@ void use_short_logs(NodeConfig& config) {
 int main(int argc, char** argv) {
   using namespace keelson;
   using std::chrono::milliseconds;
-  const std::string what = argc > 1 ? argv[1] : "";
-  const int span = argc > 3 ? std::atoi(argv[3]) : 0;
+  std::string what;
+  int span = 0;
+  std::size_t groups = 1;
+  cli::Program app("keelson-world-bench", "Measures the speed of a simulated three-node cluster");
+  app.add("load NAME", what, "The load on the cluster")
+      .required()
+      .one_of({"idle", "asked", "loaded", "saturated", "compacting"});
+  app.add("--seconds SECONDS", span, "Virtual time to run")
+      .by_default("10000 for idle, 300 for asked and loaded, otherwise 2");
+  app.add("--groups N", groups, "Number of Raft groups, for idle").range(1, 1024);
+  if (const auto exit_code = app.parse({argv + 1, argv + argc})) return *exit_code;
   if (what == "idle") {
-    const int groups = argc > 5 ? std::atoi(argv[5]) : 0;
-    bench::idle(span > 0 ? span : 10'000, groups > 0 ? static_cast<std::size_t>(groups) : 1);
+    bench::idle(span > 0 ? span : 10'000, groups);
   } else if (what == "asked" || what == "loaded") {
     scenarios::FaultProfile profile;
     profile.may_be_calm = false;
@@ -142,7 +151,7 @@ int main(int argc, char** argv) {
                   .probe_interval = milliseconds(all_answered ? 600 : 1000),
                   .s3_clients = 8,
                   .s3_interval = milliseconds(all_answered ? 90 : 400)});
-  } else if (what == "saturated" || what == "compacting") {
+  } else {
     scenarios::FaultProfile calm;
     calm.none();
     calm.bad_network_per_thousand = calm.bad_disk_per_thousand = calm.bad_clocks_per_thousand = 0;
@@ -151,11 +160,6 @@ int main(int argc, char** argv) {
                   .s3_interval = Duration(1),
                   .s3_only_writes = true,
                   .adjust = what == "compacting" ? bench::use_short_logs : nullptr});
-  } else {
-    fmt::print(stderr,
-               "usage: keelson-world-bench idle|asked|loaded|saturated|compacting "
-               "[--seconds N [--groups N]]\n");
-    return 2;
   }
   return 0;
 }

@@ -91,9 +91,10 @@ Result<void> make_directories(int root, const std::string& path) {
 // Makes the directory if it is missing, with those above it, and its names durable: a node may
 // promise something as soon as it has one.
 Result<void> make_root(const std::string& directory) {
-  const std::filesystem::path whole = std::filesystem::absolute(directory);
-  std::vector<std::filesystem::path> changed;  // Where a name is new.
   std::error_code code;
+  const std::filesystem::path whole = std::filesystem::absolute(directory, code);
+  if (code) return error_from(code.value(), directory);
+  std::vector<std::filesystem::path> changed;  // Where a name is new.
   for (auto path = whole; !std::filesystem::exists(path, code) && path.has_relative_path();
        path = path.parent_path()) {
     changed.push_back(path.parent_path());

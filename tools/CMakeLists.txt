@@ -11,7 +11,7 @@ function(keelson_tool program folder library)
   keelson_program(${program})
 endfunction()
 
-add_library(keelson_command_line STATIC command_line.cc)
+add_library(keelson_command_line STATIC command_line.cc files.cc)
 target_link_libraries(keelson_command_line PUBLIC keelson_base fmt::fmt)
 keelson_options(keelson_command_line)
 keelson_install_library(keelson_command_line)
@@ -25,7 +25,7 @@ target_link_libraries(keelson_main PUBLIC keelson_scenario keelson_tripwire
                                    PRIVATE keelson_show keelson_command_line boost_json pugixml ${CMAKE_DL_LIBS})
 keelson_options(keelson_main)
 keelson_install_library(keelson_main)
-# Flags and reports, and nothing that runs often; CLI11 takes long to optimise.
+# Flags and reports, and nothing that runs often.
 target_compile_options(keelson_main PRIVATE -O1)
 target_compile_options(keelson_command_line PRIVATE -O1)
 

@@ -23,7 +23,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <cstdio>
@@ -37,6 +36,7 @@
 #include "core/base/bytes.h"
 #include "core/base/check.h"
 #include "net/socket_address.h"
+#include "tools/command_line.h"
 
 namespace keelson::floor {
 namespace {
@@ -293,22 +293,19 @@ class Leader {
 }  // namespace keelson::floor
 
 int main(int argc, char** argv) {
-  CLI::App app{"keelson-floor: the least that a durable write of three nodes can cost"};
-  app.require_subcommand(1);
+  keelson::cli::Program app("keelson-floor",
+                            "Measures the minimum cost of a durable write on three nodes");
+  app.require_commands(1);
   std::string address, directory, followers;
-  CLI::App* const leader = app.add_subcommand("leader", "Takes requests");
-  CLI::App* const follower = app.add_subcommand("follower", "Takes batches from one leader");
-  for (CLI::App* const each : {leader, follower}) {
-    each->add_option("--listen", address, "HOST:PORT")->required();
-    each->add_option("--dir", directory, "Where the segment goes")->required();
+  auto leader = app.add_command("leader", "Accept requests from clients");
+  auto follower = app.add_command("follower", "Accept batches from one leader");
+  for (auto each : {leader, follower}) {
+    each.add("--listen HOST:PORT", address, "Address to listen on").required();
+    each.add("--dir DIR", directory, "Directory for the log segment").required();
   }
-  leader->add_option("--followers", followers, "HOST:PORT,HOST:PORT")->required();
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : 2;
-  }
-  if (follower->parsed()) {
+  leader.add("--followers HOST:PORT,...", followers, "Addresses of the followers").required();
+  if (const auto exit_code = app.parse({argv + 1, argv + argc})) return *exit_code;
+  if (follower.is_chosen()) {
     keelson::floor::follow(address, directory);
     return 0;
   }

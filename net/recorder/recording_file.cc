@@ -52,18 +52,18 @@ struct Kept {
 Result<std::vector<Kept>> files_of(const Shelf& shelf) {
   std::vector<Kept> files;
   std::error_code code;
-  std::filesystem::directory_iterator entries(shelf.directory, code);
-  if (code) return failed(code.value(), shelf.directory);
-  for (const auto& entry : entries) {
-    const std::string name = entry.path().filename();
+  for (std::filesystem::directory_iterator entry(shelf.directory, code), last;
+       !code && entry != last; entry.increment(code)) {
+    const std::string name = entry->path().filename();
     const std::string prefix = shelf.node + "-";
     if (!name.starts_with(prefix) || !name.ends_with(kEnding)) continue;
-    Kept kept{.path = entry.path()};
+    Kept kept{.path = entry->path()};
     const char* const end = name.data() + name.size() - kEnding.size();
     const auto parsed = std::from_chars(name.data() + prefix.size(), end, kept.number);
     if (parsed.ec != std::errc() || parsed.ptr != end) continue;
     files.push_back(std::move(kept));
   }
+  if (code) return failed(code.value(), shelf.directory);
   std::sort(files.begin(), files.end(),
             [](const Kept& a, const Kept& b) { return a.number < b.number; });
   return files;

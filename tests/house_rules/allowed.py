@@ -60,7 +60,7 @@ ALLOWED = [
     Allowed("macros", "scenarios/programs/toml_keys.h", "TOML_EXCEPTIONS", "the same"),
     Allowed("heavy_header", "scenarios/programs/toml_keys.h", "toml++/toml.h",
             "for the few files that read a described system"),
-    Allowed("macros", "tools/server/serve_options.cc", "TOML_EXCEPTIONS", "the same"),
+    Allowed("macros", "tools/server/config_file.cc", "TOML_EXCEPTIONS", "the same"),
     Allowed("macros", "tools/server/admin_options.cc", "TOML_EXCEPTIONS", "the same"),
     Allowed("heavy_header", "scenarios/property/ranges.h", "rapidcheck.h",
             "templates over its generators, for the few files that make generators"),

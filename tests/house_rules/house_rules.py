@@ -264,6 +264,11 @@ def wrapped_library(tree):
             for pattern, homes in WRAPPED.items():
                 if re.match(pattern, target) and module_of(path) not in homes:
                     yield path, line, f"{target} is wrapped by {', '.join(homes)}"
+    # CLI11 is slow to compile, so this holds for programs, tests and benchmarks too.
+    for path, _ in tree.cpp():
+        for line, target, _ in tree.includes(path):
+            if target.startswith("CLI/") and path != "tools/command_line.cc":
+                yield path, line, f"{target} is wrapped by tools/command_line.h"
 
 
 def outside_header(tree):
@@ -393,6 +398,7 @@ def named_path(tree):
             continue
         near = os.path.dirname(path)
         for line, words in prose:
+            words = re.sub(r"^keelson_moved_header\(\S+", "", words)  # Its first path is gone on purpose.
             for match in NAMED_PATH.finditer(words):
                 name = match.group(0)
                 is_form = re.search(r"/(ID|NAME)\b", name)  # "ID.patch" stands for any.

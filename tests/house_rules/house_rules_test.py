@@ -48,6 +48,7 @@ OFFENDERS = [
     ("heavy_header", "core/raft/a.h", HEADER + '#include "core/raft/wire.pb.h"\n', 3),
     ("wrapped_library", "scenarios/a.cc", "#include <boost/context/fiber.hpp>\n", 1),
     ("wrapped_library", "core/kv/a.cc", "#include <sqlite3.h>\n", 1),
+    ("wrapped_library", "tools/a.cc", "#include <CLI/CLI.hpp>\n", 1),
     ("outside_header", "core/kv/a.cc", "#include <thread>\n", 1),
     ("outside_header", "admin/a.cc", "#include <sys/socket.h>\n", 1),
     ("macros", "sim/a.cc", "# define MAX(a, b) 1\n", 1),

@@ -205,7 +205,7 @@ class KeelsonSim(unittest.TestCase):
                     file.write("keelson-repro 1\nscenario: canary\n\ncanary/network 0 1\n"
                                f"net/giver>left/delay 1 {delay}\n")
             told = run("bisect", *paths, expect=1).stdout
-            self.assertRegex(told, r"part at event \d+")
+            self.assertRegex(told, r"differ at event \d+")
             only_a = told.split("that only A made:")[1].splitlines()[1]
             only_b = told.split("that only B made:")[1].splitlines()[1]
             self.assertIn("net/giver>left/delay 1 37450", only_a)

@@ -17,7 +17,7 @@ from tests.support import commands
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 KEELSON = os.path.abspath(sys.argv.pop(1))
 PAGE = os.path.abspath(sys.argv.pop(1)) if len(sys.argv) > 1 and sys.argv[1].endswith(".1") else ""
-FLAG = re.compile(r"^  (?:-\w,)?--([\w-]+)(?: (TEXT|UINT|FILE))?(?:=(\S+))?", re.MULTILINE)  # In --help.
+FLAG = re.compile(r"^  (?:-\w,)?--([\w-]+)(?: ([A-Z]\S*))?", re.MULTILINE)  # In --help.
 
 
 def text_of(pattern):
@@ -34,18 +34,18 @@ def run(*arguments):
 
 class Settings(unittest.TestCase):
     def setUp(self):
-        self.flags = {name: (kind, default) for name, kind, default in FLAG.findall(run("serve", "--help"))}
+        self.flags = {name: kind for name, kind in FLAG.findall(run("serve", "--help"))}
         self.flags.pop("help")
         self.assertGreater(len(self.flags), 50)
 
     def test_the_sources_define_each_flag_once(self):
         sources = text_of("*_options.cc")
         constants = dict(re.findall(r'constexpr const char\* (\w+) = "--([\w-]+)"', sources))
-        defined = re.findall(r'\badd_\w+(?:<[\w:]+>)?\(\s*(?:app,\s*)?(?:"--([\w-]+)"|(k\w+))', sources)
+        defined = re.findall(r'\badd(?:_\w+)?(?:<[\w:]+>)?\(\s*(?:app,\s*)?(?:"--([\w-]+)[ "]|(k\w+))', sources)
         self.assertEqual(sorted(name or constants[constant] for name, constant in defined), sorted(self.flags))
 
     def test_a_setting_of_the_node_has_its_default_there(self):
-        setting = r'\badd_(?:setting|span<[\w:]+>)\(\s*app,\s*"--([\w-]+)",\s*config\.\w+'
+        setting = r'\badd(?:_span<[\w:]+>)?\(\s*(?:app,\s*)?"--([\w-]+) \S+",\s*config\.\w+'
         settings = re.findall(setting, text_of("*_options.cc"))
         self.assertGreater(len(settings), 20)
         for flag in settings:
@@ -55,9 +55,9 @@ class Settings(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             path = os.path.join(folder, "keelson.toml")
             with open(path, "w", encoding="utf-8") as file:
-                for flag, (kind, default) in self.flags.items():
+                for flag, kind in self.flags.items():
                     if flag not in ("config", "node-id"):
-                        file.write(f'{flag} = "{default or "x"}"\n' if kind else f"{flag} = true\n")
+                        file.write(f'{flag} = "1"\n' if kind else f"{flag} = true\n")
             said = run("serve", "--config", path)
         self.assertIn("--node-id is required", said)  # Every key was taken; what is missing is another thing.
 

@@ -1,13 +1,10 @@
 // keelson-check: is a history linearizable? --help, and checker/README.md for the format.
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <chrono>
 #include <cstdint>
-#include <fstream>
 #include <iostream>
 #include <iterator>
-#include <optional>
 #include <sstream>
 #include <string>
 
@@ -19,6 +16,7 @@
 #include "scenarios/checker/report.h"
 #include "scenarios/checker/smallest.h"
 #include "tools/command_line.h"
+#include "tools/files.h"
 
 namespace keelson::checker {
 namespace {
@@ -50,22 +48,15 @@ HISTORY is a file of JSON lines, or - for standard input:
   key       which object; needed for kv, otherwise one object if left out
   value     any JSON value; what is written, or what the answer shows (null: absent, or empty)
   applied   in the answer of an operation on a condition: false if the condition did not hold
-  time      a whole number, for the report alone: the order of the lines counts
+  time      a whole number, used only in the report: the order of the lines counts
 
 Exit codes: 0 linearizable, 1 not, 2 bad usage, 3 not decided within the time limit or 2 GB of
-memory, 4 the history
-cannot be read or is not well formed.)";
+memory, 4 the history cannot be read or is not well formed.)";
 
-std::optional<std::string> read_all(const std::string& file) {
+Result<std::string> read_all(const std::string& file) {
+  if (file != "-") return files::read(file);
   std::ostringstream text;
-  if (file == "-") {
-    text << std::cin.rdbuf();
-    return text.str();
-  }
-  std::ifstream in(file, std::ios::binary);
-  if (!in) return std::nullopt;
-  if (in.peek() != std::ifstream::traits_type::eof()) text << in.rdbuf();
-  if (in.bad()) return std::nullopt;
+  text << std::cin.rdbuf();
   return text.str();
 }
 
@@ -87,7 +78,7 @@ class Program {
 
   int run() {
     const auto text = read_all(options_.file);
-    if (!text) return bad_input(fmt::format("cannot read {}", options_.file));
+    if (!text) return bad_input(text.error().message);
     if (model_ == HistoryModel::queue && speaks_of_messages(*text)) return judge_messages(*text);
     const auto history = read_history(*text, model_, options_.file);
     if (!history) return bad_input(history.error().message);
@@ -172,11 +163,9 @@ class Program {
   }
 
   bool write_html(const Violation& violation) const {
-    std::ofstream out(options_.html, std::ios::binary);
-    out << html_report(violation) << std::flush;
-    if (out) return true;
-    std::cerr << "keelson-check: cannot write " << options_.html << '\n';
-    return false;
+    const auto written = files::write(options_.html, html_report(violation));
+    if (!written) std::cerr << "keelson-check: --html: " << written.error().message << '\n';
+    return written.has_value();
   }
 
   const Options& options_;
@@ -186,27 +175,24 @@ class Program {
 
 int run(int argc, char** argv) {
   Options options;
-  CLI::App app{"Is a history of operations linearizable? If not, the smallest part that shows it."};
-  app.set_version_flag("--version", "keelson-check " KEELSON_VERSION);
-  app.footer(kFooter);
-  app.add_option("history", options.file, "JSON lines; - for standard input")
-      ->required()->type_name("HISTORY");
-  app.add_option("--model", options.model, "register, kv or queue")->required()
-      ->check(CLI::IsMember({"register", "kv", "queue"}));
-  app.add_flag("--order", options.order, "if linearizable, print an order that explains it");
-  app.add_flag("--as-found", options.as_found, "do not look for the smallest part");
-  app.add_option("--html", options.html, "if not linearizable, draw the part into this file")
-      ->type_name("FILE");
-  app.add_option("--clock-error", options.clock_error_ms,
-                 "ms that the clock of a queue which hides messages may gain on the file's (5000)")
-      ->check(CLI::Range(std::int64_t{0}, std::int64_t{1} << 40))->type_name("MS");
-  app.add_option("--time-limit", options.seconds, "seconds; after them the answer is unknown (60)")
-      ->check(CLI::Range(std::int64_t{1}, std::int64_t{1} << 30))->type_name("SECONDS");
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return keelson::answer_parse_error(app, error, {argv + 1, argv + argc}, kBadUsage);
-  }
+  cli::Program app("keelson-check",
+                   "Checks that a history is linearizable, or shows the smallest part that is not",
+                   "keelson-check " KEELSON_VERSION);
+  app.set_footer(kFooter);
+  app.add("history HISTORY", options.file, "File of JSON lines, or - for standard input")
+      .required();
+  app.add("--model MODEL", options.model, "The kind of object that the history is about")
+      .required()
+      .one_of({"register", "kv", "queue"});
+  app.add_switch("--order", options.order, "If it is linearizable, print a valid order");
+  app.add_switch("--as-found", options.as_found, "Report a violation without minimizing it");
+  app.add("--html FILE", options.html, "Draw a violation as an HTML page").by_default("none");
+  app.add("--clock-error MS", options.clock_error_ms,
+          "How far the clock of a queue with visibility timeouts may gain on the history's clock")
+      .range(0, std::int64_t{1} << 40);
+  app.add("--time-limit SECONDS", options.seconds, "After this time the result is unknown")
+      .range(1, 1 << 30);
+  if (const auto exit_code = app.parse({argv + 1, argv + argc})) return *exit_code;
   return Program(options, *history_model_of(options.model)).run();
 }
 

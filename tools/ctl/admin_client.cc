@@ -35,10 +35,11 @@ Result<void> expect_admin_answer(const api::HttpResponse& response, const std::s
   if (response.status >= 500 && type.starts_with("text/plain")) {
     return Error{ErrorCode::unavailable, fmt::format("{}: {}", url, response.body)};
   }
-  return Error{ErrorCode::invalid_argument,
-               fmt::format("{} answers, but is no admin listener (HTTP {}, {}): --admin wants the "
-                           "address that the node has as --admin-listen",
-                           url, response.status, type.empty() ? "no type" : type)};
+  return Error{
+      ErrorCode::invalid_argument,
+      fmt::format("{} answers, but is not an admin listener (HTTP {}, {}): give --admin the "
+                  "address that the node has as --admin-listen",
+                  url, response.status, type.empty() ? "no type" : type)};
 }
 
 }  // namespace
@@ -111,7 +112,7 @@ Result<std::unique_ptr<Connection>> AdminClient::connect() {
   auto connection = network_.connect(address_.address, patience());
   if (!connection) {
     return Error{ErrorCode::unavailable,
-                 fmt::format("nobody answers at {} ({}): is the node running, and is this its "
+                 fmt::format("cannot connect to {} ({}): is the node running, and is this its "
                              "admin listener?",
                              address_.url(), connection.error().message)};
   }
@@ -119,9 +120,11 @@ Result<std::unique_ptr<Connection>> AdminClient::connect() {
   auto secured = tls_->dial(*std::move(connection), address_.name(), patience());
   if (secured) return secured;
   const bool is_refused = secured.error().code == ErrorCode::invalid_argument;
-  return Error{is_refused ? ErrorCode::invalid_argument : ErrorCode::unavailable,
-               fmt::format("{}: {}{}", address_.url(), secured.error().message,
-                           is_refused ? "; --ca-file names who may sign its certificate" : "")};
+  return Error{
+      is_refused ? ErrorCode::invalid_argument : ErrorCode::unavailable,
+      fmt::format(
+          "{}: {}{}", address_.url(), secured.error().message,
+          is_refused ? "; give --ca-file with the authority that signed its certificate" : "")};
 }
 
 Result<AdminAnswer> AdminClient::ask(const std::string& method, const std::string& endpoint,
@@ -152,10 +155,10 @@ Result<AdminAnswer> AdminClient::ask(const std::string& method, const std::strin
     }
     if (count == 0 && !parser.error()) parser.put_end();
     if (parser.error()) {
-      return Error{ErrorCode::connection_lost,
-                   fmt::format("{} broke off its answer: is it an admin listener, and does it {}?",
-                               address_.url(),
-                               tls_ == nullptr ? "speak plain HTTP" : "speak HTTPS")};
+      return Error{
+          ErrorCode::connection_lost,
+          fmt::format("{} closed the connection early: is it an admin listener, and does it {}?",
+                      address_.url(), tls_ == nullptr ? "speak plain HTTP" : "speak HTTPS")};
     }
     if (take != nullptr && parser.response().status == 200) {
       TRY((*take)(std::exchange(parser.response().body, {})));

@@ -172,7 +172,7 @@ class NewDirectories {
         std::error_code code;
         if (!files::exists(path, code) || (path == directory && empty_.contains(node))) continue;
         return Error{ErrorCode::invalid_argument,
-                     fmt::format("{} is there already: remove it, or name another directory",
+                     fmt::format("{} already exists: remove it, or name another directory",
                                  path)};
       }
     }
@@ -274,7 +274,7 @@ Result<void> check_place(const std::string& path) {
     if (beginning.empty() || admin::backup::begins_backup(beginning)) return {};
   }
   return Error{ErrorCode::invalid_argument,
-               fmt::format("{} is there already, and is no backup: name another file", path)};
+               fmt::format("{} already exists and is not a backup: name another file", path)};
 }
 
 }  // namespace
@@ -324,7 +324,7 @@ int take_backup(Scheduler& scheduler, AdminClient& client, const std::string& ou
 int go_on_alone(NodeId node, const std::string& directory, const std::string& cluster_id) {
   std::error_code code;
   if (!files::is_directory(directory, code)) {
-    return fail("recover", {ErrorCode::invalid_argument, directory + " is no directory"});
+    return fail("recover", {ErrorCode::invalid_argument, directory + " is not a directory"});
   }
   std::vector<admin::Remains> remains;
   const auto done = in_directory(node, directory, [&](Env& env) -> Result<void> {

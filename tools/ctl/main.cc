@@ -4,11 +4,8 @@
 // has happened and asking again later may help.
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <cstdio>
-#include <fstream>
 #include <functional>
-#include <sstream>
 
 #include "admin/operator_request.h"
 #include "core/base/text.h"
@@ -16,6 +13,7 @@
 #include "tools/command_line.h"
 #include "tools/ctl/backup.h"
 #include "tools/ctl/operator.h"
+#include "tools/files.h"
 
 namespace keelson::ctl {
 
@@ -34,6 +32,7 @@ struct Options {
   std::string out;
   RestoreOptions restore;
   std::vector<std::string> nodes;  // "n1=DIR".
+  std::string survivor;            // "n1=DIR", for `recover`.
   bool no_wait = false;
   bool waits = false;
   bool forced = false;
@@ -41,11 +40,9 @@ struct Options {
 
 Result<std::string> read_token(const std::string& path) {
   if (path.empty()) return std::string();
-  std::ifstream file(path);
-  if (!file) return Error{ErrorCode::invalid_argument, "--token-file: cannot read " + path};
-  std::ostringstream text;
-  text << file.rdbuf();
-  const auto token = plain_text(text.str());
+  auto text = files::read(path);
+  if (!text) return Error{ErrorCode::invalid_argument, "--token-file: " + text.error().message};
+  const auto token = plain_text(*std::move(text));
   if (!token) return Error{ErrorCode::invalid_argument, path + " " + token.error().message};
   return std::string(without_margins(*token));
 }
@@ -110,13 +107,14 @@ Result<void> read_directories(Options& options) {
     std::string directory = text.substr(equals + 1);
     while (directory.size() > 1 && directory.ends_with('/')) directory.pop_back();
     if (!options.restore.directories.emplace(*node, std::move(directory)).second) {
-      return Error{ErrorCode::invalid_argument, "--node: one node stands twice"};
+      return Error{ErrorCode::invalid_argument, "--node: a node is listed twice"};
     }
   }
   return {};
 }
 
 int recover(Options& options) {
+  options.nodes = {options.survivor};
   if (const auto read = read_directories(options); !read) return bad_usage(read.error());
   const auto& [node, directory] = *options.restore.directories.begin();
   return go_on_alone(node, directory, options.restore.cluster_id);
@@ -128,227 +126,261 @@ int restore(Options& options) {
   return restore_backup(options.restore);
 }
 
-// A subcommand with the options that all of its kind share.
-CLI::App* add(CLI::App& app, const std::string& name, const std::string& help) {
-  return app.add_subcommand(name, help)->fallthrough();
-}
+// Holds what the chosen subcommand does. It returns the exit code.
+using Action = std::function<int()>;
 
-void add_group(CLI::App& command, Options& options) {
-  command.add_option("--group", options.common.groups, "g0, g1, ...; default: all groups");
-}
+// Declares subcommands, and sets `chosen` to the action of the one that is given.
+class Commands {
+ public:
+  Commands(const cli::Command& parent, Options& options, Action& chosen)
+      : parent_(parent), options_(options), chosen_(chosen) {}
 
-CLI::App* add_change(CLI::App& app, Options& options, const std::string& name,
-                     const std::string& help) {
-  CLI::App* const command = add(app, name, help);
-  add_group(*command, options);
-  command->add_option("--expect", options.change.expected_index,
-                      "Only if the configuration still has this index");
-  if (name != "replace") {
-    command->add_option("node", options.change.node, "n1, n2, ...")->required();
+  cli::Command add(const std::string& name, const std::string& help, const Action& action) {
+    cli::Command command = parent_.add_command(name, help);
+    // A nested command is called before its parent, and wins.
+    command.on_chosen([&chosen = chosen_, action] {
+      if (!chosen) chosen = action;
+    });
+    return command;
   }
-  return command;
-}
 
-CLI::App* add_shard_change(CLI::App& app, Options& options, const std::string& name,
-                           const std::string& help) {
-  CLI::App* const command = add(app, name, help);
-  command->add_option("key", options.shard.key,
-                      "Percent-encoded (%41 or A), or s3://BUCKET/OBJECT")->required();
-  command->add_option("--expect", options.shard.expected_version,
-                      "Only if the shard map still has this version");
-  return command;
-}
-
-void add_user_commands(CLI::App& app, Options& options) {
-  struct Verb {
-    const char* name;
-    const char* help;
-    const char* id = nullptr;  // What it has besides the user's name.
-  };
-  constexpr Verb kVerbs[] = {
-      {"show", "Its access keys and policies"},
-      {"add", "Make a user, who may do nothing yet"},
-      {"remove", "Let a user go, with all keys, policies and sessions"},
-      {"enable", "Let its keys be used again"},
-      {"disable", "Refuse its keys"},
-      {"add-key", "Make an access key, and show its secret once"},
-      {"remove-key", "Take an access key away", "KEY"},
-      {"put-policy", "Say what it may do", "POLICY"},
-      {"remove-policy", "Take a policy away", "POLICY"},
-  };
-  CLI::App* const user = add(app, "user", "Who may use S3, and for what");
-  user->require_subcommand(1);
-  add(*user, "list", "All users")->callback([&options] { options.user.verb = "list"; });
-  for (const Verb& verb : kVerbs) {
-    CLI::App* const command = add(*user, verb.name, verb.help);
-    command->add_option("name", options.user.name, "The user")->required();
-    if (verb.id != nullptr) {
-      command->add_option("id", options.user.id, verb.id)->required()->option_text(verb.id);
-    }
-    if (std::string_view(verb.name) == "put-policy") {
-      command->add_option("file", options.user.file, "Its document, in JSON")->required();
-    }
-    command->callback([&options, verb] { options.user.verb = verb.name; });
+  // Declares a subcommand that talks to a node.
+  cli::Command add_remote(const std::string& name, const std::string& help,
+                          const std::function<int(Operator&)>& work) {
+    return add(name, help, [&options = options_, work] { return with_operator(options, work); });
   }
+
+  Commands below(const cli::Command& parent) const { return {parent, options_, chosen_}; }
+
+ private:
+  cli::Command parent_;
+  Options& options_;
+  Action& chosen_;
+};
+
+void add_group(cli::Command command, Options& options) {
+  command.add("--group GROUP", options.common.groups, "Only this group: g0, g1, ...")
+      .by_default("all groups");
 }
 
-CLI::App* add_growth_commands(CLI::App& app, GrowthOptions& options) {
-  CLI::App* const growth = add(app, "growth", "Show and control automatic placement");
-  growth->require_subcommand(0, 1);
-  const auto verb = [&](const char* name, const char* help, const char* argument = nullptr) {
-    CLI::App* const command = add(*growth, name, help);
-    if (argument != nullptr) command->add_option(argument, options.name)->required();
-    return command->callback([&options, name] { options.verb = name; });
+void add_status_commands(Commands& commands, Options& options) {
+  commands.add_remote("status", "Show the groups as this node sees them", &Operator::status);
+  commands
+      .add_remote("overview", "Show whether the cluster is healthy, and why not",
+                  [&options](Operator& op) { return op.overview(options.waits); })
+      .add_switch("--wait", options.waits,
+                  "Wait until it is healthy and every member has caught up, so that the next node "
+                  "may be restarted");
+  add_group(commands.add_remote("members", "List the members of each group", &Operator::members),
+            options);
+}
+
+void add_membership_commands(Commands& commands, Options& options) {
+  ChangeOptions& change = options.change;
+  const auto add = [&](const std::string& name, const char* verb, const char* help) {
+    cli::Command command = commands.add_remote(name, help, [&change, verb](Operator& op) {
+      change.verb = verb;
+      return op.change(change);
+    });
+    add_group(command, options);
+    command
+        .add("--expect INDEX", change.expected_index,
+             "Change only if the configuration still has this index")
+        .by_default("any index");
+    if (name != "replace") command.add("node ID", change.node, "The node: n1, n2, ...").required();
+    return command;
   };
-  CLI::App* const on = verb("on", "Let the cluster move replicas and leads, or change a setting");
-  on->add_option("--replicas", options.replicas, "Voters of each group; 3 at first");
-  on->add_option("--lost-after-ms", options.lost_after_ms,
-                 "Replace a machine that is silent for this long; 15 minutes at first");
-  on->add_option("--groups-per-machine", options.groups_per_machine,
-                 "Split groups until there are this many; 2 at first. 0: never split or merge");
-  on->add_option("--split-bytes", options.split_bytes, "Split a larger group; 2 GiB at first")
-      ->transform(CLI::AsSizeValue(false));
-  on->add_option("--split-load-us", options.split_load_us,
-                 "Split a group that needs more microseconds a second; 500000 at first");
-  verb("off", "Cancel all tasks and stop planning");
-  for (CLI::App* const command : {verb("pause", "Stop moves"), verb("resume", "Allow moves")}) {
-    command->add_option("what", options.name, "Default: both")
-        ->transform(CLI::IsMember({"balance", "repair"}, CLI::ignore_case));
+  cli::Command learner = add("add-learner", "learners", "Add a node as a non-voting member");
+  learner.add("--address HOST:PORT", change.address, "The node's Raft address")
+      .by_default("its address in --peers");
+  learner.add_switch("--wait", change.waits, "Wait until it has caught up");
+  add("promote", "promote", "Make a learner a voter")
+      .add_switch("--force", change.forced, "Promote it even if it has not caught up");
+  add("demote", "demote", "Make a voter a learner");
+  add("remove", "remove", "Remove a member");
+  cli::Command replace = add("replace", "replace", "Replace a voter with a learner in one step");
+  replace.add("voter ID", change.voter, "The voter that leaves").required();
+  replace.add("learner ID", change.node, "The learner that becomes a voter").required();
+  cli::Command transfer =
+      commands.add_remote("transfer-leader", "Transfer leadership to another node",
+                          [&options](Operator& op) { return op.transfer(options.target); });
+  add_group(transfer, options);
+  transfer.add("--to ID", options.target, "The new leader").by_default("the most up-to-date voter");
+}
+
+void add_shard_commands(Commands& commands, Options& options) {
+  commands.add_remote("shards", "Show which keys belong to which group", &Operator::shards);
+  const auto add = [&](const char* name, const char* help, auto change) {
+    cli::Command command =
+        commands.add(name, help, [&options, change] { return change_shards(options, change); });
+    command.add("key KEY", options.shard.key, "A percent-encoded key, or s3://BUCKET/OBJECT")
+        .required();
+    command
+        .add("--expect VERSION", options.shard.expected_version,
+             "Change only if the shard map still has this version")
+        .by_default("any version");
+    return command;
+  };
+  add("split", "Start a new shard at a key", &Operator::split);
+  cli::Command move =
+      add("move", "Move the shard that starts at a key ('' is the first)", &Operator::move);
+  move.add("group GROUP", options.shard.group, "The destination: g0, g1, ...").required();
+  move.add_switch("--wait", options.shard.waits, "Wait until the move has finished");
+}
+
+void add_user_commands(Commands& commands, UserOptions& options) {
+  cli::Command user = commands.add("user", "Manage users, access keys and policies", {});
+  user.require_commands(1);
+  Commands verbs = commands.below(user);
+  const auto add = [&](const std::string& verb, const char* help) {
+    cli::Command command = verbs.add_remote(verb, help, [&options, verb](Operator& op) {
+      options.verb = verb;
+      return op.user(options);
+    });
+    if (verb != "list") command.add("name NAME", options.name, "The user's name").required();
+    return command;
+  };
+  add("list", "List all users");
+  add("show", "Show a user's access keys and policies");
+  add("add", "Create a user without permissions");
+  add("remove", "Delete a user with all keys, policies and sessions");
+  add("enable", "Accept a user's keys again");
+  add("disable", "Reject a user's keys");
+  add("add-key", "Create an access key, and show its secret once");
+  add("remove-key", "Delete an access key").add("id KEY", options.id, "The access key").required();
+  cli::Command put = add("put-policy", "Add or replace a user's policy");
+  put.add("id POLICY", options.id, "The policy's name").required();
+  put.add("file FILE", options.file, "The policy document, in JSON").required();
+  add("remove-policy", "Delete a policy")
+      .add("id POLICY", options.id, "The policy's name")
+      .required();
+}
+
+void add_growth_settings(cli::Command on, GrowthOptions& options) {
+  on.set_footer("A setting that is left out keeps its value. The defaults are a new cluster's.");
+  on.add("--replicas N", options.replicas, "Number of voters in each group").by_default("3");
+  on.add("--lost-after-ms MS", options.lost_after_ms, "Replace a machine that is silent this long")
+      .by_default("900000");
+  on.add("--groups-per-machine N", options.groups_per_machine,
+         "Target number of groups per machine; 0 never splits or merges groups")
+      .by_default("2");
+  on.add("--split-bytes BYTES", options.split_bytes, "Split a group that is larger than this")
+      .size_units(1024)
+      .by_default("2GiB");
+  on.add("--split-load-us MICROSECONDS", options.split_load_us,
+         "Split a group that uses more processor time per second than this")
+      .by_default("500000");
+}
+
+void add_growth_commands(Commands& commands, GrowthOptions& options) {
+  const auto work = [&options](const char* verb) {
+    return [&options, verb](Operator& op) {
+      options.verb = verb;
+      return op.growth(options);
+    };
+  };
+  cli::Command growth =
+      commands.add_remote("growth", "Show and control automatic placement", work(""));
+  growth.require_commands(0);
+  Commands verbs = commands.below(growth);
+  const auto add = [&](const char* verb, const char* help, const std::string& subject = {}) {
+    cli::Command command = verbs.add_remote(verb, help, work(verb));
+    if (!subject.empty()) command.add(subject + " ID", options.name, "The " + subject).required();
+    return command;
+  };
+  add_growth_settings(add("on", "Turn on automatic placement, or change its settings"), options);
+  add("off", "Cancel all tasks and stop planning");
+  for (cli::Command command : {add("pause", "Pause moves"), add("resume", "Resume moves")}) {
+    command.add("what KIND", options.name, "The kind of moves")
+        .one_of_any_case({"balance", "repair"})
+        .by_default("both");
   }
-  verb("zone", "Name a machine's zone", "machine")->add_option("zone", options.place)->required();
-  verb("rack", "Name a machine's rack", "machine")->add_option("rack", options.place)->required();
-  verb("leave", "Move everything off a machine, then remove it", "machine");
-  verb("keep", "Let a leaving machine stay", "machine");
-  verb("pin", "Keep a group where it is", "group");
-  verb("unpin", "Let a group move again", "group");
-  CLI::App* const undo = verb("undo", "Cancel or reverse a task, and pin its group");
-  undo->add_option("task", options.task)->required();
-  return growth;
+  add("zone", "Set a machine's zone", "machine")
+      .add("zone NAME", options.place, "The zone")
+      .required();
+  add("rack", "Set a machine's rack", "machine")
+      .add("rack NAME", options.place, "The rack")
+      .required();
+  add("leave", "Move everything off a machine, then remove it", "machine");
+  add("keep", "Cancel a machine's removal", "machine");
+  add("pin", "Keep a group where it is", "group");
+  add("unpin", "Let a group move again", "group");
+  add("undo", "Cancel or reverse a task, and pin its group")
+      .add("task N", options.task, "The task's number")
+      .required();
+}
+
+void add_node_commands(Commands& commands, Options& options) {
+  add_group(commands.add_remote("snapshot", "Compact this node's logs now", &Operator::snapshot),
+            options);
+  cli::Command drain = commands.add_remote(
+      "drain", "Stop this node gracefully, and wait until it has stopped",
+      [&options](Operator& op) { return op.drain(!options.no_wait, options.forced); });
+  drain.add_switch("--no-wait", options.no_wait, "Return without waiting");
+  drain.add_switch("--force", options.forced, "Stop it even if a group then loses its majority");
+}
+
+void add_backup_commands(Commands& commands, Options& options) {
+  const auto back_up = [&options](Scheduler& scheduler, AdminClient& client) {
+    return take_backup(scheduler, client, options.out, options.common.json);
+  };
+  commands
+      .add("backup", "Back up all groups while the cluster keeps serving",
+           [&options, back_up] { return with_client(options, back_up); })
+      .add("--out FILE", options.out, "File to write; it appears when the backup is complete")
+      .required();
+  commands
+      .add("verify", "Check a backup and show its contents",
+           [&options] { return show_backup(options.restore.from, options.common.json); })
+      .add("file FILE", options.restore.from, "The backup")
+      .required();
+  cli::Command make = commands.add("restore", "Create a new cluster's directories from a backup",
+                                   [&options] { return restore(options); });
+  make.add("--from FILE", options.restore.from, "The backup").required();
+  make.add("--cluster-id NAME", options.restore.cluster_id, "The new cluster's name").required();
+  make.add("--node ID=DIR", options.nodes, "A node of the new cluster and its directory; repeat it")
+      .required();
+  cli::Command alone = commands.add(
+      "recover", "After losing a majority, turn a stopped node into a new cluster",
+      [&options] { return recover(options); });
+  alone.add("--node ID=DIR", options.survivor, "The stopped node and its directory").required();
+  alone.add("--cluster-id NAME", options.restore.cluster_id, "The new cluster's name")
+      .by_default("only show what the node has");
 }
 
 int run(int argc, char** argv) {
   Options options;
-  CLI::App app{
-      "The operator's hand on a Keelson cluster, through the admin listener of any node.\n"
-      "Exit codes: 0 done, 1 refused or impossible, 2 bad usage, 3 the outcome is not known,\n"
-      "4 nothing has happened and asking again later may help."};
-  app.set_version_flag("--version", "keelsonctl " KEELSON_VERSION);
-  app.require_subcommand(1);
-  app.add_option("--admin", options.admin, "http(s)://HOST:PORT of a node's admin listener")
-      ->capture_default_str()
-      ->envname("KEELSON_ADMIN");
-  app.add_option("--token-file", options.token_file, "File with the admin token")
-      ->envname("KEELSON_ADMIN_TOKEN_FILE");
-  app.add_option("--ca-file", options.ca_file,
-                 "PEM file: who may sign an https listener's certificate; default: whom this "
-                 "machine trusts")
-      ->envname("KEELSON_ADMIN_CA_FILE");
-  app.add_flag("--json", options.common.json, "For machines");
-  app.add_option("--timeout", options.common.timeout_seconds, "Seconds to wait, for each group")
-      ->capture_default_str()
-      ->check(CLI::Range(1, 86400));
+  cli::Program program(
+      "keelsonctl",
+      "Manages a Keelson cluster through the admin listener of any node.\n"
+      "Exit codes: 0 done, 1 refused or impossible, 2 bad usage, 3 the outcome is unknown,\n"
+      "4 nothing happened and a later retry may succeed.",
+      "keelsonctl " KEELSON_VERSION);
+  program.require_commands(1);
+  program.share_flags_with_commands();
+  program.add("--admin URL", options.admin, "A node's admin listener: http(s)://HOST:PORT")
+      .environment("KEELSON_ADMIN");
+  program.add("--token-file FILE", options.token_file, "File with the admin token")
+      .by_default("none")
+      .environment("KEELSON_ADMIN_TOKEN_FILE");
+  program.add("--ca-file FILE", options.ca_file, "PEM certificates of the authorities to trust")
+      .by_default("the system's")
+      .environment("KEELSON_ADMIN_CA_FILE");
+  program.add_switch("--json", options.common.json, "Print JSON");
+  program.add("--timeout SECONDS", options.common.timeout_seconds, "Time limit for each group")
+      .range(1, 86400);
 
-  CLI::App* const status = add(app, "status", "The groups, as the node sees them");
-  CLI::App* const overview = add(app, "overview", "Is the cluster well, and if not, why?");
-  overview->add_flag("--wait", options.waits,
-                     "Until it is, and every member has caught up: then the next node may be "
-                     "restarted");
-  CLI::App* const members = add(app, "members", "Who belongs to a group, as its leader sees it");
-  add_group(*members, options);
-  CLI::App* const add_learner =
-      add_change(app, options, "add-learner", "Admit a node, without a vote");
-  add_learner->add_option("--address", options.change.address,
-                          "HOST:PORT of its raft listener, unless every node was started with it");
-  add_learner->add_flag("--wait", options.change.waits, "Until it has caught up");
-  CLI::App* const promote = add_change(app, options, "promote", "Give a learner its vote");
-  promote->add_flag("--force", options.change.forced, "Even if it has not caught up");
-  CLI::App* const demote = add_change(app, options, "demote", "Take a voter's vote");
-  CLI::App* const remove = add_change(app, options, "remove", "Let a member go");
-  CLI::App* const replace =
-      add_change(app, options, "replace", "Let a learner vote in the place of a voter, at once");
-  replace->add_option("voter", options.change.voter, "Who leaves")->required();
-  replace->add_option("learner", options.change.node, "Who votes from then on")->required();
-  CLI::App* const transfer = add(app, "transfer-leader", "Hand the lead over");
-  add_group(*transfer, options);
-  transfer->add_option("--to", options.target, "Default: whose log is most caught up");
-  CLI::App* const shards = add(app, "shards", "Which keys are in which group");
-  CLI::App* const split =
-      add_shard_change(app, options, "split", "Let a shard begin at the key");
-  CLI::App* const move = add_shard_change(
-      app, options, "move", "Move the shard that begins at the key ('': the first) to a group");
-  move->add_option("group", options.shard.group, "g0, g1, ...")->required();
-  move->add_flag("--wait", options.shard.waits, "Until it is there");
-  add_user_commands(app, options);
-  CLI::App* const growth = add_growth_commands(app, options.growth);
-  CLI::App* const snapshot = add(app, "snapshot", "Let the node cut its logs now");
-  add_group(*snapshot, options);
-  CLI::App* const drain = add(app, "drain", "End the node in good order, and wait for it");
-  drain->add_flag("--no-wait", options.no_wait, "Return at once");
-  drain->add_flag("--force", options.forced, "Even if a group has no majority without it");
-  CLI::App* const backup = add(app, "backup", "Take a backup of all groups, while serving");
-  backup->add_option("--out", options.out, "File, made when the backup is whole")->required();
-  CLI::App* const verify = add(app, "verify", "Check a backup, and show what is in it");
-  verify->add_option("file", options.restore.from)->required();
-  CLI::App* const make = add(app, "restore", "Make the directories of a new cluster of a backup");
-  make->add_option("--from", options.restore.from, "The backup")->required();
-  make->add_option("--cluster-id", options.restore.cluster_id, "Name of the new cluster")
-      ->required();
-  make->add_option("--node", options.nodes, "n1=DIRECTORY, for each node of the new cluster")
-      ->required();
-
-  CLI::App* const alone =
-      add(app, "recover", "After the loss of a majority: see what a stopped node has, and let it "
-                          "go on as a cluster of its own");
-  alone->add_option("--node", options.nodes, "n1=DIRECTORY")->required()->expected(1);
-  alone->add_option("--cluster-id", options.restore.cluster_id, "Its new name; without, only look");
-
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return answer_parse_error(app, error, {argv + 1, argv + argc}, kBadUsage);
-  }
-
-  const auto change = [&](const char* verb) {
-    options.change.verb = verb;
-    return with_operator(options, [&](Operator& op) { return op.change(options.change); });
-  };
-  if (add_learner->parsed()) return change("learners");
-  if (promote->parsed()) return change("promote");
-  if (demote->parsed()) return change("demote");
-  if (remove->parsed()) return change("remove");
-  if (replace->parsed()) return change("replace");
-  if (status->parsed()) return with_operator(options, [](Operator& op) { return op.status(); });
-  if (overview->parsed()) {
-    return with_operator(options, [&](Operator& op) { return op.overview(options.waits); });
-  }
-  if (members->parsed()) return with_operator(options, [](Operator& op) { return op.members(); });
-  if (transfer->parsed()) {
-    return with_operator(options, [&](Operator& op) { return op.transfer(options.target); });
-  }
-  if (shards->parsed()) return with_operator(options, [](Operator& op) { return op.shards(); });
-  if (split->parsed()) return change_shards(options, &Operator::split);
-  if (move->parsed()) return change_shards(options, &Operator::move);
-  if (growth->parsed()) {
-    return with_operator(options, [&](Operator& op) { return op.growth(options.growth); });
-  }
-  if (!options.user.verb.empty()) {
-    return with_operator(options, [&](Operator& op) { return op.user(options.user); });
-  }
-  if (snapshot->parsed()) {
-    return with_operator(options, [](Operator& op) { return op.snapshot(); });
-  }
-  if (drain->parsed()) {
-    return with_operator(
-        options, [&](Operator& op) { return op.drain(!options.no_wait, options.forced); });
-  }
-  if (backup->parsed()) {
-    return with_client(options, [&](Scheduler& scheduler, AdminClient& client) {
-      return take_backup(scheduler, client, options.out, options.common.json);
-    });
-  }
-  if (alone->parsed()) return recover(options);
-  if (verify->parsed()) return show_backup(options.restore.from, options.common.json);
-  return restore(options);
+  Action chosen;
+  Commands commands(program, options, chosen);
+  add_status_commands(commands, options);
+  add_membership_commands(commands, options);
+  add_shard_commands(commands, options);
+  add_user_commands(commands, options.user);
+  add_growth_commands(commands, options.growth);
+  add_node_commands(commands, options);
+  add_backup_commands(commands, options);
+  if (const auto exit_code = program.parse({argv + 1, argv + argc})) return *exit_code;
+  return chosen();
 }
 
 }  // namespace

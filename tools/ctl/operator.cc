@@ -46,7 +46,7 @@ std::string what_it_waits_for(const GroupView& group, const ChangeOptions& chang
   const MemberView* const member = group.find(change.node);
   if (member == nullptr || has_caught_up(group, *member)) return {};
   if (member->match_index == 0) {
-    return fmt::format("{} has not been heard of yet: is it running, with --peers that name the "
+    return fmt::format("{} has not connected yet: is it running, with --peers that name the "
                        "others?", change.node);
   }
   return fmt::format("{} is {} entries behind", change.node,
@@ -190,7 +190,7 @@ int Operator::change(const ChangeOptions& change) {
   });
   // An order that is given again finds its work done: scripts repeat what ended with code 3 or 4.
   if (code == kDone && !was_member) {
-    fmt::print(stderr, "keelsonctl: remove: {} belongs to no group: nothing was to be done\n",
+    fmt::print(stderr, "keelsonctl: remove: {} belongs to no group: nothing to do\n",
                change.node);
   }
   return code;
@@ -241,7 +241,7 @@ int Operator::change_group(const std::string& group, const ChangeOptions& change
       note_cause(answer ? text_field(answer->body, "message") : answer.error().message, why);
     }
     if (!has_time()) {
-      fmt::print(stderr, "keelsonctl: {}: not within {} s: {}; look at `keelsonctl members`\n",
+      fmt::print(stderr, "keelsonctl: {}: timed out after {} s: {}; look at `keelsonctl members`\n",
                  what, options_.timeout_seconds, why);
       return may_have_happened ? kUnknown : kUnreachable;
     }
@@ -255,7 +255,7 @@ int Operator::wait_until_caught_up(const std::string& group, const std::string& 
     const auto view = group_of_leader(group);
     const MemberView* const member = view ? view->find(node) : nullptr;
     if (view && member == nullptr) {
-      fmt::print(stderr, "keelsonctl: {}: {} is no member any more\n", group, node);
+      fmt::print(stderr, "keelsonctl: {}: {} is no longer a member\n", group, node);
       return kFailed;
     }
     if (member != nullptr && has_caught_up(*view, *member)) {
@@ -269,7 +269,7 @@ int Operator::wait_until_caught_up(const std::string& group, const std::string& 
     }
     if (member != nullptr) {
       progress(member->match_index == 0
-                   ? fmt::format("{}: {} has not been heard of yet", group, node)
+                   ? fmt::format("{}: {} has not connected yet", group, node)
                    : fmt::format("{}: {} is {} entries behind", group, node,
                                  view->last_log_index - member->match_index));
     }
@@ -388,7 +388,7 @@ int Operator::explain(const std::string& what, const AdminAnswer& answer) {
   std::string hint;
   if (answer.status == 401) hint = "; give --token-file";
   if (code == "unknown_group") hint = "; `keelsonctl status` lists the groups";
-  if (code == "majority_needed") hint = "; --force ends it all the same";
+  if (code == "majority_needed") hint = "; --force stops it anyway";
   if (code == "shard_map_changed") hint = "; look at `keelsonctl shards` and decide again";
   if (code == "configuration_changed") hint = "; look at `keelsonctl members` and decide again";
   fmt::print(stderr, "keelsonctl: {}: {}{}\n", what, message.empty() ? code : message, hint);

@@ -43,7 +43,7 @@ int Operator::shards() {
   const auto view = parse_shards(answer->body);
   if (!view) return explain("shards", view.error());
   fmt::print("shard map, version {}{}\n", view->version,
-             view->version == 0 ? ": not written down yet" : "");
+             view->version == 0 ? ": not stored yet" : "");
   std::vector<std::vector<std::string>> rows{{"FROM", "TO", "GROUP", "LEADER"}};
   for (const ShardView& shard : view->shards) {
     rows.push_back({beginning(shard.from), ending(shard.to), shard.group,
@@ -122,7 +122,7 @@ int Operator::change_shards(const ShardStep& step) {
       note_cause(answer ? text_field(answer->body, "message") : answer.error().message, why);
     }
     if (!has_time()) {
-      fmt::print(stderr, "keelsonctl: {}: not within {} s: {}; look at `keelsonctl shards`\n",
+      fmt::print(stderr, "keelsonctl: {}: timed out after {} s: {}; look at `keelsonctl shards`\n",
                  step.verb, options_.timeout_seconds, why);
       return may_have_happened ? kUnknown : kUnreachable;
     }
@@ -149,7 +149,7 @@ int Operator::wait_until_moved(const std::string& key, const std::string& group)
     }
     if (!has_time()) {
       fmt::print(stderr, "keelsonctl: move: {} has begun to move, and is not in {} within {} s; it "
-                 "goes on by itself\n", beginning(key), group, options_.timeout_seconds);
+                 "continues in the background\n", beginning(key), group, options_.timeout_seconds);
       return kUnknown;
     }
     if (view) progress(fmt::format("move: {}: {}", beginning(key), view->move->phase));

@@ -3,12 +3,11 @@
 
 #include <boost/json.hpp>
 #include <cstdio>
-#include <fstream>
-#include <sstream>
 
 #include "core/http/http.h"
 #include "core/http/json.h"
 #include "tools/ctl/operator.h"
+#include "tools/files.h"
 
 namespace keelson::ctl {
 
@@ -70,11 +69,7 @@ Result<std::string> Operator::body_of_user(const UserOptions& options) {
   if (options.verb == "enable") return std::string(R"({"enabled":true})");
   if (options.verb == "disable") return std::string(R"({"enabled":false})");
   if (options.verb != "put-policy") return std::string();
-  std::ifstream file(options.file);
-  if (!file) return Error{ErrorCode::invalid_argument, "cannot read " + options.file};
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
+  return keelson::files::read(options.file);
 }
 
 int Operator::user(const UserOptions& options) {

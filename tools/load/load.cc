@@ -95,7 +95,7 @@ Result<std::string> Load::find_leader() {
     while (now_ns() < again_at) turn(again_at);
   }
   return Error{ErrorCode::unavailable,
-               fmt::format("none of {} says it leads", fmt::join(plan_.endpoints, ", "))};
+               fmt::format("none of {} is the leader", fmt::join(plan_.endpoints, ", "))};
 }
 
 Result<void> Load::prepare() {
@@ -151,7 +151,7 @@ Result<void> Load::load_keys() {
     if (seen != keys_loaded_) heard_at = now_ns();
     seen = keys_loaded_;
     if (now_ns() - heard_at > plan_.timeout_ns) {
-      return Error{ErrorCode::unavailable, "the keys are not written in time"};
+      return Error{ErrorCode::unavailable, "timed out while writing the keys; raise --timeout"};
     }
   }
   return {};

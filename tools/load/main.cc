@@ -3,7 +3,6 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <cstdio>
 #include <map>
 #include <sstream>
@@ -51,66 +50,52 @@ struct Flags {
   bool json = false;
 };
 
-void add_flags(CLI::App& app, Flags& flags) {
-  // Scripts add flags to those of others: the last one holds.
-  app.option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
-  app.add_option("--endpoints", flags.endpoints, "HOST:PORT,... of the listeners to ask")
-      ->required();
-  app.add_option("--protocol", flags.protocol,
-                 "s3, dynamodb, sqs: Keelson's listeners; etcd: gRPC; floor: bench/floor")
-      ->check(CLI::IsMember({"s3", "dynamodb", "sqs", "etcd", "floor"}))
-      ->capture_default_str();
-  app.add_option("--operation", flags.operation,
-                 "Of dynamodb, and the nearest that etcd has: put; update, on a condition; "
-                 "transact: 4 puts over 4 tables; get, with ConsistentRead; get-eventual; "
-                 "query: 100 items. Of sqs: put: sends a message; pass: sends one, waits for one "
-                 "and deletes it")
-      ->check(CLI::IsMember(kOperations))
-      ->capture_default_str();
-  app.add_option("--target", flags.target,
-                 "leader: find it once, by its probe, and ask it; all: spread over all endpoints")
-      ->check(CLI::IsMember({"leader", "all"}))
-      ->capture_default_str();
-  app.add_option("--clients", flags.clients, "Requests that may be under way at once")
-      ->check(CLI::Range(1, 10'000))
-      ->capture_default_str();
-  app.add_option("--conns", flags.connections,
-                 "Connections that clients share (etcd, floor); default: one a client");
-  app.add_option("--rate", flags.rate,
-                 "Requests a second, whatever the servers do; latency then counts from when a "
-                 "request should have begun. Default: each client asks again when answered")
-      ->check(CLI::Range(1, 1'000'000));
-  app.add_option("--seconds", flags.seconds, "How long to measure")
-      ->check(CLI::Range(0.1, 86'400.0))
-      ->capture_default_str();
-  app.add_option("--warm-up", flags.warm_up, "Seconds before that")
-      ->check(CLI::Range(0.0, 3'600.0))
-      ->capture_default_str();
-  app.add_option("--timeout", flags.timeout, "Seconds to wait for servers and for last answers")
-      ->check(CLI::Range(0.1, 3'600.0))
-      ->capture_default_str();
-  app.add_option("--value-bytes", flags.mix.value_bytes,
-                 "Octets of a value: 4096, 64MiB, 1GiB; at most 5GiB (1MiB if not s3)")
-      ->transform(CLI::AsSizeValue(true))
-      ->check(CLI::Range(std::uint64_t{1}, kObjectBytesMax))
-      ->capture_default_str();
-  app.add_option("--keys", flags.mix.keys, "How many different keys")
-      ->check(CLI::Range(1, 100'000'000))
-      ->capture_default_str();
-  app.add_option("--reads", flags.mix.read_percent, "Percent of gets among puts")
-      ->check(CLI::Range(0, 100))
-      ->capture_default_str();
-  app.add_flag("--fill", flags.fill, "Put every key once, measure that, and end");
-  app.add_flag("--probes", flags.mix.probes, "Nothing but leader probes");
-  app.add_option("--probe-path", flags.probe_path, "What probes ask for, over HTTP")
-      ->capture_default_str();
-  app.add_option("--seed", flags.mix.seed, "Of keys and values")->capture_default_str();
-  app.add_option("--bucket", flags.bucket, "Or table, or queue; created if absent")
-      ->capture_default_str();
-  app.add_option("--access-key", flags.access_key, "Sign requests (SigV4)");
-  app.add_option("--secret-key", flags.secret_key);
-  app.add_option("--region", flags.region)->capture_default_str();
-  app.add_flag("--json", flags.json, "One line of JSON on standard output");
+void add_request_flags(cli::Command& app, Flags& flags) {
+  app.add("--endpoints HOST:PORT,...", flags.endpoints, "Addresses to send requests to").required();
+  app.add("--protocol NAME", flags.protocol, "The protocol; etcd is gRPC, floor is keelson-floor's")
+      .one_of({"s3", "dynamodb", "sqs", "etcd", "floor"});
+  std::vector<std::string> operations;
+  for (const auto& [name, act] : kOperations) operations.push_back(name);
+  app.add("--operation NAME", flags.operation,
+          "For dynamodb and etcd: put, update (conditional), transact (4 puts in 4 tables), get "
+          "(consistent), get-eventual or query (100 items). For sqs: put sends a message; pass "
+          "sends, receives and deletes one")
+      .one_of(operations);
+  app.add("--target WHICH", flags.target,
+          "leader finds the leader once by its probe; all spreads requests over all endpoints")
+      .one_of({"leader", "all"});
+  app.add("--value-bytes BYTES", flags.mix.value_bytes,
+          "Size of each value, such as 4096 or 64MiB; at most 5GiB for s3, otherwise 1MiB")
+      .size_units(1000)
+      .range(1, kObjectBytesMax);
+  app.add("--keys N", flags.mix.keys, "Number of different keys").range(1, 100'000'000);
+  app.add("--reads PERCENT", flags.mix.read_percent, "Share of requests that are gets")
+      .range(0, 100);
+  app.add_switch("--fill", flags.fill, "Put every key once, measure that, and exit");
+  app.add_switch("--probes", flags.mix.probes, "Send only leader probes");
+  app.add("--probe-path PATH", flags.probe_path, "HTTP path of the probes");
+  app.add("--seed N", flags.mix.seed, "Seed for keys and values");
+  app.add("--bucket NAME", flags.bucket, "The bucket, table or queue; it is created if missing");
+  app.add("--access-key KEY", flags.access_key, "Access key for signing requests (SigV4)")
+      .by_default("no signatures");
+  app.add("--secret-key KEY", flags.secret_key, "Secret key for --access-key").by_default("none");
+  app.add("--region REGION", flags.region, "Region that signatures name");
+}
+
+void add_run_flags(cli::Command& app, Flags& flags) {
+  app.add("--clients N", flags.clients, "Number of concurrent requests").range(1, 10'000);
+  app.add("--conns N", flags.connections, "Number of connections, for etcd and floor")
+      .by_default("one per client");
+  app.add("--rate PER_SECOND", flags.rate,
+          "Send requests at a fixed rate, and count latency from each request's scheduled start")
+      .range(1, 1'000'000)
+      .by_default("each client waits for its response");
+  app.add("--seconds SECONDS", flags.seconds, "How long to measure").decimal_range(0.1, 86'400);
+  app.add("--warm-up SECONDS", flags.warm_up, "How long to run before measuring")
+      .decimal_range(0, 3'600);
+  app.add("--timeout SECONDS", flags.timeout, "Time limit for connecting and for final responses")
+      .decimal_range(0.1, 3'600);
+  app.add_switch("--json", flags.json, "Print the result as one line of JSON");
 }
 
 Error wrong(const char* what) { return {ErrorCode::invalid_argument, what}; }
@@ -126,23 +111,23 @@ Result<Plan> plan_of(const Flags& flags) {
   const bool is_sqs = flags.protocol == "sqs";
   const bool is_floor = flags.protocol == "floor";
   if (is_floor && (flags.mix.read_percent > 0 || flags.mix.probes)) {
-    return wrong("--protocol floor: knows puts only");
+    return wrong("--protocol floor: only puts are supported");
   }
   if ((is_dynamodb || is_sqs) && flags.mix.read_percent > 0) {
-    return wrong("--reads: --operation says what dynamodb and sqs are asked");
+    return wrong("--reads: not supported for dynamodb and sqs; use --operation");
   }
   const bool is_of_queues = flags.operation == "put" || flags.operation == "pass";
   if (is_sqs ? !is_of_queues : flags.operation == "pass") {
-    return wrong("--operation: of sqs put or pass, and pass of sqs alone");
+    return wrong("--operation: sqs supports only put and pass, and pass needs sqs");
   }
   if (flags.operation != "put" && (is_s3 || is_floor || flags.mix.read_percent > 0)) {
-    return wrong("--operation: not for --protocol s3 and floor, nor with --reads");
+    return wrong("--operation: not supported with --protocol s3 or floor, or with --reads");
   }
   if (flags.operation == "query" && flags.mix.keys % kQueryItems != 0) {
-    return wrong("--keys: of queries, a multiple of 100");
+    return wrong("--keys: must be a multiple of 100 for --operation query");
   }
   if (flags.fill && (flags.rate > 0 || flags.mix.probes || flags.operation != "put")) {
-    return wrong("--fill: puts each key as soon as it can, and nothing else");
+    return wrong("--fill: cannot be combined with --rate, --probes or --operation");
   }
   const bool is_http = is_s3 || is_dynamodb || is_sqs;
   if (is_http && flags.connections != 0 && flags.connections != flags.clients) {
@@ -151,9 +136,9 @@ Result<Plan> plan_of(const Flags& flags) {
   if (!is_s3 && flags.mix.value_bytes > kHeldBytesMax) {
     return wrong("--value-bytes: more than 1MiB only for --protocol s3");
   }
-  if (flags.connections > flags.clients) return wrong("--conns: more than --clients");
+  if (flags.connections > flags.clients) return wrong("--conns: must be at most --clients");
   if (flags.access_key.empty() != flags.secret_key.empty()) {
-    return wrong("--access-key and --secret-key belong together");
+    return wrong("--access-key and --secret-key must be given together");
   }
   if (!is_http && !flags.access_key.empty()) {
     return wrong("--access-key: only for --protocol s3, dynamodb and sqs");
@@ -163,7 +148,7 @@ Result<Plan> plan_of(const Flags& flags) {
     TRY(parse_address(item));
     plan.endpoints.push_back(item);
   }
-  if (plan.endpoints.empty()) return wrong("--endpoints: names none");
+  if (plan.endpoints.empty()) return wrong("--endpoints: give at least one HOST:PORT");
   plan.kind.bucket = flags.bucket;
   plan.kind.probe_path = flags.probe_path;
   if (!flags.access_key.empty()) {
@@ -213,17 +198,15 @@ int run(const Flags& flags) {
 }  // namespace keelson::load
 
 int main(int argc, char** argv) {
-  CLI::App app{
-      "keelson-bench: puts load on Keelson's listeners, or on a peer, and measures.\n"
-      "Exits 0 only if every answer was as expected, 1 if not, 2 on bad usage."};
-  app.set_version_flag("--version", "keelson-bench " KEELSON_VERSION);
+  keelson::cli::Program app(
+      "keelson-bench",
+      "Measures the throughput and latency of Keelson or of a comparable system.\n"
+      "Exit codes: 0 every response was as expected, 1 some were not, 2 bad usage.",
+      "keelson-bench " KEELSON_VERSION);
+  app.let_last_values_win();  // Scripts append flags to those of other scripts.
   keelson::load::Flags flags;
-  keelson::load::add_flags(app, flags);
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return keelson::answer_parse_error(app, error, {argv + 1, argv + argc},
-                                       keelson::load::kBadUsage);
-  }
+  keelson::load::add_request_flags(app, flags);
+  keelson::load::add_run_flags(app, flags);
+  if (const auto exit_code = app.parse({argv + 1, argv + argc})) return *exit_code;
   return keelson::load::run(flags);
 }

@@ -127,7 +127,7 @@ bool Session::take_received(BytesView bytes, int error) {
   }
   const auto used = take(bytes);
   if (!used || has_heard_last_) {
-    lose(used ? "closed by the server" : "the server talks nonsense");
+    lose(used ? "closed by the server" : "the server sent an invalid response");
     return false;
   }
   std::string rest(bytes.substr(*used));

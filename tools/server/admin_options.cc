@@ -6,8 +6,6 @@
 #define TOML_EXCEPTIONS 0
 #include <toml++/toml.h>
 
-#include <CLI/CLI.hpp>
-
 #include "core/base/text.h"
 #include "core/http/http.h"
 #include "core/runtime/address.h"
@@ -30,7 +28,7 @@ Error wrong_line(const toml::source_region& where, const std::string& what) {
 Result<std::string> text_of(const toml::table& table, std::string_view field) {
   const auto text = table[field].value<std::string>();
   if (!text || text->empty()) {
-    return wrong_line(table.source(), fmt::format("{} is missing, or no text", field));
+    return wrong_line(table.source(), fmt::format("{} is missing or is not a string", field));
   }
   return *text;
 }
@@ -65,11 +63,11 @@ Result<AdminKeys> parse_operators(const std::string& text) {
   AdminKeys keys;
   for (const auto& [name, node] : parsed.table()) {
     if (name != "operator" || !node.is_array_of_tables()) {
-      return wrong_line(node.source(), "there is nothing but [[operator]] here");
+      return wrong_line(node.source(), "only [[operator]] tables are allowed");
     }
     for (const toml::node& entry : *node.as_array()) TRY(add_operator(*entry.as_table(), keys));
   }
-  if (keys.operators.empty()) return wrong_flag(kCredentials, "there is no [[operator]]");
+  if (keys.operators.empty()) return wrong_flag(kCredentials, "the file has no [[operator]]");
   return keys;
 }
 
@@ -77,9 +75,9 @@ Result<Bytes> parse_session_key(std::string text, const std::string& flag) {
   text = std::string(without_margins(text));
   Bytes key;
   for (std::size_t i = 0; i + 1 < text.size(); i += 2) {
-    const auto octet = api::percent_decode('%' + text.substr(i, 2));
-    if (!octet) return wrong_flag(flag, "is no text of hex digits: openssl rand -hex 64");
-    key += *octet;
+    const auto byte = api::percent_decode('%' + text.substr(i, 2));
+    if (!byte) return wrong_flag(flag, "the key must be hex digits: openssl rand -hex 64");
+    key += *byte;
   }
   if (text.size() == 2 * kSessionKeyBytes) return key;
   return wrong_flag(
@@ -111,8 +109,8 @@ Result<void> read_token(const AdminOptions& options, NodeConfig& config) {
   TRY(const std::string text, read_text_file(options.token_file));
   config.admin_token = without_margins(text);
   if (config.admin_token.size() >= kTokenSizeMin) return {};
-  return wrong_flag(options.token_file.flag, fmt::format("the token must have {} octets at least: "
-                                                         "openssl rand -hex 32 makes a good one",
+  return wrong_flag(options.token_file.flag, fmt::format("the token must have at least {} bytes: "
+                                                         "create one with openssl rand -hex 32",
                                                          kTokenSizeMin));
 }
 
@@ -120,7 +118,7 @@ Result<void> read_token(const AdminOptions& options, NodeConfig& config) {
 
 Result<raft::TlsMaterial> read_tls(const FileFlag& cert, const FileFlag& key) {
   if (cert.is_given() != key.is_given()) {
-    return key.is_given() ? wrong_flag(key.flag, "a key needs its certificate: " + cert.flag)
+    return key.is_given() ? wrong_flag(key.flag, "a key needs its certificate: give " + cert.flag)
                           : wrong_flag(cert.flag, "a certificate needs its key: give " + key.flag);
   }
   raft::TlsMaterial tls;
@@ -132,27 +130,29 @@ Result<raft::TlsMaterial> read_tls(const FileFlag& cert, const FileFlag& key) {
   return tls;
 }
 
-void add_admin_flags(CLI::App& app, AdminOptions& options) {
+void add_admin_flags(cli::Command& app, AdminOptions& options) {
   add_file(app, "--admin-token-file", options.token_file,
-           "File with the token that operators must present to the admin API");
-  app.add_flag("--admin-open-off-loopback", options.open_off_loopback,
-               "Let whoever reaches the admin listener from other machines change the cluster");
+           "File with the token that operators must send to the admin API");
+  app.add_switch("--admin-open-off-loopback", options.open_off_loopback,
+                 "Allow the admin API without authentication on addresses other than loopback");
   add_file(app, kCredentials, options.credentials_file,
-           "TOML file of operators who may log in to the console, with their roles");
+           "TOML file of the operators who may log in to the console, with their roles");
   add_file(app, "--admin-session-key-file", options.session_key_file,
-           "File with 128 hex digits that sign sessions, the same for all nodes");
-  app.add_option("--admin-session-key", options.session_key,
-                 "The same, said at once: others on this machine may see it");
+           "File with the key that signs console sessions: 128 hex digits, the same on all nodes");
+  app.add("--admin-session-key HEX", options.session_key,
+          "The session key itself; other users of this machine may be able to see it")
+      .by_default("none");
   add_file(app, "--admin-previous-session-key-file", options.previous_session_key_file,
-           "Sessions signed with this key are taken too, while all nodes get a new one");
+           "Also accept sessions signed with this key, while the key is being rotated");
   add_file(app, "--admin-tls-cert", options.tls_cert,
-           "PEM file: the admin listener's certificate; it speaks HTTPS then");
-  add_file(app, "--admin-tls-key", options.tls_key, "PEM file: the certificate's private key");
-  app.add_flag("--admin-plaintext-off-loopback", options.plaintext_off_loopback,
-               "Take secrets of operators from other machines without TLS, as a proxy before this "
-               "listener has it");
-  app.add_flag("--admin-insecure-cookies", options.insecure_cookies,
-               "For development: let browsers send sessions over plain HTTP");
+           "PEM certificate that turns on HTTPS for the admin listener");
+  add_file(app, "--admin-tls-key", options.tls_key, "PEM private key for --admin-tls-cert");
+  app.add_switch(
+      "--admin-plaintext-off-loopback", options.plaintext_off_loopback,
+      "Allow logins without TLS on addresses other than loopback, for use behind a proxy "
+      "that terminates TLS");
+  app.add_switch("--admin-insecure-cookies", options.insecure_cookies,
+                 "Let browsers send session cookies over plain HTTP; for development only");
 }
 
 namespace {
@@ -169,14 +169,14 @@ Result<void> check_reach(const std::string& flag, const Address& address, bool i
   if (has_operators && !is_encrypted && !options.plaintext_off_loopback) {
     return wrong_flag(
         flag, fmt::format("{} is not on loopback, and secrets would be sent there in plain text: "
-                          "{}, or accept that by --admin-plaintext-off-loopback",
+                          "{}, or allow it with --admin-plaintext-off-loopback",
                           address, encrypt));
   }
   if (has_operators || !config.admin_token.empty() || options.open_off_loopback) return {};
   return wrong_flag(
-      flag, fmt::format("{} is not on loopback, and whoever reaches it could change the "
-                        "cluster: give --admin-token-file or --admin-credentials, or accept "
-                        "that by --admin-open-off-loopback",
+      flag, fmt::format("{} is not on loopback, and anyone who reaches it could change the "
+                        "cluster: give --admin-token-file or --admin-credentials, or allow "
+                        "it with --admin-open-off-loopback",
                         address));
 }
 
@@ -193,7 +193,8 @@ Result<void> read_admin_options(const AdminOptions& options, NodeConfig& config)
   // Clients are served there all the same.
   const auto shared = check_reach("--listen", config.shared_listen, !config.tls.empty(),
                                   "give --tls-cert, use --admin-listen", options, config);
-  if (!shared) config.shared_console_refusal = "the console is not here: " + shared.error().message;
+  if (shared) return {};
+  config.shared_console_refusal = "the console is disabled here: " + shared.error().message;
   return {};
 }
 

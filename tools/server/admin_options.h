@@ -6,10 +6,6 @@
 #include "core/node/node.h"
 #include "tools/server/file_flag.h"
 
-namespace CLI {
-class App;
-}
-
 namespace keelson::server {
 
 struct AdminOptions {
@@ -34,7 +30,7 @@ struct AdminOptions {
 // Reads a listener's certificate and key. The result is empty if neither flag was given.
 Result<raft::TlsMaterial> read_tls(const FileFlag& cert, const FileFlag& key);
 
-void add_admin_flags(CLI::App& app, AdminOptions& options);
+void add_admin_flags(cli::Command& app, AdminOptions& options);
 
 // Reads the files, and refuses what would let in more people than was meant. REQUIRES:
 // config.admin_listen is set. Errors: invalid_argument, naming the flag that would help.

@@ -76,7 +76,7 @@ Result<void> check_folder(const DevOptions& options) {
   }
   if (found == 0 || found == options.nodes) return {};
   return Error{ErrorCode::invalid_argument,
-               fmt::format("--dir: {} has a cluster of {}: give --nodes {}, or another folder",
+               fmt::format("--dir: {} has a cluster of {}: give --nodes {}, or another directory",
                            options.directory, found, found)};
 }
 

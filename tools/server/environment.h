@@ -1,20 +1,32 @@
-// The flags of `keelson serve` as variables of the environment, which is how containers are told.
+// The flags of `keelson serve` as environment variables, which is how containers are configured.
+//
+// No variable that begins with KEELSON_ is ignored silently. Each is one of these:
+//   - a setting (KEELSON_S3_LISTEN), or a default for one (KEELSON_DEFAULT_S3_LISTEN);
+//   - one that Kubernetes or Docker sets for a service, or that another Keelson program reads;
+//   - an error, if it resembles a setting or seems to be meant to protect the node;
+//   - a warning.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "core/base/result.h"
+#include "tools/command_line.h"
+#include "tools/server/settings.h"
 
 namespace keelson::server {
 
-// Adds --s3-listen=... for KEELSON_S3_LISTEN=..., and so on for each of `flags`, but for those that
-// `arguments` give already. `environment` has lines of NAME=VALUE; an empty value is none. Errors:
-// invalid_argument for a name that is nearly a flag's: what it should set would silently be
-// missing. Kubernetes adds variables of its own (KEELSON_SERVICE_HOST), so other unknown names are
-// ignored.
-Result<std::vector<std::string>> expand_environment(std::vector<std::string> arguments,
-                                                    const std::vector<std::string>& flags,
-                                                    const std::vector<std::string>& environment);
+struct Environment {
+  Settings settings;
+  Settings defaults;  // An image sets these. They rank below everything that an operator says.
+  std::vector<std::string> warnings;
+};
+
+// `lines` have the form NAME=VALUE. Errors: invalid_argument.
+Result<Environment> read_environment(const std::vector<std::string>& lines,
+                                     const std::vector<cli::Flag>& flags);
+
+// Returns the names of the variables by which an operator has tried to configure a node.
+std::vector<std::string> variables_of_serve(const std::vector<std::string>& lines);
 
 }  // namespace keelson::server

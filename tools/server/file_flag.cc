@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -20,15 +19,18 @@ constexpr const char* kFile = "FILE";  // In --help, and how these options are k
 
 }  // namespace
 
-void add_file(CLI::App& app, const std::string& flag, FileFlag& file, const std::string& help) {
+void add_file(cli::Command& app, const std::string& flag, FileFlag& file, const std::string& help) {
   file.flag = flag;
-  app.add_option(flag, file.path, help)->type_name(kFile);
+  app.add(flag + " " + kFile, file.path, help).by_default("none");
 }
 
-std::vector<CLI::Option*> given_files(CLI::App& app) {
-  return app.get_options([](const CLI::Option* option) {
-    return option->get_type_name() == kFile && !option->empty();
-  });
+std::vector<FileFlag> given_files(const cli::Command& app) {
+  std::vector<FileFlag> files;
+  for (const cli::Flag& flag : app.flags()) {
+    if (flag.value_name != kFile || flag.value.value_or("").empty()) continue;
+    files.push_back({.path = flag.value.value_or(""), .flag = flag.name});
+  }
+  return files;
 }
 
 Result<std::string> read_text_file(const FileFlag& file) {

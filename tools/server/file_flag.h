@@ -6,11 +6,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-
-namespace CLI {
-class App;
-class Option;
-}  // namespace CLI
+#include "tools/command_line.h"
 
 namespace keelson::server {
 
@@ -21,10 +17,10 @@ struct FileFlag {
   bool is_given() const { return !path.empty(); }
 };
 
-void add_file(CLI::App& app, const std::string& flag, FileFlag& file, const std::string& help);
+void add_file(cli::Command& app, const std::string& flag, FileFlag& file, const std::string& help);
 
-// The options of the files that were given, in the order in which they were added.
-std::vector<CLI::Option*> given_files(CLI::App& app);
+// Returns the file flags that were given, in the order of their declaration.
+std::vector<FileFlag> given_files(const cli::Command& app);
 
 // The text of a small file. Errors: those of code_of_unreadable(), naming the flag.
 Result<std::string> read_text_file(const FileFlag& file);

@@ -1,13 +1,15 @@
 // Tested by tests/real/server/recorder_test.py.
 #include "tools/server/launch.h"
 
+#include <fmt/format.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <deque>
 #include <utility>
+
+#include "core/transport/certificate_end.h"
 
 namespace keelson::server {
 
@@ -48,16 +50,11 @@ Result<std::deque<std::string>> texts_of(BytesView launch) {
   return texts;
 }
 
-// Reads the flags as they were given, and hands on the files that they name.
-Result<std::vector<CLI::Option*>> parse_flags(std::vector<std::string> arguments, CLI::App& app,
-                                              ServeOptions& options) {
+// Parses the flags as they were given, and returns the files that they name.
+Result<std::vector<FileFlag>> parse_flags(const std::vector<std::string>& arguments,
+                                          cli::Program& app, ServeOptions& options) {
   add_serve_flags(app, options);
-  std::reverse(arguments.begin(), arguments.end());  // As CLI11 takes them.
-  try {
-    app.parse(std::move(arguments));
-  } catch (const CLI::ParseError& error) {
-    return Error{ErrorCode::invalid_argument, error.what()};
-  }
+  TRY(app.parse_quietly(arguments));
   return given_files(app);
 }
 
@@ -68,11 +65,11 @@ Result<Bytes> describe_launch(const ServeOptions& options, std::size_t connectio
   append_text(launch, std::to_string(connections_max));
   append_text(launch, options.admin.session_key);  // Which the environment may have brought.
   ServeOptions read;
-  CLI::App app;
+  cli::Program app("keelson serve", "");
   TRY(const auto files, parse_flags(options.arguments, app, read));
   append_text(launch, std::to_string(files.size()));
-  for (const CLI::Option* file : files) {
-    TRY(const std::string text, read_text_file({file->as<std::string>(), "--record"}));
+  for (const FileFlag& file : files) {
+    TRY(const std::string text, read_text_file({file.path, "--record"}));
     append_text(launch, text);
   }
   for (const std::string& argument : options.arguments) append_text(launch, argument);
@@ -93,32 +90,45 @@ Result<NodeConfig> config_of_launch(BytesView launch) {
     contents.emplace_back(next());
   }
   ServeOptions options;
-  CLI::App app;
+  cli::Program app("keelson serve", "");
   TRY(const auto files, parse_flags({texts.begin(), texts.end()}, app, options));
   options.admin.session_key = session_key;
   for (std::size_t i = 0; i < std::min(files.size(), contents.size()); ++i) {
-    files[i]->clear();
-    files[i]->add_result(contents[i].path());
-    files[i]->run_callback();
+    app.replace_value(files[i].flag, contents[i].path());
   }
   TRY(NodeConfig config, to_config(options));
   config.connections_max = connections_max;
   return config;
 }
 
+void warn_of_invalid_certificates(const NodeConfig& config, std::int64_t wall_ms, EventLog& log) {
+  const std::pair<std::string, std::string> problems[] = {
+      {"--peer-cert", raft::validity_problem(config.peer_tls.certificate, wall_ms)},
+      {"--peer-ca", raft::validity_problem_of_all(config.peer_tls.authorities, wall_ms)},
+      {"--tls-cert", raft::validity_problem(config.tls.certificate, wall_ms)},
+      {"--admin-tls-cert", raft::validity_problem(config.admin_keys.tls.certificate, wall_ms)}};
+  for (const auto& [flag, problem] : problems) {
+    if (problem.empty()) continue;
+    log.event("node", fmt::format("{}: the certificate {}; check this machine's clock, or replace "
+                                  "the file and send SIGHUP",
+                                  flag, problem));
+  }
+}
+
 bool renew(Node& node, EventLog& log, const Result<NodeConfig>& renewed) {
   if (!renewed) {
-    log.event("node", "goes on as it was: " + renewed.error().message);
+    log.event("node", "reload failed; keeping the old settings: " + renewed.error().message);
     return false;
   }
   const auto clients = node.renew((*renewed).credentials, (*renewed).peer_tls);
-  if (!clients) log.event("node", "goes on with the old: " + clients.error().message);
+  if (!clients)
+    log.event("node", "reload failed; keeping the old keys: " + clients.error().message);
   const auto operators = node.renew_admin((*renewed).admin_keys);
   if (!operators) {
-    log.event("admin", "goes on with the old certificate: " + operators.error().message);
+    log.event("admin", "keeping the old certificate: " + operators.error().message);
   }
   const auto https = node.renew_tls((*renewed).tls);
-  if (!https) log.event("node", "goes on with the old certificate: " + https.error().message);
+  if (!https) log.event("node", "keeping the old certificate: " + https.error().message);
   return clients && operators && https;
 }
 

@@ -14,6 +14,10 @@ Result<Bytes> describe_launch(const ServeOptions& options, std::size_t connectio
 // Errors: invalid_argument.
 Result<NodeConfig> config_of_launch(BytesView launch);
 
+// Logs a line for each of the node's own certificates that is not valid at this time. The node runs
+// anyway, because its clock may not be set yet.
+void warn_of_invalid_certificates(const NodeConfig& config, std::int64_t wall_ms, EventLog& log);
+
 // Gives a running node what an operator may renew: keys and certificates. Where one cannot be used,
 // the node keeps the old one, and says so in its log. Returns whether everything was taken.
 bool renew(Node& node, EventLog& log, const Result<NodeConfig>& renewed);

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 
 #include "core/base/version.h"
@@ -11,75 +11,77 @@
 #include "tools/server/environment.h"
 #include "tools/server/serve.h"
 #include "tools/server/serve_options.h"
+#include "tools/server/settings.h"
 #include "tools/server/start_failure.h"
 
+namespace keelson::server {
 namespace {
 
-// With what the environment and a configuration file say. The command line counts before both, and
-// the environment before the file.
-keelson::Result<std::vector<std::string>> expand(std::vector<std::string> arguments,
-                                                 const CLI::App& app) {
-  const std::vector<std::string> flags = keelson::flags_of(app);
-  if (!arguments.empty() && arguments.front() == "serve") {
-    std::vector<std::string> environment;
-    for (char** line = environ; *line != nullptr; ++line) environment.emplace_back(*line);
-    TRY(arguments, keelson::server::expand_environment(
-                       std::move(arguments), keelson::flags_of(*app.get_subcommand("serve")),
-                       environment));
+void tell(const std::string& message) { fmt::print(stderr, "keelson: {}\n", message); }
+
+void add_dev_flags(cli::Command& command, DevOptions& options) {
+  command.add("--nodes N", options.nodes, "Number of nodes").range(1, kNodesMost);
+  command.add("--groups N", options.groups, "Number of Raft groups").range(1, 1024);
+  command.add("--dir DIR", options.directory, "Directory for the data: DIR/n1, DIR/n2, ...");
+  command
+      .add("--first-port PORT", options.first_port,
+           "n1 listens on this port and the next three, n2 ten ports higher, and so on")
+      .range(1024, 65000)
+      .by_default("free ports")
+      .last_wins();
+  command
+      .add("--listen HOST:PORT", options.listen,
+           "One more address of n1, which serves S3, DynamoDB and SQS")
+      .by_default("none");
+  command.add_switch("--json", options.json, "Print the addresses as one line of JSON");
+}
+
+int run(const std::vector<std::string>& arguments, const std::vector<std::string>& environment) {
+  cli::Program program("keelson", "Keelson: a Raft storage node that serves S3, DynamoDB and SQS",
+                       "keelson " KEELSON_VERSION);
+  program.require_commands(1);
+  ServeOptions serve_options;
+  cli::Command serve_command = program.add_command("serve", "Run one node until SIGTERM or SIGINT");
+  add_serve_flags(serve_command, serve_options);
+  serve_command.set_footer(
+      "Each flag is also an environment variable: KEELSON_S3_LISTEN sets --s3-listen.\n"
+      "The command line overrides the environment, which overrides --config, which overrides\n"
+      "an image's defaults (KEELSON_DEFAULT_S3_LISTEN).");
+  DevOptions dev_options;
+  cli::Command dev_command =
+      program.add_command("dev", "Run a whole cluster on loopback until SIGTERM or SIGINT");
+  add_dev_flags(dev_command, dev_options);
+
+  // The other sources add to the command line, so the command must be known before parsing.
+  const bool is_serve = std::ranges::find(arguments, "serve") < std::ranges::find(arguments, "dev");
+  const auto settings = is_serve ? combine_settings(arguments, environment, serve_command.flags())
+                                 : combine_settings(arguments, {}, dev_command.flags());
+  if (!settings) {
+    tell(settings.error().message);
+    return kNeedsAPerson;
   }
-  return keelson::server::expand_config(arguments, flags);
+  if (const auto exit_code = program.parse(settings->arguments)) {
+    for (const std::string& warning : settings->warnings) tell(warning);
+    return *exit_code;
+  }
+  if (dev_command.is_chosen()) {
+    for (const std::string& variable : variables_of_serve(environment)) {
+      tell(fmt::format("ignoring {}: only `keelson serve` reads the environment", variable));
+    }
+  }
+  serve_options.arguments.assign(settings->arguments.begin() + 1, settings->arguments.end());
+  serve_options.warnings = settings->warnings;
+  const auto result = serve_command.is_chosen() ? serve(serve_options) : dev(dev_options);
+  if (result) return 0;
+  tell(settings->with_origin(result.error().message));
+  return exit_code_of(result.error().code);
 }
 
 }  // namespace
+}  // namespace keelson::server
 
 int main(int argc, char** argv) {
-  CLI::App app{"Keelson: a Raft storage node with S3, DynamoDB and SQS listeners", "keelson"};
-  app.set_version_flag("--version", "keelson " KEELSON_VERSION);
-  app.require_subcommand(1);
-
-  keelson::server::ServeOptions serve_options;
-  CLI::App* const serve = app.add_subcommand("serve", "Run one node until SIGTERM or SIGINT");
-  keelson::server::add_serve_flags(*serve, serve_options);
-  serve->footer(
-      "Each flag is a variable of the environment, too: KEELSON_S3_LISTEN for --s3-listen.\n"
-      "The command line counts before the environment, and that before the file.");
-
-  keelson::server::DevOptions dev_options;
-  CLI::App* const dev =
-      app.add_subcommand("dev", "Run a whole cluster on loopback until SIGTERM or SIGINT");
-  dev->add_option("--nodes", dev_options.nodes, "How many nodes")
-      ->capture_default_str()
-      ->check(CLI::Range(std::size_t{1}, keelson::server::kNodesMost));
-  dev->add_option("--groups", dev_options.groups, "Raft groups")
-      ->capture_default_str()
-      ->check(CLI::Range(1, 1024));
-  dev->add_option("--dir", dev_options.directory, "Where the data goes: DIR/n1, DIR/n2, ...")
-      ->capture_default_str();
-  dev->add_option("--first-port", dev_options.first_port,
-                  "n1 listens from this port on, n2 from ten later; default: on free ports")
-      ->check(CLI::Range(1024, 65000))
-      ->take_last();
-  dev->add_option("--listen", dev_options.listen,
-                  "One address for S3, DynamoDB and SQS at n1, beside their own");
-  dev->add_flag("--json", dev_options.json, "Print the addresses as one line of JSON");
-
-  auto arguments = expand({argv + 1, argv + argc}, app);
-  if (!arguments) {
-    fmt::print(stderr, "keelson: {}\n", arguments.error().message);
-    return keelson::server::kNeedsAPerson;
-  }
-  try {
-    // CLI11 takes its arguments in reverse order.
-    std::vector<std::string> reversed(arguments->rbegin(), arguments->rend());
-    app.parse(std::move(reversed));
-  } catch (const CLI::ParseError& error) {
-    return keelson::answer_parse_error(app, error, *arguments, keelson::server::kNeedsAPerson);
-  }
-
-  serve_options.arguments.assign(arguments->begin() + 1, arguments->end());
-  const auto result =
-      serve->parsed() ? keelson::server::serve(serve_options) : keelson::server::dev(dev_options);
-  if (result) return 0;
-  fmt::print(stderr, "keelson: {}\n", result.error().message);
-  return keelson::server::exit_code_of(result.error().code);
+  std::vector<std::string> environment;
+  for (char** line = environ; *line != nullptr; ++line) environment.emplace_back(*line);
+  return keelson::server::run({argv + 1, argv + argc}, environment);
 }

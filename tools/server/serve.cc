@@ -32,6 +32,11 @@ bool uses_certificates(const Node& node, const Result<NodeConfig>& config) {
          node.peer_certificate() == (*config).peer_tls.certificate;
 }
 
+void log_warnings(const ServeOptions& options, const NodeConfig& config, Env& env) {
+  for (const std::string& warning : options.warnings) env.log.event("node", warning);
+  warn_of_invalid_certificates(config, env.clock.wall_ms(), env.log);
+}
+
 void announce(const Node& node, EventLog& log, LogFormat log_format) {
   std::string addresses =
       fmt::format("serves s3 {} dynamodb {} sqs {} admin {} raft {}", node.address("s3"),
@@ -58,6 +63,7 @@ Result<void> serve_on_cores(const ServeOptions& options, const NodeConfig& confi
   }
   return run_on_threads(config.cores, [&](std::size_t core) {
     EventLog& log = loops[core].env(0).log;
+    if (core == 0) log_warnings(options, config, loops[core].env(0));
     const auto on_started = [&](const std::vector<Node*>& started) {
       Node& node = *started.front();
       if (core == 0) return announce(node, log, log_format);
@@ -77,11 +83,12 @@ Result<bool> serve_once(const ServeOptions& options, const NodeConfig& config, b
   TRY(const LogFormat log_format, parse_log_format(options.log_format));
   TRY(nodes.add(config, options.data_dir, disk_io, log_format));
   EventLog& log = nodes.env(0).log;
+  if (is_first) log_warnings(options, config, nodes.env(0));
   nodes.limit_clients();
   if (!options.record_directory.empty()) {
     const auto recorded = record(nodes, options);
     if (!recorded && is_first) return recorded.error();
-    if (!recorded) log.event("recorder", "records no more: " + recorded.error().message);
+    if (!recorded) log.event("recorder", "recording has stopped: " + recorded.error().message);
   }
   const auto on_started = [&](const std::vector<Node*>& started) {
     announce(*started.front(), log, log_format);
@@ -91,7 +98,7 @@ Result<bool> serve_once(const ServeOptions& options, const NodeConfig& config, b
     if (!nodes.is_recorded(0)) return renew(*serving.front(), log, to_config(options));
     auto launch = describe_launch(options, nodes.config(0).connections_max);
     if (!launch) {
-      log.event("node", "goes on as it was: " + launch.error().message);
+      log.event("node", "reload failed; keeping the old settings: " + launch.error().message);
       return false;
     }
     // The node hears of it a moment later: whether it uses the files is seen by the next call.

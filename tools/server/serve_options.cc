@@ -2,13 +2,9 @@
 
 #include <fmt/format.h>
 
-#define TOML_EXCEPTIONS 0
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <charconv>
-#include <set>
 #include <sstream>
-#include <toml++/toml.h>
 
 #include "core/base/text.h"
 #include "core/runtime/address.h"
@@ -29,13 +25,14 @@ Result<std::map<NodeId, Address>> parse_peers(const std::string& text) {
     if (equals == std::string::npos) {
       return wrong("--peers", fmt::format("'{}' is not of the form n1=HOST:PORT", item));
     }
-    TRY(const NodeId id, parse_node_id(item.substr(0, equals), "--peers"));
-    const std::string address = item.substr(equals + 1);
+    TRY(const NodeId id,
+        parse_node_id(std::string(without_margins(item.substr(0, equals))), "--peers"));
+    const std::string address(without_margins(item.substr(equals + 1)));
     if (const auto parts = split_address(address); !parts) {
       return wrong("--peers", parts.error().message);
     }
     if (!peers.emplace(id, address).second) {
-      return wrong("--peers", fmt::format("{} stands twice", to_string(id)));
+      return wrong("--peers", fmt::format("{} is listed twice", to_string(id)));
     }
   }
   return peers;
@@ -59,77 +56,126 @@ Result<void> read_peer_files(const ServeOptions& options, NodeConfig& config) {
   return {};
 }
 
-// A flag that sets a field of the configuration. One such line is all that a new setting needs: its
-// default, the help, the manual page and the key in the configuration file follow from it.
-template <typename Field>
-void add_setting(CLI::App& app, const std::string& flag, Field& field, const std::string& help) {
-  app.add_option(flag, field, help)->capture_default_str();
-}
-
-// The same for a span of time that is written as a number of `Unit`.
+// Declares a duration that is written as a whole number of `Unit`.
 template <typename Unit>
-void add_span(CLI::App& app, const std::string& flag, Duration& field, const std::string& help) {
-  app.add_option_function<std::uint32_t>(
-         flag, [&field](std::uint32_t count) { field = Unit(count); }, help)
-      ->default_str(std::to_string(std::chrono::duration_cast<Unit>(field).count()));
+void add_span(cli::Command& app, const std::string& declaration, Duration& field,
+              const std::string& help) {
+  app.add_number(declaration, [&field](std::uint32_t count) { field = Unit(count); }, help)
+      .by_default(std::to_string(std::chrono::duration_cast<Unit>(field).count()));
 }
 
-void add_peer_flags(CLI::App& app, ServeOptions& options) {
+void add_cluster_flags(cli::Command& app, ServeOptions& options) {
+  NodeConfig& config = options.config;
+  app.add("--node-id ID", options.node_id, "This node's id: n1, n2, ...").required();
+  app.add("--data-dir DIR", options.data_dir, "Directory for this node's data").required();
+  app.add("--cluster-id NAME", config.cluster_id, "The cluster's name, the same on all nodes")
+      .required();
+  app.add("--peers ID=HOST:PORT,...", options.peers,
+          "The Raft address of every voter, including this node")
+      .required();
+  app.add_switch("--bootstrap", config.bootstrap,
+                 "Create a new cluster if all peers are running and none belongs to one");
+  app.add("--groups N", config.group_count, "Number of Raft groups; g0 is the default group");
+  app.add("--cores N", config.cores,
+          "Number of nodes to run behind the same ports, one per thread; the additional nodes join "
+          "after `keelsonctl growth on`");
+}
+
+void add_peer_flags(cli::Command& app, ServeOptions& options) {
   add_file(app, "--peer-secret-file", options.peer_secret_file,
-           "File with the cluster's secret, the same for all nodes: peers prove that they know it, "
-           "and every frame is sealed");
+           "File with a secret that all nodes share; it authenticates peer traffic but does not "
+           "encrypt it");
   add_file(app, "--peer-cert", options.peer_cert,
-           "PEM file: this node's certificate, whose DNS names have its id (n1); peers speak TLS "
-           "then");
-  add_file(app, "--peer-key", options.peer_key, "PEM file: the certificate's private key");
+           "PEM certificate that turns on mutual TLS between peers; its DNS names must include the "
+           "node's id");
+  add_file(app, "--peer-key", options.peer_key, "PEM private key for --peer-cert");
   add_file(app, "--peer-ca", options.peer_ca,
-           "PEM file: the authorities that may sign peers' certificates");
-  app.add_flag("--peer-plaintext-off-loopback", options.config.peer_plaintext_off_loopback,
-               "Speak to peers on other machines although nothing protects what is said");
+           "PEM certificates of the authorities that may sign peers' certificates");
+  app.add_switch(
+      "--peer-plaintext-off-loopback", options.config.peer_plaintext_off_loopback,
+      "Allow unauthenticated, unencrypted peer traffic on addresses other than loopback");
 }
 
-void add_encryption_flags(CLI::App& app, ServeOptions& options) {
+void add_listen_flags(cli::Command& app, NodeConfig& config) {
+  app.add("--raft-listen HOST:PORT", config.raft_listen, "Address for peer traffic")
+      .by_default("this node's address in --peers");
+  app.add("--listen HOST:PORT", config.shared_listen,
+          "One more address that serves S3, DynamoDB, SQS, their probes and the console")
+      .by_default("none");
+  app.add("--s3-listen HOST:PORT", config.s3_listen, "Address for S3");
+  app.add("--dynamodb-listen HOST:PORT", config.dynamodb_listen, "Address for DynamoDB");
+  app.add("--sqs-listen HOST:PORT", config.sqs_listen, "Address for SQS and SNS");
+  app.add("--admin-listen HOST:PORT", config.admin_listen, "Address for the admin API and console");
+  app.add("--metrics-listen HOST:PORT", config.metrics_listen, "Address for Prometheus metrics")
+      .by_default("none");
+}
+
+void add_encryption_flags(cli::Command& app, ServeOptions& options) {
   add_file(app, "--tls-cert", options.tls_cert,
-           "PEM file: a certificate; the S3, DynamoDB, SQS and shared listeners speak HTTPS then");
-  add_file(app, "--tls-key", options.tls_key, "PEM file: the certificate's private key");
-  app.add_option("--trusted-proxy", options.config.trusted_proxies,
-                 "Addresses or CIDR ranges of proxies, separated by commas: policies believe their "
-                 "X-Forwarded-Proto and X-Forwarded-For")
-      ->delimiter(',')
-      ->transform([](const std::string& text) { return std::string(without_margins(text)); });
-  app.add_flag("--encrypted-at-rest", options.config.encrypted_at_rest,
-               "Declare that the disks of all nodes are encrypted: S3 accepts and confirms AES256");
+           "PEM certificate that turns on HTTPS for S3, DynamoDB, SQS and --listen");
+  add_file(app, "--tls-key", options.tls_key, "PEM private key for --tls-cert");
+  app.add("--trusted-proxy CIDR", options.config.trusted_proxies,
+          "Addresses or ranges of the proxies whose X-Forwarded-Proto and X-Forwarded-For headers "
+          "are trusted, separated by commas")
+      .comma_separated()
+      .by_default("none");
+  app.add_switch("--encrypted-at-rest", options.config.encrypted_at_rest,
+                 "Declare that all nodes have encrypted disks, so S3 accepts and reports AES256");
 }
 
-void add_size_flags(CLI::App& app, NodeConfig& config) {
-  add_setting(app, "--wal-segment-bytes", config.wal_segment_bytes,
-              "A segment of the write-ahead log that is larger is followed by a new one");
-  add_setting(app, "--wal-preallocate-bytes", config.wal_preallocate_bytes,
-              "Room that is made ahead in the segment being written, 0 is off");
-  add_setting(app, "--wal-bytes-max", config.wal_bytes_max,
-              "The logs are cut when all segments together are larger");
-  add_setting(app, "--log-bytes-max", config.log_bytes_max,
-              "A group's log is cut to half when it takes more memory");
-  add_setting(app, "--snapshot-chunk-bytes", config.snapshot_chunk_bytes,
-              "Of one message that carries a part of a snapshot");
-  add_setting(app, "--state-cache-bytes", config.state_cache_bytes,
-              "Memory for pages and rows of the state's database");
-  add_setting(app, "--disk-reserve-bytes", config.disk_reserve_bytes,
-              "A disk with less free space is full: the node takes only what frees space");
+void add_client_flags(cli::Command& app, ServeOptions& options) {
+  using std::chrono::seconds;
+  NodeConfig& config = options.config;
+  add_file(app, "--credentials", options.credentials_file,
+           "TOML file of access keys; without it, requests need no signature");
+  app.add("--region REGION", config.region, "Region that request signatures must name");
+  app.add("--s3-domain DOMAIN", config.s3_domains,
+          "Domains under which BUCKET.DOMAIN addresses a bucket, separated by commas")
+      .comma_separated()
+      .by_default("none");
+  app.add("--sqs-public-url URL", config.sqs_public_url,
+          "Scheme and host of SQS queue URLs, such as https://sqs.example.com")
+      .by_default("those of the request");
+  add_span<seconds>(app, "--s3-collect-interval-s SECONDS", config.s3_collect_interval,
+                    "Interval for reclaiming the space of deleted and overwritten objects");
+  add_span<seconds>(app, "--s3-collect-grace-s SECONDS", config.s3_collect_grace,
+                    "How long an idle, unfinished upload keeps its space");
 }
 
-void add_time_flags(CLI::App& app, NodeConfig& config) {
+void add_size_flags(cli::Command& app, NodeConfig& config) {
+  app.add("--wal-segment-bytes BYTES", config.wal_segment_bytes,
+          "Size at which the write-ahead log starts a new segment");
+  app.add("--wal-preallocate-bytes BYTES", config.wal_preallocate_bytes,
+          "Space to preallocate in the current segment; 0 turns this off");
+  app.add("--wal-bytes-max BYTES", config.wal_bytes_max,
+          "Total size of all segments at which the logs are compacted");
+  app.add("--log-bytes-max BYTES", config.log_bytes_max,
+          "Memory use at which a group's log is compacted to half its size");
+  app.add("--snapshot-chunk-bytes BYTES", config.snapshot_chunk_bytes,
+          "Size of each message that transfers part of a snapshot");
+  app.add("--state-cache-bytes BYTES", config.state_cache_bytes,
+          "Memory for caching pages and rows of the state database");
+  app.add("--disk-reserve-bytes BYTES", config.disk_reserve_bytes,
+          "With less free disk space, the node accepts only writes that free space");
+}
+
+void add_time_flags(cli::Command& app, NodeConfig& config) {
   using std::chrono::milliseconds;
-  add_span<milliseconds>(app, "--heartbeat-ms", config.heartbeat_interval, "");
-  add_span<milliseconds>(app, "--election-timeout-ms", config.election_timeout, "");
-  add_span<milliseconds>(app, "--lease-ms", config.lease, "Lease for reads, 0 is off");
-  add_span<milliseconds>(app, "--balance-interval-ms", config.balance_interval,
-                         "How often a node that leads too many groups hands one over, 0 is never");
-  add_span<milliseconds>(app, "--probe-timeout-ms", config.probe_timeout, "100 to 2000");
-  add_span<milliseconds>(app, "--drain-grace-ms", config.drain_grace,
-                         "After SIGTERM probes are red so long before listeners close");
-  add_span<milliseconds>(app, "--drain-timeout-ms", config.drain_timeout,
-                         "Bound of an orderly stop after SIGTERM");
+  add_span<milliseconds>(app, "--heartbeat-ms MS", config.heartbeat_interval,
+                         "Interval between a leader's heartbeats");
+  add_span<milliseconds>(app, "--election-timeout-ms MS", config.election_timeout,
+                         "Minimum time without a leader before a follower starts an election");
+  add_span<milliseconds>(app, "--lease-ms MS", config.lease,
+                         "How long a leader may serve reads without asking a quorum; 0 is off");
+  add_span<milliseconds>(app, "--balance-interval-ms MS", config.balance_interval,
+                         "Interval at which a node that leads too many groups hands one over; 0 is "
+                         "off");
+  add_span<milliseconds>(app, "--probe-timeout-ms MS", config.probe_timeout,
+                         "Time limit for answering a health probe, 100 to 2000");
+  add_span<milliseconds>(app, "--drain-grace-ms MS", config.drain_grace,
+                         "After SIGTERM, how long probes fail before the listeners close");
+  add_span<milliseconds>(app, "--drain-timeout-ms MS", config.drain_timeout,
+                         "Time limit for a graceful stop after SIGTERM");
 }
 
 }  // namespace
@@ -158,121 +204,37 @@ Result<DiskIo> parse_disk_io(const std::string& text) {
   if (text == "auto") return DiskIo::automatic;
   if (text == "io_uring") return DiskIo::io_uring;
   if (text == "threads") return DiskIo::threads;
-  return wrong("--disk-io", fmt::format("'{}' is none of auto, io_uring, threads", text));
+  return wrong("--disk-io", fmt::format("'{}' is not one of auto, io_uring, threads", text));
 }
 
 Result<LogFormat> parse_log_format(const std::string& text) {
   if (text == "text") return LogFormat::text;
   if (text == "json") return LogFormat::json;
-  return wrong("--log-format", fmt::format("'{}' is none of text, json", text));
+  return wrong("--log-format", fmt::format("'{}' is not one of text, json", text));
 }
 
-void add_serve_flags(CLI::App& app, ServeOptions& options) {
-  NodeConfig& config = options.config;
-  // Expanded before the flags are parsed; here for --help.
-  app.add_option_function<std::string>(
-      "--config", [](const std::string&) {},
-      "Read flags from a TOML file: node-id = \"n1\", one a line");
-  app.add_option("--node-id", options.node_id, "This node: n1, n2, ...")->required();
-  app.add_option("--data-dir", options.data_dir, "Directory of this node's data")->required();
-  app.add_option("--cluster-id", config.cluster_id, "Name of the cluster; others are refused")
-      ->required();
-  app.add_option("--peers", options.peers,
-                 "Every voter with its raft listener, this one too: n1=HOST:PORT,n2=...")
-      ->required();
-  add_setting(app, "--groups", config.group_count, "Raft groups; g0 is the default group");
-  add_setting(app, "--cores", config.cores,
-              "Run this many nodes behind the same ports, each on a thread of its own; the others "
-              "join after `keelsonctl growth on`");
+void add_serve_flags(cli::Command& app, ServeOptions& options) {
+  app.add("--config TOML", options.config_file,
+          "File of flags without their dashes, such as node-id = \"n1\"")
+      .by_default("none");
+  add_cluster_flags(app, options);
   add_peer_flags(app, options);
-  add_setting(app, "--raft-listen", config.raft_listen, "Default: this node's address in --peers");
-  add_setting(app, "--listen", config.shared_listen,
-              "One address for S3, DynamoDB, SQS, their probes and the console, beside those that "
-              "follow");
-  add_setting(app, "--s3-listen", config.s3_listen, "");
-  add_setting(app, "--dynamodb-listen", config.dynamodb_listen, "");
-  add_setting(app, "--sqs-listen", config.sqs_listen, "");
-  add_setting(app, "--admin-listen", config.admin_listen, "");
+  add_listen_flags(app, options.config);
   add_encryption_flags(app, options);
   add_admin_flags(app, options.admin);
-  app.add_option("--log-format", options.log_format, "Of the lines on standard error: text, json")
-      ->capture_default_str();
-  add_setting(app, "--metrics-listen", config.metrics_listen, "Prometheus text; off by default");
-  add_file(app, "--credentials", options.credentials_file,
-           "TOML file of access keys; without it requests need no signature");
-  add_setting(app, "--region", config.region, "Region that signatures name");
-  app.add_option("--s3-domain", config.s3_domains,
-                 "Whoever addresses BUCKET.DOMAIN means that bucket; may be given more than once");
-  add_setting(app, "--sqs-public-url", config.sqs_public_url,
-              "What URLs of SQS queues begin with, such as https://sqs.example.com; without it "
-              "the scheme and host that the client has used");
-  add_span<std::chrono::seconds>(
-      app, "--s3-collect-interval-s", config.s3_collect_interval,
-      "How often the space of deleted and overwritten objects is looked for");
-  add_span<std::chrono::seconds>(
-      app, "--s3-collect-grace-s", config.s3_collect_grace,
-      "How long an unfinished upload that has gone silent keeps its space");
-  app.add_flag("--bootstrap", config.bootstrap, "Let this node begin in an empty data directory");
-  app.add_option("--disk-io", options.disk_io,
-                 "How syncs are waited for: io_uring, threads, or auto (io_uring if permitted). "
-                 "With threads, sockets do not use io_uring either")
-      ->capture_default_str();
-  add_time_flags(app, config);
-  add_size_flags(app, config);
-  app.add_option("--record", options.record_directory,
-                 "Directory for recordings of this node, which keelson-sim can replay; they hold "
-                 "clients' data and secrets");
-  app.add_option("--record-bytes", options.record_bytes,
-                 "Of all its recordings; the oldest make room for the next")
-      ->capture_default_str();
-}
-
-Result<std::vector<std::string>> expand_config(const std::vector<std::string>& arguments,
-                                               const std::vector<std::string>& flags) {
-  std::vector<std::string> expanded;
-  std::string path;
-  for (std::size_t i = 0; i < arguments.size(); ++i) {
-    if (arguments[i] == "--config" && i + 1 < arguments.size()) {
-      path = arguments[++i];
-    } else if (arguments[i].starts_with("--config=")) {
-      path = arguments[i].substr(std::string("--config=").size());
-    } else {
-      expanded.push_back(arguments[i]);
-    }
-  }
-  if (path.empty()) return expanded;
-  TRY(const std::string text, read_text_file({path, "--config"}));
-  const toml::parse_result parsed = toml::parse(text);
-  if (!parsed) {
-    return wrong("--config", fmt::format("{}, line {}: {}", path,
-                                         parsed.error().source().begin.line,
-                                         parsed.error().description()));
-  }
-  std::set<std::string> given;  // Without their values: "--s3-listen=..." is --s3-listen.
-  for (const std::string& argument : expanded) given.insert(argument.substr(0, argument.find('=')));
-  for (const auto& [key, value] : parsed.table()) {
-    const std::string flag = "--" + std::string(key.str());
-    if (std::find(flags.begin(), flags.end(), flag) == flags.end()) {
-      const std::string meant = nearest(flag, flags);
-      const std::string help = meant.empty()
-                                   ? "the keys are the flags of `keelson serve --help`"
-                                   : fmt::format("is '{}' meant?", meant.substr(2));
-      return wrong("--config", fmt::format("{}, line {}: there is no '{}'; {}", path,
-                                           key.source().begin.line, key.str(), help));
-    }
-    if (given.contains(flag)) continue;
-    if (const auto* boolean = value.as_boolean()) {
-      if (**boolean) expanded.push_back(flag);
-    } else if (const auto* number = value.as_integer()) {
-      expanded.insert(expanded.end(), {flag, std::to_string(**number)});
-    } else if (const auto* string = value.as_string()) {
-      expanded.insert(expanded.end(), {flag, **string});
-    } else {
-      return wrong("--config", fmt::format("{}: '{}' is neither text, number nor true or false",
-                                           path, key.str()));
-    }
-  }
-  return expanded;
+  add_client_flags(app, options);
+  app.add("--log-format FORMAT", options.log_format, "Format of the log: text or json");
+  app.add("--disk-io MODE", options.disk_io,
+          "How to wait for disk syncs: io_uring, threads, or auto (io_uring if permitted). With "
+          "threads, sockets do not use io_uring either");
+  add_time_flags(app, options.config);
+  add_size_flags(app, options.config);
+  app.add("--record DIR", options.record_directory,
+          "Record this node's inputs for `keelson-sim replay`; recordings contain clients' data "
+          "and secrets")
+      .by_default("none");
+  app.add("--record-bytes BYTES", options.record_bytes,
+          "Total size of the recordings; the oldest are deleted first");
 }
 
 namespace {
@@ -300,7 +262,7 @@ Result<NodeConfig> to_config(const ServeOptions& options) {
   TRY(read_peer_files(options, config));
   if (config.raft_listen.empty()) config.raft_listen = config.peers.at(config.node_id);
   if (!options.record_directory.empty() && config.cores > 1) {
-    return wrong("--record", "a recording has one node, so it needs --cores 1");
+    return wrong("--record", "recording several cores is not supported: give --cores 1");
   }
   if (!options.record_directory.empty()) shorten_logs(options.record_bytes, config);
   if (options.credentials_file.is_given()) {

@@ -9,10 +9,6 @@
 #include "tools/server/admin_options.h"
 #include "tools/server/file_flag.h"
 
-namespace CLI {
-class App;
-}
-
 namespace keelson::server {
 
 // The flags as a person writes them; to_config() makes sense of them. A flag that sets a field of
@@ -22,8 +18,10 @@ struct ServeOptions {
 
   NodeConfig config;  // With the server's own defaults.
   std::vector<std::string> arguments;  // All flags as they were given, for a recording.
+  std::vector<std::string> warnings;   // The node logs these when it starts.
   std::string record_directory;        // Empty: nothing is recorded.
   std::uint64_t record_bytes = std::uint64_t{4} << 30;
+  std::string config_file;  // Only for --help: combine_settings() removes the flag.
   std::string node_id;
   std::string data_dir;
   std::string peers;
@@ -40,13 +38,7 @@ struct ServeOptions {
 };
 
 // Adds the flags to `app`. The options outlive the app.
-void add_serve_flags(CLI::App& app, ServeOptions& options);
-
-// Replaces "--config FILE" among the arguments by what the TOML file says: its keys are the names
-// of `flags` without their dashes, its values theirs; a flag that is given beside it wins. Errors:
-// invalid_argument.
-Result<std::vector<std::string>> expand_config(const std::vector<std::string>& arguments,
-                                               const std::vector<std::string>& flags);
+void add_serve_flags(cli::Command& app, ServeOptions& options);
 
 // Errors: invalid_argument, not_found (a file that a flag names); the message names the flag.
 Result<NodeConfig> to_config(const ServeOptions& options);

@@ -117,7 +117,7 @@ std::string escape_html(std::string_view text) {
 
 Result<std::vector<CausePoint>> parse_cause(std::string_view text) {
   const Error bad{ErrorCode::invalid_argument,
-                  "no array of {virtual_ns, probability, runs}, as keelson-sim cause writes it"};
+                  "not the output of `keelson-sim cause --json`"};
   boost::system::error_code failed;
   const json::value value = json::parse(text, failed);
   if (failed || !value.is_array()) return bad;

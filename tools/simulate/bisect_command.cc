@@ -1,7 +1,6 @@
 // `keelson-sim bisect`: the first event at which two runs part, and the choices before it.
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -66,11 +65,11 @@ int bisect(const BisectOptions& options) {
     fmt::print("the two runs are the same\n");
     return static_cast<int>(ExitCode::held);
   }
-  fmt::print("the two runs part at event {}\n  after\n", parted->event);
+  fmt::print("the two runs differ at event {}\n  after\n", parted->event);
   print_events(parted->before);
-  fmt::print("  A goes on with\n");
+  fmt::print("  A continues with\n");
   print_events(parted->after_in_a);
-  fmt::print("  B goes on with\n");
+  fmt::print("  B continues with\n");
   print_events(parted->after_in_b);
   print_choices("that only A made", parted->only_a);
   print_choices("that only B made", parted->only_b);
@@ -80,14 +79,16 @@ int bisect(const BisectOptions& options) {
 
 }  // namespace
 
-void add_bisect(CLI::App& app, Command& chosen) {
+void add_bisect(cli::Command& app, Command& chosen) {
   const auto options = std::make_shared<BisectOptions>();
-  CLI::App* const command = app.add_subcommand("bisect", "The first event at which two runs part");
-  command->add_option("A", options->a, "A .repro file, or SCENARIO:SEED")->required();
-  command->add_option("B", options->b, "The other run; left out: the same");
-  command->add_option("--program-a", options->program_a, "The build of this program that runs A");
-  command->add_option("--program-b", options->program_b, "The build of this program that runs B");
-  command->callback([&chosen, options] { chosen = [options] { return bisect(*options); }; });
+  cli::Command command = app.add_command("bisect", "Find the first event at which two runs differ");
+  command.add("A RUN", options->a, "First run: a .repro file, or SCENARIO:SEED").required();
+  command.add("B RUN", options->b, "Second run").by_default("the same as A");
+  command.add("--program-a FILE", options->program_a, "Build of this program that runs A")
+      .by_default("this one");
+  command.add("--program-b FILE", options->program_b, "Build of this program that runs B")
+      .by_default("this one");
+  command.on_chosen([&chosen, options] { chosen = [options] { return bisect(*options); }; });
 }
 
 }  // namespace keelson::simulate

@@ -6,7 +6,6 @@
 #include <chrono>
 #include <cstdio>
 #include <deque>
-#include <filesystem>
 #include <set>
 
 #include "core/base/check.h"
@@ -119,7 +118,6 @@ class Campaign {
     failed_ = true;
     if (options_.out_directory.empty() || pool_.is_busy(worker)) return;
     if (!fingerprints_.insert(outcome.scenario + outcome.failure->fingerprint).second) return;
-    std::filesystem::create_directories(options_.out_directory);
     start(worker, InFlight{.job = {.scenario = outcome.scenario,
                                    .seed = outcome.seed,
                                    .repro_path = fmt::format(

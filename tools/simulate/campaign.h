@@ -21,6 +21,7 @@ struct CampaignOptions {
   // Ends after the first failure.
   bool until_failure = false;
   // Where .repro files of failures go, one for each fingerprint; empty: none are written.
+  // REQUIRES: the directory exists.
   std::string out_directory = {};
   // Progress goes to stderr if that is a terminal.
   bool progress = true;

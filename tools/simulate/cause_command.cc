@@ -2,11 +2,11 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <boost/json.hpp>
 #include <memory>
 #include <optional>
 
+#include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/inevitability.h"
 #include "tools/simulate/run_source.h"
@@ -71,10 +71,12 @@ void print_rise(const Outcome& failing, const std::vector<CurvePoint>& curve) {
 int find_cause(const CauseOptions& options) {
   auto job = find_run(options.what, options.seed);
   if (!job) return usage(job.error().message);
+  const auto usable = check_flags({{"--program", files::check_executable(options.program)}});
+  if (!usable) return usage(usable.error().message);
   WorkerPool pool(options.workers, options.program);
   const Outcome failing = run_one(pool, *job);
-  if (!failing.failure) return usage("this run holds: nothing made it fail");
-  if (failing.choices.empty()) return usage("this run fails whatever is drawn");
+  if (!failing.failure) return usage("this run holds: name a run that fails");
+  if (failing.choices.empty()) return usage("this run fails without any random choice");
   const bool shows = isatty(STDERR_FILENO) == 1;
   const CurveOptions limits{.runs = options.runs,
                             .budget_ms = std::chrono::milliseconds(options.budget).count()};
@@ -93,16 +95,15 @@ int find_cause(const CauseOptions& options) {
 
 }  // namespace
 
-void add_cause(CLI::App& app, Command& chosen) {
+void add_cause(cli::Command& app, Command& chosen) {
   const auto options = std::make_shared<CauseOptions>();
-  CLI::App* const command =
-      app.add_subcommand("cause", "From when on a failing run could not but fail");
-  add_study_flags(*command, *options);
-  command->add_option("--runs", options->runs, "Runs from each point in time")
-      ->capture_default_str()
-      ->check(CLI::Range(1, 1'000'000));
-  command->add_flag("--json", options->json, "Print an array of {virtual_ns, probability, runs}");
-  command->callback([&chosen, options] { chosen = [options] { return find_cause(*options); }; });
+  cli::Command command = app.add_command("cause", "Find when a run's failure became inevitable");
+  add_study_flags(command, *options);
+  command.add("--runs N", options->runs, "Number of runs from each point in time")
+      .range(1, 1'000'000);
+  command.add_switch("--json", options->json,
+                     "Print a JSON array of {virtual_ns, probability, runs}");
+  command.on_chosen([&chosen, options] { chosen = [options] { return find_cause(*options); }; });
 }
 
 }  // namespace keelson::simulate

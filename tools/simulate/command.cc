@@ -2,9 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
-#include <map>
 
 #include "tools/simulate/summary.h"
 #include "tools/simulate/this_program.h"
@@ -16,21 +14,26 @@ int usage(const std::string& what) {
   return static_cast<int>(ExitCode::usage);
 }
 
-void add_time(CLI::App& command, const std::string& flag, std::chrono::seconds& time,
-              const std::string& help, std::int64_t least) {
-  const std::map<std::string, std::int64_t> units = {{"s", 1}, {"m", 60}};
-  command
-      .add_option_function<std::int64_t>(
-          flag, [&time](std::int64_t given) { time = std::chrono::seconds(given); }, help)
-      ->transform(CLI::AsNumberWithUnit(units).description(""))
-      ->check(CLI::Range(least, std::int64_t{1} << 32).description(""))
-      ->type_name("TIME")
-      ->default_str(time.count() == 0 ? "" : fmt::format("{}s", time.count()));
+Result<void> check_flags(std::initializer_list<std::pair<const char*, Result<void>>> checks) {
+  for (const auto& [flag, checked] : checks) {
+    if (checked) continue;
+    return Error{checked.error().code, fmt::format("{}: {}", flag, checked.error().message)};
+  }
+  return {};
 }
 
-void add_limit(CLI::App& command, std::chrono::seconds& limit) {
+cli::Option add_time(cli::Command& command, const std::string& flag, std::chrono::seconds& time,
+                     const std::string& help, std::int64_t least) {
+  const auto store = [&time](std::uint32_t seconds) { time = std::chrono::seconds(seconds); };
+  return command.add_number(flag + " TIME", store, help + "; in seconds (90, 90s) or minutes (5m)")
+      .units({{"s", 1}, {"m", 60}})
+      .range(least, UINT32_MAX)
+      .by_default(fmt::format("{}s", time.count()));
+}
+
+void add_limit(cli::Command& command, std::chrono::seconds& limit) {
   add_time(command, "--limit", limit,
-           "End a run that has had the processor for so long; an event has 20s at most");
+           "Processor time after which a run fails; a single event may take at most 20s");
 }
 
 RunTimes times_within(std::chrono::seconds limit) {
@@ -39,14 +42,13 @@ RunTimes times_within(std::chrono::seconds limit) {
   return times;
 }
 
-void add_study_flags(CLI::App& command, StudyOptions& options) {
-  command.add_option("run", options.what, "A .repro file, or a scenario with --seed")->required();
-  command.add_option("--seed", options.seed, "The seed of the scenario that fails");
-  add_time(command, "--budget", options.budget, "The most time to take");
-  command.add_option("--jobs", options.workers, "Worker processes")
-      ->capture_default_str()
-      ->check(CLI::Range(1, 64));
-  command.add_option("--program", options.program, "Another build, which is to run");
+void add_study_flags(cli::Command& command, StudyOptions& options) {
+  command.add("run RUN", options.what, "A .repro file, or a scenario with --seed").required();
+  command.add("--seed N", options.seed, "Seed with which the scenario fails").by_default("none");
+  add_time(command, "--budget", options.budget, "Time limit");
+  command.add("--jobs N", options.workers, "Number of worker processes").range(1, 64);
+  command.add("--program FILE", options.program, "Build of this program that executes the runs")
+      .by_default("this one");
 }
 
 }  // namespace keelson::simulate

@@ -4,18 +4,17 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "scenarios/stage/scenario.h"
+#include "tools/command_line.h"
 #include "tools/simulate/process_debugger.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/watchdog.h"
-
-namespace CLI {
-class App;
-}
 
 namespace keelson::simulate {
 
@@ -23,17 +22,17 @@ namespace keelson::simulate {
 using Command = std::function<int()>;
 
 // Each adds a subcommand that, if it is given, becomes the chosen one. `chosen` outlives the app.
-void add_shrink(CLI::App& app, Command& chosen);
-void add_cause(CLI::App& app, Command& chosen);
-void add_events(CLI::App& app, Command& chosen);
-void add_bisect(CLI::App& app, Command& chosen);
-void add_gate(CLI::App& app, Command& chosen);
-void add_merge(CLI::App& app, Command& chosen);
-void add_show(CLI::App& app, Command& chosen);
+void add_shrink(cli::Command& app, Command& chosen);
+void add_cause(cli::Command& app, Command& chosen);
+void add_events(cli::Command& app, Command& chosen);
+void add_bisect(cli::Command& app, Command& chosen);
+void add_gate(cli::Command& app, Command& chosen);
+void add_merge(cli::Command& app, Command& chosen);
+void add_show(cli::Command& app, Command& chosen);
 // These are keelson-sim's own.
-void add_explore(CLI::App& app, Command& chosen);
-void add_resemble(CLI::App& app, Command& chosen);
-void add_refused(CLI::App& app, Command& chosen);
+void add_explore(cli::Command& app, Command& chosen);
+void add_resemble(cli::Command& app, Command& chosen);
+void add_refused(cli::Command& app, Command& chosen);
 
 // What a program consists of beside the subcommands that all have.
 struct ProgramParts {
@@ -41,7 +40,7 @@ struct ProgramParts {
   std::string version;  // What --version says.
   std::vector<scenarios::Scenario> scenarios;
   bool feels_conditions = false;  // See ThisProgram.
-  std::vector<void (*)(CLI::App& app, Command& chosen)> more_commands = {};
+  std::vector<void (*)(cli::Command& app, Command& chosen)> more_commands = {};
   // Reads a scenario from a file; see ThisProgram.
   Result<scenarios::Scenario> (*read_scenario)(const std::string& path) = nullptr;
   // Replays a file of another kind than .repro and returns the exit code; nothing: it is none.
@@ -55,11 +54,14 @@ int run_program(int argc, char** argv, ProgramParts parts);
 // Prints what is wrong, and returns the exit code for it.
 int usage(const std::string& what);
 
+// Returns the first failure among these checks, with its flag in front of the message.
+Result<void> check_flags(std::initializer_list<std::pair<const char*, Result<void>>> checks);
+
 // A flag that takes a time: "90", "60s" or "5m". It is 0 only where `least` is.
-void add_time(CLI::App& command, const std::string& flag, std::chrono::seconds& time,
-              const std::string& help, std::int64_t least = 1);
+cli::Option add_time(cli::Command& command, const std::string& flag, std::chrono::seconds& time,
+                     const std::string& help, std::int64_t least = 1);
 // How a command lets people bound a run: --limit.
-void add_limit(CLI::App& command, std::chrono::seconds& limit);
+void add_limit(cli::Command& command, std::chrono::seconds& limit);
 RunTimes times_within(std::chrono::seconds limit);
 
 // What people say of a run that is run again many times: by `shrink` and by `cause`.
@@ -71,6 +73,6 @@ struct StudyOptions {
   std::string program = kThisProgram;
   bool json = false;
 };
-void add_study_flags(CLI::App& command, StudyOptions& options);
+void add_study_flags(cli::Command& command, StudyOptions& options);
 
 }  // namespace keelson::simulate

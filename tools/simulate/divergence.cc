@@ -32,7 +32,7 @@ std::string describe_divergence(const EventTrace& one, const EventTrace& other) 
   constexpr std::size_t kLookedAt = 50;
   const auto parting = where_they_part(one, other, kLookedAt);
   if (!parting) return "";
-  return fmt::format("\n    they part at event {}\n      one run   {}\n      the other {}",
+  return fmt::format("\n    they differ at event {}\n      one run   {}\n      the other {}",
                      parting->event, first_call(parting->after_in_a),
                      first_call(parting->after_in_b));
 }

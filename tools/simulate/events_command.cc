@@ -8,7 +8,6 @@
 // A text is there for events that tell one. The true time is in nanoseconds.
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <map>
 #include <memory>
 #include <optional>
@@ -63,13 +62,13 @@ int record(const std::string& what, std::optional<std::uint64_t> seed) {
 
 }  // namespace
 
-void add_events(CLI::App& app, Command& chosen) {
+void add_events(cli::Command& app, Command& chosen) {
   const auto what = std::make_shared<std::string>();
   const auto seed = std::make_shared<std::optional<std::uint64_t>>();
-  CLI::App* const command = app.add_subcommand("events", "All events of a run, with digests");
-  command->add_option("run", *what, "A .repro file, or a scenario with --seed")->required();
-  command->add_option("--seed", *seed, "The seed of the scenario");
-  command->callback([&chosen, what, seed] {
+  cli::Command command = app.add_command("events", "Print all events of a run, with digests");
+  command.add("run RUN", *what, "A .repro file, or a scenario with --seed").required();
+  command.add("--seed N", *seed, "Seed of the scenario").by_default("none");
+  command.on_chosen([&chosen, what, seed] {
     chosen = [what, seed] { return record(*what, *seed); };
   });
 }

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -15,8 +14,8 @@
 #include "scenarios/explore/explored_cluster.h"
 #include "sim/explore/schedule.h"
 #include "sim/explore/search.h"
+#include "tools/files.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/run_source.h"
 #include "tools/simulate/summary.h"
 
 namespace keelson::simulate {
@@ -127,7 +126,7 @@ int Exploration::run(std::int64_t time_ms) {
 
 bool Exploration::load() {
   if (options_.state_file.empty()) return true;
-  const auto bytes = read_file(options_.state_file);
+  const auto bytes = files::read(options_.state_file);
   if (!bytes) return true;  // The first part of a search.
   const auto loaded = search_.load(*bytes, options_.bound);
   if (!loaded) (void)usage(options_.state_file + ": " + loaded.error().message);
@@ -199,8 +198,10 @@ int explore(const ExploreOptions& options) {
   if (options.bound.empty()) return list_bounds();
   const scenarios::Bound* const bound = scenarios::find_bound(options.bound);
   if (bound == nullptr) {
-    return usage("there is no bound '" + options.bound + "'; keelson-sim explore lists them");
+    return usage("unknown bound '" + options.bound + "'; `keelson-sim explore` lists them");
   }
+  const auto usable = check_flags({{"--state", files::check_writable(options.state_file)}});
+  if (!usable) return usage(usable.error().message);
   Exploration exploration(options, *bound);
   if (!options.schedule.empty()) return exploration.repeat();
   return exploration.run(Milliseconds(options.time).count());
@@ -208,17 +209,19 @@ int explore(const ExploreOptions& options) {
 
 }  // namespace
 
-void add_explore(CLI::App& app, Command& chosen) {
+void add_explore(cli::Command& app, Command& chosen) {
   const auto options = std::make_shared<ExploreOptions>();
-  CLI::App* const command =
-      app.add_subcommand("explore", "Every schedule of the Raft core within a bound");
-  command->add_option("bound", options->bound, "Left out: lists them");
-  command->add_option("--depth", options->depth, "Only schedules of so many events");
-  add_time(*command, "--time", options->time, "Stop then: 60s, 5m");
-  command->add_option("--state", options->state_file,
-                      "Where a stopped search is kept, and goes on from");
-  command->add_option("--schedule", options->schedule, "Repeat this one: 0.3.1");
-  command->callback([&chosen, options] { chosen = [options] { return explore(*options); }; });
+  cli::Command command =
+      app.add_command("explore", "Check every schedule of the Raft core within a bound");
+  command.add("bound NAME", options->bound, "The bound to explore").by_default("list the bounds");
+  command.add("--depth N", options->depth, "Maximum number of events in a schedule")
+      .by_default("no limit");
+  add_time(command, "--time", options->time, "Time limit").by_default("no limit");
+  command.add("--state FILE", options->state_file, "Save a stopped search here, and resume it")
+      .by_default("none");
+  command.add("--schedule STEPS", options->schedule, "Replay only this schedule, such as 0.3.1")
+      .by_default("all schedules");
+  command.on_chosen([&chosen, options] { chosen = [options] { return explore(*options); }; });
 }
 
 }  // namespace keelson::simulate

@@ -6,10 +6,10 @@
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
 #include <set>
 
 #include "core/base/bytes.h"
+#include "tools/files.h"
 #include "tools/simulate/campaign.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/gate_report.h"
@@ -101,7 +101,6 @@ std::string watch_canary(const GateOptions& options) {
   const auto summaries = run_campaign(campaign, next_job, kCanarySeeds);
   if (summaries.empty() || summaries.front().failures.empty()) return {};
   const std::uint64_t seed = summaries.front().failures.front().seed;
-  std::filesystem::create_directories(options.out_directory);
   WorkerPool pool(options.workers);
   const auto shrunk =
       shrink_job(pool, {.scenario = std::string(kCanary), .seed = seed},
@@ -121,7 +120,8 @@ std::vector<std::string> look_closer(const GateOptions& options,
     for (const Outcome& outcome : summary.failures) {
       const std::string stem =
           options.out_directory + "/" + file_stem(outcome.scenario, outcome.seed);
-      if (!std::filesystem::exists(stem + ".repro")) continue;
+      std::error_code ignored;
+      if (!std::filesystem::exists(stem + ".repro", ignored)) continue;
       if (!sorts.insert(outcome.scenario + outcome.failure->fingerprint).second) continue;
       files.push_back(stem + ".repro");
       if (sorts.size() > kFailuresShrunk || options.shrink_ms == 0) continue;
@@ -142,7 +142,7 @@ std::vector<std::string> look_closer(const GateOptions& options,
 }
 
 Result<Shares> read_shares(const std::string& path) {
-  const auto text = read_file(path);
+  const auto text = files::read(path);
   if (!text) return Shares{};  // The first gate has no past.
   return Shares::from_json(*text);
 }
@@ -157,7 +157,7 @@ int run_gate(const GateOptions& options) {
     }
   }
   std::erase(names, kCanary);
-  if (names.empty()) return usage("no scenario is left to run");
+  if (names.empty()) return usage("--scenario: name a scenario other than the canary");
   auto shares = read_shares(options.shares_file);
   if (!shares) return usage(options.shares_file + ": " + shares.error().message);
   auto regressions = run_regressions(options.regressions);
@@ -178,13 +178,14 @@ int run_gate(const GateOptions& options) {
       [&](const Outcome& outcome) { source.on_outcome(outcome); });
   report.artifacts = look_closer(options, report.scenarios);
 
-  if (!options.shares_file.empty()) {
-    shares->learn(report.scenarios);
-    std::ofstream(options.shares_file) << shares->to_json() << "\n";
-  }
-  if (!options.junit_file.empty()) std::ofstream(options.junit_file) << to_junit(report);
   fmt::print("{}", options.json ? to_json(report) + "\n" : to_text(report));
-  return static_cast<int>(exit_code(report));
+  shares->learn(report.scenarios);
+  const auto save = [](const std::string& path, const std::string& text) {
+    return path.empty() ? Result<void>() : files::write(path, text);
+  };
+  const auto saved = check_flags({{"--shares", save(options.shares_file, shares->to_json() + "\n")},
+                                  {"--junit", save(options.junit_file, to_junit(report))}});
+  return saved ? static_cast<int>(exit_code(report)) : usage(saved.error().message);
 }
 
 }  // namespace keelson::simulate

@@ -1,11 +1,10 @@
 // The flags of `keelson-sim gate` and `keelson-sim merge`.
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
-#include <fstream>
 #include <memory>
 #include <sstream>
 
+#include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/gate.h"
 #include "tools/simulate/gate_report.h"
@@ -43,6 +42,11 @@ int gate(GateFlags flags) {
       return usage(scenario.error().message);
     }
   }
+  if (options.out_directory.empty()) return usage("--out: the name of the directory is empty");
+  const auto usable = check_flags({{"--out", files::prepare_directory(options.out_directory)},
+                                   {"--junit", files::check_writable(options.junit_file)},
+                                   {"--shares", files::check_writable(options.shares_file)}});
+  if (!usable) return usage(usable.error().message);
   return run_gate(options);
 }
 
@@ -55,53 +59,58 @@ struct MergeFlags {
 int merge(const MergeFlags& flags) {
   GateReport whole;
   for (const std::string& path : flags.files) {
-    const auto text = read_file(path);
+    const auto text = files::read(path);
     if (!text) return usage(text.error().message);
     const auto report = gate_report_from_json(*text);
     if (!report) return usage(path + ": " + report.error().message);
     merge_into(whole, *report);
   }
-  if (!flags.junit_file.empty()) std::ofstream(flags.junit_file) << to_junit(whole);
+  if (!flags.junit_file.empty()) {
+    const auto written = files::write(flags.junit_file, to_junit(whole));
+    if (!written) return usage("--junit: " + written.error().message);
+  }
   fmt::print("{}", flags.json ? to_json(whole) + "\n" : to_text(whole));
   return static_cast<int>(exit_code(whole));
 }
 
 }  // namespace
 
-void add_gate(CLI::App& app, Command& chosen) {
+void add_gate(cli::Command& app, Command& chosen) {
   const auto flags = std::make_shared<GateFlags>();
   GateOptions& options = flags->options;
-  CLI::App* const command = app.add_subcommand("gate", "What CI calls");
-  add_time(*command, "--time", flags->time, "Run fresh seeds for so long: 60s, 5m");
-  command->add_option("--seeds", options.seeds, "Run so many seeds instead, in each shard");
-  command->add_option("--scenario", options.scenarios, "Only these; may be repeated");
-  command->add_option("--base", options.base, "What fresh seeds derive from, say a commit id")
-      ->default_val("keelson");
-  command->add_option("--shard", flags->shard, "I/N: every Nth seed from the Ith on, I from 0");
-  command->add_option("--jobs", options.workers, "Worker processes, at least 2")
-      ->default_val(2)
-      ->check(CLI::Range(2, 64));
-  command->add_option("--regressions", options.regressions, "The folder of stored failures")
-      ->capture_default_str();
-  command->add_option("--shares", options.shares_file,
-                      "Spread time by what scenarios found before, which this file remembers");
-  add_time(*command, "--shrink", flags->shrink, "The most time for each sort of failure; 0: none",
-           0);
-  add_limit(*command, flags->limit);
-  command->add_option("--junit", options.junit_file, "Write JUnit XML here");
-  command->add_option("--out", options.out_directory, "Where files about failures go")
-      ->capture_default_str();
-  command->add_flag("--json", options.json, "Print one object");
-  command->callback([&chosen, flags] { chosen = [flags] { return gate(*flags); }; });
+  options.base = "keelson";
+  cli::Command command = app.add_command("gate", "Run stored failures and new seeds, for CI");
+  add_time(command, "--time", flags->time, "How long to run new seeds")
+      .by_default("60s without --seeds");
+  command.add("--seeds N", options.seeds, "Number of seeds to run in each shard")
+      .by_default("as many as fit in --time");
+  command.add("--scenario NAME", options.scenarios, "Run only this scenario; may be repeated")
+      .by_default("all");
+  command.add("--base TEXT", options.base, "New seeds are derived from this, such as a commit id");
+  command.add("--shard I/N", flags->shard, "Run every Nth seed, starting at index I")
+      .by_default("0/1");
+  command.add("--jobs N", options.workers, "Number of worker processes").range(2, 64);
+  command.add("--regressions DIR", options.regressions, "Directory of stored failures");
+  command
+      .add("--shares FILE", options.shares_file,
+           "Keep past results in this file, and give more time to scenarios that found failures")
+      .by_default("equal time for all");
+  add_time(command, "--shrink", flags->shrink,
+           "Time limit for shrinking each kind of failure, or 0 not to shrink", 0);
+  add_limit(command, flags->limit);
+  command.add("--junit FILE", options.junit_file, "Write a JUnit XML report").by_default("none");
+  command.add("--out DIR", options.out_directory, "Directory for the files of failures");
+  command.add_switch("--json", options.json, "Print the result as one JSON object");
+  command.on_chosen([&chosen, flags] { chosen = [flags] { return gate(*flags); }; });
 }
 
-void add_merge(CLI::App& app, Command& chosen) {
+void add_merge(cli::Command& app, Command& chosen) {
   const auto flags = std::make_shared<MergeFlags>();
-  CLI::App* const command = app.add_subcommand("merge", "What the shards of a gate found together");
-  command->add_option("files", flags->files, "What gate --shard I/N --json printed")->required();
-  command->add_option("--junit", flags->junit_file, "Write JUnit XML here");
-  command->add_flag("--json", flags->json, "Print one object");
-  command->callback([&chosen, flags] { chosen = [flags] { return merge(*flags); }; });
+  cli::Command command = app.add_command("merge", "Combine the reports of a gate's shards");
+  command.add("files FILE", flags->files, "The outputs of `gate --shard I/N --json`").required();
+  command.add("--junit FILE", flags->junit_file, "Write a JUnit XML report").by_default("none");
+  command.add_switch("--json", flags->json, "Print the result as one JSON object");
+  command.on_chosen([&chosen, flags] { chosen = [flags] { return merge(*flags); }; });
 }
 
 }  // namespace keelson::simulate

@@ -44,7 +44,7 @@ std::string verdict(const Regression& regression) {
                        regression.failure->message);
   }
   if (!regression.is_deterministic) return "NOT DETERMINISTIC";
-  return regression.is_stale() ? "STALE: it tests something else by now" : "held";
+  return regression.is_stale() ? "STALE: most of its choices are no longer used" : "held";
 }
 
 bool is_well(const Regression& regression) {
@@ -53,7 +53,7 @@ bool is_well(const Regression& regression) {
 
 std::string bound(const Summary& each) {
   if (each.failure_count > 0) return fmt::format("BROKEN in {} seeds", each.failure_count);
-  if (each.seeds <= 3) return "held; so few runs bound nothing";
+  if (each.seeds <= 3) return "held; too few runs to estimate a failure rate";
   return fmt::format("held; with 95 % confidence fewer than {:.2g} of such runs fail (3/{})",
                      3.0 / static_cast<double>(each.seeds), each.seeds);
 }
@@ -177,7 +177,8 @@ Summary judge(const GateReport& report) {
   all.judge_vacuity(false);
   judge_reached(report, all);
   if (report.canary.empty()) {
-    all.vacuities.push_back("the canary did not fail, or did not shrink: this gate cannot see");
+    all.vacuities.push_back(
+        "the canary did not fail, or did not shrink: this gate cannot detect failures");
   }
   for (const Regression& each : report.regressions) {
     if (!each.is_stale()) continue;
@@ -239,7 +240,7 @@ Result<GateReport> gate_report_from_json(const std::string& text) {
   const json::object* const object = value.if_object();
   const bool is_report = !failed && object != nullptr && object->contains("scenarios") &&
                          object->contains("regressions") && object->contains("canary");
-  if (!is_report) return Error{ErrorCode::corrupt, "not what gate --json prints"};
+  if (!is_report) return Error{ErrorCode::corrupt, "not the output of `gate --json`"};
   GateReport report;
   for (const json::value& each : object->at("scenarios").as_array()) {
     TRY(Summary summary, summary_from_json(json::serialize(each)));

@@ -60,15 +60,15 @@ Result<Moment> find_moment(const std::string& text, sim::Duration back,
   if (text != "failure" && !is_number(text)) {
     return Error{
         ErrorCode::invalid_argument,
-        fmt::format("--stop-at: '{}' is no time like 3.2s or 750ms, no number of an event, "
-                    "and not 'failure'",
+        fmt::format("--stop-at: '{}' is not a time (3.2s, 750ms), an event number "
+                    "or 'failure'",
                     text)};
   }
   const EventTrace trace = make_trace();
   std::size_t position = 0;
   if (text == "failure") {
     if (trace.failure.empty()) {
-      return Error{ErrorCode::invalid_argument, "--stop-at failure: every promise holds"};
+      return Error{ErrorCode::invalid_argument, "--stop-at failure: this run does not fail"};
     }
     position = trace.events.size();
     while (position > 0 && !is_of_the_run(trace.events[position - 1])) --position;

@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <fstream>
 #include <iostream>
@@ -14,6 +13,7 @@
 #include "core/base/version.h"
 #include "scenarios/stage/canary.h"
 #include "tools/command_line.h"
+#include "tools/files.h"
 #include "tools/simulate/campaign.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/replay_command.h"
@@ -67,8 +67,9 @@ int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
                const RunTimes& times) {
   std::ofstream file;
   if (command.trace_file != "-") {
+    const auto usable = check_flags({{"--trace", files::check_writable(command.trace_file)}});
+    if (!usable) return usage(usable.error().message);
     file.open(command.trace_file);
-    if (!file) return usage("cannot write " + command.trace_file);
   }
   scenarios::RunOptions options;
   options.listener = sim::print_to(command.trace_file == "-" ? std::cout : file);
@@ -83,17 +84,23 @@ int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
   summary.add(run_seed(scenario, command.seed, choices, options, on_end, times));
   summary.wall_ns = 0;
   print_summary(summary, command.json);
+  if (!file.flush() && command.trace_file != "-") {
+    return usage("--trace: cannot write '" + command.trace_file + "'");
+  }
   return exit_status(summary.exit_code());
 }
 
 int run(const RunCommand& command) {
   const auto scenario = look_up_scenario(command.scenario);
   if (!scenario) return usage(scenario.error().message);
+  if (command.jobs == 0 && !command.twice) return usage("--jobs must be at least 1");
   const RunTimes times = times_within(command.limit);
   if (!command.trace_file.empty()) {
-    if (command.seeds != 1) return usage("--trace takes one seed");
+    if (command.seeds != 1) return usage("--trace needs a single run: remove --seeds");
     return run_traced(**scenario, command, times);
   }
+  const auto usable = check_flags({{"--out", files::prepare_directory(command.out_directory)}});
+  if (!usable) return usage(usable.error().message);
   using Runs = CampaignOptions::Runs;
   const CampaignOptions options{
       .workers = command.twice ? std::max<std::size_t>(2, command.jobs) : command.jobs,
@@ -116,6 +123,28 @@ int run(const RunCommand& command) {
   return exit_status(summaries.front().exit_code());
 }
 
+void add_run_flags(cli::Command& command, RunCommand& options) {
+  command.add("scenario SCENARIO", options.scenario, "A name from `list`, or a scenario file")
+      .required();
+  command.add("--seed N", options.seed, "First seed");
+  command.add("--seeds N", options.seeds, "Number of consecutive seeds to run");
+  command.add("--jobs N", options.jobs, "Number of worker processes")
+      .by_default("one per core");
+  command.add_switch("--json", options.json, "Print the result as one JSON object");
+  command.add_switch("--until-failure", options.until_failure, "Stop at the first failure");
+  const cli::Option twice = command.add_switch(
+      "--twice", options.twice, "Run each seed in two processes and compare the runs");
+  command
+      .add_switch("--twice-in-process", options.twice_in_process,
+                  "Run each seed twice in one process and compare the runs")
+      .excludes(twice);
+  command.add("--trace FILE", options.trace_file, "Write the run's trace; - is standard output")
+      .by_default("none");
+  command.add("--out DIR", options.out_directory, "Directory for the .repro files of failures")
+      .by_default("none");
+  add_limit(command, options.limit);
+}
+
 }  // namespace
 
 int run_program(int argc, char** argv, std::vector<scenarios::Scenario> scenarios) {
@@ -135,33 +164,18 @@ int run_program(int argc, char** argv, ProgramParts parts) {
                     .feels_conditions = parts.feels_conditions,
                     .read_scenario = parts.read_scenario,
                     .debug_processes = parts.debug_processes});
-  CLI::App app{parts.about};
-  app.set_version_flag("--version", parts.version);
-  app.require_subcommand(1);
-  CLI::App* const list_command = app.add_subcommand("list", "The scenarios and their promises");
+  cli::Program app(program_name(), parts.about, parts.version);
+  app.require_commands(1);
+  const cli::Command list_command =
+      app.add_command("list", "List the scenarios and the properties (promises) they check");
 
   RunCommand run_command;
-  CLI::App* const run_app = app.add_subcommand("run", "Run seeds of one scenario");
-  run_app->add_option("scenario", run_command.scenario)->required();
-  run_app->add_option("--seed", run_command.seed, "The first seed")->capture_default_str();
-  run_app->add_option("--seeds", run_command.seeds, "How many")->capture_default_str();
-  run_app->add_option("--jobs", run_command.jobs, "Worker processes")->capture_default_str();
-  run_app->add_flag("--json", run_command.json, "Print one object");
-  run_app->add_flag("--until-failure", run_command.until_failure, "Stop at the first failure");
-  CLI::Option* const twice =
-      run_app->add_flag("--twice", run_command.twice, "Run each seed in two processes and compare");
-  run_app
-      ->add_flag("--twice-in-process", run_command.twice_in_process,
-                 "Run each seed twice in one process and compare")
-      ->excludes(twice);
-  run_app->add_option("--trace", run_command.trace_file, "Write the run's trace; - is stdout");
-  run_app->add_option("--out", run_command.out_directory, "Where .repro files of failures go");
-  add_limit(*run_app, run_command.limit);
+  cli::Command run_app = app.add_command("run", "Run one scenario with one or more seeds");
+  add_run_flags(run_app, run_command);
 
   ReplayCommand replay_command;
-  CLI::App* const replay_app =
-      app.add_subcommand("replay", "Run a .repro file again, or a recording of a node");
-  replay_command.add_to(*replay_app);
+  cli::Command replay_app = app.add_command("replay", "Replay a .repro file or a node's recording");
+  replay_command.add_to(replay_app);
 
   Command chosen;
   add_shrink(app, chosen);
@@ -172,22 +186,18 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   add_merge(app, chosen);
   add_show(app, chosen);
   for (const auto& add : parts.more_commands) add(app, chosen);
-  CLI::App* const worker_app = app.add_subcommand("worker", "")->group("");
+  const cli::Command worker_app = app.add_hidden_command("worker");
 
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return keelson::answer_parse_error(app, error, {argv + 1, argv + argc}, 2);
-  }
-  if (list_command->parsed()) return list();
-  if (run_app->parsed()) return run(run_command);
-  if (replay_app->parsed()) {
+  if (const auto exit_code = app.parse({argv + 1, argv + argc})) return *exit_code;
+  if (list_command.is_chosen()) return list();
+  if (run_app.is_chosen()) return run(run_command);
+  if (replay_app.is_chosen()) {
     const auto other = parts.replay_other
                            ? parts.replay_other(replay_command.what, replay_command.trace_file)
                            : std::nullopt;
     return other ? *other : replay(replay_command);
   }
-  if (worker_app->parsed()) return run_worker();
+  if (worker_app.is_chosen()) return run_worker();
   return chosen();
 }
 

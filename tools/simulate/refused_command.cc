@@ -1,7 +1,6 @@
 // `keelson-sim refused`: what a program for Linux asks for that no simulated machine has.
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <memory>
 
 #include "sim/posix/program.h"
@@ -22,13 +21,12 @@ int list_refused(const std::string& path) {
 
 }  // namespace
 
-void add_refused(CLI::App& app, Command& chosen) {
+void add_refused(cli::Command& app, Command& chosen) {
   const auto path = std::make_shared<std::string>();
-  CLI::App* const command = app.add_subcommand(
-      "refused", "What a program for Linux may call that a simulated machine does not have");
-  command->add_option("file", *path, "The program, or the shared object that was made of it")
-      ->required();
-  command->callback([&chosen, path] { chosen = [path] { return list_refused(*path); }; });
+  cli::Command command = app.add_command(
+      "refused", "List the unsupported functions that a Linux program may call");
+  command.add("file FILE", *path, "The program, or the shared object built from it").required();
+  command.on_chosen([&chosen, path] { chosen = [path] { return list_refused(*path); }; });
 }
 
 }  // namespace keelson::simulate

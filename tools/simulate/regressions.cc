@@ -10,10 +10,14 @@ namespace keelson::simulate {
 
 Result<std::vector<Regression>> run_regressions(const std::string& folder) {
   std::vector<std::string> files;
-  if (std::filesystem::is_directory(folder)) {
-    for (const auto& entry : std::filesystem::directory_iterator(folder)) {
-      if (entry.path().extension() == ".repro") files.push_back(entry.path().string());
-    }
+  std::error_code failure;
+  for (std::filesystem::directory_iterator entry(folder, failure), end; !failure && entry != end;
+       entry.increment(failure)) {
+    if (entry->path().extension() == ".repro") files.push_back(entry->path().string());
+  }
+  if (failure && failure != std::errc::no_such_file_or_directory) {
+    return Error{ErrorCode::invalid_argument,
+                 "--regressions: cannot list '" + folder + "': " + failure.message()};
   }
   std::sort(files.begin(), files.end());
   std::vector<Regression> all;

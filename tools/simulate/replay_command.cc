@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -14,6 +13,7 @@
 #include <vector>
 
 #include "sim/tripwire/tripwire.h"
+#include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/event_trace.h"
 #include "tools/simulate/moment.h"
@@ -94,7 +94,7 @@ Result<std::unique_ptr<Stop>> prepare_stop(const ReplayCommand& command,
     const auto given = parse_span(command.back);
     if (!given) {
       return Error{ErrorCode::invalid_argument,
-                   "--back: '" + command.back + "' is no time like 10ms or 2s"};
+                   "--back: '" + command.back + "' is not a time such as 10ms or 2s"};
     }
     back = *given;
   }
@@ -133,8 +133,9 @@ int run_again(const ReplayCommand& command, const Job& job, const std::string& f
   std::ofstream trace;
   sim::Trace::Listener write;
   if (!command.trace_file.empty()) {
+    const auto usable = check_flags({{"--trace", files::check_writable(command.trace_file)}});
+    if (!usable) return usage(usable.error().message);
     trace.open(command.trace_file);
-    if (!trace) return usage("cannot write " + command.trace_file);
     write = sim::print_to(trace);
   }
   scenarios::RunOptions options;
@@ -179,15 +180,20 @@ int run_again(const ReplayCommand& command, const Job& job, const std::string& f
 
 }  // namespace
 
-void ReplayCommand::add_to(CLI::App& command) {
-  command.add_option("file", what, "A .repro file, a recording, or a scenario")->required();
-  command.add_option("--seed", seed, "Of the scenario");
-  command.add_option("--trace", trace_file, "Write the run's trace");
-  CLI::Option* const stop = command.add_option(
-      "--stop-at", stop_at, "Stop there: 3.2s, the number of an event, or failure");
-  command.add_option("--back", back, "Stop so much earlier, such as 10ms")->needs(stop);
-  command.add_option("--machine", machine, "Whose program to look into")->needs(stop);
-  command.add_flag("--gdb", gdb, "Look into it with gdb, also without a terminal")->needs(stop);
+void ReplayCommand::add_to(cli::Command& command) {
+  command.add("file RUN", what, "A .repro file, a recording, or a scenario with --seed").required();
+  command.add("--seed N", seed, "Seed of the scenario").by_default("none");
+  command.add("--trace FILE", trace_file, "Write the run's trace").by_default("none");
+  const cli::Option stop =
+      command.add("--stop-at MOMENT", stop_at, "Stop at a time (3.2s), an event number, or failure")
+          .by_default("run to the end");
+  command.add("--back TIME", back, "Stop this much earlier, such as 10ms or 2s")
+      .by_default("0s")
+      .needs(stop);
+  command.add("--machine NAME", machine, "Machine whose program to debug")
+      .by_default("chosen automatically")
+      .needs(stop);
+  command.add_switch("--gdb", gdb, "Start gdb at the stop, even without a terminal").needs(stop);
 }
 
 int replay(const ReplayCommand& command) {

@@ -5,9 +5,7 @@
 #include <optional>
 #include <string>
 
-namespace CLI {
-class App;
-}
+#include "tools/command_line.h"
 
 namespace keelson::simulate {
 
@@ -20,7 +18,7 @@ struct ReplayCommand {
   std::string machine = {};
   bool gdb = false;
 
-  void add_to(CLI::App& command);
+  void add_to(cli::Command& command);
 };
 
 int replay(const ReplayCommand& command);

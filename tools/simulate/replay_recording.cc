@@ -59,8 +59,9 @@ Report run(recorder::Replay& replay, const NodeConfig& config, recorder::Replay:
   };
   set_check_handler(report_check, &replay);
   const CrashReports reports([&](const Crash& crash) {
-    report_end(replay, crash.oracle == "tripwire" ? crash.kind + " was called beside the seam"
-                                                  : crash.message);
+    report_end(replay, crash.oracle == "tripwire"
+                           ? crash.kind + " was called outside the recorded environment"
+                           : crash.message);
   });
   // OpenSSL asks for the time of its sessions, which nobody is told.
   std::optional<sim::TripwireArmed> armed;

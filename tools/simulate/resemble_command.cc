@@ -2,15 +2,14 @@
 // Tested by tests/real/server/recorder_test.py and recorder_netns_test.py.
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdlib>
-#include <fstream>
 #include <map>
 #include <memory>
 
 #include "scenarios/faults/fault_plan.h"
 #include "sim/repro.h"
+#include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/replay_recording.h"
 #include "tools/simulate/this_program.h"
@@ -183,12 +182,12 @@ Result<std::vector<Life>> read_lives(const std::vector<std::string>& files) {
     return std::pair(a.node, a.report.start_ms) < std::pair(b.node, b.report.start_ms);
   });
   if (lives.front().nodes == 3 || lives.front().nodes == 5) return lives;
-  return Error{ErrorCode::invalid_argument, "storms have clusters of 3 nodes or of 5"};
+  return Error{ErrorCode::invalid_argument, "only clusters of 3 or 5 nodes are supported"};
 }
 
 int resemble(const ResembleOptions& options) {
   if (find_scenario(options.scenario) == nullptr) {
-    return usage("there is no scenario '" + options.scenario + "'");
+    return usage("unknown scenario '" + options.scenario + "'; `keelson-sim list` lists them");
   }
   const auto lives = read_lives(options.recordings);
   if (!lives) return usage(lives.error().message);
@@ -222,25 +221,22 @@ int resemble(const ResembleOptions& options) {
     repro.choices[fmt::format("plan/slot/{}", slot)] = draws_of(action, nodes);
     fmt::print("{}\n", scenarios::describe(action));
   }
-  std::ofstream file(options.out_file);
-  file << sim::to_text(repro);
-  file.close();
-  if (!file) return usage("cannot write " + options.out_file);
+  const auto written = files::write(options.out_file, sim::to_text(repro));
+  if (!written) return usage("--out: " + written.error().message);
   fmt::print("run it: {} replay {}\n", this_program().called_as, options.out_file);
   return 0;
 }
 
 }  // namespace
 
-void add_resemble(CLI::App& app, Command& chosen) {
+void add_resemble(cli::Command& app, Command& chosen) {
   const auto options = std::make_shared<ResembleOptions>();
-  CLI::App* const command = app.add_subcommand(
-      "resemble", "Make of the recordings of a cluster a run that comes near what it went through");
-  command->add_option("recordings", options->recordings, "Of all nodes")->required();
-  command->add_option("--scenario", options->scenario)->capture_default_str();
-  command->add_option("--out", options->out_file, "The .repro file to write")
-      ->capture_default_str();
-  command->callback([options, &chosen] { chosen = [options] { return resemble(*options); }; });
+  cli::Command command =
+      app.add_command("resemble", "Build a simulated run with the faults of a recorded cluster");
+  command.add("recordings FILE", options->recordings, "The recordings of all nodes").required();
+  command.add("--scenario NAME", options->scenario, "Scenario that gets the faults");
+  command.add("--out FILE", options->out_file, "The .repro file to write");
+  command.on_chosen([options, &chosen] { chosen = [options] { return resemble(*options); }; });
 }
 
 }  // namespace keelson::simulate

@@ -1,24 +1,15 @@
 #include "tools/simulate/run_source.h"
 
-#include <fstream>
-#include <sstream>
 #include <utility>
 
 #include "core/base/check.h"
+#include "tools/files.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
-Result<std::string> read_file(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return Error{ErrorCode::invalid_argument, "cannot read " + path};
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
-}
-
 Result<sim::Repro> read_repro(const std::string& path) {
-  TRY(const std::string text, read_file(path));
+  TRY(const std::string text, files::read(path));
   auto repro = sim::parse_repro(text);
   if (!repro) return Error{ErrorCode::invalid_argument, path + ": " + repro.error().message};
   if (const auto scenario = look_up_scenario(repro->scenario); !scenario) {
@@ -31,11 +22,11 @@ Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed)
   if (seed || is_scenario_file(what)) {
     const auto scenario = look_up_scenario(what);
     if (!scenario) return scenario.error();
-    if (!seed) return Error{ErrorCode::invalid_argument, "a scenario needs its --seed"};
+    if (!seed) return Error{ErrorCode::invalid_argument, what + " is a scenario: add --seed N"};
     return Job{.scenario = what, .seed = *seed, .wants_choices = true};
   }
   if (find_scenario(what) != nullptr) {
-    return Error{ErrorCode::invalid_argument, "a scenario needs its --seed"};
+    return Error{ErrorCode::invalid_argument, what + " is a scenario: add --seed N"};
   }
   TRY(auto repro, read_repro(what));
   return Job{.scenario = repro.scenario,

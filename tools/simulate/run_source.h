@@ -12,8 +12,7 @@
 
 namespace keelson::simulate {
 
-// Errors of both: invalid_argument, whose message names the file.
-Result<std::string> read_file(const std::string& path);
+// Errors: invalid_argument, whose message names the file.
 Result<sim::Repro> read_repro(const std::string& path);
 
 // `what` is the name of a scenario if a seed is given, else a file. The outcome is to have the

@@ -1,10 +1,10 @@
 // `keelson-sim show`: one run, as a diagram or in words, for a person.
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <fstream>
 #include <memory>
 
+#include "tools/files.h"
 #include "tools/show/diagram.h"
 #include "tools/show/perfetto.h"
 #include "tools/show/story.h"
@@ -52,13 +52,15 @@ int show(const ShowCommand& command) {
   const scenarios::Scenario& scenario = *find_scenario(job->scenario);
   std::vector<show::CausePoint> cause;
   if (!command.cause_file.empty()) {
-    auto text = read_file(command.cause_file);
+    auto text = files::read(command.cause_file);
     if (!text) return usage(text.error().message);
     auto parsed = show::parse_cause(*text);
     if (!parsed) return usage(command.cause_file + ": " + parsed.error().message);
     cause = *std::move(parsed);
   }
   const std::string path = file_of(command, scenario, job->seed);
+  const auto usable = check_flags({{"--out", files::check_writable(command.out_file)}});
+  if (!usable) return usage(usable.error().message);
   std::ofstream file(path);
   if (!file) return usage("cannot write " + path);
 
@@ -97,18 +99,18 @@ int show(const ShowCommand& command) {
 
 }  // namespace
 
-void add_show(CLI::App& app, Command& chosen) {
+void add_show(cli::Command& app, Command& chosen) {
   const auto options = std::make_shared<ShowCommand>();
-  CLI::App* const command =
-      app.add_subcommand("show", "Draw a run: a page to look at, or tell it in words");
-  command->add_option("what", options->what, "A .repro file, or a scenario")->required();
-  command->add_option("--seed", options->seed, "Of the scenario");
-  command->add_option("--out", options->out_file, "What to write; else named by the run");
-  command->add_option("--format", options->format)
-      ->check(CLI::IsMember({"html", "text", "perfetto"}))
-      ->capture_default_str();
-  command->add_option("--cause", options->cause_file, "What the command cause has written");
-  command->callback([&chosen, options] { chosen = [options] { return show(*options); }; });
+  cli::Command command = app.add_command("show", "Show a run as a diagram or a text timeline");
+  command.add("what RUN", options->what, "A .repro file, or a scenario with --seed").required();
+  command.add("--seed N", options->seed, "Seed of the scenario").by_default("none");
+  command.add("--out FILE", options->out_file, "File to write")
+      .by_default("named after the run, or standard output for text");
+  command.add("--format FORMAT", options->format, "Output format")
+      .one_of({"html", "text", "perfetto"});
+  command.add("--cause FILE", options->cause_file, "Output of `cause --json` to add to the diagram")
+      .by_default("none");
+  command.on_chosen([&chosen, options] { chosen = [options] { return show(*options); }; });
 }
 
 }  // namespace keelson::simulate

@@ -1,12 +1,12 @@
 // `keelson-sim shrink`: a failure with as few choices as can be found.
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <boost/json.hpp>
 #include <chrono>
 #include <memory>
 #include <optional>
 
+#include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/run_source.h"
 #include "tools/simulate/subprocess.h"
@@ -74,9 +74,12 @@ int shrink_run(const ShrinkOptions& options) {
   auto job = find_run(options.what, options.seed);
   if (!job) return usage(job.error().message);
   const auto start = std::chrono::steady_clock::now();
-  WorkerPool pool(options.workers, options.program);
   const std::string out_file =
       options.out_file.empty() ? default_out_file(options) : options.out_file;
+  const auto usable = check_flags({{"--program", files::check_executable(options.program)},
+                                   {"--out", files::check_writable(out_file)}});
+  if (!usable) return usage(usable.error().message);
+  WorkerPool pool(options.workers, options.program);
   const TrialOptions limits{.budget_ms = std::chrono::milliseconds(options.budget).count()};
   const auto shrunk = shrink_job(pool, *job, limits, out_file, [&](const Outcome& failing) {
     if (options.json) return;
@@ -97,14 +100,15 @@ int shrink_run(const ShrinkOptions& options) {
 
 }  // namespace
 
-void add_shrink(CLI::App& app, Command& chosen) {
+void add_shrink(cli::Command& app, Command& chosen) {
   const auto options = std::make_shared<ShrinkOptions>();
-  CLI::App* const command =
-      app.add_subcommand("shrink", "The same failure with as few choices as can be found");
-  add_study_flags(*command, *options);
-  command->add_option("--out", options->out_file, "Where the shrunk .repro file goes");
-  command->add_flag("--json", options->json, "Print one object");
-  command->callback([&chosen, options] { chosen = [options] { return shrink_run(*options); }; });
+  cli::Command command =
+      app.add_command("shrink", "Reduce a failing run to as few random choices as possible");
+  add_study_flags(command, *options);
+  command.add("--out FILE", options->out_file, "The .repro file to write")
+      .by_default("RUN.shrunk.repro");
+  command.add_switch("--json", options->json, "Print the result as one JSON object");
+  command.on_chosen([&chosen, options] { chosen = [options] { return shrink_run(*options); }; });
 }
 
 }  // namespace keelson::simulate

@@ -37,7 +37,7 @@ Result<const scenarios::Scenario*> look_up_scenario(std::string_view name) {
   }
   if (!is_scenario_file(name)) {
     return Error{ErrorCode::invalid_argument,
-                 fmt::format("there is no scenario '{}'; see {} list", name, program_name())};
+                 fmt::format("unknown scenario '{}'; see `{} list`", name, program_name())};
   }
   static std::map<std::string, scenarios::Scenario, std::less<>> read;  // By path; each once.
   auto known = read.find(name);

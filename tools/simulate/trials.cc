@@ -117,7 +117,7 @@ Result<Shrunk> shrink_job(WorkerPool& pool, Job job, const TrialOptions& options
   }
   if (failing.failure->oracle == "process") {
     return Error{ErrorCode::invalid_argument,
-                 "this run ended its process, and nobody knows its choices: " +
+                 "this run ended its process, so its choices are unknown: " +
                      failing.failure->message};
   }
   if (on_failing) on_failing(failing);
@@ -127,7 +127,7 @@ Result<Shrunk> shrink_job(WorkerPool& pool, Job job, const TrialOptions& options
   job.repro_path = out_file;
   Shrunk shrunk{.failing = failing, .outcome = run_one(pool, job), .runs = trials.runs()};
   if (!trials.fails_as_demanded(shrunk.outcome)) {
-    return Error{ErrorCode::corrupt, "what was found does not fail again: not deterministic"};
+    return Error{ErrorCode::corrupt, "the shrunk run does not fail again: not deterministic"};
   }
   return shrunk;
 }

@@ -5,7 +5,6 @@
 
 #include <chrono>
 #include <cstdio>
-#include <fstream>
 #include <iostream>
 
 #include "core/base/check.h"
@@ -13,6 +12,7 @@
 #include "core/runtime/fiber.h"
 #include "sim/repro.h"
 #include "sim/tripwire/tripwire.h"
+#include "tools/files.h"
 #include "tools/simulate/crashes.h"
 #include "tools/simulate/free_memory.h"
 #include "tools/simulate/job.h"
@@ -153,7 +153,8 @@ void write_repro(const std::string& path, const Outcome& outcome, const sim::Cho
     repro.fingerprint = outcome.failure->fingerprint;
   }
   repro.choices = choices.recorded();
-  std::ofstream(path) << sim::to_text(repro);
+  const auto written = files::write(path, sim::to_text(repro));
+  if (!written) fmt::print(stderr, "{}\n", written.error().message);
 }
 
 std::string build_id() {

@@ -474,7 +474,7 @@ class Console(ConsoleTest):
         self.children.write("first.pem", "half a certificate")
         node.process.send_signal(signal.SIGHUP)
         wait_until("it was looked at", lambda: name_shown() == "second" and
-                   "goes on with the old certificate" in self.children.log_of(node.name), 10)
+                   "keeping the old certificate" in self.children.log_of(node.name), 10)
 
 
 if __name__ == "__main__":

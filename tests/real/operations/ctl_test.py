@@ -77,7 +77,7 @@ class Ctl(RealTest):
                  ours.certificate)):
             told = self.ctl("--token-file", token, "--admin", *arguments, "status", expect=1)
             self.assertIn(said, told, who)
-            self.assertIn("--ca-file names who may sign", told, who)
+            self.assertIn("give --ca-file with the authority", told, who)
         self.assertIn("give --token-file", self.ctl("--admin", url, "--ca-file", ours.certificate, "status", expect=1))
         self.ctl("--admin", url, "--ca-file", token, "status", expect=2)
         self.assertIn("broke off", self.ctl("--admin", f"http://localhost:{port}", "status", expect=3))
@@ -94,7 +94,7 @@ class Ctl(RealTest):
         node = cluster.nodes[0]
         for listener in ("s3", "dynamodb", "sqs"):
             told = self.ctl("--admin", f"http://{node.addresses[listener]}", "status", expect=1)
-            self.assertIn("is no admin listener", told, listener)
+            self.assertIn("is not an admin listener", told, listener)
             self.assertIn("--admin-listen", told, listener)
 
     def test_4_overview_says_whether_the_cluster_is_well_and_waits_for_it(self):
@@ -107,8 +107,8 @@ class Ctl(RealTest):
         # A learner that does not run is named as the cause, however short the time is.
         self.ctl(*admin, "add-learner", "n9", "--address", "127.0.0.1:1")
         told = self.ctl(*admin, "promote", "n9", "--timeout", "2", expect=4)
-        self.assertIn("n9 has not been heard of yet", told)
-        self.assertNotIn("nobody answers", told)
+        self.assertIn("n9 has not connected yet", told)
+        self.assertNotIn("cannot connect to", told)
         for _ in range(2):  # An order that is given again finds its work done.
             self.ctl(*admin, "remove", "n9")
         self.assertIn("all is well", self.ctl(*admin, "overview", "--wait"))

@@ -87,14 +87,14 @@ class Operator(RealTest):
         self.cluster.wait_settled()
         node = self.all[0]
         self.ctl(node, "explode", expect=2)
-        self.assertIn("is members meant?", self.ctl(node, "membres", expect=2))
+        self.assertIn("did you mean 'members'?", self.ctl(node, "membres", expect=2))
         self.assertIn("g0: done", self.ctl(node, "remove", "n9"))  # As if it were given again.
         self.assertIn("is that of n2", self.ctl(node, "add-learner", "n9", "--address",
                                                 self.all[1].addresses["raft"], expect=1))
-        self.assertIn("is no backup", self.ctl(node, "backup", "--out", self.cluster.secret_file(), expect=1))
+        self.assertIn("is not a backup", self.ctl(node, "backup", "--out", self.cluster.secret_file(), expect=1))
         self.ctl(node, "restore", expect=2)
         self.assertIn("lists the groups", self.ctl(node, "members", "--group", "g9", expect=1))
-        self.assertIn("nobody answers", self.ctl(self.all[4], "status", expect=4))
+        self.assertIn("cannot connect to", self.ctl(self.all[4], "status", expect=4))
         self.assertIn("n9", self.ctl(node, "--timeout", "5", "promote", "n9", "--group", "g0", expect=1))
         self.assertIn("look at `keelsonctl members`",
                       self.ctl(node, "demote", "n1", "--group", "g0", "--expect", "999999", expect=1))
@@ -201,7 +201,7 @@ class Operator(RealTest):
                        for text in ("--node", f"{node.name}={restored.data_directory(node)}")]
         self.refuse_damaged(whole, directories)
         self.ctl(self.all[3], "restore", "--from", whole, "--cluster-id", "restored", *directories)
-        self.assertIn("is there already", self.ctl(
+        self.assertIn("already exists", self.ctl(
             self.all[3], "restore", "--from", whole, "--cluster-id", "restored", *directories, expect=1))
         for node in nodes:
             node.bootstraps = False

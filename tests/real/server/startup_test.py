@@ -81,8 +81,8 @@ class Startup(RealTest):
                 ("--disk-reserve-bytes", str(1 << 60), "must be at most 1 PiB"),
                 ("--lease-ms", "2000", "must be at most nine tenths of election-timeout-ms"),
                 ("--admin-listen", "10.0.0.1:8080", "give --admin-token-file"),
-                ("--admin-token-file", self.children.write("short", "secret\n"), "16 octets at least"),
-                ("--log-format", "xml", "is none of text, json"),
+                ("--admin-token-file", self.children.write("short", "secret\n"), "at least 16 bytes"),
+                ("--log-format", "xml", "is not one of text, json"),
                 ("--s3-listen", ":9000", "expected host:port"),
                 ("--metrics-listen", "127.0.0.1", "expected host:port"),
                 ("--wal-segment-bytes", "-1", ""),
@@ -115,11 +115,11 @@ class Startup(RealTest):
         known = ["--admin-credentials", people, "--admin-session-key-file", key]
         outside = ["--admin-listen", "10.0.0.1:8080"]
         for arguments, said in (
-                (["--admin-credentials", file("none.toml", "")], "there is no [[operator]]"),
+                (["--admin-credentials", file("none.toml", "")], "the file has no [[operator]]"),
                 (["--admin-credentials", file("empty.toml", OPERATORS.replace("builder", ""))],
-                 "secret_key is missing, or no text"),
+                 "secret_key is missing or is not a string"),
                 (["--admin-credentials", file("nobody.toml", OPERATORS.replace("alice", ""))],
-                 "access_key is missing, or no text"),
+                 "access_key is missing or is not a string"),
                 (["--admin-credentials", file("both.toml", both)], "access_key bob has both roles"),
                 (["--admin-credentials", file("role.toml", OPERATORS.replace("read_only", "root"))],
                  "role 'root' is neither full nor read_only"),
@@ -127,11 +127,11 @@ class Startup(RealTest):
                 (["--admin-credentials", people, "--admin-session-key-file", short],
                  "--admin-session-key-file: the key has 4 hex digits and needs 128: openssl rand -hex 64"),
                 ([*known, "--admin-previous-session-key-file", short], "--admin-previous-session-key-file: the key has 4"),
-                (["--admin-credentials", people, "--admin-session-key", "xy" * 64], "is no text of hex digits"),
+                (["--admin-credentials", people, "--admin-session-key", "xy" * 64], "must be hex digits"),
                 (["--admin-credentials", people, "--admin-session-key", "ab" * 65], "has 130 hex digits and needs 128"),
                 (["--admin-tls-cert", people], "a certificate needs its key: give --admin-tls-key"),
-                (["--admin-tls-key", people], "a key needs its certificate: --admin-tls-cert"),
-                ([*known, *outside], "give --admin-tls-cert, or accept that by --admin-plaintext-off-loopback"),
+                (["--admin-tls-key", people], "a key needs its certificate: give --admin-tls-cert"),
+                ([*known, *outside], "give --admin-tls-cert, or allow it with --admin-plaintext-off-loopback"),
                 (outside, "give --admin-token-file or --admin-credentials"),
                 (["--admin-listen", "0.0.0.0:8080"], "give --admin-token-file or --admin-credentials"),
                 (["--admin-listen", "[::]:8080"], "give --admin-token-file or --admin-credentials")):
@@ -194,7 +194,7 @@ class Startup(RealTest):
     def test_7_a_mistyped_word_is_answered_with_the_right_one(self):
         process = self.serve("mistyped", b's3_listen = "127.0.0.1:0"\n')
         self.assertEqual(process.wait(20), 2)
-        self.assertIn("line 1: there is no 's3_listen'; is 's3-listen' meant?", self.children.log_of("mistyped"))
+        self.assertIn("line 1: unknown key 's3_listen'; did you mean 's3-listen'?", self.children.log_of("mistyped"))
         code, text = self.refuse("--node-id", "n1", "--cluster", "real")
         self.assertEqual(code, 2, text)
 

@@ -71,7 +71,7 @@ class Debugger(unittest.TestCase):
         self.describe("")
         held = self.stop("failure")
         self.assertEqual(held.returncode, 2)
-        self.assertIn("every promise holds", held.stderr)
+        self.assertIn("this run does not fail", held.stderr)
 
     def test_a_crash_stops_it_at_the_instruction(self):
         with open(os.path.join(self.folder, "crash.toml"), "w", encoding="utf-8") as file:
@@ -105,7 +105,7 @@ class Debugger(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout)
 
     def test_what_is_no_moment_is_refused(self):
-        for moment, message in (("soon", "is no time like"), ("999999999", "the run has the events 1 to")):
+        for moment, message in (("soon", "is not a time"), ("999999999", "the run has the events 1 to")):
             done = self.stop(moment)
             self.assertEqual(done.returncode, 2)
             self.assertIn(message, done.stderr)

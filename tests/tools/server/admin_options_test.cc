@@ -38,7 +38,7 @@ TEST(AdminOptionsTest, TheConsoleIsAtTheSharedAddressWhereNobodyElseReachesIt) {
       {none, "127.0.0.1:4566", nullptr},
       {none, "[::1]:4566", nullptr},
       {none, "0.0.0.0:4566", "give --admin-token-file or --admin-credentials"},
-      {none, "keelson-1:4566", "whoever reaches it could change the cluster"},
+      {none, "keelson-1:4566", "anyone who reaches it could change the cluster"},
       {with_token, "0.0.0.0:4566", nullptr},
       {open, "0.0.0.0:4566", nullptr},
       {with_operators, "127.0.0.1:4566", nullptr},

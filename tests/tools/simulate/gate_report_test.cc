@@ -71,7 +71,7 @@ TEST(GateReportTest, ItEndsWithWhatAPersonLooksFor) {
               "BROKEN 'lease' in pause: two hold it\n"
               "  repeat: build/bin/keelson-sim run pause --seed 2\n");
   report = report_of({outcome(0, false), outcome(0, false), outcome(0, false)});
-  EXPECT_THAT(to_text(report), HasSubstr("held; so few runs bound nothing\n"));
+  EXPECT_THAT(to_text(report), HasSubstr("held; too few runs to estimate a failure rate\n"));
   report.scenarios.back().add(outcome(0, false));
   EXPECT_THAT(to_text(report), HasSubstr("kinds without any: net.cut\n"));
   EXPECT_THAT(to_text(report), HasSubstr("fewer than 0.75 of such runs fail (3/4)\n"));

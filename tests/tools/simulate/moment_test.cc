@@ -71,11 +71,11 @@ TEST(MomentTest, WhatIsNoneIsRefusedWithTheReason) {
     return trace;
   };
   const auto message = [](const auto& moment) { return moment ? "" : moment.error().message; };
-  EXPECT_NE(message(find_moment("soon", {}, failing)).find("'soon' is no time like"),
+  EXPECT_NE(message(find_moment("soon", {}, failing)).find("'soon' is not a time"),
             std::string::npos);
   EXPECT_NE(message(find_moment("6", {}, failing)).find("events 1 to 5"), std::string::npos);
   EXPECT_NE(message(find_moment("0", {}, failing)).find("events 1 to 5"), std::string::npos);
-  EXPECT_NE(message(find_moment("failure", {}, held)).find("every promise holds"),
+  EXPECT_NE(message(find_moment("failure", {}, held)).find("this run does not fail"),
             std::string::npos);
 }
 

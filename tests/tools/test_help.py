@@ -1,0 +1,64 @@
+"""Every program explains every flag: what it does, the unit or form of its value, and its default."""
+
+import re
+
+import pytest
+
+from tests.support.commands import run
+
+PROGRAMS = ["keelson", "keelsonctl", "keelson-sim", "keelson-check", "keelson-bench", "keelson-floor"]
+BENCHMARKS = [f"keelson-{name}-bench" for name in ("world", "transaction", "growth", "disk", "socket")]
+HELP_COLUMN = 34
+UNIT_OF_ENDING = {"-ms": "MS", "-s": "SECONDS", "-us": "MICROSECONDS", "-bytes": "BYTES", "-bytes-max": "BYTES"}
+OLD_WORDS = re.compile(r"\b(octets?|judge|founding|the lead|in good order|at first|whoever|somebody|nobody)\b", re.I)
+
+
+def entries(text, heading):
+    """Yields the words of the left column and the help of each entry under a heading."""
+    section = re.search(rf"^{heading}:\n((?:  .*\n)+)", text, re.M)
+    for entry in re.findall(r"^  \S.*\n(?:   .*\n)*", section[1] if section else "", re.M):
+        first, _, rest = entry.partition("\n")
+        end = HELP_COLUMN if first[HELP_COLUMN - 1:HELP_COLUMN] == " " and len(first) > HELP_COLUMN else len(first)
+        yield first[:end].split(), " ".join((first[end:] + rest).split())
+
+
+def check_command(*command):
+    """Returns the number of flags and arguments of the command and its subcommands."""
+    text = run(*command, "--help").stdout
+    assert not OLD_WORDS.search(text), command
+    options = [*entries(text, "Positionals"), *entries(text, "Options")]
+    for (name, *value), explanation in options:
+        assert re.match(r"\w+.* \w+", explanation.split(" (")[0]), (command, name)
+        if value or not name.startswith("-"):
+            assert value and value[0] == value[0].upper(), (command, name)
+            assert re.search(r"[(;] ?(default: \S|required)", explanation), (command, name)
+        for ending, unit in UNIT_OF_ENDING.items():
+            assert not name.endswith(ending) or value == [unit], (command, name)
+    count = len(options)
+    for (name,), explanation in entries(text, "Subcommands"):
+        assert explanation, (command, name)
+        count += check_command(*command, name)
+    return count
+
+
+@pytest.mark.parametrize("name", PROGRAMS + BENCHMARKS)
+def test_every_flag_has_help_with_its_unit_and_default(programs, name):
+    if name in BENCHMARKS and not (programs / name).exists():
+        pytest.skip("benchmarks are built on request")
+    assert check_command(programs / name) > 2
+
+
+@pytest.mark.parametrize("command, message", [
+    ("keelson serv", "unknown command 'serv'; did you mean 'serve'?"),
+    ("keelson dev --node 3", "unknown flag '--node'; did you mean '--nodes'?"),
+    ("keelson dev --nodes 10", "--nodes: '10' is not in the range 1 to 9"),
+    ("keelson dev --nodes many", "--nodes: 'many' is not a valid whole number"),
+    ("keelsonctl user lst", "did you mean 'list'?"),
+    ("keelsonctl growth pause all", "'all' is not one of balance, repair"),
+    ("keelson-sim run", "Run `keelson-sim run --help` for usage."),
+    ("keelson-sim gate --time 0", "--time: '0' is not in the range"),
+    ("keelson-check history", "--model is required"),
+])
+def test_a_usage_error_names_the_mistake(programs, command, message):
+    name, *arguments = command.split()
+    assert message in run(programs / name, *arguments, expect=2).stderr

@@ -1,0 +1,26 @@
+// Reads and writes the files that a user names on a command line. Nothing here throws. Every error
+// is invalid_argument, and its message has the path and the operating system's reason.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "core/base/result.h"
+
+namespace keelson::files {
+
+Result<std::string> read(const std::string& path);
+Result<void> write(const std::string& path, std::string_view text);
+
+// Checks that write() would succeed, without changing the file. A command calls this before long
+// work, so that the result is not lost. An empty path means "no file" and passes.
+Result<void> check_writable(const std::string& path);
+
+// Creates the directory if it is missing, and checks that files can be created in it. An empty path
+// means "no directory" and passes.
+Result<void> prepare_directory(const std::string& path);
+
+// Checks that the path names a program that this user may run.
+Result<void> check_executable(const std::string& path);
+
+}  // namespace keelson::files
