@@ -29,7 +29,8 @@ class Tutorial(unittest.TestCase):
 
     def run_command(self, command):
         environment = {**os.environ, "HOME": self.folder}
-        return run("bash", "-c", command, cwd=os.path.join(self.folder, "tutorial"), env=environment, expect=None).output
+        folder = os.path.join(self.folder, "tutorial")
+        return run("bash", "-c", command, cwd=folder, env=environment, expect=None).output
 
     def test_every_command_of_the_page(self):
         prefix = os.path.join(self.folder, "keelson")

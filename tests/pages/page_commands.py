@@ -26,7 +26,8 @@ def commands_of(page):
 
 def save_files(page, folder):
     """Writes each fenced block to the file that the paragraph before it names with "saved as" or "Save this as"."""
-    for name, text in re.findall(r"(?:saved|Save\s+this)\s+as\s+`([^`]+)`.*?^```\w*\n(.*?)^```", page, re.MULTILINE | re.DOTALL):
+    for name, text in re.findall(r"(?:saved|Save\s+this)\s+as\s+`([^`]+)`.*?^```\w*\n(.*?)^```", page,
+                                 re.MULTILINE | re.DOTALL):
         with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
             file.write(text)
 

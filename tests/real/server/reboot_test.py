@@ -100,7 +100,8 @@ class Reboot(RealTest):
                 ([f"--admin-credentials={folder}/none"], 1, "--admin-credentials: cannot read"),
                 ([f"--credentials={folder}"], 2, f"--credentials: cannot read '{folder}': Is a directory"),
                 ([f"--credentials={text}"], 2, "--credentials: "),
-                ([f"--peer-cert={text}", f"--peer-key={text}", f"--peer-ca={text}"], 2, "peer-cert: is not a PEM certificate"),
+                ([f"--peer-cert={text}", f"--peer-key={text}", f"--peer-ca={text}"], 2,
+                 "peer-cert: is not a PEM certificate"),
                 (["--s3-listen=1.2.3:80"], 2, "s3-listen: "),
                 (["--lease-ms=99999"], 2, "lease-ms: ")):
             with self.subTest(flags):
