@@ -23,7 +23,7 @@ TUTORIAL = os.path.join(ROOT, "tools", "simulate", "tutorial")
 
 
 def output_of(*command):
-    return run(*command, timeout=1800).stdout
+    return run(*command).stdout
 
 
 class Library(unittest.TestCase):

@@ -18,7 +18,7 @@ class Finished(NamedTuple):
         return self.stdout + self.stderr
 
 
-def run(*command, expect=0, cwd=None, env=None, stdin="", timeout=600):
+def run(*command, expect=0, cwd=None, env=None, stdin="", timeout=1500):
     """Fails the test unless the exit code is `expect`; None accepts any. `env` replaces the whole environment."""
     program, *arguments = map(os.fspath, command)
     source = {"input": stdin} if stdin else {"stdin": subprocess.DEVNULL}

@@ -49,6 +49,7 @@ FILES = {
     "tests/mutants/A.patch": "# scenario: storm\n+++ b/lib/high/a.cc\n",
     "manual.md": "",
     "other.md": "",
+    "lib/low/script": "#!/bin/sh\n",
     **{f"lib/{name}/CMakeLists.txt": f"add_library({name} a.cc)\n" for name in ("low", "high", "apart")},
     **{f"tests/lib/{name}/a_test.cc": f"int {name}();\nint main() {{ return {name}(); }}\n"
        for name in ("low", "high", "apart")},
@@ -96,6 +97,7 @@ def check_changes(tree, *arguments, expect=0):
     ("tests/lib/low/a_test.cc", 0, "low_test", "none", "none"),
     ("tests/real/helper.py", 200, "slow", "none", "none"),
     ("manual.md", 200, "quick", "none", "none"),
+    ("lib/low/script", 200, "", "none", "none"),
     ("other.md", 200, "", "none", "none"),
 ])
 def test_the_choice_follows_the_dependencies(tree, path, budget, tests, scenarios, left_out):

@@ -24,7 +24,7 @@ def select(project: Project, changed: set[str], budget_seconds: float) -> Select
     folders = {os.path.dirname(path) for path in changed}
     own = {name for name in project.tests if name in ALWAYS or is_own_test(project, name, changed)}
     spent = sum(project.tests[name].seconds for name in own)
-    names = {os.path.basename(path) for path in changed if not path.endswith((".cc", ".h"))}
+    names = {os.path.basename(path).removesuffix(".md") for path in changed if not path.endswith((".cc", ".h"))}
     others = [name for name, test in project.tests.items() if name not in own and (
         test.targets & affected or test.files & changed or names_any(project, test, names)
         or (affected and "all" in test.outputs))]
@@ -52,7 +52,7 @@ def affected_targets(project: Project, changed: set[str]) -> set[str]:
     affected: set[str] = set()
     for path in changed:
         users = {name for name, target in project.targets.items() if path in target.files}
-        if not users and not path.endswith((".md", ".py")):
+        if not users and not is_script_or_page(project, path):
             users = targets_around(project, path)
         affected |= users
     while users := {name for name, target in project.targets.items() if target.dependencies & affected} - affected:
@@ -60,8 +60,12 @@ def affected_targets(project: Project, changed: set[str]) -> set[str]:
     return affected
 
 
+def is_script_or_page(project: Project, path: str) -> bool:
+    return path.endswith((".md", ".py")) or project.sources.text(path).startswith("#!")
+
+
 def targets_around(project: Project, path: str) -> set[str]:
-    """A schema, a page, a build file or a deleted source belongs to the targets of the nearest folder that has any."""
+    """A schema, a build file or a deleted source belongs to the targets of the nearest folder that has any."""
     folder = path
     while folder := os.path.dirname(folder):
         if found := {name for name, target in project.targets.items() if target.folder == folder}:
@@ -75,7 +79,7 @@ def is_own_test(project: Project, name: str, changed: set[str]) -> bool:
     for path in changed:
         if path in test.files and os.path.dirname(path) in test.folders:
             return True
-        if test.is_cpp and mirror_of(project, path) in test.folders:
+        if test.is_cpp and not is_script_or_page(project, path) and mirror_of(project, path) in test.folders:
             return True
         named = re.findall(r"tests/[\w/]+\.cc", "".join(re.findall(r"Tested by.*", project.sources.text(path))))
         if test.files.intersection(named):
@@ -93,7 +97,7 @@ def mirror_of(project: Project, path: str) -> str:
 
 def names_any(project: Project, test: Test, names: set[str]) -> bool:
     """Whether the test's code names one of these files, as it does a page or a script that it checks."""
-    return any(re.search(rf"[\"/]{re.escape(name)}\"", project.sources.text(path))
+    return any(re.search(rf"[\"/]{re.escape(name)}(\.md)?\"", project.sources.text(path))
                for name in names for path in test.files)
 
 

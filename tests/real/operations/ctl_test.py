@@ -80,7 +80,8 @@ class Ctl(RealTest):
             self.assertIn("give --ca-file with the authority", told, who)
         self.assertIn("give --token-file", self.ctl("--admin", url, "--ca-file", ours.certificate, "status", expect=1))
         self.ctl("--admin", url, "--ca-file", token, "status", expect=2)
-        self.assertIn("closed the connection early", self.ctl("--admin", f"http://localhost:{port}", "status", expect=3))
+        self.assertIn("closed the connection early",
+                      self.ctl("--admin", f"http://localhost:{port}", "status", expect=3))
         self.assertIn("https://HOST:PORT", self.ctl("--admin", f"ftp://localhost:{port}", "status", expect=2))
 
     def test_2_https_where_there_is_none_is_said(self):
