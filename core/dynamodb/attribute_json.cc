@@ -85,7 +85,6 @@ Outcome<AttributeMap> parse_map(const json::object& object, std::size_t level) {
 
 Outcome<AttributeValue> parse_document(AttributeType type, const json::value& value,
                                        std::size_t level) {
-  if (level > kLevelsMax) return nested_too_deeply();
   if (type == AttributeType::map) {
     if (!value.is_object()) return malformed(type, "an object");
     TRY(AttributeMap fields, parse_map(value.get_object(), level + 1));
@@ -133,8 +132,9 @@ Outcome<AttributeValue> parse_typed(AttributeType type, const json::value& value
   return AttributeValue();
 }
 
-// `level` is how many documents it would be in, itself included, if it were one.
+// `level` is 1 for an attribute of the item, and one more in each list or map.
 Outcome<AttributeValue> parse_value(const json::value& value, std::size_t level) {
+  if (level > kLevelsMax) return nested_too_deeply();
   if (!value.is_object()) return serialization("An attribute value must be an object");
   std::optional<AttributeType> type;
   const json::value* content = nullptr;

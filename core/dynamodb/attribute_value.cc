@@ -62,6 +62,16 @@ std::size_t size_of(const Item& item) {
   return size;
 }
 
+std::size_t levels_of(const AttributeValue& value) {
+  std::size_t inner = 0;
+  if (value.type == AttributeType::list) {
+    for (const AttributeValue& one : value.elements()) inner = std::max(inner, levels_of(one));
+  } else if (value.type == AttributeType::map) {
+    for (const auto& [name, one] : value.fields()) inner = std::max(inner, levels_of(one));
+  }
+  return inner + 1;
+}
+
 std::optional<std::size_t> length_of(const AttributeValue& value) {
   switch (value.type) {
     case AttributeType::string:

@@ -34,7 +34,7 @@ inline constexpr std::size_t kAttributeTypes = 10;
 // "S", "N", "B", "BOOL", "NULL", "M", "L", "SS", "NS", "BS".
 std::string_view name_of(AttributeType type);
 
-// An item's size with its names, and the levels of lists and maps that an attribute may have.
+// An item's size with its names, and the levels that an attribute may have (levels_of).
 inline constexpr std::size_t kItemBytesMax = 400 << 10;
 inline constexpr std::size_t kLevelsMax = 32;
 
@@ -94,6 +94,9 @@ std::strong_ordering compare(const AttributeValue& a, const AttributeValue& b);
 // As DynamoDB counts it for limits and capacity.
 std::size_t size_of(const AttributeValue& value);
 std::size_t size_of(const Item& item);
+
+// Every value is one level, and the values in a list or map are one level deeper.
+std::size_t levels_of(const AttributeValue& value);
 
 // Characters of a string, octets of a binary, elements of a list, map or set; nothing else has one.
 std::optional<std::size_t> length_of(const AttributeValue& value);

@@ -153,19 +153,6 @@ Outcome<void> remove(Item& item, const DocumentPath& path) {
   return {};
 }
 
-// Documents in documents, the value included.
-std::size_t levels_of(const AttributeValue& value) {
-  std::size_t levels = 0;
-  if (value.type == AttributeType::list) {
-    for (const AttributeValue& one : value.elements()) levels = std::max(levels, levels_of(one));
-  } else if (value.type == AttributeType::map) {
-    for (const auto& [name, one] : value.fields()) levels = std::max(levels, levels_of(one));
-  } else {
-    return 0;
-  }
-  return levels + 1;
-}
-
 // What the update comes to for the item it was evaluated with.
 struct Changes {
   std::vector<Update::Change> assigned;

@@ -17,8 +17,6 @@ namespace keelson::api::dynamodb {
 
 namespace {
 
-// The store writes no more at once (core/coordinator/coordinator_options.h).
-constexpr std::size_t kBatchBytesMax = 4 << 20;
 constexpr std::uint32_t kStop = UINT32_MAX;  // In the place of a fingerprint's size.
 constexpr Duration kPauseMax = std::chrono::milliseconds(20);
 
@@ -165,26 +163,8 @@ class ItemWriter {
       if (places_[i].refusal) return *places_[i].refusal;
       if (request_.actions[i].kind != ItemAction::Kind::put) continue;
       TRY(check_index_keys(items_[i].table, request_.actions[i].item));
-      TRY(check_size_with_entries(items_[i].table, request_.actions[i].item));
     }
     return check_distinct("Provided list of item keys contains duplicates");
-  }
-
-  static Outcome<void> check_size_with_entries(const Table& table, const Item& item) {
-    // Encoding costs time, and most items are far smaller.
-    if (size_of(item) * (1 + table.indexes.size()) < kBatchBytesMax / 2) return {};
-    std::vector<kv::Mutation> mutations{{"", encode_item(item)}};
-    for (const EntryChange& change : entry_changes(table, Item(), item)) {
-      change.append_to(table, mutations);
-    }
-    const bool has_image = table.has_stream() && has_new_image(table.stream->view);
-    std::size_t bytes = has_image ? mutations[0].value->size() : 0;
-    for (const kv::Mutation& mutation : mutations) {
-      bytes += mutation.key.size() + mutation.value->size();
-    }
-    if (bytes <= kBatchBytesMax) return {};
-    return validation(
-        "The item is larger than can be written at once, with all that indexes have of it");
   }
 
   // False if one of the tables has changed since this node read it.

@@ -8,6 +8,11 @@
 
 namespace keelson::api::dynamodb {
 
+// The largest batch that the store must accept. DynamoDB's limits count only the items, while a
+// batch also holds their index entries and stream images. This is enough for any single item, and
+// for a transaction of 4 MB with both images. It is one log entry, which must fit into one frame.
+inline constexpr std::size_t kWriteBytesMax = 15 << 20;
+
 struct Options {
   std::string region = "us-east-1";  // That ARNs name.
   // How often the leader looks for what is to be done by itself (core/dynamodb/janitor.h).

@@ -115,6 +115,8 @@ class PartiqlParser {
     TRY(reader_.demand_word("VALUE"));
     TRY(AttributeValue item, reader_.take_value());
     if (item.type != AttributeType::map) return reader_.unexpected();
+    // The item itself is no level. Its literals may contain parameters of any depth.
+    if (levels_of(item) > kLevelsMax + 1) return nested_too_deeply();
     statement_.item = std::move(item.fields());
     return {};
   }

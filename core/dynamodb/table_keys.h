@@ -34,7 +34,7 @@
 
 namespace keelson::api::dynamodb {
 
-inline constexpr std::uint32_t kPartitions = 8;   // Of new tables.
+inline constexpr std::uint32_t kPartitions = 8;   // A new table has these, or one.
 inline constexpr std::size_t kTableIdOctets = 8;  // Keys have so much of a table's id.
 
 Bytes table_record_key(std::string_view name);

@@ -216,6 +216,13 @@ Outcome<void> change_settings(const Members& request, Table& table) {
   return {};
 }
 
+// A partition of DynamoDB serves 3,000 read units or 1,000 write units. A table that asks for no
+// more has one partition there, and programs rely on its stream having one shard.
+bool fits_one_partition(const Table& table) {
+  const auto [reads, writes] = table.throughput;
+  return !table.is_on_demand && reads <= 3000 && writes <= 1000 && reads + 3 * writes <= 3000;
+}
+
 }  // namespace
 
 Outcome<std::string> table_name_of(const Members& request, std::string_view member) {
@@ -241,7 +248,7 @@ Answer create_table(const Context& context, const Call& call) {
   table.id = context.store.new_identifier();
   table.id.replace(0, 8, digest_of_name(table.id));
   table.created_ms = context.clock.wall_ms();
-  table.partitions = kPartitions;
+  table.partitions = fits_one_partition(table) ? 1 : kPartitions;
   const Bytes key = table_record_key(table.name);
   kv::Batch batch{.conditions = {is_absent(key)}};
   TRY(apply_stream_specification(context, call, table, batch.mutations));

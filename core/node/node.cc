@@ -363,6 +363,7 @@ void Node::build_groups() {
   raft_ =
       std::make_unique<raft::RaftNode>(env_, node_options, *log_, *state_, *transport_, observer_);
   kv::CoordinatorOptions coordinator_options{.self = config_.node_id,
+                                             .batch_bytes_max = api::dynamodb::kWriteBytesMax,
                                              .timestamps = {.ahead = config_.timestamps_ahead},
                                              .transaction_ttl = config_.transaction_ttl,
                                              .shard_interval = 5 * config_.heartbeat_interval,

@@ -63,7 +63,7 @@ TEST(AttributeJson, WhatIsNoValueIsRefusedInDynamoDbsWords) {
 TEST(AttributeJson, DocumentsHave32LevelsAtMost) {
   const auto nested = [](int levels) {
     std::string json = R"({"S":"x"})";
-    for (int i = 0; i < levels; ++i) json = R"({"L":[)" + json + "]}";
+    for (int i = 1; i < levels; ++i) json = R"({"L":[)" + json + "]}";
     return json;
   };
   EXPECT_EQ(outcome(nested(32)), nested(32));

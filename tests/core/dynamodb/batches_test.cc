@@ -57,8 +57,6 @@ TEST_F(BatchesTest, IndexesAreLookedAtBeforeTheFirstWrite) {
       {"a number in the place of a string", "'city':{'N':'1'}"},
       {"an empty key", "'city':{'S':''}"},
       {"a long key", "'city':{'S':'" + std::string(2049, 'x') + "'}"},
-      {"more than is written at once",
-       "'city':{'S':'Ulm'},'x':{'S':'" + std::string(400'000, 'x') + "'}"},
   };
   for (const auto& row : kTable) {
     const std::string answer =

@@ -192,6 +192,24 @@ TEST_F(StreamsTest, ExpiryIsARemovalByTheService) {
             R"({"Type":"Service","PrincipalId":"dynamodb.amazonaws.com"})");
 }
 
+TEST_F(StreamsTest, ATableWithTheThroughputOfOnePartitionHasOneShard) {
+  const std::tuple<int, int, std::size_t> table[] = {
+      {5, 5, 1}, {1500, 500, 1}, {1501, 500, 8}, {1, 1000, 8}, {3000, 1, 8}};
+  for (const auto& [reads, writes, shards] : table) {
+    call("CreateTable",
+         "'TableName':'abc','KeySchema':[{'AttributeName':'p','KeyType':'HASH'}],"
+         "'AttributeDefinitions':[{'AttributeName':'p','AttributeType':'S'}],"
+         "'ProvisionedThroughput':{'ReadCapacityUnits':" +
+             std::to_string(reads) + ",'WriteCapacityUnits':" + std::to_string(writes) + "}");
+    call("UpdateTable", "'TableName':'abc'," + enabled());
+    follow_latest_stream();
+    put("a");
+    EXPECT_EQ(describe().at("Shards").as_array().size(), shards) << reads << " " << writes;
+    EXPECT_EQ(page(iterator()).at("Records").as_array().size(), 1u);
+    call("DeleteTable", "'TableName':'abc'");
+  }
+}
+
 TEST_F(StreamsTest, AFreshStreamHasEightOpenShardsInOrder) {
   create_streamed();
   EXPECT_EQ(arn_,

@@ -129,7 +129,7 @@ REQUESTS = [
     ("a value without a type", "put_item", item(x={}), V),
     ("a value with two types", "put_item", item(x={"S": "a", "N": "1"}), V),
     ("32 levels", "put_item", nested(31), None),
-    ("more than 32 levels", "put_item", nested(33), V),
+    ("more than 32 levels", "put_item", nested(32), V),
     ("400 KB", "put_item", item(x={"S": "x" * (400 * 1024 - 3)}), None),
     ("more than 400 KB", "put_item", item(x={"S": "x" * (400 * 1024 - 2)}), V),
     ("more than 400 KB, by an update", "update_item", {
