@@ -23,6 +23,12 @@ constexpr Duration kPrefersOwnGroupsFor = std::chrono::seconds(10);
 
 // --- which groups there are ---
 
+kv::Timestamp FifoReceiver::Group::waits_since() const {
+  const MovedMessage& first = visible.front();
+  if (first.state.receives == 0) return sent();
+  return kv::Timestamp(first.version) + std::chrono::milliseconds(first.state.hidden_ms);
+}
+
 // The first ones by their due rows: all that are not filed, and as many of the others as are
 // wanted.
 Outcome<FifoReceiver::Groups> FifoReceiver::groups_due(std::size_t wanted) {
@@ -53,7 +59,7 @@ Outcome<FifoReceiver::Groups> FifoReceiver::groups_due(std::size_t wanted) {
 void FifoReceiver::sort(std::vector<Group>& groups) const {
   std::stable_sort(groups.begin(), groups.end(), [](const Group& a, const Group& b) {
     if (a.visible.empty() || b.visible.empty()) return !a.visible.empty() && b.visible.empty();
-    return a.sent() < b.sent();
+    return std::pair(a.waits_since(), a.sent()) < std::pair(b.waits_since(), b.sent());
   });
   const bool prefers_own =
       lost_one_.ns != INT64_MIN && context_.clock.now() < lost_one_ + kPrefersOwnGroupsFor;
@@ -135,7 +141,7 @@ Outcome<bool> FifoReceiver::take() {
 // that are due.
 void FifoReceiver::add_filing(const Group& group, kv::Batch& batch) const {
   batch.mutations.push_back({group.due_row.key, std::nullopt});
-  batch.mutations.push_back({due_key(queue_, group.sent(), group.id), Bytes(kFiled)});
+  batch.mutations.push_back({due_key(queue_, group.waits_since(), group.id), Bytes(kFiled)});
 }
 
 // True if there was anything to file.

@@ -1,10 +1,12 @@
 // FifoReceiver: receives from a FIFO queue. A message group is handed out from its first message up
 // to the first that is hidden, so nothing of it is while a part of it is in flight.
 //
-// The group with the oldest message comes first. A due row that a send, a deletion or a receive has
-// put says that a group has to be looked at, and not how old its first message is: whoever looks,
-// and does not take the group, files the row under the time of that message. So a group is looked
-// at once for each thing that happened to it, however many groups wait.
+// The group that has waited longest comes first. It waits from when its first message was sent, or
+// from when that message came back, so a message that always fails does not starve other groups.
+//
+// A due row that a send, a deletion or a receive has put says that a group has to be looked at, and
+// not how long it has waited. A receiver that looks, and does not take the group, files the row
+// under that time. So a group is looked at once for each thing that happened to it.
 #pragma once
 
 #include <optional>
@@ -33,6 +35,8 @@ class FifoReceiver final : public QueueReceiver {
     bool is_filed() const { return !due_row.value.value.empty(); }
     // When the first visible message was sent. REQUIRES: there is one.
     kv::Timestamp sent() const { return number_of_place(visible.front().place); }
+    // REQUIRES: there is a visible message.
+    kv::Timestamp waits_since() const;
   };
 
   Outcome<bool> take() override;

@@ -19,6 +19,7 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr std::string_view kMissingQueue = "AWS.SimpleQueueService.NonExistentQueue";
 constexpr std::int64_t kRateMax = 500;
 constexpr std::size_t kTasksListedMax = 10;
 constexpr std::size_t kTasksKeptPerScan = 1000;
@@ -144,7 +145,7 @@ void fail(MoveTask& task, std::string_view reason) {
 Outcome<void> move_some(const Context& context, MoveTask& task, Deadline deadline) {
   const auto queue = context.store.read(task.source, deadline);
   if (!queue && queue.error().type == ErrorType::queue_does_not_exist) {
-    fail(task, "AWS.SimpleQueueService.NonExistentQueue");
+    fail(task, kMissingQueue);
     return {};
   }
   if (!queue) return queue.error();
@@ -162,7 +163,7 @@ Outcome<void> move_some(const Context& context, MoveTask& task, Deadline deadlin
         name.empty() ? Outcome<Queue>(queue_does_not_exist()) : context.store.read(name, deadline);
     if (!target && target.error().type != ErrorType::queue_does_not_exist) return target.error();
     if (!target || target->is_fifo() != queue->is_fifo() || target->name == queue->name) {
-      fail(task, "CouldNotDetermineMessageSource");
+      fail(task, target || name.empty() ? "CouldNotDetermineMessageSource" : kMissingQueue);
       return {};
     }
     TRY(const auto moved, move_messages(context, *queue, *target, its_messages,

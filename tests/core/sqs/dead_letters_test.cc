@@ -66,6 +66,25 @@ TEST_F(SqsDeadLettersTest, WithoutTheQueueForThemDeadLettersStay) {
   EXPECT_EQ(bodies("jobs"), Bodies{"bad"});
 }
 
+TEST_F(SqsDeadLettersTest, ATaskNamesAMissingQueueAsItsReasonToFail) {
+  const std::string source = "{'SourceArn':'" + std::string(kArn) + "dead'";
+  const std::pair<std::string, std::string> table[] = {
+      {",'DestinationArn':'" + std::string(kArn) + "other'", "other"}, {"", "jobs"}};
+  for (const auto& [destination, deleted] : table) {
+    create_pair();
+    create("other");
+    post("jobs", "bad");
+    wear_out("jobs");
+    receive("jobs");
+    advance(1s);
+    ask("StartMessageMoveTask", source + destination + "}");
+    ask("DeleteQueue", "{'QueueUrl':'" + deleted + "'}");
+    EXPECT_TRUE(on_fiber([&] { return janitor_.work_off(); }));
+    EXPECT_EQ(value_of(ask("ListMessageMoveTasks", source + "}"), "FailureReason"),
+              "AWS.SimpleQueueService.NonExistentQueue");
+  }
+}
+
 TEST_F(SqsDeadLettersTest, ATaskMovesThemBackToTheirSources) {
   create_pair();
   for (int i = 0; i < 12; ++i) post("jobs", "bad");

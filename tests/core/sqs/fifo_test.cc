@@ -146,6 +146,29 @@ TEST_F(SqsFifoTest, TheGroupWithTheOldestMessageComesFirst) {
   EXPECT_EQ(bodies("q.fifo"), Bodies{"3b"});
 }
 
+TEST_F(SqsFifoTest, AGroupThatComesBackWaitsBehindTheOthers) {
+  // The visibility timeout of the receive, and the one that the worker sets after it, or -1.
+  const std::pair<int, int> ways_to_fail[] = {{30, 0}, {30, 1}, {0, -1}, {1, -1}};
+  for (const auto& [timeout, changed] : ways_to_fail) {
+    for (const int groups : {2, 50}) {
+      ask("DeleteQueue", "{'QueueUrl':'q.fifo'}");
+      create("q.fifo", "'ContentBasedDeduplication':'true'");
+      to_group("broken", "broken");
+      for (int i = 0; i < groups; ++i) to_group(std::to_string(i), std::to_string(i));
+      const std::string first =
+          receive("q.fifo", ",'VisibilityTimeout':" + std::to_string(timeout));
+      EXPECT_EQ(value_of(first, "Body"), "broken");
+      if (changed >= 0) hide("q.fifo", value_of(first, "ReceiptHandle"), changed);
+      advance(1100ms);
+      to_group("late", "late");
+      for (int i = 0; i < groups; ++i) {
+        EXPECT_EQ(value_of(receive("q.fifo"), "Body"), std::to_string(i)) << timeout << changed;
+      }
+      EXPECT_EQ(bodies("q.fifo"), (Bodies{"broken", "late"})) << timeout << changed;
+    }
+  }
+}
+
 TEST_F(SqsFifoTest, AnAttemptThatIsRepeatedHasTheSameMessages) {
   for (const char* const body : {"1", "2"}) to_group("g", body);
   const std::string attempt = ",'MaxNumberOfMessages':10,'ReceiveRequestAttemptId':'x'";
