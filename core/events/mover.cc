@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "core/events/event_message.h"
 #include "core/sns/fan_out.h"
+#include "core/sqs/delivery.h"
 #include "core/sqs/receivers.h"
 #include "core/sqs/rights.h"
 
@@ -15,7 +17,6 @@ namespace {
 
 // A move takes several round trips, and must keep up with writers that need one.
 constexpr std::size_t kRowsPerMove = 500;
-constexpr std::size_t kBytesPerMove = 1 << 20;
 constexpr std::size_t kActiveOutboxesMax = 256;
 // An event waits this long for a destination that does not exist.
 constexpr Duration kRetention = std::chrono::hours(24);
@@ -29,25 +30,50 @@ kv::ScanRequest first_rows(const kv::KeyRange& range) {
   return {.from = range.from, .to = range.to, .rows_limit = kRowsPerMove};
 }
 
+using Target = std::variant<sqs::Queue, sns::Topic>;
+
 // Returns nothing if the destination does not exist, or its policy denies the bucket.
-sqs::Outcome<std::optional<sns::FanOut>> targets_of(const sqs::Context& queues,
-                                                    const s3::Outbox& outbox, Deadline deadline) {
+sqs::Outcome<std::optional<Target>> find_target(const sqs::Context& queues,
+                                                const s3::Outbox& outbox, Deadline deadline) {
   const s3::Destination& destination = outbox.destination;
   const std::string source = "arn:aws:s3:::" + outbox.bucket;
-  std::optional<sns::FanOut> targets;
+  std::optional<Target> target;
   if (destination.is_topic) {
-    TRY(const auto topic, sns::load_topic(queues, destination.name, deadline));
-    if (!topic) return targets;
+    TRY(auto topic, sns::load_topic(queues, destination.name, deadline));
+    if (!topic) return target;
     const std::string arn = sns::topic_arn(queues, topic->name);
     TRY(const bool is_denied,
         sqs::is_feed_denied(queues, {source, "sns:Publish", arn, topic->policy}));
-    if (is_denied) return targets;
-    TRY(targets, sns::FanOut::of_topic(queues, *topic, deadline));
+    if (!is_denied) target = *std::move(topic);
   } else {
     TRY(auto queue, sqs::find_fed_queue(queues, source, destination.name, deadline));
-    if (queue) targets = sns::FanOut::of_queue(*std::move(queue));
+    if (queue) target = *std::move(queue);
   }
-  return targets;
+  return target;
+}
+
+std::size_t rows_per_move(const Target& target) {
+  const auto* const topic = std::get_if<sns::Topic>(&target);
+  return topic == nullptr ? kRowsPerMove : 1 + kRowsPerMove / (1 + topic->subscriptions.size());
+}
+
+// Sends the messages together with the batch. Returns false if a condition failed.
+sqs::Outcome<bool> send_events(const sqs::Context& queues, const Target& target,
+                               std::vector<sqs::Message> messages, kv::Batch batch,
+                               Deadline deadline) {
+  if (const auto* const topic = std::get_if<sns::Topic>(&target)) {
+    sns::Publication publication = sns::new_publication(queues, *topic);
+    for (sqs::Message& message : messages) {
+      publication.notifications.push_back({std::move(message), "Amazon S3 Notification"});
+    }
+    return sns::fan_out(queues, publication, std::move(batch), deadline);
+  }
+  sqs::Delivery delivery(queues);
+  delivery.batch() = std::move(batch);
+  for (sqs::Message& message : messages) {
+    delivery.add(std::get<sqs::Queue>(target), std::move(message));
+  }
+  return delivery.commit(deadline);
 }
 
 }  // namespace
@@ -162,11 +188,12 @@ sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox) {
   TRY(const kv::ScanReply reply, queues_.store.scan_some(first_rows(range), deadline()));
   if (reply.rows.empty()) return Progress::emptied;
   // The topic is read after the rows, so a queue that subscribed before a change gets its event.
-  TRY(const auto targets, targets_of(queues_, outbox, deadline()));
-  if (!targets) return drop_expired(outbox);
-  sqs::Delivery delivery(queues_);
+  TRY(const auto target, find_target(queues_, outbox, deadline()));
+  if (!target) return drop_expired(outbox);
+  std::vector<sqs::Message> messages;
+  kv::Batch removal;
   std::size_t moved = 0;
-  for (; moved < reply.rows.size() && delivery.bytes() < kBytesPerMove; ++moved) {
+  for (; moved < std::min(reply.rows.size(), rows_per_move(*target)); ++moved) {
     const kv::ScannedRow& row = reply.rows[moved];
     const auto event = s3::EventRecord::decode(row.value.value);
     if (!event) return sqs::internal_failure(event.error().message);
@@ -175,10 +202,11 @@ sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox) {
         .id = sqs::as_uuid(queues_.store.new_identifier()),
         .sender = "s3.amazonaws.com",
         .body = event_message(queues_.options.region, outbox.bucket, *event, version)};
-    TRY(targets->add({std::move(message), "Amazon S3 Notification"}, delivery));
-    remove_once(row, delivery.batch());
+    messages.push_back(std::move(message));
+    remove_once(row, removal);
   }
-  TRY(const bool is_delivered, delivery.commit(deadline()));
+  TRY(const bool is_delivered,
+      send_events(queues_, *target, std::move(messages), std::move(removal), deadline()));
   if (!is_delivered) return Progress::more;
   delivered_.add(moved);
   const bool is_all = moved == reply.rows.size() && reply.covered_to == range.to;

@@ -127,7 +127,7 @@ class Node::Adapters : public api::s3::BlobSharing {
         dynamodb_janitor(dynamodb.context(), coordinator),
         sqs(env.clock, env.scheduler, env.random, store,
             credentials.empty() ? nullptr : &credentials, to_show, sqs_options(config)),
-        sqs_janitor(sqs.context(), coordinator),
+        sqs_janitor(sqs.context(), coordinator, &topics),
         event_destinations(sqs.context()),
         event_mover(
             sqs.context(), store, coordinator, to_show,

@@ -14,8 +14,11 @@ Answer set_topic_attributes(const Context& context, const Call& call);
 Answer list_tags_for_resource(const Context& context, const Call& call);
 Answer tag_resource(const Context& context, const Call& call);
 Answer untag_resource(const Context& context, const Call& call);
+Answer get_data_protection_policy(const Context& context, const Call& call);
+Answer put_data_protection_policy(const Context& context, const Call& call);
 
 // subscriptions.cc
+Answer confirm_subscription(const Context& context, const Call& call);
 Answer subscribe(const Context& context, const Call& call);
 Answer unsubscribe(const Context& context, const Call& call);
 Answer list_subscriptions(const Context& context, const Call& call);
@@ -27,8 +30,8 @@ Answer set_subscription_attributes(const Context& context, const Call& call);
 Answer publish(const Context& context, const Call& call);
 Answer publish_batch(const Context& context, const Call& call);
 
-// Returns the AttributeName and AttributeValue of a request that sets one attribute.
-Outcome<std::map<std::string, std::string>> attribute_to_set(const Call& call);
-sqs::Refusal unsupported_attribute(const std::string& name, const std::string& value);
+// permissions.cc
+Answer add_permission(const Context& context, const Call& call);
+Answer remove_permission(const Context& context, const Call& call);
 
 }  // namespace keelson::api::sns

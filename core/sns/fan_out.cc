@@ -3,64 +3,199 @@
 
 #include <boost/json.hpp>
 
-#include "core/aws/digest.h"
-#include "core/http/date.h"
+#include "core/base/packed.h"
+#include "core/http/json.h"
+#include "core/sqs/delivery.h"
+#include "core/sqs/queue_keys.h"
 #include "core/sqs/rights.h"
 
 namespace keelson::api::sns {
 
 namespace {
 
-constexpr std::size_t kDeliveryBytesMax = 3 << 20;
+namespace json = boost::json;
 
-}  // namespace
+// A batch takes no further subscription once it has this size.
+constexpr std::size_t kPartBytes = 3 << 20;
+constexpr char kPublicationFormat = 1;
+// The janitor leaves a publication to its own node for this long after each batch.
+constexpr std::int64_t kAbandonedAfterMs = 2000;
 
-Outcome<FanOut> FanOut::of_topic(const Context& context, const Topic& topic, Deadline deadline) {
-  FanOut fan_out;
-  fan_out.topic_arn_ = topic_arn(context, topic.name);
-  fan_out.now_ms_ = context.store.now_ms();
-  for (const auto& [id, subscription] : topic.subscriptions) {
-    TRY(auto queue, sqs::find_fed_queue(context, fan_out.topic_arn_, subscription.queue, deadline));
-    if (!queue) continue;
-    TRY(FilterPolicy filter, FilterPolicy::parse(subscription.filter_policy));
-    fan_out.targets_.push_back({*std::move(queue), subscription.is_raw, std::move(filter)});
+using StoredNotification = std::tuple<Bytes, std::string, std::string>;
+
+Bytes publication_key(std::string_view topic) {
+  return sqs::topic_catalogue_key("publication/") + Bytes(topic);
+}
+Bytes cursor_key(std::string_view topic) {
+  return sqs::topic_catalogue_key("cursor/") + Bytes(topic);
+}
+
+Bytes encode_publication(const Publication& publication) {
+  std::vector<StoredNotification> notifications;
+  for (const Notification& each : publication.notifications) {
+    notifications.emplace_back(each.message.encode(), each.subject, each.sequence_number);
   }
-  return fan_out;
+  return packed(kPublicationFormat, publication.topic.encode(), publication.arn,
+                publication.endpoint, publication.time_ms, notifications);
 }
 
-FanOut FanOut::of_queue(sqs::Queue queue) {
-  FanOut fan_out;
-  fan_out.targets_.push_back({std::move(queue)});
-  return fan_out;
+Outcome<Publication> decode_publication(BytesView record) {
+  char format = 0;
+  kv::VersionedValue topic;
+  Publication publication{.topic = {}};
+  std::vector<StoredNotification> notifications;
+  if (!unpack(record, format, topic.value, publication.arn, publication.endpoint,
+              publication.time_ms, notifications) ||
+      format != kPublicationFormat) {
+    return sqs::internal_failure("The record of a publication cannot be read.");
+  }
+  TRY(publication.topic, Topic::decode(topic));
+  for (const auto& [stored, subject, number] : notifications) {
+    auto message = sqs::Message::decode(stored);
+    if (!message) return sqs::internal_failure(message.error().message);
+    publication.notifications.push_back({*std::move(message), subject, number});
+  }
+  return publication;
 }
 
-Outcome<void> FanOut::add(const Notification& notification, sqs::Delivery& delivery) const {
-  for (const Target& target : targets_) {
-    if (!target.filter.matches(notification.message.attributes)) continue;
-    delivery.add(target.queue, target.is_raw ? notification.message : envelope(notification));
-    if (delivery.bytes() > kDeliveryBytesMax) {
-      return invalid_parameter("The copies for all queues exceed 3 MiB. Nothing was published.");
+// Makes the copies for one batch.
+class Copier {
+ public:
+  Copier(const Context& context, const Publication& publication, Deadline deadline)
+      : context_(context), publication_(publication), deadline_(deadline) {}
+
+  // Serves the subscriptions from the id `first` on. Returns the next id, or "" after the last.
+  Outcome<std::string> add_part(const std::string& first, sqs::Delivery& delivery) {
+    const auto& subscriptions = publication_.topic.subscriptions;
+    for (auto at = subscriptions.lower_bound(first); at != subscriptions.end(); ++at) {
+      if (delivery.bytes() >= kPartBytes) return std::string(at->first);
+      TRY(serve(at->first, at->second, delivery));
     }
+    return std::string();
   }
+
+ private:
+  Outcome<void> serve(const std::string& id, const Subscription& subscription,
+                      sqs::Delivery& delivery) {
+    const std::vector<const Notification*> wanted = filter(subscription);
+    if (wanted.empty()) return {};
+    TRY(const auto queue, find_queue_of(subscription));
+    if (!queue) return {};
+    for (const Notification* const notification : wanted) {
+      sqs::Message copy = notification->message;
+      if (!subscription.is_raw) {
+        copy.body = envelope_of(publication_, *notification, id);
+        copy.attributes.clear();
+      }
+      if (publication_.topic.is_fifo() && !queue->is_fifo()) {
+        copy.group.clear();
+        copy.deduplication_id.clear();
+      }
+      delivery.add(*queue, std::move(copy));
+    }
+    return {};
+  }
+
+  std::vector<const Notification*> filter(const Subscription& subscription) {
+    const auto policy = parse_json(subscription.filter_policy);  // Fails if there is none.
+    std::vector<const Notification*> wanted;
+    for (std::size_t i = 0; i < publication_.notifications.size(); ++i) {
+      if (policy && !filter_matches(policy->get_object(), view(i, subscription.scope))) continue;
+      wanted.push_back(&publication_.notifications[i]);
+    }
+    return wanted;
+  }
+
+  const json::value& view(std::size_t index, FilterScope scope) {
+    const auto [found, is_new] = views_.try_emplace({index, scope});
+    if (is_new) found->second = filtered_view(publication_.notifications[index].message, scope);
+    return found->second;
+  }
+
+  // The dead-letter queue stands in for a queue that is missing or denies the topic.
+  Outcome<std::optional<sqs::Queue>> find_queue_of(const Subscription& subscription) const {
+    TRY(auto queue, sqs::find_fed_queue(context_, publication_.arn, subscription.queue, deadline_));
+    if (queue || subscription.redrive_policy.empty()) return queue;
+    return sqs::find_fed_queue(context_, publication_.arn, subscription.dead_letter_queue(),
+                               deadline_);
+  }
+
+  const Context& context_;
+  const Publication& publication_;
+  const Deadline deadline_;
+  std::map<std::pair<std::size_t, FilterScope>, json::value> views_;
+};
+
+// Delivers the part at the cursor, unless another node does so first.
+Outcome<void> deliver_part(const Context& context, const Publication& publication,
+                           const kv::VersionedValue& cursor, Deadline deadline) {
+  const std::string& name = publication.topic.name;
+  sqs::Delivery delivery(context);
+  TRY(const std::string next,
+      Copier(context, publication, deadline).add_part(cursor.value, delivery));
+  kv::Batch& batch = delivery.batch();
+  batch.conditions.push_back(version_is(cursor_key(name), cursor.version));
+  if (next.empty()) {
+    batch.mutations.push_back({cursor_key(name), std::nullopt});
+    batch.mutations.push_back({publication_key(name), std::nullopt});
+  } else {
+    batch.mutations.push_back({cursor_key(name), next});
+  }
+  TRY(delivery.commit(deadline));
   return {};
 }
 
-sqs::Message FanOut::envelope(const Notification& notification) const {
-  sqs::Message message = notification.message;
-  boost::json::object body{
-      {"Type", "Notification"}, {"MessageId", sqs::to_uuid(message.id)}, {"TopicArn", topic_arn_}};
-  if (!notification.subject.empty()) body["Subject"] = notification.subject;
-  body["Message"] = message.body;
-  body["Timestamp"] = iso_date(now_ms_);
-  boost::json::object attributes;
-  for (const auto& [name, attribute] : std::exchange(message.attributes, {})) {
-    attributes[name] = {
-        {"Type", attribute.type},
-        {"Value", attribute.is_binary() ? base64_encode(attribute.value) : attribute.value}};
+// Completes the publication that the topic has stored now, if there is one.
+Outcome<void> finish_stored(const Context& context, const std::string& name, Deadline deadline) {
+  std::optional<std::uint64_t> version;
+  while (context.clock.now() < deadline.at) {
+    TRY(const auto rows, context.store.get({publication_key(name), cursor_key(name)}, deadline));
+    if (!rows[0] || !rows[1] || (version && *version != rows[0]->version)) return {};
+    version = rows[0]->version;
+    TRY(const Publication publication, decode_publication(rows[0]->value));
+    TRY(deliver_part(context, publication, *rows[1], deadline));
   }
-  if (!attributes.empty()) body["MessageAttributes"] = std::move(attributes);
-  message.body = boost::json::serialize(body);
-  return message;
+  return Refusal{ErrorType::service_unavailable, "The topic is too busy; try again."};
+}
+
+}  // namespace
+
+Outcome<bool> fan_out(const Context& context, const Publication& publication, kv::Batch batch,
+                      Deadline deadline) {
+  const std::string& name = publication.topic.name;
+  sqs::Delivery delivery(context);
+  delivery.batch() = std::move(batch);
+  TRY(const std::string next, Copier(context, publication, deadline).add_part("", delivery));
+  const bool is_wide = !next.empty();
+  const bool must_be_alone = is_wide || publication.topic.is_fifo();
+  if (must_be_alone) delivery.batch().conditions.push_back(is_absent(cursor_key(name)));
+  if (is_wide) {
+    delivery.batch().mutations.push_back({publication_key(name), encode_publication(publication)});
+    delivery.batch().mutations.push_back({cursor_key(name), next});
+  }
+  TRY(const bool is_published, delivery.commit(deadline));
+  if (!is_published && must_be_alone) TRY(finish_stored(context, name, deadline));
+  // A failure from here on only delays the other copies.
+  if (is_published && is_wide) (void)finish_stored(context, name, deadline);
+  return is_published;
+}
+
+Outcome<bool> finish_abandoned(const Context& context) {
+  const auto deadline = [&] { return Deadline::in(context.clock, context.options.action_time); };
+  bool are_finished = true;
+  for (kv::KeyRange range = beginning_with(cursor_key({})); range.from < range.to;) {
+    TRY(const kv::ScanReply reply, context.store.scan({range.from, range.to, 100}, deadline()));
+    for (const kv::ScannedRow& row : reply.rows) {
+      const std::int64_t idle_ms =
+          context.store.now_ms() - kv::ms_of(kv::Timestamp(row.value.version));
+      const std::string name = row.key.substr(cursor_key({}).size());
+      if (idle_ms < kAbandonedAfterMs || !finish_stored(context, name, deadline())) {
+        are_finished = false;
+      }
+    }
+    range.from = reply.covered_to;
+  }
+  return are_finished;
 }
 
 }  // namespace keelson::api::sns

@@ -1,43 +1,24 @@
-// FanOut: the queues that get a notification, and the form in which each gets it.
+// Copies a publication into the queues of its topic, each message exactly once.
+//
+// As a rule one batch holds all copies. If they are too many, the first batch also stores the
+// publication and a cursor: the next subscription to serve. Each further batch moves the cursor, on
+// condition that it is unchanged, and the last one removes both rows. So any node can go on, and
+// the janitor does if the publishing node has failed.
+//
+// A topic has one such publication at a time. The next wide one, and any to a FIFO topic, first
+// completes it, which keeps the order of message groups.
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "core/sns/filter_policy.h"
-#include "core/sns/topic.h"
-#include "core/sqs/delivery.h"
+#include "core/sns/envelope.h"
 
 namespace keelson::api::sns {
 
-struct Notification {
-  sqs::Message message;  // Its id is the MessageId of SNS. Each queue's copy gets its own.
-  std::string subject = {};
-};
+// Commits `batch` with the first copies; from then on all copies are sure to arrive. Returns false,
+// and has published nothing, if a condition failed. Suspends. Errors: those of the store.
+Outcome<bool> fan_out(const Context& context, const Publication& publication, kv::Batch batch,
+                      Deadline deadline);
 
-class FanOut {
- public:
-  // Leaves out subscriptions whose queue does not exist. Suspends. Errors: those of the store.
-  static Outcome<FanOut> of_topic(const Context& context, const Topic& topic, Deadline deadline);
-  // Sends every notification to one queue, without an envelope.
-  static FanOut of_queue(sqs::Queue queue);
-
-  // Adds a message for each queue whose filter matches. Errors: InvalidParameter, if the delivery
-  // has become too large for one write.
-  Outcome<void> add(const Notification& notification, sqs::Delivery& delivery) const;
-
- private:
-  struct Target {
-    sqs::Queue queue;
-    bool is_raw = true;
-    FilterPolicy filter = {};
-  };
-
-  sqs::Message envelope(const Notification& notification) const;
-
-  std::string topic_arn_;
-  std::int64_t now_ms_ = 0;
-  std::vector<Target> targets_;
-};
+// Implements TopicService::finish_publications().
+Outcome<bool> finish_abandoned(const Context& context);
 
 }  // namespace keelson::api::sns

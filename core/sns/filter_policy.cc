@@ -1,9 +1,10 @@
-// Tested by tests/core/sns/filter_policy_test.cc.
+// Applies filter policies. Tested by tests/core/sns/filter_policy_test.cc.
 #include "core/sns/filter_policy.h"
 
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "core/access/ip_range.h"
 #include "core/aws/characters.h"
 #include "core/base/number.h"
 #include "core/http/http.h"
@@ -14,11 +15,13 @@ namespace keelson::api::sns {
 namespace {
 
 namespace json = boost::json;
-using Kind = FilterTerm::Kind;
+using Values = std::vector<const json::value*>;
 
-constexpr std::size_t kFilterBytesMax = 8 << 10;
 constexpr std::int64_t kDecimals = 5;
-constexpr std::int64_t kScaledMax = 100'000'000'000'000'000;  // This stands for 10^12 and more.
+constexpr std::size_t kBodyLevelsMax = 100;
+constexpr std::string_view kOperators[] = {"anything-but", "cidr",    "equals-ignore-case",
+                                           "exists",       "numeric", "prefix",
+                                           "suffix",       "wildcard"};
 
 // Returns a number such as "-1.5E2" in units of 0.00001, rounded. REQUIRES: the text is a number.
 std::int64_t scaled(std::string_view text) {
@@ -41,142 +44,187 @@ std::int64_t scaled(std::string_view text) {
   return text.starts_with('-') ? -value : value;
 }
 
-FilterTerm number_term(std::string_view text) {
-  const std::int64_t value = scaled(text);
-  return {.kind = Kind::numbers, .least = value, .most = value};
-}
-
-FilterTerm term_of(const json::value& value) {
-  if (value.is_string()) return {Kind::text, std::string(value.get_string())};
-  if (value.is_number()) return number_term(json::serialize(value));
-  return {Kind::literal, json::serialize(value)};
-}
-
-// --- parsing ---
-
-sqs::Refusal bad_filter(const json::value& part, const std::string& reason) {
-  return sqs::invalid_parameter("FilterPolicy: " + json::serialize(part) + " " + reason + ".");
-}
-
-sqs::Outcome<FilterTerm> parse_value(const json::value& value) {
-  FilterTerm term = term_of(value);
-  if (value.is_structured()) return bad_filter(value, "is not supported here");
-  // The parser reads a number such as 1e999 as infinity.
-  if (value.is_number() &&
-      (std::abs(term.least) == kScaledMax || !is_digit(json::serialize(value).back()))) {
-    return bad_filter(value, "must be between -10^12 and 10^12");
+// Returns the text with the capitals of ASCII, Latin-1, Greek and Cyrillic in lower case.
+std::string fold_case(std::string_view original) {
+  constexpr struct {
+    int first, last, offset;
+  } kCapitals[] = {{0xc0, 0xd6, 0x20},
+                   {0xd8, 0xde, 0x20},
+                   {0x391, 0x3ab, 0x20},
+                   {0x400, 0x40f, 0x50},
+                   {0x410, 0x42f, 0x20}};
+  std::string text = to_lower(original);
+  for (std::size_t at = 0; at + 1 < text.size(); ++at) {
+    if ((text[at] & 0xe0) != 0xc0) continue;
+    const int character = (text[at] & 0x1f) << 6 | (text[at + 1] & 0x3f);
+    for (const auto& [first, last, offset] : kCapitals) {
+      if (character < first || character > last) continue;
+      text[at] = static_cast<char>(0xc0 | (character + offset) >> 6);
+      text[at + 1] = static_cast<char>(0x80 | ((character + offset) & 0x3f));
+    }
   }
-  return term;
+  return text;
 }
 
-sqs::Outcome<FilterTerm> parse_range(const json::value& value) {
-  const json::array* const list = value.if_array();
-  const auto refused = [&] {
-    return bad_filter(value, R"(must be a range such as [">",0,"<=",9])");
+// "*" stands for any text, and a backslash makes the next character an ordinary one.
+bool wildcard_matches(std::string_view pattern, std::string_view text) {
+  std::vector<std::string> parts(1);
+  for (std::size_t at = 0; at < pattern.size(); ++at) {
+    if (pattern[at] == '*') {
+      parts.emplace_back();
+      continue;
+    }
+    if (pattern[at] == '\\' && at + 1 < pattern.size()) ++at;
+    parts.back() += pattern[at];
+  }
+  if (parts.size() == 1) return text == parts.front();
+  if (!text.starts_with(parts.front())) return false;
+  text.remove_prefix(parts.front().size());
+  for (std::size_t i = 1; i + 1 < parts.size(); ++i) {
+    const std::size_t found = text.find(parts[i]);
+    if (found == std::string_view::npos) return false;
+    text.remove_prefix(found + parts[i].size());
+  }
+  return text.ends_with(parts.back());
+}
+
+bool text_matches(std::string_view name, std::string_view operand, std::string_view text) {
+  if (name == "prefix") return text.starts_with(operand);
+  if (name == "suffix") return text.ends_with(operand);
+  if (name == "wildcard") return wildcard_matches(operand, text);
+  if (name == "equals-ignore-case") return fold_case(operand) == fold_case(text);
+  const auto range = access::IpRange::parse(operand);
+  return range && range->contains(text);
+}
+
+bool is_in_range(const json::array& range, std::int64_t number) {
+  for (std::size_t at = 0; at + 1 < range.size(); at += 2) {
+    const std::string_view sign = range[at].get_string();
+    const std::int64_t bound = scaled_number(range[at + 1]);
+    const char holds = number < bound ? '<' : number > bound ? '>' : '=';
+    if (sign.find(holds) == std::string_view::npos) return false;
+  }
+  return true;
+}
+
+// `entry` is a value, an operator with its operand, or the list of an anything-but.
+bool value_matches(const json::value& entry, const json::value& value) {
+  if (entry.is_array()) {
+    return std::ranges::any_of(entry.get_array(),
+                               [&](const json::value& one) { return value_matches(one, value); });
+  }
+  if (entry.is_number()) return value.is_number() && scaled_number(entry) == scaled_number(value);
+  if (!entry.is_object()) return entry == value;
+  const std::string_view name = entry.get_object().begin()->key();
+  const json::value& operand = entry.get_object().begin()->value();
+  if (name == "exists") return operand.get_bool();
+  if (name == "anything-but") return !value_matches(operand, value);
+  if (name == "numeric") {
+    return value.is_number() && is_in_range(operand.get_array(), scaled_number(value));
+  }
+  const auto matches = [&](const json::value& one) {
+    return value.is_string() && text_matches(name, one.get_string(), value.get_string());
   };
-  if (list == nullptr || (list->size() != 2 && list->size() != 4)) return refused();
-  FilterTerm range{Kind::numbers};
-  for (std::size_t at = 0; at < list->size(); at += 2) {
-    const std::string sign = term_of((*list)[at]).text;
-    TRY(const FilterTerm bound, parse_value((*list)[at + 1]));
-    const bool is_lower = sign == ">" || sign == ">=" || sign == "=";
-    const bool is_upper = sign == "<" || sign == "<=" || sign == "=";
-    if (bound.kind != Kind::numbers || (!is_lower && !is_upper)) return refused();
-    const int step = sign.ends_with('=') ? 0 : 1;
-    if (is_lower) range.least = std::max(range.least, bound.least + step);
-    if (is_upper) range.most = std::min(range.most, bound.most - step);
+  return operand.is_array() ? std::ranges::any_of(operand.get_array(), matches) : matches(operand);
+}
+
+// Finds the values at a path such as "a.b". An array stands for its elements, and a key may spell
+// several steps of the path.
+void collect(const json::value& node, std::optional<std::string_view> path, Values& found) {
+  if (node.is_array()) {
+    for (const json::value& element : node.get_array()) collect(element, path, found);
+  } else if (!path) {
+    found.push_back(&node);
+  } else if (node.is_object()) {
+    for (const auto& member : node.get_object()) {
+      const std::string_view key = member.key();
+      if (*path == key) {
+        collect(member.value(), std::nullopt, found);
+      } else if (path->starts_with(key) && (*path)[key.size()] == '.') {
+        collect(member.value(), path->substr(key.size() + 1), found);
+      }
+    }
   }
-  if (range.least > range.most) return refused();
-  return range;
 }
 
-// Returns the operand if the value is {name: operand}, and otherwise null.
-const json::value* operand_of(const json::value& value, const char* name) {
-  const json::object* const object = value.if_object();
-  return object != nullptr && object->size() == 1 ? object->if_contains(name) : nullptr;
-}
+bool policy_matches(const json::object& policy, const json::value& node, const std::string& prefix);
 
-sqs::Outcome<FilterTerm> parse_term(const json::value& value) {
-  if (const json::value* const range = operand_of(value, "numeric")) return parse_range(*range);
-  const json::value* const prefix = operand_of(value, "prefix");
-  if (prefix == nullptr || !prefix->is_string()) return parse_value(value);
-  return FilterTerm{Kind::prefix, std::string(prefix->get_string())};
-}
-
-sqs::Outcome<FilterEntry> parse_filter_entry(const json::value& value) {
-  const json::value* const presence = operand_of(value, "exists");
-  if (presence != nullptr && presence->is_bool()) return FilterEntry{presence->get_bool()};
-  const json::value* const excluded = operand_of(value, "anything-but");
-  FilterEntry entry{.is_negated = excluded != nullptr};
-  const bool is_list = entry.is_negated && excluded->is_array();
-  const json::array list =
-      is_list ? excluded->get_array() : json::array(1, entry.is_negated ? *excluded : value);
-  if (list.empty()) return bad_filter(value, "needs a value");
-  for (const json::value& each : list) {
-    TRY(FilterTerm term, parse_term(each));
-    entry.terms.push_back(std::move(term));
+bool rule_matches(const json::value& rule, const json::value& node, const std::string& path) {
+  Values values;
+  collect(node, path, values);
+  // A nested policy looks at objects, and a list at all other values.
+  std::erase_if(values, [&](const auto* value) { return value->is_object() != rule.is_object(); });
+  if (rule.is_object()) {
+    if (values.empty()) return policy_matches(rule.get_object(), node, path + ".");
+    // All keys must match in the same element of an array.
+    return std::ranges::any_of(
+        values, [&](const auto* value) { return policy_matches(rule.get_object(), *value, ""); });
   }
-  return entry;
-}
-
-// --- matching ---
-
-std::vector<FilterTerm> values_of(const sqs::MessageAttribute& attribute) {
-  if (attribute.is_binary()) return {};  // AWS ignores these, too.
-  if (attribute.type.starts_with("Number")) return {number_term(trim(attribute.value))};
-  if (attribute.type != "String.Array") return {{Kind::text, attribute.value}};
-  std::vector<FilterTerm> values;
-  if (const auto list = parse_json(attribute.value); list && list->is_array()) {
-    for (const json::value& each : list->get_array()) values.push_back(term_of(each));
+  if (values.empty()) {
+    return std::ranges::any_of(rule.get_array(), [](const json::value& entry) {
+      const json::value* const exists =
+          entry.is_object() ? entry.get_object().if_contains("exists") : nullptr;
+      return exists != nullptr && !exists->get_bool();
+    });
   }
-  return values;
+  return std::ranges::any_of(values,
+                             [&](const auto* value) { return value_matches(rule, *value); });
 }
 
-bool includes(const FilterTerm& term, const FilterTerm& value) {
-  if (term.kind == Kind::prefix)
-    return value.kind == Kind::text && value.text.starts_with(term.text);
-  return term.kind == value.kind && term.text == value.text && term.least <= value.least &&
-         value.most <= term.most;
-}
-
-bool entry_matches(const FilterEntry& entry, const std::vector<FilterTerm>& values) {
-  if (entry.exists) return *entry.exists != values.empty();
-  return std::ranges::any_of(values, [&](const FilterTerm& value) {
-    const auto has_value = [&](const FilterTerm& term) { return includes(term, value); };
-    return std::ranges::any_of(entry.terms, has_value) != entry.is_negated;
+bool policy_matches(const json::object& policy, const json::value& node,
+                    const std::string& prefix) {
+  return std::ranges::all_of(policy, [&](const auto& member) {
+    if (!is_or_operator(member.key(), member.value())) {
+      return rule_matches(member.value(), node, prefix + std::string(member.key()));
+    }
+    return std::ranges::any_of(member.value().get_array(), [&](const json::value& branch) {
+      return policy_matches(branch.get_object(), node, prefix);
+    });
   });
+}
+
+json::value json_or_null(std::string_view text) {
+  auto parsed = parse_json(text, kBodyLevelsMax);
+  return parsed ? *std::move(parsed) : json::value();
 }
 
 }  // namespace
 
-sqs::Outcome<FilterPolicy> FilterPolicy::parse(std::string_view document) {
-  FilterPolicy policy;
-  if (trim(document).empty()) return policy;
-  const auto parsed = parse_json(document.size() > kFilterBytesMax ? "" : document);
-  if (!parsed || !parsed->is_object()) {
-    return sqs::invalid_parameter("FilterPolicy: it must be a JSON object of at most 8 KiB.");
-  }
-  for (const auto& [name, list] : parsed->get_object()) {
-    if (name == "$or") return sqs::invalid_parameter("FilterPolicy: $or is not supported.");
-    if (!list.is_array() || list.get_array().empty()) {
-      return bad_filter(list, "must be a list that is not empty");
-    }
-    for (const json::value& each : list.get_array()) {
-      TRY(FilterEntry entry, parse_filter_entry(each));
-      policy.entries_[std::string(name)].push_back(std::move(entry));
-    }
-  }
-  return policy;
+std::int64_t scaled_number(const json::value& number) {
+  const std::string text = json::serialize(number);
+  // The parser reads a number such as 1e999 as infinity, which is written as a word.
+  if (!is_digit(text.back())) return text.starts_with('-') ? -kScaledMax : kScaledMax;
+  return scaled(text);
 }
 
-bool FilterPolicy::matches(const sqs::MessageAttributes& attributes) const {
-  return std::ranges::all_of(entries_, [&](const auto& named) {
-    const auto found = attributes.find(named.first);
-    const auto values =
-        found == attributes.end() ? std::vector<FilterTerm>() : values_of(found->second);
-    return std::ranges::any_of(
-        named.second, [&](const FilterEntry& entry) { return entry_matches(entry, values); });
+bool is_or_operator(std::string_view key, const json::value& rule) {
+  if (key != "$or" || !rule.is_array() || rule.get_array().size() < 2) return false;
+  const auto is_operator = [](const auto& member) {
+    return std::ranges::count(kOperators, std::string_view(member.key())) > 0;
+  };
+  return std::ranges::all_of(rule.get_array(), [&](const json::value& branch) {
+    return branch.is_object() && std::ranges::none_of(branch.get_object(), is_operator);
   });
+}
+
+json::value filtered_view(const sqs::Message& message, FilterScope scope) {
+  if (scope == FilterScope::body) return json_or_null(message.body);
+  json::object view;
+  for (const auto& [name, attribute] : message.attributes) {
+    if (attribute.type.starts_with("Number")) {
+      view[name] = json_or_null(std::to_string(scaled(trim(attribute.value))) + "e-5");
+    } else if (attribute.type == "String.Array") {
+      json::value list = json_or_null(attribute.value);
+      if (list.is_array()) view[name] = std::move(list);
+    } else if (!attribute.is_binary()) {  // AWS ignores binary attributes, too.
+      view[name] = attribute.value;
+    }
+  }
+  return view;
+}
+
+bool filter_matches(const json::object& policy, const json::value& view) {
+  return view.is_object() && policy_matches(policy, view, "");
 }
 
 }  // namespace keelson::api::sns

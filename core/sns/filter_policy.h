@@ -1,48 +1,39 @@
-// FilterPolicy: decides by a message's attributes whether a subscription gets it.
+// Filter policies decide by a message's attributes or JSON body whether a subscription gets it.
 //
 //   {"kind": ["order", {"prefix": "re"}], "price": [{"numeric": [">", 0, "<=", 150]}]}
 //
-// Every attribute that the policy names must match one entry of its list.
+// Every key of a policy must match one entry of its list. An object in the place of a list looks
+// into the body, and "$or" lists policies of which one must match.
 #pragma once
 
+#include <boost/json/fwd.hpp>
 #include <cstdint>
-#include <map>
-#include <optional>
-#include <string>
 #include <string_view>
-#include <vector>
 
-#include "core/sqs/message_attributes.h"
+#include "core/sns/refusals.h"
+#include "core/sqs/message.h"
 
 namespace keelson::api::sns {
 
-// A value of an attribute, or a set of such values.
-struct FilterTerm {
-  enum class Kind { text, prefix, numbers, literal };  // A literal is true, false or null.
-  Kind kind = Kind::text;
-  std::string text = {};
-  // A closed range, in units of 0.00001, which is the precision of AWS.
-  std::int64_t least = INT64_MIN;
-  std::int64_t most = INT64_MAX;
-};
+enum class FilterScope { attributes, body };
 
-// An entry of a policy's list. It asks whether the attribute exists, or has a value among `terms`.
-struct FilterEntry {
-  std::optional<bool> exists = {};
-  std::vector<FilterTerm> terms = {};
-  bool is_negated = false;
-};
+// Checks a policy that a client is setting, by the rules of AWS. Errors: InvalidParameter.
+Outcome<void> validate_filter_policy(std::string_view document, FilterScope scope);
 
-class FilterPolicy {
- public:
-  // "" and "{}" let all messages pass. Errors: InvalidParameter, which names the cause.
-  static sqs::Outcome<FilterPolicy> parse(std::string_view document);
+// Returns the message as a policy of that scope sees it; null if the body is not JSON.
+boost::json::value filtered_view(const sqs::Message& message, FilterScope scope);
 
-  bool is_empty() const { return entries_.empty(); }
-  bool matches(const sqs::MessageAttributes& attributes) const;
+// Also takes the policies that earlier releases stored and validate_filter_policy() refuses.
+bool filter_matches(const boost::json::object& policy, const boost::json::value& view);
 
- private:
-  std::map<std::string, std::vector<FilterEntry>> entries_;  // By attribute.
-};
+// --- shared by validation and matching ---
+
+// Numbers are compared in units of 0.00001, as at AWS. This value stands for 10^12 and more.
+inline constexpr std::int64_t kScaledMax = 100'000'000'000'000'000;
+// REQUIRES: the value is a number.
+std::int64_t scaled_number(const boost::json::value& number);
+
+// "$or" is an operator only before two or more policies. Otherwise it is an ordinary key.
+bool is_or_operator(std::string_view key, const boost::json::value& rule);
 
 }  // namespace keelson::api::sns

@@ -1,113 +1,190 @@
-// Publish and PublishBatch. One batch writes to all queues, so all get a message or none does.
+// Publish and PublishBatch. A request publishes all its messages or none.
+//
+// A FIFO topic writes two rows with each message, which the janitor removes after five minutes:
+//
+//   recent_publication_key('d' digest)          a deduplication id: the message's id and number
+//   recent_publication_key('n' digest number)   a number that a message group has used
+//
 // Tested by tests/core/sns/topics_test.cc.
 #include <boost/json.hpp>
 
+#include "core/access/gate.h"
 #include "core/aws/characters.h"
-#include "core/http/json.h"
+#include "core/digest/digest.h"
 #include "core/sns/actions.h"
+#include "core/sns/attributes.h"
 #include "core/sns/fan_out.h"
-#include "core/sqs/batch_entries.h"
-#include "core/sqs/documents.h"
+#include "core/sns/notification.h"
+#include "core/sqs/delivery.h"
+#include "core/sqs/queue_keys.h"
 #include "core/sqs/sends.h"
+#include "core/sqs/values.h"
 
 namespace keelson::api::sns {
 
 namespace {
 
-constexpr std::size_t kPublishedBytesMax = 256 << 10;
-constexpr std::size_t kSubjectCharactersMax = 100;
+namespace json = boost::json;
+using Notifications = std::vector<Notification>;
 
-// With MessageStructure "json" the message has a text for each protocol.
-Outcome<std::string> body_for_queues(const sqs::Members& entry) {
-  TRY(std::string text, entry.required_text("Message"));
-  TRY(const auto structure, entry.text("MessageStructure"));
-  if (structure != "json") return text;
-  const auto texts = parse_json(text);
-  if (!texts || !texts->is_object() || sqs::text_member(texts->get_object(), "default").empty()) {
-    return invalid_parameter("With MessageStructure json, the Message needs a \"default\" text.");
-  }
-  const std::string own = sqs::text_member(texts->get_object(), "sqs");
-  return own.empty() ? sqs::text_member(texts->get_object(), "default") : own;
+constexpr std::size_t kBatchEntriesMax = 10;
+constexpr std::size_t kEntryIdBytesMax = 80;
+constexpr std::size_t kMessageIdBytes = 16;
+
+Bytes recent_key(const Topic& topic, char kind, const std::string& name) {
+  return sqs::recent_publication_key(kind + sha256(topic.id + name).substr(0, 16));
 }
 
-Outcome<Notification> parse_notification(const Call& call, const sqs::Members& entry) {
-  sqs::Message message{.id = {}, .sender = call.sender};
-  TRY(message.body, body_for_queues(entry));
-  if (message.body.empty()) return invalid_parameter("The Message is empty.");
-  TRY(sqs::check_characters(message.body));
-  TRY(message.attributes, sqs::parse_attributes(entry, "MessageAttributes"));
-  if (message.size() > kPublishedBytesMax) {
-    return invalid_parameter("The message and its attributes are longer than 256 KiB.");
+// Gives each message its sequence number, and a duplicate also the id of its original. Returns the
+// messages that are new, and adds their rows to the batch.
+Outcome<Notifications> deduplicate(const Context& context, const Topic& topic, Notifications& all,
+                                   kv::Batch& batch, Deadline deadline) {
+  const bool is_by_group = topic_attribute(topic, "FifoThroughputScope") == "MessageGroup";
+  std::vector<Bytes> keys;
+  for (const Notification& each : all) {
+    const std::string scope = is_by_group ? each.message.group : "";
+    keys.push_back(recent_key(topic, 'd', scope + ' ' + each.message.deduplication_id));
   }
-  sqs::add_trace(message.system_attributes, call.trace);
-  TRY(message.group, sqs::optional_id(entry, "MessageGroupId"));
-  TRY(const std::string deduplication_id, sqs::optional_id(entry, "MessageDeduplicationId"));
-  if (!deduplication_id.empty()) {
-    return invalid_parameter("MessageDeduplicationId is for FIFO topics only.");
+  TRY(const auto rows, context.store.get(keys, deadline));
+  const kv::Timestamp number = context.store.next_number();
+  std::map<Bytes, Bytes> originals;  // By key.
+  Notifications fresh;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    sqs::Message& message = all[i].message;
+    if (sqs::is_recent(context.store, rows[i])) originals.emplace(keys[i], rows[i]->value);
+    const std::string own_number = sqs::sequence_number(
+        {.id = {}, .which_of_batch = static_cast<std::uint32_t>(i)}, number.value);
+    const auto [original, is_new] = originals.emplace(keys[i], message.id + own_number);
+    message.id = original->second.substr(0, kMessageIdBytes);
+    all[i].sequence_number = original->second.substr(kMessageIdBytes);
+    if (!is_new) continue;
+    const Bytes group = recent_key(topic, 'n', message.group);
+    Bytes numbered = group;
+    append_number(numbered, number.value);
+    batch.conditions.push_back(is_unchanged(keys[i], rows[i]));
+    batch.conditions.push_back(kv::nothing_between(numbered, kv::end_of(group)));
+    batch.mutations.push_back({keys[i], original->second});
+    batch.mutations.push_back({std::move(numbered), Bytes()});
+    fresh.push_back(all[i]);
   }
-  TRY(const auto subject, entry.text("Subject"));
-  if (subject &&
-      (count_characters(*subject) > kSubjectCharactersMax || !sqs::check_characters(*subject))) {
-    return invalid_parameter("The Subject must be a text of at most 100 characters.");
-  }
-  return Notification{std::move(message), subject.value_or("")};
+  return fresh;
 }
 
-// A request that an SDK repeats has the same token. The store then applies its batch once, provided
-// that all the queues are in one group.
-Outcome<void> deliver(const Context& context, const Call& call, const Topic& topic,
-                      const std::vector<Notification>& notifications, const Bytes& token) {
+// Returns the answer for each message. A request that an SDK repeats has the same token. The store
+// then applies its batch once, provided that all its rows are in one group.
+Outcome<std::vector<json::object>> deliver(const Context& context, const Call& call, Topic topic,
+                                           const Notifications& notifications, const Bytes& token) {
+  Publication publication = new_publication(context, std::move(topic));
+  if (publication.endpoint.empty() && call.requester != nullptr && !call.host.empty()) {
+    publication.endpoint = call.requester->request->scheme() + call.host;
+  }
   for (std::size_t attempt = 0; context.clock.now() < call.deadline.at; ++attempt) {
-    TRY(const FanOut fan_out, FanOut::of_topic(context, topic, call.deadline));
-    sqs::Delivery delivery(context);
-    for (const Notification& each : notifications) TRY(fan_out.add(each, delivery));
-    if (delivery.batch().mutations.empty()) return {};
-    delivery.batch().token = sqs::part_of_token(token, "attempt", attempt);
-    TRY(const bool is_delivered, delivery.commit(call.deadline));
-    if (is_delivered) return {};
+    Notifications all = notifications;
+    kv::Batch batch;
+    if (publication.topic.is_fifo()) {
+      TRY(publication.notifications,
+          deduplicate(context, publication.topic, all, batch, call.deadline));
+    } else {
+      // A FIFO topic needs no token: a repeated request finds its deduplication ids.
+      batch.token = sqs::part_of_token(token, "attempt", attempt);
+      publication.notifications = all;
+    }
+    TRY(const bool is_published, fan_out(context, publication, std::move(batch), call.deadline));
+    if (!is_published) continue;
+    std::vector<json::object> answers;
+    for (const Notification& each : all) {
+      answers.push_back(json::object{{"MessageId", sqs::to_uuid(each.message.id)}});
+      if (!each.sequence_number.empty()) answers.back()["SequenceNumber"] = each.sequence_number;
+    }
+    return answers;
   }
-  return sqs::Refusal{sqs::ErrorType::service_unavailable, "A queue is being changed; try again."};
+  return Refusal{ErrorType::service_unavailable, "The topic is too busy; try again."};
 }
 
-Outcome<std::vector<sqs::EntryAnswer>> publish_entries(const Context& context, const Call& call,
-                                                       const std::vector<sqs::Members>& entries) {
-  if (call.request.has("PhoneNumber")) return invalid_parameter("PhoneNumber is not supported.");
-  TRY(const std::string name,
-      topic_name_of(call, call.request.has("TargetArn") ? "TargetArn" : "TopicArn"));
-  TRY(const Topic topic, read_topic(context, call, name));
+Outcome<std::vector<json::object>> publish_entries(const Context& context, const Call& call,
+                                                   const std::string& name,
+                                                   const std::vector<sqs::Members>& entries,
+                                                   bool is_batch) {
+  TRY(Topic topic, read_topic(context, call, name));
   const Bytes token = call.token.empty() ? context.store.new_identifier() : call.token;
-  std::vector<sqs::EntryAnswer> answers;
-  std::vector<Notification> notifications;
+  Notifications notifications;
   std::size_t bytes = 0;
   for (const sqs::Members& entry : entries) {
-    Outcome<Notification> parsed = parse_notification(call, entry);
-    if (!parsed) {
-      answers.emplace_back(parsed.error());
-      continue;
+    const std::size_t index = notifications.size();
+    const std::string path =
+        is_batch ? "publishBatchRequestEntries." + std::to_string(index + 1) + ".member." : "";
+    TRY(Notification notification, parse_notification(topic, entry, path));
+    notification.message.id = sqs::as_uuid(sqs::part_of_token(token, "message", index));
+    notification.message.sender = call.sender;
+    sqs::add_trace(notification.message.system_attributes, call.trace);
+    bytes += published_bytes(entry, notification);
+    notifications.push_back(std::move(notification));
+  }
+  const auto bytes_max = sqs::parse_whole_number(topic_attribute(topic, "MaximumMessageSize"));
+  if (std::cmp_greater(bytes, bytes_max.value_or(0))) {
+    if (!is_batch) return invalid("Message too long");
+    return Refusal{ErrorType::batch_request_too_long,
+                   "The length of all the messages put together is more than the limit."};
+  }
+  return deliver(context, call, std::move(topic), notifications, token);
+}
+
+Outcome<std::vector<std::string>> entry_ids(const std::vector<sqs::Members>& entries) {
+  if (entries.empty()) {
+    return Refusal{ErrorType::empty_batch_request,
+                   "The batch request doesn't contain any entries."};
+  }
+  if (entries.size() > kBatchEntriesMax) {
+    return Refusal{ErrorType::too_many_entries_in_batch_request,
+                   "The batch request contains more entries than permissible."};
+  }
+  std::vector<std::string> ids;
+  for (const sqs::Members& entry : entries) {
+    TRY(std::string id, entry.required_text("Id"));
+    const bool is_long = id.size() > kEntryIdBytesMax;
+    if (is_long || id.empty() || !has_only_letters_digits_and("-_", id)) {
+      return Refusal{
+          ErrorType::invalid_batch_entry_id,
+          "The Id of a batch entry in the batch request " +
+              std::string(is_long ? "is too long: " : "contains an impermissible character: ") +
+              id};
     }
-    parsed->message.id = sqs::as_uuid(sqs::part_of_token(token, "message", answers.size()));
-    answers.emplace_back(boost::json::object{{"MessageId", sqs::to_uuid(parsed->message.id)}});
-    bytes += parsed->message.size();
-    notifications.push_back(*std::move(parsed));
+    if (std::ranges::count(ids, id) > 0) {
+      return Refusal{ErrorType::batch_entry_ids_not_distinct,
+                     "Two or more batch entries in the request have the same Id."};
+    }
+    ids.push_back(std::move(id));
   }
-  if (bytes > kPublishedBytesMax) {
-    return sqs::Refusal{sqs::ErrorType::batch_request_too_long,
-                        "The messages of a batch are longer than 256 KiB together."};
-  }
-  TRY(deliver(context, call, topic, notifications, token));
-  return answers;
+  return ids;
 }
 
 }  // namespace
 
 Answer publish(const Context& context, const Call& call) {
-  return sqs::answer_single(call,
-                            [&](const auto& all) { return publish_entries(context, call, all); });
+  if (call.request.has("PhoneNumber")) return not_supported("PhoneNumber");
+  TRY(const auto target, call.request.text("TargetArn"));
+  if (!target && !call.request.has("TopicArn")) {
+    return invalid("TopicArn or TargetArn Reason: no value for required parameter");
+  }
+  if (target && target->find(":endpoint/") != std::string::npos) {
+    return invalid("TargetArn Reason: No endpoint found for the target arn specified");
+  }
+  TRY(const std::string name, topic_name_of(call, target ? "TargetArn" : "TopicArn"));
+  TRY(auto answers, publish_entries(context, call, name, {call.request}, /*is_batch=*/false));
+  return std::move(answers.front());
 }
 
 Answer publish_batch(const Context& context, const Call& call) {
-  return sqs::answer_batch(call,
-                           [&](const auto& all) { return publish_entries(context, call, all); });
+  TRY(const std::string name, topic_name_of(call));
+  TRY(const auto entries, call.request.objects("PublishBatchRequestEntries"));
+  TRY(const auto ids, entry_ids(entries));
+  TRY(auto answers, publish_entries(context, call, name, entries, /*is_batch=*/true));
+  json::array successful;
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    answers[i]["Id"] = ids[i];
+    successful.emplace_back(std::move(answers[i]));
+  }
+  return json::object{{"Successful", std::move(successful)}, {"Failed", json::array()}};
 }
 
 }  // namespace keelson::api::sns

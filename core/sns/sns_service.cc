@@ -6,6 +6,7 @@
 
 #include "core/http/xml.h"
 #include "core/sns/actions.h"
+#include "core/sns/fan_out.h"
 
 namespace keelson::api::sns {
 
@@ -16,8 +17,11 @@ namespace json = boost::json;
 constexpr std::string_view kNamespace = "http://sns.amazonaws.com/doc/2010-03-31/";
 
 constexpr sqs::NamedAction kActions[] = {
+    {"AddPermission", add_permission, false},
+    {"ConfirmSubscription", confirm_subscription},
     {"CreateTopic", create_topic},
     {"DeleteTopic", delete_topic, false},
+    {"GetDataProtectionPolicy", get_data_protection_policy},
     {"GetSubscriptionAttributes", get_subscription_attributes},
     {"GetTopicAttributes", get_topic_attributes},
     {"ListSubscriptions", list_subscriptions},
@@ -26,6 +30,8 @@ constexpr sqs::NamedAction kActions[] = {
     {"ListTopics", list_topics},
     {"Publish", publish},
     {"PublishBatch", publish_batch},
+    {"PutDataProtectionPolicy", put_data_protection_policy, false},
+    {"RemovePermission", remove_permission, false},
     {"SetSubscriptionAttributes", set_subscription_attributes, false},
     {"SetTopicAttributes", set_topic_attributes, false},
     {"Subscribe", subscribe},
@@ -36,7 +42,6 @@ constexpr sqs::NamedAction kActions[] = {
 
 // SNS has the statuses of SQS, but other codes.
 std::string code_of(sqs::ErrorType type, std::string_view action) {
-  using sqs::ErrorType;
   switch (type) {
     case ErrorType::access_denied:
       return "AuthorizationError";
@@ -79,6 +84,10 @@ void write_element(XmlWriter& xml, std::string_view name, const json::value& val
 const sqs::NamedAction* SnsService::find_action(std::string_view name) const {
   const auto* const found = std::ranges::find(kActions, name, &sqs::NamedAction::name);
   return found == std::end(kActions) ? nullptr : found;
+}
+
+Outcome<bool> SnsService::finish_publications(const Context& context) const {
+  return finish_abandoned(context);
 }
 
 HttpResponse SnsService::respond(std::string_view action, const sqs::Answer& answer,

@@ -11,6 +11,7 @@ class SnsService : public sqs::TopicService {
   const sqs::NamedAction* find_action(std::string_view name) const override;
   HttpResponse respond(std::string_view action, const sqs::Answer& answer,
                        const std::string& request_id) const override;
+  sqs::Outcome<bool> finish_publications(const sqs::Context& context) const override;
 };
 
 }  // namespace keelson::api::sns

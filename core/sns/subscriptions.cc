@@ -3,12 +3,12 @@
 #include <boost/json.hpp>
 
 #include "core/access/gate.h"
+#include "core/aws/characters.h"
 #include "core/aws/digest.h"
 #include "core/sns/actions.h"
-#include "core/sns/filter_policy.h"
+#include "core/sns/attributes.h"
 #include "core/sqs/delivery.h"
 #include "core/sqs/rights.h"
-#include "core/sqs/values.h"
 
 namespace keelson::api::sns {
 
@@ -16,8 +16,10 @@ namespace {
 
 namespace json = boost::json;
 
-// This is the limit for one topic, and the size of a page.
-constexpr std::size_t kSubscriptionsMax = 100;
+constexpr std::string_view kOtherProtocols[] = {"application", "email", "email-json", "firehose",
+                                                "http",        "https", "lambda",     "sms"};
+constexpr std::size_t kSubscriptionsPerPage = 100;
+constexpr std::size_t kUuidCharacters = 36;
 constexpr std::size_t kEndpointBytesMax = 256;
 
 // The ARN of a subscription is that of its topic, a colon and its id.
@@ -28,61 +30,63 @@ struct SubscriptionName {
 
 Outcome<SubscriptionName> subscription_name_of(const Call& call) {
   TRY(const std::string arn, call.request.required_text("SubscriptionArn"));
+  if (std::ranges::count(arn, ':') < 6) {
+    TRY(topic_of_arn(arn, "SubscriptionArn"));
+    return invalid("SubscriptionId");
+  }
   const std::size_t colon = arn.rfind(':');
-  const auto topic = topic_of_arn(arn.substr(0, colon));
-  if (!topic) return invalid_parameter("\"" + arn + "\" is not the ARN of a subscription.");
-  return SubscriptionName{*topic, arn.substr(colon + 1)};
+  TRY(std::string topic, topic_of_arn(arn.substr(0, colon), "SubscriptionArn"));
+  std::string id = arn.substr(colon + 1);
+  if (id.size() != kUuidCharacters || !has_only_letters_digits_and("-", id)) {
+    return invalid("SubscriptionId");
+  }
+  return SubscriptionName{std::move(topic), std::move(id)};
+}
+
+Refusal no_subscription() {
+  return {ErrorType::resource_not_found, "Subscription does not exist"};
+}
+
+// A subscription ends with its topic.
+Refusal for_subscription(const Refusal& refusal) {
+  return refusal.type == ErrorType::resource_not_found ? no_subscription() : refusal;
 }
 
 Outcome<Subscription*> find_subscription(Topic& topic, const std::string& id) {
   const auto found = topic.subscriptions.find(id);
-  if (found != topic.subscriptions.end()) return &found->second;
-  return sqs::Refusal{sqs::ErrorType::resource_not_found, "Subscription does not exist: " + id};
+  if (found == topic.subscriptions.end()) return no_subscription();
+  return &found->second;
 }
 
-Outcome<void> set_attributes(Subscription& subscription,
-                             const std::map<std::string, std::string>& attributes) {
-  for (const auto& [name, value] : attributes) {
-    if (name == "RawMessageDelivery") {
-      const auto flag = sqs::parse_flag(value);
-      if (!flag) return invalid_parameter("RawMessageDelivery must be true or false.");
-      subscription.is_raw = *flag;
-    } else if (name == "FilterPolicy") {
-      TRY(const FilterPolicy policy, FilterPolicy::parse(value));
-      subscription.filter_policy = policy.is_empty() ? "" : value;
-    } else if (!value.empty() && (name != "FilterPolicyScope" || value != "MessageAttributes")) {
-      return unsupported_attribute(name, value);
-    }
-  }
-  return {};
-}
-
-Outcome<Subscription> asked_subscription(const Call& call) {
+// What AWS would refuse is reported before what only we do not support.
+Outcome<Subscription> asked_subscription(const Call& call, const NamedValues& attributes) {
   TRY(const std::string protocol, call.request.required_text("Protocol"));
-  if (!equal_without_case(protocol, "sqs")) {
-    return invalid_parameter("The protocol " + protocol + " is not supported; only sqs is.");
+  const bool is_queue = equal_without_case(protocol, "sqs");
+  if (!is_queue && std::ranges::count(kOtherProtocols, to_lower(protocol)) == 0) {
+    return invalid("Amazon SNS does not support this protocol string: " + protocol);
   }
-  Subscription subscription;
+  Subscription subscription{.user = std::string(call.requester->who.caller.username())};
   TRY(subscription.endpoint, call.request.required_text("Endpoint"));
-  if (subscription.endpoint.size() > kEndpointBytesMax) {
-    return invalid_parameter("The Endpoint is longer than 256 bytes.");
+  if (is_queue) {
+    const auto queue = sqs::queue_of_arn(subscription.endpoint);
+    if (!queue || subscription.endpoint.size() > kEndpointBytesMax ||
+        !sqs::check_characters(subscription.endpoint)) {
+      return invalid("SQS endpoint ARN");
+    }
+    subscription.queue = *queue;
   }
-  TRY(sqs::check_characters(subscription.endpoint));
-  TRY(subscription.queue, sqs::queue_of_arn(subscription.endpoint));
-  if (sqs::Queue::is_fifo_name(subscription.queue)) {
-    return invalid_parameter("A FIFO queue cannot subscribe to a standard topic.");
-  }
+  TRY(within_attributes(set_attributes(subscription, attributes)));
+  if (!is_queue) return invalid("The protocol " + protocol + " is not supported; only sqs is.");
   return subscription;
 }
 
+// As at AWS, the queue need not exist yet. An empty name is no queue.
 Outcome<void> check_endpoint(const Context& context, const Call& call, const Topic& topic,
                              const std::string& name) {
-  CHECK(call.requester != nullptr);
-  TRY(const bool is_there,
-      sqs::check_feed_of_queue(context, call.requester->who, topic_arn(context, topic.name), name,
+  if (name.empty()) return {};
+  TRY(sqs::check_feed_of_queue(context, call.requester->who, topic_arn(context, topic.name), name,
                                call.deadline));
-  if (is_there) return {};
-  return invalid_parameter("The queue " + name + " does not exist.");
+  return {};
 }
 
 json::object describe(const Context& context, const Topic& topic, const std::string& id) {
@@ -94,32 +98,41 @@ json::object describe(const Context& context, const Topic& topic, const std::str
           {"TopicArn", arn}};
 }
 
-void add_subscriptions(const Context& context, const Topic& topic, json::array& list) {
-  for (const auto& entry : topic.subscriptions)
-    list.push_back(describe(context, topic, entry.first));
+// Fills the page with the topic's subscriptions from the id `first` on. Returns the id of the
+// first that had no room, or "".
+std::string add_subscriptions(const Context& context, const Topic& topic, const std::string& first,
+                              json::array& page) {
+  for (auto at = topic.subscriptions.lower_bound(first); at != topic.subscriptions.end(); ++at) {
+    if (page.size() == kSubscriptionsPerPage) return at->first;
+    page.push_back(describe(context, topic, at->first));
+  }
+  return "";
 }
 
 }  // namespace
 
 // Subscribing a queue again returns its subscription, if the request would change nothing.
 Answer subscribe(const Context& context, const Call& call) {
+  CHECK(call.requester != nullptr);
   TRY(const std::string name, topic_name_of(call));
   TRY(const auto attributes, call.request.text_map("Attributes"));
-  TRY(Subscription asked, asked_subscription(call));
-  TRY(set_attributes(asked, attributes));
+  TRY(const Subscription asked, asked_subscription(call, attributes));
   std::string id;
   const auto add = [&](Topic& topic) -> Outcome<void> {
+    if (sqs::Queue::is_fifo_name(asked.queue) && !topic.is_fifo()) {
+      // AWS repeats the prefix in this message.
+      return invalid(
+          "Invalid parameter: Endpoint Reason: FIFO SQS Queues can not be subscribed to standard "
+          "SNS topics");
+    }
     TRY(check_endpoint(context, call, topic, asked.queue));
+    TRY(check_endpoint(context, call, topic, asked.dead_letter_queue()));
     for (const auto& [known_id, known] : topic.subscriptions) {
       if (known.queue != asked.queue) continue;
       id = known_id;
       Subscription changed = known;
-      TRY(set_attributes(changed, attributes));
-      if (changed == known) return {};
-      return invalid_parameter("Subscription already exists with different attributes.");
-    }
-    if (topic.subscriptions.size() == kSubscriptionsMax) {
-      return sqs::Refusal{sqs::ErrorType::over_limit, "A topic has at most 100 subscriptions."};
+      if (set_attributes(changed, attributes) && changed == known) return {};
+      return invalid("Attributes Reason: Subscription already exists with different attributes");
     }
     id = sqs::to_uuid(sqs::as_uuid(context.store.new_identifier()));
     topic.subscriptions.emplace(id, asked);
@@ -127,6 +140,13 @@ Answer subscribe(const Context& context, const Call& call) {
   };
   TRY(change_topic(context, call, name, add));
   return json::object{{"SubscriptionArn", topic_arn(context, name) + ":" + id}};
+}
+
+// Queues need no confirmation, so no token has ever been issued.
+Answer confirm_subscription(const Context& context, const Call& call) {
+  TRY(const std::string name, topic_name_of(call));
+  TRY(find_topic(context, call, name));
+  return invalid("Token");
 }
 
 // Ending a subscription that does not exist succeeds, so a client may repeat the request.
@@ -140,55 +160,76 @@ Answer unsubscribe(const Context& context, const Call& call) {
   return json::object();
 }
 
-// A page ends between two topics, and after 100 topics at the latest.
+// A page ends after 100 topics at the latest. A token that points into a topic is its key, a blank
+// and an id.
 Answer list_subscriptions(const Context& context, const Call& call) {
   TRY(kv::KeyRange range, topics_to_list(context, call));
-  json::array list;
-  for (std::size_t topics = 0; topics < kSubscriptionsMax && range.from < range.to; ++topics) {
-    TRY(const auto reply, context.store.scan({range.from, range.to}, call.deadline));
-    if (!reply.rows.empty()) {
-      TRY(const Topic topic, Topic::decode(reply.rows.front().value));
-      if (list.size() + topic.subscriptions.size() > kSubscriptionsMax) break;
-      add_subscriptions(context, topic, list);
-    }
+  json::array page;
+  for (std::size_t topics = 0; topics < kSubscriptionsPerPage && range.from < range.to; ++topics) {
+    const std::size_t blank = range.from.find(' ', topic_key({}).size());
+    const Bytes from = range.from.substr(0, blank);
+    const std::string first = blank == Bytes::npos ? "" : range.from.substr(blank + 1);
+    TRY(const auto reply, context.store.scan({from, range.to}, call.deadline));
     range.from = reply.covered_to;
+    if (reply.rows.empty()) continue;
+    const kv::ScannedRow& row = reply.rows.front();
+    TRY(const Topic topic, Topic::decode(row.value));
+    const std::string next = add_subscriptions(context, topic, row.key == from ? first : "", page);
+    if (next.empty()) continue;
+    range.from = row.key + ' ' + next;
+    break;
   }
-  json::object answer{{"Subscriptions", std::move(list)}};
+  json::object answer{{"Subscriptions", std::move(page)}};
   if (range.from < range.to) answer["NextToken"] = base64_encode(range.from);
   return answer;
 }
 
 Answer list_subscriptions_by_topic(const Context& context, const Call& call) {
   TRY(const std::string name, topic_name_of(call));
+  TRY(const auto token, call.request.text("NextToken"));
+  const auto first = base64_decode(token.value_or(""));
+  if (!first || (!first->empty() && first->size() != kUuidCharacters)) return invalid("NextToken");
   TRY(const Topic topic, read_topic(context, call, name));
-  json::array list;
-  add_subscriptions(context, topic, list);
-  return json::object{{"Subscriptions", std::move(list)}};
+  json::array page;
+  const std::string next = add_subscriptions(context, topic, *first, page);
+  json::object answer{{"Subscriptions", std::move(page)}};
+  if (!next.empty()) answer["NextToken"] = base64_encode(next);
+  return answer;
 }
 
 Answer get_subscription_attributes(const Context& context, const Call& call) {
   TRY(const SubscriptionName name, subscription_name_of(call));
-  TRY(Topic topic, read_topic(context, call, name.topic));
-  TRY(const Subscription* const subscription, find_subscription(topic, name.id));
-  json::object attributes = describe(context, topic, name.id);
+  Outcome<Topic> topic = read_topic(context, call, name.topic);
+  if (!topic) return for_subscription(topic.error());
+  TRY(const Subscription* const found, find_subscription(*topic, name.id));
+  json::object attributes = describe(context, *topic, name.id);
   attributes["PendingConfirmation"] = false;
   attributes["ConfirmationWasAuthenticated"] = true;
-  attributes["RawMessageDelivery"] = subscription->is_raw;
-  if (!subscription->filter_policy.empty()) {
-    attributes["FilterPolicy"] = subscription->filter_policy;
-    attributes["FilterPolicyScope"] = "MessageAttributes";
+  attributes["RawMessageDelivery"] = found->is_raw;
+  attributes["SubscriptionPrincipal"] =
+      (found->user.empty() ? access::Caller::root() : access::Caller::user(found->user)).arn();
+  if (!found->filter_policy.empty()) {
+    attributes["FilterPolicy"] = found->filter_policy;
+    attributes["FilterPolicyScope"] =
+        found->scope == FilterScope::body ? "MessageBody" : "MessageAttributes";
   }
+  if (!found->redrive_policy.empty()) attributes["RedrivePolicy"] = found->redrive_policy;
+  if (!found->delivery_policy.empty()) attributes["DeliveryPolicy"] = found->delivery_policy;
   return json::object{{"Attributes", std::move(attributes)}};
 }
 
 Answer set_subscription_attributes(const Context& context, const Call& call) {
+  CHECK(call.requester != nullptr);
   TRY(const SubscriptionName name, subscription_name_of(call));
   TRY(const auto attribute, attribute_to_set(call));
   const auto set = [&](Topic& topic) -> Outcome<void> {
     TRY(Subscription* const subscription, find_subscription(topic, name.id));
-    return set_attributes(*subscription, attribute);
+    TRY(set_attributes(*subscription, attribute));
+    if (!attribute.contains("RedrivePolicy")) return {};
+    return check_endpoint(context, call, topic, subscription->dead_letter_queue());
   };
-  TRY(change_topic(context, call, name.topic, set));
+  const Outcome<void> done = change_topic(context, call, name.topic, set);
+  if (!done) return for_subscription(done.error());
   return json::object();
 }
 

@@ -2,12 +2,15 @@
 #include "core/sns/topic.h"
 
 #include <algorithm>
+#include <boost/json.hpp>
 
 #include "core/aws/characters.h"
 #include "core/aws/digest.h"
 #include "core/aws/keys.h"
 #include "core/base/packed.h"
-#include "core/kv/spread.h"
+#include "core/http/json.h"
+#include "core/sqs/documents.h"
+#include "core/sqs/queue_keys.h"
 #include "core/sqs/rights.h"
 
 namespace keelson::api::sns {
@@ -16,30 +19,61 @@ auto members_of(Any<Subscription> auto& each) {
   return members(each.endpoint, each.queue, each.is_raw, each.filter_policy);
 }
 
-auto members_of(Any<Topic> auto& topic) {
+namespace {
+
+constexpr char kFirstFormat = 1;
+constexpr char kSecondFormat = 2;
+constexpr std::size_t kTopicNameBytesMax = 256;
+// Every Publish reads the row. This is room for about 30,000 subscriptions without filters.
+constexpr std::size_t kTopicBytesMax = 4 << 20;
+
+auto first_members(Any<Topic> auto& topic) {
   return members(topic.name, topic.display_name, topic.policy, topic.tags, topic.subscriptions);
 }
 
-namespace {
-
-constexpr char kTopicFormat = 1;
-constexpr std::size_t kTopicNameBytesMax = 256;
+auto later_members(Any<Subscription> auto& each) {
+  return members(each.scope, each.redrive_policy, each.delivery_policy, each.user);
+}
 
 }  // namespace
 
+std::string Subscription::dead_letter_queue() const {
+  const auto policy = parse_json(redrive_policy);
+  if (!policy || !policy->is_object()) return "";
+  const auto name =
+      sqs::queue_of_arn(sqs::text_member(policy->get_object(), "deadLetterTargetArn"));
+  return name ? *name : "";
+}
+
 Bytes Topic::encode() const {
-  return packed(kTopicFormat, *this);
+  const Subscription plain;
+  bool is_plain = settings.empty() && id.empty();
+  Bytes later = packed(settings, id);
+  for (const auto& entry : subscriptions) {
+    is_plain = is_plain && later_members(entry.second) == later_members(plain);
+    append_packed(later, later_members(entry.second));
+  }
+  if (is_plain) return packed(kFirstFormat, first_members(*this));
+  return packed(kSecondFormat, first_members(*this)) + later;
 }
 
 Outcome<Topic> Topic::decode(const kv::VersionedValue& row) {
   char format = 0;
   Topic topic{.version = row.version};
-  if (unpack(row.value, format, topic) && format == kTopicFormat) return topic;
+  BytesView rest = row.value;
+  bool is_whole = take_packed(rest, format, first_members(topic));
+  if (format == kSecondFormat) {
+    is_whole = is_whole && take_packed(rest, topic.settings, topic.id);
+    for (auto& entry : topic.subscriptions) {
+      is_whole = is_whole && take_packed(rest, later_members(entry.second));
+    }
+  }
+  if (is_whole && rest.empty() && (format == kFirstFormat || format == kSecondFormat)) return topic;
   return sqs::internal_failure("The record of a topic cannot be read.");
 }
 
 Bytes topic_key(std::string_view name) {
-  return kv::spread("sns") + "sns/topic/" + Bytes(name);
+  return sqs::topic_catalogue_key("topic/") + Bytes(name);
 }
 
 std::string topic_arn(const Context& context, std::string_view name) {
@@ -47,28 +81,28 @@ std::string topic_arn(const Context& context, std::string_view name) {
          std::string(name);
 }
 
-Outcome<void> validate_topic_name(std::string_view name) {
-  if (name.ends_with(".fifo")) return invalid_parameter("FIFO topics are not supported.");
-  if (name.empty() || name.size() > kTopicNameBytesMax ||
-      !has_only_letters_digits_and("-_", name)) {
-    return invalid_parameter(
-        "A topic's name has 1 to 256 letters, digits, hyphens or underscores.");
-  }
-  return {};
+bool is_topic_name(std::string_view name) {
+  if (name.size() > kTopicNameBytesMax) return false;
+  if (sqs::Queue::is_fifo_name(name)) name = name.substr(0, name.rfind('.'));
+  return !name.empty() && has_only_letters_digits_and("-_", name);
 }
 
-Outcome<std::string> topic_of_arn(std::string_view arn) {
-  if (!arn.starts_with("arn:aws:sns:") || std::ranges::count(arn, ':') != 5) {
-    return invalid_parameter("\"" + std::string(arn) + "\" is not the ARN of a topic.");
+Outcome<std::string> topic_of_arn(std::string_view arn, const std::string& parameter) {
+  const auto elements = std::ranges::count(arn, ':') + 1;
+  if (elements < 6) {
+    return invalid(parameter + " Reason: An ARN must have at least 6 elements, not " +
+                   std::to_string(elements));
   }
-  arn.remove_prefix(arn.rfind(':') + 1);
-  TRY(validate_topic_name(arn));
-  return std::string(arn);
+  const std::string_view name = arn.substr(arn.rfind(':') + 1);
+  if (!arn.starts_with("arn:aws:sns:") || elements > 6 || !is_topic_name(name)) {
+    return invalid(parameter);
+  }
+  return std::string(name);
 }
 
-Outcome<std::string> topic_name_of(const Call& call, std::string_view parameter) {
+Outcome<std::string> topic_name_of(const Call& call, const std::string& parameter) {
   TRY(const std::string arn, call.request.required_text(parameter));
-  return topic_of_arn(arn);
+  return topic_of_arn(arn, parameter);
 }
 
 Outcome<std::optional<Topic>> load_topic(const Context& context, const std::string& name,
@@ -90,7 +124,8 @@ Outcome<std::optional<Topic>> find_topic(const Context& context, const Call& cal
 Outcome<Topic> read_topic(const Context& context, const Call& call, const std::string& name) {
   TRY(auto topic, find_topic(context, call, name));
   if (topic) return *std::move(topic);
-  return sqs::Refusal{sqs::ErrorType::resource_not_found, "Topic does not exist: " + name};
+  const std::string what = call.right.ends_with("Resource") ? "Resource" : "Topic";
+  return Refusal{ErrorType::resource_not_found, what + " does not exist"};
 }
 
 Outcome<void> change_topic(const Context& context, const Call& call, const std::string& name,
@@ -102,6 +137,10 @@ Outcome<void> change_topic(const Context& context, const Call& call, const std::
     kv::Batch batch{.conditions = {version_is(topic_key(name), topic.version)},
                     .mutations = {{topic_key(name), topic.encode()}}};
     if (batch.mutations[0].value == before) return {};
+    if (batch.mutations[0].value->size() > std::max(before.size(), kTopicBytesMax)) {
+      return Refusal{ErrorType::over_limit,
+                     "A topic with its subscriptions and their filters may take 4 MiB."};
+    }
     TRY(const auto outcome, context.store.execute(std::move(batch), call.deadline));
     if (outcome.applied) return {};
   }
@@ -114,7 +153,7 @@ Outcome<kv::KeyRange> topics_to_list(const Context& context, const Call& call) {
   kv::KeyRange range = beginning_with(topic_key({}));
   if (!token || token->empty()) return range;
   const Bytes from = base64_decode(*token).value_or("");
-  if (!range.contains(from)) return invalid_parameter("The NextToken is not valid.");
+  if (!range.contains(from)) return invalid("NextToken");
   range.from = from;
   return range;
 }

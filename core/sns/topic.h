@@ -2,6 +2,9 @@
 //
 //   spread "sns/topic/" name      in the spread of "sns"
 //
+// Format 1 has the members that earlier releases know. Format 2 appends the others, and is written
+// only when one of them is in use, as an earlier release refuses to read it.
+//
 // Topics are served by the SQS listener, and share its context, requests and refusals.
 #pragma once
 
@@ -12,6 +15,7 @@
 #include <string_view>
 
 #include "core/kv/key_range.h"
+#include "core/sns/filter_policy.h"
 #include "core/sqs/call.h"
 
 namespace keelson::api::sns {
@@ -19,15 +23,20 @@ namespace keelson::api::sns {
 using sqs::Answer;
 using sqs::Call;
 using sqs::Context;
-using sqs::invalid_parameter;
-using sqs::Outcome;
 
 struct Subscription {
   std::string endpoint = {};  // The ARN of a queue, as the client wrote it.
   std::string queue = {};
   bool is_raw = false;
   std::string filter_policy = {};  // Empty: all messages pass.
+  // Format 2:
+  FilterScope scope = FilterScope::attributes;
+  std::string redrive_policy = {};
+  std::string delivery_policy = {};
+  std::string user = {};  // The user who subscribed; empty for root.
 
+  // Returns the queue that the redrive policy names, or "".
+  std::string dead_letter_queue() const;
   bool operator==(const Subscription&) const = default;
 };
 
@@ -38,7 +47,11 @@ struct Topic {
   sqs::Attributes tags = {};
   std::map<std::string, Subscription> subscriptions = {};  // By id.
   std::uint64_t version = 0;                               // The version of the row.
+  // Format 2:
+  sqs::Attributes settings = {};  // The other attributes that were set (attributes.h).
+  Bytes id = {};                  // Tells a FIFO topic from a deleted one of the same name.
 
+  bool is_fifo() const { return sqs::Queue::is_fifo_name(name); }
   Bytes encode() const;
   static Outcome<Topic> decode(const kv::VersionedValue& row);
 };
@@ -46,12 +59,11 @@ struct Topic {
 Bytes topic_key(std::string_view name);
 std::string topic_arn(const Context& context, std::string_view name);
 
-// Errors: InvalidParameter.
-Outcome<void> validate_topic_name(std::string_view name);
+bool is_topic_name(std::string_view name);
 // Returns the name in a topic's ARN; its region and account do not count. Errors: InvalidParameter.
-Outcome<std::string> topic_of_arn(std::string_view arn);
+Outcome<std::string> topic_of_arn(std::string_view arn, const std::string& parameter);
 // Returns the name of the topic that a parameter of the request refers to.
-Outcome<std::string> topic_name_of(const Call& call, std::string_view parameter = "TopicArn");
+Outcome<std::string> topic_name_of(const Call& call, const std::string& parameter = "TopicArn");
 
 // The following functions suspend, and fail with the errors of the store.
 

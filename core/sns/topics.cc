@@ -1,13 +1,11 @@
 // The actions on topics and their tags. Tested by tests/core/sns/topics_test.cc.
 #include <boost/json.hpp>
 
-#include "core/aws/characters.h"
 #include "core/aws/digest.h"
-#include "core/aws/setting_rule.h"
 #include "core/sns/actions.h"
-#include "core/sqs/message_attributes.h"
-#include "core/sqs/queue_policy.h"
+#include "core/sns/attributes.h"
 #include "core/sqs/rights.h"
+#include "core/sqs/values.h"
 
 namespace keelson::api::sns {
 
@@ -16,78 +14,89 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::size_t kTopicsPerPage = 100;
-constexpr std::size_t kDisplayNameCharactersMax = 100;
-constexpr std::size_t kTopicPolicyBytesMax = 30 << 10;
-// Clients expect that every topic has a policy.
-constexpr const char* kEmptyPolicy = R"({"Version":"2012-10-17","Statement":[]})";
+constexpr std::size_t kTopicTagsMax = 50;
 
-// Tools send these defaults of features that are not supported.
-constexpr std::string_view kNoTracing[] = {"PassThrough"};
-constexpr SettingRule kDefaults[] = {{"FifoTopic", kSwitchedOff},
-                                     {"ContentBasedDeduplication", kSwitchedOff},
-                                     {"TracingConfig", kNoTracing}};
-
-bool asks_for_nothing(const std::string& name, const std::string& value) {
-  return value.empty() || treat(kDefaults, name, value) == Treatment::accept ||
-         (name.ends_with("FeedbackSampleRate") && value == "0");
-}
-
-Outcome<void> set_attributes(Topic& topic, const std::map<std::string, std::string>& attributes) {
-  for (const auto& [name, value] : attributes) {
-    TRY(sqs::check_characters(value));
-    if (name == "DisplayName") {
-      if (count_characters(value) > kDisplayNameCharactersMax) {
-        return invalid_parameter("The DisplayName is longer than 100 characters.");
-      }
-      topic.display_name = value;
-    } else if (name == "Policy") {
-      if (value.size() > kTopicPolicyBytesMax) {
-        return invalid_parameter("The Policy is longer than 30 KiB.");
-      }
-      if (!value.empty()) TRY(sqs::check_policy(value, access::PolicyOwner::topic(topic.name)));
-      topic.policy = value;
-    } else if (!asks_for_nothing(name, value)) {
-      return unsupported_attribute(name, value);
+Outcome<NamedValues> tags_of(const Call& call) {
+  TRY(const auto list, call.request.objects("Tags"));
+  NamedValues tags;
+  for (const sqs::Members& tag : list) {
+    TRY(const std::string key, tag.required_text("Key"));
+    TRY(const auto value, tag.text("Value"));
+    TRY(sqs::check_characters(key + value.value_or("")));
+    if (!tags.emplace(key, value.value_or("")).second) {
+      return invalid("Duplicated keys are not allowed.");
     }
   }
+  return tags;
+}
+
+Outcome<void> add_tags(Topic& topic, const NamedValues& tags) {
+  sqs::Attributes all = topic.tags;
+  all.insert(tags.begin(), tags.end());
+  if (all.size() <= kTopicTagsMax) return sqs::set_tags(topic.tags, tags);
+  return Refusal{ErrorType::tag_limit_exceeded,
+                 "Could not complete request: tag quota of per resource exceeded"};
+}
+
+Outcome<void> refuse_data_protection(const Call& call) {
+  TRY(const auto policy, call.request.text("DataProtectionPolicy"));
+  if (policy && !policy->empty()) return not_supported("DataProtectionPolicy");
   return {};
+}
+
+// Takes FifoTopic out of the attributes, as the name says the same from then on.
+Outcome<void> check_name_and_type(const std::string& name, NamedValues& attributes) {
+  const auto given = attributes.extract("FifoTopic");
+  const std::string value = given ? given.mapped() : "";
+  const auto is_fifo = value.empty() ? std::optional(false) : sqs::parse_flag(value);
+  if (!is_fifo) {
+    return invalid("Attributes Reason: FifoTopic: Invalid value [" + value +
+                   "]. Must be true or false.");
+  }
+  if (is_topic_name(name) && sqs::Queue::is_fifo_name(name) == *is_fifo) return {};
+  if (!*is_fifo) return invalid("Topic Name");
+  return invalid(
+      "Fifo Topic names must end with .fifo and must be made up of only uppercase and lowercase "
+      "ASCII letters, numbers, underscores, and hyphens, and must be between 1 and 256 characters "
+      "long.");
+}
+
+// `asked` is the existing topic with the request's attributes and tags applied.
+Outcome<void> check_is_as_asked(const Topic& existing, const Topic& asked, const std::string& arn) {
+  bool is_same = existing.display_name == asked.display_name &&
+                 topic_policy(existing, arn) == topic_policy(asked, arn);
+  for (const Topic* const topic : {&existing, &asked}) {
+    for (const auto& [name, value] : topic->settings) {
+      is_same = is_same && topic_attribute(existing, name) == topic_attribute(asked, name);
+    }
+  }
+  if (!is_same) return invalid("Attributes Reason: Topic already exists with different attributes");
+  if (existing.tags == asked.tags) return {};
+  return invalid("Tags Reason: Topic already exists with different tags");
 }
 
 }  // namespace
 
-Outcome<std::map<std::string, std::string>> attribute_to_set(const Call& call) {
-  // The parser of forms takes AttributeName for a list, which it is in SQS.
-  TRY(const auto names, call.request.texts("AttributeNames"));
-  if (names.size() != 1) return sqs::missing_parameter("AttributeName");
-  TRY(const auto value, call.request.text("AttributeValue"));
-  return std::map<std::string, std::string>{{names.front(), value.value_or("")}};
-}
-
-sqs::Refusal unsupported_attribute(const std::string& name, const std::string& value) {
-  return invalid_parameter("The attribute " + name + "=" + value +
-                           " is not supported. Nothing was changed.");
-}
-
 // Creating a topic again succeeds if the request would change nothing.
 Answer create_topic(const Context& context, const Call& call) {
   TRY(const std::string name, call.request.required_text("Name"));
-  TRY(validate_topic_name(name));
-  TRY(const auto attributes, call.request.text_map("Attributes"));
-  TRY(const auto tags, call.request.text_map("Tags"));
-  if (call.request.has("DataProtectionPolicy")) {
-    return invalid_parameter("The parameter DataProtectionPolicy is not supported.");
-  }
+  TRY(auto attributes, call.request.text_map("Attributes"));
+  TRY(check_name_and_type(name, attributes));
+  TRY(const auto tags, tags_of(call));
+  TRY(refuse_data_protection(call));
   const std::string arn = topic_arn(context, name);
   while (true) {  // The store ends the attempts at the deadline.
     TRY(const auto existing, find_topic(context, call, name));
     Topic topic = existing.value_or(Topic{.name = name});
-    TRY(set_attributes(topic, attributes));
-    TRY(sqs::set_tags(topic.tags, tags));
-    if (existing && existing->encode() == topic.encode()) break;
-    if (existing)
-      return invalid_parameter("Topic already exists with different attributes or tags.");
+    TRY(within_attributes(set_attributes(topic, attributes)));
+    TRY(add_tags(topic, tags));
+    if (existing) {
+      TRY(check_is_as_asked(*existing, topic, arn));
+      break;
+    }
     if (!tags.empty()) TRY(sqs::check_right(context, call, "sns:TagResource", arn));
     TRY(sqs::check_upgraded(context, "topics"));
+    if (topic.is_fifo()) topic.id = context.store.new_identifier();
     kv::Batch batch{.conditions = {is_absent(topic_key(name))},
                     .mutations = {{topic_key(name), topic.encode()}}};
     TRY(const auto outcome, context.store.execute(std::move(batch), call.deadline));
@@ -122,13 +131,10 @@ Answer list_topics(const Context& context, const Call& call) {
 Answer get_topic_attributes(const Context& context, const Call& call) {
   TRY(const std::string name, topic_name_of(call));
   TRY(const Topic topic, read_topic(context, call, name));
-  json::object attributes{{"TopicArn", topic_arn(context, name)},
-                          {"Owner", std::string(sqs::kAccount)},
-                          {"DisplayName", topic.display_name},
-                          {"Policy", topic.policy.empty() ? kEmptyPolicy : topic.policy},
-                          {"SubscriptionsConfirmed", topic.subscriptions.size()},
-                          {"SubscriptionsPending", 0},
-                          {"SubscriptionsDeleted", 0}};
+  json::object attributes;
+  for (const auto& [key, value] : describe_topic(topic, topic_arn(context, name))) {
+    attributes[key] = value;
+  }
   return json::object{{"Attributes", std::move(attributes)}};
 }
 
@@ -150,9 +156,8 @@ Answer list_tags_for_resource(const Context& context, const Call& call) {
 
 Answer tag_resource(const Context& context, const Call& call) {
   TRY(const std::string name, topic_name_of(call, "ResourceArn"));
-  TRY(const auto tags, call.request.text_map("Tags"));
-  TRY(change_topic(context, call, name,
-                   [&](Topic& topic) { return sqs::set_tags(topic.tags, tags); }));
+  TRY(const auto tags, tags_of(call));
+  TRY(change_topic(context, call, name, [&](Topic& topic) { return add_tags(topic, tags); }));
   return json::object();
 }
 
@@ -164,6 +169,18 @@ Answer untag_resource(const Context& context, const Call& call) {
     return {};
   }));
   return json::object();
+}
+
+// No topic has a data protection policy. Tools ask for it, and may clear it.
+Answer get_data_protection_policy(const Context& context, const Call& call) {
+  TRY(const std::string name, topic_name_of(call, "ResourceArn"));
+  TRY(read_topic(context, call, name));
+  return json::object();
+}
+
+Answer put_data_protection_policy(const Context& context, const Call& call) {
+  TRY(refuse_data_protection(call));
+  return get_data_protection_policy(context, call);
 }
 
 }  // namespace keelson::api::sns

@@ -1,9 +1,10 @@
-// Delivery: messages for any number of standard queues, committed in one batch with the caller's
+// Delivery: messages for any number of queues, committed in one batch with the caller's
 // own conditions and mutations. Bucket events and topics reach queues this way.
 #pragma once
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "core/sqs/call.h"
 #include "core/sqs/message.h"
@@ -15,8 +16,9 @@ class Delivery {
   // `context` outlives this object.
   explicit Delivery(const Context& context) : context_(context) {}
 
-  // Gives the message a new id and the queue's delay. The queue may be a cached one. REQUIRES: it
-  // is a standard queue.
+  // Gives the message a new id and the queue's delay. The queue may be a cached one. A FIFO queue
+  // drops a message whose deduplication id it knows. REQUIRES: a message for a FIFO queue has a
+  // group and such an id, and one queue gets at most 16 different ids.
   void add(const Queue& queue, Message message);
 
   kv::Batch& batch() { return batch_; }
@@ -28,7 +30,10 @@ class Delivery {
   Outcome<bool> commit(Deadline deadline);
 
  private:
+  Outcome<void> add_ordered(Deadline deadline);
+
   const Context& context_;
+  std::vector<std::pair<Queue, Message>> ordered_;  // For FIFO queues; not yet in the batch.
   kv::Batch batch_;
   std::map<std::string, std::size_t> counts_;  // Messages by queue.
   std::size_t bytes_ = 0;
@@ -38,6 +43,11 @@ class Delivery {
 // calls. The batch must have the condition is_current(queue).
 void add_message(QueueStore& store, const Queue& queue, const Message& message,
                  std::int64_t delay_ms, kv::Batch& batch);
+
+// Adds the rows of a new message of a FIFO queue, on condition that its group has no later number.
+// The batch must have the condition is_current(queue).
+void add_ordered_message(const Queue& queue, const Message& message, MessageState state,
+                         kv::Timestamp number, kv::Batch& batch);
 
 // Returns the 16 bytes with the version and variant bits of a random UUID.
 Bytes as_uuid(Bytes id);

@@ -15,6 +15,8 @@ namespace {
 
 namespace json = boost::json;
 
+using Lists = std::span<const Repeated>;
+
 json::string_view view_of(std::string_view text) {
   return {text.data(), text.size()};
 }
@@ -74,16 +76,16 @@ std::vector<const Parameter*> elements_of(const Repeated& repeated, const Parame
   return elements;
 }
 
-Outcome<json::object> object_of(const Parameter& parameter);
+Outcome<json::object> object_of(Lists lists, const Parameter& parameter);
 
 // The value of one parameter, or what its parts make together.
-Outcome<json::value> value_of(const Parameter& parameter, std::size_t which) {
+Outcome<json::value> value_of(Lists lists, const Parameter& parameter, std::size_t which) {
   if (which < parameter.texts.size()) return json::value(view_of(parameter.texts[which]));
-  TRY(json::object object, object_of(parameter));
+  TRY(json::object object, object_of(lists, parameter));
   return json::value(std::move(object));
 }
 
-Outcome<json::value> map_of(const Repeated& repeated, const Parameter& parameter) {
+Outcome<json::value> map_of(Lists lists, const Repeated& repeated, const Parameter& parameter) {
   json::object map;
   for (const Parameter* const element : elements_of(repeated, parameter)) {
     const Parameter* const keys = element->find({"Name", "Key"});
@@ -96,7 +98,7 @@ Outcome<json::value> map_of(const Repeated& repeated, const Parameter& parameter
     for (std::size_t i = 0; i < keys->texts.size(); ++i) {
       json::value value = json::string();
       if (values != nullptr) {
-        TRY(value, value_of(*values, i));
+        TRY(value, value_of(lists, *values, i));
       }
       map.insert_or_assign(view_of(keys->texts[i]), std::move(value));
     }
@@ -104,33 +106,34 @@ Outcome<json::value> map_of(const Repeated& repeated, const Parameter& parameter
   return json::value(std::move(map));
 }
 
-Outcome<json::value> repeated_value(const Repeated& repeated, const Parameter& parameter) {
-  if (repeated.kind == Repeated::Kind::map) return map_of(repeated, parameter);
+Outcome<json::value> repeated_value(Lists lists, const Repeated& repeated,
+                                    const Parameter& parameter) {
+  if (repeated.kind == Repeated::Kind::map) return map_of(lists, repeated, parameter);
   json::array list;
   for (const Parameter* const element : elements_of(repeated, parameter)) {
     if (repeated.kind == Repeated::Kind::texts) {
       for (const std::string& text : element->texts) list.emplace_back(view_of(text));
     } else {
-      TRY(json::object object, object_of(*element));
+      TRY(json::object object, object_of(lists, *element));
       list.emplace_back(std::move(object));
     }
   }
   return json::value(std::move(list));
 }
 
-Outcome<json::object> object_of(const Parameter& parameter) {
+Outcome<json::object> object_of(Lists lists, const Parameter& parameter) {
   json::object object;
   for (const auto& [name, part] : parameter.parts) {
     const auto repeated =
-        std::find_if(std::begin(kRepeated), std::end(kRepeated), [&name = name](const auto& known) {
+        std::find_if(lists.begin(), lists.end(), [&name = name](const auto& known) {
           return !known.is_in_answers_only &&
                  (known.element == name || equal_without_case(known.member, name));
         });
-    if (repeated == std::end(kRepeated)) {
-      TRY(json::value value, value_of(part, part.texts.empty() ? 0 : part.texts.size() - 1));
+    if (repeated == lists.end()) {
+      TRY(json::value value, value_of(lists, part, part.texts.empty() ? 0 : part.texts.size() - 1));
       object.insert_or_assign(view_of(name), std::move(value));
     } else {
-      TRY(json::value value, repeated_value(*repeated, part));
+      TRY(json::value value, repeated_value(lists, *repeated, part));
       object.insert_or_assign(view_of(repeated->member), std::move(value));
     }
   }
@@ -139,8 +142,9 @@ Outcome<json::object> object_of(const Parameter& parameter) {
 
 }  // namespace
 
-Outcome<boost::json::value> request_of_form(const std::vector<QueryParameter>& parameters) {
-  TRY(json::object request, object_of(tree_of(parameters)));
+Outcome<boost::json::value> request_of_form(const std::vector<QueryParameter>& parameters,
+                                            std::span<const Repeated> lists) {
+  TRY(json::object request, object_of(lists, tree_of(parameters)));
   return json::value(std::move(request));
 }
 

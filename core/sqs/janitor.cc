@@ -40,7 +40,8 @@ void Janitor::run() {
     }
     if (!has_looked || seen != context_.catalogue.changes()) {
       seen = context_.catalogue.changes();
-      has_looked = work_off().has_value();
+      const bool are_finished = finish_publications();
+      has_looked = work_off().has_value() && are_finished;
     }
     if (context_.clock.now() < next_sweep) continue;
     next_sweep = context_.clock.now() + context_.options.sweep_interval;
@@ -132,7 +133,32 @@ Outcome<void> Janitor::sweep() {
   };
   Outcome<void> done = for_each_page(queue_records(), sweep_queues);
   context_.metrics.set_oldest_ages(oldest_s_);
+  TRY(sweep_topics());
   return done;
+}
+
+// Returns false if the janitor must look again.
+bool Janitor::finish_publications() {
+  if (topics_ == nullptr) return true;
+  const Outcome<bool> are_finished = topics_->finish_publications(context_);
+  return are_finished && *are_finished;
+}
+
+Outcome<void> Janitor::sweep_topics() {
+  if (topics_ == nullptr) return {};
+  const bool had_queues = std::exchange(has_queues_, true);  // A failed sweep is repeated.
+  bool has_rows = false;
+  for (const kv::KeyRange& range :
+       {beginning_with(topic_catalogue_key({})), beginning_with(recent_publication_key({}))}) {
+    TRY(const kv::ScanReply first,
+        context_.store.scan_some({.from = range.from, .to = range.to, .value_octets = 0},
+                                 deadline()));
+    has_rows = has_rows || !first.rows.empty();
+  }
+  has_queues_ = had_queues || has_rows;
+  if (!has_rows) return {};
+  (void)finish_publications();
+  return sweep_older(beginning_with(recent_publication_key({})), kDeduplicationMs);
 }
 
 void Janitor::note_age(const Queue& queue, const MessageState& state) {

@@ -1,7 +1,8 @@
 // Janitor: what is done by itself, on the node that leads the default group: removes what deleted
 // and purged queues left behind, messages that have expired, and deduplication ids that count no
-// more; moves dead letters for tasks. It sleeps until this node's replica writes something that is
-// its business, and while there is no queue it asks nobody anything.
+// more; moves dead letters for tasks; completes publications to topics. It sleeps until this node's
+// replica writes something that is its business, and while there is no queue or topic it asks
+// nobody anything.
 #pragma once
 
 #include <cstdint>
@@ -15,14 +16,16 @@
 #include "core/runtime/task_group.h"
 #include "core/sqs/call.h"
 #include "core/sqs/message.h"
+#include "core/sqs/topic_service.h"
 
 namespace keelson::api::sqs {
 
 class Janitor {
  public:
   // The references outlive this object.
-  Janitor(const Context& context, const kv::Leadership& leadership)
-      : context_(context), leadership_(leadership), fibers_(context.scheduler) {}
+  Janitor(const Context& context, const kv::Leadership& leadership,
+          const TopicService* topics = nullptr)
+      : context_(context), leadership_(leadership), topics_(topics), fibers_(context.scheduler) {}
 
   void start();
   void stop() { fibers_.stop(); }
@@ -42,6 +45,8 @@ class Janitor {
   Outcome<void> remove_left_behind();
   Outcome<void> remove_rows(kv::KeyRange range);
   Outcome<bool> advance_tasks();
+  bool finish_publications();
+  Outcome<void> sweep_topics();
   Outcome<void> sweep_queue(const Queue& queue);
   Outcome<void> sweep_messages(const Queue& queue);
   void note_age(const Queue& queue, const MessageState& state);
@@ -49,7 +54,8 @@ class Janitor {
 
   const Context& context_;
   const kv::Leadership& leadership_;
-  bool has_queues_ = true;                        // As far as is known.
+  const TopicService* const topics_;
+  bool has_queues_ = true;                        // Or topics, as far as is known.
   std::map<std::string, std::int64_t> oldest_s_;  // Ages, by queue, in this sweep.
   TaskGroup fibers_;
 };

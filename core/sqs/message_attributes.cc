@@ -31,35 +31,6 @@ bool is_attribute_name(std::string_view name) {
          !lower.starts_with("amazon.");
 }
 
-bool is_attribute_type(std::string_view type) {
-  const std::string_view kind = type.substr(0, type.find('.'));
-  return type.size() <= kNameOctetsMax && type.back() != '.' &&
-         (kind == "String" || kind == "Number" || kind == "Binary");
-}
-
-// [+-] digits [. digits] [e [+-] digits], with at most 38 digits before the exponent.
-bool is_number(std::string_view text) {
-  const auto take_digits = [&] {
-    const std::size_t end = std::min(text.find_first_not_of("0123456789"), text.size());
-    text.remove_prefix(end);
-    return end;
-  };
-  const auto take_one_of = [&](std::string_view signs) {
-    if (text.empty() || signs.find(text.front()) == signs.npos) return false;
-    text.remove_prefix(1);
-    return true;
-  };
-  (void)take_one_of("+-");
-  std::size_t digits = take_digits();
-  if (take_one_of(".")) digits += take_digits();
-  if (digits == 0 || digits > 38) return false;
-  if (take_one_of("eE")) {
-    (void)take_one_of("+-");
-    if (take_digits() == 0) return false;
-  }
-  return text.empty();
-}
-
 Refusal invalid_message_attribute(std::string_view name, std::string_view reason) {
   return invalid_parameter("The message attribute '" + std::string(name) + "' " +
                            std::string(reason));
@@ -101,7 +72,7 @@ Outcome<MessageAttribute> parse_attribute(std::string_view name, const Members& 
     return invalid_message_attribute(name, "contains characters that XML does not have.");
   }
   if (!attribute.is_binary()) {
-    if (type->starts_with("Number") && !is_number(trim(*value))) {
+    if (type->starts_with("Number") && !is_attribute_number(trim(*value))) {
       return invalid_message_attribute(name, "has a value that is not a number.");
     }
     attribute.value = *value;
@@ -114,6 +85,36 @@ Outcome<MessageAttribute> parse_attribute(std::string_view name, const Members& 
 }
 
 }  // namespace
+
+bool is_attribute_type(std::string_view type) {
+  const std::string_view kind = type.substr(0, type.find('.'));
+  return type.size() <= kNameOctetsMax && type.size() != kind.size() + 1 &&
+         (kind == "String" || kind == "Number" || kind == "Binary");
+}
+
+bool is_attribute_number(std::string_view text) {
+  const auto take_digits = [&] {
+    std::string digits(text.substr(0, text.find_first_not_of("0123456789")));
+    text.remove_prefix(digits.size());
+    return digits;
+  };
+  const auto take_one_of = [&](std::string_view signs) {
+    if (text.empty() || signs.find(text.front()) == signs.npos) return false;
+    text.remove_prefix(1);
+    return true;
+  };
+  (void)take_one_of("+-");
+  std::string digits = take_digits();
+  if (take_one_of(".")) digits += take_digits();
+  if (digits.empty() || digits.find_last_not_of('0') - digits.find_first_not_of('0') >= 38) {
+    return false;
+  }
+  if (take_one_of("eE")) {
+    (void)take_one_of("+-");
+    if (take_digits().empty()) return false;
+  }
+  return text.empty();
+}
 
 std::string md5_of_attributes(const MessageAttributes& attributes) {
   if (attributes.empty()) return {};

@@ -19,6 +19,11 @@ struct MessageAttribute {
 };
 using MessageAttributes = std::map<std::string, MessageAttribute, std::less<>>;
 
+// True for "String", "Number" and "Binary", each with or without a label after a ".".
+bool is_attribute_type(std::string_view type);
+// True for [+-] digits [. digits] [e [+-] digits] with at most 38 significant digits.
+bool is_attribute_number(std::string_view text);
+
 // Returns the digest that clients verify, in hex; empty without attributes.
 std::string md5_of_attributes(const MessageAttributes& attributes);
 

@@ -2,9 +2,9 @@
 #include "core/sqs/message_moves.h"
 
 #include <algorithm>
-#include <set>
 
 #include "core/base/check.h"
+#include "core/sqs/delivery.h"
 #include "core/sqs/queue_keys.h"
 
 namespace keelson::api::sqs {
@@ -50,21 +50,10 @@ class Arrival {
       batch_.mutations.push_back({due_key(queue_, now_, place), state.encode()});
       return;
     }
-    const Bytes group = digest_of_group(message.group);
-    const Bytes place = numbered_place(group, number_, count_);
     message.sent_ms = state.sent_ms = 0;  // It is as old as its move.
     message.which_of_batch = static_cast<std::uint32_t>(count_++);
     message.deduplication_id = to_uuid(message.id);
-    write(message, place, state);
-    batch_.mutations.push_back({ordered_key(queue_, place), state.encode()});
-    batch_.mutations.push_back({due_key(queue_, kv::Timestamp(), group), Bytes()});
-    batch_.mutations.push_back(
-        {deduplication_key(queue_, message.group, message.deduplication_id),
-         message.id + std::string(1, static_cast<char>(message.which_of_batch))});
-    if (groups_.insert(group).second) {
-      batch_.conditions.push_back(kv::nothing_between(
-          ordered_key(queue_, numbered_place(group, number_, 0)), ordered_rows(queue_, group).to));
-    }
+    add_ordered_message(queue_, message, state, number_, batch_);
   }
 
  private:
@@ -80,7 +69,6 @@ class Arrival {
   const kv::Timestamp now_;
   const kv::Timestamp number_;
   std::size_t count_ = 0;
-  std::set<Bytes> groups_;
 };
 
 // The first ones, as many as may be written at once.

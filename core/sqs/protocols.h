@@ -12,18 +12,21 @@
 #pragma once
 
 #include <boost/json/fwd.hpp>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/http/http.h"
 #include "core/sqs/refusal.h"
+#include "core/sqs/repeated.h"
 
 namespace keelson::api::sqs {
 
 // The request that a form, or a query, says. Errors: MissingParameter: an element of a map without
 // its name.
-Outcome<boost::json::value> request_of_form(const std::vector<QueryParameter>& parameters);
+Outcome<boost::json::value> request_of_form(const std::vector<QueryParameter>& parameters,
+                                            std::span<const Repeated> lists = kRepeated);
 
 // The document that answers `action` with this result; nullptr: it has none of its own.
 std::string to_xml(std::string_view action, const boost::json::object* result,

@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::size_t kContentOctets = 8;
 constexpr std::string_view kCatalogue = "sqs/";
+constexpr std::string_view kTopicCatalogue = "sns/";
 constexpr std::string_view kQueueRows = "q/";
 
 // Where a timed place has its tenant. A MessageId is a UUID of version 4, which stands in the upper
@@ -78,6 +79,13 @@ kv::KeyRange move_task_keys() {
 
 kv::KeyRange catalogue() {
   return beginning_with(of_catalogue({}));
+}
+
+Bytes topic_catalogue_key(std::string_view rest) {
+  return kv::spread("sns") + Bytes(kTopicCatalogue) + Bytes(rest);
+}
+Bytes recent_publication_key(BytesView rest) {
+  return kv::spread("sns") + "sns-recent/" + Bytes(rest);
 }
 
 Bytes mark_key(const Queue& queue) {
@@ -154,7 +162,8 @@ DuePlace parse_due_key(BytesView key) {
 }
 
 bool is_of_catalogue(BytesView key) {
-  return behind_spread(key).starts_with(kCatalogue);
+  return behind_spread(key).starts_with(kCatalogue) ||
+         behind_spread(key).starts_with(kTopicCatalogue);
 }
 
 BytesView content_of_key(BytesView key) {

@@ -46,7 +46,7 @@
 // 'i', once for each group however many of its messages wait: a send puts the row with due 0, and
 // so does a deletion, without a condition; a receive that finds the group's first message hidden
 // puts the row to where it will be visible, and one that leaves the group to others files it under
-// the time at which that message was sent: oldest first. A send has the condition that nothing in
+// the time since which that message waits: oldest first. A send has the condition that nothing in
 // its group has a later number, so the order of a group is the order of the log, and so are
 // SequenceNumbers.
 #pragma once
@@ -76,6 +76,11 @@ kv::KeyRange move_task_keys();
 
 // The catalogue: all of the above.
 kv::KeyRange catalogue();
+
+// The rows of topics (core/sns/topic.h), which the janitor looks after with those of queues.
+Bytes topic_catalogue_key(std::string_view rest);
+// Rows that count for the five minutes of deduplication after a FIFO topic wrote them.
+Bytes recent_publication_key(BytesView rest);
 
 Bytes mark_key(const Queue& queue);
 Bytes message_key(const Queue& queue, BytesView place);
@@ -109,7 +114,7 @@ struct DuePlace {
 // REQUIRES: the key is one of due_rows().
 DuePlace parse_due_key(BytesView key);
 
-// Whether the key is one of the catalogue().
+// Whether the key is one of the catalogue(), or a topic_catalogue_key().
 bool is_of_catalogue(BytesView key);
 
 // The 8 octets of the content that a key belongs to; empty if it is of no queue.

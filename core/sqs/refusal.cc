@@ -57,6 +57,9 @@ constexpr ErrorRow kErrors[] = {
      "AWS.SimpleQueueService.InvalidBatchEntryId"},
     {ErrorType::too_many_entries_in_batch_request, 400, "TooManyEntriesInBatchRequest",
      "AWS.SimpleQueueService.TooManyEntriesInBatchRequest"},
+    {ErrorType::invalid_message_attribute, 400, "", "ParameterValueInvalid"},
+    {ErrorType::tag_limit_exceeded, 400, "", "TagLimitExceeded"},
+    {ErrorType::validation_error, 400, "", "ValidationError"},
     {ErrorType::service_unavailable, 503, "ServiceUnavailable", "ServiceUnavailable"},
     {ErrorType::internal_failure, 500, "InternalFailure", "InternalFailure"},
 };

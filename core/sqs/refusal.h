@@ -48,6 +48,10 @@ enum class ErrorType {
   empty_batch_request,
   invalid_batch_entry_id,
   too_many_entries_in_batch_request,
+  // Only topics have these.
+  invalid_message_attribute,
+  tag_limit_exceeded,
+  validation_error,
   // Of the store: nothing was done, or nobody knows.
   service_unavailable,
   internal_failure,

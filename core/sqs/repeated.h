@@ -26,7 +26,6 @@ inline constexpr Repeated kRepeated[] = {
     {"Entries", "ChangeMessageVisibilityBatchRequestEntry", Repeated::Kind::objects},
     {"Entries", "DeleteMessageBatchRequestEntry", Repeated::Kind::objects},
     {"Entries", "SendMessageBatchRequestEntry", Repeated::Kind::objects},
-    {"Entries", "PublishBatchRequestEntries", Repeated::Kind::objects},  // SNS
     {"Failed", "BatchResultErrorEntry", Repeated::Kind::objects},
     {"MessageAttributeNames", "MessageAttributeName", Repeated::Kind::texts},
     {"MessageAttributes", "MessageAttribute", Repeated::Kind::map},
@@ -38,6 +37,17 @@ inline constexpr Repeated kRepeated[] = {
     {"TagKeys", "TagKey", Repeated::Kind::texts},
     {"Tags", "Tag", Repeated::Kind::map, "Key"},
     {"queueUrls", "QueueUrl", Repeated::Kind::texts, "", "", true},
+};
+
+// The lists and maps in the requests of SNS.
+inline constexpr Repeated kRepeatedOfTopics[] = {
+    {"AWSAccountId", "AWSAccountId", Repeated::Kind::texts},
+    {"ActionName", "ActionName", Repeated::Kind::texts},
+    {"Attributes", "Attribute", Repeated::Kind::map},
+    {"MessageAttributes", "MessageAttribute", Repeated::Kind::map},
+    {"PublishBatchRequestEntries", "PublishBatchRequestEntry", Repeated::Kind::objects},
+    {"TagKeys", "TagKey", Repeated::Kind::texts},
+    {"Tags", "Tag", Repeated::Kind::objects},
 };
 
 }  // namespace keelson::api::sqs

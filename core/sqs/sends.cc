@@ -272,7 +272,7 @@ class Sending {
     }
     const auto& [value, version] = *found[0];
     if (value.size() != 17) return internal_failure("a deduplication record that cannot be read");
-    if (context_.store.now_ms() >= kv::ms_of(kv::Timestamp(version)) + kDeduplicationMs) {
+    if (!is_recent(context_.store, found[0])) {
       known->second.condition = version_is(known->first, version);
       return {};
     }

@@ -19,4 +19,9 @@ Outcome<std::string> optional_id(const Members& entry, std::string_view name);
 // sent again.
 inline constexpr std::int64_t kDeduplicationMs = 300'000;
 
+// True if the row exists and was written within that time.
+inline bool is_recent(QueueStore& store, const std::optional<kv::VersionedValue>& row) {
+  return row && store.now_ms() < kv::ms_of(kv::Timestamp(row->version)) + kDeduplicationMs;
+}
+
 }  // namespace keelson::api::sqs

@@ -153,8 +153,11 @@ sqs::Outcome<SqsAdapter::Asked> SqsAdapter::parse(const HttpRequest& request) co
   }
   if (asked.action.empty()) return sqs::missing_parameter("Action");
   asked.is_for_topics =
-      topics_ != nullptr && (names_sns || topics_->find_action(asked.action) != nullptr);
-  TRY(asked.request, sqs::request_of_form(*parameters));
+      topics_ != nullptr && (names_sns || (topics_->find_action(asked.action) != nullptr &&
+                                           sqs::find_action(asked.action) == nullptr));
+  std::span<const sqs::Repeated> lists = sqs::kRepeated;
+  if (asked.is_for_topics) lists = sqs::kRepeatedOfTopics;
+  TRY(asked.request, sqs::request_of_form(*parameters, lists));
   return asked;
 }
 

@@ -19,6 +19,9 @@ class TopicService {
   // Writes a result or a refusal in the format of SNS.
   virtual HttpResponse respond(std::string_view action, const Answer& answer,
                                const std::string& request_id) const = 0;
+  // Completes the publications that their nodes left half delivered. Returns false if some may
+  // still be under way. Suspends. Errors: those of the store.
+  virtual Outcome<bool> finish_publications(const Context& context) const = 0;
 };
 
 }  // namespace keelson::api::sqs

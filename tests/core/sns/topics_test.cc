@@ -1,12 +1,16 @@
 #include <gmock/gmock.h>
 
+#include "core/base/packed.h"
 #include "core/kv/spread.h"
 #include "core/sns/sns_service.h"
+#include "core/sns/topic.h"
+#include "core/sqs/janitor.h"
 #include "tests/core/sqs/sqs_fixture.h"
 
 namespace keelson::api::sns {
 namespace {
 
+using namespace std::chrono_literals;
 using testing::HasSubstr;
 using Texts = std::vector<std::string>;
 
@@ -29,9 +33,32 @@ class TopicsTest : public sqs::SqsFixture {
     return call(subscribe_ + queue + attribute("RawMessageDelivery", "True"));
   }
 
-  const std::string arn_ = "arn:aws:sns:us-east-1:000000000000:news";
+  void use_fifo_topic(const std::string& attributes = "") {
+    arn_ = "arn:aws:sns:us-east-1:000000000000:news.fifo";
+    call(
+        "CreateTopic&Name=news.fifo&Attributes.entry.9.key=FifoTopic"
+        "&Attributes.entry.9.value=true" +
+        attributes);
+  }
+  std::string publish(const std::string& text, const std::string& group, const std::string& id) {
+    const std::string answer = call("Publish&Message=" + text + "&MessageGroupId=" + group +
+                                    "&MessageDeduplicationId=" + id);
+    return answer.substr(0, answer.find("<ResponseMetadata"));
+  }
+  std::size_t rows_with(std::string_view text) const {
+    return static_cast<std::size_t>(std::ranges::count_if(
+        store_.values, [&](const auto& row) { return row.first.find(text) != Bytes::npos; }));
+  }
+  void sweep() {
+    EXPECT_TRUE(on_fiber([&] { return janitor_.sweep(); }));
+  }
+
+  std::string arn_ = "arn:aws:sns:us-east-1:000000000000:news";
   const std::string subscribe_ = "Subscribe&Protocol=sqs&Endpoint=arn:aws:sqs:::";
+  const std::string unknown_id_ = ":00000000-0000-4000-8000-000000000000";
   SnsService service_;
+  FakeLeadership leadership_;
+  sqs::Janitor janitor_{adapter_.context(), leadership_, &service_};
 };
 
 TEST_F(TopicsTest, BadRequestsNameTheirCauseAndWriteNothing) {
@@ -40,27 +67,50 @@ TEST_F(TopicsTest, BadRequestsNameTheirCauseAndWriteNothing) {
   store_.batches = 0;
   const std::pair<std::string, std::string> table[] = {
       {"CreateTopic&Name=new", "earlier release"},
-      {"CreateTopic&Name=a.fifo", "FIFO topics"},
-      {"CreateTopic&Name=a+b", "1 to 256 letters"},
+      {"CreateTopic&Name=a.fifo", "Topic Name"},
+      {"CreateTopic&Name=a+b", "Topic Name"},
+      {"CreateTopic&Name=new" + attribute("FifoTopic", "true"), "must end with .fifo"},
+      {"CreateTopic&Name=new" + attribute("ContentBasedDeduplication", "true"),
+       "only be set for FIFO"},
+      {"CreateTopic&Name=new" + attribute("SignatureVersion", "3"),
+       "Attributes Reason: SignatureVersion"},
+      {"CreateTopic&Name=new" + attribute("ArchivePolicy", R"({"a":1})"),
+       "ArchivePolicy is not supported"},
+      {"CreateTopic&Name=news&Tags.member.1.Key=a", "different tags"},
+      {"CreateTopic&Name=new&Tags.member.1.Key=a&Tags.member.2.Key=a", "Duplicated keys"},
+      {"SetTopicAttributes&AttributeName=FifoTopic&AttributeValue=false",
+       "parameter: AttributeName"},
       {"CreateTopic&Name=news" + attribute("DisplayName", "x"), "different attributes"},
       {"CreateTopic&Name=new" + attribute("KmsMasterKeyId", "k"), "KmsMasterKeyId=k"},
       {"SetTopicAttributes&AttributeName=Policy&AttributeValue={}", "no Statement"},
       {"Subscribe&Protocol=email&Endpoint=x", "protocol email"},
-      {subscribe_ + "missing", "missing does not exist"},
-      {subscribe_ + "a.fifo", "FIFO queue"},
+      {"Subscribe&Protocol=pigeon&Endpoint=x", "protocol string: pigeon"},
+      {"Subscribe&Protocol=sqs&Endpoint=x", "SQS endpoint ARN"},
+      {subscribe_ + "b" + attribute("RedrivePolicy", R"({"a":1})"), "invalid arn"},
+      {subscribe_ + "a.fifo", "FIFO SQS Queues"},
       {subscribe_ + "a" + attribute("RawMessageDelivery", "false"), "different attributes"},
-      {subscribe_ + "a" + attribute("FilterPolicyScope", "MessageBody"), "FilterPolicyScope"},
-      {"GetSubscriptionAttributes&SubscriptionArn=" + arn_ + ":1", "<Code>NotFound<"},
-      {"Unsubscribe&SubscriptionArn=" + arn_, "not the ARN of a subscription"},
+      {subscribe_ + "a" + attribute("FilterPolicyScope", "Body"), "Invalid value [Body]"},
+      {"GetSubscriptionAttributes&SubscriptionArn=" + arn_ + unknown_id_, "<Code>NotFound<"},
+      {"Unsubscribe&SubscriptionArn=" + arn_, "SubscriptionId"},
+      {"Unsubscribe&SubscriptionArn=a:b", "at least 6 elements, not 2"},
       {"ListTagsForResource&ResourceArn=" + arn_ + "2", "<Code>ResourceNotFound<"},
       {"ListTopics&NextToken=AAAA", "NextToken"},
       {"Publish&Message=", "<Code>InvalidParameter<"},
-      {"Publish&Message=" + Bytes(262'145, 'x'), "256 KiB"},
-      {"Publish&Message=x&MessageStructure=json", "default"},
-      {"Publish&Message=x&MessageDeduplicationId=1", "FIFO topics only"},
+      {"Publish&Message=" + Bytes(262'145, 'x'), "Message too long"},
+      {"Publish&Message=x&MessageStructure=json", "failed to parse"},
+      {"Publish&Message=x&MessageDeduplicationId=1", "not valid for this topic type"},
+      {"Publish&Message=x&Subject=", "Subject"},
+      {"Publish&Message=x&MessageAttributes.entry.1.Name=a&MessageAttributes.entry.1.Value."
+       "DataType=String",
+       "<Code>ParameterValueInvalid<"},
+      {"PublishBatch&PublishBatchRequestEntries.member.1.Id=a&PublishBatchRequestEntries.member.1."
+       "Message=x&PublishBatchRequestEntries.member.2.Id=b&PublishBatchRequestEntries.member.2."
+       "Message=",
+       "Empty message"},
       {"Publish&Message=x&Subject=" + Bytes(101, 's'), "Subject"},
       {"PublishBatch", "<Code>EmptyBatchRequest<"},
-      {"AddPermission", "<Code>InvalidAction<"},
+      {"AddPermission&Label=a&AWSAccountId=000000000000&ActionName=Fly", "out of service scope"},
+      {"OptInPhoneNumber", "<Code>InvalidAction<"},
   };
   for (const auto& [form, words] : table) EXPECT_THAT(call(form), HasSubstr(words));
   EXPECT_EQ(store_.batches, 0U);
@@ -85,13 +135,95 @@ TEST_F(TopicsTest, AllQueuesGetAMessageOrNoneDoes) {
   EXPECT_EQ(bodies("b"), Texts{"second"});
 }
 
-TEST_F(TopicsTest, SubscriptionsAndCopiesAreLimited) {
-  for (int i = 0; i < 100; ++i) subscribe("q" + std::to_string(i));
-  EXPECT_THAT(subscribe("more"), HasSubstr("SubscriptionLimitExceeded"));
-  EXPECT_THAT(call("Publish&Message=" + Bytes(40'000, 'x')), HasSubstr("exceed 3 MiB"));
-  call("Publish&Message=small");
-  EXPECT_EQ(bodies("q0"), Texts{"small"});
-  EXPECT_EQ(bodies("q99"), Texts{"small"});
+TEST_F(TopicsTest, TheSettingsOfTemplatesAreReportedAgain) {
+  const std::pair<std::string, std::string> table[] = {
+      {"SignatureVersion", "2"},
+      {"MaximumMessageSize", "1024"},
+      {"KmsMasterKeyId", "alias/aws/sns"},
+      {"TracingConfig", "Active"},
+      {"DeliveryPolicy", "{}"},
+      {"SQSSuccessFeedbackSampleRate", "50"},
+      {"HTTPFailureFeedbackRoleArn", "arn:aws:iam::000000000000:role/logs"}};
+  for (const auto& [name, value] : table) {
+    call("SetTopicAttributes&AttributeName=" + name + "&AttributeValue=" + value);
+    EXPECT_THAT(call("GetTopicAttributes"), HasSubstr(name + "</key><value>" + value + "<"));
+    EXPECT_THAT(call("CreateTopic&Name=news" + attribute(name, value)), HasSubstr(arn_));
+  }
+}
+
+TEST_F(TopicsTest, PermissionsAreStatementsOfTheDefaultPolicy) {
+  call(
+      "AddPermission&Label=partner&AWSAccountId.member.1=111122223333&ActionName.member.1=Publish");
+  EXPECT_THAT(call("GetTopicAttributes"), testing::ContainsRegex("AWS:SourceOwner.*partner"));
+  call("RemovePermission&Label=partner");
+  EXPECT_THAT(call("GetTopicAttributes"), testing::Not(HasSubstr("partner")));
+}
+
+TEST_F(TopicsTest, ATopicOfAnEarlierReleaseWorksAndKeepsItsFormat) {
+  create("a");
+  const Bytes stored = packed('\1', Bytes("news"), Bytes(), Bytes(), sqs::Attributes(),
+                              std::uint64_t{1}, unknown_id_.substr(1), Bytes("arn:aws:sqs:::a"),
+                              Bytes("a"), true, Bytes(R"({"k":[{"exists":false}]})"));
+  store_.values.at(topic_key("news")).value = stored;
+  call("Publish&Message=old");
+  EXPECT_EQ(bodies("a"), Texts{"old"});
+  EXPECT_EQ(Topic::decode({stored, 1})->encode(), stored);
+}
+
+TEST_F(TopicsTest, TheDeadLetterQueueStandsInForAMissingQueue) {
+  create("dead");
+  call(subscribe_ + "missing" +
+       attribute("RedrivePolicy", R"({"deadLetterTargetArn":"arn:aws:sqs:::dead"})"));
+  call("Publish&Message=lost");
+  EXPECT_THAT(take_all("dead"), testing::ElementsAre(HasSubstr("'Message':'lost'")));
+}
+
+TEST_F(TopicsTest, AFifoTopicTakesAnIdOnceInItsScopeForFiveMinutes) {
+  for (const std::string scope : {"Topic", "MessageGroup"}) {
+    use_fifo_topic(attribute("FifoThroughputScope", scope));
+    subscribe(scope);
+    subscribe(scope + ".fifo");
+    const std::string first = publish("1", "g", "id");
+    EXPECT_THAT(first, HasSubstr("<SequenceNumber>"));
+    EXPECT_EQ(publish("again", "g", "id"), first);
+    publish("2", "h", "id");
+    advance(301s);
+    publish("3", "g", "id");
+    EXPECT_EQ(take_all(scope), (scope == "Topic" ? Texts{"1", "3"} : Texts{"1", "2", "3"}));
+    // This queue has its own scope, which spans all groups.
+    EXPECT_EQ(take_all(scope + ".fifo"), (Texts{"1", "3"}));
+    call("DeleteTopic");
+  }
+  advance(301s);
+  sweep();
+  EXPECT_EQ(rows_with("sns-recent/"), 0U);
+}
+
+// The janitor or the next publication completes it, whichever batch fails.
+TEST_F(TopicsTest, AWidePublicationReachesEachQueueOnceAndInOrder) {
+  use_fifo_topic();
+  constexpr int kQueues = 30;  // Three batches.
+  for (int i = 0; i < kQueues; ++i) subscribe("q" + std::to_string(i) + ".fifo");
+  const Bytes wide(250'000, 'x');
+  for (const int good_batches : {0, 1, 2, 3}) {
+    const std::string id = std::to_string(good_batches);
+    int left = good_batches;
+    store_.refuses = [&](const kv::Batch&) { return left-- <= 0; };
+    EXPECT_THAT(publish(wide, "g", id), HasSubstr(good_batches > 0 ? "MessageId" : "Unavailable"));
+    store_.refuses = nullptr;
+    EXPECT_EQ(rows_with("sns/cursor/"), good_batches == 1 || good_batches == 2 ? 1U : 0U);
+    if (good_batches == 2) {
+      advance(3s);
+      sweep();
+      EXPECT_EQ(rows_with("sns/cursor/"), 0U);
+    }
+    publish("next", "g", "next" + id);
+    EXPECT_EQ(rows_with("sns/publication/"), 0U);
+    const Texts expected = good_batches > 0 ? Texts{wide, "next"} : Texts{"next"};
+    for (int i = 0; i < kQueues; ++i) {
+      EXPECT_TRUE(take_all("q" + std::to_string(i) + ".fifo") == expected) << id << " " << i;
+    }
+  }
 }
 
 TEST_F(TopicsTest, APolicyDecidesEachActionOnItsTopic) {
@@ -100,7 +232,7 @@ TEST_F(TopicsTest, APolicyDecidesEachActionOnItsTopic) {
   const std::string members =
       "&Name=news&Message=x&Protocol=sqs&Endpoint=arn:aws:sqs:::a&AttributeName=FilterPolicy"
       "&PublishBatchRequestEntries.member.1.Id=a&ResourceArn=" +
-      arn_ + "&SubscriptionArn=" + arn_ + ":1";
+      arn_ + "&SubscriptionArn=" + arn_ + unknown_id_;
   for (const std::string action :
        {"CreateTopic", "DeleteTopic", "GetSubscriptionAttributes", "ListSubscriptionsByTopic",
         "ListTagsForResource", "Publish", "PublishBatch", "SetSubscriptionAttributes", "Subscribe",

@@ -4,6 +4,8 @@
 usage: topics_test.py KEELSON-PROGRAM
 """
 
+import base64
+import hashlib
 import json
 
 from tests.real.queues.queue_story import ANONYMOUS, ROOT, QueueStory, Refused, queue_arn, take
@@ -59,9 +61,15 @@ class Topics(QueueStory):
         [message] = take(self.client("sqs"), "raw", wait=20)
         self.assertEqual((message["Body"], message["MessageAttributes"]), ('a "cät"\r\n', ATTRIBUTES))
         [envelope] = map(json.loads, self.bodies("wrapped"))
+        signed = "".join(f"{name}\n{envelope[name]}\n"
+                         for name in ("Message", "MessageId", "Subject", "Timestamp", "TopicArn", "Type"))
+        self.assertEqual(base64.b64decode(envelope.pop("Signature")), hashlib.sha1(signed.encode()).digest())
+        self.assertRegex(envelope.pop("SigningCertURL"), r"^https://sns\.[a-z0-9-]+\.amazonaws\.com/.*\.pem$")
+        self.assertRegex(envelope.pop("UnsubscribeURL"), rf"^http://.*/\?Action=Unsubscribe&SubscriptionArn={wrapped}$")
         self.assertRegex(envelope.pop("Timestamp"), r"^\d{4}-.*Z$")
         self.assertEqual(envelope, {
             "Type": "Notification", "MessageId": sent["MessageId"], "TopicArn": arn, "Subject": "new",
+            "SignatureVersion": "1",
             "Message": 'a "cät"\r\n', "MessageAttributes": {"price": {"Type": "Number", "Value": "120.5"},
                                                             "seal": {"Type": "Binary", "Value": "AAE="}}})
 
@@ -73,10 +81,10 @@ class Topics(QueueStory):
         [left] = self.sns().list_subscriptions_by_topic(TopicArn=arn)["Subscriptions"]
         self.assertEqual(left["Endpoint"], queue_arn("raw"))
         answer = self.sns().publish_batch(TopicArn=arn, PublishBatchRequestEntries=[
-            {"Id": "a", "Message": "free"}, {"Id": "b", "Message": ""},
+            {"Id": "a", "Message": "free"},
             {"Id": "c", "Message": "dear", "MessageAttributes": ATTRIBUTES}])
         self.assertEqual([[each["Id"] for each in answer[kind]] for kind in ("Successful", "Failed")],
-                         [["a", "c"], ["b"]])
+                         [["a", "c"], []])
         self.assertEqual((self.bodies("raw"), self.bodies("wrapped", wait=0)), (["dear"], []))
 
     def test_4_a_bucket_publishes_its_events(self):
