@@ -28,8 +28,7 @@ PATTERNS = [(re.compile(r"(?<![\w/:-])(?:" + pattern.replace(" ", r"\s+") + r")(
 PROGRAMS = ("core/", "admin/", "sim/", "net/", "scenarios/", "tools/", "bench/")
 
 # These folders are being rewritten, and are not checked until then.
-UNCHECKED = ("sim/linux/", "sim/kernel/", "scenarios/programs/", "tools/ctl/", "tools/load/", "tools/server/",
-             "tools/simulate/")
+UNCHECKED = ("sim/linux/", "sim/kernel/", "scenarios/programs/")
 
 PAGE_CODE = re.compile(r"^```.*?^```|^    [^\n]*|`[^`\n]*`|\]\([^)]*\)", re.MULTILINE | re.DOTALL)
 # Comments, which are skipped; strings; and text between the tags of JSX.
