@@ -89,6 +89,21 @@ Result<void> Listeners::open(const ListenerEntry& entry) {
   return {};
 }
 
+Result<void> Listeners::open_or_skip(const ListenerEntry& entry) {
+  auto opened = open(entry);
+  if (opened || opened.error().code != ErrorCode::unavailable) return opened;
+  env_.log.event("node", opened.error().message + "; skipping this default, as --listen is set");
+  return {};
+}
+
+Address Listeners::address(const std::string& name) const {
+  return open_.contains(name) ? open_.at(name)->server->address() : "none";
+}
+
+bool Listeners::has_tls(const std::string& name) const {
+  return open_.contains(name) && open_.at(name)->tls != nullptr;
+}
+
 void Listeners::begin_drain() {
   for (const auto& [name, open] : open_) open->server->begin_drain();
 }

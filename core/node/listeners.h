@@ -65,6 +65,8 @@ class Listeners {
   // Begins to serve. Errors: those of Network::listen, the message naming the listener. REQUIRES:
   // no other has this name.
   Result<void> open(const ListenerEntry& entry);
+  // The same, but an address that is in use is only logged.
+  Result<void> open_or_skip(const ListenerEntry& entry);
 
   // Clients are sent away, each with its next answer, and everybody is still served.
   void begin_drain();
@@ -72,9 +74,9 @@ class Listeners {
   // Ends all at once, each in good order, or by the deadline.
   void drain(Deadline deadline);
 
-  // REQUIRES: it was opened.
-  Address address(const std::string& name) const { return open_.at(name)->server->address(); }
-  bool has_tls(const std::string& name) const { return open_.at(name)->tls != nullptr; }
+  // Returns "none" for a listener that is not open.
+  Address address(const std::string& name) const;
+  bool has_tls(const std::string& name) const;
   std::size_t connections() const;
 
  private:

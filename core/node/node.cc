@@ -443,6 +443,8 @@ Result<void> Node::open_listeners() {
 }
 
 Result<void> Node::serve(const ListenerEntry& entry) {
+  const bool is_optional = std::ranges::count(config_.optional_listeners, entry.name) > 0;
+  if (is_optional) return listeners_->open_or_skip(entry);
   TRY(wait_to_listen(env_, config_.listen_patience, [&] { return listeners_->open(entry); }));
   warn_of_loopback(env_.log, entry.name, entry.address, address(entry.name));
   return {};

@@ -54,6 +54,8 @@ struct NodeConfig {
   Address admin_listen;
   Address shared_listen;   // All but raft and metrics on one address, beside their own; or empty.
   Address metrics_listen;  // No metrics listener when empty.
+  // These listeners ("s3", "admin") are skipped, not waited for, if their address is in use.
+  std::vector<std::string> optional_listeners;
   // The certificate and key of the S3, DynamoDB, SQS and shared listeners. Empty: plain HTTP.
   raft::TlsMaterial tls;
   // Addresses or CIDR ranges of the proxies whose X-Forwarded-Proto and X-Forwarded-For count.

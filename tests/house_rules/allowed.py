@@ -105,6 +105,5 @@ WORDS_IN_RUNS = {
     "sim/posix/refusals.cc": ["is not there"],
     "sim/posix/system_calls.cc": ["is not there"],
     "sim/sim_connection.cc": ["nobody"],
-    "tools/simulate/watchdog.cc": ["nobody"],
 }
 ALLOWED += [Allowed("wording", path, word, "part of simulated runs") for path, words in WORDS_IN_RUNS.items() for word in words]

@@ -54,6 +54,7 @@ Result<std::deque<std::string>> texts_of(BytesView launch) {
 Result<std::vector<FileFlag>> parse_flags(const std::vector<std::string>& arguments,
                                           cli::Program& app, ServeOptions& options) {
   add_serve_flags(app, options);
+  options.arguments = arguments;
   TRY(app.parse_quietly(arguments));
   return given_files(app);
 }

@@ -100,7 +100,8 @@ void add_listen_flags(cli::Command& app, NodeConfig& config) {
   app.add("--raft-listen HOST:PORT", config.raft_listen, "Address for peer traffic")
       .by_default("this node's address in --peers");
   app.add("--listen HOST:PORT", config.shared_listen,
-          "One more address that serves S3, DynamoDB, SQS, their probes and the console")
+          "One more address that serves S3, DynamoDB, SQS, their probes and the console. With it, "
+          "the default ports below are skipped if they are in use")
       .by_default("none");
   app.add("--s3-listen HOST:PORT", config.s3_listen, "Address for S3");
   app.add("--dynamodb-listen HOST:PORT", config.dynamodb_listen, "Address for DynamoDB");
@@ -239,6 +240,20 @@ void add_serve_flags(cli::Command& app, ServeOptions& options) {
 
 namespace {
 
+// With --listen, clients need no other port, so a default port must not keep the node from
+// starting. An address that the operator has given is waited for.
+std::vector<std::string> optional_listeners(const ServeOptions& options) {
+  std::vector<std::string> names;
+  if (options.config.shared_listen.empty()) return names;
+  for (const std::string name : {"s3", "dynamodb", "sqs", "admin"}) {
+    const auto is_its_flag = [&name](const std::string& argument) {
+      return argument.substr(0, argument.find('=')) == "--" + name + "-listen";
+    };
+    if (std::ranges::none_of(options.arguments, is_its_flag)) names.push_back(name);
+  }
+  return names;
+}
+
 // Each file of a recording begins with a start, which reads the log: a short one leaves room in the
 // file for what follows.
 void shorten_logs(std::uint64_t record_bytes, NodeConfig& config) {
@@ -260,6 +275,7 @@ Result<NodeConfig> to_config(const ServeOptions& options) {
     return wrong("--peers", fmt::format("does not name this node, {}", options.node_id));
   }
   TRY(read_peer_files(options, config));
+  config.optional_listeners = optional_listeners(options);
   if (config.raft_listen.empty()) config.raft_listen = config.peers.at(config.node_id);
   if (!options.record_directory.empty() && config.cores > 1) {
     return wrong("--record", "recording several cores is not supported: give --cores 1");

@@ -113,7 +113,7 @@ void on_look(int signal, siginfo_t*, void* context) {
   } else if (has_worked()) {
     state.of_wall = 0;
   } else if (world != nullptr && ++state.of_wall > kPatienceForTheSystem * state.looks_at_event) {
-    report(world, context, "waits for the operating system, and lets nobody else run");
+    report(world, context, "waits for the operating system, and blocks all other fibers");
   }
   errno = error;
 }
