@@ -33,7 +33,12 @@ Error wrong(const char* flag, const std::string& what) {
   return {ErrorCode::invalid_argument, fmt::format("{}: {}", flag, what)};
 }
 
+// The machine's configuration of OpenSSL has no say in what a node does. The first call into
+// OpenSSL would load it, so this comes before any other.
+void init_openssl() { CHECK(OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr) == 1); }
+
 BioPtr reader_of(const std::string& text) {
+  init_openssl();
   CHECK(text.size() <= INT_MAX);
   BioPtr bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
   CHECK(bio != nullptr);
@@ -150,8 +155,7 @@ void TlsContext::renew(TlsContext& other) {
 }
 
 Result<std::unique_ptr<TlsContext::Handle>> TlsContext::make_handle(const TlsMaterial& material) {
-  // The machine's configuration of OpenSSL has no say in what a node does.
-  CHECK(OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr) == 1);
+  init_openssl();
   auto handle = std::make_unique<Handle>();
   SSL_CTX* const context = handle->context;
   CHECK(context != nullptr);
