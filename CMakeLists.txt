@@ -41,6 +41,10 @@ if(KEELSON_FUZZ)
   add_link_options(-fsanitize=address,undefined)
 endif()
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # GCC collects its garbage only above 1 GiB. That saves time, and the object code is the same.
+  add_compile_options(--param=ggc-min-heapsize=1048576)
+endif()
 find_program(CCACHE ccache)
 if(CCACHE)
   # Paths below a folder that has both sources and build are made relative, so that checkouts share one cache.
@@ -50,8 +54,9 @@ if(CCACHE)
     cmake_path(GET base PARENT_PATH base)
     cmake_path(IS_PREFIX base ${PROJECT_BINARY_DIR} has_both)
   endwhile()
+  set(huge_pages GLIBC_TUNABLES=glibc.malloc.hugetlb=1)  # The compiler has fewer page faults with them.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${base}
-      CCACHE_NOHASHDIR=1 ${CCACHE})
+      CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=--param=ggc-* ${huge_pages} ${CCACHE})
 endif()
 # Linked by GNU ld: tests/hermetic/unwinding.py says what LLD does to killed fibers.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=${PROJECT_BINARY_DIR}/=)
