@@ -26,7 +26,7 @@ admin::AdminSettings admin_settings(const Node& node) {
   return {.access = {.token = config.admin_token, .is_loopback = is_loopback},
           .insecure_cookies = config.admin_insecure_cookies,
           .s3 = node.s3(),
-          .region = config.region,
+          .region = node.s3().region,
           .checks_signatures = !config.credentials.empty()};
 }
 

@@ -1,21 +1,42 @@
 // Which service a request is for, where S3, DynamoDB, SQS and the console share one address.
 #pragma once
 
+#include <string>
+#include <string_view>
+
 #include "core/http/http.h"
 
 namespace keelson::api {
 
 enum class Service { s3, dynamodb, sqs };
 
-// By the head alone, the first that applies:
+// Returns the service that a request names, or "" if it names none. The first that applies:
 //
-//   1. X-Amz-Target names an action: of SQS if it begins with "AmazonSQS", else of DynamoDB.
-//   2. The request is signed, in its header or in its query: the signature names the service. Those
-//      for "sts" are S3's.
-//   3. It has the form that only unsigned SQS requests have: "Action=..." in the query, or a
-//      URL-encoded form that is posted without a query.
+//   1. the scope of its signature, in the header or in the query
+//   2. X-Amz-Target
+//   3. the User-Agent of the AWS CLI or an SDK, which is all that an unsigned REST call has
+std::string named_service(const HttpRequest& head);
+
+// Returns the region in the scope of the signature, or "" if there is none. Verifies nothing.
+std::string signed_region(const HttpRequest& head);
+
+// Returns the adapter for a request, by the head alone. The first that applies:
+//
+//   1. The request names a service. The S3 adapter takes STS, and refuses unsupported services.
+//   2. It is a browser's preflight for "/", for a queue's URL or for X-Amz-Target: SQS, which
+//      allows it for all services.
+//   3. It has the shape of the query protocol, which S3 gives no meaning: SQS.
 //   4. Everything else is S3.
-Service service_of(const HttpRequest& head);
+//
+// `host_is_bucket`: the Host header names a bucket, so that every path is a key.
+Service service_of(const HttpRequest& head, bool host_is_bucket = false);
+
+// Returns true if a query or a form has an Action of STS.
+bool has_sts_action(std::string_view form);
+
+// Returns an error that names the service, in the format that the request's client reads.
+HttpResponse refuse_service(const HttpRequest& head, const std::string& service,
+                            const std::string& request_id);
 
 // Whether a request is for the console or the admin API, where they share the address, too: it is
 // for /admin or anything below, and unsigned. A bucket called "admin" takes signed requests there.

@@ -345,7 +345,13 @@ std::variant<Authentication, AuthFailure> SigV4Verifier::verify(const HttpReques
                        "The access key you provided does not exist in our records."};
   }
   const Bytes& key = signing_key(claim, *secret);
-  if (!signature_matches(request, *parameters, claim, key)) {
+  // Some clients send a space in the query as "+", and sign it as "%20".
+  const auto matches_with_spaces = [&] {
+    if (request.query.find('+') == std::string::npos) return false;
+    const auto with_spaces = parse_query(request.query, /*plus_is_space=*/true);
+    return with_spaces && signature_matches(request, *with_spaces, claim, key);
+  };
+  if (!signature_matches(request, *parameters, claim, key) && !matches_with_spaces()) {
     return AuthFailure{AuthError::mismatch,
                        "The request signature we calculated does not match the signature you "
                        "provided. Check your key and signing method."};

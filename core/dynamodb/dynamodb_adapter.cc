@@ -10,6 +10,7 @@
 #include "core/aws/content_encoding.h"
 #include "core/aws/digest.h"
 #include "core/aws/page_access.h"
+#include "core/aws/service_of_request.h"
 #include "core/dynamodb/batches.h"
 #include "core/dynamodb/items.h"
 #include "core/dynamodb/partiql.h"
@@ -133,6 +134,14 @@ std::uint32_t sending_of(const HttpRequest& request) {
   return sending;
 }
 
+dynamodb::Options in_region_of(const HttpRequest& request, dynamodb::Options options) {
+  if (!options.follows_client_region) return options;
+  if (std::string region = signed_region(request); !region.empty()) {
+    options.region = std::move(region);
+  }
+  return options;
+}
+
 }  // namespace
 
 DynamoDbAdapter::DynamoDbAdapter(const Clock& clock, Scheduler& scheduler, RandomSource& random,
@@ -186,14 +195,16 @@ dynamodb::Outcome<std::string> DynamoDbAdapter::dispatch(const HttpRequest& requ
   TRY(const dynamodb::Members members, dynamodb::Members::of(*parsed, "The request"));
   TRY(dynamodb::check_limits(name, members));
   TRY(dynamodb::refuse_features(name, members));
-  TRY(dynamodb::authorize(std::get<access::Requester>(caller), name, members, options_.region));
+  const dynamodb::Options options = in_region_of(request, options_);
+  const dynamodb::Context context{context_.clock, context_.scheduler, store_, options, cluster_};
+  TRY(dynamodb::authorize(std::get<access::Requester>(caller), name, members, options.region));
   const dynamodb::Call call{.request = members,
                             .deadline = deadline,
                             .host = request.headers.get("Host"),
                             .token = token_of_invocation(request),
                             .sending = sending_of(request)};
-  if (operation.carry_out == nullptr) return dynamodb::answer_without_feature(context_, call, name);
-  return operation.carry_out(context_, call);
+  if (operation.carry_out == nullptr) return dynamodb::answer_without_feature(context, call, name);
+  return operation.carry_out(context, call);
 }
 
 HttpResponse DynamoDbAdapter::refusal(const HttpRequest&, int status,

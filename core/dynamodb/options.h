@@ -19,6 +19,8 @@ struct Options {
   Duration upkeep_interval = std::chrono::seconds(2);
   // Between two passes over all items, for those that have expired and for the sizes of tables.
   Duration sweep_interval = std::chrono::minutes(10);
+  // Requests work in the region that they are signed for, and in `region` if they are unsigned.
+  bool follows_client_region = false;
 };
 
 }  // namespace keelson::api::dynamodb

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/events/event_message.h"
+#include "core/s3/bucket_region.h"
 #include "core/sns/fan_out.h"
 #include "core/sqs/delivery.h"
 #include "core/sqs/receivers.h"
@@ -74,6 +75,16 @@ sqs::Outcome<bool> send_events(const sqs::Context& queues, const Target& target,
     delivery.add(std::get<sqs::Queue>(target), std::move(message));
   }
   return delivery.commit(deadline);
+}
+
+sqs::Outcome<std::string> region_of_events(const sqs::Context& queues, const std::string& bucket,
+                                           Deadline deadline) {
+  if (!queues.options.follows_client_region) return queues.options.region;
+  TRY(const auto found, queues.store.get({s3::bucket_record_key(bucket)}, deadline));
+  if (!found[0]) return queues.options.region;
+  const auto record = s3::BucketRecord::decode(found[0]->value);
+  if (!record) return sqs::internal_failure(record.error().message);
+  return s3::stored_region(*record).value_or(queues.options.region);
 }
 
 }  // namespace
@@ -190,6 +201,8 @@ sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox) {
   // The topic is read after the rows, so a queue that subscribed before a change gets its event.
   TRY(const auto target, find_target(queues_, outbox, deadline()));
   if (!target) return drop_expired(outbox);
+  TRY(const std::string region, region_of_events(queues_, outbox.bucket, deadline()));
+  const sqs::RegionalContext regional(queues_, region);
   std::vector<sqs::Message> messages;
   kv::Batch removal;
   std::size_t moved = 0;
@@ -201,12 +214,12 @@ sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox) {
     sqs::Message message{
         .id = sqs::as_uuid(queues_.store.new_identifier()),
         .sender = "s3.amazonaws.com",
-        .body = event_message(queues_.options.region, outbox.bucket, *event, version)};
+        .body = event_message(region, outbox.bucket, *event, version)};
     messages.push_back(std::move(message));
     remove_once(row, removal);
   }
   TRY(const bool is_delivered,
-      send_events(queues_, *target, std::move(messages), std::move(removal), deadline()));
+      send_events(regional.get(), *target, std::move(messages), std::move(removal), deadline()));
   if (!is_delivered) return Progress::more;
   delivered_.add(moved);
   const bool is_all = moved == reply.rows.size() && reply.covered_to == range.to;

@@ -37,6 +37,13 @@ bool is_lowest(NodeId self, const std::vector<NodeId>& others) {
                      [self](NodeId other) { return self < other; });
 }
 
+std::vector<NodeId> with_callers(std::vector<NodeId> peers, const CallingMembers& callers) {
+  for (const NodeId caller : callers.heard()) {
+    if (std::ranges::find(peers, caller) == peers.end()) peers.push_back(caller);
+  }
+  return peers;
+}
+
 }  // namespace
 
 std::optional<ClusterIdentity> cluster_of_most(const std::set<NodeId>& nodes,
@@ -76,21 +83,24 @@ Bytes Founding::answer() const {
   return bytes;
 }
 
-std::optional<Founders> Founding::agree(const std::vector<NodeId>& others, bool may_convene) {
+std::optional<Founders> Founding::agree(const std::vector<NodeId>& others, bool may_convene,
+                                        const CallingMembers& callers) {
   CHECK(founders_.empty());
   const bool convenes = may_convene && is_lowest(self_, others);
   env_.log.event("founding", convenes ? "a new data directory: asks whether there is a cluster"
                                       : "a new data directory: waits for a cluster");
   Instant tell_at = env_.clock.now() + kTellAfter;
   const Instant patient_until = env_.clock.now() + kPatience;
+  const Instant listens_until = env_.clock.now() + callers.wait;
   while (!env_.stop_requested.is_set()) {
-    const Round round = ask_all(others);
-    const bool have_all_answered = round.present.size() + round.known.size() == others.size();
+    const std::vector<NodeId> asked = with_callers(others, callers);
+    const Round round = ask_all(asked);
+    const bool have_all_answered = round.present.size() + round.known.size() == asked.size();
     Founders found = choose(round, have_all_answered || env_.clock.now() >= patient_until);
     if (!found.empty()) return accept(std::move(found), round);
-    if (convenes && round.present.size() == others.size()) {
+    if (convenes && round.present.size() == others.size() && env_.clock.now() >= listens_until) {
       Round again = ask_all(others);
-      if (again.present == round.present) {
+      if (again.present == round.present && with_callers(others, callers) == others) {
         again.present.emplace(self_, incarnation_);
         env_.log.event("founding", fmt::format("founds a cluster of {}", again.present.size()));
         return std::move(again.present);
@@ -98,7 +108,7 @@ std::optional<Founders> Founding::agree(const std::vector<NodeId>& others, bool 
     }
     if (env_.clock.now() >= tell_at) {
       SOMETIMES(env_.marks, "node: waited long for a cluster");
-      env_.log.event("founding", waiting_for(others, round, may_convene));
+      env_.log.event("founding", waiting_for(asked, round, may_convene));
       tell_at = env_.clock.now() + kTellAgainAfter;
     }
     const bool is_starting = env_.clock.now() < patient_until;

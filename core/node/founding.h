@@ -15,8 +15,14 @@
 //
 // Why twice: between the first answer of the last peer and the second of the first, no directory
 // was replaced and nobody was in a cluster. Whatever was founded before would have been heard of.
+//
+// A cluster may have grown beyond the peers that a node was started with. Its members dial the
+// node, so the node listens for a while, and never bootstraps once a member has called. If all
+// members are cut off meanwhile, the node cannot know of them. It stops when they reach it later
+// (Node::on_foreign_peer).
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -43,6 +49,13 @@ std::optional<ClusterIdentity> cluster_of_most(const std::set<NodeId>& nodes,
 Error directory_is_foreign(const std::string& cluster_id, ClusterIdentity ours,
                            ClusterIdentity theirs);
 
+// How a new data directory hears of members that are not among its configured peers.
+struct CallingMembers {
+  Duration wait = {};  // How long to listen before a bootstrap.
+  // Returns the nodes that have said in a handshake that they belong to a cluster.
+  std::function<std::vector<NodeId>()> heard = [] { return std::vector<NodeId>(); };
+};
+
 class Founding {
  public:
   // `founders` is empty while this node knows of no cluster. `env`, `peers` outlive this object.
@@ -53,7 +66,8 @@ class Founding {
   // few seconds for whom it waits. A node that `may_convene` founds the cluster if nobody has.
   // Nothing when the node is asked to stop meanwhile. REQUIRES: the caller makes the result durable
   // before it lets the node act on it.
-  std::optional<Founders> agree(const std::vector<NodeId>& others, bool may_convene);
+  std::optional<Founders> agree(const std::vector<NodeId>& others, bool may_convene,
+                                const CallingMembers& callers = {});
 
   // The result is durable: others may take it from here.
   void set_founders(Founders founders) { founders_ = std::move(founders); }

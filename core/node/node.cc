@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "core/aws/region.h"
 #include "core/base/check.h"
 #include "core/dynamodb/dynamodb_adapter.h"
 #include "core/dynamodb/janitor.h"
@@ -119,9 +120,10 @@ class Node::Adapters : public api::s3::BlobSharing {
                    {.interval = config.s3_collect_interval, .step_time = config.request_timeout}),
         dynamodb(env.clock, env.scheduler, env.random, store,
                  credentials.empty() ? nullptr : &credentials,
-                 {.region = config.region,
+                 {.region = api::home_region(config.region),
                   .upkeep_interval = config.dynamodb_upkeep_interval,
-                  .sweep_interval = config.dynamodb_sweep_interval},
+                  .sweep_interval = config.dynamodb_sweep_interval,
+                  .follows_client_region = config.region == api::kAnyRegion},
                  {config.cluster_id,
                   [this] { return peer_versions.all_speak(raft::kVersionOfStreams); }}),
         dynamodb_janitor(dynamodb.context(), coordinator),
@@ -169,7 +171,8 @@ class Node::Adapters : public api::s3::BlobSharing {
 
   api::sqs::Options sqs_options(const NodeConfig& config) {
     const auto self = config.peers.find(config.node_id);
-    return {.region = config.region,
+    return {.region = api::home_region(config.region),
+            .follows_client_region = config.region == api::kAnyRegion,
             .public_url = config.sqs_public_url,
             .action_time = config.request_timeout,
             .upkeep_interval = 5 * config.dynamodb_upkeep_interval,
@@ -323,6 +326,7 @@ void Node::connect_peers() {
                                  .version_max = config_.protocol_version_max,
                                  .ping_interval = config_.election_timeout / 2,
                                  .idle_timeout = config_.election_timeout * 2,
+                                 .call_back_interval = config_.bootstrap_wait / 5,
                                  .outgoing_bytes_max = config_.peer_queue_bytes_max,
                                  .incoming_calls_max = config_.peer_calls_max};
   options.peers.erase(config_.node_id);
@@ -333,23 +337,6 @@ void Node::connect_peers() {
   admin_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::admin);
   founding_ = std::make_unique<Founding>(env_, *founding_calls_, config_.node_id,
                                          identity_.incarnation, identity_.founders);
-}
-
-// False when the node was asked to stop while it waited.
-Result<bool> Node::found() {
-  if (!identity_.founders.empty()) return true;
-  std::vector<NodeId> others;
-  for (const auto& [id, address] : config_.peers) {
-    if (id != config_.node_id) others.push_back(id);
-  }
-  auto founders = founding_->agree(others, config_.bootstrap);
-  if (!founders) return false;
-  identity_.founders = *std::move(founders);
-  TRY(storage::write_identity(env_.disk, identity_,
-                              Deadline::in(env_.clock, config_.start_timeout)));
-  founding_->set_founders(identity_.founders);
-  transport_->enter_cluster(cluster());
-  return true;
 }
 
 void Node::build_groups() {
@@ -428,7 +415,7 @@ Result<void> Node::open_listeners() {
                     .handler = adapters_->shared,
                     .probes = ProbeStyle::sqs,
                     .wait_time = kReceiveWaitMax,
-                    .awaited = &adapters_->sqs}));
+                    .awaited = &adapters_->shared.queues()}));
   }
   if (!config_.metrics_listen.empty()) {
     TRY(serve({"metrics", config_.metrics_listen, *siblings_}));
@@ -556,18 +543,6 @@ void Node::on_message(NodeId from, Incarnation incarnation, GroupId group,
 void Node::on_connected(NodeId peer) {
   if (raft_ != nullptr) raft_->peer_connected(peer);
   if (adapters_ != nullptr) adapters_->peer_versions.note(peer);
-}
-
-void Node::on_foreign_peer() {
-  std::set<NodeId> nodes;
-  for (const auto& [id, address] : config_.peers) nodes.insert(id);
-  if (raft_ != nullptr) {
-    for (const NodeId id : raft_->core(GroupId(0)).configuration().nodes()) nodes.insert(id);
-  }
-  const auto other = cluster_of_most(nodes, transport_->foreign_peers());
-  if (!other || reason_to_stop_) return;
-  reason_to_stop_ = directory_is_foreign(config_.cluster_id, cluster(), *other);
-  env_.stop_requested.set();
 }
 
 // An empty reply is none of any kind: the caller takes it for a failure.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/access/trusted_proxies.h"
+#include "core/aws/region.h"
 #include "core/runtime/address.h"
 #include "core/storage/data_directory.h"
 
@@ -112,7 +113,8 @@ Result<void> validate_peers(const NodeConfig& config) {
 }  // namespace
 
 api::s3::Options s3_options(const NodeConfig& config, Workers& workers) {
-  return {.region = config.region,
+  return {.region = api::home_region(config.region),
+          .follows_client_region = config.region == api::kAnyRegion,
           .chunk_bytes = config.s3_chunk_bytes,
           .inline_bytes_max = config.s3_inline_bytes_max,
           .part_bytes_min = config.s3_part_bytes_min,

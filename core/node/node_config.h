@@ -46,6 +46,9 @@ struct NodeConfig {
   // belongs to one (core/node/founding.h). A node with an empty directory joins the cluster
   // otherwise.
   bool bootstrap = false;
+  // Before it bootstraps, a node listens this long for members of a running cluster. Members dial a
+  // node that is absent five times within this span.
+  Duration bootstrap_wait = std::chrono::milliseconds(250);
 
   Address raft_listen;
   Address s3_listen;
@@ -83,6 +86,7 @@ struct NodeConfig {
   Duration listen_patience = std::chrono::seconds(60);
 
   api::Credentials credentials;  // Empty: requests need no signature.
+  // A region's name, or "any" to follow each client (core/aws/region.h).
   std::string region = api::s3::Options().region;
   std::vector<std::string> s3_domains;
   bool encrypted_at_rest = api::s3::Options().is_encrypted_at_rest;

@@ -8,12 +8,41 @@
 
 namespace keelson {
 
+// Stands before the SQS adapter. An unsigned form for STS has the same head as one for SQS or SNS,
+// so this handler reads the body and passes STS's actions on to the S3 adapter.
+class QueuesOrSts : public api::HttpHandler {
+ public:
+  // The adapters outlive this object.
+  QueuesOrSts(api::HttpHandler& sqs, api::HttpHandler& s3) : sqs_(sqs), s3_(s3) {}
+
+  api::HttpResponse handle(const api::HttpRequest& request, Deadline deadline) override {
+    const bool is_for_sts = request.method == "POST" && request.raw_path == "/" &&
+                            request.query.empty() && api::named_service(request).empty() &&
+                            api::has_sts_action(request.body);
+    return (is_for_sts ? s3_ : sqs_).handle(request, deadline);
+  }
+  std::size_t body_limit(const api::HttpRequest& head) const override {
+    return sqs_.body_limit(head);
+  }
+  api::HttpResponse refusal(const api::HttpRequest& head, int status,
+                            std::string_view message) const override {
+    return sqs_.refusal(head, status, message);
+  }
+
+ private:
+  api::HttpHandler& sqs_;
+  api::HttpHandler& s3_;
+};
+
 class SharedHandler : public api::HttpHandler {
  public:
   // The adapters outlive this object. `s3_domains`: a host below one of them names a bucket.
   SharedHandler(api::HttpHandler& s3, api::HttpHandler& dynamodb, api::HttpHandler& sqs,
                 const std::vector<std::string>& s3_domains)
-      : s3_(s3), dynamodb_(dynamodb), sqs_(sqs), s3_domains_(s3_domains) {}
+      : s3_(s3), dynamodb_(dynamodb), sqs_(sqs, s3), s3_domains_(s3_domains) {}
+
+  // The handler of requests for queues, which may wait long.
+  const api::HttpHandler& queues() const { return sqs_; }
 
   // The console is there from now on. It outlives this object.
   void add_console(api::HttpHandler& console) { console_ = &console; }
@@ -36,7 +65,7 @@ class SharedHandler : public api::HttpHandler {
       const auto meant = api::s3::parse_resource(head, s3_domains_);
       if (!meant || meant->bucket == "admin") return *console_;
     }
-    switch (api::service_of(head)) {
+    switch (api::service_of(head, api::s3::host_is_bucket(head, s3_domains_))) {
       case api::Service::dynamodb:
         return dynamodb_;
       case api::Service::sqs:
@@ -49,7 +78,7 @@ class SharedHandler : public api::HttpHandler {
 
   api::HttpHandler& s3_;
   api::HttpHandler& dynamodb_;
-  api::HttpHandler& sqs_;
+  mutable QueuesOrSts sqs_;  // refusal() is const, and picks among handlers that are not.
   const std::vector<std::string> s3_domains_;
   api::HttpHandler* console_ = nullptr;
 };

@@ -137,10 +137,12 @@ Answer Acls::get_of_bucket(const Call& call) {
 Answer Acls::put_of_bucket(const Call& call) {
   TRY(const auto canned, canned_acl(call.http.headers));
   TRY(const CannedAcl acl, asked_acl(call, canned));
-  TRY(change_bucket(context_, call, [acl](BucketRecord& record) {
+  const BucketChange change = [acl](BucketRecord& record) -> Outcome<void> {
+    TRY(check_acls_enabled(record));
     record.public_read = acl == CannedAcl::public_read;
     return check_public_acl(record, /*is_new=*/true);
-  }));
+  };
+  TRY(change_bucket(context_, call, change));
   return HttpResponse{};
 }
 
@@ -157,6 +159,9 @@ Answer Acls::put_of_object(const Call& call) {
   TRY(const auto canned, canned_acl_of_object(call.http.headers));
   TRY(const CannedAcl acl, asked_acl(call, canned));
   TRY(const FoundBucket in, context_.store.find_bucket(call.request.bucket, call.deadline()));
+  if (call.http.headers.get("x-amz-acl") != "bucket-owner-full-control") {
+    TRY(check_acls_enabled(in.record));
+  }
   if (acl == CannedAcl::public_read) TRY(check_public_object(context_, in.record));
   // Nodes of earlier releases let everyone read whatever is in a public bucket.
   if (acl == CannedAcl::private_ && in.record.public_read) TRY(check_new_nodes(context_));

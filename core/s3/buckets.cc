@@ -8,6 +8,7 @@
 #include "core/http/date.h"
 #include "core/s3/acls.h"
 #include "core/s3/bucket_policy.h"
+#include "core/s3/bucket_region.h"
 #include "core/s3/headers.h"
 #include "core/s3/page.h"
 #include "core/s3/settings.h"
@@ -55,6 +56,7 @@ struct NewBucket {
   CannedAcl acl = CannedAcl::private_;
   std::optional<Fields> tags;
   bool has_locks = false;
+  std::string location;
 };
 
 // CreateBucket can switch object lock on, and versions with it.
@@ -65,7 +67,7 @@ Outcome<bool> asks_for_locks(const HttpHeaders& headers) {
   return Refusal{error::invalid_argument, "x-amz-bucket-object-lock-enabled must be true or false"};
 }
 
-Outcome<NewBucket> parse_new_bucket(const Call& call, const std::string& region) {
+Outcome<NewBucket> parse_new_bucket(const Call& call) {
   NewBucket bucket;
   TRY(const auto canned, canned_acl(call.http.headers));
   bucket.acl = canned.value_or(CannedAcl::private_);
@@ -74,9 +76,7 @@ Outcome<NewBucket> parse_new_bucket(const Call& call, const std::string& region)
   TRY(const XmlElement configuration, parse_body(call, "CreateBucketConfiguration"));
   for (const XmlElement& element : configuration.children) {
     if (element.name == "LocationConstraint") {
-      if (!element.text.empty() && element.text != region) {
-        return Refusal{error::invalid_location};
-      }
+      bucket.location = trim(element.text);
     } else if (element.name == "Tags") {
       TRY(bucket.tags, tags_of_bucket(element));
     } else if (treat(kConfiguration, element.name, element.text) == Treatment::refuse) {
@@ -84,6 +84,21 @@ Outcome<NewBucket> parse_new_bucket(const Call& call, const std::string& region)
     }
   }
   return bucket;
+}
+
+Outcome<void> keep_only_region(const Context& context, const Call& call, std::string_view region,
+                               BucketPage& page) {
+  for (auto& bucket : std::exchange(page.buckets, {})) {
+    std::string its_region = context.options.region;
+    if (context.options.follows_client_region) {
+      const auto found = context.store.find_bucket(bucket.first, call.deadline());
+      if (!found && found.error().error.status == 404) continue;  // It was deleted meanwhile.
+      if (!found) return found.error();
+      its_region = region_of_bucket(context.options, found->record);
+    }
+    if (its_region == region) page.buckets.push_back(std::move(bucket));
+  }
+  return {};
 }
 
 }  // namespace
@@ -103,12 +118,12 @@ Answer Buckets::list(const Call& call) {
     scan.from = std::max(scan.from, bucket_entry_key(next));
   }
   const std::string_view region = request.get("bucket-region");
-  const bool is_elsewhere = !region.empty() && region != context_.options.region;
   BucketPage page;
-  if (scan.from < scan.to && !is_elsewhere) {
+  if (scan.from < scan.to) {
     TRY(const kv::ScanReply reply, context_.store.scan(scan, call.deadline()));
     TRY(page, make_page(reply, scan.to, limit));
   }
+  if (!region.empty()) TRY(keep_only_region(context_, call, region, page));
   XmlWriter xml("ListAllMyBucketsResult", kS3Namespace);
   add_owner(xml);
   xml.begin("Buckets");
@@ -131,7 +146,8 @@ Answer Buckets::create(const Call& call) {
   if (bucket == "healthz") {
     return Refusal{error::invalid_bucket_name, "The name healthz is reserved."};
   }
-  TRY(const NewBucket asked, parse_new_bucket(call, context_.options.region));
+  TRY(const NewBucket asked, parse_new_bucket(call));
+  TRY(const std::string region, region_of_new_bucket(context_.options, call.http, asked.location));
   const BucketChange describe = [&](BucketRecord& record) -> Outcome<void> {
     record.public_read = asked.acl == CannedAcl::public_read;
     if (asked.tags) record.tags = *asked.tags;
@@ -142,6 +158,7 @@ Answer Buckets::create(const Call& call) {
   };
   BucketRecord record{.created_ms = context_.clock.wall_ms()};
   TRY(describe(record));
+  store_region(context_.options, region, record);
   if (asked.has_locks) {
     TRY(check_new_nodes(context_));
     record.has_versions = true;
@@ -150,7 +167,7 @@ Answer Buckets::create(const Call& call) {
   for (int attempt = 0; attempt < kCreateAttemptsMax; ++attempt) {
     TRY(const bool is_new, try_to_create(call, record));
     if (is_new) return HttpResponse{.headers = location};
-    if (context_.options.region != "us-east-1" || asked.has_locks) {
+    if (region != "us-east-1" || asked.has_locks) {
       return Refusal{error::bucket_already_owned_by_you};
     }
     // In us-east-1, S3 lets the owner create a bucket again. The objects stay, and the bucket's
@@ -182,8 +199,9 @@ Outcome<bool> Buckets::try_to_create(const Call& call, const BucketRecord& recor
 }
 
 Answer Buckets::head(const Call& call) {
-  TRY(context_.store.find_bucket(call.request.bucket, call.deadline()));
-  return HttpResponse{.headers = {{"x-amz-bucket-region", context_.options.region}}};
+  TRY(const FoundBucket found, context_.store.find_bucket(call.request.bucket, call.deadline()));
+  return HttpResponse{
+      .headers = {{"x-amz-bucket-region", region_of_bucket(context_.options, found.record)}}};
 }
 
 Answer Buckets::remove(const Call& call) {
@@ -209,10 +227,11 @@ Answer Buckets::remove(const Call& call) {
 }
 
 Answer Buckets::get_location(const Call& call) {
-  TRY(context_.store.find_bucket(call.request.bucket, call.deadline()));
+  TRY(const FoundBucket found, context_.store.find_bucket(call.request.bucket, call.deadline()));
+  const std::string region = region_of_bucket(context_.options, found.record);
   XmlWriter xml("LocationConstraint", kS3Namespace);
   // The first of all regions has no name here.
-  if (context_.options.region != "us-east-1") xml.set_text(context_.options.region);
+  if (region != "us-east-1") xml.set_text(region);
   return xml_answer(xml);
 }
 

@@ -1,6 +1,7 @@
 // Tested by tests/core/s3/copies_test.cc.
 #include "core/s3/copies.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/aws/digest.h"
@@ -179,7 +180,10 @@ Outcome<ObjectName> source_of_copy(const HttpHeaders& headers) {
     if (!version) return Refusal{error::invalid_argument, "Invalid version id specified"};
     text = text.substr(0, question);
   }
-  const auto decoded = percent_decode(text);
+  // S3 reads "+" as a space here, and Go programs write a space so.
+  std::string encoded(text);
+  std::ranges::replace(encoded, '+', ' ');
+  const auto decoded = percent_decode(encoded);
   if (!decoded) return refusal;
   std::string_view name = *decoded;
   if (name.starts_with('/')) name.remove_prefix(1);

@@ -13,6 +13,8 @@ namespace keelson::api::s3 {
 namespace {
 
 constexpr std::size_t kRulesMax = 100;
+constexpr std::size_t kCorsIdBytesMax = 255;
+constexpr std::size_t kCorsBytesMax = 64 << 10;
 constexpr std::array<std::string_view, 5> kMethods = {"GET", "PUT", "POST", "DELETE", "HEAD"};
 
 Refusal invalid(std::string message) {
@@ -88,6 +90,8 @@ Outcome<void> check_rule(const CorsRule& rule) {
       return invalid("\"" + pattern + "\" can not have more than one wildcard.");
     }
   }
+  if (rule.id.size() > kCorsIdBytesMax)
+    return invalid("The ID of a rule is longer than 255 bytes.");
   return {};
 }
 
@@ -138,6 +142,7 @@ Answer Cors::get(const Call& call) {
 }
 
 Answer Cors::put(const Call& call) {
+  if (call.body.size() > kCorsBytesMax) return invalid("A CORS configuration has at most 64 KiB.");
   TRY(const XmlElement configuration, parse_body(call, "CORSConfiguration"));
   std::vector<CorsRule> rules;
   for (const XmlElement& element : configuration.children) {

@@ -6,10 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/aws/setting_rule.h"
 #include "core/runtime/task_group.h"
 #include "core/s3/checksum.h"
-#include "core/s3/headers.h"
 #include "core/s3/judge.h"
 #include "core/s3/locks.h"
 #include "core/s3/versions.h"
@@ -21,9 +19,6 @@ namespace {
 
 constexpr std::size_t kKeysMax = 1000;
 constexpr std::size_t kKeysAtOnce = 16;
-
-// Conditions on the object. If they were ignored, too much would be deleted.
-constexpr SettingRule kConditions[] = {{"ETag"}, {"LastModifiedTime"}, {"Size"}};
 
 struct Asked {
   std::string key;
@@ -52,12 +47,8 @@ Outcome<void> check_has_digest(const HttpHeaders& headers) {
 Outcome<Asked> parse_object(const XmlElement& object) {
   Asked asked{std::string(object.get("Key")), std::string(object.get("VersionId")), {}, {}};
   if (asked.key.empty()) return Refusal{error::malformed_xml};
-  for (const XmlElement& element : object.children) {
-    if (element.name == "Key" || element.name == "VersionId") continue;
-    if (treat(kConditions, element.name, element.text) == Treatment::refuse) {
-      return not_supported("element", element.name);
-    }
-  }
+  // Any other element, such as ETag, is a condition. To ignore it would delete too much.
+  TRY(check_children(object, {"Key", "VersionId"}));
   if (const auto valid = check_key(asked.key); !valid) asked.refusal = valid.error();
   if (!asked.version.empty()) {
     asked.id = VersionId::parse(asked.version);

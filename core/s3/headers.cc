@@ -2,109 +2,27 @@
 #include "core/s3/headers.h"
 
 #include <algorithm>
-#include <iterator>
 #include <span>
 
-#include "core/aws/setting_rule.h"
+#include "core/access/caller.h"
+#include "core/http/date.h"
 
 namespace keelson::api::s3 {
 
 namespace {
 
-using Operation = Operation;
+// An unknown header with one of these prefixes sets a property or states a condition. A write must
+// not drop it. Other unknown headers are ignored, as S3 does.
+constexpr std::string_view kMeaningfulPrefixes[] = {
+    "if-",           "x-amz-annotation", "x-amz-bucket-",  "x-amz-checksum-",
+    "x-amz-copy-",   "x-amz-expected-",  "x-amz-grant-",   "x-amz-if-",
+    "x-amz-object-", "x-amz-rename-",    "x-amz-source-",  "x-amz-server-side-encryption",
+    "x-amz-write-"};
 
-// --- headers of S3's service model that are not supported, for each group of operations ---
-// Names are in lower case.
-
-// Encryption with a key that the client sends.
-constexpr SettingRule kCustomerKey[] = {
-    {"x-amz-server-side-encryption-customer-algorithm"},
-    {"x-amz-server-side-encryption-customer-key"},
-    {"x-amz-server-side-encryption-customer-key-md5"},
-    {"x-amz-copy-source-server-side-encryption-customer-algorithm"},
-    {"x-amz-copy-source-server-side-encryption-customer-key"},
-    {"x-amz-copy-source-server-side-encryption-customer-key-md5"},
-};
-constexpr Operation kWithCustomerKey[] = {Operation::put_object,
-                                          Operation::post_object,
-                                          Operation::copy_object,
-                                          Operation::create_multipart_upload,
-                                          Operation::upload_part,
-                                          Operation::upload_part_copy,
-                                          Operation::get_object,
-                                          Operation::head_object,
-                                          Operation::list_parts,
-                                          Operation::get_object_attributes,
-                                          Operation::complete_multipart_upload};
-
-// Properties of a new object. encryption.h decides on AES256.
-constexpr std::string_view kAes256[] = {"AES256"};
-constexpr SettingRule kOfObject[] = {
-    {"x-amz-checksum-md5"},
-    {"x-amz-server-side-encryption", kAes256},
-    {"x-amz-server-side-encryption-aws-kms-key-id"},
-    {"x-amz-server-side-encryption-bucket-key-enabled", kAnyValue},  // Has no effect without KMS.
-    {"x-amz-server-side-encryption-context"},
-    {"x-amz-website-redirect-location"},
-    {"x-amz-write-offset-bytes"},
-    {"content-range"},  // The body would be only a part of the object.
-    {"if-unmodified-since"},
-};
-constexpr Operation kMakesObject[] = {Operation::put_object, Operation::copy_object,
-                                      Operation::create_multipart_upload};
-
-constexpr SettingRule kOfPart[] = {{"x-amz-checksum-md5"}, {"content-range"}};
-constexpr Operation kMakesPart[] = {Operation::upload_part, Operation::upload_part_copy,
-                                    Operation::complete_multipart_upload};
-
-constexpr SettingRule kOfCopy[] = {{"x-amz-copy-source-range"}};
-constexpr Operation kCopies[] = {Operation::copy_object};
-
-// Only a form gets here with a source: a PUT with this header is a copy.
-constexpr SettingRule kOfUpload[] = {{"x-amz-copy-source"}};
-constexpr Operation kUploads[] = {Operation::put_object};
-
-constexpr SettingRule kGrants[] = {{"x-amz-grant-full-control"},
-                                   {"x-amz-grant-read"},
-                                   {"x-amz-grant-read-acp"},
-                                   {"x-amz-grant-write"},
-                                   {"x-amz-grant-write-acp"}};
-constexpr Operation kTakesAcl[] = {Operation::create_bucket, Operation::put_bucket_acl,
-                                   Operation::put_object,    Operation::put_object_acl,
-                                   Operation::copy_object,   Operation::create_multipart_upload};
-
-constexpr std::string_view kGlobal[] = {"global"};
-constexpr SettingRule kOfBucket[] = {{"x-amz-bucket-namespace", kGlobal}};
-constexpr Operation kMakesBucket[] = {Operation::create_bucket};
-
-constexpr SettingRule kOfDelete[] = {{"x-amz-if-match-initiated-time"},
-                                     {"x-amz-if-match-last-modified-time"},
-                                     {"x-amz-if-match-size"},
-                                     {"x-amz-mfa"},
-                                     {"if-unmodified-since"}};
-constexpr Operation kDeletes[] = {Operation::delete_object, Operation::delete_objects,
-                                  Operation::abort_multipart_upload};
-
-constexpr SettingRule kOfVersioning[] = {{"x-amz-mfa"}};
-constexpr Operation kSetsVersioning[] = {Operation::put_bucket_versioning};
-
-struct HeaderRules {
-  std::span<const SettingRule> rules;
-  std::span<const Operation> operations;
-};
-constexpr HeaderRules kHeaderRules[] = {
-    {kCustomerKey, kWithCustomerKey},
-    {kOfObject, kMakesObject},
-    {kOfPart, kMakesPart},
-    {kOfCopy, kCopies},
-    {kOfUpload, kUploads},
-    {kGrants, kTakesAcl},
-    {kOfBucket, kMakesBucket},
-    {kOfDelete, kDeletes},
-    {kOfVersioning, kSetsVersioning},
-};
-
-// --- values of supported headers ---
+constexpr ErrorType kInvalidOwner{"InvalidBucketOwnerAWSAccountID", 400,
+                                  "The expected bucket owner must be an AWS account ID."};
+constexpr ErrorType kInvalidStorageClass{"InvalidStorageClass", 400,
+                                         "The storage class you specified is not valid."};
 
 // All names of canned ACLs. acls.h decides which of them a bucket or an object may have.
 constexpr std::string_view kCannedAcls[] = {"private",
@@ -120,19 +38,66 @@ constexpr std::string_view kCannedAcls[] = {"private",
 constexpr std::string_view kStorageClasses[] = {"STANDARD",   "REDUCED_REDUNDANCY",  "STANDARD_IA",
                                                 "ONEZONE_IA", "INTELLIGENT_TIERING", "GLACIER_IR"};
 
-template <typename Value>
-bool is_among(const Value& value, std::span<const Value> list) {
-  return std::find(list.begin(), list.end(), value) != list.end();
+constexpr std::string_view kUnsupportedClasses[] = {
+    "DEEP_ARCHIVE", "EXPRESS_ONEZONE", "FSX_ONTAP", "FSX_OPENZFS", "GLACIER", "OUTPOSTS", "SNOW"};
+
+bool is_among(std::string_view value, std::span<const std::string_view> list) {
+  return std::ranges::find(list, value) != list.end();
 }
 
-Outcome<void> check_value(std::string_view name, std::string_view value, Operation operation) {
-  if (name == "x-amz-acl" && is_among<Operation>(operation, kTakesAcl) &&
-      !is_among<std::string_view>(value, kCannedAcls)) {
+Outcome<void> check_expected_owner(std::string_view owner) {
+  if (owner.empty() || owner == access::kAccount) return {};
+  const bool is_account = owner.size() == access::kAccount.size() && parse_count(owner).has_value();
+  if (!is_account) return Refusal{kInvalidOwner};
+  return Refusal{error::access_denied, "The bucket belongs to the account " +
+                                           std::string(access::kAccount) + ", not to " +
+                                           std::string(owner) + "."};
+}
+
+// Checks the value of a header that the operation takes and that Keelson supports.
+Outcome<void> check_value(std::string_view name, std::string_view value) {
+  if (name.ends_with("-expected-bucket-owner")) return check_expected_owner(value);
+  if (name == "x-amz-acl" && !is_among(value, kCannedAcls)) {
     return Refusal{error::invalid_argument, "There is no canned ACL " + std::string(value)};
   }
-  if (name == "x-amz-storage-class" && is_among<Operation>(operation, kMakesObject) &&
-      !is_among<std::string_view>(value, kStorageClasses)) {
-    return not_supported("storage class", value);
+  if (name == "x-amz-storage-class" && !is_among(value, kStorageClasses)) {
+    if (is_among(value, kUnsupportedClasses)) return not_supported("storage class", value);
+    return Refusal{kInvalidStorageClass};
+  }
+  // encryption.h decides on AES256.
+  if ((name == "x-amz-server-side-encryption" && !equal_without_case(value, "AES256")) ||
+      (name == "x-amz-bucket-namespace" && !equal_without_case(value, "global"))) {
+    return not_supported("header", name);
+  }
+  if (name.starts_with("x-amz-copy-source-if-") && name.ends_with("-since") &&
+      !parse_http_date(value)) {
+    return Refusal{error::invalid_argument, std::string(name) + " must be an HTTP date."};
+  }
+  return {};
+}
+
+Outcome<void> check_header(const std::string& name, std::string_view value,
+                           const OperationRow& row) {
+  const Operation operation = *row.operation;
+  const HeaderRow* const known = find_header_row(name);
+  if (known == nullptr) {
+    const bool has_meaning =
+        (name == "expect" && !equal_without_case(value, "100-continue") && !value.empty()) ||
+        std::ranges::any_of(kMeaningfulPrefixes,
+                            [&](std::string_view prefix) { return name.starts_with(prefix); });
+    if (has_meaning && is_write(operation)) return not_supported("header", name);
+    return {};
+  }
+  if (known->is_taken_by(row)) {
+    if (!known->is_supported) return not_supported("header", name);
+    return check_value(name, value);
+  }
+  if (known->misplaced == Misplaced::refuse_write && is_write(operation)) {
+    return not_supported("header", name);
+  }
+  const bool downloads = operation == Operation::get_object || operation == Operation::head_object;
+  if (known->misplaced == Misplaced::invalid_read && downloads) {
+    return Refusal{error::invalid_argument, name + " is not supported for this operation."};
   }
   return {};
 }
@@ -145,16 +110,8 @@ Refusal not_supported(std::string_view kind, std::string_view name) {
               " implies functionality that is not implemented. Nothing was changed."};
 }
 
-Outcome<void> check_headers(const HttpHeaders& headers, Operation operation) {
-  for (const auto& [sent, value] : headers) {
-    const std::string name = to_lower(sent);
-    TRY(check_value(name, value, operation));
-    for (const HeaderRules& known : kHeaderRules) {
-      if (!is_among<Operation>(operation, known.operations)) continue;
-      if (treat(known.rules, name, value) == Treatment::refuse)
-        return not_supported("header", name);
-    }
-  }
+Outcome<void> check_headers(const HttpHeaders& headers, const OperationRow& row) {
+  for (const auto& [name, value] : headers) TRY(check_header(to_lower(name), value, row));
   return {};
 }
 

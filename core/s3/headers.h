@@ -1,17 +1,18 @@
-// Refuses requests whose headers ask for a feature of S3 that is not supported. The tables are in
-// headers.cc, the rule for them is in core/aws/setting_rule.h.
+// Checks the headers of a request against api_table.h. A write whose headers ask for something that
+// Keelson would not carry out, or state a condition that it would not check, is refused.
 #pragma once
 
 #include <string_view>
 
 #include "core/http/http.h"
+#include "core/s3/api_table.h"
 #include "core/s3/refusal.h"
-#include "core/s3/request.h"
 
 namespace keelson::api::s3 {
 
-// Errors: NotImplemented, which names the header; InvalidArgument.
-Outcome<void> check_headers(const HttpHeaders& headers, Operation operation);
+// Errors: NotImplemented, which names the header; InvalidArgument, InvalidStorageClass,
+// InvalidBucketOwnerAWSAccountID; AccessDenied if the client expects another owner.
+Outcome<void> check_headers(const HttpHeaders& headers, const OperationRow& row);
 
 // NotImplemented: "The parameter torrent implies functionality that is not implemented. ..."
 Refusal not_supported(std::string_view kind, std::string_view name);

@@ -7,6 +7,7 @@
 
 #include "core/aws/digest.h"
 #include "core/http/date.h"
+#include "core/s3/lifecycle_checks.h"
 #include "core/s3/versioning.h"
 #include "core/s3/xml.h"
 
@@ -292,7 +293,8 @@ Answer put_lifecycle(const Context& context, const Call& call) {
     return wrong("Invalid " + std::string(kTransitionMinimum) + ": " + std::string(minimum));
   }
   TRY(const XmlElement root, parse_body(call, "LifecycleConfiguration"));
-  TRY(parse_lifecycle(root));
+  TRY(const LifecycleRules rules, parse_lifecycle(root));
+  TRY(check_new_lifecycle(root, rules));
   const LifecycleRecord record{
       .document = document_of(context, root),
       .transition_minimum = std::string(minimum.empty() ? kUsualMinimum : minimum)};

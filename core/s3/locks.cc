@@ -137,6 +137,14 @@ Outcome<void> lock_new_version(const Context& context, Deadline deadline,
   return {};
 }
 
+Outcome<void> check_lock_early(const Context& context, const Call& call,
+                               std::optional<ObjectLock> lock) {
+  if (!lock) return {};
+  TRY(const WriteSettings settings,
+      context.store.read_settings(call.request.bucket, call.deadline()));
+  return lock_new_version(context, call.deadline(), settings.record, lock);
+}
+
 // --- what is locked ---
 
 bool bypasses_governance(const HttpHeaders& headers) {
@@ -169,12 +177,15 @@ namespace {
 // Errors: MalformedXML, InvalidRetentionPeriod.
 Outcome<VersioningRecord> parse_configuration(const Call& call) {
   TRY(const XmlElement root, parse_body(call, "ObjectLockConfiguration"));
+  TRY(check_children(root, {"ObjectLockEnabled", "Rule"}));
   VersioningRecord asked;
   if (trim(root.get("ObjectLockEnabled")) != "Enabled") return Refusal{error::malformed_xml};
   const XmlElement* const rule = root.find("Rule");
   if (rule == nullptr) return asked;
   const XmlElement* const retention = rule->find("DefaultRetention");
   if (retention == nullptr) return Refusal{error::malformed_xml};
+  TRY(check_children(*rule, {"DefaultRetention"}));
+  TRY(check_children(*retention, {"Mode", "Days", "Years"}));
   asked.default_mode = trim(retention->get("Mode"));
   const XmlElement* const days = retention->find("Days");
   const XmlElement* const years = retention->find("Years");
@@ -236,6 +247,7 @@ namespace {
 // What the body of a PutObjectRetention asks for: none if it has neither mode nor date.
 Outcome<ObjectLock> parse_retention(const Call& call) {
   TRY(const XmlElement root, parse_body(call, "Retention"));
+  TRY(check_children(root, {"Mode", "RetainUntilDate"}));
   ObjectLock lock{.mode = std::string(trim(root.get("Mode")))};
   const std::string_view until = trim(root.get("RetainUntilDate"));
   if (lock.mode.empty() && until.empty()) return lock;
@@ -298,6 +310,7 @@ Answer get_object_legal_hold(const Context& context, const Call& call) {
 
 Answer put_object_legal_hold(const Context& context, const Call& call) {
   TRY(const XmlElement root, parse_body(call, "LegalHold"));
+  TRY(check_children(root, {"Status"}));
   const std::string status(trim(root.get("Status")));
   if (!is_switch(status)) return Refusal{error::malformed_xml};
   TRY(require_locks(context, call));

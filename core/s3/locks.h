@@ -27,6 +27,11 @@ Outcome<std::optional<ObjectLock>> asked_lock_of_put(const HttpHeaders& headers)
 Outcome<void> lock_new_version(const Context& context, Deadline deadline,
                                const VersioningRecord& settings, std::optional<ObjectLock>& lock);
 
+// Refuses a lock that lock_new_version() would refuse, before the client uploads the data. Suspends
+// if there is a lock. REQUIRES: the bucket exists. Errors: those of lock_new_version().
+Outcome<void> check_lock_early(const Context& context, const Call& call,
+                               std::optional<ObjectLock> lock);
+
 // Whether a version with this lock may be removed. `bypasses`: the client asks to remove it in
 // spite of GOVERNANCE. Suspends if it needs the time. REQUIRES: it was read before, and is removed
 // on condition that it is unchanged. Errors: AccessDenied; those of the store.

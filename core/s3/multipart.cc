@@ -19,7 +19,6 @@ namespace keelson::api::s3 {
 namespace {
 
 constexpr std::uint32_t kPartsMax = 10'000;
-constexpr std::uint64_t kObjectBytesMax = std::uint64_t{5} << 40;
 constexpr std::size_t kRowsAtOnce = 1000;
 // Another client's part, which came while this one completed the upload, makes it look again.
 constexpr int kAttemptsMax = 8;
@@ -81,6 +80,7 @@ Answer Multipart::create(const Call& call) {
   TRY(record.headers, kept_headers(call.http.headers));
   TRY(record.tags, tags_of_header(call.http.headers));
   TRY(record.lock, asked_lock(call.http.headers));
+  TRY(check_lock_early(context_, call, record.lock));
   TRY(const auto checksum, asked_checksum(call.http.headers));
   TRY(record.acl, acl_of_upload(context_, call));
   if (checksum) set_checksum(record, *checksum);
@@ -169,10 +169,9 @@ Answer Multipart::abort(const Call& call) {
 // --- completing ---
 
 Outcome<std::vector<Multipart::AskedPart>> Multipart::parse_parts(BytesView text) {
-  const auto xml = parse_xml(text);
-  if (!xml || (*xml).name != "CompleteMultipartUpload") return Refusal{error::malformed_xml};
+  TRY(const XmlElement root, parse_document(text, "CompleteMultipartUpload"));
   std::vector<AskedPart> parts;
-  for (const XmlElement& element : (*xml).children) {
+  for (const XmlElement& element : root.children) {
     if (element.name != "Part") continue;
     const auto number = parse_count(trim(element.get("PartNumber")));
     if (!number || element.find("ETag") == nullptr) return Refusal{error::malformed_xml};
@@ -256,7 +255,7 @@ Outcome<std::vector<PartRecord>> Multipart::find_parts(const Call& call, BytesVi
   return parts;
 }
 
-// Errors: EntityTooLarge, InvalidRequest, InvalidPart, BadDigest.
+// Errors: InvalidRequest, InvalidPart, BadDigest.
 Outcome<ObjectRecord> Multipart::make_object(const Call& call, FoundUpload upload,
                                              const std::vector<PartRecord>& parts) const {
   ObjectRecord record{.head = {.modified_ms = context_.clock.wall_ms(), .etag = etag_of(parts)},
@@ -269,7 +268,6 @@ Outcome<ObjectRecord> Multipart::make_object(const Call& call, FoundUpload uploa
     record.head.size += part.size;
     record.pieces.push_back(part.piece);
   }
-  if (record.head.size > kObjectBytesMax) return Refusal{error::entity_too_large};
   const std::string* const announced = call.http.headers.find("x-amz-mp-object-size");
   if (announced != nullptr && parse_count(*announced) != record.head.size) {
     return Refusal{error::invalid_request,

@@ -156,7 +156,7 @@ Outcome<HttpHeaders> kept_headers(const HttpHeaders& sent) {
     };
     if (!is_metadata && std::ranges::none_of(kKeptHeaders, is_named)) continue;
     std::string lower = to_lower(name);
-    if (is_metadata) metadata_bytes += name.size() + value.size();
+    if (is_metadata) metadata_bytes += name.size() - kMetadata.size() + value.size();
     if (lower == "x-amz-storage-class" && value == "STANDARD") continue;
     std::string kept_value = lower == "content-encoding" ? without_aws_chunked(value) : value;
     if (is_metadata || !kept_value.empty()) kept.add(std::move(lower), std::move(kept_value));
@@ -312,7 +312,10 @@ Answer Objects::put(const Call& call, CheckedSource& source) {
   TRY(record.lock, asked_lock_of_put(call.http.headers));
   TRY(record.acl, acl_of_upload(context_, call));
   TRY(const WriteCondition& condition, write_condition(context_, call));
-  if (is_large(call)) TRY(context_.store.find_bucket(bucket, call.deadline()));
+  if (is_large(call)) {
+    TRY(context_.store.find_bucket(bucket, call.deadline()));
+    TRY(check_lock_early(context_, call, record.lock));
+  }
   TRY(StoredBody&& body, store_body(context_, call, {.bucket = bucket, .key = key}, source));
   record.head = {
       .modified_ms = context_.clock.wall_ms(), .size = body.size, .etag = to_hex(source.md5())};

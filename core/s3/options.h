@@ -34,6 +34,8 @@ class BlobSharing {
 
 struct Options {
   std::string region = "us-east-1";
+  // Requests work in the region that they are signed for, and in `region` if they are unsigned.
+  bool follows_client_region = false;
   std::vector<std::string> domains = {};  // For virtual-host style: "s3.example.com".
   // Of what the store holds of an object in one value; larger bodies are cut into such chunks.
   std::size_t chunk_bytes = 1 << 20;

@@ -2,12 +2,9 @@
 #include "core/s3/request.h"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
-#include <span>
 
-#include "core/aws/setting_rule.h"
-#include "core/base/check.h"
+#include "core/s3/api_table.h"
 #include "core/s3/headers.h"
 #include "core/s3/query.h"
 #include "core/s3/resource_tags.h"
@@ -17,14 +14,7 @@ namespace keelson::api::s3 {
 
 namespace {
 
-using Operation = Operation;
-using Names = std::span<const std::string_view>;
-
 constexpr std::size_t kKeyBytesMax = 1024;
-
-bool is_one_of(std::string_view text, Names list) {
-  return std::find(list.begin(), list.end(), text) != list.end();
-}
 
 // Well-formed UTF-8 without overlong forms and surrogates.
 bool is_utf8(std::string_view text) {
@@ -66,160 +56,22 @@ std::optional<std::string> bucket_of_host(std::string_view host,
 
 // --- operations ---
 
-enum class Level { service, bucket, object };
+ResourceLevel level_of(const Request& request) {
+  if (request.bucket.empty()) return ResourceLevel::service;
+  return request.key.empty() ? ResourceLevel::bucket : ResourceLevel::object;
+}
 
-constexpr std::string_view kRead[] = {"versionId", "partNumber"};
-constexpr std::string_view kVersion[] = {"versionId"};
-constexpr std::string_view kUpload[] = {"uploadId"};
-
-// The operation for a method, a level and, for some, a parameter.
-struct Rule {
-  std::string_view method;
-  Level level;
-  std::string_view parameter;
-  Operation operation;
-  Names further = {};           // Other kSelectors that the operation takes.
-  std::string_view value = {};  // Of the parameter, where it matters.
-};
-
-// Those with a parameter come before those without.
-constexpr Rule kRules[] = {
-    {"GET", Level::service, "", Operation::list_buckets},
-
-    {"GET", Level::bucket, "location", Operation::get_bucket_location},
-    {"GET", Level::bucket, "abac", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "accelerate", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "analytics", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "cors", Operation::get_bucket_cors},
-    {"GET", Level::bucket, "encryption", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "intelligent-tiering", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "inventory", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "lifecycle", Operation::get_bucket_lifecycle},
-    {"GET", Level::bucket, "logging", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "metrics", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "notification", Operation::get_bucket_notification},
-    {"GET", Level::bucket, "object-lock", Operation::get_object_lock_configuration},
-    {"GET", Level::bucket, "ownershipControls", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "policy", Operation::get_bucket_policy},
-    {"GET", Level::bucket, "policyStatus", Operation::get_bucket_policy_status},
-    {"GET", Level::bucket, "publicAccessBlock", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "replication", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "requestPayment", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "versioning", Operation::get_bucket_versioning},
-    {"GET", Level::bucket, "website", Operation::get_bucket_setting},
-    {"GET", Level::bucket, "acl", Operation::get_bucket_acl},
-    {"GET", Level::bucket, "tagging", Operation::get_bucket_tagging},
-    {"GET", Level::bucket, "versions", Operation::list_object_versions},
-    {"GET", Level::bucket, "uploads", Operation::list_multipart_uploads},
-    {"GET", Level::bucket, "list-type", Operation::list_objects_v2, {}, "2"},
-    {"GET", Level::bucket, "", Operation::list_objects},
-    {"HEAD", Level::bucket, "", Operation::head_bucket},
-    {"PUT", Level::bucket, "acl", Operation::put_bucket_acl},
-    {"PUT", Level::bucket, "tagging", Operation::put_bucket_tagging},
-    {"PUT", Level::bucket, "cors", Operation::put_bucket_cors},
-    {"PUT", Level::bucket, "abac", Operation::put_bucket_setting},
-    {"PUT", Level::bucket, "accelerate", Operation::put_bucket_setting},
-    {"PUT", Level::bucket, "encryption", Operation::put_bucket_setting},
-    {"PUT", Level::bucket, "lifecycle", Operation::put_bucket_lifecycle},
-    {"PUT", Level::bucket, "logging", Operation::put_bucket_setting},
-    {"PUT", Level::bucket, "notification", Operation::put_bucket_notification},
-    {"PUT", Level::bucket, "object-lock", Operation::put_object_lock_configuration},
-    {"PUT", Level::bucket, "ownershipControls", Operation::put_bucket_setting},
-    {"PUT", Level::bucket, "policy", Operation::put_bucket_policy},
-    {"PUT", Level::bucket, "publicAccessBlock", Operation::put_bucket_setting},
-    {"PUT", Level::bucket, "requestPayment", Operation::put_bucket_setting},
-    {"PUT", Level::bucket, "versioning", Operation::put_bucket_versioning},
-    {"PUT", Level::bucket, "", Operation::create_bucket},
-    {"POST", Level::bucket, "delete", Operation::delete_objects},
-    {"POST", Level::bucket, "", Operation::post_object},
-    {"DELETE", Level::bucket, "tagging", Operation::delete_bucket_tagging},
-    {"DELETE", Level::bucket, "cors", Operation::delete_bucket_cors},
-    {"DELETE", Level::bucket, "analytics", Operation::delete_bucket_setting},
-    {"DELETE", Level::bucket, "encryption", Operation::delete_bucket_setting},
-    {"DELETE", Level::bucket, "intelligent-tiering", Operation::delete_bucket_setting},
-    {"DELETE", Level::bucket, "inventory", Operation::delete_bucket_setting},
-    {"DELETE", Level::bucket, "lifecycle", Operation::delete_bucket_lifecycle},
-    {"DELETE", Level::bucket, "metrics", Operation::delete_bucket_setting},
-    {"DELETE", Level::bucket, "ownershipControls", Operation::delete_bucket_setting},
-    {"DELETE", Level::bucket, "policy", Operation::delete_bucket_policy},
-    {"DELETE", Level::bucket, "publicAccessBlock", Operation::delete_bucket_setting},
-    {"DELETE", Level::bucket, "replication", Operation::delete_bucket_setting},
-    {"DELETE", Level::bucket, "website", Operation::delete_bucket_setting},
-    {"DELETE", Level::bucket, "", Operation::delete_bucket},
-    {"OPTIONS", Level::bucket, "", Operation::preflight},
-
-    {"GET", Level::object, "acl", Operation::get_object_acl, kVersion},
-    {"GET", Level::object, "attributes", Operation::get_object_attributes, kVersion},
-    {"GET", Level::object, "legal-hold", Operation::get_object_legal_hold, kVersion},
-    {"GET", Level::object, "retention", Operation::get_object_retention, kVersion},
-    {"GET", Level::object, "tagging", Operation::get_object_tagging, kVersion},
-    {"GET", Level::object, "uploadId", Operation::list_parts},
-    {"GET", Level::object, "", Operation::get_object, kRead},
-    {"HEAD", Level::object, "", Operation::head_object, kRead},
-    {"PUT", Level::object, "acl", Operation::put_object_acl, kVersion},
-    {"PUT", Level::object, "legal-hold", Operation::put_object_legal_hold, kVersion},
-    {"PUT", Level::object, "retention", Operation::put_object_retention, kVersion},
-    {"PUT", Level::object, "tagging", Operation::put_object_tagging, kVersion},
-    {"PUT", Level::object, "partNumber", Operation::upload_part, kUpload},
-    {"PUT", Level::object, "", Operation::put_object},
-    {"POST", Level::object, "uploads", Operation::create_multipart_upload},
-    {"POST", Level::object, "uploadId", Operation::complete_multipart_upload},
-    {"DELETE", Level::object, "tagging", Operation::delete_object_tagging, kVersion},
-    {"DELETE", Level::object, "uploadId", Operation::abort_multipart_upload},
-    {"DELETE", Level::object, "", Operation::delete_object, kVersion},
-    {"OPTIONS", Level::object, "", Operation::preflight},
-};
-
-// The parameters that select an operation of S3, or the version or part it works on. If a request
-// has one that its operation does not take, it is refused, whatever the method and level.
-constexpr SettingRule kSelectors[] = {
-    {"abac"},          {"accelerate"},
-    {"acl"},           {"analytics"},
-    {"attributes"},    {"cors"},
-    {"delete"},        {"encryption"},
-    {"inventory"},     {"intelligent-tiering"},
-    {"legal-hold"},    {"lifecycle"},
-    {"location"},      {"logging"},
-    {"metadataTable"}, {"metadataConfiguration"},
-    {"metrics"},       {"metadataInventoryTable"},
-    {"notification"},  {"metadataJournalTable"},
-    {"object-lock"},   {"ownershipControls"},
-    {"partNumber"},    {"policy"},
-    {"policyStatus"},  {"publicAccessBlock"},
-    {"renameObject"},  {"replication"},
-    {"restore"},       {"requestPayment"},
-    {"retention"},     {"select"},
-    {"tagging"},       {"torrent"},
-    {"uploadId"},      {"uploads"},
-    {"versionId"},     {"versioning"},
-    {"versions"},      {"website"},
-};
-// These select an operation on buckets only. Pages ask for objects with their own ?session=...
-constexpr std::string_view kFirstList[] = {"1"};
-constexpr SettingRule kBucketSelectors[] = {{"list-type", kFirstList}, {"session"}};
-
-// Most requests have no parameters, and only these few rules can match them.
-constexpr auto kPlainRules = [] {
-  constexpr auto is_plain = [](const Rule& rule) { return rule.parameter.empty(); };
-  std::array<Rule, std::ranges::count_if(kRules, is_plain)> plain{};
-  std::ranges::copy_if(kRules, plain.begin(), is_plain);
-  return plain;
-}();
-
-// The rule, or nullptr if the method is none for the resource. A resource that takes the method
-// with parameters only refuses it without.
-const Rule* find_rule(std::string_view method, const Request& request) {
-  const Level level = request.bucket.empty() ? Level::service
-                      : request.key.empty()  ? Level::bucket
-                                             : Level::object;
-  const auto rules = request.parameters.empty() ? std::span<const Rule>(kPlainRules) : kRules;
-  for (const Rule& rule : rules) {
-    if (rule.level != level || rule.method != method) continue;
-    if (rule.parameter.empty()) return &rule;
-    const std::string* const given = request.parameter(rule.parameter);
-    if (given != nullptr && (rule.value.empty() || *given == rule.value)) return &rule;
+// Returns the supported operation that fits best, if there is one for the method and the resource.
+// check_supported() refuses the request if its parameters select another.
+std::optional<Operation> find_operation(std::string_view method, const Request& request) {
+  const ResourceLevel level = level_of(request);
+  for (const OperationRow& row : operation_rows()) {
+    if (row.level != level || !row.operation || row.method != method) continue;
+    if (row.selector.empty()) return row.operation;
+    const std::string* const given = request.parameter(row.selector);
+    if (given != nullptr && (row.selector != "list-type" || *given == "2")) return row.operation;
   }
-  return nullptr;
+  return std::nullopt;
 }
 
 Operation with_source(Operation operation, const HttpHeaders& headers) {
@@ -231,21 +83,37 @@ Operation with_source(Operation operation, const HttpHeaders& headers) {
 
 // --- parameters ---
 
-// True if the name is almost that of a parameter with a meaning. S3 ignores such a name. Here a
-// write is refused, so that "DELETE key?Tagging" does not delete the object.
-bool is_misspelt(std::string_view name) {
-  const auto is_alike = [&](const SettingRule& rule) {
-    return equal_without_case(rule.name, name);
-  };
-  const bool is_header = to_lower(name).starts_with("x-amz-");
-  return is_header || std::any_of(std::begin(kSelectors), std::end(kSelectors), is_alike);
+// Returns true if the parameter selects an operation, or the version or part that it works on.
+bool is_selector(const QueryParameter& parameter, ResourceLevel level) {
+  // Pages ask for objects with a "?session=..." of their own.
+  if (parameter.name == "session") return level != ResourceLevel::object;
+  if (parameter.name == "list-type")
+    return level != ResourceLevel::object && parameter.value != "1";
+  return parameter.name == "versionId" ||
+         std::ranges::any_of(operation_rows(), [&](const OperationRow& row) {
+           return !row.selector.empty() && row.selector == parameter.name;
+         });
+}
+
+// Returns true for parameters that are known to change nothing about a write.
+bool is_harmless_on_write(std::string_view sent) {
+  // Presigners of Signature Version 2 and of older SDKs add these to their URLs.
+  constexpr std::string_view kOfPresigners[] = {
+      "awsaccesskeyid",      "signature",        "expires",          "cache-control",
+      "content-disposition", "content-encoding", "content-language", "content-length",
+      "content-md5",         "content-type",     "x-amz-security-token"};
+  const std::string name = to_lower(sent);
+  // S3 leaves names with "x-" to clients. SDKs send x-id.
+  if (name.starts_with("x-") && !name.starts_with("x-amz-")) return true;
+  return !overridden_header(name).empty() ||
+         std::ranges::count(kOfPresigners, std::string_view(name)) > 0;
 }
 
 // The refusal of a method that the resource does not have. It names the parameter that selects an
 // unsupported operation, if there is one.
-Refusal not_allowed(const std::vector<QueryParameter>& parameters) {
-  for (const QueryParameter& parameter : parameters) {
-    if (treat(kSelectors, parameter.name, parameter.value) == Treatment::refuse) {
+Refusal not_allowed(const Request& request) {
+  for (const QueryParameter& parameter : request.parameters) {
+    if (is_selector(parameter, level_of(request))) {
       return not_supported("parameter", parameter.name);
     }
   }
@@ -272,6 +140,10 @@ Outcome<void> check_key(std::string_view key) {
     return Refusal{error::invalid_uri, "The key is not UTF-8."};
   }
   return {};
+}
+
+bool host_is_bucket(const HttpRequest& http, const std::vector<std::string>& domains) {
+  return bucket_of_host(http.headers.get("Host"), domains).has_value();
 }
 
 Outcome<Request> parse_resource(const HttpRequest& http, const std::vector<std::string>& domains) {
@@ -324,32 +196,36 @@ Outcome<Request> parse_s3_request(const HttpRequest& http, std::vector<QueryPara
   if (const auto arn = tagged_resource(http)) {
     return parse_tagging(http.method, *arn, std::move(parameters));
   }
+  // S3 Control is signed like S3, and its paths look like keys in a bucket "v20180820".
+  if (http.raw_path.starts_with("/v20180820/") &&
+      http.headers.find("x-amz-account-id") != nullptr) {
+    return not_supported("S3 Control path", http.raw_path);
+  }
   TRY(Request&& request, parse_resource(http, domains));
   request.parameters = std::move(parameters);
   TRY(check_key(request.key));
-  const Rule* const rule = find_rule(http.method, request);
-  if (rule == nullptr) return not_allowed(request.parameters);
-  request.operation = with_source(rule->operation, http.headers);
+  const std::optional<Operation> operation = find_operation(http.method, request);
+  if (!operation) return not_allowed(request);
+  request.operation = with_source(*operation, http.headers);
   return std::move(request);
 }
 
 namespace {
 
-Outcome<void> check_parameters(std::string_view method, const Request& request) {
-  const Rule* const rule = find_rule(method, request);
-  CHECK(rule != nullptr);
-  for (const auto& [name, value, has_value] : request.parameters) {
-    const bool is_taken =
-        name == rule->parameter || is_one_of(name, rule->further) || is_of_signature(name);
-    if (name == "versionId" && is_taken && !VersionId::parse(value)) {
+Outcome<void> check_parameters(const OperationRow& row, const Request& request) {
+  const bool writes = is_write(request.operation);
+  for (const QueryParameter& parameter : request.parameters) {
+    const auto& [name, value, has_value] = parameter;
+    if (is_of_signature(name)) continue;
+    if (!row.takes_parameter(name)) {
+      const bool is_refused =
+          writes ? !is_harmless_on_write(name) : is_selector(parameter, row.level);
+      if (is_refused) return not_supported("parameter", name);
+    } else if (name == "versionId" && !VersionId::parse(value)) {
       return Refusal{error::invalid_argument, "Invalid version id specified"};
+    } else if (writes && value != request.get(name)) {
+      return Refusal{error::invalid_argument, "The parameter " + name + " has two values."};
     }
-    if (is_taken) continue;
-    const bool is_refused =
-        treat(kSelectors, name, value) == Treatment::refuse ||
-        (request.key.empty() && treat(kBucketSelectors, name, value) == Treatment::refuse) ||
-        (is_write(request.operation) && is_misspelt(name));
-    if (is_refused) return not_supported("parameter", name);
   }
   return {};
 }
@@ -358,8 +234,9 @@ Outcome<void> check_parameters(std::string_view method, const Request& request) 
 
 Outcome<void> check_supported(const HttpRequest& http, const Request& request) {
   if (is_of_control(request.operation)) return {};
-  TRY(check_parameters(http.method, request));
-  return check_headers(http.headers, request.operation);
+  const OperationRow& row = row_of(request);
+  TRY(check_parameters(row, request));
+  return check_headers(http.headers, row);
 }
 
 bool is_write(Operation operation) {

@@ -1,6 +1,7 @@
 // Parses an S3 request: which operation it is, and on which bucket and key. A parameter that
 // selects an unsupported operation is refused: "DELETE key?legal-hold" must not delete the object.
-// Parameters that S3 does not know are ignored, as S3 does: pages ask for "pic.jpg?v=2".
+// A write with an unknown parameter is refused, too. Reads ignore it: pages ask for "pic.jpg?v=2".
+// The operations, parameters and headers are listed in api_table.h.
 #pragma once
 
 #include <optional>
@@ -99,13 +100,16 @@ struct Request {
 Outcome<Request> parse_resource(const HttpRequest& request,
                                 const std::vector<std::string>& domains);
 
+// Returns true if the Host header names a bucket below one of the domains.
+bool host_is_bucket(const HttpRequest& request, const std::vector<std::string>& domains);
+
 // Parses the whole request. Errors: those of parse_resource(), KeyTooLongError, MethodNotAllowed.
 Outcome<Request> parse_s3_request(const HttpRequest& request,
                                   std::vector<QueryParameter> parameters,
                                   const std::vector<std::string>& domains);
 
 // Refuses requests that ask for an unsupported feature of S3. Errors: NotImplemented, which names
-// the parameter or header; InvalidArgument.
+// the parameter or header; those of check_headers().
 Outcome<void> check_supported(const HttpRequest& http, const Request& request);
 
 // Whether the operation changes anything.

@@ -3,11 +3,14 @@
 
 #include <utility>
 
+#include "core/aws/page_access.h"
+#include "core/aws/service_of_request.h"
 #include "core/base/check.h"
 #include "core/http/xml.h"
 #include "core/s3/attributes.h"
 #include "core/s3/body.h"
 #include "core/s3/bucket_policy.h"
+#include "core/s3/bucket_region.h"
 #include "core/s3/deletes.h"
 #include "core/s3/encryption.h"
 #include "core/s3/form_post.h"
@@ -94,6 +97,16 @@ Outcome<void> check_unsigned(const Request& request) {
   return {};
 }
 
+// `service` is the one that the request names. curl labels every posted body as a form, so a form
+// with a query may be S3's "POST /?delete" to a bucket's host.
+bool asks_for_session(const HttpRequest& http, std::string_view service, const Options& options) {
+  if (!service.empty() && service != "s3") return service == "sts";
+  if (http.raw_path != "/") return false;
+  if (http.query.empty()) return access::is_for_sts(http);
+  if (host_is_bucket(http, options.domains)) return false;
+  return access::is_for_sts(http) || (service.empty() && has_sts_action(http.query));
+}
+
 }  // namespace
 
 S3Adapter::S3Adapter(const Clock& clock, Scheduler& scheduler, RandomSource& random,
@@ -111,8 +124,9 @@ S3Adapter::S3Adapter(const Clock& clock, Scheduler& scheduler, RandomSource& ran
       sessions_(credentials, clock, random, store),
       ids_(random, "s3/request_id") {
   if (credentials != nullptr) {
+    const std::string region = options_.follows_client_region ? "" : options_.region;
     callers_.emplace(*credentials, clock, store,
-                     SigV4Verifier::Options{.region = options_.region, .service = "s3"});
+                     SigV4Verifier::Options{.region = region, .service = "s3"});
     location_callers_.emplace(*credentials, clock, store, SigV4Verifier::Options());
   }
 }
@@ -146,6 +160,7 @@ HttpResponse S3Adapter::handle(const HttpRequest& request, Deadline deadline) {
   const HttpHeaders for_pages = cors_.headers_of_answer(request, deadline);
   auto result = dispatch(request, id, deadline);
   HttpResponse response = result ? *std::move(result) : answer(request, id, result.error());
+  if (!result) add_bucket_region(context_, request, deadline, response);
   for (const auto& [name, value] : for_pages) response.headers.add(name, value);
   response.headers.add("x-amz-request-id", id);
   return response;
@@ -164,16 +179,19 @@ HttpResponse S3Adapter::handle(const HttpRequest& request, Deadline deadline) {
     const bool is_too_large = whole.body.size() > access::kSessionRequestBytesMax;
     if (is_too_large) return Refusal{error::entity_too_large};
   }
-  return sessions_.handle(whole, id, sent.body_source == nullptr
-                                         ? deadline
-                                         : Deadline::in(clock_, sent.step_time));
+  if (sent.body_source != nullptr) deadline = Deadline::in(clock_, sent.step_time);
+  HttpResponse response = sessions_.handle(whole, id, deadline);
+  allow_pages(sent, response);
+  return response;
 }
 
 // A request keeps its stack while it waits for the log, and with hundreds of requests the stacks do
 // not fit into the processor's cache. So what only some requests need is in functions of its own,
 // which are not inlined.
 Answer S3Adapter::dispatch(const HttpRequest& sent, const std::string& id, Deadline deadline) {
-  if (access::is_for_sts(sent)) return begin_session(sent, id, deadline);
+  const std::string service = named_service(sent);
+  if (asks_for_session(sent, service, options_)) return begin_session(sent, id, deadline);
+  if (!service.empty() && service != "s3") return refuse_service(sent, service, id);
   if (!sent.query.empty()) return dispatch_with_query(sent, id, deadline);
   return route(sent, sent, {}, id, deadline);
 }

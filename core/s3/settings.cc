@@ -244,6 +244,11 @@ bool has_access_block(const BucketRecord& record, std::string_view flag) {
   return says(record, "publicAccessBlock", flag, "true");
 }
 
+Outcome<void> check_acls_enabled(const BucketRecord& record) {
+  if (is_owner_enforced(record)) return Refusal{error::acl_not_supported};
+  return {};
+}
+
 bool heeds_public_acls(const BucketRecord& record) {
   return !is_owner_enforced(record) && !has_access_block(record, "IgnorePublicAcls");
 }

@@ -33,6 +33,9 @@ Outcome<void> keep_ownership(const HttpHeaders& headers, BucketRecord& record);
 
 // Whether the bucket's public access block has this flag: "BlockPublicAcls", …
 bool has_access_block(const BucketRecord& record, std::string_view flag);
+// Refuses to set an ACL in a bucket whose ownership controls disable ACLs. Errors:
+// AccessControlListNotSupported.
+Outcome<void> check_acls_enabled(const BucketRecord& record);
 // Whether public ACLs of the bucket, and of objects in it, open anything to everyone.
 bool heeds_public_acls(const BucketRecord& record);
 

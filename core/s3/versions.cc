@@ -7,6 +7,7 @@
 
 #include "core/aws/digest.h"
 #include "core/base/check.h"
+#include "core/http/date.h"
 #include "core/s3/locks.h"
 #include "core/s3/log_time.h"
 #include "core/s3/outbox.h"
@@ -81,6 +82,7 @@ Refusal is_a_marker(const ObjectHead& head) {
   return {error::method_not_allowed,
           {},
           {{"Allow", "DELETE"},
+           {"Last-Modified", http_date(head.modified_ms)},
            {"x-amz-delete-marker", "true"},
            {"x-amz-version-id", VersionId::of(head).text()}}};
 }

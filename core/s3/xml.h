@@ -1,6 +1,7 @@
 // What the XML bodies of S3 have in common.
 #pragma once
 
+#include <initializer_list>
 #include <string_view>
 
 #include "core/http/xml.h"
@@ -23,5 +24,10 @@ HttpResponse xml_answer(XmlWriter& xml);
 Outcome<XmlElement> parse_document(BytesView text, std::string_view root);
 // The same, for the body of the request.
 Outcome<XmlElement> parse_body(const Call& call, std::string_view root);
+
+// Refuses a child that has content and is not among `known`. For documents that protect or delete
+// data, where an ignored element would change the meaning. Errors: NotImplemented.
+Outcome<void> check_children(const XmlElement& element,
+                             std::initializer_list<std::string_view> known);
 
 }  // namespace keelson::api::s3

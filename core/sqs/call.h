@@ -24,6 +24,8 @@ class Receivers;
 
 struct Options {
   std::string region = "us-east-1";  // That ARNs name.
+  // Requests work in the region that they are signed for, and in `region` if they are unsigned.
+  bool follows_client_region = false;
   // "https://sqs.example.com": of the URLs of queues, where it is not what the client asked.
   std::string public_url = {};
   // How long an action may take, beside what a receive waits for messages.
@@ -47,6 +49,25 @@ struct Context {
   CatalogueWatch& catalogue;
   QueueMetrics& metrics;
   const Options& options;
+};
+
+// A context whose ARNs name another region. An empty `region` keeps that of `home`.
+class RegionalContext {
+ public:
+  RegionalContext(const Context& home, std::string region)
+      : options_(home.options),
+        context_{home.clock,     home.scheduler, home.store, home.receivers,
+                 home.catalogue, home.metrics,   options_} {
+    if (!region.empty()) options_.region = std::move(region);
+  }
+  RegionalContext(const RegionalContext&) = delete;
+  RegionalContext& operator=(const RegionalContext&) = delete;
+
+  const Context& get() const { return context_; }
+
+ private:
+  Options options_;
+  const Context context_;
 };
 
 struct Call {

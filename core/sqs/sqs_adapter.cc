@@ -8,6 +8,7 @@
 #include "core/access/facts.h"
 #include "core/aws/content_encoding.h"
 #include "core/aws/page_access.h"
+#include "core/aws/service_of_request.h"
 #include "core/http/json.h"
 #include "core/http/xml.h"
 #include "core/sqs/actions.h"
@@ -188,7 +189,9 @@ sqs::Answer SqsAdapter::dispatch(const HttpRequest& request, const Asked& asked,
   }
   // Receives wait for messages besides.
   if (action->carry_out == sqs::receive_message) call.deadline = deadline;
-  return action->carry_out(context_, call);
+  if (!options_.follows_client_region) return action->carry_out(context_, call);
+  const sqs::RegionalContext regional(context_, signed_region(request));
+  return action->carry_out(regional.get(), call);
 }
 
 sqs::Outcome<access::Requester> SqsAdapter::authenticate(const HttpRequest& request,

@@ -267,6 +267,10 @@ Result<void> Transport::check_dialling_peer(NodeId id) const {
 // ours.
 // `ours` is what this node's hello has said. Asked when the peer has proved who it is.
 Result<void> Transport::check_cluster(const Session& session, ClusterIdentity ours) {
+  clusters_heard_.erase(session.peer);
+  if (session.cluster.value != 0 && clusters_heard_.size() < options_.peers_max) {
+    clusters_heard_.emplace(session.peer, session.cluster);
+  }
   if (ours != cluster_) {
     return Error{ErrorCode::unavailable, "this node has joined its cluster meanwhile"};
   }
@@ -324,6 +328,9 @@ void Transport::greet(std::unique_ptr<Connection> connection) {
 void Transport::dial_loop(Peer& peer) {
   const bool is_first_to_dial = options_.self < peer.id;
   const Duration soon = options_.redial_interval / 16;
+  const Duration late = options_.call_back_interval > Duration::zero()
+                            ? std::min(options_.call_back_interval, options_.idle_timeout)
+                            : options_.idle_timeout;
   Duration pause = soon;
   bool was_connected = true;
   while (true) {
@@ -338,8 +345,7 @@ void Transport::dial_loop(Peer& peer) {
     // Nodes that start together listen within moments of each other, and end their first sessions
     // when they enter their cluster.
     pause = peer.session_number == sessions ? std::min(2 * pause, options_.redial_interval) : soon;
-    (void)peer.address_changed.wait(
-        Deadline::in(env_.clock, is_first_to_dial ? pause : options_.idle_timeout));
+    (void)peer.address_changed.wait(Deadline::in(env_.clock, is_first_to_dial ? pause : late));
   }
 }
 

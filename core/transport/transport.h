@@ -39,6 +39,8 @@ struct TransportOptions {
   Duration ping_interval = std::chrono::seconds(1);
   Duration idle_timeout = std::chrono::seconds(4);
   Duration redial_interval = std::chrono::milliseconds(100);
+  // How often a node dials an absent peer with a smaller id. Zero: once per idle_timeout.
+  Duration call_back_interval = {};
   std::size_t frame_bytes_max = 16 << 20;
   std::size_t outgoing_bytes_max = 32 << 20;  // Queued to one peer; beyond, messages are dropped.
   std::size_t greetings_max = 64;           // Connections that have not said who they are.
@@ -79,6 +81,9 @@ class Transport : public MessageSender {
   // The peers whose data directories were of another cluster when they were last heard, and of
   // which.
   std::map<NodeId, ClusterIdentity> foreign_peers() const;
+  // The cluster that each node named in its latest handshake, whether or not the node is a known
+  // peer. Nodes that are in no cluster are left out.
+  const std::map<NodeId, ClusterIdentity>& clusters_heard() const { return clusters_heard_; }
 
   void send(NodeId to, GroupId group, const Message& message) override;
   void set_peer(NodeId id, const Address& address) override;
@@ -123,6 +128,7 @@ class Transport : public MessageSender {
   const TransportOptions options_;
   TransportHandler& handler_;
   ClusterIdentity cluster_;
+  std::map<NodeId, ClusterIdentity> clusters_heard_;
   std::unique_ptr<Listener> listener_;
   std::map<NodeId, std::unique_ptr<Peer>> peers_;  // One that was known once stays here.
 

@@ -162,6 +162,7 @@ NodeConfig scenario_config(std::size_t nodes, std::size_t groups) {
   config.cluster_id = "scenario";
   config.group_count = groups;
   config.bootstrap = true;
+  config.bootstrap_wait = Duration::zero();  // Only the scenario about bootstrap needs it.
   for (std::size_t number = 1; number <= nodes; ++number) {
     config.peers.emplace(NodeId(number), Cluster::address(number, kRaftPort));
   }

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "core/aws/region.h"
 #include "tools/server/real_nodes.h"
 
 namespace keelson::server {
@@ -39,6 +40,8 @@ NodeConfig config_of(NodeId id, const DevOptions& options) {
   config.cluster_id = "dev";
   config.group_count = options.groups;
   config.bootstrap = true;
+  config.bootstrap_wait = Duration::zero();  // All members run in this process.
+  config.region = api::kAnyRegion;
   config.listen_patience = Duration::zero();  // Somebody sits before it.
   std::size_t port = options.first_port == 0 ? 0 : options.first_port + 10 * (id.value - 1);
   for (Address* const listen :

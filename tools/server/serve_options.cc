@@ -129,7 +129,8 @@ void add_client_flags(cli::Command& app, ServeOptions& options) {
   NodeConfig& config = options.config;
   add_file(app, "--credentials", options.credentials_file,
            "TOML file of access keys; without it, requests need no signature");
-  app.add("--region REGION", config.region, "Region that request signatures must name");
+  app.add("--region REGION", config.region,
+          "Region that ARNs and S3's signatures name; \"any\" follows each client");
   app.add("--s3-domain DOMAIN", config.s3_domains,
           "Domains under which BUCKET.DOMAIN addresses a bucket, separated by commas")
       .comma_separated()
@@ -173,6 +174,8 @@ void add_time_flags(cli::Command& app, NodeConfig& config) {
                          "off");
   add_span<milliseconds>(app, "--probe-timeout-ms MS", config.probe_timeout,
                          "Time limit for answering a health probe, 100 to 2000");
+  add_span<milliseconds>(app, "--bootstrap-wait-ms MS", config.bootstrap_wait,
+                         "Before a bootstrap, how long to listen for members of a running cluster");
   add_span<milliseconds>(app, "--drain-grace-ms MS", config.drain_grace,
                          "After SIGTERM, how long probes fail before the listeners close");
   add_span<milliseconds>(app, "--drain-timeout-ms MS", config.drain_timeout,

@@ -37,11 +37,21 @@ TEST(ServiceOfRequest, IsToldByTheHead) {
         {"Content-Type", kForm}},
        sqs},
       {"POST", "/", {{"Authorization", signed_for("K/1/r/dynamodb/aws4_request")}}, dynamodb},
-      // A signature for a service that is not here says nothing.
+      // The S3 adapter refuses a service that is not here.
       {"POST",
        "/",
        {{"Authorization", signed_for("K/1/r/iam/aws4_request")}, {"Content-Type", kForm}},
-       sqs},
+       s3},
+      {"POST", "/", {{"X-Amz-Target", "Kinesis_20131202.PutRecord"}}, s3},
+      {"GET", "/?Action=GetCallerIdentity", {}, s3},
+      {"GET", "/photos/cat?Action=download", {}, s3},
+      {"GET", "/photos?Action=ListQueues", {}, s3},
+      {"DELETE", "/000000000000/cat?Action=x", {}, s3},
+      {"GET", "/000000000000/orders?Action=ReceiveMessage", {}, sqs},
+      {"OPTIONS", "/", {}, sqs},
+      {"OPTIONS", "/000000000000/orders", {}, sqs},
+      {"OPTIONS", "/queue/orders", {{"Access-Control-Request-Headers", "a,x-amz-target"}}, sqs},
+      {"OPTIONS", "/photos/cat", {}, s3},
       {"POST",
        "/",
        {{"Authorization", signed_for("K/1/r/sts/aws4_request")}, {"Content-Type", kForm}},
@@ -67,6 +77,29 @@ TEST(ServiceOfRequest, IsToldByTheHead) {
     head.headers = row.headers;
     EXPECT_EQ(service_of(head), row.expected)
         << row.method << " " << row.target << " " << row.headers.size();
+  }
+}
+
+TEST(ServiceOfRequest, EveryPathOfABucketsHostIsS3s) {
+  for (const char* const method : {"GET", "OPTIONS"}) {
+    HttpRequest head;
+    head.method = method;
+    head.set_target("/?Action=ListQueues");
+    EXPECT_EQ(service_of(head, /*host_is_bucket=*/true), s3) << method;
+  }
+}
+
+TEST(ServiceOfRequest, OnlyTheUserAgentsOfAwsNameAService) {
+  for (const auto& [agent, expected] :
+       {std::pair("aws-cli/2.9.19 prompt/off command/s3api.put-object", "s3"),
+        {"aws-cli/2.27.0 md/prompt#off md/command#lambda.delete-function", "lambda"},
+        {"aws-cli/2.27.0 md/command#cloudformation.package", ""},
+        {"aws-sdk-js/3.600.0 ua/2.0 api/dynamodb-streams#3.600.0", "dynamodb"},
+        {"aws-sdk-java/2.31.0 md/io#sync api/S3#2.31.x", "s3"},
+        {"backup/1.0 api/v2", ""}}) {
+    HttpRequest head;
+    head.headers.add("User-Agent", agent);
+    EXPECT_EQ(named_service(head), expected) << agent;
   }
 }
 

@@ -134,7 +134,7 @@ TEST(S3RequestTest, ASubresourceThatIsNotKnownNeverMeansTheResource) {
     headers.add("x-amz-unknown", "1");
     EXPECT_EQ(check(make_request(example.method, "/bucket" + example.path + separator + "unknown",
                                  headers)),
-              "")
+              is_write(example.operation) ? "NotImplemented" : "")
         << example.method << " " << example.path;
   }
   EXPECT_EQ(check(make_request("PUT", "/bucket/key?uploadId=u")), "NotImplemented")

@@ -1,0 +1,39 @@
+#include "core/s3/bucket_region.h"
+
+#include "tests/core/s3/s3_fixture.h"
+
+namespace keelson::api::s3 {
+namespace {
+
+class BucketRegionTest : public S3Fixture {
+ protected:
+  BucketRegionTest() : S3Fixture({.follows_client_region = true}) {}
+};
+
+TEST_F(BucketRegionTest, ABucketIsInTheRegionThatItWasCreatedFor) {
+  const struct {
+    std::string bucket, signed_for, constraint, expected;
+  } kTable[] = {{"named", "eu-west-1", "eu-west-1", "eu-west-1"},
+                {"only-signed", "ap-south-1", "", "ap-south-1"},
+                {"old-name", "us-east-1", "EU", "eu-west-1"},
+                {"no-region", "a:b", "", "us-east-1"}};
+  for (const auto& [bucket, signed_for, constraint, expected] : kTable) {
+    const HttpHeaders headers = {
+        {"Authorization", "AWS4-HMAC-SHA256 Credential=K/1/" + signed_for + "/s3/aws4_request"}};
+    const std::string body = "<CreateBucketConfiguration><LocationConstraint>" + constraint +
+                             "</LocationConstraint></CreateBucketConfiguration>";
+    ASSERT_EQ(ask("PUT", "/" + bucket, headers, body).status, 200) << bucket;
+    const bool is_first = expected == "us-east-1";
+    EXPECT_EQ(ask("PUT", "/" + bucket, headers, body).status, is_first ? 200 : 409);
+    EXPECT_EQ(xml_of(ask("GET", "/" + bucket + "?location")).text, is_first ? "" : expected);
+    EXPECT_EQ(ask("HEAD", "/" + bucket).headers.get("x-amz-bucket-region"), expected);
+    const HttpResponse refused =
+        ask("HEAD", "/" + bucket, {{"x-amz-expected-bucket-owner", "111111111111"}});
+    EXPECT_EQ(refused.status, 403);
+    EXPECT_EQ(refused.headers.get("x-amz-bucket-region"), expected);
+  }
+  EXPECT_EQ(xml_of(ask("GET", "/?bucket-region=eu-west-1")).find("Buckets")->children.size(), 2U);
+}
+
+}  // namespace
+}  // namespace keelson::api::s3
