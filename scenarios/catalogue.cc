@@ -1,6 +1,7 @@
 #include "scenarios/catalogue.h"
 
 #include "scenarios/admin_storms.h"
+#include "scenarios/bootstrap_storm.h"
 #include "scenarios/event_storm.h"
 #include "scenarios/stage/canary.h"
 #include "scenarios/deleted_space.h"
@@ -29,6 +30,7 @@ const std::vector<Scenario>& all_scenarios() {
     for (Scenario& scenario : growth_storms()) all.push_back(std::move(scenario));
     all.push_back(lost_disks());
     all.push_back(foreign_directory());
+    all.push_back(bootstrap_storm());
     all.push_back(probe_bounds());
     all.push_back(without_leader());
     all.push_back(deleted_space());

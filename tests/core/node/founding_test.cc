@@ -359,7 +359,40 @@ TEST_F(ConvenerTest, AnAnswerThatIsNoneCountsAsSilence) {
   }
 }
 
+TEST_F(ConvenerTest, AMemberThatHasCalledAndIsSilentNowPreventsTheBootstrap) {
+  std::optional<Founders> result;
+  world_.machine("n1").start([&](Env& env) {
+    ScriptedPeers peers([](NodeId, std::size_t) { return Bytes(); });
+    result = Founding(env, peers, NodeId(1), Incarnation(101), {})
+                 .agree({}, true, {.heard = [] { return std::vector{NodeId(2)}; }});
+  });
+  world_.run_for(10s);
+  EXPECT_EQ(result, std::nullopt);
+}
+
 // --- the whole node ---
+
+TEST(SecondClusterTest, ANodeThatBootstrappedWhileCutOffStopsWhenTheMembersReachIt) {
+  sim::Choices choices(1);
+  sim::World world(choices);
+  scenarios::Cluster cluster(world, scenarios::scenario_config(1, 1), nullptr, 2);
+  cluster.start();
+  world.run_for(2s);
+  cluster.machine(1).kill();
+  cluster.machine(1).disk().wipe();
+  for (const std::size_t member : {2, 3}) {
+    ASSERT_NE(cluster.node(member), nullptr);
+    world.network().cut(cluster.machine(member), cluster.machine(1));
+  }
+  cluster.start();
+  world.run_for(2s);
+  ASSERT_NE(cluster.node(1), nullptr);
+  world.network().heal_all();
+  world.run_for(5s);
+  EXPECT_FALSE(cluster.machine(1).is_running());
+  EXPECT_NE(cluster.start_failure(1).find("another cluster"), std::string::npos);
+  EXPECT_TRUE(cluster.machine(2).is_running() && cluster.machine(3).is_running());
+}
 
 TEST(NodeWithoutAClusterTest, AnOrderlyStopWhileItWaitsIsPromptAndNoFailure) {
   sim::Choices choices(1);
