@@ -25,7 +25,7 @@ if(PROJECT_IS_TOP_LEVEL)
   enable_testing()
 endif()
 
-# sim/posix and sim/linux, which run programs that were written for Linux, need x86-64.
+# sim/posix and sim/kernel, which run programs that were written for Linux, need x86-64.
 string(COMPARE EQUAL ${CMAKE_SYSTEM_PROCESSOR} x86_64 KEELSON_LINUX_PROGRAMS)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
   # One seed gives one digest everywhere: char is signed and each operation rounds, as on x86-64.

@@ -15,7 +15,7 @@
 #include "scenarios/programs/prepared.h"
 #include "scenarios/programs/system_file.h"
 #include "sim/choices.h"
-#include "sim/linux/program.h"
+#include "sim/kernel/program.h"
 #include "sim/machine.h"
 #include "sim/sim_disk.h"
 #include "sim/world.h"

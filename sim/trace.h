@@ -37,7 +37,7 @@ enum class Kind : std::uint8_t {
   disk_fault,
   invoke,        // Client operations.
   respond,
-  call,          // System calls of packaged programs (sim/linux).
+  call,          // System calls of packaged programs (sim/kernel).
 };
 
 // The first word of the line: "machine", "net", "disk".

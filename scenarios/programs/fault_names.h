@@ -8,7 +8,7 @@
 
 namespace keelson::programs {
 
-// Threads lose the processor between two instructions (sim/linux/preemption.h).
+// Threads lose the processor between two instructions (sim/kernel/processes/preemption.h).
 constexpr const char* kPreemption = "preemption";
 
 // All that there are, but for those that need to know how a program lays out its files.

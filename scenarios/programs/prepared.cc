@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "sim/choices.h"
-#include "sim/linux/program.h"
+#include "sim/kernel/program.h"
 #include "sim/machine.h"
 #include "sim/sim_disk.h"
 #include "sim/world.h"

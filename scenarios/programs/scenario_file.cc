@@ -9,7 +9,7 @@
 #include "core/base/text.h"
 #include "scenarios/programs/played_system.h"
 #include "scenarios/programs/system_file.h"
-#include "sim/linux/abilities.h"
+#include "sim/kernel/tracing/abilities.h"
 
 namespace keelson::programs {
 

@@ -10,7 +10,7 @@
 
 #include "scenarios/clients/s3_client.h"
 #include "scenarios/faults/fault_plan.h"
-#include "sim/linux/program.h"
+#include "sim/kernel/program.h"
 
 namespace keelson::programs {
 

@@ -1,4 +1,4 @@
-// Tested by tests/tools/simulate/event_trace_test.cc and tests/sim/linux/planted_bugs_test.py.
+// Tested by tests/tools/simulate/event_trace_test.cc and tests/sim/kernel/planted_bugs_test.py.
 #include "tools/simulate/divergence.h"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
-// Tested by tests/sim/linux/debugger_test.py.
+// Tested by tests/sim/kernel/debugger_test.py.
 #include "tools/simulate/packaged_debugger.h"
 
-#include "sim/linux/debugger.h"
+#include "sim/kernel/debugger/debugger.h"
 
 namespace keelson::simulate {
 

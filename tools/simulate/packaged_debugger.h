@@ -7,7 +7,7 @@
 
 namespace keelson::simulate {
 
-// The ProcessDebugger of programs that run by sim/linux.
+// The ProcessDebugger of programs that run by sim/kernel.
 std::unique_ptr<ProcessDebugger> debug_packaged_programs(bool with_gdb);
 
 }  // namespace keelson::simulate

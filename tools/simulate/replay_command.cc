@@ -1,4 +1,4 @@
-// Tested by tests/tools/keelson_sim_test.py and tests/sim/linux/debugger_test.py.
+// Tested by tests/tools/keelson_sim_test.py and tests/sim/kernel/debugger_test.py.
 #include "tools/simulate/replay_command.h"
 
 #include <fmt/format.h>

@@ -1,0 +1,102 @@
+// Tested by tests/sim/kernel/program_test.cc.
+#include "sim/kernel/tracing/spins.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstring>
+#include <fstream>
+#include <map>
+#include <vector>
+
+#include "core/base/check.h"
+#include "sim/tripwire/tripwire.h"
+
+namespace keelson::packaged {
+
+namespace {
+
+constexpr int kMostSteps = 1500;
+
+std::uint64_t hash_registers(const Tracee& tracee) {
+  user_regs_struct registers = tracee.registers();
+  registers.orig_rax = 0;
+  return hash64({reinterpret_cast<const char*>(&registers), sizeof registers});
+}
+
+std::uint64_t hash_pages(const Tracee& tracee, std::uint64_t begin,
+                         const std::vector<std::uint64_t>& pages, std::uint64_t hash) {
+  constexpr std::size_t kMostAtOnce = 256;
+  constexpr int kPresentBits = 62;  // The page is in memory, or swapped out.
+  std::string octets;
+  for (std::size_t first = 0; first < pages.size();) {
+    std::size_t last = first;
+    while (last < pages.size() && last - first < kMostAtOnce && pages[last] >> kPresentBits != 0) {
+      ++last;
+    }
+    octets.resize((last - first) * kPageBytes);
+    if (tracee.read(begin + first * kPageBytes, octets)) hash = hash64(octets, hash);
+    first = std::max(last, first + 1);
+  }
+  return hash;
+}
+
+// Of all memory that the process may write and has written.
+std::uint64_t hash_memory(const Tracee& tracee) {
+  const sim::TripwireLifted lifted;  // How the real kernel tells of the program.
+  const int page_map =
+      open(fmt::format("/proc/{}/pagemap", tracee.id()).c_str(), O_RDONLY | O_CLOEXEC);
+  CHECK(page_map >= 0);
+  std::ifstream maps(fmt::format("/proc/{}/maps", tracee.id()));
+  std::uint64_t hash = 1;
+  constexpr std::uint64_t kMostPages = 1 << 16;
+  for (std::string line; std::getline(maps, line);) {
+    std::uint64_t begin = 0, end = 0;
+    char modes[8] = {};
+    if (std::sscanf(line.c_str(), "%lx-%lx %7s", &begin, &end, modes) != 3) continue;
+    if (modes[1] != 'w') continue;
+    for (std::uint64_t at = begin; at < end;) {
+      std::vector<std::uint64_t> pages(std::min((end - at) / kPageBytes, kMostPages));
+      const ssize_t size = pread(page_map, pages.data(), pages.size() * sizeof(std::uint64_t),
+                                 static_cast<off_t>(at / kPageBytes * sizeof(std::uint64_t)));
+      if (size <= 0) break;
+      hash = hash_pages(tracee, at, pages, hash);
+      at += pages.size() * kPageBytes;
+    }
+  }
+  close(page_map);
+  return hash;
+}
+
+}  // namespace
+
+bool is_spinning(Tracee& tracee) {
+  std::map<std::uint64_t, std::size_t> seen;  // Registers, by their hash, and after how many steps.
+  std::vector<std::uint64_t> addresses;
+  for (int i = 0; i < kMostSteps; ++i) {
+    const std::uint64_t registers = hash_registers(tracee);
+    const auto [before, is_new] = seen.emplace(registers, addresses.size());
+    addresses.push_back(tracee.registers().rip);
+    if (!is_new) {
+      const std::size_t length = addresses.size() - 1 - before->second;
+      CHECK(length > 0);
+      const std::uint64_t memory = hash_memory(tracee);
+      for (std::size_t step = 0; step < length; ++step) {
+        if (!tracee.step()) return false;
+      }
+      if (hash_registers(tracee) != registers || hash_memory(tracee) != memory) return false;
+      const std::uint64_t lowest = *std::min_element(
+          addresses.begin() + static_cast<std::ptrdiff_t>(before->second), addresses.end());
+      while (tracee.registers().rip != lowest) {
+        if (!tracee.step()) return false;
+      }
+      return true;
+    }
+    if (!tracee.step()) return false;
+  }
+  return false;
+}
+
+}  // namespace keelson::packaged

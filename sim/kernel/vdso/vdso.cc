@@ -1,0 +1,66 @@
+// The shared object that packaged programs find in the place of the kernel's vDSO. It stands alone:
+// no C library, no relocations.
+#include <sys/time.h>
+
+#include <ctime>
+
+#include "sim/kernel/vdso/clock_page.h"
+
+namespace {
+
+constexpr std::int64_t kSecond = 1'000'000'000;
+
+std::int64_t now(bool is_wall) {
+  auto* const page = reinterpret_cast<keelson::packaged::ClockPage*>(  // NOLINT: a fixed address.
+      keelson::packaged::kClockPageAddress);
+  ++page->reads;
+  page->now += page->per_read;
+  return page->now + (is_wall ? page->to_wall : 0);
+}
+
+}  // namespace
+
+extern "C" {
+
+int __vdso_clock_gettime(clockid_t clock, struct timespec* time) {
+  // Clocks of one process's or thread's own processor time have negative numbers.
+  const std::int64_t ns = now(clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE);
+  time->tv_sec = ns / kSecond;
+  time->tv_nsec = ns % kSecond;
+  return 0;
+}
+
+int __vdso_gettimeofday(struct timeval* time, void* /*zone*/) {
+  if (time == nullptr) return 0;
+  const std::int64_t ns = now(true);
+  time->tv_sec = ns / kSecond;
+  time->tv_usec = ns % kSecond / 1000;
+  return 0;
+}
+
+long __vdso_time(long* time) {
+  const long seconds = now(true) / kSecond;
+  if (time != nullptr) *time = seconds;
+  return seconds;
+}
+
+int __vdso_clock_getres(clockid_t /*clock*/, struct timespec* grain) {
+  if (grain != nullptr) *grain = {.tv_sec = 0, .tv_nsec = 1};
+  return 0;
+}
+
+long __vdso_getcpu(unsigned* processor, unsigned* node, void* /*cache*/) {
+  if (processor != nullptr) *processor = 0;
+  if (node != nullptr) *node = 0;
+  return 0;
+}
+
+// The simulator has a thread make its own calls here.
+__asm__(
+    ".globl __vdso_system_call\n"
+    ".type __vdso_system_call, @function\n"
+    "__vdso_system_call:\n"
+    "  syscall\n"
+    "  ud2\n"
+    ".size __vdso_system_call, .-__vdso_system_call\n");
+}

@@ -1,0 +1,66 @@
+#include "sim/kernel/calls/calls.h"
+
+#include <gtest/gtest.h>
+#include <sched.h>
+#include <sys/syscall.h>
+
+#include "sim/kernel/tracing/abilities.h"
+#include "sim/kernel/tracing/one_core.h"
+
+namespace keelson::packaged {
+namespace {
+
+TEST(Calls, HaveTheNamesOfTheirNumbers) {
+  EXPECT_EQ(name_of_call(SYS_read), "read");
+  EXPECT_EQ(name_of_call(SYS_openat), "openat");
+  EXPECT_EQ(name_of_call(SYS_rseq), "rseq");
+  EXPECT_EQ(name_of_call(SYS_io_uring_setup), "io_uring_setup");
+  EXPECT_EQ(name_of_call(SYS_clone3), "clone3");
+  EXPECT_EQ(name_of_call(400), "system call 400");
+  EXPECT_EQ(name_of_call(100'000), "system call 100000");
+}
+
+TEST(Calls, ThoseThatAreNotThereHaveNoHandler) {
+  EXPECT_NE(find_handler(SYS_read), nullptr);
+  EXPECT_EQ(find_handler(SYS_reboot), nullptr);
+  EXPECT_EQ(find_handler(-1), nullptr);
+  EXPECT_EQ(find_handler(100'000), nullptr);
+}
+
+TEST(Abilities, WhatIsMissingIsToldWithItsConsequence) {
+  const std::vector<Ability> some = {
+      {.name = "ptrace", .is_there = true, .is_needed = true, .consequence = "nothing runs"},
+      {.name = "rdtsc", .is_there = false, .is_needed = false, .consequence = "runs may differ"}};
+  EXPECT_EQ(missing(some), "rdtsc: not possible on this computer, so runs may differ\n");
+  EXPECT_TRUE(are_enough(some));
+  EXPECT_FALSE(are_enough(
+      {{.name = "ptrace", .is_there = false, .is_needed = true, .consequence = "nothing runs"}}));
+}
+
+TEST(Abilities, AreLookedForEachTime) {
+  const auto found = check_abilities();
+  EXPECT_EQ(found.size(), 5U);
+  EXPECT_EQ(missing(found), missing(check_abilities()));
+}
+
+int cores() {
+  cpu_set_t set;
+  CPU_ZERO(&set);
+  EXPECT_EQ(sched_getaffinity(0, sizeof set, &set), 0);
+  return CPU_COUNT(&set);
+}
+
+TEST(OneCore, IsHeldAsLongAsSomebodyNeedsIt) {
+  const int before = cores();
+  {
+    const OneCore first;
+    const int held = cores();
+    EXPECT_TRUE(held == 1 || held == before) << "others may have claimed them all";
+    const OneCore second;
+    EXPECT_EQ(cores(), held);
+  }
+  EXPECT_EQ(cores(), before);
+}
+
+}  // namespace
+}  // namespace keelson::packaged

@@ -1,0 +1,39 @@
+#include "sim/kernel/tracing/time_instructions.h"
+
+#include <gtest/gtest.h>
+
+namespace keelson::packaged {
+namespace {
+
+using Found = std::vector<TimeInstruction>;
+
+TEST(TimeInstructions, AreFoundInTheFormsThatCompilersEmit) {
+  const std::pair<std::string, Found> cases[] = {
+      {"\x90\x0f\x31\x48\xc1\xe2\x20", {{1, 2}}},
+      {"\x0f\x01\xf9\x48\xc1\xe2\x20", {{0, 3}}},
+      {"\x0f\xae\xe8\x0f\x31\x0f\xae\xf0\x0f\x31", {{3, 2}, {8, 2}}},
+      {"\x0f\xae\xe8\x0f\x31\x48\xc1\xe2\x20", {{3, 2}}},
+      {"\xb8\x0f\x31\x01\x01", {}},  // Part of a constant.
+      {"", {}},
+  };
+  for (const auto& [code, found] : cases) EXPECT_EQ(find_time_instructions(code), found);
+}
+
+TEST(TimeInstructions, AFileIsSearchedAgainOnlyIfItChanges) {
+  std::string code = "\x0f\xae\xe8\x0f\x31";
+  int reads = 0;
+  const auto read = [&] {
+    ++reads;
+    return code;
+  };
+  FileRange range = {.size = code.size()};
+  EXPECT_EQ(find_time_instructions(range, read), (Found{{3, 2}}));
+  EXPECT_EQ(find_time_instructions(range, read), (Found{{3, 2}}));
+  EXPECT_EQ(reads, 1);
+  code = "\x90\x90\x90\x90\x90";
+  ++range.file.st_ctim.tv_nsec;
+  EXPECT_EQ(find_time_instructions(range, read), Found());
+}
+
+}  // namespace
+}  // namespace keelson::packaged
