@@ -29,8 +29,10 @@ class AttachedFile : public File {
   Result<std::uint64_t> size() override { return std::uint64_t{image_->visible().size()}; }
   Result<void> discard(std::uint64_t offset, std::uint64_t length, Deadline deadline) override;
 
- private:
+  // The last step of pwrite(), which takes no time and does not fail.
   void write_now(BytesView bytes, std::uint64_t offset);
+
+ private:
   // How many of `size` bytes from `offset` on a write leaves that fails behind them.
   std::uint64_t whole_units(std::uint64_t offset, std::uint64_t size) const;
 

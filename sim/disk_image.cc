@@ -378,6 +378,10 @@ void Entry::make_durable(std::uint64_t until) const {
   directory->make_durable(until);
 }
 
+std::optional<FileAttributes>& Entry::attributes() const {
+  return file != nullptr ? file->attributes : directory->attributes;
+}
+
 void DirectoryImage::refer_to_copies(const CopyOf& copy_of) {
   for (Entries* const entries : {&visible_, &durable_}) {
     for (auto& [name, entry] : *entries) entry = copy_of(entry);
@@ -413,6 +417,11 @@ void DirectoryImage::apply_to(Entries& entries, const Change& change) {
 void DirectoryImage::apply(Change change) {
   apply_to(visible_, change);
   changes_.push_back(std::move(change));
+}
+
+void DirectoryImage::install(const Change& change) {
+  apply_to(visible_, change);
+  apply_to(durable_, change);
 }
 
 void DirectoryImage::make_durable(std::uint64_t until) {

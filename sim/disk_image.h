@@ -26,6 +26,7 @@
 #include "sim/choices.h"
 #include "sim/disk_harm.h"
 #include "sim/durable_remains.h"
+#include "sim/file_attributes.h"
 #include "sim/file_bytes.h"
 
 namespace keelson::sim {
@@ -36,6 +37,8 @@ inline constexpr std::uint64_t kSectorBytes = 512;
 struct DiskContent {
   std::map<std::string, Bytes> files;
   std::set<std::string> directories;
+  // Of those that the simulated kernel has used. "" is the root directory.
+  std::map<std::string, FileAttributes> attributes = {};
 
   bool operator==(const DiskContent&) const = default;
 };
@@ -119,6 +122,8 @@ class FileImage {
   // change. Not lost syncs: until power is lost, reads show what was written.
   std::vector<FileHarm*> harms_met(ByteRange range);
 
+  std::optional<FileAttributes> attributes;
+
  private:
   struct Change {
     std::uint64_t offset = 0;
@@ -170,6 +175,7 @@ struct Entry {
 
   std::uint64_t change_count() const;
   void make_durable(std::uint64_t until) const;
+  std::optional<FileAttributes>& attributes() const;
   bool operator==(const Entry&) const = default;
 };
 
@@ -186,6 +192,9 @@ class DirectoryImage {
   const Entry* find(const std::string& name) const;
 
   void apply(Change change);
+  // Changes the names as if they had always been so. Pending changes stay pending.
+  void install(const Change& change);
+  bool has_unsynced() const { return !changes_.empty(); }
   std::uint64_t change_count() const { return first_change_ + changes_.size(); }
   void make_durable(std::uint64_t until);
   // What a loss of power leaves if it takes these of the pending changes, in their order; a name
@@ -199,6 +208,8 @@ class DirectoryImage {
   // This is a copy, and so is to be all that it refers to.
   using CopyOf = std::function<const Entry&(const Entry& image)>;
   void refer_to_copies(const CopyOf& copy_of);
+
+  std::optional<FileAttributes> attributes;
 
  private:
   static void apply_to(Entries& entries, const Change& change);

@@ -54,6 +54,7 @@ Entry find(const DirectoryImage& root, std::string_view path,
 
 void add_content(const DirectoryImage& directory, const std::string& prefix, DiskContent& content) {
   for (const auto& [name, entry] : directory.visible()) {
+    if (entry.attributes()) content.attributes[prefix + name] = *entry.attributes();
     if (entry.file != nullptr) {
       content.files[prefix + name] = entry.file->visible().all();
     } else {
@@ -169,6 +170,17 @@ void DiskTree::add(const DiskContent& content) {
     (*file)->make_durable((*file)->change_count());
     save_names(path);
   }
+  std::map<std::uint64_t, Entry> by_number;
+  for (const auto& [path, attributes] : content.attributes) {
+    const Entry entry =
+        path.empty() ? Entry{nullptr, root_} : find(*root_, path, &DirectoryImage::visible);
+    if (entry == Entry{}) continue;
+    entry.attributes() = attributes;
+    const auto [first, is_first] = by_number.emplace(attributes.number, entry);
+    if (is_first || entry.file == nullptr) continue;
+    const auto [directory, name] = split(path);  // A hard link.
+    find_directory(directory)->install({{name, first->second}});
+  }
 }
 
 void DiskTree::save_names(std::string_view path) {
@@ -211,6 +223,7 @@ DiskTree DiskTree::copy(const std::vector<Entry*>& images) const {
 
 DiskContent DiskTree::visible() const {
   DiskContent content;
+  if (root_->attributes) content.attributes[""] = *root_->attributes;
   add_content(*root_, "", content);
   return content;
 }

@@ -28,6 +28,9 @@ class DiskTree {
   // To list, or to sync; "" is the data directory itself.
   Result<std::shared_ptr<DirectoryImage>> directory(const std::string& path) const;
 
+  // Returns an empty file that has no name yet.
+  std::shared_ptr<FileImage> make_file() const { return std::make_shared<FileImage>(used_bytes_); }
+
   // --- as a whole ---
 
   DirectoryImage& root() const { return *root_; }

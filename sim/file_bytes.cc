@@ -50,6 +50,14 @@ void FileBytes::read_into(std::span<char> into, std::uint64_t offset) const {
   });
 }
 
+std::vector<std::pair<std::uint64_t, std::uint64_t>> FileBytes::stored_parts() const {
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> parts;
+  for (std::size_t i = 0; i < blocks_.size(); ++i) {
+    if (blocks_[i] != nullptr) parts.emplace_back(i * kBlockBytes, blocks_[i]->size());
+  }
+  return parts;
+}
+
 void FileBytes::write(BytesView bytes, std::uint64_t offset) {
   if (bytes.empty()) return;
   if (offset + bytes.size() > size_) resize(offset + bytes.size());

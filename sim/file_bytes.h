@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -24,6 +25,9 @@ class FileBytes {
   Bytes all() const { return read(0, size_); }
   // REQUIRES: offset + into.size() <= size().
   void read_into(std::span<char> into, std::uint64_t offset) const;
+
+  // The offsets and lengths of the parts that take memory, in order. All else is zeros.
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> stored_parts() const;
 
   // A file that is too short for it is made longer, with zeros before `offset`.
   void write(BytesView bytes, std::uint64_t offset);

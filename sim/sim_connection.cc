@@ -164,22 +164,40 @@ void SimConnection::set_on_break(std::function<void()> on_break) {
   if (on_break_ && is_broken_ && !break_is_told_) wire_->out_of(end_).tell_break_soon();
 }
 
+std::size_t SimConnection::writable_size() {
+  CHECK(!is_broken_);
+  Pipe& out = wire_->out_of(end_);
+  if (out.room() == 0) out.want_room();
+  return out.room();
+}
+
+SimConnection::Probe SimConnection::probe() {
+  CHECK(!is_broken_);
+  const bool is_cut = wire_->out_of(end_).link().is_cut() || wire_->into(end_).link().is_cut();
+  if (is_cut || !other_host().is_on) return Probe::silence;
+  return wire_->end(1 - end_).is_known ? Probe::answer : Probe::reset;
+}
+
 void SimConnection::on_readable() {
   readable_.notify_all();
   end().host->machine->touch();
+  if (on_change_) on_change_();
 }
 
 void SimConnection::on_room() {
   writable_.notify_all();
   end().host->machine->touch();
+  if (on_change_) on_change_();
 }
 
 void SimConnection::on_broken() {
   CHECK(!is_broken_);
+  has_timed_out_ = !wire_->into(end_).reset_was_put() && probe() == Probe::silence;
   is_broken_ = true;
   readable_.notify_all();
   writable_.notify_all();
   end().host->machine->touch();
+  if (on_change_) on_change_();
   if (!on_break_) return;
   if (end().host->machine->is_paused()) {
     wire_->out_of(end_).tell_break_soon();
@@ -280,13 +298,21 @@ Result<std::unique_ptr<Connection>> SimEndpoint::connect(const Address& address,
   if (port == UINT16_MAX) host_.next_client_port = kFirstClientPort;
 
   Scheduler& scheduler = host_.machine->scheduler();
-  Wire& wire = network_.take_wire(host_, port, network_.host(parsed->host), parsed->port);
-  auto connection = std::make_unique<SimConnection>(wire, 0, scheduler);
-  wire.out_of(0).put_mark(Mark::open);
+  auto connection = begin_connect(port, parsed->host, parsed->port);
   // A kernel does not try for ever, even if the caller would.
-  const Duration patience = wire.out_of(0).link().conditions().give_up_after;
+  const Duration patience =
+      network_.link(host_, network_.host(parsed->host)).conditions().give_up_after;
   TRY(connection->finish_opening(std::min(deadline, Deadline::in(scheduler.clock(), patience))));
   return std::unique_ptr<Connection>(std::move(connection));
+}
+
+std::unique_ptr<SimConnection> SimEndpoint::begin_connect(std::uint16_t from_port,
+                                                          const std::string& machine,
+                                                          std::uint16_t port) {
+  Wire& wire = network_.take_wire(host_, from_port, network_.host(machine), port);
+  auto connection = std::make_unique<SimConnection>(wire, 0, host_.machine->scheduler());
+  wire.out_of(0).put_mark(Mark::open);
+  return connection;
 }
 
 }  // namespace keelson::sim

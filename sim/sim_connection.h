@@ -34,6 +34,24 @@ class SimConnection : public Connection {
   // Suspends until the handshake is over. Errors: timed_out, unavailable (refused).
   Result<void> finish_opening(Deadline deadline);
 
+  // --- for the simulated kernel, which never suspends in a connection ---
+
+  // `on_change` is called outside any fiber whenever one of the answers below may have changed,
+  // also while the machine is paused. It does not destroy the connection.
+  void set_on_change(std::function<void()> on_change) { on_change_ = std::move(on_change); }
+  bool is_broken() const { return is_broken_; }
+  // It broke because nothing got through for too long, and not by a reset.
+  bool has_timed_out() const { return has_timed_out_; }
+  // REQUIRES for the rest: !is_broken().
+  bool is_open() { return end().is_open; }
+  // read() and write() do not suspend for up to this many bytes.
+  std::size_t readable_size() { return wire_->into(end_).readable().size(); }
+  std::size_t writable_size();
+  bool has_ended() { return wire_->into(end_).has_ended(); }
+  // Returns what a keepalive probe would meet now.
+  enum class Probe : std::uint8_t { answer, silence, reset };
+  Probe probe();
+
   // --- for Wire, outside any fiber ---
 
   void on_readable();
@@ -55,7 +73,9 @@ class SimConnection : public Connection {
   const Address peer_;
   bool is_broken_ = false;
   bool break_is_told_ = false;
+  bool has_timed_out_ = false;
   std::function<void()> on_break_;
+  std::function<void()> on_change_;
   WaitQueue readable_;
   WaitQueue writable_;
 };
@@ -91,6 +111,9 @@ class SimEndpoint : public Network {
 
   Result<std::unique_ptr<Listener>> listen(const Address& address) override;
   Result<std::unique_ptr<Connection>> connect(const Address& address, Deadline deadline) override;
+  // Sends the opening of a connection from this port, and does not wait for the answer.
+  std::unique_ptr<SimConnection> begin_connect(std::uint16_t from_port, const std::string& machine,
+                                               std::uint16_t port);
 
  private:
   SimNetwork& network_;

@@ -57,6 +57,7 @@ std::unique_ptr<Disk> SimDisk::attach() { return std::make_unique<AttachedDisk>(
 // --- what happens to the machine ---
 
 void SimDisk::power_loss() {
+  if (hand_over_) hand_over_();
   for (std::size_t slot = 0; slot < operations_.size(); ++slot) {
     if (operations_[slot].is_under_way) free_slot(slot);
   }
@@ -83,6 +84,7 @@ void SimDisk::power_loss() {
 }
 
 void SimDisk::process_gone() {
+  if (hand_over_) hand_over_();
   for (Operation& each : operations_) each.waiter = nullptr;
 }
 

@@ -18,6 +18,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -188,6 +189,7 @@ class SimDisk : private EventTarget {
  private:
   friend class AttachedDisk;
   friend class AttachedFile;
+  friend class KernelDisk;
 
   // What a fiber that waits for an operation keeps on its stack.
   struct Pending;
@@ -264,6 +266,7 @@ class SimDisk : private EventTarget {
   World& world_;
   Machine& machine_;
   DiskTap* tap_ = nullptr;
+  std::function<void()> hand_over_;  // Set while a KernelDisk uses this disk.
   DiskConditions conditions_;
 
   // Faults that are on.

@@ -7,13 +7,15 @@
 
 #include "core/base/check.h"
 #include "sim/choices.h"
+#include "sim/datagrams.h"
 #include "sim/machine.h"
 #include "sim/sim_connection.h"
 #include "sim/world.h"
 
 namespace keelson::sim {
 
-SimNetwork::SimNetwork(World& world) : world_(world) {}
+SimNetwork::SimNetwork(World& world)
+    : world_(world), datagrams_(std::make_unique<Datagrams>(*this)) {}
 SimNetwork::~SimNetwork() = default;
 
 // --- hosts, links and wires ---

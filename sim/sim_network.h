@@ -7,7 +7,7 @@
 // world's FaultLedger when it is injected and again whenever it had an effect.
 //
 // sim/links.h has what happens to bytes on the way, sim/wire.h how a stream lives and breaks,
-// sim/sim_connection.h what nodes see of it.
+// sim/sim_connection.h what nodes see of it. sim/datagrams.h has UDP.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +24,7 @@
 
 namespace keelson::sim {
 
+class Datagrams;
 class Machine;
 class SimListener;
 class World;
@@ -139,9 +140,10 @@ class SimNetwork {
   // Streams of which anything is left: an end that is held, or bytes under way.
   std::size_t wires_in_use() const { return wires_in_use_; }
 
-  // --- for sim/wire.cc and sim/sim_connection.cc ---
+  // --- for sim/wire.cc, sim/sim_connection.cc and the simulated kernel ---
 
   World& world() { return world_; }
+  Datagrams& datagrams() { return *datagrams_; }
   void tell_written(const Machine& from, const Machine& to, std::uint64_t connection,
                     BytesView bytes) {
     if (tap_ != nullptr) [[unlikely]] tap_->on_write(from, to, connection, bytes);
@@ -177,6 +179,7 @@ class SimNetwork {
                          std::uint32_t share_per_million, bool both_sides);
 
   World& world_;
+  std::unique_ptr<Datagrams> datagrams_;
   NetworkTap* tap_ = nullptr;
   NetworkTap* watcher_ = nullptr;
   LinkConditions conditions_;

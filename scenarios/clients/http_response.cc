@@ -162,12 +162,13 @@ bool HttpResponseParser::parse_head(std::string_view head) {
       continue;
     }
     is_first = false;
-    const auto status = line.size() >= 13 ? number(line.substr(9, 3), 10) : std::nullopt;
-    if (!line.starts_with("HTTP/1.1 ") || !status || *status < 100 || *status > 599 ||
+    const auto status = line.size() >= 13 ? number(line.substr(9, 3), 10).value_or(0) : 0;
+    keeps_connection_ = !line.starts_with("HTTP/1.0 ");
+    if ((keeps_connection_ && !line.starts_with("HTTP/1.1 ")) || status < 100 || status > 599 ||
         line[12] != ' ' || !is_field_text(line)) {
       return fail(fmt::format("the status line is malformed: {}", to_hex(line.substr(0, 64))));
     }
-    response_.status = static_cast<int>(*status);
+    response_.status = static_cast<int>(status);
     response_.reason = line.substr(13);
   }
   return true;
@@ -186,7 +187,7 @@ bool HttpResponseParser::parse_field(std::string_view line) {
 
 bool HttpResponseParser::choose_framing() {
   const std::string* connection = response_.header("Connection");
-  keeps_connection_ = connection == nullptr || !equal_without_case(*connection, "close");
+  if (connection != nullptr && equal_without_case(*connection, "close")) keeps_connection_ = false;
   const std::string* length = response_.header("Content-Length");
   const std::string* encoding = response_.header("Transfer-Encoding");
   if (length != nullptr) {

@@ -27,20 +27,19 @@ bool is_address(std::string_view text) {
 std::map<std::string, Bytes> read_files(const Keys& keys) {
   std::map<std::string, Bytes> files;
   for (auto& [path, content] : keys.texts_by_name("files")) {
-    const std::string on_disk = path.starts_with('/') ? path.substr(1) : "";
-    if (on_disk.empty() || !check_path(on_disk)) {
+    if (!path.starts_with('/') || !check_path(path.substr(1))) {
       keys.refuse("files", fmt::format("has '{}', which is no path such as /etc/my.conf", path));
       continue;
     }
-    const auto next = files.lower_bound(on_disk + "/");
-    const bool is_folder = next != files.end() && next->first.starts_with(on_disk + "/");
+    const auto next = files.lower_bound(path + "/");
+    const bool is_folder = next != files.end() && next->first.starts_with(path + "/");
     bool is_in_file = false;
-    for (const auto& [other, bytes] : files) is_in_file |= on_disk.starts_with(other + "/");
+    for (const auto& [other, bytes] : files) is_in_file |= path.starts_with(other + "/");
     if (is_folder || is_in_file) {
       keys.refuse("files", fmt::format("has '{}' both as a file and as a folder", path));
       continue;
     }
-    files.emplace(on_disk, content);
+    files.emplace(path, content);
   }
   return files;
 }
@@ -57,12 +56,13 @@ std::string read_root(const Keys& keys, const std::filesystem::path& beside) {
 
 // Refuses a program that cannot be started.
 void check_program(const Keys& keys, std::string_view key, const std::string& path,
-                   const std::string& root) {
+                   const packaged::Program& program) {
   std::error_code ignored;
   if (!path.starts_with('/')) {
     keys.refuse(key, "must be a whole path, such as /usr/bin/redis-server");
-  } else if (root == "/" && !std::filesystem::exists(path, ignored)) {
-    keys.refuse(key, fmt::format("is not there: {}; is its package installed?", path));
+  } else if (program.root == "/" && !program.files.contains(path) &&
+             !std::filesystem::exists(path, ignored)) {
+    keys.refuse(key, fmt::format("was not found: {}; is its package installed?", path));
   }
 }
 
@@ -87,18 +87,22 @@ Host read_host(const Keys& keys, std::size_t position, const std::filesystem::pa
             .address = keys.text("address", fmt::format("10.0.0.{}", position))};
   if (!is_name(host.name)) keys.refuse("name", "must have letters, digits, '-' and '_' alone");
   if (!is_address(host.address)) keys.refuse("address", "must be like 10.0.0.1");
-  host.files = read_files(keys);
   host.program = {.path = keys.text("program"),
                   .arguments = keys.texts("arguments"),
                   .environment = keys.texts_by_name("environment"),
                   .root = read_root(keys, beside),
                   .user = keys.text("user", "root"),
                   .working_directory = keys.text("working_directory", "/"),
-                  .input = keys.text("input")};
+                  .input = keys.text("input"),
+                  .files = read_files(keys),
+                  .visible_paths = {beside.string()}};
   host.prepare = keys.texts("prepare");
-  const std::string& root = host.program.root;
-  if (!host.program.path.empty()) check_program(keys, "program", host.program.path, root);
-  if (!host.prepare.empty()) check_program(keys, "prepare", host.prepare.front(), root);
+  if (!host.prepare.empty()) check_program(keys, "prepare", host.prepare.front(), host.program);
+  // The command `prepare` may install the program.
+  const bool may_be_prepared = !host.prepare.empty() && host.program.path.starts_with('/');
+  if (!host.program.path.empty() && !may_be_prepared) {
+    check_program(keys, "program", host.program.path, host.program);
+  }
   return host;
 }
 

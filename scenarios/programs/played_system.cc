@@ -33,6 +33,12 @@ class PlayedSystem {
   PlayedSystem& operator=(const PlayedSystem&) = delete;
 
   void play() {
+    play_until_failure();
+    runner_.name_unsupported_calls();
+  }
+
+ private:
+  void play_until_failure() {
     for (const Host& host : system_.machines) nodes_.push_back(add(host));
     for (const Client& client : system_.clients) clients_.push_back(add(client.host));
     if (context_.report.failed()) return;
@@ -49,13 +55,17 @@ class PlayedSystem {
     (void)all_are_answered(system_.answer_within, "after the storm, the system");
   }
 
- private:
   sim::Machine* add(const Host& host) {
     sim::Machine& machine = context_.world.add_machine(host.name);
+    install(host, machine);
+    return &machine;
+  }
+
+  // The kernel adds the host's `files` when it first starts on the disk.
+  void install(const Host& host, sim::Machine& machine) {
     const auto content = disks_.of(host);
     if (!content) context_.fail("prepare", host.name, content.error().message);
-    if (content && !content->files.empty()) machine.disk().fill(*content);
-    return &machine;
+    if (content && *content != sim::DiskContent{}) machine.disk().fill(*content);
   }
 
   // Lets the storm pass. What cannot be true is found soon after it was said, while the trace still
@@ -112,6 +122,8 @@ class PlayedSystem {
   scenarios::NemesisTargets targets() {
     scenarios::NemesisTargets targets{.nodes = nodes_, .clients = clients_};
     targets.log_syncs = [this](std::size_t node) { return logs_[node].syncs(); };
+    // An operator who replaces a disk sets the machine up again, as it was before the run.
+    targets.on_wiped = [this](std::size_t node) { install(system_.machines[node], *nodes_[node]); };
     return targets;
   }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <optional>
 
 #include "sim/choices.h"
@@ -20,8 +21,10 @@ using namespace std::chrono_literals;
 
 constexpr Duration kLongestPreparation = 10min;
 
-Result<sim::DiskContent> prepare(const Host& host) {
+Result<sim::DiskContent> prepare(const Host& host, bool has_files, std::set<std::string>& opened) {
   packaged::Program program = host.program;
+  if (!has_files) program.files.clear();
+  program.on_open = [&opened](const std::string& path) { opened.insert(path); };
   program.path = host.prepare.front();
   program.arguments.assign(host.prepare.begin() + 1, host.prepare.end());
   program.input.clear();
@@ -42,24 +45,36 @@ Result<sim::DiskContent> prepare(const Host& host) {
                                                 fmt::join(host.prepare, " "), how, output)};
 }
 
+bool has_looked_for_files(const Preparation& preparation, const packaged::Program& program) {
+  return std::ranges::any_of(program.files, [&](const auto& file) {
+    const std::string& path = file.first;
+    return preparation.opened.contains(path) ||
+           preparation.opened.contains(path.substr(0, path.rfind('/')));
+  });
+}
+
 }  // namespace
 
 Result<sim::DiskContent> PreparedDisks::of(const Host& host) {
-  sim::DiskContent content;
-  if (!host.prepare.empty()) {
-    const packaged::Program& program = host.program;
-    const std::string name =
-        fmt::format("{}\n{}\n{}\n{}\n{}", fmt::join(host.prepare, "\n"), program.user, program.root,
-                    program.working_directory, fmt::join(program.environment, "\n"));
-    auto made = made_.find(name);
-    if (made == made_.end()) {
-      TRY(sim::DiskContent prepared, prepare(host));
-      made = made_.emplace(name, std::move(prepared)).first;
-    }
-    content = made->second;
+  if (host.prepare.empty()) return sim::DiskContent{};
+  const Preparation& plain = prepared(host, false);
+  if (host.program.files.empty() || (plain.content && !has_looked_for_files(plain, host.program))) {
+    return plain.content;
   }
-  for (const auto& [path, bytes] : host.files) content.files[path] = bytes;
-  return content;
+  const Preparation& with_files = prepared(host, true);
+  return with_files.content || !plain.content ? with_files.content : plain.content;
+}
+
+const Preparation& PreparedDisks::prepared(const Host& host, bool has_files) {
+  const packaged::Program& program = host.program;
+  std::string name =
+      fmt::format("{}\n{}\n{}\n{}\n{}", fmt::join(host.prepare, "\n"), program.user, program.root,
+                  program.working_directory, fmt::join(program.environment, "\n"));
+  if (has_files) name += fmt::format("\n{}", program.files);
+  if (const auto known = made_.find(name); known != made_.end()) return known->second;
+  std::set<std::string> opened;
+  Result<sim::DiskContent> content = prepare(host, has_files, opened);
+  return made_.emplace(name, Preparation{std::move(content), std::move(opened)}).first->second;
 }
 
 }  // namespace keelson::programs

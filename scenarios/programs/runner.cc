@@ -1,25 +1,13 @@
 #include "scenarios/programs/runner.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "scenarios/programs/printed.h"
 
 namespace keelson::programs {
-
-namespace {
-
-// Whether it ended neither by itself nor because somebody asked it to: by a crash, or by a system
-// call that the simulator does not have.
-bool has_crashed(const posix::Exit& exit) {
-  constexpr std::string_view kOrderly[] = {"", "ended by SIGTERM", "ended by SIGINT",
-                                           "ended by SIGHUP", "ended by SIGKILL"};
-  return std::find(std::begin(kOrderly), std::end(kOrderly), exit.why) == std::end(kOrderly);
-}
-
-}  // namespace
 
 Runner::Runner(scenarios::RunContext& context, const System& system)
     : context_(context), system_(system) {
@@ -36,14 +24,30 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
   program.on_output = [&printed](int descriptor, BytesView octets) {
     printed.take(std::to_string(descriptor), octets);
   };
+  program.on_crash = [&](const std::string& executable, const std::string& how) {
+    if (system_.may_crash) return;
+    context_.fail("program", how.substr(0, how.find(" at ")),
+                  fmt::format("{}: {}: {}; it printed last: {}", host.name, executable, how,
+                              printed.end()));
+  };
+  program.on_limit = [&](const std::string& why) {
+    context_.fail(scenarios::kSimulatorFault, "limit", fmt::format("{}: {}", host.name, why));
+  };
+  program.on_unsupported = [this](const std::string& what) { unsupported_.insert(what); };
   const posix::Exit exit = packaged::run(env, machine, program);
   std::string last_line = printed.end();
-  if (has_crashed(exit)) {
-    context_.fail("program", exit.why.substr(0, exit.why.find(" at ")),
-                  fmt::format("{}: {}: {}; it printed last: {}", host.name, program.path, exit.why,
-                              last_line));
+  constexpr int kNotStarted = 127;
+  if (exit.status == kNotStarted && !exit.why.empty()) {
+    context_.fail("program", exit.why, fmt::format("{}: {}", host.name, exit.why));
   }
   return {.exit_code = exit.status, .last_line = std::move(last_line)};
+}
+
+void Runner::name_unsupported_calls() {
+  if (unsupported_.empty()) return;
+  context_.report.add_to_failure(
+      fmt::format("; this may be the cause: the simulator does not support {}",
+                  fmt::join(unsupported_, ", ")));
 }
 
 }  // namespace keelson::programs

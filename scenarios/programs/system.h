@@ -21,7 +21,6 @@ struct Host {
   packaged::Program program = {};  // `hosts` and `on_output` are set when it starts.
   // A command and its arguments that has made the machine's disk before the run, in good weather.
   std::vector<std::string> prepare = {};
-  std::map<std::string, Bytes> files = {};  // On the machine's disk, by path without the first "/".
 };
 
 // How long a client waits for a reply.
@@ -69,6 +68,7 @@ struct System {
   scenarios::FaultProfile faults;
   bool preempts = true;    // Threads may lose the processor between two instructions.
   bool lose_names = true;  // A loss of power may take names of files that were not synced.
+  bool may_crash = false;  // A process may end by a fault or by abort().
   std::vector<std::string> never_printed;
   std::vector<std::string> log_files;                 // Paths of files that count as printed, too.
   Duration answer_within = std::chrono::seconds(10);  // After the storm, for each client.

@@ -44,6 +44,7 @@ void read_storm(const Keys& keys, System& system) {
 
 void read_promises(const Keys& keys, System& system) {
   system.never_printed = keys.texts("never_printed");
+  system.may_crash = keys.flag("may_crash", false);
   system.answer_within = keys.time("answer_within", system.answer_within);
   for (const std::string& path : keys.texts("files")) {
     if (!path.starts_with('/')) {
@@ -98,7 +99,7 @@ System to_system(const toml::table& whole, const std::filesystem::path& beside,
   check_names(tables, system, complaints);
   const Texts of_storm = {"length", "faults", "without", "lose_names"};
   read_storm({keys.table("storm"), "[storm]", of_storm, complaints}, system);
-  const Texts of_promises = {"never_printed", "files", "answer_within"};
+  const Texts of_promises = {"never_printed", "files", "answer_within", "may_crash"};
   read_promises({keys.table("promises"), "[promises]", of_promises, complaints}, system);
   return system;
 }

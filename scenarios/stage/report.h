@@ -18,6 +18,9 @@ struct Failure {
   sim::TrueTime at;         // When the oracle fired.
 };
 
+// The oracle of a failure that is a bug or a limit of the simulator, and not of what it runs.
+inline constexpr std::string_view kSimulatorFault = "simulator";
+
 class Report {
  public:
   // Keeps the first failure of the run: what comes after it may be its consequence. `kind` names
@@ -29,6 +32,10 @@ class Report {
                 .message = std::move(message),
                 .fingerprint = std::string(oracle) + "/" + std::string(kind),
                 .at = at};
+  }
+  // Appends what a reader of the failure should also know. Does nothing if there is none.
+  void add_to_failure(std::string_view text) {
+    if (failure_) failure_->message += text;
   }
   bool failed() const { return failure_.has_value(); }
   const std::optional<Failure>& failure() const { return failure_; }

@@ -4,97 +4,125 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
-#include <charconv>
-#include <fstream>
-#include <optional>
+#include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "core/base/check.h"
-#include "sim/kernel/tracing/abilities.h"
-#include "sim/kernel/kernel.h"
-#include "sim/kernel/processes/loader.h"
 #include "sim/kernel/descriptors/output.h"
-#include "sim/machine.h"
-#include "sim/tripwire/tripwire.h"
+#include "sim/kernel/files/file_system.h"
+#include "sim/kernel/files/mappings.h"
+#include "sim/kernel/job.h"
+#include "sim/kernel/kernel.h"
+#include "sim/kernel/processes/exec.h"
+#include "sim/kernel/processes/users.h"
 
 namespace keelson::packaged {
 
 namespace {
 
-struct User {
-  unsigned number = 0;
-  unsigned group = 0;
-  std::string home = "/";
-};
+constexpr int kNotStarted = 127;  // As a shell has it.
 
-// Looks it up in the folder's own /etc/passwd, whose lines are name:password:user:group:text:home.
-std::optional<User> find_user(const Folder& folder, const std::string& name) {
-  const sim::TripwireLifted lifted;  // The folder is the harness's own.
-  std::ifstream users(folder.on_host("/etc/passwd"));
-  for (std::string line; std::getline(users, line);) {
-    std::vector<std::string> fields;
-    for (std::size_t begin = 0; begin <= line.size();) {
-      const std::size_t end = std::min(line.find(':', begin), line.size());
-      fields.push_back(line.substr(begin, end - begin));
-      begin = end + 1;
-    }
-    if (fields.size() < 6 || (fields[0] != name && fields[2] != name)) continue;
-    User user{.home = fields[5]};
-    std::from_chars(fields[2].data(), fields[2].data() + fields[2].size(), user.number);
-    std::from_chars(fields[3].data(), fields[3].data() + fields[3].size(), user.group);
-    return user;
+std::shared_ptr<Kernel> kernel_for(Env& env, sim::Machine& machine, const Program& program) {
+  static std::vector<std::weak_ptr<Kernel>> running;
+  std::erase_if(running, [](const auto& each) { return each.expired(); });
+  for (const auto& each : running) {
+    std::shared_ptr<Kernel> kernel = each.lock();
+    if (&kernel->env == &env && kernel->root == program.root) return kernel;
   }
-  User user;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), user.number);
-  if (error == std::errc() && end == name.data() + name.size()) return user;
-  if (name == "root") return User{.home = "/root"};
-  return std::nullopt;
+  auto kernel = std::make_shared<Kernel>(env, machine, program);
+  running.push_back(kernel);
+  return kernel;
 }
 
-posix::Exit not_started(std::string why) {
-  constexpr int kNotFound = 127;  // As a shell has it.
-  return {.status = kNotFound, .why = std::move(why)};
+Command command_of(const Program& program, const User& user) {
+  Command command{.path = program.path, .arguments = program.arguments};
+  command.arguments.insert(command.arguments.begin(), program.path);
+  std::map<std::string, std::string> environment = program.environment;
+  environment.emplace("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
+  environment.emplace("HOME", user.home);
+  for (const auto& [name, value] : environment) {
+    command.environment.push_back(fmt::format("{}={}", name, value));
+  }
+  return command;
+}
+
+// The first step of the first thread, whose real process is still empty.
+void start(Thread& thread, const User& user) {
+  Process& process = thread.process;
+  const Program& program = process.job.program;
+  const auto give_up = [&](const std::string& what, Outcome error) {
+    process.end_here(kNotStarted << 8,
+                     fmt::format("{}: {}", what, std::strerror(static_cast<int>(-error))));
+  };
+  if (const Outcome entered = thread.kernel.files().enter(process, program); entered < 0) {
+    give_up(fmt::format("{} cannot be the working directory", program.working_directory), entered);
+  }
+  if (const Outcome executed = execute(thread, command_of(program, user)); executed < 0) {
+    give_up(fmt::format("{} cannot be started", program.path), executed);
+  }
+}
+
+// Removes the processes of a job, also when the machine loses power.
+class JobScope {
+ public:
+  JobScope(Kernel& kernel, const Job& job) : kernel_(kernel), job_(job) {}
+  ~JobScope() { kernel_.forget(job_); }
+  JobScope(const JobScope&) = delete;
+  JobScope& operator=(const JobScope&) = delete;
+
+ private:
+  Kernel& kernel_;
+  const Job& job_;
+};
+
+void wait_for_end(Kernel& kernel, Job& job) {
+  TaskGroup stopper(kernel.env.scheduler);
+  stopper.spawn("stop", [&] {
+    (void)kernel.env.stop_requested.wait(Deadline::never());
+    siginfo_t about = {};
+    about.si_signo = SIGTERM;
+    if (Process* const first = kernel.find_process(job.first_process)) first->signal(about);
+  });
+  (void)job.ended.wait(Deadline::never());
+  const auto is_left = [&](const auto& each) { return &each.second->job == &job; };
+  for (const auto& each : kernel.processes()) {
+    if (is_left(each) && !each.second->has_ended()) each.second->end(SIGKILL);
+  }
+  while (std::ranges::any_of(kernel.processes(), is_left)) {
+    (void)kernel.wait_for_change(Deadline::never());
+  }
 }
 
 }  // namespace
 
 posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
-  const std::optional<User> user = find_user(Folder(program.root), program.user);
-  if (!user) return not_started(fmt::format("there is no user {}", program.user));
-  const posix::Surroundings around{.host = machine.name(), .hosts = program.hosts};
-  Kernel kernel(env, machine, program, around);
-  CHECK(kernel.processes().empty());
-  Process& process = kernel.add_process(nullptr);
-  process.user = user->number;
-  process.group_of_user = user->group;
-  process.working_directory = program.working_directory;
-  process.executable = kernel.files.resolve(program.path);
-  process.open(posix::make_file_in_memory(kernel, program.input, kernel.next_id()), false);
-  const auto output = std::make_shared<Output>(kernel, 1);
-  const auto errors = std::make_shared<Output>(kernel, 2);
-  process.open(output, false);
-  process.open(errors, false);
-
-  std::map<std::string, std::string> environment = program.environment;
-  environment.emplace("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
-  environment.emplace("HOME", user->home);
-  const Folder& folder = kernel.files.folder();
-  const std::string loader = folder.loader_for(process.executable);
-  Launch order{.path = loader.empty() ? folder.on_host(process.executable) : loader,
-               .arguments = program.arguments,
-               .environment = {},
-               .clock_file = kernel.clocks.file()};
-  order.arguments.insert(order.arguments.begin(), program.path);
-  if (!loader.empty()) order.arguments.insert(order.arguments.begin(), loader);
-  for (const auto& [name, value] : environment) order.environment.push_back(name + "=" + value);
-  auto tracee = launch(order);
-  if (!tracee) return not_started(tracee.error().message);
-  Thread& thread = process.add_thread(*std::move(tracee), process.id);
-  prepare_program(thread);
-  posix::Exit exit = kernel.run();
+  const std::shared_ptr<Kernel> kernel = kernel_for(env, machine, program);
+  const std::optional<User> user = find_user(kernel->files(), program.user);
+  if (!user) return {.status = kNotStarted, .why = "there is no user " + program.user};
+  auto tracee = launch(kernel->clocks.file());
+  if (!tracee) {
+    if (program.on_limit) program.on_limit(tracee.error().message);
+    return {.status = kNotStarted, .why = tracee.error().message};
+  }
+  Job job{.program = program, .ended = Event(env.scheduler)};
+  const JobScope scope(*kernel, job);
+  Process& process = kernel->add_process(job);
+  job.first_process = process.id;
+  process.credentials = user->credentials;
+  process.mappings = std::make_shared<Mappings>();
+  const auto output = std::make_shared<Output>(*kernel, program, 1);
+  const auto errors = std::make_shared<Output>(*kernel, program, 2);
+  const auto input = kernel->files().make_memory_file("input", program.input.size(), program.input);
+  CHECK(process.descriptors.open(input, false) == 0);
+  CHECK(process.descriptors.open(output, false) == 1);
+  CHECK(process.descriptors.open(errors, false) == 2);
+  process.add_thread(*std::move(tracee), process.id, [&](Thread& thread) { start(thread, *user); });
+  wait_for_end(*kernel, job);
   output->end_line();
   errors->end_line();
-  return exit;
+  kernel->files().write_back();
+  return std::move(job.exit);
 }
 
 }  // namespace keelson::packaged

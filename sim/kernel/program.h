@@ -10,8 +10,8 @@
 //
 // Nothing of it is relinked or preloaded: static programs, Go and Java work like C. Each of its
 // processes is a real one, which is stopped at every system call. The simulator answers the call
-// from the machine's disk, network, clocks and chance, and one thread runs at a time. So what the
-// program does is a function of the seed. Every call is in the digest of the world's trace
+// from the machine's disk, network, clocks and randomness, and one thread runs at a time. So what
+// the program does is a function of the seed. Every call is in the digest of the world's trace
 // (Kind::call); with Trace::Detail::all a listener is told each as a line.
 //
 // The program goes with its machine: Machine::crash() and kill() end all of its processes, and a
@@ -56,12 +56,29 @@ struct Program {
   // After how many of a million system calls the thread loses the processor between two
   // instructions (preemption.h). Asked after each call. Without it threads change at calls only.
   std::function<std::uint32_t()> preemptions_per_million = {};
+  // Called when any of the program's processes ends by a fault or by abort(). `how` is like "ended
+  // by SIGSEGV at libc.so.6+0x85d16".
+  std::function<void(const std::string& executable, const std::string& how)> on_crash = {};
+  // Called once for each feature of Linux that the program asks for and the simulator lacks, such
+  // as "mount()". The call fails as on a Linux without that feature, and the program goes on.
+  std::function<void(const std::string& what)> on_unsupported = {};
+  // Called when the simulator has to end the program because of a limit of its own.
+  std::function<void(const std::string& why)> on_limit = {};
+  // Files by absolute path, written to a disk when a program first starts on it. They belong to
+  // `user`, and every user may read and write them.
+  std::map<std::string, Bytes> files = {};
+  // This computer's temporary files, logs and data of services are hidden from the program
+  // (files/visible_paths.h). These paths stay visible, as do all that the fields above name.
+  std::vector<std::string> visible_paths = {};
+  // Called with the absolute path of each file that is executed or opened for reading, and of each
+  // directory that is opened for listing, whether or not it exists.
+  std::function<void(const std::string& path)> on_open = {};
 };
 
 // Runs the program on `machine`, to which `env` belongs, until its first process ends. The others
 // end with it. Suspends. The status is that of a shell: 128 and the signal's number for a killed
-// process. Exit::why names a system call that is not there and has ended the program, or says why
-// it could not be started (status 127). Several programs may run on one machine at once.
+// process. Exit::why says how it was killed, or why it could not be started (status 127). Several
+// programs may run on one machine at once; those with the same `root` share a kernel.
 posix::Exit run(Env& env, sim::Machine& machine, const Program& program);
 
 }  // namespace keelson::packaged

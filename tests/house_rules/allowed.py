@@ -37,10 +37,10 @@ ALLOWED = [
     Allowed("mutable_static", "sim/kernel/tracing/one_core.cc", "claim", "the core that a process runs on, which changes nothing in a run"),
     Allowed("mutable_static", "sim/kernel/tracing/time_instructions.cc", "searched",
             "a cache of what files of this computer contain, which changes nothing in a run"),
+    Allowed("mutable_static", "sim/kernel/program.cc", "running", "finds the kernel that programs of one machine share"),
     Allowed("mutable_static", "sim/kernel/tracing/watch.cc", "state", "what a signal's handler can reach"),
     Allowed("mutable_static", "sim/kernel/debugger/debugger.cc", "present_debugger",
             "who stops a run stands outside of the scenario that starts its programs"),
-    Allowed("banned_name", "sim/kernel/files/files.cc", "scandir(", "of a folder that no run changes; its names are sorted"),
     Allowed("banned_name", "tests/sim/kernel/ordinary/program.cc", "", "a program for Linux, which knows no Clock"),
     Allowed("banned_name", "tests/sim/kernel/packaged_fixture.h", "GTEST_SKIP",
             "where the computer forbids ptrace or seccomp no packaged program runs, and the test says so"),
@@ -107,3 +107,4 @@ WORDS_IN_RUNS = {
     "sim/sim_connection.cc": ["nobody"],
 }
 ALLOWED += [Allowed("wording", path, word, "part of simulated runs") for path, words in WORDS_IN_RUNS.items() for word in words]
+ALLOWED += [Allowed("wording", "scenarios/programs/witness.cc", "judged", "a key of the released JSON")]

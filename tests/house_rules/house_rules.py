@@ -35,6 +35,8 @@ CORE = RUNTIME + ["core/digest", "core/storage", "core/raft", "core/transport", 
                   "core/http", "core/access", "core/aws", "core/probe", "core/s3", "core/dynamodb", "core/sqs",
                   "core/sns", "core/events", "core/placement", "core/node"]
 STAGE = CORE + ["admin", "admin/backup", "sim"]
+KERNEL = ["sim/kernel"] + [f"sim/kernel/{subject}" for subject in
+                           ("calls", "debugger", "descriptors", "files", "network", "processes", "time", "tracing")]
 # Folder -> folders and files whose headers it may include, itself aside. Every folder is named.
 MAY_INCLUDE = {
     "core/base": [],
@@ -62,7 +64,7 @@ MAY_INCLUDE = {
     "sim": RUNTIME,
     "sim/explore": BASE,
     "sim/posix": RUNTIME + ["sim", "sim/tripwire"],
-    "sim/kernel": RUNTIME + ["sim", "sim/posix", "sim/tripwire", "sim/kernel/vdso/clock_page.h"],
+    **{folder: RUNTIME + ["sim", "sim/posix", "sim/tripwire", "sim/kernel/vdso", *KERNEL] for folder in KERNEL},
     "sim/kernel/vdso": [],
     "sim/tripwire": RUNTIME,
     "net": RUNTIME,
@@ -76,7 +78,7 @@ MAY_INCLUDE = {
     "scenarios/guests/c_raft": RUNTIME + ["sim", "scenarios/stage", "scenarios/faults"],
     "scenarios/guests/linux": RUNTIME + ["sim", "sim/posix", "scenarios/stage", "scenarios/faults"],
     "scenarios/clients": STAGE + ["scenarios/stage", "scenarios/nodes"],
-    "scenarios/programs": RUNTIME + ["sim", "sim/kernel", "sim/posix", "scenarios/stage", "scenarios/faults",
+    "scenarios/programs": RUNTIME + ["sim", *KERNEL, "sim/posix", "scenarios/stage", "scenarios/faults",
                                      "scenarios/clients", "scenarios/checker", "core/aws"],
     "scenarios/oracles": STAGE + ["scenarios/stage", "scenarios/nodes", "scenarios/faults", "scenarios/clients", "scenarios/checker"],
     "scenarios/workloads": STAGE + ["scenarios/stage", "scenarios/nodes", "scenarios/faults", "scenarios/clients", "scenarios/oracles",
@@ -140,6 +142,7 @@ LINE_MAX = 100
 FILE_LINES_MAX = 600
 FUNCTION_LINES_MAX = 80
 CHECKS_PER_1000_LINES = 20
+KERNEL_CHECKS_PER_1000_LINES = 12
 # Methods that draw, and calls of functions that are handed a stream to draw from.
 DRAWS = re.compile(r"(?:\.|->)(?:below|choose|chance|rarely)\s*\("
                    r"|\b(?:between|pick(?:<[\w:]+>)?|draw_\w+)\s*\((?=\w*(?:stream|chance|swarm))")
@@ -442,13 +445,17 @@ def function_size(tree):
 
 
 def check_density(tree):
-    for folders in [["core/raft", "core/transport"], ["core/kv", "core/state", "core/coordinator"], ["sim"]]:
+    """Most conditions in sim/kernel are about a program's input, and answer it with an errno, so its floor is lower."""
+    kernel = ["sim/kernel"]
+    for folders in [["core/raft", "core/transport"], ["core/kv", "core/state", "core/coordinator"], ["sim"], kernel]:
         lines = checks = 0
         for path, text in tree.cpp(folders, endings=(".cc",)):
-            lines += text.count("\n")
-            checks += len(re.findall(r"\bCHECK\s*\(", tree.code(path)))
-        if lines >= 200 and checks * 1000 < lines * CHECKS_PER_1000_LINES:
-            yield folders[0], 0, f"{checks} CHECKs in {lines} lines; at least {CHECKS_PER_1000_LINES} per 1000"
+            if is_in(path, kernel) == (folders == kernel):
+                lines += text.count("\n")
+                checks += len(re.findall(r"\bCHECK\s*\(", tree.code(path)))
+        least = KERNEL_CHECKS_PER_1000_LINES if folders == kernel else CHECKS_PER_1000_LINES
+        if lines >= 200 and checks * 1000 < lines * least:
+            yield folders[0], 0, f"{checks} CHECKs in {lines} lines; at least {least} per 1000"
 
 
 # --- The tree ---

@@ -27,9 +27,6 @@ PATTERNS = [(re.compile(r"(?<![\w/:-])(?:" + pattern.replace(" ", r"\s+") + r")(
             for pattern, instead in REPLACED.items()]
 PROGRAMS = ("core/", "admin/", "sim/", "net/", "scenarios/", "tools/", "bench/")
 
-# These folders are being rewritten, and are not checked until then.
-UNCHECKED = ("sim/linux/", "sim/kernel/", "scenarios/programs/")
-
 PAGE_CODE = re.compile(r"^```.*?^```|^    [^\n]*|`[^`\n]*`|\]\([^)]*\)", re.MULTILINE | re.DOTALL)
 # Comments, which are skipped; strings; and text between the tags of JSX.
 CONSOLE_TEXT = re.compile(r"//[^\n]*|(\"[^\"\n]*\"|`[^`\n]*`|(?<=[>}])[^<>{}();=/`\"]+(?=[<{]))")
@@ -55,7 +52,7 @@ def texts_for_people(path: str, text: str) -> Iterator[tuple[int, str]]:
 def replaced_words(files: Mapping[str, str | None]) -> Iterator[tuple[str, int, str]]:
     """Yields the path, line and message of each breach."""
     for path, text in files.items():
-        if text is None or path.startswith(UNCHECKED):
+        if text is None:
             continue
         for offset, prose in texts_for_people(path, text):
             for pattern, instead in PATTERNS:

@@ -194,7 +194,7 @@ ExitCode exit_code(const GateReport& report) {
   const Summary all = judge(report);
   const auto& regressions = report.regressions;
   if (std::any_of(regressions.begin(), regressions.end(), broken)) return ExitCode::broken;
-  if (all.failure_count > 0) return ExitCode::broken;
+  if (all.failure_count > 0) return all.exit_code();
   if (std::any_of(regressions.begin(), regressions.end(), parted)) {
     return ExitCode::not_deterministic;
   }

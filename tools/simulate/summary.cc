@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "core/base/bytes.h"
+#include "scenarios/stage/report.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -84,9 +85,17 @@ void Summary::judge_vacuity(bool judge_reached) {
 
 std::uint64_t Summary::digest() const { return seeds == 1 ? last_digest : digest_sum; }
 
+ExitCode exit_code_of(const Outcome::Failure& failure) {
+  return failure.oracle == scenarios::kSimulatorFault ? ExitCode::simulator_fault
+                                                      : ExitCode::broken;
+}
+
 ExitCode Summary::exit_code() const {
   // A broken promise comes first, even if the run was also vacuous.
-  if (failure_count > 0) return ExitCode::broken;
+  for (const Outcome& each : failures) {
+    if (exit_code_of(*each.failure) == ExitCode::broken) return ExitCode::broken;
+  }
+  if (failure_count > 0) return failures.empty() ? ExitCode::broken : ExitCode::simulator_fault;
   if (!divergences.empty()) return ExitCode::not_deterministic;
   if (!vacuities.empty()) return ExitCode::vacuous;
   return ExitCode::held;
@@ -134,9 +143,12 @@ std::string to_text(const Summary& summary) {
                      summary.scenario, summary.seeds, seconds(summary.virtual_ns),
                      seconds(summary.wall_ns), summary.events, summary.digest());
   for (const Outcome& outcome : summary.failures) {
-    out << fmt::format("  seed {} broke '{}' at {} s: {}\n    repeat: {}\n", outcome.seed,
-                       outcome.failure->oracle, seconds(outcome.failure->at_ns),
-                       outcome.failure->message, repeat_line(outcome));
+    const std::string what = exit_code_of(*outcome.failure) == ExitCode::broken
+                                 ? fmt::format("broke '{}'", outcome.failure->oracle)
+                                 : "met a bug or a limit of the simulator";
+    out << fmt::format("  seed {} {} at {} s: {}\n    repeat: {}\n", outcome.seed, what,
+                       seconds(outcome.failure->at_ns), outcome.failure->message,
+                       repeat_line(outcome));
   }
   if (summary.failure_count > summary.failures.size()) {
     out << fmt::format("  ... and {} more\n", summary.failure_count - summary.failures.size());

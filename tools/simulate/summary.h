@@ -10,8 +10,18 @@
 namespace keelson::simulate {
 
 // The exit codes of keelson-sim. Of several that apply the first of this order counts: usage,
-// broken, not_deterministic, vacuous.
-enum class ExitCode { held = 0, broken = 1, usage = 2, not_deterministic = 3, vacuous = 4 };
+// broken, simulator_fault, not_deterministic, vacuous.
+enum class ExitCode {
+  held = 0,
+  broken = 1,
+  usage = 2,
+  not_deterministic = 3,
+  vacuous = 4,
+  simulator_fault = 5,  // A bug or a limit of the simulator has ended a run.
+};
+
+// Returns `broken` or `simulator_fault`.
+ExitCode exit_code_of(const Outcome::Failure& failure);
 
 struct Summary {
   std::string scenario;  // One, or "gate".

@@ -43,6 +43,10 @@ struct RunInProgress {
                                        .message = crash.message,
                                        .fingerprint = crash.oracle + "/" + crash.kind,
                                        .at_ns = choices.now().ns};
+    // The programs of a scenario file are processes of their own, so this crash is not theirs.
+    if (scenario.name.ends_with(".toml") && crash.oracle != "stuck") {
+      outcome.failure->oracle = scenarios::kSimulatorFault;
+    }
     outcome.virtual_ns = outcome.failure->at_ns;
     outcome.wall_ns = wall_ns();
     if (world != nullptr) {

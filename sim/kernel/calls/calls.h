@@ -1,17 +1,17 @@
-// The system calls that packaged programs may make, each with the function that answers it.
+// Handlers of system calls. Each subject lists the calls that it implements, and table.h joins the
+// lists with the names and argument types.
 #pragma once
 
 #include <array>
-#include <cerrno>
 #include <cstdint>
-#include <memory>
 #include <span>
-#include <string>
+#include <string_view>
 
-#include "sim/kernel/processes/process.h"
-#include "sim/kernel/processes/thread.h"
+#include "sim/kernel/calls/outcome.h"
 
 namespace keelson::packaged {
+
+class Thread;
 
 struct Arguments {
   long number;
@@ -19,47 +19,46 @@ struct Arguments {
 
   std::uint64_t operator[](std::size_t index) const { return values[index]; }
   int as_int(std::size_t index) const { return static_cast<int>(values[index]); }
+  std::int64_t as_long(std::size_t index) const { return static_cast<std::int64_t>(values[index]); }
 };
 
-// Returns what the program gets, or one of the outcomes of thread.h. May suspend.
+// Returns what the program gets, or one of the special outcomes. May suspend. If the process is
+// killed meanwhile, the handler's stack is unwound.
 using Handler = Outcome (*)(Thread& thread, const Arguments& arguments);
+
+enum class Support {
+  full,
+  partial,    // The note says what is missing.
+  no_effect,  // The call succeeds and does nothing. The note says why that is right.
+  refused,    // The call fails as on a Linux without that feature, which programs expect.
+  missing,    // The call has no handler: it returns ENOSYS, and reports of failures name it.
+};
 
 struct NumberedCall {
   long number;
   Handler handler;
+  Support support = Support::full;
+  std::string_view note = {};  // One short sentence for the manual. Required unless `full`.
 };
 
-// One list a subject, in the file of the same name.
-std::span<const NumberedCall> calls_of_descriptors();
-std::span<const NumberedCall> calls_of_memory();
-std::span<const NumberedCall> calls_of_paths();
-std::span<const NumberedCall> calls_of_polling();
-std::span<const NumberedCall> calls_of_processes();
-std::span<const NumberedCall> calls_of_signals();
-std::span<const NumberedCall> calls_of_sockets();
-std::span<const NumberedCall> calls_of_system();
-std::span<const NumberedCall> calls_of_threads();
-std::span<const NumberedCall> calls_of_time();
+// Each folder has one list. It may join lists of its own files.
+using Calls = std::span<const NumberedCall>;
+using CallLists = std::span<const Calls>;
+CallLists descriptor_calls();
+CallLists file_calls();
+CallLists network_calls();
+CallLists process_calls();
+CallLists time_calls();
 
-// Handlers of calls that need no work, of calls that programs can do without, and of calls that are
-// left to the real kernel.
 inline Outcome succeed(Thread&, const Arguments&) {
   return 0;
 }
-inline Outcome refuse(Thread&, const Arguments&) {
-  return -ENOSYS;
+template <int kError>
+Outcome fail_with(Thread&, const Arguments&) {
+  return -kError;
 }
 inline Outcome let_go(Thread&, const Arguments&) {
   return kLetGo;
 }
-
-// Opens what a call has made, with the flags O_NONBLOCK and O_CLOEXEC. SOCK_NONBLOCK and its like
-// have the same values.
-int open_made(Thread& thread, const std::shared_ptr<posix::Description>& made, int flags);
-
-// Null: the call is not there.
-Handler find_handler(long number);
-// "openat", or "system call 1000" if it has no name.
-std::string name_of_call(long number);
 
 }  // namespace keelson::packaged

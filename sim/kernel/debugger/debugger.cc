@@ -19,7 +19,7 @@
 
 #include "core/base/check.h"
 #include "sim/kernel/kernel.h"
-#include "sim/kernel/processes/loader.h"
+#include "sim/kernel/tracing/injection.h"
 #include "sim/machine.h"
 #include "sim/tripwire/tripwire.h"
 
@@ -31,8 +31,8 @@ constinit Debugger* present_debugger = nullptr;
 
 // Starts gdb, which connects to that socket. Returns 0 if it cannot be started.
 pid_t spawn_gdb(const Process& process, const std::string& socket) {
-  const std::string program = process.kernel.files.folder().on_host(process.executable);
-  const std::string libraries = "set sysroot " + process.kernel.program.root;
+  const std::string program = program_on_host(process);
+  const std::string libraries = "set sysroot " + process.kernel.root;
   const std::string connect = "target remote " + socket;
   const char* const arguments[] = {"gdb",           "-q",  "-iex",          libraries.c_str(),
                                    program.c_str(), "-ex", connect.c_str(), nullptr};

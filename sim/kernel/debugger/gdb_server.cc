@@ -12,8 +12,6 @@
 #include <charconv>
 #include <csignal>
 #include <cstring>
-#include <fstream>
-#include <iterator>
 
 #include "core/base/bytes.h"
 #include "core/base/check.h"
@@ -112,6 +110,12 @@ std::string part_of(const std::string& whole, std::string_view range) {
 }
 
 }  // namespace
+
+std::string program_on_host(const Process& process) {
+  const std::string in_root = process.kernel.root + process.executable;
+  const bool is_in_root = process.kernel.root != "/" && access(in_root.c_str(), F_OK) == 0;
+  return is_in_root ? in_root : process.executable;
+}
 
 GdbServer::~GdbServer() {
   close(connection_);
@@ -260,12 +264,11 @@ std::string GdbServer::answer_query(Process& process, std::string_view question)
   }
   if (question.starts_with(kFile)) {
     question.remove_prefix(question.rfind(':') + 1);
-    return part_of(process.kernel.files.folder().on_host(process.executable), question);
+    return part_of(program_on_host(process), question);
   }
   if (question.starts_with(kVector)) {
     question.remove_prefix(kVector.size());
-    std::ifstream file(fmt::format("/proc/{}/auxv", process.real_id), std::ios::binary);
-    return part_of({std::istreambuf_iterator<char>(file), {}}, question);
+    return part_of(process.loaded.auxiliary_vector, question);
   }
   return "";
 }

@@ -51,4 +51,7 @@ class GdbServer {
   int selected_ = 0;  // and the one whose registers gdb wants.
 };
 
+// Returns where gdb finds the file of the process's program.
+std::string program_on_host(const Process& process);
+
 }  // namespace keelson::packaged

@@ -1,6 +1,8 @@
 // Tested by tests/sim/kernel/program_test.cc.
 #include "sim/kernel/descriptors/output.h"
 
+#include <fcntl.h>
+#include <sys/epoll.h>
 #include <sys/sysmacros.h>
 
 #include "core/base/check.h"
@@ -8,31 +10,41 @@
 
 namespace keelson::packaged {
 
-Output::Output(Kernel& kernel, int descriptor)
-    : Description(kernel), its_kernel_(kernel), descriptor_(descriptor) {
+Output::Output(Kernel& kernel, const Program& program, int descriptor)
+    : Description(kernel), program_(program), descriptor_(descriptor) {
   CHECK(descriptor == 1 || descriptor == 2);
+  flags = O_WRONLY;
 }
 
 void Output::end_line() {
-  if (!line_.empty()) write("\n");
+  if (!line_.empty()) take("\n");
 }
 
-posix::Outcome Output::write(BytesView octets) {
-  if (its_kernel_.program.on_output) its_kernel_.program.on_output(descriptor_, octets);
-  line_ += octets;
+Outcome Output::write(Thread&, BytesView bytes) {
+  take(bytes);
+  return static_cast<Outcome>(bytes.size());
+}
+
+void Output::take(BytesView bytes) {
+  if (program_.on_output) program_.on_output(descriptor_, bytes);
+  line_ += bytes;
   std::size_t begin = 0;
   for (std::size_t end; (end = line_.find('\n', begin)) != Bytes::npos; begin = end + 1) {
-    its_kernel_.env.log.event("program", BytesView(line_).substr(begin, end - begin));
+    kernel_.env.log.event("program", BytesView(line_).substr(begin, end - begin));
   }
   line_.erase(0, begin);
-  return static_cast<posix::Outcome>(octets.size());
 }
 
-// A terminal to the C library's streams, which write each line at once then, though isatty() says
-// no.
+std::uint32_t Output::ready() const {
+  return EPOLLOUT;
+}
+
+// The C library takes this device for a terminal and writes each line at once, although isatty()
+// says no.
 void Output::fill(struct stat& about) const {
   constexpr unsigned kTerminal = 136;
-  about.st_mode = S_IFCHR | 0620;
+  Description::fill(about);
+  about.st_mode = S_IFCHR | 0666;
   about.st_rdev = makedev(kTerminal, 0);
 }
 

@@ -1,27 +1,30 @@
-// Output: standard output and standard error of a packaged program, and its machine's log.
+// Output: standard output and standard error of a program. Each line goes to its machine's log.
 #pragma once
 
+#include <string>
+
 #include "core/base/bytes.h"
-#include "sim/posix/description.h"
+#include "sim/kernel/descriptors/description.h"
+#include "sim/kernel/program.h"
 
 namespace keelson::packaged {
 
-class Kernel;
-
-class Output : public posix::Description {
+class Output : public Description {
  public:
   // `descriptor` is 1 or 2.
-  Output(Kernel& kernel, int descriptor);
+  Output(Kernel& kernel, const Program& program, int descriptor);
 
-  posix::Outcome write(BytesView octets) override;
-  posix::Outcome read(std::span<char>) override { return 0; }
-  std::uint32_t ready() const override { return posix::kWritable; }
+  Outcome write(Thread& thread, BytesView bytes) override;
+  std::uint32_t ready() const override;
   void fill(struct stat& about) const override;
+  std::string name() const override { return "/dev/pts/0"; }
   // Logs an unfinished last line.
   void end_line();
 
  private:
-  Kernel& its_kernel_;
+  void take(BytesView bytes);
+
+  const Program& program_;
   const int descriptor_;
   Bytes line_;
 };

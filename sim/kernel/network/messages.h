@@ -1,14 +1,25 @@
-// Messages of sendmsg() and recvmsg(), with the descriptors that go over Unix sockets.
+// Names and messages of sockets in a program's memory.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
-#include "sim/kernel/processes/thread.h"
+#include "core/base/bytes.h"
+#include "sim/kernel/calls/calls.h"
 
 namespace keelson::packaged {
 
-// The message is the structure at `address` in the program's memory. Both suspend.
-Outcome send_message(Thread& thread, int descriptor, std::uint64_t address, int flags);
-Outcome receive_message(Thread& thread, int descriptor, std::uint64_t address, int flags);
+class Socket;
+
+// Returns the socket, or null and -EBADF or -ENOTSOCK in `error`.
+std::shared_ptr<Socket> find_socket_of(Thread& thread, int descriptor, Outcome& error);
+
+Outcome read_socket_name(Thread& thread, std::uint64_t address, int size, Bytes& name);
+// Writes as much of the name as the size at `size_address` allows, and then its true size there.
+Outcome write_socket_name(Thread& thread, BytesView name, std::uint64_t address,
+                          std::uint64_t size_address);
+
+// sendto(), recvmsg() and their like.
+Calls message_calls();
 
 }  // namespace keelson::packaged

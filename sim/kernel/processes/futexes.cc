@@ -3,10 +3,12 @@
 
 #include <linux/futex.h>
 
+#include <algorithm>
 #include <cerrno>
 
 #include "core/base/check.h"
 #include "sim/kernel/calls/memory.h"
+#include "sim/kernel/files/mappings.h"
 #include "sim/kernel/processes/process.h"
 
 namespace keelson::packaged {
@@ -31,9 +33,15 @@ class Futexes::Place {
   Waiter& waiter_;
 };
 
-Outcome Futexes::wait(Thread& thread, Key key, std::uint32_t value, std::uint32_t bits,
-                      Deadline deadline) {
-  const auto present = read_value<std::uint32_t>(thread.tracee(), key.second);
+Futexes::Key Futexes::key_of(const Thread& thread, std::uint64_t address, bool is_private) {
+  const auto place = is_private ? std::nullopt : thread.process.mappings->find(address);
+  if (place && place->is_shared) return {place->file.first, place->file.second, place->offset};
+  return {UINT64_MAX, static_cast<std::uint64_t>(thread.process.id), address};
+}
+
+Outcome Futexes::wait(Thread& thread, std::uint64_t address, Key key, std::uint32_t value,
+                      std::uint32_t bits, Deadline deadline) {
+  const auto present = read_value<std::uint32_t>(thread.tracee(), address);
   if (!present) return -EFAULT;
   if (*present != value) return -EAGAIN;
   Waiter waiter{.thread = thread, .bits = bits, .key = key};
@@ -42,7 +50,8 @@ Outcome Futexes::wait(Thread& thread, Key key, std::uint32_t value, std::uint32_
     const Thread::Wakeup wakeup = thread.sleep(deadline);
     if (waiter.is_woken) break;
     if (wakeup == Thread::Wakeup::late) return -ETIMEDOUT;
-    if (wakeup == Thread::Wakeup::signal) return kInterrupted;
+    if (wakeup != Thread::Wakeup::signal) continue;
+    return deadline.at == Deadline::never().at ? kInterrupted : kEndsWait;
   }
   return 0;
 }
@@ -60,6 +69,11 @@ Outcome Futexes::wake(Key key, std::uint64_t most, std::uint32_t bits) {
     ++count;
   }
   return count;
+}
+
+bool Futexes::is_waking(Key key) const {
+  const auto found = waiters_.find(key);
+  return found != waiters_.end() && std::ranges::any_of(found->second, &Waiter::is_woken);
 }
 
 Outcome Futexes::requeue(Key key, std::uint64_t most, std::uint64_t most_moved, Key to) {
@@ -87,8 +101,7 @@ void Futexes::on_end(Thread& thread) {
   leave_mutexes(thread);
   if (thread.clear_at_end == 0) return;
   write_value(thread.tracee(), thread.clear_at_end, std::uint32_t{0});
-  wake({thread.process.id, thread.clear_at_end}, 1);
-  wake({0, thread.clear_at_end}, 1);
+  wake(key_of(thread, thread.clear_at_end, false), 1);
 }
 
 // The program keeps a list of the mutexes that a thread holds. While it locks or unlocks one, that
@@ -125,7 +138,7 @@ void Futexes::leave_mutex(Thread& thread, std::uint64_t word, bool is_pending) {
   if (is_owner) {
     write_value(thread.tracee(), word, (*value & FUTEX_WAITERS) | FUTEX_OWNER_DIED);
   }
-  if (wake({thread.process.id, word}, 1) == 0) wake({0, word}, 1);
+  wake(key_of(thread, word, false), 1);
 }
 
 }  // namespace keelson::packaged

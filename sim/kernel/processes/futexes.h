@@ -1,10 +1,10 @@
 // Futexes: where threads of packaged programs wait for a word of their memory to change.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <list>
 #include <map>
-#include <utility>
 
 #include "core/runtime/clock.h"
 #include "sim/kernel/processes/thread.h"
@@ -13,18 +13,22 @@ namespace keelson::packaged {
 
 class Futexes {
  public:
-  // A word of memory: of one process, or (0) of all that share it. Those have it at one address, as
-  // a shared mapping is made before its process forks.
-  using Key = std::pair<int, std::uint64_t>;
+  // Identifies a word of memory: by its file and offset if it is shared, else by its process and
+  // address. Two processes may have mapped one word at different addresses.
+  using Key = std::array<std::uint64_t, 3>;
+  static Key key_of(const Thread& thread, std::uint64_t address, bool is_private);
   static constexpr std::uint32_t kAllBits = ~0U;
 
   // Waits until somebody wakes the thread, if the word has this value now. Returns 0, -EAGAIN if it
   // has another one, -ETIMEDOUT, or kInterrupted.
-  Outcome wait(Thread& thread, Key key, std::uint32_t value, std::uint32_t bits, Deadline deadline);
+  Outcome wait(Thread& thread, std::uint64_t address, Key key, std::uint32_t value,
+               std::uint32_t bits, Deadline deadline);
   // Wakes up to `most` waiters that have one of the bits, longest waiter first. Returns how many.
   Outcome wake(Key key, std::uint64_t most, std::uint32_t bits = kAllBits);
   // The same, and has up to `most_moved` others wait for `to` instead. Returns how many of both.
   Outcome requeue(Key key, std::uint64_t most, std::uint64_t most_moved, Key to);
+  // True while a waiter has been woken and has not run yet.
+  bool is_waking(Key key) const;
 
   // The thread ends: wakes those who join it, and those who wait for mutexes that it holds.
   void on_end(Thread& thread);

@@ -5,9 +5,10 @@
 
 #include "core/base/check.h"
 #include "sim/kernel/debugger/debugger.h"
+#include "sim/kernel/job.h"
 #include "sim/kernel/kernel.h"
-#include "sim/kernel/processes/loader.h"
 #include "sim/kernel/processes/thread.h"
+#include "sim/kernel/tracing/injection.h"
 #include "sim/machine.h"
 #include "sim/world.h"
 
@@ -43,7 +44,7 @@ Preemption::Meaning Preemption::meaning_of(std::uint64_t choice) {
 
 void Preemption::after_call() {
   Kernel& kernel = thread_.process.kernel;
-  const auto& per_million = kernel.program.preemptions_per_million;
+  const auto& per_million = thread_.process.job.program.preemptions_per_million;
   if (!per_million || !has_rivals(thread_.process)) return;
   const std::uint32_t likely = per_million();
   if (likely == 0) return;

@@ -1,128 +1,141 @@
-// Process: what the simulated kernel keeps of a packaged program's process.
+// Process: what the simulated kernel keeps of a process.
 #pragma once
 
+#include <sys/resource.h>
+
 #include <array>
-#include <csignal>
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "core/runtime/task_group.h"
+#include "sim/kernel/descriptors/descriptor_table.h"
+#include "sim/kernel/files/path_context.h"
+#include "sim/kernel/processes/credentials.h"
 #include "sim/kernel/processes/thread.h"
-#include "sim/posix/description.h"
-#include "sim/posix/program.h"
+#include "sim/kernel/time/signal_timers.h"
 
 namespace keelson::packaged {
 
-class Kernel;
+class Mappings;
+struct Job;
 
-// How a process handles a signal, as it has told rt_sigaction().
-struct Disposition {
-  std::uint64_t handler = 0;  // SIG_DFL, SIG_IGN, or the address of a function.
-  std::uint64_t flags = 0;
+// What execve() has put into a process. fork() copies it.
+struct LoadedProgram {
+  Bytes command_line;  // Each argument ends with a zero byte.
+  Bytes environment;   // The same.
+  Bytes auxiliary_vector;
+  std::uint64_t stack_begin = 0;
+  std::uint64_t stack_pointer = 0;
+  // The instructions that were replaced by a trap (tracing/injection.h), by address.
+  std::map<std::uint64_t, Bytes> replaced;
 };
 
 class Process {
  public:
-  Process(Kernel& its_kernel, int its_id, int its_parent);
-  // Kills what is left of the real one.
+  Process(Kernel& its_kernel, Job& its_job, int its_id);
+  // Kills what is left of the real process.
   ~Process();
   Process(const Process&) = delete;
   Process& operator=(const Process&) = delete;
 
-  // Becomes a copy of its parent, as after fork(). One of vfork() borrows its parent's memory until
-  // it executes a program, or ends.
-  void inherit(const Process& from, bool borrows_memory);
+  // Becomes a copy of its parent, as clone() does with these flags.
+  void inherit(const Process& from, std::uint64_t clone_flags);
+  // True while the parent of a vfork() has to wait.
   bool borrows_memory() const { return borrows_memory_ && !is_ending_; }
-  // It now runs another program, whose file this is.
-  void on_exec(std::string path);
+  // The first half of execve(): `caller` becomes the only thread, and moves to `tracee`.
+  void begin_anew(Thread& caller, std::unique_ptr<Tracee> tracee);
 
   // --- threads ---
 
-  Thread& add_thread(std::unique_ptr<Tracee> tracee, int id);
+  // `first_step` runs in the thread's fiber before its first instruction.
+  Thread& add_thread(std::unique_ptr<Tracee> tracee, int thread_id,
+                     std::function<void(Thread&)> first_step = {});
   // Null: there is none.
-  Thread* find_thread(int id);
+  Thread* find_thread(int thread_id) const;
   const std::map<int, std::unique_ptr<Thread>>& threads() const { return threads_; }
+  // Suspends a thread of the process while that is stopped, and for ever if it is ending.
+  void wait_until_it_may_run();
 
   // --- its end ---
 
-  // The process ends with this status, as wait4() has it. Returns if its caller belongs to another
-  // process. Does nothing if the process is already ending.
+  // The process ends with this status, as wait4() has it. Does nothing if it is already ending.
   void end(int wait_status, std::string why = {});
   // The same for a calling thread of the process.
   [[noreturn]] void end_here(int wait_status, std::string why = {});
+  // The same, and reports the end as a crash.
+  [[noreturn]] void crash_here(int signal, const std::string& why);
+  // Unwinds its fibers. REQUIRES: none of them calls this.
+  void halt();
   bool has_ended() const { return has_ended_; }
   int wait_status() const { return wait_status_; }
   const std::string& why() const { return why_; }
 
-  // --- descriptors ---
-
-  int open(std::shared_ptr<posix::Description> description, bool closes_on_exec, int least = 0);
-  // Null: the descriptor is not open.
-  std::shared_ptr<posix::Description> find(int descriptor) const;
-  template <typename Kind>
-  std::shared_ptr<Kind> find_as(int descriptor) const {
-    return std::dynamic_pointer_cast<Kind>(find(descriptor));
-  }
-  void replace(int descriptor, std::shared_ptr<posix::Description> description,
-               bool closes_on_exec);
-  bool close(int descriptor);
-  bool closes_on_exec(int descriptor) const;
-  void set_closes_on_exec(int descriptor, bool closes);
-  std::vector<int> descriptors() const;
-
   // --- signals ---
 
-  // Sends one to the process, or to that thread of it.
-  void signal(int number, const siginfo_t& about, Thread* thread = nullptr);
-  // Sends it SIGALRM after that span, and then at each interval unless that is 0. A span of 0 ends
-  // the earlier setting.
-  void set_alarm(Duration span, Duration interval);
-  // True if a signal of this number would do nothing.
+  // Sends a signal to the process, or to that thread of it.
+  void signal(const siginfo_t& about, Thread* thread = nullptr);
+  Disposition& disposition(int signal) { return dispositions_.at(signal - 1); }
+  const Disposition& disposition(int signal) const { return dispositions_.at(signal - 1); }
+  // True if a signal of this number would do nothing when it is delivered.
   bool ignores(int signal) const;
-  // Pending signals that any thread may take.
-  std::map<int, siginfo_t> signals;
-  std::array<Disposition, 65> dispositions = {};
+  void discard_signals(std::uint64_t mask);
+  bool is_stopped() const { return is_stopped_; }
+  // Returns SIGCHLD's information about a change to this wait status.
+  siginfo_t about_status(int wait_status) const;
 
   Kernel& kernel;
+  Job& job;
   const int id;
-  pid_t real_id = 0;  // By which the real kernel knows it.
-  int parent;
+  int parent = 1;
   int group;
   int session;
-  unsigned user = 0, group_of_user = 0;
-  std::string working_directory = "/";
-  std::string executable;  // The path of its program.
-  int mask_of_modes = 022;
-  // Instructions of its code that read the processor's time, by address, and their lengths. Others
-  // that trap are in their place (loader.h).
-  std::map<std::uint64_t, std::size_t> replaced;
-  // The file that it mapped last, and the real descriptor that it still has of it.
-  std::weak_ptr<posix::Description> mapped_file;
-  long mapped_descriptor = -1;
+  Credentials credentials;
+  std::array<rlimit, RLIM_NLIMITS> limits;
+  DescriptorTable descriptors{*this};
+  PathContext paths;
+  std::shared_ptr<Mappings> mappings;         // Null after the process has ended.
+  std::shared_ptr<Description> program_file;  // The same. /proc/PID/exe leads to it.
+  std::string executable;                     // The path of that file.
+  LoadedProgram loaded;
+
+  PendingSignals signals;  // Any of its threads may take these.
+  SignalTimers timers{*this};
+  int unreported_status = 0;  // A stop or continuation that wait4() has not returned yet.
+  int signal_at_end = SIGCHLD;
+  int signal_at_parents_end = 0;
+  bool adopts_orphans = false;
+  bool has_executed = false;
+  bool is_dumpable = true;
+  bool gains_no_privileges = false;
+  Instant started_at;
+  Duration processor_time{0};
+  Duration processor_time_of_children{0};
+
+  pid_t real_id = 0;  // The real kernel knows it by this.
+  // The real descriptor that open_in_program() made last, with its flags and its file.
+  struct RealFile {
+    std::array<std::uint64_t, 3> key = {};
+    long descriptor = -1;
+  } real_file;
 
  private:
-  struct Open {
-    std::shared_ptr<posix::Description> description;
-    bool closes_on_exec = false;
-  };
-
   // The thread has ended by itself, and the process too if it was the last one.
   void on_end(Thread& thread);
-  void reap();
+  void release();
+  void kill_real_process();
+  void tell_parent_of_job_control(int status);
 
-  std::map<int, Open> descriptors_;
+  std::array<Disposition, kSignals> dispositions_ = {};
   std::map<int, std::unique_ptr<Thread>> threads_;
-  std::uint64_t alarm_settings_ = 0;  // A fiber that waits for an earlier setting gives up.
   bool borrows_memory_ = false;
+  bool is_stopped_ = false;
   bool is_ending_ = false;
   bool has_ended_ = false;
   int wait_status_ = 0;
   std::string why_;
-  WaitQueue nothing_;  // A thread that has ended its process waits here to be killed.
-  TaskGroup fibers_;   // Last: they end before what they use.
+  WaitQueue continued_;
+  TaskGroup fibers_;  // Last: they end before what they use.
 };
 
 }  // namespace keelson::packaged

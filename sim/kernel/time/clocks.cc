@@ -17,7 +17,6 @@ namespace keelson::packaged {
 
 namespace {
 
-constexpr Duration kTimeOfCall = std::chrono::microseconds(1);
 constexpr Duration kTimeOfRead = std::chrono::nanoseconds(50);
 // So far ahead of the machine's clock a thread may run before it sleeps.
 constexpr Duration kMostAhead = std::chrono::microseconds(200);
@@ -48,7 +47,8 @@ Instant Clocks::now() const {
 }
 
 Duration Clocks::now_by(clockid_t clock) const {
-  const bool is_wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
+  const bool is_wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE ||
+                       clock == CLOCK_REALTIME_ALARM || clock == CLOCK_TAI;
   return Duration(now().ns + (is_wall ? page_->to_wall : 0));
 }
 
@@ -58,11 +58,12 @@ Deadline Clocks::in(Duration span) const {
 }
 
 Deadline Clocks::when(clockid_t clock, Duration at) const {
-  return in(at - now_by(clock));
+  return at == Duration::max() ? Deadline::never() : in(at - now_by(clock));
 }
 
 void Clocks::begin_turn() {
   page_->now = now().ns;
+  page_->turn_end = page_->now + kMostAhead.count();
   // The machine's wall clock counts milliseconds. Within one of them the old difference holds.
   constexpr std::int64_t kGrainNs = 1'000'000;
   const std::int64_t to_wall = env_.clock.wall_ms() * kGrainNs - env_.clock.now().ns;
@@ -72,7 +73,6 @@ void Clocks::begin_turn() {
 }
 
 void Clocks::end_turn() {
-  spend(kTimeOfCall);
   const Instant present = {page_->now};
   if (present - env_.clock.now() > kMostAhead) env_.scheduler.sleep_until(present);
 }

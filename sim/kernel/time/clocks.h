@@ -14,6 +14,8 @@ namespace keelson::packaged {
 
 class Clocks {
  public:
+  static constexpr Duration kTimeOfCall = std::chrono::microseconds(1);
+
   explicit Clocks(Env& env);
   ~Clocks();
   Clocks(const Clocks&) = delete;
@@ -29,7 +31,7 @@ class Clocks {
 
   // Before and after a thread runs.
   void begin_turn();
-  // Adds the time of one system call. May suspend.
+  // Suspends if the programs' time is too far ahead of the machine's.
   void end_turn();
   // The thread runs for so long.
   void spend(Duration span) { page_->now += span.count(); }

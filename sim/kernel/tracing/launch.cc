@@ -1,9 +1,12 @@
 // Tested by tests/sim/kernel/program_test.cc.
+#include <elf.h>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sched.h>
+#include <sys/mman.h>
 #include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
@@ -15,22 +18,46 @@
 
 #include <cerrno>
 #include <csignal>
+#include <cstddef>
 #include <cstring>
 
 #include "core/base/check.h"
 #include "sim/kernel/tracing/tracee.h"
+#include "sim/kernel/vdso/clock_page.h"
 
 namespace keelson::packaged {
 
 namespace {
 
 constexpr std::size_t kStackBytes = 64 << 10;
+// The empty program lies here. The real kernel begins the heap right after it.
+constexpr std::uint64_t kEmptyProgramAddress = 0x555700000000;
+
+// A program that consists of one syscall instruction. The simulator loads the true one beside it.
+struct EmptyProgram {
+  Elf64_Ehdr head = {.e_ident = {ELFMAG0, ELFMAG1, ELFMAG2, ELFMAG3, ELFCLASS64, ELFDATA2LSB, 1},
+                     .e_type = ET_EXEC,
+                     .e_machine = EM_X86_64,
+                     .e_version = EV_CURRENT,
+                     .e_entry = kEmptyProgramAddress + sizeof head + sizeof parts,
+                     .e_phoff = sizeof head,
+                     .e_shoff = 0,
+                     .e_flags = 0,
+                     .e_ehsize = sizeof head,
+                     .e_phentsize = sizeof(Elf64_Phdr),
+                     .e_phnum = 2,
+                     .e_shentsize = 0,
+                     .e_shnum = 0,
+                     .e_shstrndx = 0};
+  Elf64_Phdr parts[2] = {{PT_LOAD, PF_R | PF_X, 0, kEmptyProgramAddress, kEmptyProgramAddress,
+                          sizeof(EmptyProgram), sizeof(EmptyProgram), kPageBytes},
+                         {PT_GNU_STACK, PF_R | PF_W, 0, 0, 0, 0, 0, 0}};
+  unsigned char code[8] = {0x0f, 0x05, 0x0f, 0x0b};  // syscall; ud2
+};
 
 // What the new process is told while it still has the simulator's memory.
 struct Orders {
-  const char* path;
-  char* const* arguments;
-  char* const* environment;
+  int program_file;
   int clock_file;
   int may_go;  // The end of a pipe from which the process reads when it is traced.
   volatile int error = 0;
@@ -61,52 +88,54 @@ int begin(void* given) {
   Orders& orders = *static_cast<Orders*>(given);
   char nothing = 0;
   while (::read(orders.may_go, &nothing, 1) < 0 && errno == EINTR) continue;
-  take_on_fixed_state();
   // Besides this file it has none: all that it opens is simulated.
-  if (dup2(orders.clock_file, kClockFile) < 0) {
+  constexpr int kProgramFile = kClockFile + 1;
+  const int program = fcntl(orders.program_file, F_DUPFD, kProgramFile + 1);
+  if (dup2(orders.clock_file, kClockFile) < 0 || fcntl(kClockFile, F_SETFD, 0) < 0 ||
+      dup3(program, kProgramFile, O_CLOEXEC) < 0) {
     orders.error = errno;
     _exit(1);
   }
   syscall(SYS_close_range, 0, kClockFile - 1, 0);
-  syscall(SYS_close_range, kClockFile + 1, ~0U, 0);
-  sock_filter each_call[] = {{BPF_RET | BPF_K, 0, 0, SECCOMP_RET_TRACE}};
-  const sock_fprog filter = {.len = 1, .filter = each_call};
+  syscall(SYS_close_range, kProgramFile + 1, ~0U, 0);
+  take_on_fixed_state();
+  // A 32-bit call has other numbers: its unlink() would pass for mprotect(), and be executed.
+  sock_filter each_call[] = {{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, arch)},
+                             {BPF_JMP | BPF_JEQ | BPF_K, 1, 0, AUDIT_ARCH_X86_64},
+                             {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | ENOSYS},
+                             {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_TRACE}};
+  const sock_fprog filter = {.len = std::size(each_call), .filter = each_call};
   prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
   if (syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, 0, &filter) != 0) {
     orders.error = errno;
     _exit(1);
   }
-  execve(orders.path, orders.arguments, orders.environment);
+  const char* const arguments[] = {"simulated", nullptr};
+  syscall(SYS_execveat, kProgramFile, "", arguments, &arguments[1], AT_EMPTY_PATH);
   orders.error = errno;
   _exit(1);
 }
 
-std::vector<char*> as_pointers(const std::vector<std::string>& texts) {
-  std::vector<char*> pointers;
-  for (const std::string& text : texts) pointers.push_back(const_cast<char*>(text.c_str()));
-  pointers.push_back(nullptr);
-  return pointers;
+Error refused(int error) {
+  return {ErrorCode::unavailable,
+          fmt::format("the simulator cannot start a real process: {}", std::strerror(error))};
 }
 
-Error refused(const Launch& launch, int error) {
-  const ErrorCode code = error == ENOENT                       ? ErrorCode::not_found
-                         : error == EACCES || error == ENOEXEC ? ErrorCode::invalid_argument
-                                                               : ErrorCode::unavailable;
-  return {code, fmt::format("{} cannot be started: {}", launch.path, std::strerror(error))};
+void map_clocks(Tracee& tracee) {
+  const auto map = [&](std::uint64_t address, std::uint64_t protection, std::uint64_t offset) {
+    const long mapped =
+        tracee.call(tracee.registers().rip, SYS_mmap,
+                    {address, kPageBytes, protection, MAP_SHARED | MAP_FIXED, kClockFile, offset});
+    CHECK(mapped == static_cast<long>(address));
+  };
+  map(kVdsoAddress, PROT_READ | PROT_EXEC, 0);
+  map(kClockPageAddress, PROT_READ | PROT_WRITE, kPageBytes);
 }
 
-}  // namespace
-
-Result<std::unique_ptr<Tracee>> launch(const Launch& launch) {
-  std::vector<char*> arguments = as_pointers(launch.arguments);
-  std::vector<char*> environment = as_pointers(launch.environment);
+Result<std::unique_ptr<Tracee>> start_process(int program_file, int clock_file) {
   int may_go[2];
-  if (pipe2(may_go, O_CLOEXEC) != 0) return refused(launch, errno);
-  Orders orders = {.path = launch.path.c_str(),
-                   .arguments = arguments.data(),
-                   .environment = environment.data(),
-                   .clock_file = launch.clock_file,
-                   .may_go = may_go[0]};
+  if (pipe2(may_go, O_CLOEXEC) != 0) return refused(errno);
+  Orders orders = {.program_file = program_file, .clock_file = clock_file, .may_go = may_go[0]};
   // With the simulator's memory instead of a copy: that would cost more the larger it is.
   const auto stack = std::make_unique<char[]>(kStackBytes);
   const pid_t id = clone(begin, stack.get() + kStackBytes, CLONE_VM | SIGCHLD, &orders);
@@ -119,27 +148,40 @@ Result<std::unique_ptr<Tracee>> launch(const Launch& launch) {
   if (is_traced) CHECK(write(may_go[1], "", 1) == 1);
   close(may_go[0]);
   close(may_go[1]);
-  if (id <= 0) return refused(launch, error);
+  if (id <= 0) return refused(error);
   auto tracee = std::make_unique<Tracee>(id);
   if (!is_traced) {
     tracee->wait_for_end();
-    return refused(launch, error);
+    return refused(error);
   }
   tracee->wait_for_begin();
   while (!tracee->has_ended()) {
     if (tracee->run() != Tracee::Stop::call) continue;
     const std::uint64_t number = tracee->registers().orig_rax;
     // Nothing else may be made for real: it could be the program's.
-    CHECK(number == SYS_execve || number == SYS_exit_group);
+    CHECK(number == SYS_execveat || number == SYS_exit_group);
     if (number == SYS_exit_group) {
       tracee->execute();
     } else if (tracee->execute_exec() == 0) {
+      map_clocks(*tracee);
       return tracee;
     }
   }
   tracee->wait_for_end();
   CHECK(orders.error != 0);
-  return refused(launch, orders.error);
+  return refused(orders.error);
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Tracee>> launch(int clock_file) {
+  static constexpr EmptyProgram kEmpty;
+  const int program_file = memfd_create("simulated", MFD_CLOEXEC);
+  if (program_file < 0) return refused(errno);
+  CHECK(write(program_file, &kEmpty, sizeof kEmpty) == sizeof kEmpty);
+  auto tracee = start_process(program_file, clock_file);
+  close(program_file);
+  return tracee;
 }
 
 }  // namespace keelson::packaged

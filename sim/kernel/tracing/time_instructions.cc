@@ -1,5 +1,6 @@
 #include "sim/kernel/tracing/time_instructions.h"
 
+#include <algorithm>
 #include <array>
 #include <map>
 
@@ -25,6 +26,21 @@ constexpr Pattern kPatterns[] = {
     {"\x0f\xae\xf0\x0f\x31"sv, 3},          // mfence; rdtsc
     {"\x0f\x31\x48\xc1\xe2\x20"sv, 0},      // rdtsc; shl $32, %rdx
 };
+
+// The opcode of rdrand and rdseed is also common in the displacement of a call. An instruction is
+// told from that by its operand, and by what follows: a store, or a test of the carry flag.
+constexpr std::string_view kRandom = "\x0f\xc7"sv;
+
+bool is_random_instruction(std::string_view code) {
+  if (code.size() < 6) return false;
+  const auto operand = static_cast<unsigned char>(code[2]);
+  if (operand < 0xf0 || operand > 0xfb || operand == 0xf4) return false;
+  std::string_view next = code.substr(3);
+  if (next.front() == '\x66' || (next.front() & 0xf0) == 0x40) next.remove_prefix(1);
+  constexpr std::string_view kUses[] = {"\x89",     "\x72",     "\x73",     "\x0f\x82",
+                                        "\x0f\x83", "\x0f\x92", "\x0f\x42", "\x0f\x43"};
+  return std::ranges::any_of(kUses, [next](std::string_view use) { return next.starts_with(use); });
+}
 
 using RangeKey = std::array<std::uint64_t, 7>;
 
@@ -55,6 +71,10 @@ std::vector<TimeInstruction> find_time_instructions(std::string_view code) {
       sizes[offset] = size_of_time_instruction(code.substr(offset));
       CHECK(sizes[offset] != 0);
     }
+  }
+  for (std::size_t at = code.find(kRandom); at != std::string_view::npos;
+       at = code.find(kRandom, at + 1)) {
+    if (is_random_instruction(code.substr(at))) sizes[at] = kRandom.size() + 1;
   }
   std::vector<TimeInstruction> found;
   found.reserve(sizes.size());

@@ -1,4 +1,5 @@
-// Finds the instructions in a program's code that read the processor's time: rdtsc and rdtscp.
+// Finds the instructions in a program's code whose results do not come from the seed: rdtsc and
+// rdtscp, which read the processor's time, and rdrand and rdseed.
 #pragma once
 
 #include <sys/stat.h>

@@ -71,6 +71,7 @@ int Tracee::wait_for_stop() {
     found = waitpid(id_, &status, __WALL);
   } while (found < 0 && errno == EINTR);
   has_ended_ = found < 0 || WIFEXITED(status) || WIFSIGNALED(status);
+  if (found > 0 && WIFSIGNALED(status)) end_signal_ = WTERMSIG(status);
   return status;
 }
 
@@ -142,6 +143,17 @@ std::uint64_t Tracee::fault_address() const {
   siginfo_t about = {};
   if (ptrace(PTRACE_GETSIGINFO, id_, nullptr, &about) != 0) return 0;
   return reinterpret_cast<std::uint64_t>(about.si_addr);
+}
+
+std::uint64_t Tracee::blocked_signals() const {
+  std::uint64_t mask = 0;
+  // The first thread of a process may have ended before the others.
+  if (ptrace(PTRACE_GETSIGMASK, id_, sizeof mask, &mask) != 0) CHECK(errno == ESRCH);
+  return mask;
+}
+
+void Tracee::block_signals(std::uint64_t mask) const {
+  CHECK(ptrace(PTRACE_SETSIGMASK, id_, sizeof mask, &mask) == 0);
 }
 
 void Tracee::answer(long result) {

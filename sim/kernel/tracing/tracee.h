@@ -52,6 +52,9 @@ class Tracee {
   // Where and why, for a signal that an instruction caused.
   std::uint64_t fault_address() const;
 
+  std::uint64_t blocked_signals() const;
+  void block_signals(std::uint64_t mask) const;
+
   // --- at a call ---
 
   // The call returns this, and the real kernel never sees it.
@@ -93,6 +96,8 @@ class Tracee {
   pid_t id() const { return id_; }
   // The real kernel has let it go.
   bool has_ended() const { return has_ended_; }
+  // The signal that has ended it, or 0.
+  int end_signal() const { return end_signal_; }
   // Waits until the real kernel has. It is killed, or is about to end.
   void wait_for_end();
 
@@ -114,21 +119,14 @@ class Tracee {
   int kept_status_ = 0;      // A stop that run() has yet to tell; 0: there is none.
   bool is_at_call_ = false;  // At the beginning of a call, which the real kernel could execute.
   bool has_ended_ = false;
-};
-
-struct Launch {
-  std::string path;  // On this computer.
-  std::vector<std::string> arguments;
-  std::vector<std::string> environment;
-  // The process keeps this file open as kClockFile.
-  int clock_file;
+  int end_signal_ = 0;
 };
 
 // A descriptor that simulated programs never see.
 constexpr int kClockFile = 1000;
 
-// Starts a process. Its thread is at the first instruction, and the addresses of its memory are the
-// same each time. Errors: not_found and invalid_argument (it cannot be executed), unavailable.
-Result<std::unique_ptr<Tracee>> launch(const Launch& launch);
+// Starts a real process that has our vDSO and no program yet. It keeps `clock_file` open as
+// kClockFile. The addresses of its memory are the same each time. Errors: unavailable.
+Result<std::unique_ptr<Tracee>> launch(int clock_file);
 
 }  // namespace keelson::packaged

@@ -10,7 +10,7 @@ struct ClockPage {
   std::int64_t now;       // Nanoseconds of CLOCK_MONOTONIC.
   std::int64_t to_wall;   // CLOCK_REALTIME is so much ahead of it.
   std::int64_t per_read;  // Each look at a clock takes so long, so a loop that waits for it ends.
-  std::int64_t reads;     // How often programs looked.
+  std::int64_t turn_end;  // After this time a look is a system call, so that other threads run.
   char scratch[4000];     // Holds arguments of the simulator's own calls in the program.
 };
 

@@ -1,5 +1,6 @@
 // The shared object that packaged programs find in the place of the kernel's vDSO. It stands alone:
 // no C library, no relocations.
+#include <sys/syscall.h>
 #include <sys/time.h>
 
 #include <ctime>
@@ -10,10 +11,16 @@ namespace {
 
 constexpr std::int64_t kSecond = 1'000'000'000;
 
+long system_call(long number, long first, void* second) {
+  long result = number;
+  __asm__ volatile("syscall" : "+a"(result) : "D"(first), "S"(second) : "rcx", "r11", "memory");
+  return result;
+}
+
 std::int64_t now(bool is_wall) {
   auto* const page = reinterpret_cast<keelson::packaged::ClockPage*>(  // NOLINT: a fixed address.
       keelson::packaged::kClockPageAddress);
-  ++page->reads;
+  if (page->now > page->turn_end) system_call(SYS_sched_yield, 0, nullptr);
   page->now += page->per_read;
   return page->now + (is_wall ? page->to_wall : 0);
 }
@@ -23,8 +30,12 @@ std::int64_t now(bool is_wall) {
 extern "C" {
 
 int __vdso_clock_gettime(clockid_t clock, struct timespec* time) {
-  // Clocks of one process's or thread's own processor time have negative numbers.
-  const std::int64_t ns = now(clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE);
+  const bool is_wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
+  const bool is_monotonic = clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_RAW ||
+                            clock == CLOCK_MONOTONIC_COARSE || clock == CLOCK_BOOTTIME;
+  if (!is_wall && !is_monotonic)
+    return static_cast<int>(system_call(SYS_clock_gettime, clock, time));
+  const std::int64_t ns = now(is_wall);
   time->tv_sec = ns / kSecond;
   time->tv_nsec = ns % kSecond;
   return 0;
@@ -44,9 +55,8 @@ long __vdso_time(long* time) {
   return seconds;
 }
 
-int __vdso_clock_getres(clockid_t /*clock*/, struct timespec* grain) {
-  if (grain != nullptr) *grain = {.tv_sec = 0, .tv_nsec = 1};
-  return 0;
+int __vdso_clock_getres(clockid_t clock, struct timespec* grain) {
+  return static_cast<int>(system_call(SYS_clock_getres, clock, grain));
 }
 
 long __vdso_getcpu(unsigned* processor, unsigned* node, void* /*cache*/) {

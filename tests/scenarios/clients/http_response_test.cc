@@ -74,7 +74,7 @@ TEST(HttpResponseTest, ATruncatedAnswerIsNotComplete) {
 TEST(HttpResponseTest, WhatALenientClientWouldForgiveIsMalformed) {
   for (const char* bytes : {
            "ok\n",
-           "HTTP/1.0 200 OK\r\n\r\n",
+           "HTTP/2.0 200 OK\r\n\r\n",
            "HTTP/1.1 20 OK\r\n\r\n",
            "HTTP/1.1 2000 OK\r\n\r\n",
            "HTTP/1.1 200\r\n\r\n",

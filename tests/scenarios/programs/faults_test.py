@@ -53,11 +53,10 @@ PRINTED = {
     "sync_error": "sync fails: Input/output error",
     "rot": "read other bytes",
     "misdirected_write": "read other bytes",
-    "wiped_disk": "read fails: No such file or directory",
 }
 # What the simulator counts when it had an effect.
 COUNTED = {"freeze_clock": "clock.freeze", "step_wall_clock": "clock.step", "pause": "machine.pause",
-           "slow_disk": "disk.slow", "stuck_disk": "disk.stuck"}
+           "slow_disk": "disk.slow", "stuck_disk": "disk.stuck", "wiped_disk": "disk.wiped"}
 
 
 class Faults(DescribedSystem):
@@ -75,6 +74,21 @@ class Faults(DescribedSystem):
         self.assertEqual(code, 0, report)
         for fault, counted in COUNTED.items():
             self.assertGreater(report["faults"][counted]["effective"], 0, fault)
+
+    def test_a_wiped_machine_is_set_up_again(self):
+        machine = """
+[[machine]]
+name = "n%d"
+prepare = ["/srv/prepare"]
+program = "/bin/sh"
+arguments = ["-c", "cat /srv/prepare /srv/prepared || echo LOST; exec sleep 1000"]
+files = { "/srv/prepare" = "#!/bin/sh\\necho done > /srv/prepared" }
+"""
+        system = "".join(machine % number for number in (1, 2, 3)) + SYSTEM[SYSTEM.index("[[client]]"):]
+        code, report = self.run_text(system + 'faults = ["wiped_disk"]\n[promises]\nnever_printed = ["LOST"]\n',
+                                     "--seeds", "4")
+        self.assertEqual(code, 0, report)
+        self.assertGreater(report["faults"]["disk.wiped"]["effective"], 0)
 
 
 if __name__ == "__main__":

@@ -56,7 +56,7 @@ WRONG = [
     (MACHINE + 'root = "nowhere"\n' + CLIENT, "line 5: 'root' is no folder: "),
     ('[[machine]]\nname = "n1"\n' + CLIENT, "line 1: 'program' is missing in [[machine]]"),
     ('[[machine]]\nname = "n1"\nprogram = "sleep"\n' + CLIENT, "line 3: 'program' must be a whole path"),
-    ('[[machine]]\nname = "n1"\nprogram = "/bin/no"\n' + CLIENT, "line 3: 'program' is not there: /bin/no"),
+    ('[[machine]]\nname = "n1"\nprogram = "/bin/no"\n' + CLIENT, "line 3: 'program' was not found: /bin/no"),
 ]
 # Odd but ordinary forms of one file.
 WHOLE = MACHINE + CLIENT + '[storm]\nlength = "1s"\n'

@@ -1,4 +1,4 @@
-#include "sim/kernel/calls/calls.h"
+#include "sim/kernel/calls/table.h"
 
 #include <gtest/gtest.h>
 #include <sched.h>
@@ -20,11 +20,19 @@ TEST(Calls, HaveTheNamesOfTheirNumbers) {
   EXPECT_EQ(name_of_call(100'000), "system call 100000");
 }
 
-TEST(Calls, ThoseThatAreNotThereHaveNoHandler) {
-  EXPECT_NE(find_handler(SYS_read), nullptr);
-  EXPECT_EQ(find_handler(SYS_reboot), nullptr);
-  EXPECT_EQ(find_handler(-1), nullptr);
-  EXPECT_EQ(find_handler(100'000), nullptr);
+TEST(Calls, ThoseThatAreNotSupportedHaveNoHandler) {
+  EXPECT_NE(system_call(SYS_read).handler, nullptr);
+  for (const long number : {long{SYS_reboot}, -1L, 100'000L}) {
+    EXPECT_EQ(system_call(number).handler, nullptr);
+    EXPECT_EQ(system_call(number).support, Support::missing);
+  }
+}
+
+TEST(Calls, OneThatIsNotFullySupportedSaysWhy) {
+  for (const SystemCall& call : system_calls()) {
+    const bool needs_note = call.support != Support::full && call.support != Support::missing;
+    EXPECT_EQ(!call.note.empty(), needs_note) << call.name;
+  }
 }
 
 TEST(Abilities, WhatIsMissingIsToldWithItsConsequence) {

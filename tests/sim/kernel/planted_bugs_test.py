@@ -101,8 +101,8 @@ class PlantedBugs(unittest.TestCase):
         if done.returncode == 2 and "packaged program" in done.stderr:
             self.skipTest(done.stderr.strip())
         self.assertEqual(done.returncode, 3, done.stdout + done.stderr)
-        self.assertRegex(done.stdout, r"one run .*c call: .*/ordinary thread 100 #\d+ close\(.*\) = -9\n")
-        self.assertRegex(done.stdout, r"the other .*c call: .*/ordinary thread 100 #\d+ close\(.*\) = -9\n")
+        self.assertRegex(done.stdout, r"one run .*c call: .*/ordinary thread 100 #\d+ close\(.*\) = -1 EBADF ")
+        self.assertRegex(done.stdout, r"the other .*c call: .*/ordinary thread 100 #\d+ close\(.*\) = -1 EBADF ")
 
     def test_an_answer_before_the_sync(self):
         self.find("early-answer")

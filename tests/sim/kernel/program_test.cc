@@ -93,10 +93,44 @@ TEST_F(ProgramTest, AFaultNamesItsPlace) {
   EXPECT_NE(exit.why.find("ended by SIGSEGV at ordinary+0x"), std::string::npos) << exit.why;
 }
 
-TEST_F(ProgramTest, AnUnknownCallEndsItAndIsNamed) {
-  const posix::Exit exit = exit_of("too much");
-  EXPECT_EQ(exit.status, 128 + 31);
-  EXPECT_NE(exit.why.find("system call 999() is not there; "), std::string::npos) << exit.why;
+TEST_F(ProgramTest, ACallThatIsNotSupportedFailsAndIsNamed) {
+  Program program = ordinary("too much");
+  std::vector<std::string> named;
+  program.on_unsupported = [&named](const std::string& what) { named.push_back(what); };
+  small_.start(small_.n1, program);
+  small_.run_for(10s);
+  ASSERT_EQ(small_.exits.size(), 1U);
+  EXPECT_EQ(small_.exits.back().status, 0);
+  EXPECT_EQ(named, std::vector<std::string>{"vhangup()"});
+}
+
+TEST_F(ProgramTest, A32BitCallNeverReachesTheRealKernel) {
+  const posix::Exit exit = exit_of("32 bits");
+  EXPECT_EQ(exit.status, 0) << exit.why;
+}
+
+TEST_F(ProgramTest, TheCrashOfAChildIsReported) {
+  Program shell = {.path = "/bin/sh",
+                   .arguments = {"-c", "\"$0\" fail; exit 0", ordinary("").path}};
+  std::string crash;
+  shell.on_crash = [&crash](const std::string&, const std::string& how) { crash = how; };
+  small_.start(small_.n1, shell);
+  small_.run_for(10s);
+  EXPECT_TRUE(crash.starts_with("ended by SIGSEGV at ordinary+0x")) << crash;
+}
+
+TEST_F(ProgramTest, TracesShowPathsFlagsAndErrors) {
+  std::string trace;
+  small_.world.trace().set_listener([&](const sim::TraceEvent& event) { trace += event.detail; },
+                                    sim::Trace::Detail::all);
+  small_.start(small_.n1, {.path = "/bin/sh", .arguments = {"-c", "echo hi; echo > /no/file"}});
+  small_.run_for(10s);
+  small_.world.trace().set_listener({});
+  for (const char* const line :
+       {R"(write(1, "hi\n", 3) = 3)",
+        R"(openat(AT_FDCWD, "/no/file", O_WRONLY|O_CREAT|O_TRUNC, 0666) = -1 ENOENT)"}) {
+    EXPECT_NE(trace.find(line), std::string::npos) << line;
+  }
 }
 
 TEST_F(ProgramTest, WhatIsNotThereCannotStart) {

@@ -209,7 +209,14 @@ int be_random() {
 }
 
 int ask_too_much() {
-  return syscall(999) == -1 ? 0 : 1;
+  return syscall(999) == -1 && errno == ENOSYS && vhangup() == -1 && errno == ENOSYS ? 0 : 1;
+}
+
+// For 32 bits, call 10 is unlink(); for 64 bits it is mprotect(), which the real kernel executes.
+int call_with_32_bits() {
+  int result = 10;
+  __asm__ volatile("int $0x80" : "+a"(result) : "b"(0) : "memory");
+  return result == -ENOSYS ? 0 : 1;
 }
 
 }  // namespace
@@ -228,6 +235,7 @@ int main(int count, char** arguments) {
   if (task == "signals") return use_signals();
   if (task == "children") return use_children();
   if (task == "fail") return fail();
+  if (task == "32 bits") return call_with_32_bits();
   if (task == "too much") return ask_too_much();
   if (task == "chance") return be_random();
   return 99;

@@ -1,0 +1,240 @@
+// Tested by tests/sim/kernel/files_test.cc and tests/sim/kernel/both/mappings_checks.py.
+#include "sim/kernel/files/file_data.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "core/base/check.h"
+#include "sim/kernel/files/volume.h"
+#include "sim/kernel/tracing/tracee.h"
+
+namespace keelson::packaged {
+
+namespace {
+
+constexpr std::uint64_t kCopiedAtOnce = std::uint64_t{64} << 10;
+
+std::uint64_t page_start(std::uint64_t offset) {
+  return offset / kPageBytes * kPageBytes;
+}
+
+std::uint64_t page_end(std::uint64_t offset) {
+  return page_start(offset + kPageBytes - 1);
+}
+
+void write_to_cache(int cache, BytesView bytes, std::uint64_t offset) {
+  CHECK(pwrite(cache, bytes.data(), bytes.size(), static_cast<off_t>(offset)) ==
+        static_cast<ssize_t>(bytes.size()));
+}
+
+}  // namespace
+
+FileData::FileData(Inode& inode, std::uint64_t original_size)
+    : inode_(inode), original_size_(original_size) {
+  if (is_original()) {
+    allocated_.add({0, page_end(original_size)});
+    return;
+  }
+  for (const auto& [offset, length] : stored().stored_parts()) allocate({offset, offset + length});
+}
+
+FileData::~FileData() {
+  CHECK(descriptions_ == 0 && descriptor_ < 0);
+  if (!is_original()) deallocate(kWholeFile);
+}
+
+bool FileData::is_original() const {
+  return !inode_.attributes().origin.empty();
+}
+
+const sim::FileBytes& FileData::stored() const {
+  return inode_.is_on_disk() ? inode_.image().file->visible() : bytes_;
+}
+
+std::uint64_t FileData::size() const {
+  return is_original() ? original_size_ : stored().size();
+}
+
+Outcome FileData::open() {
+  if (is_original() && descriptor_ < 0) {
+    const Outcome opened = inode_.volume.context.folder.open(inode_.attributes().origin);
+    if (opened < 0) return opened;
+    descriptor_ = static_cast<int>(opened);
+  }
+  ++descriptions_;
+  return 0;
+}
+
+void FileData::close() {
+  CHECK(descriptions_ > 0);
+  if (--descriptions_ > 0) return;
+  // A removed file of the disk may come back after a power loss, but its unsynced bytes need not.
+  if (inode_.links > 0 || inode_.may_get_name) write_back(kWholeFile);
+  close_descriptor();
+}
+
+void FileData::close_descriptor() {
+  if (descriptor_ >= 0) ::close(descriptor_);
+  descriptor_ = -1;
+  may_be_dirty_ = false;
+  inode_.volume.dirty_files.erase(inode_.attributes().number);
+  if (inode_.is_on_disk()) bytes_ = {};
+}
+
+Outcome FileData::read(std::span<char> into, std::uint64_t offset) const {
+  CHECK(offset + into.size() <= size());
+  if (!is_original() && !may_be_dirty_) {
+    stored().read_into(into, offset);
+    return static_cast<Outcome>(into.size());
+  }
+  const ssize_t size = pread(descriptor_, into.data(), into.size(), static_cast<off_t>(offset));
+  return size < 0 ? -EIO : size;
+}
+
+Outcome FileData::copy_up() {
+  if (!is_original()) return 0;
+  sim::FileBytes copy;
+  Bytes part(kCopiedAtOnce, '\0');
+  for (std::uint64_t at = 0; at < original_size_; at += part.size()) {
+    part.resize(std::min(kCopiedAtOnce, original_size_ - at));
+    if (read(part, at) != static_cast<Outcome>(part.size())) return -EIO;
+    copy.write(part, at);
+  }
+  close_descriptor();
+  inode_.attributes().origin.clear();
+  inode_.volume.allocated_bytes += allocated_.total();
+  if (!inode_.is_on_disk()) {
+    bytes_ = std::move(copy);
+    return 0;
+  }
+  sim::FileImage& image = *inode_.image().file;
+  image.truncate(copy.size());
+  for (const auto& [offset, length] : copy.stored_parts()) {
+    image.write(copy.read(offset, length), offset);
+  }
+  image.make_durable(image.change_count());
+  return 0;
+}
+
+void FileData::fill_durably(BytesView content, std::uint64_t size) {
+  CHECK(this->size() == 0 && descriptor_ < 0);
+  allocate({0, content.size()});
+  if (sim::FileImage* const image = inode_.image().file.get()) {
+    image->write(content, 0);
+    image->make_durable(image->change_count());
+  } else {
+    bytes_.write(content, 0);
+    if (size > content.size()) bytes_.resize(size);
+  }
+}
+
+void FileData::write(BytesView bytes, std::uint64_t offset, const std::string& path) {
+  CHECK(!is_original() && offset + bytes.size() <= kMaxFileBytes);
+  if (inode_.is_on_disk()) inode_.volume.disk()->write(inode_.image().file, path, bytes, offset);
+  if (!inode_.is_on_disk() || may_be_dirty_) bytes_.write(bytes, offset);
+  if (descriptor_ >= 0) write_to_cache(descriptor_, bytes, offset);
+  allocate({offset, offset + bytes.size()});
+}
+
+void FileData::resize(std::uint64_t size, const std::string& path) {
+  CHECK(!is_original() && size <= kMaxFileBytes);
+  if (size == this->size()) return;
+  if (size < this->size()) deallocate({page_end(size), UINT64_MAX});
+  if (inode_.is_on_disk()) inode_.volume.disk()->truncate(*inode_.image().file, path, size);
+  if (!inode_.is_on_disk() || may_be_dirty_) bytes_.resize(size);
+  if (descriptor_ >= 0) CHECK(ftruncate(descriptor_, static_cast<off_t>(size)) == 0);
+}
+
+void FileData::punch_hole(sim::ByteRange range, const std::string& path) {
+  write_back(range);
+  const Bytes zeros(kCopiedAtOnce, '\0');
+  for (const auto part : allocated_.within({range.begin, std::min(range.end, size())})) {
+    for (std::uint64_t at = part.begin; at < part.end; at += kCopiedAtOnce) {
+      write(BytesView(zeros).substr(0, part.end - at), at, path);
+    }
+  }
+  deallocate({page_end(range.begin), page_start(range.end)});
+}
+
+void FileData::allocate(sim::ByteRange range) {
+  const std::uint64_t before = allocated_.total();
+  allocated_.add({page_start(range.begin), page_end(range.end)});
+  inode_.volume.allocated_bytes += allocated_.total() - before;
+}
+
+void FileData::deallocate(sim::ByteRange range) {
+  const std::uint64_t before = allocated_.total();
+  allocated_.remove(range);
+  inode_.volume.allocated_bytes -= before - allocated_.total();
+}
+
+Outcome FileData::descriptor_for_mapping() {
+  CHECK(descriptions_ > 0);
+  if (descriptor_ >= 0) return descriptor_;
+  descriptor_ = memfd_create("page cache", MFD_CLOEXEC);
+  if (descriptor_ < 0) return -ENFILE;
+  CHECK(ftruncate(descriptor_, static_cast<off_t>(size())) == 0);
+  for (const auto& [offset, length] : stored().stored_parts()) {
+    write_to_cache(descriptor_, stored().read(offset, length), offset);
+  }
+  if (inode_.is_on_disk() && !inode_.image().file->harms().empty()) {
+    // Counts the damage as effective. A sector that cannot be read is mapped as it was before.
+    (void)inode_.volume.disk()->check_readable(*inode_.image().file, "", {0, size()});
+  }
+  return descriptor_;
+}
+
+std::shared_ptr<void> FileData::allow_mapped_writes() {
+  CHECK(descriptor_ >= 0 && !is_original());
+  if (!may_be_dirty_ && inode_.is_on_disk()) bytes_ = stored();
+  may_be_dirty_ = true;
+  inode_.volume.dirty_files[inode_.attributes().number] = this;
+  std::shared_ptr<void> token = mapped_writes_.lock();
+  if (!token) mapped_writes_ = token = std::make_shared<bool>();
+  return token;
+}
+
+void FileData::write_back(sim::ByteRange range, const std::string* path) {
+  if (!may_be_dirty_) return;
+  const std::uint64_t end = std::min(range.end, size());
+  // Pages that no program has touched are holes of the cache.
+  for (std::uint64_t at = page_start(range.begin); at < end;) {
+    const off_t data = lseek(descriptor_, static_cast<off_t>(at), SEEK_DATA);
+    if (data < 0) break;
+    const auto hole = static_cast<std::uint64_t>(lseek(descriptor_, data, SEEK_HOLE));
+    for (at = static_cast<std::uint64_t>(data); at < std::min(hole, end); at += kCopiedAtOnce) {
+      write_back_part({at, std::min({at + kCopiedAtOnce, hole, page_end(end)})}, path);
+    }
+    at = hole;
+  }
+  if (range.begin == 0 && end == size() && !is_mapped_for_writing()) {
+    may_be_dirty_ = false;
+    if (inode_.is_on_disk()) bytes_ = {};
+  }
+}
+
+void FileData::write_back_part(sim::ByteRange part, const std::string* path) {
+  const Bytes before = bytes_.read(part.begin, part.size());
+  Bytes now(before.size(), '\0');
+  CHECK(pread(descriptor_, now.data(), now.size(), static_cast<off_t>(part.begin)) ==
+        static_cast<ssize_t>(now.size()));
+  for (std::size_t at = 0; at < now.size(); at += kPageBytes) {
+    const BytesView page = BytesView(now).substr(at, kPageBytes);
+    if (page == BytesView(before).substr(at, kPageBytes)) continue;
+    const std::uint64_t offset = part.begin + at;
+    bytes_.write(page, offset);
+    allocate({offset, offset + page.size()});
+    inode_.note_modification();
+    if (!inode_.is_on_disk()) continue;
+    if (path != nullptr) {
+      inode_.volume.disk()->write(inode_.image().file, *path, page, offset);
+    } else {
+      inode_.image().file->write(page, offset);
+    }
+  }
+}
+
+}  // namespace keelson::packaged

@@ -1,0 +1,64 @@
+// FileSystem: what paths lead to on a machine.
+#pragma once
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "sim/kernel/descriptors/description.h"
+#include "sim/kernel/files/path_context.h"
+
+namespace keelson::packaged {
+
+class Mounts;
+struct Program;
+
+// Identifies an inode among all mounted file systems: its device and number.
+using FileId = std::pair<std::uint64_t, std::uint64_t>;
+
+// Paths are relative to the descriptor `directory`, which may be AT_FDCWD. Calls may suspend.
+class FileSystem {
+ public:
+  // Mounts the machine's disk and writes Program::files to it. Never suspends.
+  FileSystem(Kernel& kernel, const Program& program);
+  ~FileSystem();
+
+  // Gives the first process of a program its root and working directory. Its credentials are set.
+  Outcome enter(Process& process, const Program& program);
+  // Returns the whole content of a file, such as /etc/passwd, without checking permissions. May be
+  // called before enter().
+  Outcome read_whole(const std::string& path, Bytes& content);
+  // The last program has ended while the machine stays up. Hands all that only the page cache has
+  // to the disk, without a sync.
+  void write_back();
+
+  Outcome open(Thread& thread, int directory, const std::string& path, int flags, mode_t mode,
+               std::shared_ptr<Description>& opened);
+  // Opens a regular file that the process may execute, for reading and mapping. `at_flags` are
+  // those of execveat().
+  Outcome open_program(Thread& thread, int directory, const std::string& path, int at_flags,
+                       std::shared_ptr<Description>& opened);
+  // Returns a file in memory that is in no directory, open for reading and writing.
+  std::shared_ptr<Description> make_memory_file(const std::string& name, std::uint64_t size,
+                                                BytesView content = {});
+
+  // Creates the inode of a Unix socket, as bind() does. -EADDRINUSE: the name exists.
+  Outcome create_socket(Thread& thread, const std::string& path, FileId& created);
+  // Finds it for connect(). -ECONNREFUSED: the path leads to no socket.
+  Outcome find_socket(Thread& thread, const std::string& path, FileId& found);
+
+  // For the code in this folder.
+  Mounts& mounts() { return *mounts_; }
+
+ private:
+  void report_open(Thread& thread, int directory, const std::string& path);
+
+  const std::unique_ptr<Mounts> mounts_;
+  const std::function<void(const std::string& path)> on_open_;
+};
+
+}  // namespace keelson::packaged

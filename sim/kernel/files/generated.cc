@@ -1,0 +1,77 @@
+// Tested by tests/sim/kernel/both/proc_checks.py.
+#include "sim/kernel/files/generated.h"
+
+#include "core/base/check.h"
+#include "sim/kernel/files/volume.h"
+#include "sim/kernel/kernel.h"
+
+namespace keelson::packaged {
+
+namespace {
+
+InodePtr generated_inode(Volume& volume, sim::FileAttributes attributes, Generated content) {
+  attributes.accessed = attributes.modified = attributes.changed = volume.context.now();
+  auto inode = std::make_shared<Inode>(volume, std::move(attributes));
+  inode->links = inode->is_directory() ? 2 : 1;
+  inode->generated = std::make_unique<Generated>(std::move(content));
+  CHECK(inode->is_directory() ? inode->generated->child != nullptr
+                              : inode->generated->text != nullptr);
+  return inode;
+}
+
+Generated fixed_content(const FixedFile& file, const Volume& volume) {
+  return {.text = [&file](const Thread& reader) -> std::optional<std::string> {
+            return file.compute != nullptr ? file.compute(reader.kernel) : std::string(file.text);
+          },
+          .write =
+              [&file, &volume](Thread& writer, BytesView) {
+                const std::string what =
+                    "changing " + std::string(file.path) + " in " + std::string(volume.kind.path);
+                return writer.kernel.unsupported(what, -EROFS);
+              }};
+}
+
+}  // namespace
+
+InodePtr generated_entry(const Inode& directory, std::string_view name, mode_t mode,
+                         Generated content) {
+  const sim::FileAttributes& above = directory.attributes();
+  const std::uint64_t number = 2 + hash64(name, above.number) % RootFolder::kFirstNumber;
+  return generated_inode(directory.volume,
+                         {.number = number, .mode = mode, .user = above.user, .group = above.group},
+                         std::move(content));
+}
+
+InodePtr generated_root(Volume& volume, Generated content) {
+  return generated_inode(volume, {.number = 1, .mode = S_IFDIR | 0555}, std::move(content));
+}
+
+Generated fixed_directory(std::span<const FixedFile> table, mode_t mode, std::string prefix) {
+  Generated directory;
+  directory.names = [table, prefix] {
+    std::set<std::string> names;
+    for (const FixedFile& file : table) {
+      if (!file.path.starts_with(prefix)) continue;
+      const std::string_view rest = file.path.substr(prefix.size());
+      names.emplace(rest.substr(0, rest.find('/')));
+    }
+    return std::vector(names.begin(), names.end());
+  };
+  directory.child = [table, mode, prefix](const Inode& above, std::string_view name) -> InodePtr {
+    const std::string path = prefix + std::string(name);
+    for (const FixedFile& file : table) {
+      if (!file.path.starts_with(path)) continue;
+      if (file.path == path) {
+        return generated_entry(above, name, S_IFREG | mode, fixed_content(file, above.volume));
+      }
+      if (file.path[path.size()] == '/') {
+        return generated_entry(above, name, S_IFDIR | 0555,
+                               fixed_directory(table, mode, path + "/"));
+      }
+    }
+    return nullptr;
+  };
+  return directory;
+}
+
+}  // namespace keelson::packaged

@@ -1,0 +1,27 @@
+// Builds the inodes of /proc and /sys. They are made anew at each lookup.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+#include "sim/kernel/files/inode.h"
+
+namespace keelson::packaged {
+
+// Returns the inode of an entry of a generated directory. It has the directory's owner.
+InodePtr generated_entry(const Inode& directory, std::string_view name, mode_t mode,
+                         Generated content);
+InodePtr generated_root(Volume& volume, Generated content);
+
+// A file that says the same on every machine, unless `compute` is set.
+struct FixedFile {
+  std::string_view path;  // Below the directory that has the table.
+  std::string_view text;
+  std::string (*compute)(Kernel& kernel) = nullptr;
+};
+
+// Returns a directory with the files of the table whose paths begin with `prefix`. The table is
+// constant. A write is EROFS, as in a container.
+Generated fixed_directory(std::span<const FixedFile> table, mode_t mode, std::string prefix = "");
+
+}  // namespace keelson::packaged

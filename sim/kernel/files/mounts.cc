@@ -1,0 +1,131 @@
+// Tested by tests/sim/kernel/files_test.cc.
+#include "sim/kernel/files/mounts.h"
+
+#include <fmt/format.h>
+#include <linux/magic.h>
+
+#include "core/base/check.h"
+#include "sim/kernel/files/names.h"
+#include "sim/kernel/files/proc.h"
+#include "sim/kernel/files/special_files.h"
+#include "sim/kernel/kernel.h"
+#include "sim/machine.h"
+
+namespace keelson::packaged {
+
+namespace {
+
+constexpr std::uint64_t kGibibyte = std::uint64_t{1} << 30;
+constexpr std::uint64_t kFirstPartition = 0x801;
+
+constexpr VolumeKind kDiskKind = {
+    "/", "/dev/sda1", "ext4", EXT4_SUPER_MAGIC, kFirstPartition, 16 * kGibibyte};
+constexpr VolumeKind kProcKind = {"/proc", "proc", "proc", PROC_SUPER_MAGIC, 20, 0};
+constexpr VolumeKind kSysKind = {"/sys", "sysfs", "sysfs", SYSFS_MAGIC, 21, 0};
+constexpr VolumeKind kDevKind = {"/dev", "udev", "devtmpfs", TMPFS_MAGIC, 5, kGibibyte};
+constexpr VolumeKind kShmKind = {"/dev/shm", "tmpfs", "tmpfs", TMPFS_MAGIC, 22, 2 * kGibibyte};
+constexpr VolumeKind kRunKind = {"/run", "tmpfs", "tmpfs", TMPFS_MAGIC, 23, kGibibyte};
+constexpr VolumeKind kUnnamedKind = {"", "", "tmpfs", TMPFS_MAGIC, 1, 4 * kGibibyte};
+constexpr VolumeKind kStandInKind = {"", "", "anon_inodefs", ANON_INODE_FS_MAGIC, 14, 0};
+
+// Links refer to their parents, and parents to them.
+void dismantle(Link& link) {
+  for (const auto& [name, child] : link.children) dismantle(*child);
+  link.children.clear();
+}
+
+}  // namespace
+
+Mounts::Mounts(Kernel& kernel, const Program& program)
+    : context_{.kernel = kernel, .folder = RootFolder(program, kernel.machine.name())},
+      disk_(context_, kDiskKind, kernel.machine.disk()),
+      unnamed_(context_, kUnnamedKind),
+      stand_ins_(context_, kStandInKind),
+      root_(disk_.mount()) {
+  mount(root_, make_proc(add_volume(kProcKind)));
+  mount(root_, make_sys(add_volume(kSysKind)));
+  mount_memory(root_, kRunKind);
+  mount_devices();
+}
+
+Mounts::~Mounts() {
+  dismantle(*root_);
+}
+
+Volume& Mounts::add_volume(const VolumeKind& kind) {
+  return *others_.emplace_back(std::make_unique<Volume>(context_, kind));
+}
+
+LinkPtr Mounts::mount(const LinkPtr& parent, InodePtr directory) {
+  CHECK(directory->is_directory());
+  const std::string_view path = directory->volume.kind.path;
+  const std::string name(path.substr(path.rfind('/') + 1));
+  directory->links = 2;
+  LinkPtr& link = parent->children[name];
+  if (link) dismantle(*link);
+  return link = std::make_shared<Link>(Link{std::move(directory), parent, name});
+}
+
+LinkPtr Mounts::mount_memory(const LinkPtr& parent, const VolumeKind& kind) {
+  auto original = context_.folder.find(std::string(kind.path));
+  CHECK(original.has_value());
+  return mount(parent, add_volume(kind).make_inode(*std::move(original)));
+}
+
+void Mounts::mount_devices() {
+  constexpr std::pair<const char*, Device> kDevices[] = {{"null", Device::null},
+                                                         {"zero", Device::zero},
+                                                         {"full", Device::full},
+                                                         {"random", Device::random},
+                                                         {"urandom", Device::urandom}};
+  constexpr std::pair<const char*, const char*> kLinks[] = {{"fd", "/proc/self/fd"},
+                                                            {"stdin", "/proc/self/fd/0"},
+                                                            {"stdout", "/proc/self/fd/1"},
+                                                            {"stderr", "/proc/self/fd/2"}};
+  Volume& volume = add_volume(kDevKind);
+  const LinkPtr directory = mount(root_, volume.make_inode({.mode = S_IFDIR | 0755}));
+  const auto add = [&](const char* name, sim::FileAttributes attributes) {
+    Place place{.directory = directory, .name = name};
+    add_name(place, volume.make_inode(std::move(attributes)));
+  };
+  for (const auto& [name, device] : kDevices) {
+    add(name,
+        {.mode = S_IFCHR | 0666, .device = makedev(kMemoryDevices, static_cast<unsigned>(device))});
+  }
+  for (const auto& [name, target] : kLinks) add(name, {.mode = S_IFLNK | 0777, .target = target});
+  // These two cannot be opened: no process has a terminal, and the disk has no sectors to show.
+  add("tty", {.mode = S_IFCHR | 0666, .device = makedev(5, 0)});
+  add("sda1", {.mode = S_IFBLK | 0660, .device = kFirstPartition});
+  mount_memory(directory, kShmKind);
+}
+
+LinkPtr Mounts::link_of(const std::shared_ptr<Description>& description) {
+  if (const auto* const file = dynamic_cast<OpenFile*>(description.get())) return file->link();
+  struct stat about = {};
+  description->fill(about);
+  const auto inode = std::make_shared<Inode>(
+      stand_ins_, sim::FileAttributes{.number = about.st_ino,
+                                      .mode = about.st_mode,
+                                      .user = about.st_uid,
+                                      .group = about.st_gid,
+                                      .exempt = sim::FileAttributes::Exempt::everybody});
+  inode->generated = std::make_unique<Generated>(Generated{.description = description});
+  return std::make_shared<Link>(Link{inode});
+}
+
+std::string Mounts::table(bool is_detailed) {
+  std::string text;
+  int number = 0;
+  for (const VolumeKind& kind : {kDiskKind, kProcKind, kSysKind, kRunKind, kDevKind, kShmKind}) {
+    ++number;
+    const int parent = kind.path == kShmKind.path ? number - 1 : 1;
+    text +=
+        is_detailed
+            ? fmt::format("{} {} {}:{} / {} rw,relatime - {} {} rw\n", number, parent,
+                          major(kind.device), minor(kind.device), kind.path, kind.type, kind.source)
+            : fmt::format("{} {} {} rw,relatime 0 0\n", kind.source, kind.path, kind.type);
+  }
+  return text;
+}
+
+}  // namespace keelson::packaged

@@ -1,0 +1,193 @@
+// Tested by tests/sim/kernel/both/locks_checks.py.
+#include "sim/kernel/files/open_file.h"
+
+#include <sys/epoll.h>
+#include <sys/file.h>
+#include <sys/inotify.h>
+
+#include "core/base/check.h"
+#include "sim/kernel/calls/memory.h"
+#include "sim/kernel/files/file_data.h"
+#include "sim/kernel/files/inotify.h"
+#include "sim/kernel/files/volume.h"
+#include "sim/kernel/kernel.h"
+
+namespace keelson::packaged {
+
+namespace {
+
+// Records for whom a process waits, as long as it does.
+class LockWait {
+ public:
+  LockWait(std::multimap<int, int>& waits, int waiter)
+      : waits_(waits), entry_(waits.emplace(waiter, 0)) {}
+  ~LockWait() { waits_.erase(entry_); }
+  LockWait(const LockWait&) = delete;
+  LockWait& operator=(const LockWait&) = delete;
+
+  // Returns false if the holder waits, perhaps through others, for this process.
+  bool wait_for(const LockOwner& holder) {
+    constexpr int kMaxChain = 10;  // As in Linux.
+    entry_->second = holder.kind == LockOwner::Kind::process ? static_cast<int>(holder.id) : 0;
+    int next = entry_->second;
+    for (int step = 0; step <= kMaxChain && next != entry_->first; ++step) {
+      const auto found = waits_.find(next);
+      if (found == waits_.end()) return true;
+      next = found->second;
+    }
+    return next != entry_->first;
+  }
+
+ private:
+  std::multimap<int, int>& waits_;
+  const std::multimap<int, int>::iterator entry_;
+};
+
+struct flock describe_lock(const FileLock& lock) {
+  const bool is_of_process = lock.owner.kind == LockOwner::Kind::process;
+  struct flock about = {};
+  about.l_type = lock.is_exclusive ? F_WRLCK : F_RDLCK;
+  about.l_start = static_cast<off_t>(lock.range.begin);
+  about.l_len = lock.range.end == UINT64_MAX ? 0 : static_cast<off_t>(lock.range.size());
+  about.l_pid = is_of_process ? static_cast<pid_t>(lock.owner.id) : -1;
+  return about;
+}
+
+}  // namespace
+
+OpenFile::OpenFile(LinkPtr link, int its_flags)
+    : Description(link->inode->volume.context.kernel),
+      link_(std::move(link)),
+      number_(++inode().volume.context.last_description) {
+  flags = its_flags;
+  if ((flags & O_PATH) == 0) notify(*link_, IN_OPEN);
+}
+
+OpenFile::~OpenFile() {
+  if ((flags & O_PATH) != 0) return;
+  release({LockOwner::Kind::flock, number_}, kWholeFile);
+  release({LockOwner::Kind::description, number_}, kWholeFile);
+  notify(*link_, is_writable() ? IN_CLOSE_WRITE : IN_CLOSE_NOWRITE);
+}
+
+void OpenFile::on_close(Process& process) {
+  if ((flags & O_PATH) != 0) return;
+  release({LockOwner::Kind::process, static_cast<std::uint64_t>(process.id)}, kWholeFile);
+}
+
+std::uint32_t OpenFile::ready() const {
+  return EPOLLIN | EPOLLOUT | EPOLLRDNORM | EPOLLWRNORM;
+}
+
+Outcome OpenFile::sync() {
+  return -EINVAL;
+}
+
+Outcome OpenFile::seek_within(std::uint64_t size, std::int64_t offset, int whence) {
+  if (whence != SEEK_SET && whence != SEEK_CUR && whence != SEEK_END) return -EINVAL;
+  const std::uint64_t from = whence == SEEK_SET ? 0 : whence == SEEK_CUR ? position_ : size;
+  std::int64_t position = 0;
+  if (__builtin_add_overflow(from, offset, &position) || position < 0) return -EINVAL;
+  position_ = static_cast<std::uint64_t>(position);
+  return position;
+}
+
+Outcome OpenFile::flock(Thread& thread, int operation) {
+  const FileLock lock{{LockOwner::Kind::flock, number_}, kWholeFile, (operation & LOCK_EX) != 0};
+  const bool unlocks = (operation & LOCK_UN) != 0;
+  if (!unlocks && inode().locks.holds(lock)) return 0;
+  release(lock.owner, kWholeFile);  // A conversion is not atomic on Linux either.
+  return unlocks ? 0 : acquire(thread, lock, (operation & LOCK_NB) == 0);
+}
+
+Outcome OpenFile::fcntl(Thread& thread, int command, std::uint64_t argument) {
+  switch (command) {
+    case F_GETLK:
+    case F_SETLK:
+    case F_SETLKW:
+    case F_OFD_GETLK:
+    case F_OFD_SETLK:
+    case F_OFD_SETLKW:
+      return control_lock(thread, command, argument);
+    case F_GETLEASE:
+      return F_UNLCK;
+    case F_SETLEASE:
+      return kernel_.unsupported("fcntl(F_SETLEASE)", -EINVAL);
+    case F_NOTIFY:
+      return kernel_.unsupported("fcntl(F_NOTIFY)", -EINVAL);
+    default:
+      return -EINVAL;
+  }
+}
+
+Outcome OpenFile::control_lock(Thread& thread, int command, std::uint64_t address) {
+  auto request = read_value<struct flock>(thread.tracee(), address);
+  if (!request) return -EFAULT;
+  const bool is_of_description = command >= F_OFD_GETLK;
+  const bool asks = command == F_GETLK || command == F_OFD_GETLK;
+  const int type = request->l_type;
+  if (asks && type != F_RDLCK && type != F_WRLCK) return -EINVAL;
+  FileLock lock{{LockOwner::Kind::description, number_}, {}, type == F_WRLCK};
+  if (!is_of_description) {
+    lock.owner = {LockOwner::Kind::process, static_cast<std::uint64_t>(thread.process.id)};
+  }
+  if (const Outcome valid = range_of(*request, lock.range); valid < 0) return valid;
+  if (type != F_RDLCK && type != F_WRLCK && type != F_UNLCK) return -EINVAL;
+  if (!asks && ((type == F_RDLCK && !is_readable()) || (type == F_WRLCK && !is_writable()))) {
+    return -EBADF;
+  }
+  if (is_of_description && request->l_pid != 0) return -EINVAL;
+  if (asks) {
+    const FileLock* const held = inode().locks.conflict(lock);
+    request->l_type = F_UNLCK;
+    return write_value(thread.tracee(), address, held != nullptr ? describe_lock(*held) : *request);
+  }
+  if (type != F_UNLCK) return acquire(thread, lock, command == F_SETLKW || command == F_OFD_SETLKW);
+  release(lock.owner, lock.range);
+  return 0;
+}
+
+Outcome OpenFile::range_of(const struct flock& request, sim::ByteRange& range) const {
+  const int whence = request.l_whence;
+  if (whence != SEEK_SET && whence != SEEK_CUR && whence != SEEK_END) return -EINVAL;
+  const std::uint64_t size = inode().data ? inode().data->size() : 0;
+  const std::uint64_t from = whence == SEEK_SET ? 0 : whence == SEEK_CUR ? position_ : size;
+  std::int64_t begin = 0;
+  if (__builtin_add_overflow(from, request.l_start, &begin)) return -EOVERFLOW;
+  if (begin < 0 || (request.l_len < 0 && begin + request.l_len < 0)) return -EINVAL;
+  if (request.l_len > 0 && request.l_len - 1 > INT64_MAX - begin) return -EOVERFLOW;
+  const auto start = static_cast<std::uint64_t>(begin);
+  const std::uint64_t other_end = start + static_cast<std::uint64_t>(request.l_len);
+  range = {std::min(start, other_end), std::max(start, other_end)};
+  if (request.l_len == 0 || range.end > INT64_MAX) range.end = UINT64_MAX;
+  CHECK(range.begin < range.end);
+  return 0;
+}
+
+Outcome OpenFile::acquire(Thread& thread, const FileLock& lock, bool waits) {
+  std::optional<LockWait> wait;
+  return attempt_or_wait(thread, waits, [&]() -> Outcome {
+    const FileLock* const held = inode().locks.conflict(lock);
+    if (held == nullptr) {
+      inode().locks.set(lock);
+      // It may have replaced an exclusive lock.
+      if (!lock.is_exclusive) kernel_.changed();
+      return 0;
+    }
+    if (!waits || lock.owner.kind != LockOwner::Kind::process) return -EAGAIN;
+    if (!wait) wait.emplace(inode().volume.context.lock_waits, thread.process.id);
+    return wait->wait_for(held->owner) ? -EAGAIN : -EDEADLK;
+  });
+}
+
+void OpenFile::release(LockOwner owner, sim::ByteRange range) {
+  if (!inode().locks.release(owner, range)) return;
+  // Those who waited for this process have yet to run. Until then they must not look deadlocked.
+  for (auto& [waiter, holder] : inode().volume.context.lock_waits) {
+    if (owner == LockOwner{LockOwner::Kind::process, static_cast<std::uint64_t>(holder)})
+      holder = 0;
+  }
+  kernel_.changed();
+}
+
+}  // namespace keelson::packaged

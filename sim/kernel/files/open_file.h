@@ -1,0 +1,46 @@
+// OpenFile: a description that open() has made from a path. By itself it serves O_PATH.
+#pragma once
+
+#include <fcntl.h>
+
+#include "sim/kernel/files/inode.h"
+
+namespace keelson::packaged {
+
+class OpenFile : public Description {
+ public:
+  OpenFile(LinkPtr link, int its_flags);
+  ~OpenFile() override;
+
+  const LinkPtr& link() const { return link_; }
+  Inode& inode() const { return *link_->inode; }
+
+  // Works like flock(). Suspends.
+  Outcome flock(Thread& thread, int operation);
+  // Works like fsync(). By default -EINVAL.
+  virtual Outcome sync();
+
+  Outcome fcntl(Thread& thread, int command, std::uint64_t argument) override;
+  void on_close(Process& process) override;
+  std::uint32_t ready() const override;
+  bool can_be_polled() const override { return false; }
+  void fill(struct stat& about) const override { inode().fill(about); }
+  std::string name() const override { return link_->shown_path(); }
+
+ protected:
+  // Sets the position as lseek() does, in a file of this size.
+  Outcome seek_within(std::uint64_t size, std::int64_t offset, int whence);
+
+  std::uint64_t position_ = 0;
+
+ private:
+  Outcome control_lock(Thread& thread, int command, std::uint64_t address);
+  Outcome range_of(const struct flock& request, sim::ByteRange& range) const;
+  Outcome acquire(Thread& thread, const FileLock& lock, bool waits);
+  void release(LockOwner owner, sim::ByteRange range);
+
+  const LinkPtr link_;
+  const std::uint64_t number_;
+};
+
+}  // namespace keelson::packaged

@@ -1,0 +1,89 @@
+// Tested by tests/sim/kernel/files_test.cc.
+#include "sim/kernel/files/provided_files.h"
+
+#include <algorithm>
+
+#include "core/base/check.h"
+#include "sim/kernel/files/names.h"
+#include "sim/kernel/files/regular_file.h"
+
+namespace keelson::packaged {
+
+namespace {
+
+constexpr std::ptrdiff_t kMaxProvidedDepth = 200;
+
+Outcome walk_as_kernel(Mounts& mounts, const std::string& path, LastLink last, Place& place) {
+  const Credentials root;
+  return walk({root, mounts.root()}, mounts.root(), path, last, place);
+}
+
+std::string parent_path(const std::string& path) {
+  const std::size_t slash = path.rfind('/', path.find_last_not_of('/'));
+  return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
+}
+
+Outcome find_or_make_directory(Mounts& mounts, const std::string& path, LinkPtr& directory) {
+  if (std::ranges::count(path, '/') > kMaxProvidedDepth) return -ENAMETOOLONG;
+  Place place;
+  Outcome outcome = walk_as_kernel(mounts, path, LastLink::follow, place);
+  if (outcome == -ENOENT && path != "/") {
+    outcome = find_or_make_directory(mounts, parent_path(path), directory);
+    if (outcome == 0) outcome = walk_as_kernel(mounts, path, LastLink::follow, place);
+  }
+  if (outcome == 0 && !place.link) outcome = check_new_name({}, place, true);
+  if (outcome < 0) return outcome;
+  if (!place.link) {
+    add_name(place, place.directory->inode->volume.make_inode(provided_directory()), true);
+  }
+  directory = place.link;
+  return directory->inode->is_directory() ? 0 : -ENOTDIR;
+}
+
+// Programs could always write next to their files, as whichever user.
+void open_to_everybody(Link& directory) {
+  Inode& inode = *directory.inode;
+  if (inode.attributes().origin.empty() || !directory.parent) return;
+  inode.volume.take_over(directory);
+  inode.attributes().exempt = sim::FileAttributes::Exempt::everybody;
+}
+
+// The file replaces a symbolic link of its name, and does not change what that leads to.
+void provide_file(Place& place, BytesView content) {
+  if (place.link && place.link->inode->is_directory()) return;
+  if (place.directory->inode->generated) return;
+  if (place.link) remove_name(std::exchange(place.link, nullptr), true);
+  open_to_everybody(*place.directory);
+  const InodePtr inode = place.directory->inode->volume.make_inode(provided_file(content));
+  add_name(place, inode, true);
+  inode->data->fill_durably(content);
+}
+
+}  // namespace
+
+void provide_files(Mounts& mounts, const std::map<std::string, Bytes>& files) {
+  bool& is_configured = mounts.root()->inode->attributes().is_configured;
+  for (const auto& [path, content] : files) {
+    // The deepest directory that exists tells on which volume the file is.
+    Place place;
+    std::string above = parent_path(path);
+    while (walk_as_kernel(mounts, above, LastLink::follow, place) < 0 || !place.link) {
+      above = parent_path(above);
+    }
+    if (is_configured && place.link->inode->volume.disk() != nullptr) continue;
+    LinkPtr directory;
+    if (find_or_make_directory(mounts, parent_path(path), directory) == 0 &&
+        walk_as_kernel(mounts, path, LastLink::create, place) == 0 && place.has_name()) {
+      provide_file(place, content);
+    }
+  }
+  is_configured |= !files.empty();
+}
+
+Outcome provide_directory(Mounts& mounts, const std::string& path, LinkPtr& directory) {
+  const Outcome outcome = find_or_make_directory(mounts, path, directory);
+  if (outcome == 0) open_to_everybody(*directory);
+  return outcome;
+}
+
+}  // namespace keelson::packaged

@@ -1,0 +1,184 @@
+// Tested by tests/sim/kernel/files_test.cc.
+#include "sim/kernel/files/root_folder.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <climits>
+
+#include "core/base/check.h"
+#include "sim/kernel/program.h"
+#include "sim/tripwire/tripwire.h"
+
+namespace keelson::packaged {
+
+namespace {
+
+using Exempt = sim::FileAttributes::Exempt;
+
+// The time of directories and of the network's files: 2020-01-01. That of a real directory changes
+// whenever this computer creates a file in it.
+constexpr sim::FileTime kInstalled = {.seconds = 1'577'836'800, .nanoseconds = 0};
+
+// Every machine has these, even if its image lacks them.
+constexpr std::pair<std::string_view, mode_t> kStandardDirectories[] = {
+    {"/", 0755},    {"/etc", 0755},       {"/tmp", 01777},
+    {"/run", 0755}, {"/run/lock", 01777}, {"/dev/shm", 01777}};
+
+bool exists_here(const std::string& path) {
+  struct stat about = {};
+  return lstat(path.c_str(), &about) == 0;
+}
+
+bool is_shown_type(mode_t type) {
+  return type == S_IFDIR || type == S_IFREG || type == S_IFLNK;
+}
+
+void add_real_entries(const std::string& directory, std::map<std::string, mode_t>& entries) {
+  const sim::TripwireLifted lifted;  // The folder is an input of the run.
+  const int descriptor = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (descriptor < 0) return;
+  std::vector<char> buffer(std::size_t{32} << 10);
+  for (ssize_t size = 0; (size = getdents64(descriptor, buffer.data(), buffer.size())) > 0;) {
+    for (ssize_t at = 0; at < size;) {
+      const auto* const entry = reinterpret_cast<const dirent64*>(buffer.data() + at);
+      at += entry->d_reclen;
+      const std::string name = entry->d_name;
+      struct stat about = {};
+      about.st_mode = DTTOIF(entry->d_type);
+      if (entry->d_type == DT_UNKNOWN)
+        fstatat(descriptor, name.c_str(), &about, AT_SYMLINK_NOFOLLOW);
+      const mode_t type = about.st_mode & S_IFMT;
+      if (name != "." && name != ".." && is_shown_type(type)) entries.emplace(name, type);
+    }
+  }
+  close(descriptor);
+}
+
+RootFolder::File made_up_file(const std::string& path, mode_t mode, std::uint64_t size) {
+  return {.attributes = {.number = RootFolder::number_of(path),
+                         .mode = mode,
+                         .exempt = S_ISDIR(mode) ? Exempt::program_user : Exempt::nobody,
+                         .accessed = kInstalled,
+                         .modified = kInstalled,
+                         .changed = kInstalled,
+                         .born = kInstalled,
+                         .origin = path},
+          .size = size};
+}
+
+// Each file that a simulated program has open or mapped may take a real descriptor.
+void raise_descriptor_limit() {
+  rlimit limit = {};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == limit.rlim_max) return;
+  limit.rlim_cur = limit.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+}  // namespace
+
+RootFolder::RootFolder(const Program& program, const std::string& host_name)
+    : root_(program.root), visible_(program) {
+  while (root_.ends_with('/')) root_.pop_back();
+  uses_computer_ = root_.empty() || !exists_here(root_ + "/lib64/ld-linux-x86-64.so.2");
+  std::string hosts = "127.0.0.1 localhost\n";
+  for (const auto& [address, host] : program.hosts) hosts += fmt::format("{} {}\n", address, host);
+  network_files_ = {{"/etc/hosts", hosts},
+                    {"/etc/hostname", host_name + "\n"},
+                    {"/etc/resolv.conf", ""},
+                    {"/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n"}};
+  raise_descriptor_limit();
+}
+
+std::uint64_t RootFolder::number_of(const std::string& path) {
+  return kFirstNumber + hash64(path) % kFirstNumber;
+}
+
+std::string RootFolder::join(const std::string& directory, std::string_view name) {
+  CHECK(directory.starts_with('/'));
+  return (directory == "/" ? "" : directory) + "/" + std::string(name);
+}
+
+std::optional<RootFolder::File> RootFolder::find(const std::string& path) const {
+  if (const auto found = network_files_.find(path); found != network_files_.end()) {
+    return made_up_file(path, S_IFREG | 0644, found->second.size());
+  }
+  for (const auto& [directory, mode] : kStandardDirectories) {
+    if (path == directory) return made_up_file(path, S_IFDIR | mode, 0);
+  }
+  if (!root_.empty()) {
+    if (auto file = find_real(root_, path)) return file;
+  }
+  if (!uses_computer_) return std::nullopt;
+  auto file = find_real("", path);
+  if (file && !visible_.is_visible(path, file->attributes.mode & S_IFMT)) return std::nullopt;
+  return file;
+}
+
+std::optional<RootFolder::File> RootFolder::find_real(const std::string& prefix,
+                                                      const std::string& path) const {
+  const std::string real = prefix + path;
+  struct stat about = {};
+  if (lstat(real.c_str(), &about) != 0 || !is_shown_type(about.st_mode & S_IFMT)) {
+    return std::nullopt;
+  }
+  File file = made_up_file(path, about.st_mode, 0);
+  sim::FileAttributes& attributes = file.attributes;
+  attributes.user = about.st_uid;
+  attributes.group = about.st_gid;
+  if (S_ISDIR(about.st_mode)) return file;
+  if (S_ISLNK(about.st_mode)) {
+    std::array<char, PATH_MAX> target = {};
+    const ssize_t size = readlink(real.c_str(), target.data(), target.size());
+    if (size <= 0) return std::nullopt;
+    attributes.target.assign(target.data(), static_cast<std::size_t>(size));
+    return file;
+  }
+  file.size = static_cast<std::uint64_t>(about.st_size);
+  // Python and others compare this time with one that they have stored.
+  attributes.modified = {.seconds = about.st_mtim.tv_sec, .nanoseconds = about.st_mtim.tv_nsec};
+  attributes.accessed = attributes.changed = attributes.born = attributes.modified;
+  // Whoever wrote the scenario owns these here, and means them for the program.
+  if (!prefix.empty() || visible_.is_named(path)) attributes.exempt = Exempt::program_user;
+  return file;
+}
+
+std::map<std::string, mode_t> RootFolder::list(const std::string& directory) const {
+  std::map<std::string, mode_t> entries;
+  const auto add_if_here = [&](std::string_view path, mode_t type) {
+    const std::string_view name = path.substr(path.rfind('/') + 1);
+    if (!name.empty() && join(directory, name) == path) entries.emplace(name, type);
+  };
+  for (const auto& [path, content] : network_files_) add_if_here(path, S_IFREG);
+  for (const auto& [path, mode] : kStandardDirectories) add_if_here(path, S_IFDIR);
+  if (!root_.empty()) add_real_entries(root_ + directory, entries);
+  if (uses_computer_ &&
+      (!VisiblePaths::is_in_changing_place(directory) || visible_.is_named(directory))) {
+    add_real_entries(directory, entries);
+  }
+  return entries;
+}
+
+Outcome RootFolder::open(const std::string& path) const {
+  if (const auto found = network_files_.find(path); found != network_files_.end()) {
+    const int descriptor = memfd_create("network file", MFD_CLOEXEC);
+    if (descriptor < 0) return -ENFILE;
+    const std::string& content = found->second;
+    CHECK(write(descriptor, content.data(), content.size()) == std::ssize(content));
+    return descriptor;
+  }
+  const bool is_in_root = !uses_computer_ || (!root_.empty() && exists_here(root_ + path));
+  const sim::TripwireLifted lifted;  // The folder is an input of the run.
+  const int descriptor =
+      ::open((is_in_root ? root_ + path : path).c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (descriptor >= 0) return descriptor;
+  return errno == EMFILE ? -ENFILE : -errno;
+}
+
+}  // namespace keelson::packaged

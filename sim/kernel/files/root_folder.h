@@ -1,0 +1,50 @@
+// RootFolder: the read-only files that a program comes with. Nothing else of the kernel's file
+// system touches a real file.
+//
+// A folder that has a dynamic loader of its own is a whole system, such as an unpacked image.
+// Another one is an unpacked package, and what it lacks is taken from this computer. The files in
+// /etc that name machines are those of the simulated network.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "sim/file_attributes.h"
+#include "sim/kernel/calls/outcome.h"
+#include "sim/kernel/files/visible_paths.h"
+
+namespace keelson::packaged {
+
+// Paths are absolute, and lead through no symbolic link.
+class RootFolder {
+ public:
+  RootFolder(const Program& program, const std::string& host_name);
+
+  struct File {
+    sim::FileAttributes attributes;  // Its `origin` is the path.
+    std::uint64_t size = 0;
+  };
+  // Finds directories, regular files and symbolic links.
+  std::optional<File> find(const std::string& path) const;
+  // Returns the types of a directory's entries, such as S_IFREG, by name.
+  std::map<std::string, mode_t> list(const std::string& directory) const;
+  // Returns a real descriptor for reading, which the caller closes.
+  Outcome open(const std::string& path) const;
+
+  // Inode numbers come from paths, so they are the same in every run. All are above this one.
+  static constexpr std::uint64_t kFirstNumber = std::uint64_t{1} << 48;
+  static std::uint64_t number_of(const std::string& path);
+  static std::string join(const std::string& directory, std::string_view name);
+
+ private:
+  std::optional<File> find_real(const std::string& prefix, const std::string& path) const;
+
+  std::string root_;  // Without "/" at its end, so empty for this computer.
+  bool uses_computer_;
+  VisiblePaths visible_;
+  std::map<std::string, std::string> network_files_;  // Contents by path.
+};
+
+}  // namespace keelson::packaged

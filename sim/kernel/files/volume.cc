@@ -1,0 +1,175 @@
+// Tested by tests/sim/kernel/files_test.cc.
+#include "sim/kernel/files/volume.h"
+
+#include <sys/statvfs.h>
+
+#include <algorithm>
+
+#include "core/base/check.h"
+#include "sim/kernel/files/file_data.h"
+#include "sim/kernel/kernel.h"
+#include "sim/kernel/time/time_values.h"
+
+namespace keelson::packaged {
+
+sim::FileTime VolumeContext::now() const {
+  const timespec time = as_timespec(kernel.clocks.now_by(CLOCK_REALTIME));
+  return {.seconds = time.tv_sec, .nanoseconds = time.tv_nsec};
+}
+
+std::string path_on_disk(const Link& link) {
+  return link.path().substr(1);
+}
+
+LinkPtr Volume::lookup(const LinkPtr& directory, std::string_view name) {
+  constexpr std::size_t kMaxKnownMissing = 4096;
+  Inode& inode = *directory->inode;
+  CHECK(inode.is_directory());
+  if (const auto known = directory->children.find(name); known != directory->children.end()) {
+    return known->second;
+  }
+  const auto link_to = [&](InodePtr child) {
+    return std::make_shared<Link>(Link{std::move(child), directory, std::string(name)});
+  };
+  if (inode.generated) {
+    InodePtr child = inode.generated->child(inode, name);
+    return child ? link_to(std::move(child)) : nullptr;
+  }
+  const sim::FileAttributes& attributes = inode.attributes();
+  if (attributes.origin.empty() || directory->is_removed || attributes.taken_over.contains(name) ||
+      directory->known_missing.contains(name)) {
+    return nullptr;
+  }
+  auto original = inode.volume.context.folder.find(RootFolder::join(attributes.origin, name));
+  if (!original) {
+    if (directory->known_missing.size() >= kMaxKnownMissing) directory->known_missing.clear();
+    directory->known_missing.emplace(name);
+    return nullptr;
+  }
+  LinkPtr link = link_to(inode.volume.make_inode(*std::move(original)));
+  ++link->inode->links;
+  if (link->inode->is_directory()) ++inode.links;
+  return directory->children[link->name] = link;
+}
+
+std::vector<DirectoryEntry> Volume::list(const LinkPtr& directory) {
+  const Inode& inode = *directory->inode;
+  const sim::FileAttributes& attributes = inode.attributes();
+  std::vector<DirectoryEntry> entries;
+  const auto add = [&](const std::string& name, const Inode& child) {
+    entries.push_back({name, child.attributes().number, child.type()});
+  };
+  if (inode.generated) {
+    for (const std::string& name : inode.generated->names()) {
+      if (const InodePtr child = inode.generated->child(inode, name)) add(name, *child);
+    }
+    return entries;
+  }
+  // The root folder decides which of its own files are listed, whether or not they were looked up.
+  for (const auto& [name, link] : directory->children) {
+    const bool is_untouched =
+        !link->inode->attributes().origin.empty() && !attributes.origin.empty() &&
+        !link->is_mount_point() && !attributes.taken_over.contains(name) &&
+        link->inode->attributes().origin == RootFolder::join(attributes.origin, name);
+    if (!is_untouched) add(name, *link->inode);
+  }
+  if (attributes.origin.empty()) return entries;
+  for (const auto& [name, type] : inode.volume.context.folder.list(attributes.origin)) {
+    if (attributes.taken_over.contains(name)) continue;
+    entries.push_back(
+        {name, RootFolder::number_of(RootFolder::join(attributes.origin, name)), type});
+  }
+  std::ranges::stable_sort(entries, {}, &DirectoryEntry::name);
+  const auto repeated = std::ranges::unique(entries, {}, &DirectoryEntry::name);
+  entries.erase(repeated.begin(), repeated.end());
+  return entries;
+}
+
+InodePtr Volume::make_inode(sim::FileAttributes attributes) {
+  attributes.number = next_number();
+  attributes.accessed = attributes.modified = attributes.changed = attributes.born = context.now();
+  const mode_t type = attributes.mode & S_IFMT;
+  auto inode = std::make_shared<Inode>(*this, std::move(attributes), make_image(type));
+  if (type == S_IFREG) inode->data = std::make_unique<FileData>(*inode);
+  if (type == S_IFDIR) inode->links = 1;
+  return inode;
+}
+
+InodePtr Volume::make_inode(RootFolder::File original) {
+  auto inode = std::make_shared<Inode>(*this, std::move(original.attributes));
+  if (inode->type() == S_IFREG) inode->data = std::make_unique<FileData>(*inode, original.size);
+  if (inode->is_directory()) inode->links = 1;
+  return inode;
+}
+
+void Volume::take_over(Link& link) {
+  Inode& inode = *link.inode;
+  const std::string& origin = inode.attributes().origin;
+  if (origin.empty() || inode.is_on_disk() || link.is_mount_point()) return;
+  take_over(*link.parent);
+  sim::FileAttributes& above = link.parent->inode->attributes();
+  if (above.origin.empty() || origin != RootFolder::join(above.origin, link.name)) return;
+  above.taken_over.insert(link.name);
+  if (disk() == nullptr) return;
+  inode.move_to(make_image(inode.type()));
+  store_names(*link.parent, {{link.name, link.inode}}, true);
+}
+
+std::uint64_t Volume::free_bytes() const {
+  const std::uint64_t free = kind.capacity - std::min(allocated_bytes, kind.capacity);
+  return disk() != nullptr ? std::min(free, disk()->free_bytes()) : free;
+}
+
+std::uint64_t Volume::room_for(const Link& file, sim::ByteRange range) {
+  const FileData& data = *file.inode->data;
+  std::uint64_t end = range.end;
+  const std::uint64_t free = kind.capacity - std::min(allocated_bytes, kind.capacity);
+  if (range.size() > free) {
+    const auto parts = data.allocated().within(range);
+    const bool begins_allocated = !parts.empty() && parts.front().begin == range.begin;
+    end = std::min(end, (begins_allocated ? parts.front().end : range.begin) + free);
+  }
+  // The simulated disk counts the sizes of files, with their holes.
+  if (disk() != nullptr && end > data.size() + disk()->free_bytes()) {
+    end = data.size() + disk()->free_bytes();
+    disk()->note_no_space(path_on_disk(file));
+  }
+  if (end == range.end) return range.size();
+  end -= end % kPageBytes;  // Linux copies page by page.
+  return end > range.begin ? end - range.begin : 0;
+}
+
+void Volume::fill(struct statfs& about) const {
+  constexpr std::uint64_t kBytesPerInode = 16'384;
+  constexpr long kFlagsAreValid = 0x20;
+  about = {};
+  about.f_type = kind.magic;
+  about.f_bsize = about.f_frsize = kPageBytes;
+  about.f_blocks = kind.capacity / kPageBytes;
+  about.f_bfree = about.f_bavail = free_bytes() / kPageBytes;
+  about.f_files = kind.capacity / kBytesPerInode;
+  about.f_ffree = about.f_files - std::min(last_number_, about.f_files / 2);
+  about.f_fsid.__val[0] = static_cast<int>(kind.device);
+  about.f_namelen = kMaxNameBytes;
+  about.f_flags = kFlagsAreValid | ST_RELATIME;
+}
+
+void Volume::store_names(Link&, const NameChanges&, bool) {}
+
+Outcome Volume::wait_for(sim::DiskOperation, const Link&) {
+  return 0;
+}
+
+Outcome Volume::sync(const Link&) {
+  return 0;
+}
+
+Outcome Volume::sync_all() {
+  return 0;
+}
+
+sim::Entry Volume::make_image(mode_t) {
+  return {};
+}
+
+}  // namespace keelson::packaged

@@ -1,0 +1,128 @@
+#include "sim/kernel/network/network_stack.h"
+
+#include <fmt/format.h>
+#include <netinet/tcp.h>
+
+#include <algorithm>
+
+#include "core/base/check.h"
+#include "sim/kernel/network/interfaces.h"
+#include "sim/kernel/network/tcp.h"
+#include "sim/kernel/network/udp_socket.h"
+#include "sim/kernel/network/unix_socket.h"
+
+namespace keelson::packaged {
+
+namespace {
+
+// /proc/net shows an address as words of 32 bits in the processor's byte order.
+std::string proc_address(BytesView packed) {
+  std::string text;
+  for (; !packed.empty(); packed.remove_prefix(4)) text += fmt::format("{:08X}", read_u32(packed));
+  return text;
+}
+
+std::string proc_endpoint(int family, const IpEndpoint& endpoint) {
+  const Bytes packed =
+      family == AF_INET ? Bytes(endpoint.address.packed()) : packed_value(endpoint.address);
+  return fmt::format("{}:{:04X}", proc_address(packed), endpoint.port);
+}
+
+std::string proc_inet_sockets(PortTable& ports, int family) {
+  std::string text =
+      "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout "
+      "inode\n";
+  int count = 0;
+  const auto add = [&](const PortTable::Connection& ends, int state, const Socket* socket) {
+    text += fmt::format(
+        "{:4}: {} {} {:02X} {:08X}:{:08X} 00:00000000 00000000 {:5}        0 {} 1 0000000000000000 "
+        "0\n",
+        count++, proc_endpoint(family, ends.first), proc_endpoint(family, ends.second), state,
+        socket ? socket->unsent_size() : 0, socket ? socket->unread_size() : 0,
+        socket ? socket->owner : 0, socket ? socket->inode : 0);
+  };
+  for (const auto& [key, socket] : ports.sockets()) {
+    const bool is_hidden = socket->kind.type == SOCK_STREAM && socket->state() == TCP_CLOSE;
+    if (socket->kind.family != family || is_hidden) continue;
+    add({socket->local(), socket->remote()}, socket->state(), socket);
+  }
+  ports.for_each_time_wait([&](const PortTable::Connection& ends, const TimeWait& wait) {
+    if (wait.family == family) add(ends, TCP_TIME_WAIT, nullptr);
+  });
+  return text;
+}
+
+std::string proc_unix_sockets(const UnixSockets& sockets) {
+  std::string text = "Num       RefCount Protocol Flags    Type St Inode Path\n";
+  for (const auto& [inode, socket] : sockets.by_inode) {
+    std::string path = socket->path().empty() ? "" : " " + socket->path();
+    std::ranges::replace(path, '\0', '@');
+    text += fmt::format("0000000000000000: 00000002 00000000 {:08X} {:04X} {:02X} {:5}{}\n",
+                        socket->is_listening() ? 0x10000 : 0, socket->kind.type,
+                        socket->has_peer() ? 3 : 1, inode, path);
+  }
+  return text;
+}
+
+std::string proc_routes(const Interfaces& interfaces) {
+  const NetworkInterface& outer = interfaces.outer();
+  return fmt::format(
+      "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n"
+      "{0}\t00000000\t{1}\t0003\t0\t0\t0\t00000000\t0\t0\t0\n"
+      "{0}\t{2}\t00000000\t0001\t0\t0\t0\t{3}\t0\t0\t0\n",
+      outer.name, proc_address(interfaces.gateway().packed()),
+      proc_address(outer.network().packed()), proc_address(IpAddress::v4(outer.mask()).packed()));
+}
+
+// Traffic is not counted.
+std::string proc_devices(const Interfaces& interfaces) {
+  std::string text =
+      "Inter-|   Receive                                                |  Transmit\n"
+      " face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs "
+      "drop "
+      "fifo colls carrier compressed\n";
+  for (const NetworkInterface& each : interfaces.all()) {
+    text += fmt::format("{:>6}: 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n", each.name);
+  }
+  return text;
+}
+
+}  // namespace
+
+NetworkStack::NetworkStack(Kernel& kernel)
+    : interfaces_(std::make_unique<Interfaces>(kernel)),
+      tcp_(std::make_unique<Tcp>(kernel, *interfaces_)),
+      udp_(std::make_unique<Udp>(kernel, *interfaces_)),
+      unix_sockets_(std::make_unique<UnixSockets>()) {}
+
+// Unix sockets that were passed to each other keep each other alive after all processes are gone.
+NetworkStack::~NetworkStack() {
+  std::vector<std::shared_ptr<Description>> left;
+  for (const auto& [inode, socket] : unix_sockets_->by_inode)
+    left.push_back(socket->shared_from_this());
+  for (const auto& socket : left) static_cast<UnixSocket&>(*socket).purge();
+  left.clear();
+  CHECK(unix_sockets_->by_inode.empty());
+  CHECK(tcp_->ports.sockets().empty() && udp_->ports.sockets().empty());
+}
+
+std::vector<std::string> NetworkStack::proc_file_names() {
+  return {"dev", "if_inet6", "ipv6_route", "route", "tcp", "tcp6", "udp", "udp6", "unix"};
+}
+
+std::optional<std::string> NetworkStack::proc_file(std::string_view name) const {
+  const int family = name.ends_with('6') ? AF_INET6 : AF_INET;
+  if (name == "tcp" || name == "tcp6") return proc_inet_sockets(tcp_->ports, family);
+  if (name == "udp" || name == "udp6") return proc_inet_sockets(udp_->ports, family);
+  if (name == "unix") return proc_unix_sockets(*unix_sockets_);
+  if (name == "route") return proc_routes(*interfaces_);
+  if (name == "dev") return proc_devices(*interfaces_);
+  if (name == "if_inet6") return fmt::format("{:032x} 01 80 10 80       lo\n", 1);
+  if (name == "ipv6_route") {
+    return fmt::format(
+        "{0:032x} 80 {1:032x} 00 {1:032x} 00000000 00000002 00000000 80200001       lo\n", 1, 0);
+  }
+  return std::nullopt;
+}
+
+}  // namespace keelson::packaged

@@ -1,0 +1,40 @@
+// TcpPath: what carries one TCP connection, as one of its two sockets sees it. A path reports to
+// its socket by the socket's on_...() methods. Destroying it leaves what was sent on its way.
+#pragma once
+
+#include <memory>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "sim/sim_connection.h"
+
+namespace keelson::packaged {
+
+class TcpSocket;
+
+class TcpPath {
+ public:
+  virtual ~TcpPath() = default;
+
+  // The bytes that were sent and still take room in the send buffer.
+  virtual std::size_t unsent_size() const = 0;
+  // Returns false if the last byte should have been marked as urgent, and was not.
+  virtual bool send(BytesView bytes, bool is_urgent) = 0;
+  // Sends the end of the stream after all bytes.
+  virtual void finish() = 0;
+  // Sends a reset.
+  virtual void abort() = 0;
+  // The socket has room for more bytes.
+  virtual void on_read() = 0;
+  virtual sim::SimConnection::Probe probe() = 0;
+};
+
+// The two ends of a connection within one machine. Everything arrives at once.
+std::pair<std::unique_ptr<TcpPath>, std::unique_ptr<TcpPath>> make_loopback_paths(
+    TcpSocket& first, TcpSocket& second);
+
+// One end of a connection in the simulated network.
+std::unique_ptr<TcpPath> make_wire_path(TcpSocket& socket, Scheduler& scheduler,
+                                        std::unique_ptr<sim::SimConnection> connection);
+
+}  // namespace keelson::packaged

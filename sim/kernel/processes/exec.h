@@ -1,0 +1,30 @@
+// execve(): a process begins to run another program.
+#pragma once
+
+#include <fcntl.h>
+
+#include <string>
+#include <vector>
+
+#include "sim/kernel/calls/calls.h"
+
+namespace keelson::packaged {
+
+struct Command {
+  std::string path;
+  std::vector<std::string> arguments = {};  // From the program's name on.
+  std::vector<std::string> environment = {};
+  int directory = AT_FDCWD;  // These two are as for execveat().
+  int flags = 0;
+};
+
+// The top of the first thread's stack.
+constexpr std::uint64_t kStackEnd = 0x7ffffffff000;
+
+// Returns 0 with the thread at the program's first instruction, or an error with the process
+// unchanged. May suspend.
+Outcome execute(Thread& thread, Command command);
+
+Calls exec_calls();
+
+}  // namespace keelson::packaged

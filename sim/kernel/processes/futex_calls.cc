@@ -1,0 +1,141 @@
+// Tested by tests/sim/kernel/program_test.cc.
+#include <linux/futex.h>
+#include <sys/syscall.h>
+
+#include "sim/kernel/calls/memory.h"
+#include "sim/kernel/kernel.h"
+#include "sim/kernel/processes/call_lists.h"
+#include "sim/kernel/processes/futexes.h"
+#include "sim/kernel/time/time_values.h"
+
+namespace keelson::packaged {
+
+namespace {
+
+Outcome wait_at_futex(Thread& thread, const Arguments& call, Futexes::Key key) {
+  const int operation = call.as_int(1) & FUTEX_CMD_MASK;
+  const Clocks& clocks = thread.process.kernel.clocks;
+  Deadline deadline = Deadline::never();
+  if (call[3] != 0) {
+    const auto time = read_value<timespec>(thread.tracee(), call[3]);
+    if (!time) return -EFAULT;
+    if (!is_valid(*time)) return -EINVAL;
+    const bool is_wall = (call.as_int(1) & FUTEX_CLOCK_REALTIME) != 0;
+    const Duration span = span_of(*time);
+    deadline = operation == FUTEX_WAIT
+                   ? clocks.in(span)
+                   : clocks.when(is_wall ? CLOCK_REALTIME : CLOCK_MONOTONIC, span);
+  }
+  const std::uint32_t bits =
+      operation == FUTEX_WAIT ? Futexes::kAllBits : static_cast<std::uint32_t>(call[5]);
+  if (bits == 0) return -EINVAL;
+  return thread.kernel.futexes().wait(thread, call[0], key, static_cast<std::uint32_t>(call[2]),
+                                      bits, deadline);
+}
+
+// FUTEX_WAKE_OP changes the second word, and wakes its waiters if it had a certain value.
+Outcome change_and_wake(Thread& thread, const Arguments& call, Futexes::Key key,
+                        Futexes::Key other) {
+  const auto before = read_value<std::uint32_t>(thread.tracee(), call[4]);
+  if (!before) return -EFAULT;
+  const auto code = static_cast<std::uint32_t>(call[5]);
+  std::uint32_t operand = code >> 12 & 0xfff;
+  const std::uint32_t compared = code & 0xfff;
+  if ((code >> 28 & FUTEX_OP_OPARG_SHIFT) != 0) operand = 1U << (operand & 31);
+  std::uint32_t after = 0;
+  switch (code >> 28 & 7) {
+    case FUTEX_OP_SET:
+      after = operand;
+      break;
+    case FUTEX_OP_ADD:
+      after = *before + operand;
+      break;
+    case FUTEX_OP_OR:
+      after = *before | operand;
+      break;
+    case FUTEX_OP_ANDN:
+      after = *before & ~operand;
+      break;
+    case FUTEX_OP_XOR:
+      after = *before ^ operand;
+      break;
+    default:
+      return -ENOSYS;
+  }
+  if (write_value(thread.tracee(), call[4], after) < 0) return -EFAULT;
+  const auto left = static_cast<std::int32_t>(*before);
+  const auto right = static_cast<std::int32_t>(compared);
+  bool wakes_other = false;
+  switch (code >> 24 & 0xf) {
+    case FUTEX_OP_CMP_EQ:
+      wakes_other = left == right;
+      break;
+    case FUTEX_OP_CMP_NE:
+      wakes_other = left != right;
+      break;
+    case FUTEX_OP_CMP_LT:
+      wakes_other = left < right;
+      break;
+    case FUTEX_OP_CMP_LE:
+      wakes_other = left <= right;
+      break;
+    case FUTEX_OP_CMP_GT:
+      wakes_other = left > right;
+      break;
+    case FUTEX_OP_CMP_GE:
+      wakes_other = left >= right;
+      break;
+    default:
+      return -ENOSYS;
+  }
+  Futexes& futexes = thread.kernel.futexes();
+  const Outcome woken = futexes.wake(key, call[2]);
+  return wakes_other ? woken + futexes.wake(other, call[3]) : woken;
+}
+
+// A thread that is woken runs at once, as it would on another processor. Otherwise a thread that
+// unlocks and locks a mutex in a loop would keep it for ever.
+Outcome give_way(Thread& thread, Futexes::Key key, Outcome woken) {
+  while (thread.kernel.futexes().is_waking(key)) thread.kernel.env.scheduler.yield();
+  return woken;
+}
+
+Outcome call_futex(Thread& thread, const Arguments& call) {
+  Futexes& futexes = thread.kernel.futexes();
+  if (call[0] % sizeof(std::uint32_t) != 0) return -EINVAL;
+  const bool is_private = (call.as_int(1) & FUTEX_PRIVATE_FLAG) != 0;
+  const Futexes::Key key = Futexes::key_of(thread, call[0], is_private);
+  const Futexes::Key other = Futexes::key_of(thread, call[4], is_private);
+  const std::uint64_t most = call[2] & 0x7fffffff;
+  switch (call.as_int(1) & FUTEX_CMD_MASK) {
+    case FUTEX_WAIT:
+    case FUTEX_WAIT_BITSET:
+      return wait_at_futex(thread, call, key);
+    case FUTEX_WAKE:
+      return give_way(thread, key, futexes.wake(key, most));
+    case FUTEX_WAKE_BITSET:
+      return give_way(thread, key, futexes.wake(key, most, static_cast<std::uint32_t>(call[5])));
+    case FUTEX_CMP_REQUEUE: {
+      const auto present = read_value<std::uint32_t>(thread.tracee(), call[0]);
+      if (!present) return -EFAULT;
+      if (*present != static_cast<std::uint32_t>(call[5])) return -EAGAIN;
+      return futexes.requeue(key, most, call[3], other);
+    }
+    case FUTEX_REQUEUE:
+      return futexes.requeue(key, most, call[3], other);
+    case FUTEX_WAKE_OP:
+      return change_and_wake(thread, call, key, other);
+    default:
+      return thread.kernel.unsupported("futexes that inherit priorities", -ENOSYS);
+  }
+}
+
+}  // namespace
+
+Calls futex_calls() {
+  static constexpr NumberedCall kCalls[] = {
+      {SYS_futex, call_futex, Support::partial, "No inheritance of priorities."}};
+  return kCalls;
+}
+
+}  // namespace keelson::packaged

@@ -1,0 +1,20 @@
+// The text of the regular files in /proc/PID and /proc/PID/task/TID.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace keelson::packaged {
+
+class Process;
+class Thread;
+
+// "stat", "status", "cmdline", "maps" and so on. Links, "fd" and mounts belong to the file system.
+std::vector<std::string> process_file_names();
+// `thread` is null for the process as a whole. Returns nothing for an unknown name.
+std::optional<std::string> process_file(const Process& process, const Thread* thread,
+                                        std::string_view name);
+
+}  // namespace keelson::packaged

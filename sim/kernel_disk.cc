@@ -1,0 +1,56 @@
+// Tested by tests/sim/kernel/files_test.cc.
+#include "sim/kernel_disk.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "sim/attached_disk.h"
+#include "sim/machine.h"
+#include "sim/world.h"
+
+namespace keelson::sim {
+
+KernelDisk::KernelDisk(SimDisk& disk, std::function<void()> hand_over) : disk_(disk) {
+  disk_.hand_over_ = std::move(hand_over);
+  disk_.is_used_ = true;
+}
+
+KernelDisk::~KernelDisk() {
+  disk_.hand_over_ = nullptr;
+}
+
+Entry KernelDisk::root() const {
+  return {.file = nullptr, .directory = *disk_.tree_.directory("")};
+}
+
+std::shared_ptr<FileImage> KernelDisk::make_file() {
+  return disk_.tree_.make_file();
+}
+
+Result<void> KernelDisk::wait_for(DiskOperation operation, const std::string& path) {
+  return disk_.take_time(operation, path, Deadline::never());
+}
+
+Result<void> KernelDisk::sync(const Entry& image, const std::string& path) {
+  if (image.file != nullptr) return disk_.sync_file(image.file, path, Deadline::never());
+  return disk_.sync_directory(image.directory, path, Deadline::never());
+}
+
+Result<void> KernelDisk::check_readable(FileImage& file, const std::string& path, ByteRange range) {
+  return disk_.meet_harms(file, path, range);
+}
+
+void KernelDisk::write(const std::shared_ptr<FileImage>& file, const std::string& path,
+                       BytesView bytes, std::uint64_t offset) {
+  AttachedFile(disk_, file, path, 1).write_now(bytes, offset);
+}
+
+void KernelDisk::truncate(FileImage& file, const std::string& path, std::uint64_t size) {
+  file.truncate(size);
+  disk_.world_.trace().record(disk_.machine_.index(), Kind::disk_write, hash64(path, size),
+                              [&] { return fmt::format("{} has {} bytes", path, size); });
+  if (disk_.tap_ != nullptr) disk_.tap_->on_truncate(disk_.machine_, path, size);
+}
+
+}  // namespace keelson::sim
