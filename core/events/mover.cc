@@ -211,10 +211,9 @@ sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox) {
     const auto event = s3::EventRecord::decode(row.value.value);
     if (!event) return sqs::internal_failure(event.error().message);
     const kv::Timestamp version(row.value.version);
-    sqs::Message message{
-        .id = sqs::as_uuid(queues_.store.new_identifier()),
-        .sender = "s3.amazonaws.com",
-        .body = event_message(region, outbox.bucket, *event, version)};
+    sqs::Message message{.id = sqs::as_uuid(queues_.store.new_identifier()),
+                         .sender = "s3.amazonaws.com",
+                         .body = event_message(region, outbox.bucket, *event, version)};
     messages.push_back(std::move(message));
     remove_once(row, removal);
   }

@@ -14,9 +14,9 @@ namespace {
 // An unknown header with one of these prefixes sets a property or states a condition. A write must
 // not drop it. Other unknown headers are ignored, as S3 does.
 constexpr std::string_view kMeaningfulPrefixes[] = {
-    "if-",           "x-amz-annotation", "x-amz-bucket-",  "x-amz-checksum-",
-    "x-amz-copy-",   "x-amz-expected-",  "x-amz-grant-",   "x-amz-if-",
-    "x-amz-object-", "x-amz-rename-",    "x-amz-source-",  "x-amz-server-side-encryption",
+    "if-",           "x-amz-annotation", "x-amz-bucket-", "x-amz-checksum-",
+    "x-amz-copy-",   "x-amz-expected-",  "x-amz-grant-",  "x-amz-if-",
+    "x-amz-object-", "x-amz-rename-",    "x-amz-source-", "x-amz-server-side-encryption",
     "x-amz-write-"};
 
 constexpr ErrorType kInvalidOwner{"InvalidBucketOwnerAWSAccountID", 400,

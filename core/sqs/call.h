@@ -55,9 +55,8 @@ struct Context {
 class RegionalContext {
  public:
   RegionalContext(const Context& home, std::string region)
-      : options_(home.options),
-        context_{home.clock,     home.scheduler, home.store, home.receivers,
-                 home.catalogue, home.metrics,   options_} {
+      : options_(home.options), context_{home.clock,     home.scheduler, home.store, home.receivers,
+                                         home.catalogue, home.metrics,   options_} {
     if (!region.empty()) options_.region = std::move(region);
   }
   RegionalContext(const RegionalContext&) = delete;

@@ -26,9 +26,9 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
   };
   program.on_crash = [&](const std::string& executable, const std::string& how) {
     if (system_.may_crash) return;
-    context_.fail("program", how.substr(0, how.find(" at ")),
-                  fmt::format("{}: {}: {}; it printed last: {}", host.name, executable, how,
-                              printed.end()));
+    context_.fail(
+        "program", how.substr(0, how.find(" at ")),
+        fmt::format("{}: {}: {}; it printed last: {}", host.name, executable, how, printed.end()));
   };
   program.on_limit = [&](const std::string& why) {
     context_.fail(scenarios::kSimulatorFault, "limit", fmt::format("{}: {}", host.name, why));
@@ -45,9 +45,8 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
 
 void Runner::name_unsupported_calls() {
   if (unsupported_.empty()) return;
-  context_.report.add_to_failure(
-      fmt::format("; this may be the cause: the simulator does not support {}",
-                  fmt::join(unsupported_, ", ")));
+  context_.report.add_to_failure(fmt::format(
+      "; this may be the cause: the simulator does not support {}", fmt::join(unsupported_, ", ")));
 }
 
 }  // namespace keelson::programs

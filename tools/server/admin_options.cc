@@ -173,11 +173,11 @@ Result<void> check_reach(const std::string& flag, const Address& address, bool i
                           address, encrypt));
   }
   if (has_operators || !config.admin_token.empty() || options.open_off_loopback) return {};
-  return wrong_flag(
-      flag, fmt::format("{} is not on loopback, and anyone who reaches it could change the "
-                        "cluster: give --admin-token-file or --admin-credentials, or allow "
-                        "it with --admin-open-off-loopback",
-                        address));
+  return wrong_flag(flag,
+                    fmt::format("{} is not on loopback, and anyone who reaches it could change the "
+                                "cluster: give --admin-token-file or --admin-credentials, or allow "
+                                "it with --admin-open-off-loopback",
+                                address));
 }
 
 }  // namespace

@@ -58,11 +58,10 @@ Result<Moment> find_moment(const std::string& text, sim::Duration back,
   };
   if (const auto time = parse_span(text)) return Moment{.time = earlier(*time)};
   if (text != "failure" && !is_number(text)) {
-    return Error{
-        ErrorCode::invalid_argument,
-        fmt::format("--stop-at: '{}' is not a time (3.2s, 750ms), an event number "
-                    "or 'failure'",
-                    text)};
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("--stop-at: '{}' is not a time (3.2s, 750ms), an event number "
+                             "or 'failure'",
+                             text)};
   }
   const EventTrace trace = make_trace();
   std::size_t position = 0;

@@ -128,8 +128,7 @@ void add_run_flags(cli::Command& command, RunCommand& options) {
       .required();
   command.add("--seed N", options.seed, "First seed");
   command.add("--seeds N", options.seeds, "Number of consecutive seeds to run");
-  command.add("--jobs N", options.jobs, "Number of worker processes")
-      .by_default("one per core");
+  command.add("--jobs N", options.jobs, "Number of worker processes").by_default("one per core");
   command.add_switch("--json", options.json, "Print the result as one JSON object");
   command.add_switch("--until-failure", options.until_failure, "Stop at the first failure");
   const cli::Option twice = command.add_switch(

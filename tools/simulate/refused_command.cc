@@ -23,8 +23,8 @@ int list_refused(const std::string& path) {
 
 void add_refused(cli::Command& app, Command& chosen) {
   const auto path = std::make_shared<std::string>();
-  cli::Command command = app.add_command(
-      "refused", "List the unsupported functions that a Linux program may call");
+  cli::Command command =
+      app.add_command("refused", "List the unsupported functions that a Linux program may call");
   command.add("file FILE", *path, "The program, or the shared object built from it").required();
   command.on_chosen([&chosen, path] { chosen = [path] { return list_refused(*path); }; });
 }

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "sim/choices.h"
-#include "sim/kernel/tracing/abilities.h"
 #include "sim/kernel/program.h"
+#include "sim/kernel/tracing/abilities.h"
 #include "sim/machine.h"
 #include "sim/posix/addresses.h"
 #include "sim/tripwire/tripwire.h"

@@ -13,10 +13,10 @@ TEST(TimeInstructions, AreFoundInTheFormsThatCompilersEmit) {
       {"\x0f\x01\xf9\x48\xc1\xe2\x20", {{0, 3}}},
       {"\x0f\xae\xe8\x0f\x31\x0f\xae\xf0\x0f\x31", {{3, 2}, {8, 2}}},
       {"\x0f\xae\xe8\x0f\x31\x48\xc1\xe2\x20", {{3, 2}}},
-      {"\xb8\x0f\x31\x01\x01", {}},  // Part of a constant.
-      {"\x0f\xc7\xf0\x89\x44\x24\x04", {{0, 3}}},      // rdrand, and a store.
-      {"\x48\x0f\xc7\xf8\x72\x02\x90", {{1, 3}}},      // rdseed, and a jump if it worked.
-      {"\xe8\x11\x0f\xc7\xff\x48\x89\xc7", {}},  // The displacement of a call.
+      {"\xb8\x0f\x31\x01\x01", {}},                // Part of a constant.
+      {"\x0f\xc7\xf0\x89\x44\x24\x04", {{0, 3}}},  // rdrand, and a store.
+      {"\x48\x0f\xc7\xf8\x72\x02\x90", {{1, 3}}},  // rdseed, and a jump if it worked.
+      {"\xe8\x11\x0f\xc7\xff\x48\x89\xc7", {}},    // The displacement of a call.
       {"", {}},
   };
   for (const auto& [code, found] : cases) EXPECT_EQ(find_time_instructions(code), found);
