@@ -80,8 +80,8 @@ std::vector<DirectoryEntry> Volume::list(const LinkPtr& directory) {
         {name, RootFolder::number_of(RootFolder::join(attributes.origin, name)), type});
   }
   std::ranges::stable_sort(entries, {}, &DirectoryEntry::name);
-  const auto repeated = std::ranges::unique(entries, {}, &DirectoryEntry::name);
-  entries.erase(repeated.begin(), repeated.end());
+  const auto is_same = [](const auto& one, const auto& other) { return one.name == other.name; };
+  entries.erase(std::unique(entries.begin(), entries.end(), is_same), entries.end());
   return entries;
 }
 

@@ -6,7 +6,6 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <ranges>
 
 #include "core/runtime/clock.h"
 #include "sim/kernel/network/ip_address.h"
@@ -45,9 +44,19 @@ class PortTable {
   void add(InetSocket& socket);
   void remove(const InetSocket& socket);
   const std::map<Key, InetSocket*>& sockets() const { return sockets_; }
-  auto sockets_on(std::uint16_t port) const {
-    return std::ranges::subrange(sockets_.lower_bound({port, 0}),
-                                 sockets_.upper_bound({port, UINT64_MAX}));
+  // Clang 14 cannot compile GCC's std::ranges::subrange.
+  struct Range {
+    using Iterator = std::map<Key, InetSocket*>::const_iterator;
+
+    Iterator begin() const { return first; }
+    Iterator end() const { return last; }
+    bool empty() const { return first == last; }
+
+    Iterator first;
+    Iterator last;
+  };
+  Range sockets_on(std::uint16_t port) const {
+    return {sockets_.lower_bound({port, 0}), sockets_.upper_bound({port, UINT64_MAX})};
   }
 
   // Whether the socket's claim collides with that of another.
