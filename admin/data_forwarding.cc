@@ -18,8 +18,8 @@ namespace json = boost::json;
 namespace {
 
 constexpr const char* kData = "data";
-constexpr std::string_view kApi = "/admin/api/v1/";
-constexpr std::string_view kBuckets = "s3/buckets";
+constexpr std::string_view kApiPrefix = "/admin/api/v1/";
+constexpr std::string_view kBucketsEndpoint = "s3/buckets";
 constexpr std::string_view kTokenHeader = "Idempotency-Key";
 constexpr std::size_t kTokenBytesMax = 255;
 constexpr Duration kConfirmTime = std::chrono::seconds(1);
@@ -40,8 +40,9 @@ bool is_for_leader(const api::HttpRequest& request, std::string_view endpoint) {
 
 // Tells a write from others, wherever it arrives; an object that is uploaded is not read for that.
 Bytes content_of(const api::HttpRequest& request, std::string_view endpoint) {
-  const bool is_upload = endpoint.starts_with(kBuckets) &&
-                         BucketsApi::is_upload(request.method, endpoint.substr(kBuckets.size()));
+  const bool is_upload =
+      endpoint.starts_with(kBucketsEndpoint) &&
+      BucketsApi::is_upload(request.method, endpoint.substr(kBucketsEndpoint.size()));
   return request.method + ' ' + request.target + '\n' + (is_upload ? Bytes() : request.body);
 }
 
@@ -232,7 +233,7 @@ PeerQuestions::Message DataForwarding::serve(NodeId from, const std::string& aut
     request.headers.set("Content-Length", std::to_string(request.body.size()));
   }
   const std::string path = request.path().value_or("");
-  const std::string endpoint = path.starts_with(kApi) ? path.substr(kApi.size()) : "";
+  const std::string endpoint = path.starts_with(kApiPrefix) ? path.substr(kApiPrefix.size()) : "";
   if (!is_for_leader(request, endpoint)) {
     return to_message(invalid_request("not for another node"), false, deadline);
   }

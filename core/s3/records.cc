@@ -192,7 +192,7 @@ Result<char> take_version(BytesView& rest, const char* what) {
 }
 
 template <typename T>
-Result<T> decode_record(BytesView bytes, const char* what) {
+Result<T> decode_with_version(BytesView bytes, const char* what) {
   TRY(take_version(bytes, what));
   return protobuf::decode_record<T>(bytes, what);
 }
@@ -239,7 +239,7 @@ bool BucketRecord::has_rules_in(BytesView bytes) {
 }
 
 Result<BucketRecord> BucketRecord::decode(BytesView bytes) {
-  return decode_record<BucketRecord>(bytes, "bucket");
+  return decode_with_version<BucketRecord>(bytes, "bucket");
 }
 
 Bytes PolicyRecord::encode() const {
@@ -247,7 +247,7 @@ Bytes PolicyRecord::encode() const {
 }
 
 Result<PolicyRecord> PolicyRecord::decode(BytesView bytes) {
-  return decode_record<PolicyRecord>(bytes, "policy");
+  return decode_with_version<PolicyRecord>(bytes, "policy");
 }
 
 Bytes VersioningRecord::encode() const {
@@ -255,7 +255,7 @@ Bytes VersioningRecord::encode() const {
 }
 
 Result<VersioningRecord> VersioningRecord::decode(BytesView bytes) {
-  return decode_record<VersioningRecord>(bytes, "versioning");
+  return decode_with_version<VersioningRecord>(bytes, "versioning");
 }
 
 Bytes LifecycleRecord::encode() const {
@@ -263,7 +263,7 @@ Bytes LifecycleRecord::encode() const {
 }
 
 Result<LifecycleRecord> LifecycleRecord::decode(BytesView bytes) {
-  return decode_record<LifecycleRecord>(bytes, "lifecycle rules");
+  return decode_with_version<LifecycleRecord>(bytes, "lifecycle rules");
 }
 
 Bytes ExpiryRecord::encode() const {
@@ -271,7 +271,7 @@ Bytes ExpiryRecord::encode() const {
 }
 
 Result<ExpiryRecord> ExpiryRecord::decode(BytesView bytes) {
-  return decode_record<ExpiryRecord>(bytes, "progress of lifecycle rules");
+  return decode_with_version<ExpiryRecord>(bytes, "progress of lifecycle rules");
 }
 
 Bytes BucketEntry::encode() const {
@@ -279,7 +279,7 @@ Bytes BucketEntry::encode() const {
 }
 
 Result<BucketEntry> BucketEntry::decode(BytesView bytes) {
-  return decode_record<BucketEntry>(bytes, "bucket's entry");
+  return decode_with_version<BucketEntry>(bytes, "bucket's entry");
 }
 
 Result<ObjectHead> ObjectHead::decode(BytesView beginning) {
@@ -334,7 +334,7 @@ Bytes BlobRecord::encode() const {
 }
 
 Result<BlobRecord> BlobRecord::decode(BytesView bytes) {
-  TRY(auto record, decode_record<BlobRecord>(bytes, "blob"));
+  TRY(auto record, decode_with_version<BlobRecord>(bytes, "blob"));
   if (record.state <= State::condemned) return record;
   return Error{ErrorCode::corrupt, "blob: in an unknown state"};
 }
@@ -344,7 +344,7 @@ Bytes UploadRecord::encode() const {
 }
 
 Result<UploadRecord> UploadRecord::decode(BytesView bytes) {
-  return decode_record<UploadRecord>(bytes, "upload");
+  return decode_with_version<UploadRecord>(bytes, "upload");
 }
 
 Bytes CompletedRecord::encode() const {
@@ -352,7 +352,7 @@ Bytes CompletedRecord::encode() const {
 }
 
 Result<CompletedRecord> CompletedRecord::decode(BytesView bytes) {
-  return decode_record<CompletedRecord>(bytes, "completed upload");
+  return decode_with_version<CompletedRecord>(bytes, "completed upload");
 }
 
 Bytes PartRecord::encode() const {
@@ -360,7 +360,7 @@ Bytes PartRecord::encode() const {
 }
 
 Result<PartRecord> PartRecord::decode(BytesView bytes) {
-  return decode_record<PartRecord>(bytes, "part");
+  return decode_with_version<PartRecord>(bytes, "part");
 }
 
 }  // namespace keelson::api::s3

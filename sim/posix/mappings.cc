@@ -17,10 +17,10 @@ namespace keelson::posix {
 
 namespace {
 
-constexpr std::size_t kPage = 4096;
+constexpr std::size_t kPageSize = 4096;
 
 std::size_t whole_pages(std::size_t size) {
-  return (size + kPage - 1) / kPage * kPage;
+  return (size + kPageSize - 1) / kPageSize * kPageSize;
 }
 
 Outcome outcome_of_errno(long result) {
@@ -85,8 +85,8 @@ class Mappings::Copy {
 
   // Suspends.
   Outcome write_back() {
-    for (std::size_t at = 0; file_ && at < on_disk_.size(); at += kPage) {
-      const std::size_t size = std::min(kPage, on_disk_.size() - at);
+    for (std::size_t at = 0; file_ && at < on_disk_.size(); at += kPageSize) {
+      const std::size_t size = std::min(kPageSize, on_disk_.size() - at);
       if (std::memcmp(memory_ + at, on_disk_.data() + at, size) == 0) continue;
       const Bytes changed(memory_ + at, size);
       std::memcpy(on_disk_.data() + at, changed.data(), size);
@@ -125,7 +125,7 @@ bool Mappings::holds(const void* memory, std::size_t size) const {
 }
 
 void Mappings::cut(std::uintptr_t begin, std::size_t size) {
-  CHECK(begin % kPage == 0 && size % kPage == 0);
+  CHECK(begin % kPageSize == 0 && size % kPageSize == 0);
   const std::uintptr_t end = begin + size;
   auto next = ranges_.upper_bound(begin);
   if (next != ranges_.begin()) --next;
@@ -144,7 +144,7 @@ void Mappings::cut(std::uintptr_t begin, std::size_t size) {
 
 Outcome Mappings::map(void* wanted, std::size_t size, int protection, int flags,
                       const std::shared_ptr<RegularFile>& file, std::uint64_t offset) {
-  if (size == 0 || offset % kPage != 0) return -EINVAL;
+  if (size == 0 || offset % kPageSize != 0) return -EINVAL;
   size = whole_pages(size);
   // Only over what is the program's: all else there is the simulator's.
   if ((flags & MAP_FIXED) != 0 && !holds(wanted, size)) return -ENOMEM;
@@ -177,7 +177,7 @@ Outcome Mappings::map(void* wanted, std::size_t size, int protection, int flags,
 
 Outcome Mappings::unmap(void* memory, std::size_t size) {
   const auto begin = reinterpret_cast<std::uintptr_t>(memory);
-  if (size == 0 || begin % kPage != 0) return -EINVAL;
+  if (size == 0 || begin % kPageSize != 0) return -EINVAL;
   size = whole_pages(size);
   if (!holds(memory, size)) return 0;  // Linux succeeds, too, where nothing is mapped.
   const Outcome written = copies_.empty() ? 0 : write_back();

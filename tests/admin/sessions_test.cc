@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr const char* kNewBucket = R"({"bucket_name":"photos"})";
+constexpr const char* kBucketRequest = R"({"bucket_name":"photos"})";
 
 class SessionsTest : public ListenerTest {
  protected:
@@ -35,7 +35,7 @@ TEST_F(SessionsTest, ALoginGivesARoleAndTwoCookies) {
   const api::HttpResponse asked = ask("GET", "cluster");
   EXPECT_EQ(asked.status, 200);
   EXPECT_EQ(asked.headers.get("X-Admin-Role"), "full");
-  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kNewBucket)), "201 ");
+  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kBucketRequest)), "201 ");
 }
 
 TEST_F(SessionsTest, CookiesWithoutSecureAreForDevelopmentOnly) {
@@ -94,22 +94,22 @@ TEST_F(SessionsTest, WithoutASessionThereIsNothingToSee) {
 TEST_F(SessionsTest, AWriteRepeatsTheCookieOfItsOwnSession) {
   log_in("alice", "alice's secret");
   const std::string own = std::exchange(csrf, "");
-  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kNewBucket)), "403 csrf_missing");
+  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kBucketRequest)), "403 csrf_missing");
   EXPECT_EQ(ask("GET", "cluster").status, 200);
   csrf = own.substr(1) + "x";
-  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kNewBucket)), "403 csrf_mismatch");
+  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kBucketRequest)), "403 csrf_mismatch");
   // Planted in the browser, as a neighbouring host could: equal, and of no session.
   cookies["admin_csrf"] = csrf;
-  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kNewBucket)), "403 csrf_mismatch");
+  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kBucketRequest)), "403 csrf_mismatch");
   EXPECT_TRUE(store.values.empty());
   cookies["admin_csrf"] = csrf = own;
-  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kNewBucket)), "201 ");
+  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kBucketRequest)), "201 ");
 }
 
 TEST_F(SessionsTest, WhoMayOnlyReadIsRefusedEveryWrite) {
   EXPECT_EQ(log_in("bob", "bob's secret").status, 200);
   EXPECT_EQ(ask("GET", "s3/buckets").headers.get("X-Admin-Role"), "read_only");
-  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kNewBucket)), "403 forbidden");
+  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kBucketRequest)), "403 forbidden");
   EXPECT_EQ(outcome(ask("DELETE", "dynamo/tables/t")), "403 forbidden");
   EXPECT_EQ(outcome(ask("POST", "cluster/drain", "{}")), "403 forbidden");
   EXPECT_EQ(outcome(ask("GET", "cluster/backup")), "403 forbidden");
@@ -120,7 +120,7 @@ TEST_F(SessionsTest, WhoMayOnlyReadIsRefusedEveryWrite) {
 TEST_F(SessionsTest, ARoleHoldsFromTheNextRequestOn) {
   log_in("alice", "alice's secret");
   keys.operators["alice"].role = AdminRole::read_only;
-  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kNewBucket)), "403 forbidden");
+  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kBucketRequest)), "403 forbidden");
   EXPECT_EQ(ask("GET", "cluster").headers.get("X-Admin-Role"), "read_only");
   keys.operators.erase("alice");
   EXPECT_EQ(outcome(ask("GET", "cluster")), "401 unauthenticated");
@@ -147,14 +147,14 @@ TEST_F(SessionsTest, ALogoutEndsTheSessionOnEveryNode) {
   EXPECT_EQ(outcome(ask_other()), "401 unauthenticated");
   cookies = stolen;
   csrf = stolen_csrf;
-  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kNewBucket)), "401 unauthenticated");
+  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kBucketRequest)), "401 unauthenticated");
 }
 
 TEST_F(SessionsTest, WithoutAMajorityASessionReadsAndDoesNotWrite) {
   log_in("alice", "alice's secret");
   store.failure = Error{ErrorCode::unavailable, "no leader"};
   EXPECT_EQ(ask("GET", "cluster").status, 200);
-  const api::HttpResponse refused = ask("POST", "s3/buckets", kNewBucket);
+  const api::HttpResponse refused = ask("POST", "s3/buckets", kBucketRequest);
   EXPECT_EQ(outcome(refused), "503 leader_unavailable");
   EXPECT_EQ(refused.headers.get("Retry-After"), "1");
   EXPECT_EQ(outcome(ask("POST", "auth/logout", "{}")), "503 leader_unavailable");
@@ -188,7 +188,7 @@ TEST_F(ElectionTest, IsWaitedForByAWriteAndNotByAPage) {
   leaderless.led_at = begun + 5s;
   EXPECT_EQ(ask("GET", "cluster").status, 200);
   EXPECT_LT(clock.now(), begun + 2s);
-  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kNewBucket)), "201 ");
+  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kBucketRequest)), "201 ");
 }
 
 TEST_F(SessionsTest, RowsOfSessionsThatExpiredLongAgoGoWithALaterLogout) {
@@ -204,7 +204,7 @@ TEST_F(SessionsTest, RowsOfSessionsThatExpiredLongAgoGoWithALaterLogout) {
 TEST_F(SessionsTest, ATokenWorksBesideSessionsAndNeedsNoCookie) {
   settings.access.token = "sixteen octets at least";
   const api::HttpHeaders token{{"Authorization", "Bearer sixteen octets at least"}};
-  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kNewBucket, token)), "201 ");
+  EXPECT_EQ(outcome(ask("POST", "s3/buckets", kBucketRequest, token)), "201 ");
   EXPECT_EQ(ask("GET", "cluster", "", token).headers.get("X-Admin-Role"), "full");
   EXPECT_EQ(outcome(ask("GET", "cluster", "", {{"Authorization", "Bearer x"}})),
             "401 unauthenticated");

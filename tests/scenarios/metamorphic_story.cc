@@ -22,7 +22,7 @@ using sim::Duration;
 
 constexpr const char* kBucket = "bucket";
 constexpr std::size_t kKeys = 2;
-constexpr GroupId kGroup(0);
+constexpr GroupId kStoryGroup(0);
 
 NodeConfig config_of(std::size_t nodes, std::int64_t scale) {
   NodeConfig config = scenario_config(nodes, 1);
@@ -42,7 +42,7 @@ NodeConfig config_of(std::size_t nodes, std::int64_t scale) {
 
 bool leads(const Cluster& cluster, std::size_t number) {
   Node* const node = cluster.node(number);
-  return node != nullptr && node->raft().core(kGroup).role() == raft::Role::leader;
+  return node != nullptr && node->raft().core(kStoryGroup).role() == raft::Role::leader;
 }
 
 void admit_learner(sim::World& world, Cluster& cluster, std::size_t learner) {
@@ -54,9 +54,9 @@ void admit_learner(sim::World& world, Cluster& cluster, std::size_t learner) {
       cluster.machine(number).spawn("operator", [&, number](Env& env) {
         raft::RaftNode& raft = cluster.node(number)->raft();
         const raft::AddLearner change{NodeId(learner), Cluster::address(learner, kRaftPort), {}};
-        const auto index = raft.core(kGroup).configuration().index;
+        const auto index = raft.core(kStoryGroup).configuration().index;
         const auto done =
-            raft.change_configuration(kGroup, change, index, Deadline::in(env.clock, 1s));
+            raft.change_configuration(kStoryGroup, change, index, Deadline::in(env.clock, 1s));
         is_admitted = is_admitted || done.has_value();
       });
     }
@@ -70,7 +70,7 @@ void hand_lead_to(sim::World& world, Cluster& cluster, std::size_t nodes, std::s
     for (std::size_t number = 1; number <= nodes; ++number) {
       if (!leads(cluster, number)) continue;
       cluster.machine(number).spawn("operator", [&, number](Env& env) {
-        (void)cluster.node(number)->raft().transfer_leadership(kGroup, NodeId(target),
+        (void)cluster.node(number)->raft().transfer_leadership(kStoryGroup, NodeId(target),
                                                                Deadline::in(env.clock, 1s));
       });
     }
@@ -122,10 +122,18 @@ sim::WorldOptions world_options(std::int64_t scale) {
 Call draw_call(sim::ChoiceStream& chance, const std::string& value) {
   Call call;
   switch (chance.choose(6)) {
-    case 0: case 1: return call;
-    case 2: call.kind = Call::Kind::remove; return call;
-    case 3: call.kind = Call::Kind::put_if_absent; break;
-    default: call.kind = Call::Kind::put; break;
+    case 0:
+    case 1:
+      return call;
+    case 2:
+      call.kind = Call::Kind::remove;
+      return call;
+    case 3:
+      call.kind = Call::Kind::put_if_absent;
+      break;
+    default:
+      call.kind = Call::Kind::put;
+      break;
   }
   call.value = value;
   return call;
@@ -133,19 +141,26 @@ Call draw_call(sim::ChoiceStream& chance, const std::string& value) {
 
 const char* verb_of(Call::Kind kind) {
   switch (kind) {
-    case Call::Kind::get: return "get";
-    case Call::Kind::put: return "put";
-    case Call::Kind::put_if_absent: return "put if absent";
-    case Call::Kind::put_if_match: return "put if match";
-    case Call::Kind::remove: return "remove";
+    case Call::Kind::get:
+      return "get";
+    case Call::Kind::put:
+      return "put";
+    case Call::Kind::put_if_absent:
+      return "put if absent";
+    case Call::Kind::put_if_match:
+      return "put if match";
+    case Call::Kind::remove:
+      return "remove";
   }
   return "";
 }
 
-class Story {
+class PlayedStory {
  public:
-  Story(const StoryShape& shape, const StoryWorld& where, sim::Choices& choices)
-      : shape_(shape), where_(where), choices_(choices),
+  PlayedStory(const StoryShape& shape, const StoryWorld& where, sim::Choices& choices)
+      : shape_(shape),
+        where_(where),
+        choices_(choices),
         world_(choices, world_options(where.scale)),
         cluster_(world_, config_of(shape.nodes, where.scale), nullptr, where.has_learner ? 1 : 0) {
     const auto disks = found(where.images, where.has_learner);
@@ -160,7 +175,7 @@ class Story {
       clients_.push_back(&world_.add_machine(fmt::format("c{}", client)));
     }
   }
-  ~Story() { stop_machines(world_); }
+  ~PlayedStory() { stop_machines(world_); }
 
   Telling run() {
     cluster_.start();
@@ -193,7 +208,7 @@ class Story {
   std::uint64_t latest_term() const {
     std::uint64_t term = 0;
     for (std::size_t number = 1; number <= shape_.nodes; ++number) {
-      term = std::max(term, cluster_.node(number)->raft().core(kGroup).current_term().value);
+      term = std::max(term, cluster_.node(number)->raft().core(kStoryGroup).current_term().value);
     }
     return term;
   }
@@ -246,8 +261,8 @@ class Story {
   void note_answer(std::size_t number, const S3Answer& answer) {
     CHECK(answer.violation.empty());
     ++(answer.outcome == Outcome::ok ? telling_.answered : telling_.unanswered);
-    tell(fmt::format("c{} is told: {}, {} {}, {}{}", number, name_of(answer.outcome),
-                     answer.status, answer.error_code, answer.answer.value.value_or("no value"),
+    tell(fmt::format("c{} is told: {}, {} {}, {}{}", number, name_of(answer.outcome), answer.status,
+                     answer.error_code, answer.answer.value.value_or("no value"),
                      answer.answer.condition_held ? "" : ", refused"));
   }
 
@@ -291,7 +306,7 @@ StoryWorld plain_world(const StoryShape& shape) {
 
 Telling tell(const StoryShape& shape, const StoryWorld& world, sim::Choices& choices) {
   CHECK(shape.nodes <= 9 && world.images.size() == shape.nodes);
-  Story story(shape, world, choices);
+  PlayedStory story(shape, world, choices);
   Telling telling = story.run();
   telling.choices = choices.recorded();
   return telling;

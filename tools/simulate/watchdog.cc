@@ -63,7 +63,7 @@ void set_timers(std::int64_t ms) {
 // The innermost function, and who called it: a loop is often in one that only asks.
 std::string where(const void* context) {
   constexpr int kFramesMax = 32;
-  constexpr std::size_t kShown = 4;
+  constexpr std::size_t kFramesShown = 4;
   void* frames[kFramesMax];
   const int count = backtrace(frames, kFramesMax);
   const std::uintptr_t place = interrupted_at(context);
@@ -72,7 +72,7 @@ std::string where(const void* context) {
   const auto begin = std::find(frames, frames + count, reinterpret_cast<void*>(place));  // NOLINT
   const auto end = frames + count;
   for (auto frame = begin == end ? end : begin + 1; frame != end; ++frame) {
-    if (frame - begin >= static_cast<std::ptrdiff_t>(kShown)) break;
+    if (frame - begin >= static_cast<std::ptrdiff_t>(kFramesShown)) break;
     const std::string caller = function_at(reinterpret_cast<std::uintptr_t>(*frame) - 1);
     if (caller.starts_with("keelson::Task") || caller.starts_with("keelson::Fiber")) break;
     text += ", called by " + caller;

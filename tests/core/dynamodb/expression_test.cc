@@ -18,7 +18,7 @@ std::string outcome_of(const std::string& request, const ExpressionMembers& memb
 }
 
 // With :s a string, :n a number, :l a list, and #a for "a b".
-std::string outcome(const std::string& member, const std::string& text) {
+std::string outcome_of_parsing(const std::string& member, const std::string& text) {
   std::string values, names;
   const auto use = [&](std::string& all, const std::string& key, const std::string& value) {
     if (text.find(key) != std::string::npos) {
@@ -40,10 +40,10 @@ std::string outcome(const std::string& member, const std::string& text) {
 }
 
 std::string condition(const std::string& text) {
-  return outcome("ConditionExpression", text);
+  return outcome_of_parsing("ConditionExpression", text);
 }
 std::string update(const std::string& text) {
-  return outcome("UpdateExpression", text);
+  return outcome_of_parsing("UpdateExpression", text);
 }
 
 TEST(Expression, ConditionsOfEveryFormAreRead) {
@@ -156,11 +156,11 @@ TEST(Expression, PlaceholdersMustBeUsed) {
 }
 
 TEST(Expression, ProjectionsMayNotOverlap) {
-  EXPECT_EQ(outcome("ProjectionExpression", "a.b, a.c, #a, d[1][2]"), "fine");
-  EXPECT_EQ(outcome("ProjectionExpression", "a, b, a"),
+  EXPECT_EQ(outcome_of_parsing("ProjectionExpression", "a.b, a.c, #a, d[1][2]"), "fine");
+  EXPECT_EQ(outcome_of_parsing("ProjectionExpression", "a, b, a"),
             "Invalid ProjectionExpression: Two document paths overlap with each other; must remove "
             "or rewrite one of these paths; path one: [a], path two: [a]");
-  EXPECT_EQ(outcome("ProjectionExpression", "a b"),
+  EXPECT_EQ(outcome_of_parsing("ProjectionExpression", "a b"),
             R"(Invalid ProjectionExpression: Syntax error; token: "b", near: "a b")");
 }
 

@@ -10,12 +10,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t kGroups = 4;
+constexpr std::size_t kGroupCount = 4;
 
 class VersionsTest : public testing::Test {
  protected:
-  VersionsTest() : nodes_(3, kGroups) {
-    for (std::uint64_t group = 0; group < kGroups; ++group) nodes_.elect(GroupId(group));
+  VersionsTest() : nodes_(3, kGroupCount) {
+    for (std::uint64_t group = 0; group < kGroupCount; ++group) nodes_.elect(GroupId(group));
     nodes_.cluster().machine(1).clock().set_wall_offset(-700);
     nodes_.cluster().machine(2).clock().set_wall_offset(700);
     nodes_.run_for(1s);
