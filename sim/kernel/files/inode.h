@@ -25,6 +25,7 @@ class Inotify;
 class Pipe;
 class Volume;
 struct Link;
+struct Terminal;
 
 using InodePtr = std::shared_ptr<Inode>;
 using LinkPtr = std::shared_ptr<Link>;
@@ -84,6 +85,7 @@ class Inode {
   std::unique_ptr<Generated> generated;
   FileLocks locks;
   std::weak_ptr<Pipe> pipe;
+  std::weak_ptr<Terminal> terminal;
   std::vector<Inotify*> watchers;
   int writers = 0;            // Descriptions that are open for writing.
   int executions = 0;         // Descriptions that execve() has opened.

@@ -8,6 +8,7 @@
 #include "sim/kernel/files/names.h"
 #include "sim/kernel/files/proc.h"
 #include "sim/kernel/files/special_files.h"
+#include "sim/kernel/files/terminal.h"
 #include "sim/kernel/kernel.h"
 #include "sim/machine.h"
 
@@ -24,6 +25,7 @@ constexpr VolumeKind kProcKind = {"/proc", "proc", "proc", PROC_SUPER_MAGIC, 20,
 constexpr VolumeKind kSysKind = {"/sys", "sysfs", "sysfs", SYSFS_MAGIC, 21, 0};
 constexpr VolumeKind kDevKind = {"/dev", "udev", "devtmpfs", TMPFS_MAGIC, 5, kGibibyte};
 constexpr VolumeKind kShmKind = {"/dev/shm", "tmpfs", "tmpfs", TMPFS_MAGIC, 22, 2 * kGibibyte};
+constexpr VolumeKind kPtsKind = {"/dev/pts", "devpts", "devpts", DEVPTS_SUPER_MAGIC, 24, 0};
 constexpr VolumeKind kRunKind = {"/run", "tmpfs", "tmpfs", TMPFS_MAGIC, 23, kGibibyte};
 constexpr VolumeKind kUnnamedKind = {"", "", "tmpfs", TMPFS_MAGIC, 1, 4 * kGibibyte};
 constexpr VolumeKind kStandInKind = {"", "", "anon_inodefs", ANON_INODE_FS_MAGIC, 14, 0};
@@ -93,9 +95,11 @@ void Mounts::mount_devices() {
         {.mode = S_IFCHR | 0666, .device = makedev(kMemoryDevices, static_cast<unsigned>(device))});
   }
   for (const auto& [name, target] : kLinks) add(name, {.mode = S_IFLNK | 0777, .target = target});
-  // These two cannot be opened: no process has a terminal, and the disk has no sectors to show.
+  // These two cannot be opened: no process has a controlling terminal, and the disk has no sectors.
   add("tty", {.mode = S_IFCHR | 0666, .device = makedev(5, 0)});
   add("sda1", {.mode = S_IFBLK | 0660, .device = kFirstPartition});
+  add("ptmx", {.mode = S_IFCHR | 0666, .device = kTerminalMultiplexer});
+  terminals_ = mount(directory, add_volume(kPtsKind).make_inode({.mode = S_IFDIR | 0755}));
   mount_memory(directory, kShmKind);
 }
 
@@ -114,11 +118,13 @@ LinkPtr Mounts::link_of(const std::shared_ptr<Description>& description) {
 }
 
 std::string Mounts::table(bool is_detailed) {
+  constexpr int kNumberOfDev = 5;
   std::string text;
   int number = 0;
-  for (const VolumeKind& kind : {kDiskKind, kProcKind, kSysKind, kRunKind, kDevKind, kShmKind}) {
+  for (const VolumeKind& kind :
+       {kDiskKind, kProcKind, kSysKind, kRunKind, kDevKind, kShmKind, kPtsKind}) {
     ++number;
-    const int parent = kind.path == kShmKind.path ? number - 1 : 1;
+    const int parent = kind.path.starts_with("/dev/") ? kNumberOfDev : 1;
     text +=
         is_detailed
             ? fmt::format("{} {} {}:{} / {} rw,relatime - {} {} rw\n", number, parent,

@@ -22,6 +22,8 @@ class Mounts {
   Mounts& operator=(const Mounts&) = delete;
 
   const LinkPtr& root() const { return root_; }
+  // The directory /dev/pts.
+  const LinkPtr& terminals() const { return terminals_; }
   VolumeContext& context() { return context_; }
   DiskVolume& disk() { return disk_; }
   // It holds the files of memfd_create(), and shared anonymous memory.
@@ -46,6 +48,7 @@ class Mounts {
   Volume stand_ins_;
   std::vector<std::unique_ptr<Volume>> others_;
   LinkPtr root_;
+  LinkPtr terminals_;
 };
 
 }  // namespace keelson::packaged

@@ -8,6 +8,7 @@
 #include "sim/kernel/files/names.h"
 #include "sim/kernel/files/regular_file.h"
 #include "sim/kernel/files/special_files.h"
+#include "sim/kernel/files/terminal.h"
 #include "sim/kernel/kernel.h"
 
 namespace keelson::packaged {
@@ -81,7 +82,11 @@ Outcome open_link(Thread& thread, const LinkPtr& link, int flags,
     const Fifo fifo{inode->pipe, link->path(), [inode](struct stat& about) { inode->fill(about); }};
     return open_fifo(thread, fifo, kept, opened);
   }
-  if (inode->type() != S_IFCHR || !OpenDevice::exists(inode->attributes().device)) return -ENXIO;
+  if (inode->type() != S_IFCHR) return -ENXIO;
+  const std::uint64_t device = inode->attributes().device;
+  if (device == kTerminalMultiplexer) return open_terminal_master(thread, link, kept, opened);
+  if (major(device) == kTerminalDevices) return open_terminal(link, kept, opened);
+  if (!OpenDevice::exists(device)) return -ENXIO;
   opened = std::make_shared<OpenDevice>(link, kept);
   return 0;
 }

@@ -47,6 +47,16 @@ class Proc(unittest.TestCase):
             full.write(b"x")
         self.assertEqual(caught.exception.errno, errno.ENOSPC)
 
+    def test_a_terminal_echoes_and_delivers_lines(self):
+        master, terminal = os.openpty()
+        self.assertTrue(os.isatty(terminal) and os.path.exists(os.ttyname(terminal)))
+        os.write(master, b"one\rtwo\n\x04")
+        self.assertEqual([os.read(terminal, 99) for _ in range(3)], [b"one\n", b"two\n", b""])
+        os.close(terminal)
+        with open(master, "rb") as echo:
+            self.assertEqual(echo.read(10), b"one\r\ntwo\r\n")
+            self.assertRaises(OSError, echo.read, 1)
+
 
 if __name__ == "__main__":
     unittest.main()
