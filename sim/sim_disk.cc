@@ -12,6 +12,7 @@
 #include "sim/attached_disk.h"
 #include "sim/links.h"
 #include "sim/machine.h"
+#include "sim/power_loss_report.h"
 #include "sim/world.h"
 
 namespace keelson::sim {
@@ -66,6 +67,8 @@ void SimDisk::power_loss() {
     const DiskRule* const rule = rule_for(conditions_, path);
     return rule == nullptr ? conditions_.at_power_loss : rule->at_power_loss;
   };
+  std::optional<PowerLossReport> report;
+  if (world_.trace().is_told(Kind::disk_fault)) report.emplace(tree_.root());
   tree_.root().lose_power(losses_of, "", power_loss_choices_, losses);
   FaultLedger& faults = world_.ledger();
   const auto count = [&](std::string_view kind, std::uint64_t times) {
@@ -78,8 +81,13 @@ void SimDisk::power_loss() {
   count("disk.torn_write", losses.torn_writes);
   count("disk.lost_directory_entry", losses.lost_entries);
   for (std::uint64_t i = 0; i < losses.broken_syncs; ++i) faults.effective("disk.lost_sync");
-  note_fault(fmt::format("power loss: {} writes lost, {} torn, {} names lost", losses.lost_changes,
-                         losses.torn_writes, losses.lost_entries));
+  std::string text = fmt::format("power loss: {} writes lost, {} torn, {} names lost",
+                                 losses.lost_changes, losses.torn_writes, losses.lost_entries);
+  // The files are named only for a listener, so they stay out of the digest.
+  world_.trace().record(machine_.index(), Kind::disk_fault, hash64(text, hash64("disk")), [&] {
+    for (const std::string& sentence : report->differences(tree_.root())) text += "; " + sentence;
+    return text;
+  });
   if (tap_ != nullptr) tap_->on_power_loss(machine_);
 }
 
@@ -160,6 +168,8 @@ bool SimDisk::fails(DiskOperation kind, const std::string& path) {
   constexpr std::string_view kKinds[3] = {"disk.eio_read", "disk.eio_write", "disk.eio_sync"};
   world_.ledger().injected(kKinds[index]);
   world_.ledger().effective(kKinds[index]);
+  constexpr std::string_view kOperations[3] = {"read", "write", "sync"};
+  note_fault(fmt::format("a {} of /{} fails with EIO", kOperations[index], path));
   return true;
 }
 
@@ -173,7 +183,10 @@ std::uint64_t SimDisk::space_for(std::uint64_t wanted) const {
 }
 
 Error SimDisk::no_space(const std::string& path) {
-  if (capacity_) world_.ledger().effective("disk.no_space");
+  if (capacity_) {
+    world_.ledger().effective("disk.no_space");
+    note_fault(fmt::format("no space for /{}", path));
+  }
   return {ErrorCode::no_space, fmt::format("no space for \"{}\"", path)};
 }
 

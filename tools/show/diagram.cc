@@ -3,10 +3,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/json.hpp>
 
 #include "core/base/check.h"
+#include "tools/show/explanation.h"
 #include "tools/show/page_files.h"
 
 namespace keelson::show {
@@ -60,7 +62,7 @@ json::array rows(const std::vector<State>& states) {
 json::array rows(const std::vector<Event>& events) {
   json::array rows;
   for (const Event& e : events) {
-    rows.push_back(json::array{e.at, e.machine, static_cast<int>(e.kind), e.text});
+    rows.push_back(json::array{e.at, e.machine, static_cast<int>(e.kind), e.text, e.program});
   }
   return rows;
 }
@@ -88,6 +90,19 @@ json::array rows(const std::vector<CausePoint>& cause) {
     rows.push_back(json::array{point.at, point.probability, point.runs});
   }
   return rows;
+}
+
+json::object to_object(const std::vector<ExplainedFault>& faults) {
+  json::array shown;
+  for (std::size_t i = faults.size() - std::min(faults.size(), kFaultsExplained); i < faults.size();
+       ++i) {
+    shown.push_back(json::object{{"at", faults[i].at},
+                                 {"until", faults[i].until},
+                                 {"what", faults[i].what},
+                                 {"effects", json::value_from(faults[i].effects)},
+                                 {"output", json::value_from(faults[i].output)}});
+  }
+  return {{"heading", heading_of(faults)}, {"count", faults.size()}, {"shown", std::move(shown)}};
 }
 
 // Puts `content` in each place of `marker`.
@@ -148,6 +163,7 @@ std::string to_json(const Timeline& timeline, const std::vector<CausePoint>& cau
   if (timeline.violation) {
     violation = json::object{{"oracle", timeline.violation->oracle},
                              {"message", timeline.violation->message},
+                             {"verdict", timeline.violation->verdict},
                              {"at", timeline.violation->at}};
   }
   json::array texts(timeline.texts.all().begin(), timeline.texts.all().end());
@@ -158,6 +174,7 @@ std::string to_json(const Timeline& timeline, const std::vector<CausePoint>& cau
                          {"end", timeline.end},
                          {"groups", timeline.groups},
                          {"violation", std::move(violation)},
+                         {"faults", to_object(explain_faults(timeline))},
                          {"messageKinds", names_of_kinds()},
                          {"eventKinds", names_of_events()},
                          {"roles", names_of_roles()},

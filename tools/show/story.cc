@@ -15,7 +15,44 @@ namespace {
 struct Line {
   std::int64_t at = 0;
   std::string text;
+  bool is_output = false;
+  bool is_fault = false;
+  std::size_t times = 1;  // With the lines that were folded into it.
+  std::int64_t last_at = 0;
 };
+
+// Lines of output that differ only in their numbers count as the same.
+std::string without_numbers(const std::string& line) {
+  const std::size_t name_end = line.find(": ");
+  std::string kept = line.substr(0, name_end);
+  for (std::size_t i = name_end; i < line.size(); ++i) {
+    if (line[i] < '0' || line[i] > '9') kept += line[i];
+  }
+  return kept;
+}
+
+// A program that retries prints the same few lines in turn, so output is folded back to the last
+// fault. Other lines are folded only when they follow each other.
+std::vector<Line> folded(const std::vector<Line>& lines) {
+  std::vector<Line> kept;
+  std::map<std::string, std::size_t> outputs;
+  for (const Line& line : lines) {
+    if (line.is_fault) outputs.clear();
+    std::size_t position = kept.size();
+    if (line.is_output) {
+      position = outputs.emplace(without_numbers(line.text), position).first->second;
+    } else if (!kept.empty() && kept.back().text == line.text) {
+      --position;
+    }
+    if (position == kept.size()) {
+      kept.push_back(line);
+      continue;
+    }
+    ++kept[position].times;
+    kept[position].last_at = line.at;
+  }
+  return kept;
+}
 
 class Story {
  public:
@@ -25,7 +62,9 @@ class Story {
     for (const Event& event : timeline_.events) tell(event);
     for (const State& state : timeline_.states) tell(state);
     for (const Operation& operation : timeline_.operations) tell(operation);
-    if (timeline_.is_told_in_full) {
+    // What programs print says more than the bytes that they send.
+    const bool has_output = std::ranges::any_of(lines_, &Line::is_output);
+    if (timeline_.is_told_in_full && !has_output) {
       for (const Message& message : timeline_.messages) tell(message);
     }
     std::ranges::stable_sort(lines_, {}, &Line::at);
@@ -49,7 +88,15 @@ class Story {
     switch (event.kind) {
       case EventKind::note:
         if (timeline_.is_told_in_full || words.starts_with("nemesis: ")) {
-          lines_.push_back({event.at, words});
+          lines_.push_back(
+              {.at = event.at, .text = words, .is_fault = words.starts_with("nemesis: ")});
+        }
+        return;
+      case EventKind::output:
+        if (timeline_.is_told_in_full && !words.empty()) {
+          lines_.push_back({.at = event.at,
+                            .text = program_name(timeline_, event) + ": " + words,
+                            .is_output = true});
         }
         return;
       case EventKind::log:
@@ -66,7 +113,8 @@ class Story {
       case EventKind::resume:
         if (is_of_node) add(event, event.kind == EventKind::pause ? "pauses" : "resumes");
         return;
-      case EventKind::disk_fault:
+      // The explanation above the story names the files of a power loss.
+      case EventKind::disk_fault: return add(event, words.substr(0, words.find("; /")));
       case EventKind::failed_sync:
       case EventKind::clock: return add(event, words);
       case EventKind::network_fault:
@@ -116,13 +164,18 @@ class Story {
 
 std::string to_story(const Timeline& timeline, std::size_t lines_max) {
   CHECK(lines_max > 0);
-  const std::vector<Line> lines = Story(timeline).tell();
+  const std::vector<Line> lines = folded(Story(timeline).tell());
   const std::size_t left_out = lines.size() > lines_max ? lines.size() - lines_max : 0;
   std::string story;
   if (left_out > 0) story = fmt::format("  {} lines before\n", left_out);
   for (std::size_t i = left_out; i < lines.size(); ++i) {
-    story += fmt::format("  [{:>3}.{:06}s] {}\n", lines[i].at / 1'000'000'000,
-                         lines[i].at / 1'000 % 1'000'000, lines[i].text);
+    const Line& line = lines[i];
+    story += fmt::format("  {} {}", time_stamp(line.at), line.text);
+    if (line.times > 1) {
+      story += fmt::format(" ({} times, until {}.{:03}s)", line.times, line.last_at / 1'000'000'000,
+                           line.last_at / 1'000'000 % 1'000);
+    }
+    story += '\n';
   }
   return story;
 }

@@ -75,8 +75,9 @@ enum class EventKind : std::uint8_t {
   disk_fault,
   sync,
   failed_sync,
+  output,  // A line that a program has printed.
 };
-constexpr std::size_t kEventKinds = 12;
+constexpr std::size_t kEventKinds = 13;
 std::string_view name_of(EventKind kind);
 
 struct Event {
@@ -84,6 +85,7 @@ struct Event {
   std::uint32_t machine = 0;  // 0: the world itself.
   EventKind kind;
   std::uint32_t text = 0;
+  std::uint32_t program = 0;  // Of output: its name, a text. Empty for a machine's only program.
 };
 
 struct Operation {
@@ -109,6 +111,7 @@ struct Violation {
   std::string oracle;
   std::string message;
   std::int64_t at = 0;
+  std::string verdict = {};  // The sentence that `run` prints for it.
 };
 
 struct Timeline {
@@ -134,5 +137,14 @@ struct Timeline {
   std::vector<Operation> operations;
   std::vector<LinkTrouble> links;
 };
+
+// Returns the name of the program if a log line of this component is a program's output.
+std::optional<std::string_view> program_in(std::string_view component);
+
+// Returns "n1" or "n1/redis" for an event of output.
+std::string program_name(const Timeline& timeline, const Event& event);
+
+// Returns "[  1.213600s]".
+std::string time_stamp(std::int64_t ns);
 
 }  // namespace keelson::show

@@ -108,7 +108,10 @@ void TimelineBuilder::on_event(const sim::TraceEvent& event) {
       links_differ_since_ = event.at.ns;
       return add_event(event, EventKind::network_fault);
     case sim::Kind::net_reset: return on_broken(event);
-    case sim::Kind::disk_fault: return add_event(event, EventKind::disk_fault);
+    case sim::Kind::disk_fault:
+      // A disk is wiped when it gets its first files, which is no fault.
+      if (event.at.ns == 0 && event.detail == "wiped") return;
+      return add_event(event, EventKind::disk_fault);
     case sim::Kind::disk_sync:
       add_event(event, event.detail.starts_with("not ") ? EventKind::failed_sync
                                                         : EventKind::sync);
@@ -128,13 +131,15 @@ void TimelineBuilder::on_event(const sim::TraceEvent& event) {
 }
 
 void TimelineBuilder::add_event(const sim::TraceEvent& event, EventKind kind) {
-  const bool speaks = kind == EventKind::log;
+  const auto program = kind == EventKind::log ? program_in(event.component) : std::nullopt;
+  const bool speaks = kind == EventKind::log && !program;
   const std::string text = speaks ? fmt::format("{}: {}", event.component, event.detail)
                                   : std::string(event.detail);
   timeline_.events.push_back({.at = event.at.ns,
                                .machine = event.machine,
-                               .kind = kind,
-                               .text = timeline_.texts.add(text)});
+                               .kind = program ? EventKind::output : kind,
+                               .text = timeline_.texts.add(text),
+                               .program = timeline_.texts.add(program.value_or(""))});
 }
 
 void TimelineBuilder::on_machine(const sim::TraceEvent& event) {
@@ -203,13 +208,20 @@ void TimelineBuilder::on_broken(const sim::TraceEvent& event) {
   std::string_view rest;
   const std::uint64_t connection = take_number(event.detail, rest);
   auto stream = streams_.lower_bound({connection, 0});
-  bool is_between_nodes = false;
+  std::string peer;  // Stays empty unless both ends are nodes.
   for (; stream != streams_.end() && stream->first.first == connection; ++stream) {
-    is_between_nodes = is_node(*world_->machines()[stream->first.second - 1]) &&
-                       is_node(*world_->machines()[stream->second.reader - 1]);
+    const sim::Machine& writer = *world_->machines()[stream->first.second - 1];
+    const sim::Machine& reader = *world_->machines()[stream->second.reader - 1];
+    if (is_node(writer) && is_node(reader)) {
+      peer = (writer.index() == event.machine ? reader : writer).name();
+    }
     lose(stream->second);
   }
-  if (is_between_nodes) add_event(event, EventKind::connection_broken);
+  if (peer.empty()) return;
+  const std::string text = fmt::format("a connection with {} breaks", peer);
+  sim::TraceEvent named = event;
+  named.detail = text;
+  add_event(named, EventKind::connection_broken);
 }
 
 // --- the wire ---

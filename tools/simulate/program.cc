@@ -184,6 +184,7 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   add_gate(app, chosen);
   add_merge(app, chosen);
   add_show(app, chosen);
+  add_logs(app, chosen);
   for (const auto& add : parts.more_commands) add(app, chosen);
   const cli::Command worker_app = app.add_hidden_command("worker");
 

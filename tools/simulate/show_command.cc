@@ -6,11 +6,13 @@
 
 #include "tools/files.h"
 #include "tools/show/diagram.h"
+#include "tools/show/explanation.h"
 #include "tools/show/perfetto.h"
 #include "tools/show/story.h"
 #include "tools/show/timeline_builder.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/run_source.h"
+#include "tools/simulate/summary.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/worker.h"
 
@@ -40,7 +42,10 @@ std::string file_of(const ShowCommand& command, const scenarios::Scenario& scena
 std::string written(const show::Timeline& timeline, const std::string& format,
                     const std::vector<show::CausePoint>& cause) {
   if (format == "html") return show::to_page(timeline, cause);
-  if (format == "text") return show::to_story(timeline, kStoryLines);
+  if (format == "text") {
+    const std::string faults = show::to_text(show::explain_faults(timeline));
+    return faults + (faults.empty() ? "" : "  the run:\n") + show::to_story(timeline, kStoryLines);
+  }
   return show::to_perfetto(timeline);
 }
 
@@ -81,7 +86,8 @@ int show(const ShowCommand& command) {
       const bool has_time = outcome.failure->at_ns != 0;
       timeline.violation = {.oracle = outcome.failure->oracle,
                              .message = outcome.failure->message,
-                             .at = has_time ? outcome.failure->at_ns : timeline.end};
+                             .at = has_time ? outcome.failure->at_ns : timeline.end,
+                             .verdict = verdict_of(*outcome.failure)};
     }
     file << written(timeline, command.format, cause);
     file.close();

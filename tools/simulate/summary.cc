@@ -101,6 +101,13 @@ ExitCode Summary::exit_code() const {
   return ExitCode::held;
 }
 
+std::string verdict_of(const Outcome::Failure& failure) {
+  const std::string what = exit_code_of(failure) == ExitCode::broken
+                               ? fmt::format("broke '{}'", failure.oracle)
+                               : "met a bug or a limit of the simulator";
+  return fmt::format("{} at {} s: {}", what, seconds(failure.at_ns), failure.message);
+}
+
 std::string repeat_line(const Outcome& outcome) {
   return fmt::format("{} run {} --seed {}", this_program().called_as, outcome.scenario,
                      outcome.seed);
@@ -143,11 +150,7 @@ std::string to_text(const Summary& summary) {
                      summary.scenario, summary.seeds, seconds(summary.virtual_ns),
                      seconds(summary.wall_ns), summary.events, summary.digest());
   for (const Outcome& outcome : summary.failures) {
-    const std::string what = exit_code_of(*outcome.failure) == ExitCode::broken
-                                 ? fmt::format("broke '{}'", outcome.failure->oracle)
-                                 : "met a bug or a limit of the simulator";
-    out << fmt::format("  seed {} {} at {} s: {}\n    repeat: {}\n", outcome.seed, what,
-                       seconds(outcome.failure->at_ns), outcome.failure->message,
+    out << fmt::format("  seed {} {}\n    repeat: {}\n", outcome.seed, verdict_of(*outcome.failure),
                        repeat_line(outcome));
   }
   if (summary.failure_count > summary.failures.size()) {

@@ -52,6 +52,9 @@ struct Summary {
 
 double seconds_number(std::int64_t ns);
 
+// Returns "broke 'token' at 0.222 s: ...". The text of `run` and the page share it.
+std::string verdict_of(const Outcome::Failure& failure);
+
 // The line to paste that repeats a run.
 std::string repeat_line(const Outcome& outcome);
 

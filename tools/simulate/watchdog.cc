@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 #include <sys/time.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -36,6 +37,9 @@ struct State {
   std::int64_t worked_us = 0;  // By the processor, up to the last look by the wall clock.
   std::uint64_t event = 0;
   std::int64_t tick_ms = 0;
+  std::uint64_t seed = 0;
+  std::int64_t wall_ms = 0, progress_every_ms = 0;  // 0: no progress is shown.
+  bool is_terminal = false;
 };
 constinit State state;
 
@@ -94,12 +98,28 @@ std::string where(const void* context) {
               .message = fmt::format("{} {}: it is in {}", who, why, where(context))});
 }
 
+// Runs in a signal handler, so it does not allocate.
+void show_progress(sim::World& world) {
+  const sim::TripwireLifted lifted;
+  state.wall_ms += state.tick_ms;
+  if (state.progress_every_ms == 0 || state.wall_ms % state.progress_every_ms >= state.tick_ms) {
+    return;
+  }
+  char line[120];
+  const auto written =
+      fmt::format_to_n(line, sizeof line, "{}seed {} is at {} virtual seconds after {} s\n",
+                       state.is_terminal ? "\r\033[K" : "", state.seed,
+                       world.now().ns / 1'000'000'000, state.wall_ms / 1000);
+  [[maybe_unused]] const auto ignored = write(STDERR_FILENO, line, written.size);
+}
+
 void on_look(int signal, siginfo_t*, void* context) {
   const int error = errno;
   sim::World* const world = state.world;
   const std::uint64_t event = world == nullptr ? 0 : world->events().taken();
   if (event != state.event) state.of_processor = state.of_wall = 0;
   state.event = event;
+  if (signal == SIGALRM && world != nullptr) show_progress(*world);
   if (signal == SIGPROF) {
     if (++state.of_run > state.looks_at_run) {
       report(world, context,
@@ -126,6 +146,7 @@ Watchdog::Watchdog(const RunTimes& times) {
   state.looks_at_event = kLooksAtAnEvent;
   state.looks_at_run = std::max<std::int64_t>(1, times.run_ms / state.tick_ms);
   state.of_processor = state.of_wall = state.of_run = 0;
+  state.wall_ms = state.progress_every_ms = 0;
   void* frame = nullptr;
   backtrace(&frame, 1);  // Loads what it needs: not for the first time in a handler.
   struct sigaction action = {};
@@ -146,6 +167,12 @@ Watchdog::~Watchdog() {
   std::signal(SIGALRM, SIG_DFL);
   state.world = nullptr;
   state.tick_ms = 0;
+}
+
+void Watchdog::show_progress_of(std::uint64_t seed) {
+  state.seed = seed;
+  state.is_terminal = isatty(STDERR_FILENO) == 1;
+  state.progress_every_ms = state.is_terminal ? 10'000 : 30'000;
 }
 
 void Watchdog::watch(sim::World* world) {

@@ -30,6 +30,8 @@ class Watchdog {
 
   // Which world runs; null: none.
   void watch(sim::World* world);
+  // Prints the run's virtual time on standard error every few seconds, once the run is a long one.
+  void show_progress_of(std::uint64_t seed);
 };
 
 }  // namespace keelson::simulate

@@ -80,8 +80,10 @@ class Diagram {
     const band = Math.max(STRIPE, STRIPE * this.groups().length);
     const nodes = this.model.nodes.filter((node) => this.shown.machines.has(node.index));
     for (const node of nodes) {
-      this.lanes.set(node.index, {machine: node, y, height: band, isNode: true});
-      y += band + LANE_GAP;
+      const programs = this.shown.events.has("output") ? this.model.programs.get(node.index) ?? [] : [];
+      const height = band + programs.length * PROGRAM_ROW;
+      this.lanes.set(node.index, {machine: node, y, height, band, programs, isNode: true});
+      y += height + LANE_GAP;
     }
     y += nodes.length > 0 ? 8 - LANE_GAP / 3 : 0;
     this.clientLanes = new Map();
@@ -158,6 +160,7 @@ class Diagram {
     for (const lane of this.lanes.values()) this.#forEachTroubleWords(lane, (words) => this.words.push(words));
     this.#messages();
     for (const lane of this.clientLanes.values()) this.#operations(lane);
+    for (const lane of this.lanes.values()) if (lane.isNode) drawPrograms(this, lane);
     for (const lane of this.lanes.values()) if (lane.isNode) this.#absences(lane);
     for (const lane of this.lanes.values()) this.#troubles(lane);
     this.#events();
@@ -220,6 +223,11 @@ class Diagram {
 
   #roles(lane) {
     const groups = this.groups();
+    if (groups.length === 0) {
+      // A machine without roles is a plain bar, on which its absences and pauses show.
+      this.context.fillStyle = this.colour.rule;
+      this.context.fillRect(this.x(0), lane.y, this.x(this.model.end) - this.x(0), STRIPE - 2);
+    }
     for (const [row, group] of groups.entries()) {
       const states = this.model.states.get(lane.machine.index)?.[group] ?? [];
       const y = lane.y + row * STRIPE;
@@ -325,7 +333,7 @@ class Diagram {
       const right = Math.min(this.x(span.end), this.width);
       if (right < left) return;
       c.fillStyle = this.hatch(colour, 2);
-      c.fillRect(left, lane.y, Math.max(right - left, 1), lane.height - 2);
+      c.fillRect(left, lane.y, Math.max(right - left, 1), lane.band - 2);
       // At its end and on a plate of its own: the role may be written at its beginning.
       const start = right - c.measureText(text).width - 5;
       if (start < left + 2) return;
@@ -573,7 +581,7 @@ class Diagram {
     const ofTheWorld = [];
     const last = new Map();
     this.model.eventIndex.forEachIn(this.window.from, this.window.to, (event) => {
-      if (!this.shown.events.has(event.kind)) return;
+      if (!this.shown.events.has(event.kind) || event.kind === "output") return;
       const x = this.x(event.at);
       if (event.machine === 0) {
         ofTheWorld.push(event);
@@ -771,7 +779,9 @@ class Diagram {
       c.font = lane.isNode ? "600 14px system-ui, sans-serif" : FONT;
       const isNamed = this.model.violation?.message.match(new RegExp(`\\b${lane.machine.name}\\b`));
       c.fillStyle = lane.isNode ? (isNamed ? this.colour.bad : this.colour.ink) : this.colour.faint;
-      c.fillText(lane.isNode ? lane.machine.name : this.model.nameOfClients(lane.machine), right, lane.y + lane.height / 2 - 1);
+      c.fillText(lane.isNode ? lane.machine.name : this.model.nameOfClients(lane.machine), right,
+        lane.y + (lane.band ?? lane.height) / 2 - 1);
+      if (lane.isNode) nameProgramRows(this, lane, right);
     }
     c.font = SMALL;
     c.fillStyle = this.colour.faint;

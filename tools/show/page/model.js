@@ -57,7 +57,7 @@ class Model {
       scenario: run.scenario, seed: run.seed, repeat: run.repeat, digest: run.digest,
       end: Math.max(run.end, 1), groups: run.groups,
       violation: run.violation && {...run.violation, message: withoutFilling(run.violation.message)},
-      messageKinds: run.messageKinds, eventKinds: run.eventKinds,
+      faults: run.faults, messageKinds: run.messageKinds, eventKinds: run.eventKinds,
     });
     const text = (number) => run.texts[number];
     this.machines = run.machines.map(([name, isNode], index) => ({index, name, isNode}));
@@ -68,9 +68,10 @@ class Model {
         type: "message", sent, received, lost, from, to, kind: run.messageKinds[kind], group, term,
         text: text(words),
       }));
-    this.events = run.events.map(([at, machine, kind, words]) => ({
-      type: "event", at, machine, kind: run.eventKinds[kind], text: text(words),
+    this.events = run.events.map(([at, machine, kind, words, program]) => ({
+      type: "event", at, machine, kind: run.eventKinds[kind], text: text(words), program: text(program),
     }));
+    this.programs = programsByMachine(this.events);
     this.operations = run.operations.map(
       ([called, returned, client, node, what, outcome, answer]) => ({
         type: "operation", called, returned, client, node,
@@ -299,6 +300,7 @@ function describe(model, item) {
     case "violation":
       return `BROKEN: ${item.oracle}: ${item.message}`;
     default:
-      return `${item.machine === 0 ? "" : `${model.nameOf(item.machine)}: `}${item.text}`;
+      if (item.machine === 0) return item.text;
+      return `${model.nameOf(item.machine)}${item.program ? `/${item.program}` : ""}: ${item.text}`;
   }
 }

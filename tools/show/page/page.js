@@ -26,7 +26,13 @@ class Page {
     this.#buildFilters();
     this.#buildLegend();
     this.#listen();
-    this.toFailure();
+    document.body.classList.toggle("without-raft", model.groups === 0);
+    listFaults(this);
+    // The faults of a Raft cluster's whole storm say less than the moments before its failure.
+    const {count, shown} = model.faults;
+    const isShrunk = count === shown.length && model.repeat.includes(" replay ");
+    if (model.violation && count > 0 && (isShrunk || model.groups === 0)) this.toFault(shown[0]);
+    else this.toFailure();
     // For tests, and for whoever looks at a run from the console.
     window.keelson = this;
   }
@@ -52,9 +58,11 @@ class Page {
     const {violation, end} = this.model;
     const verdict = byId("verdict");
     if (violation) {
+      const sentence = withoutFilling(violation.verdict ||
+        `broke '${violation.oracle}' at ${sayTime(violation.at, 1e9)}: ${violation.message}`);
       const strong = document.createElement("strong");
-      strong.textContent = `${violation.oracle} `;
-      verdict.append(strong, `broken at ${sayTime(violation.at)}: ${violation.message}`);
+      strong.textContent = sentence.slice(0, sentence.search(/ at \d+\.\d+ s: /));
+      verdict.append(strong, sentence.slice(strong.textContent.length));
       verdict.className = "broken";
     } else {
       verdict.textContent = `held: no oracle fired in ${sayTime(end)}`;
@@ -102,6 +110,16 @@ class Page {
     const span = Math.max(at - begin, 1e6);
     this.diagram.cursor = at;
     this.setWindow(at - span * 1.12, at + span * 0.3);
+  }
+
+  // Shows a fault and what followed, up to the failure if that is near.
+  toFault(fault) {
+    const length = Math.max(fault.until - fault.at, 1e8);
+    const failure = this.model.violation?.at ?? Infinity;
+    const end = failure - fault.at < Math.max(4 * length, 2e9) ? failure : fault.at + Math.max(2 * length, 2e9);
+    const span = Math.max(end - fault.at, 1e6);
+    this.diagram.cursor = fault.at;
+    this.setWindow(fault.at - span * 0.35, end + span * 0.25);
   }
 
   #lastTroubleBefore(time) {
@@ -187,7 +205,8 @@ class Page {
     const events = count(this.model.events, (e) => e.kind);
     this.#buildMenu("machines", this.shown.machines,
       this.model.machines.slice(1).map((machine) => [machine.index, machine.name]));
-    this.#buildMenu("kinds", this.shown.kinds, this.model.messageKinds.map((k) => [k, k, kinds.get(k) ?? 0]));
+    this.#buildMenu("kinds", this.shown.kinds, this.model.messageKinds.map((k) => [k, k, kinds.get(k) ?? 0])
+      .filter(([, , number]) => number > 0 || this.model.groups > 0));
     this.#buildMenu("events", this.shown.events, this.model.eventKinds.map((k) => [k, k, events.get(k) ?? 0]));
   }
 
@@ -211,13 +230,16 @@ class Page {
 
   #buildLegend() {
     const stripes = (colour) => `repeating-linear-gradient(135deg, ${colour} 0 3px, transparent 3px 6px)`;
-    const entries = [
+    const ofRaft = [
       ["leader", () => this.diagram.termColour(1, "strong")], ["follower", () => this.diagram.termColour(1, "weak")],
       ["candidate", () => stripes(this.diagram.termColour(1, "strong"))],
       ["next term", () => this.diagram.termColour(2, "strong")], ["vote", () => this.diagram.colour.vote],
       ["AppendEntries", () => this.diagram.colour.message], ["heartbeat", () => this.diagram.colour.beat],
+    ];
+    const entries = [
+      ...(this.model.groups > 0 ? ofRaft : [["message", () => this.diagram.colour.faint]]),
       ["✕ lost; broken", () => this.diagram.colour.bad], ["cut", () => stripes(this.diagram.colour.cut)],
-      ["answered: done, 200", () => this.diagram.colour.good], ["unknown outcome", () => stripes(this.diagram.colour.warn)],
+      [this.model.groups > 0 ? "answered: done, 200" : "answered", () => this.diagram.colour.good], ["unknown outcome", () => stripes(this.diagram.colour.warn)],
       ["down", () => stripes(this.diagram.colour.faint)],
     ];
     this.legend = entries.map(([name, colour]) => {
@@ -280,6 +302,7 @@ class Page {
     const {from, to} = this.diagram.window;
     const start = (item) => this.model.startOf(item);
     let inView = this.items.filter((item) => start(item) >= from && start(item) <= to && this.isStory(item));
+    inView = foldOutput(inView, (item) => item === this.diagram.selected);
     const total = inView.length;
     if (total > LINES_MAX) {
       const middle = this.diagram.cursor ?? this.model.violation?.at ?? from;
@@ -301,7 +324,7 @@ class Page {
     const button = Object.assign(document.createElement("button"), {type: "button"});
     const time = document.createElement("time");
     time.textContent = sayTime(this.model.startOf(item), span / 100);
-    button.append(time, describe(this.model, item));
+    button.append(time, describe(this.model, item), item.times > 1 ? ` (${item.times} times)` : "");
     if (item.type === "violation" || item.isCulprit) button.className = "bad";
     else if (["network fault", "end", "pause", "disk fault", "failed sync", "clock"].includes(item.kind) ||
       item.text?.startsWith("nemesis")) button.className = "fault";
@@ -522,6 +545,7 @@ class Page {
 
   #statesInWords(machine, time) {
     if (this.model.isAbsent(machine, time)) return "is down";
+    if (this.model.groups === 0) return "is up";
     return this.diagram.groups().map((group) => {
       const state = this.model.stateAt(machine, group, time);
       if (!state || state.role === "gone" || state.role === "starting") return `g${group}: ${state?.role ?? "not started"}`;

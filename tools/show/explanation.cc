@@ -1,0 +1,234 @@
+// Tested by tests/tools/show/explanation_test.cc.
+#include "tools/show/explanation.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "core/base/check.h"
+
+namespace keelson::show {
+
+namespace {
+
+constexpr std::size_t kEffectsShown = 8;
+constexpr std::size_t kProgramsShown = 6;
+constexpr std::size_t kLinksNamed = 6;
+
+// Turns "nemesis: 3.2s: crash n1 for 1s" into "crash n1 for 1s".
+std::optional<std::string> fault_in(std::string_view note) {
+  constexpr std::string_view kPrefix = "nemesis: ";
+  if (!note.starts_with(kPrefix) || note.ends_with("healed")) return std::nullopt;
+  note.remove_prefix(kPrefix.size());
+  const std::size_t colon = note.find("s: ");
+  if (colon != std::string_view::npos && note.find_first_not_of("0123456789.") == colon) {
+    note.remove_prefix(colon + 3);
+  }
+  return std::string(note);
+}
+
+bool has_word(const std::string& text, const std::string& word) {
+  return fmt::format(" {} ", text).find(fmt::format(" {} ", word)) != std::string::npos;
+}
+
+// A power loss lists its files in one event: "power loss: ...; /a lost writes; /b is back".
+std::vector<std::string> sentences_of(std::string_view text) {
+  std::vector<std::string> sentences;
+  for (std::size_t end = 0; (end = text.find("; /")) != std::string_view::npos;) {
+    sentences.emplace_back(text.substr(0, end));
+    text.remove_prefix(end + 2);
+  }
+  sentences.emplace_back(text);
+  return sentences;
+}
+
+// Keeps the first of equal lines, and at most kEffectsShown lines.
+std::vector<std::string> shortened(const std::vector<std::string>& lines) {
+  std::map<std::string, std::size_t> counts;
+  std::vector<std::string> kept;
+  for (const std::string& line : lines) {
+    if (++counts[line] == 1) kept.push_back(line);
+  }
+  for (std::string& line : kept) {
+    if (counts[line] > 1) line += fmt::format(" ({} times)", counts[line]);
+  }
+  if (kept.size() <= kEffectsShown) return kept;
+  const std::size_t more = kept.size() - (kEffectsShown - 1);
+  kept.resize(kEffectsShown - 1);
+  kept.push_back(fmt::format("and {} more effects", more));
+  return kept;
+}
+
+class Explainer {
+ public:
+  explicit Explainer(const Timeline& timeline) : timeline_(timeline) {}
+
+  std::vector<ExplainedFault> explain() {
+    for (const Event& event : timeline_.events) take(event);
+    for (std::size_t i = 0; i < faults_.size(); ++i) {
+      add_links(faults_[i]);
+      put_suspects_first(faults_[i].effects);
+      faults_[i].effects = shortened(faults_[i].effects);
+      // The search for output reads all events, and only these faults show it.
+      if (i + kFaultsExplained >= faults_.size()) add_output(i);
+    }
+    return std::move(faults_);
+  }
+
+ private:
+  const std::string& text(std::uint32_t number) const { return timeline_.texts.all()[number]; }
+  const std::string& name(std::uint32_t machine) const { return timeline_.machines[machine].name; }
+
+  void take(const Event& event) {
+    if (event.kind == EventKind::note) {
+      if (auto what = fault_in(text(event.text))) {
+        faults_.push_back({event.at, event.at, *std::move(what), {}, {}});
+        events_of_faults_.push_back(&event);
+        is_healed_ = false;
+      }
+      if (text(event.text) == "nemesis: everything is healed") is_healed_ = true;
+      return;
+    }
+    if (faults_.empty() || !is_effect(event)) return;
+    // After the storm, clients are restarted. Only the return of a struck machine counts.
+    const bool is_back = event.kind == EventKind::start && down_.erase(event.machine) > 0;
+    if (is_healed_ && !is_back) return;
+    if (event.kind == EventKind::end) down_.insert(event.machine);
+    ExplainedFault& fault = cause_of(event);
+    fault.until = event.at;
+    for (const std::string& sentence : sentences_of(text(event.text))) {
+      fault.effects.push_back(fmt::format("{}: {}", name(event.machine), sentence));
+    }
+  }
+
+  bool is_effect(const Event& event) const {
+    switch (event.kind) {
+      case EventKind::start:
+      case EventKind::end:
+        return timeline_.machines[event.machine].is_node;
+      case EventKind::clock:
+      case EventKind::connection_broken:
+      case EventKind::disk_fault:
+      case EventKind::failed_sync:
+        return true;
+      default:
+        return false;
+    }
+  }
+
+  // The latest fault that names the event's machine, unless a fault of the same moment explains it.
+  ExplainedFault& cause_of(const Event& event) {
+    CHECK(!faults_.empty());
+    const auto found = std::find_if(faults_.rbegin(), faults_.rend(), [&](const auto& fault) {
+      return fault.at == event.at || has_word(fault.what, name(event.machine)) ||
+             fault.what.find("_all ") != std::string::npos;
+    });
+    return found == faults_.rend() ? faults_.back() : *found;
+  }
+
+  void add_links(ExplainedFault& fault) const {
+    std::vector<std::string> cut;
+    std::vector<std::string> held;
+    for (const LinkTrouble& link : timeline_.links) {
+      if (link.begin != fault.at || link.clogged_by != 0) continue;
+      const std::int64_t end = link.end == kNever ? timeline_.end : link.end;
+      fault.until = std::max(fault.until, end);
+      cut.push_back(fmt::format("{} > {}", name(link.from), name(link.to)));
+      const auto waited = std::ranges::count_if(timeline_.messages, [&](const Message& message) {
+        return message.from == link.from && message.to == link.to && message.sent >= link.begin &&
+               message.sent < end;
+      });
+      if (waited == 0) continue;
+      held.push_back(
+          fmt::format("{}: holds back {} message{}", cut.back(), waited, waited == 1 ? "" : "s"));
+    }
+    if (cut.empty()) return;
+    const std::string what = cut.size() > kLinksNamed ? fmt::format("{} links", cut.size())
+                                                      : fmt::format("{}", fmt::join(cut, ", "));
+    held.insert(held.begin(), "cuts " + what);
+    fault.effects.insert(fault.effects.begin(), held.begin(), held.end());
+  }
+
+  // A file whose name is in the failure's message is the likeliest cause.
+  void put_suspects_first(std::vector<std::string>& effects) const {
+    if (!timeline_.violation || effects.size() <= kEffectsShown) return;
+    const std::string& message = timeline_.violation->message;
+    std::stable_partition(effects.begin(), effects.end(), [&](const std::string& effect) {
+      const std::size_t begin = effect.find(": /");
+      if (begin == std::string::npos) return false;
+      const std::string path = effect.substr(begin + 2, effect.find(' ', begin + 2) - begin - 2);
+      return message.find(path.substr(path.rfind('/') + 1)) != std::string::npos;
+    });
+  }
+
+  void add_output(std::size_t position) {
+    ExplainedFault& fault = faults_[position];
+    // Programs take no virtual time, so only the order of events tells before from after.
+    const Event* const struck = events_of_faults_[position];
+    const Event* const next =
+        position + 1 < faults_.size() ? events_of_faults_[position + 1] : nullptr;
+    struct Around {
+      const Event* before = nullptr;
+      const Event* after = nullptr;
+    };
+    // Sorted so that the programs of the struck machines come first.
+    std::map<std::pair<bool, std::string>, Around> programs;
+    for (const Event& event : timeline_.events) {
+      if (&event == next) break;
+      if (event.kind != EventKind::output) continue;
+      if (text(event.text).find_first_not_of(" \t\r") == std::string::npos) continue;
+      const bool is_spared = !has_word(fault.what, name(event.machine));
+      Around& around = programs[{is_spared, program_name(timeline_, event)}];
+      (&event < struck ? around.before : around.after) = &event;
+    }
+    std::size_t shown = 0;
+    for (const auto& [whose, around] : programs) {
+      if (++shown > kProgramsShown) break;
+      for (const Event* const event : {around.before, around.after}) {
+        if (event == nullptr) continue;
+        fault.output.push_back(fmt::format("{} printed last {}: {}", whose.second,
+                                           event == around.before ? "before" : "after",
+                                           text(event->text)));
+      }
+    }
+  }
+
+  const Timeline& timeline_;
+  std::vector<ExplainedFault> faults_;
+  std::vector<const Event*> events_of_faults_;
+  std::set<std::uint32_t> down_;
+  bool is_healed_ = false;
+};
+
+}  // namespace
+
+std::vector<ExplainedFault> explain_faults(const Timeline& timeline) {
+  return Explainer(timeline).explain();
+}
+
+std::string heading_of(const std::vector<ExplainedFault>& faults) {
+  if (faults.size() == 1) return "1 fault";
+  if (faults.size() <= kFaultsExplained) return fmt::format("{} faults", faults.size());
+  return fmt::format("the last {} of {} faults (`shrink` keeps only those that a failure needs)",
+                     kFaultsExplained, faults.size());
+}
+
+std::string to_text(const std::vector<ExplainedFault>& faults) {
+  if (faults.empty()) return "";
+  std::string text = fmt::format("  {}:\n", heading_of(faults));
+  for (std::size_t i = faults.size() - std::min(faults.size(), kFaultsExplained); i < faults.size();
+       ++i) {
+    text += fmt::format("  {} {}\n", time_stamp(faults[i].at), faults[i].what);
+    for (const auto* const lines : {&faults[i].effects, &faults[i].output}) {
+      for (const std::string& line : *lines) text += fmt::format("      {}\n", line);
+    }
+  }
+  return text;
+}
+
+}  // namespace keelson::show

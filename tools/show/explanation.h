@@ -1,0 +1,34 @@
+// The explanation of a run: its faults, what each did, and what the programs printed around it. The
+// text and the page both begin with it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "tools/show/timeline.h"
+
+namespace keelson::show {
+
+struct ExplainedFault {
+  std::int64_t at = 0;
+  std::int64_t until = 0;            // The time of its last effect.
+  std::string what;                  // "crash n1 for 1.2s".
+  std::vector<std::string> effects;  // "n1: /data/log lost its name".
+  std::vector<std::string> output;   // "n1 printed last before: ...", "n1 printed last after: ...".
+};
+
+// A run with more faults than this has not been shrunk. Its explanation lists only the last ones.
+constexpr std::size_t kFaultsExplained = 5;
+
+// Returns all faults of the storm, by time.
+std::vector<ExplainedFault> explain_faults(const Timeline& timeline);
+
+// Returns the line above the faults: "1 fault", or how many are left out.
+std::string heading_of(const std::vector<ExplainedFault>& faults);
+
+// Returns the faults as text, or nothing for a run without any.
+std::string to_text(const std::vector<ExplainedFault>& faults);
+
+}  // namespace keelson::show

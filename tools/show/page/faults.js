@@ -1,0 +1,22 @@
+"use strict";
+// The faults at the top of the page, in the words of the text format (explanation.h).
+
+function listFaults(page) {
+  const {heading, shown, count} = page.model.faults;
+  const section = document.getElementById("faults");
+  section.hidden = count === 0;
+  section.querySelector("summary").textContent = heading;
+  // The faults of a whole storm would push the diagram off the screen.
+  section.querySelector("details").open = count === shown.length;
+  const element = (tag, properties) => Object.assign(document.createElement(tag), properties);
+  for (const fault of shown) {
+    const button = element("button", {type: "button", textContent: `${sayTime(fault.at, 1e9)}  ${fault.what}`});
+    button.addEventListener("click", () => page.toFault(fault));
+    const lines = element("ul", {});
+    lines.append(...fault.effects.map((textContent) => element("li", {textContent})),
+      ...fault.output.map((textContent) => element("li", {textContent, className: "output"})));
+    const item = element("li", {});
+    item.append(button, lines);
+    section.querySelector("ol").append(item);
+  }
+}
