@@ -253,11 +253,26 @@ std::optional<HistoryModel> history_model_of(std::string_view name) {
   return std::nullopt;
 }
 
+struct HistoryReader::State {
+  Reader reader;
+};
+
+HistoryReader::HistoryReader(HistoryModel model)
+    : state_(std::make_unique<State>(State{Reader(model)})) {}
+
+HistoryReader::~HistoryReader() = default;
+
+Result<void> HistoryReader::take(const json::value& line, std::size_t number) {
+  TRY(const Line fields, read_line(line));
+  return state_->reader.take(fields, number);
+}
+
+History HistoryReader::take_history() { return state_->reader.take_history(); }
+
 Result<History> read_history(std::string_view saved, HistoryModel model, const std::string& file) {
-  Reader reader(model);
-  TRY(read_lines(saved, file, [&](const json::value& parsed, std::size_t number) -> Result<void> {
-    TRY(const Line line, read_line(parsed));
-    return reader.take(line, number);
+  HistoryReader reader(model);
+  TRY(read_lines(saved, file, [&](const json::value& parsed, std::size_t number) {
+    return reader.take(parsed, number);
   }));
   History history = reader.take_history();
   if (history.operations.empty()) return wrong(file + ": there is no operation in it");

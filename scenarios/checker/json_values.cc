@@ -221,11 +221,33 @@ std::string without_types(std::string_view text) {
   });
 }
 
+// True if the library has read every number and string as parse_line() must return it. Adds the
+// number of fields to `fields`.
+bool is_read_exactly(const json::value& value, std::size_t& fields) {
+  if (const json::array* elements = value.if_array()) {
+    return std::all_of(elements->begin(), elements->end(),
+                       [&](const json::value& each) { return is_read_exactly(each, fields); });
+  }
+  if (const json::object* members = value.if_object()) {
+    fields += members->size();
+    return std::all_of(members->begin(), members->end(),
+                       [&](const auto& each) { return is_read_exactly(each.value(), fields); });
+  }
+  return value.is_string() ? !value.get_string().starts_with(kMark) : !value.is_double();
+}
+
 }  // namespace
 
 Result<json::value> parse_line(std::string_view line) {
   boost::system::error_code failed;
-  json::value value = json::parse(with_exact_numbers(line), failed);
+  json::value value = json::parse(line, failed);
+  // Fast path: most lines have only small integers. With a colon for each field, none is repeated.
+  std::size_t fields = 0;
+  if (!failed && is_read_exactly(value, fields) &&
+      fields == static_cast<std::size_t>(std::count(line.begin(), line.end(), ':'))) {
+    return value;
+  }
+  value = json::parse(with_exact_numbers(line), failed);
   if (failed) return Error{ErrorCode::invalid_argument, "not JSON: " + failed.message()};
   if (const auto twice = field_that_appears_twice(line)) {
     return Error{ErrorCode::invalid_argument,
@@ -260,6 +282,23 @@ std::string text_of(const json::value& value) {
     const std::string_view rest = string.substr(2);
     return string[1] == 'n' ? std::string(rest) : quoted(kMark + std::string(rest));
   });
+}
+
+std::string plain_text_of(const json::value& value) {
+  if (value.is_int64()) return std::to_string(value.get_int64());
+  const bool is_plain = value.is_string() && !value.get_string().starts_with(kMark);
+  return is_plain ? std::string(value.get_string()) : text_of(value);
+}
+
+std::string short_text_of(const json::value& value) {
+  constexpr std::size_t kShown = 200;
+  const std::string text = text_of(value);
+  return text.size() <= kShown ? text : text.substr(0, kShown) + "...";
+}
+
+json::value string_value(std::string_view text) {
+  if (!text.starts_with(kMark)) return json::string(text);
+  return json::string(fmt::format("{}s{}", kMark, text.substr(1)));
 }
 
 std::string whole_number_in(const json::value& value) {

@@ -30,6 +30,15 @@ Result<void> read_lines(
 // "1".
 std::string text_of(const boost::json::value& value);
 
+// Like text_of(), but a string has no quotes.
+std::string plain_text_of(const boost::json::value& value);
+
+// Like text_of(), but cut to a length that fits into a message.
+std::string short_text_of(const boost::json::value& value);
+
+// Returns the string as parse_line() would have read it.
+boost::json::value string_value(std::string_view text);
+
 // The digits of a whole number, or empty if the value is none.
 std::string whole_number_in(const boost::json::value& value);
 

@@ -222,6 +222,18 @@ class Timeline {
 
 }  // namespace
 
+Violation smallest_violation(const History& history, ModelKind model, const HistoryResult& result,
+                             const std::function<bool()>& is_spent) {
+  Violation violation;
+  for (ObjectHistory& object : cut_by_key(history)) {
+    if (object.key == result.key) violation.object = std::move(object);
+  }
+  const History& object = violation.object.history;
+  const Describe describe_it = [&](std::size_t op) { return describe(object.operations[op]); };
+  violation.part = smallest_part(object, model, result.found, describe_it, is_spent);
+  return violation;
+}
+
 std::string text_report(const Violation& violation) {
   std::string out = fmt::format("{}: not linearizable ({})\n{}: {}\n", violation.file,
                                 violation.model, extent(violation), violation.part.found.message);

@@ -17,6 +17,11 @@ struct Violation {
   SmallestPart part;  // Of object.history.
 };
 
+// Reduces the violation that check_history() found, until `is_spent` says to stop; it may be empty.
+// The file and the model are left empty.
+Violation smallest_violation(const History& history, ModelKind model, const HistoryResult& result,
+                             const std::function<bool()>& is_spent);
+
 std::string text_report(const Violation& violation);
 
 // A timeline: a lane for each process, a bar from call to return for each operation of the part, in

@@ -1,31 +1,32 @@
-// keelson-check: is a history linearizable? --help, and checker/README.md for the format.
+// keelson-check: checks a history against a model. See --help and docs/testing/checker.md.
 #include <fmt/format.h>
 
 #include <chrono>
 #include <cstdint>
 #include <iostream>
-#include <iterator>
-#include <sstream>
+#include <limits>
 #include <string>
 
 #include "core/base/version.h"
 #include "scenarios/checker/check_history.h"
 #include "scenarios/checker/history_reader.h"
+#include "scenarios/checker/linearizability_checker.h"
 #include "scenarios/checker/message_reader.h"
 #include "scenarios/checker/message_rules.h"
+#include "scenarios/checker/records.h"
 #include "scenarios/checker/report.h"
-#include "scenarios/checker/smallest.h"
+#include "tools/check/history_file.h"
 #include "tools/command_line.h"
 #include "tools/files.h"
 
 namespace keelson::checker {
 namespace {
 
-enum ExitCode { kLinearizable = 0, kViolation = 1, kBadUsage = 2, kUndecided = 3, kBadInput = 4 };
+enum ExitCode { kValid = 0, kViolation = 1, kBadUsage = 2, kUndecided = 3, kBadInput = 4 };
 
 struct Options {
   std::string file;
-  std::string model;
+  CheckOptions check;
   std::string html;
   bool order = false;
   bool as_found = false;
@@ -34,7 +35,7 @@ struct Options {
 };
 
 constexpr const char* kFooter = R"(
-HISTORY is a file of JSON lines, or - for standard input:
+HISTORY is a history of Jepsen in EDN or JSON, or has JSON lines like these. It may be gzipped.
 
   {"event":"invoke","process":1,"op":"write","value":5}
   {"event":"ok","process":1}
@@ -44,21 +45,17 @@ HISTORY is a file of JSON lines, or - for standard input:
   op        register: read, write, cas (value: [old, new])
             kv: get, put, delete (the latter two: if_value, null for "only if absent")
             queue: enqueue, dequeue; or those of queues that hide what was received, as SQS
-            does: send, receive, delete, hide, find_empty (scenarios/checker/README.md)
+            does: send, receive, delete, hide, find_empty (docs/testing/checker.md)
+            set, counter: add, read; bank: transfer, read (value: {"account": balance})
+            list-append: txn (value: [["append", key, value], ["r", key, list or null]])
+            rw-register: txn (value: [["w", key, value], ["r", key, value]])
   key       which object; needed for kv, otherwise one object if left out
   value     any JSON value; what is written, or what the answer shows (null: absent, or empty)
   applied   in the answer of an operation on a condition: false if the condition did not hold
   time      a whole number, used only in the report: the order of the lines counts
 
-Exit codes: 0 linearizable, 1 not, 2 bad usage, 3 not decided within the time limit or 2 GB of
-memory, 4 the history cannot be read or is not well formed.)";
-
-Result<std::string> read_all(const std::string& file) {
-  if (file != "-") return files::read(file);
-  std::ostringstream text;
-  text << std::cin.rdbuf();
-  return text.str();
-}
+Exit codes: 0 valid, 1 invalid, 2 bad usage, 3 unknown (not decided within the time limit or 2 GB of
+memory, or nothing was read), 4 the history is unreadable, malformed or larger than 2 GiB.)";
 
 void print_order(const History& history, const HistoryResult& result) {
   for (const auto& order : result.orders) {
@@ -72,37 +69,67 @@ void print_order(const History& history, const HistoryResult& result) {
 
 class Program {
  public:
-  Program(const Options& options, HistoryModel model)
-      : options_(options), model_(model),
+  explicit Program(const Options& options)
+      : options_(options),
         deadline_(std::chrono::steady_clock::now() + std::chrono::seconds(options.seconds)) {}
 
   int run() {
-    const auto text = read_all(options_.file);
+    const auto text = read_history_file(options_.file);
     if (!text) return bad_input(text.error().message);
-    if (model_ == HistoryModel::queue && speaks_of_messages(*text)) return judge_messages(*text);
-    const auto history = read_history(*text, model_, options_.file);
-    if (!history) return bad_input(history.error().message);
+    const std::optional<HistoryModel> model = searched_model_of(options_.check.model);
+    if (!model) return check_by_rules(*text);
+    if (is_jepsen_history(*text)) return search_jepsen(*text, kind_of(*model));
+    if (model == HistoryModel::queue && speaks_of_messages(*text)) return judge_messages(*text);
+    const auto history = read_history(*text, *model, options_.file);
+    return history ? search(*history, kind_of(*model)) : bad_input(history.error().message);
+  }
+
+ private:
+  int check_by_rules(const std::string& text) const {
+    const std::unique_ptr<ModelChecker> checker = make_checker(options_.check);
+    EventReader reader(options_.check, *checker);
+    const auto read = read_events(text, options_.file, reader);
+    if (!read) return bad_input(read.error().message);
+    const Conclusion conclusion = conclude(options_.check, reader, *checker);
+    std::cout << options_.file << ": " << describe(conclusion) << '\n';
+    if (conclusion.kind == Conclusion::Kind::unknown) return kUndecided;
+    return conclusion.kind == Conclusion::Kind::valid ? kValid : kViolation;
+  }
+
+  int search_jepsen(const std::string& text, ModelKind model) {
+    LinearizabilityChecker checker(options_.check);
+    EventReader reader(options_.check, checker);
+    const auto read = read_events(text, options_.file, reader);
+    if (!read) return bad_input(read.error().message);
+    const int exit_code = search(checker.take_history(), model);
+    if (exit_code == kValid && checker.ignored_reads() > 0) {
+      std::cout << fmt::format(
+          "As in Knossos, {} reads of nil were not checked; --model register checks them.\n",
+          checker.ignored_reads());
+    }
+    return exit_code;
+  }
+
+  int search(const History& history, ModelKind model) {
     const HistoryResult result = check_history(
-        *history, kind_of(model_), budget(),
-        [&](std::size_t op) { return describe(history->operations[op]); });
+        history, model, budget(), [&](std::size_t op) { return describe(history.operations[op]); });
     switch (result.verdict) {
       case Verdict::linearizable:
         std::cout << fmt::format("{}: linearizable ({}): {} operations on {} objects, {} steps\n",
-                                 options_.file, options_.model, history->operations.size(),
+                                 options_.file, options_.check.model, history.operations.size(),
                                  result.objects, result.steps);
-        if (options_.order) print_order(*history, result);
-        return kLinearizable;
+        if (options_.order) print_order(history, result);
+        return kValid;
       case Verdict::undecided:
         std::cout << fmt::format("{}: unknown: {} of {} objects were not decided; of \"{}\": {}\n",
                                  options_.file, result.undecided_objects, result.objects,
                                  result.key, result.found.message);
         return kUndecided;
-      case Verdict::not_linearizable: return report_violation(*history, result);
+      case Verdict::not_linearizable: return report_violation(history, model, result);
     }
     return kBadUsage;
   }
 
- private:
   Budget budget() const {
     Budget budget;
     budget.steps = UINT64_MAX;
@@ -128,7 +155,7 @@ class Program {
         "which {} again; {} deleted, {} dead letters\n",
         options_.file, history->operations.size(), seen.messages, seen.deliveries,
         seen.received_again, seen.deleted, seen.dead);
-    return kLinearizable;
+    return kValid;
   }
 
   bool is_late() const { return std::chrono::steady_clock::now() > deadline_; }
@@ -138,20 +165,13 @@ class Program {
     return kBadInput;
   }
 
-  int report_violation(const History& history, const HistoryResult& result) {
-    Violation violation;
-    violation.file = options_.file;
-    violation.model = options_.model;
-    for (ObjectHistory& object : cut_by_key(history)) {
-      if (object.key == result.key) violation.object = std::move(object);
-    }
-    const History& object = violation.object.history;
-    const Describe describe_it = [&](std::size_t op) { return describe(object.operations[op]); };
+  int report_violation(const History& history, ModelKind model, const HistoryResult& result) {
     // Making it small has a time of its own: a violation that was found is never kept back.
     const auto now = std::chrono::steady_clock::now();
     deadline_ = options_.as_found ? now : now + std::chrono::seconds(options_.seconds);
-    violation.part = smallest_part(object, kind_of(model_), result.found, describe_it,
-                                   [this] { return is_late(); });
+    Violation violation = smallest_violation(history, model, result, [this] { return is_late(); });
+    violation.file = options_.file;
+    violation.model = options_.check.model;
     std::cout << text_report(violation);
     if (!options_.as_found && is_late()) {
       std::cout << fmt::format("A smaller part may show it, too: looking for it took longer than "
@@ -169,21 +189,43 @@ class Program {
   }
 
   const Options& options_;
-  const HistoryModel model_;
   std::chrono::steady_clock::time_point deadline_;
 };
+
+Result<void> check_usage(const Options& options) {
+  const bool needs_search = options.order || options.as_found || !options.html.empty();
+  if (needs_search && !searched_model_of(options.check.model)) {
+    return Error{ErrorCode::invalid_argument,
+                 "--order, --as-found and --html are only for the models register, cas-register, "
+                 "kv and queue"};
+  }
+  return validate(options.check);
+}
 
 int run(int argc, char** argv) {
   Options options;
   cli::Program app("keelson-check",
-                   "Checks that a history is linearizable, or shows the smallest part that is not",
+                   "Checks a history against a model, and shows the smallest part that violates it",
                    "keelson-check " KEELSON_VERSION);
   app.set_footer(kFooter);
-  app.add("history HISTORY", options.file, "File of JSON lines, or - for standard input")
+  app.add("history HISTORY", options.file, "File in JSON or EDN, or - for standard input")
       .required();
-  app.add("--model MODEL", options.model, "The kind of object that the history is about")
+  app.add("--model MODEL", options.check.model, "The kind of object that the history is about")
       .required()
-      .one_of({"register", "kv", "queue"});
+      .one_of(model_names());
+  app.add("--isolation LEVEL", options.check.isolation, "For transactions: the promised level")
+      .by_default("strict-serializable")
+      .one_of(isolation_names());
+  std::optional<std::uint64_t> total;
+  app.add("--total AMOUNT", total, "For bank: the sum of all balances")
+      .by_default("the sum in the first read")
+      .range(0, std::numeric_limits<std::int64_t>::max());
+  app.add_switch("--negative-balances", options.check.negative_balances,
+                 "For bank: allow overdrawn accounts");
+  std::string independent;
+  app.add("--independent ANSWER", independent, "Whether Jepsen's values are pairs [key value]")
+      .by_default("as the first operation suggests")
+      .one_of({"yes", "no"});
   app.add_switch("--order", options.order, "If it is linearizable, print a valid order");
   app.add_switch("--as-found", options.as_found, "Report a violation without minimizing it");
   app.add("--html FILE", options.html, "Draw a violation as an HTML page").by_default("none");
@@ -193,7 +235,13 @@ int run(int argc, char** argv) {
   app.add("--time-limit SECONDS", options.seconds, "After this time the result is unknown")
       .range(1, 1 << 30);
   if (const auto exit_code = app.parse({argv + 1, argv + argc})) return *exit_code;
-  return Program(options, *history_model_of(options.model)).run();
+  if (total) options.check.total = static_cast<std::int64_t>(*total);
+  if (!independent.empty()) options.check.independent = independent == "yes";
+  if (const Result<void> usable = check_usage(options); !usable) {
+    std::cerr << "keelson-check: " << usable.error().message << '\n';
+    return kBadUsage;
+  }
+  return Program(options).run();
 }
 
 }  // namespace

@@ -1,0 +1,98 @@
+// A bank: transfers move money between accounts, so every read of all accounts has the same total.
+// As in Jepsen, only the reads are checked. Tested by tests/scenarios/checker/models_test.cc.
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+#include "scenarios/checker/anomaly_list.h"
+#include "scenarios/checker/model_checker.h"
+
+namespace keelson::checker {
+
+namespace {
+
+namespace json = boost::json;
+
+// No sum of the 64-bit balances in a read overflows it.
+__extension__ using BankSum = __int128;
+
+class BankChecker : public ModelChecker {
+ public:
+  explicit BankChecker(const CheckOptions& options)
+      : allows_negative_(options.negative_balances), total_(options.total) {}
+
+  Result<void> invoke(const Event& event) override {
+    if (event.op == "read" || event.op == "final-read" || event.op == "transfer") return {};
+    return unknown_operation(event, "transfer, read");
+  }
+
+  Result<void> complete(const Event& event) override {
+    if (event.op == "transfer" || event.outcome != Outcome::ok) return {};
+    BankSum sum = 0;
+    if (const json::object* accounts = event.value.if_object()) {
+      for (const auto& account : *accounts) {
+        TRY(add_balance(std::string_view(account.key()), account.value(), event, sum));
+      }
+    } else if (const json::array* balances = event.value.if_array()) {
+      for (std::size_t account = 0; account < balances->size(); ++account) {
+        TRY(add_balance(std::to_string(account), (*balances)[account], event, sum));
+      }
+    } else if (!event.value.is_null() || !event.is_jepsen) {
+      return bad_record("a read should return the balance of each account, not " +
+                        short_text_of(event.value));
+    }
+    check_total(sum, event);
+    return {};
+  }
+
+  Conclusion check() override {
+    if (was_read_) return anomalies_.conclusion();
+    return {.kind = Conclusion::Kind::unknown, .summary = "the accounts were never read"};
+  }
+
+ private:
+  Result<void> add_balance(std::string_view account, const json::value& balance, const Event& event,
+                           BankSum& sum) {
+    const auto explain = [&] {
+      return fmt::format("the read in line {} finds {} in account {}", event.line, text_of(balance),
+                         account);
+    };
+    if (balance.is_null()) {
+      anomalies_.add("missing balance", explain);
+      return {};
+    }
+    if (!balance.is_int64()) {
+      return bad_record("a balance should be a 64-bit integer, not " + short_text_of(balance));
+    }
+    if (balance.get_int64() < 0 && !allows_negative_) anomalies_.add("negative balance", explain);
+    sum += balance.get_int64();
+    return {};
+  }
+
+  void check_total(BankSum sum, const Event& event) {
+    was_read_ = true;
+    if (!total_) {
+      total_ = sum;
+      origin_ = fmt::format(" as in line {}", event.line);
+    }
+    if (sum == *total_) return;
+    anomalies_.add("wrong total", [&] {
+      return fmt::format("the read in line {} finds a total of {}, not {}{}: {}", event.line, sum,
+                         *total_, origin_, short_text_of(event.value));
+    });
+  }
+
+  const bool allows_negative_;
+  std::optional<BankSum> total_;
+  std::string origin_;  // Says which read the total is from, if it is from one.
+  bool was_read_ = false;
+  AnomalyList anomalies_;
+};
+
+}  // namespace
+
+std::unique_ptr<ModelChecker> make_bank_checker(const CheckOptions& options) {
+  return std::make_unique<BankChecker>(options);
+}
+
+}  // namespace keelson::checker

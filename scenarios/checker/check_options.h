@@ -1,0 +1,58 @@
+// What a history is checked against, and what the check concludes.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/result.h"
+#include "scenarios/checker/linearizability.h"
+
+namespace keelson::checker {
+
+struct CheckOptions {
+  // One of model_names().
+  std::string model;
+  // For list-append and rw-register: one of isolation_names(). Empty means strict-serializable.
+  std::string isolation = {};
+  // For bank: the sum of all balances. By default it is the sum in the first read.
+  std::optional<std::int64_t> total = {};
+  // For bank: accounts may be overdrawn.
+  bool negative_balances = false;
+  // For Jepsen's format: whether each value is a pair [key value]. By default the first operation
+  // decides.
+  std::optional<bool> independent = {};
+  // For the models that search for a linearization. It applies to each key.
+  Budget budget = {};
+};
+
+std::vector<std::string> model_names();
+std::vector<std::string> isolation_names();
+
+// Errors: invalid_argument for an unknown name, or an option that the model does not have.
+Result<void> validate(const CheckOptions& options);
+
+// One kind of wrong behaviour, with its smallest example.
+struct Anomaly {
+  std::string name;         // Such as "G-single" or "lost elements". It has no numbers of the run.
+  std::string explanation;  // A few lines, without a final newline.
+};
+
+struct Conclusion {
+  enum class Kind { valid, invalid, unknown };
+
+  Kind kind = Kind::valid;
+  // One line: what was checked, which anomalies were found, or why the result is unknown.
+  std::string summary = {};
+  // Empty unless the history is invalid. The most basic anomaly comes first.
+  std::vector<Anomaly> anomalies = {};
+  std::size_t operations = 0;
+  std::size_t ok_operations = 0;
+};
+
+// The summary and each anomaly, without a final newline.
+std::string describe(const Conclusion& conclusion);
+
+}  // namespace keelson::checker
