@@ -84,10 +84,19 @@ void wait_for_end(Kernel& kernel, Job& job) {
     about.si_signo = SIGTERM;
     if (Process* const first = kernel.find_process(job.first_process)) first->signal(about);
   });
+  if (job.program.kill != nullptr) {
+    stopper.spawn("kill", [&] {
+      (void)job.program.kill->wait(Deadline::never());
+      Process* const first = kernel.find_process(job.first_process);
+      if (first != nullptr && !first->has_ended()) first->end(SIGKILL);
+    });
+  }
   (void)job.ended.wait(Deadline::never());
   const auto is_left = [&](const auto& each) { return &each.second->job == &job; };
   for (const auto& each : kernel.processes()) {
-    if (is_left(each) && !each.second->has_ended()) each.second->end(SIGKILL);
+    if (!is_left(each) || each.second->has_ended()) continue;
+    if (job.program.on_background) job.program.on_background();
+    each.second->end(SIGKILL);
   }
   while (std::ranges::any_of(kernel.processes(), is_left)) {
     (void)kernel.wait_for_change(Deadline::never());
@@ -95,6 +104,15 @@ void wait_for_end(Kernel& kernel, Job& job) {
 }
 
 }  // namespace
+
+std::shared_ptr<Kernel> boot(Env& env, sim::Machine& machine, const Program& settings) {
+  std::shared_ptr<Kernel> kernel = kernel_for(env, machine, settings);
+  if (kernel->files().has_owner()) return kernel;
+  if (const std::optional<User> user = find_user(kernel->files(), settings.user)) {
+    kernel->files().set_owner(user->credentials);
+  }
+  return kernel;
+}
 
 posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
   const std::shared_ptr<Kernel> kernel = kernel_for(env, machine, program);

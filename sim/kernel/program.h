@@ -21,13 +21,16 @@
 // run. The namespace is not called `linux`, as GNU compilers have a macro of that name.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "core/base/bytes.h"
 #include "core/runtime/env.h"
+#include "core/runtime/sync.h"
 #include "sim/posix/program.h"
 
 namespace keelson::sim {
@@ -73,7 +76,24 @@ struct Program {
   // Called with the absolute path of each file that is executed or opened for reading, and of each
   // directory that is opened for listing, whether or not it exists.
   std::function<void(const std::string& path)> on_open = {};
+  // Its lines are in the machine's log under "program/NAME", or under "program" without a name.
+  std::string name = {};
+  // More host names, by the addresses in `hosts`.
+  std::map<std::string, std::vector<std::string>> aliases = {};
+  // Permission bits for some of the `files`. Unlike the others, these files are protected by them.
+  std::map<std::string, std::uint32_t> modes = {};
+  // Called if other processes of the program still run when its first process ends.
+  std::function<void()> on_background = {};
+  // When this event is set, the program is killed as by SIGKILL.
+  Event* kill = nullptr;
 };
+
+class Kernel;
+
+// Starts the kernel of `machine` with the root, files and host names of `settings`, unless it runs
+// already. The files belong to the user of `settings`, whichever programs run later. The kernel and
+// its files in memory last while the result is kept, also between programs. May suspend.
+std::shared_ptr<Kernel> boot(Env& env, sim::Machine& machine, const Program& settings);
 
 // Runs the program on `machine`, to which `env` belongs, until its first process ends. The others
 // end with it. Suspends. The status is that of a shell: 128 and the signal's number for a killed

@@ -28,9 +28,10 @@ Outcome Output::write(Thread&, BytesView bytes) {
 void Output::take(BytesView bytes) {
   if (program_.on_output) program_.on_output(descriptor_, bytes);
   line_ += bytes;
+  const std::string component = program_.name.empty() ? "program" : "program/" + program_.name;
   std::size_t begin = 0;
   for (std::size_t end; (end = line_.find('\n', begin)) != Bytes::npos; begin = end + 1) {
-    kernel_.env.log.event("program", BytesView(line_).substr(begin, end - begin));
+    kernel_.env.log.event(component, BytesView(line_).substr(begin, end - begin));
   }
   line_.erase(0, begin);
 }

@@ -25,14 +25,19 @@ FileId id_of(const Inode& inode) {
 
 FileSystem::FileSystem(Kernel& kernel, const Program& program)
     : mounts_(std::make_unique<Mounts>(kernel, program)), on_open_(program.on_open) {
-  provide_files(*mounts_, program.files);
+  provide_files(*mounts_, program.files, program.modes);
 }
 
 FileSystem::~FileSystem() = default;
 
+void FileSystem::set_owner(const Credentials& owner) {
+  has_owner_ = true;
+  mounts_->context().program_user = owner.user.files;
+  mounts_->context().program_group = owner.group.files;
+}
+
 Outcome FileSystem::enter(Process& process, const Program& program) {
-  mounts_->context().program_user = process.credentials.user.files;
-  mounts_->context().program_group = process.credentials.group.files;
+  if (!has_owner_) set_owner(process.credentials);
   process.paths.root = mounts_->root();
   process.paths.working_directory = mounts_->root();
   return provide_directory(*mounts_, program.working_directory, process.paths.working_directory);

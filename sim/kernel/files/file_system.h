@@ -15,6 +15,7 @@
 namespace keelson::packaged {
 
 class Mounts;
+struct Credentials;
 struct Program;
 
 // Identifies an inode among all mounted file systems: its device and number.
@@ -27,6 +28,10 @@ class FileSystem {
   FileSystem(Kernel& kernel, const Program& program);
   ~FileSystem();
 
+  // The owner has Program::files, and may write to the root folder. It is the user of the first
+  // program, unless it was set before.
+  void set_owner(const Credentials& owner);
+  bool has_owner() const { return has_owner_; }
   // Gives the first process of a program its root and working directory. Its credentials are set.
   Outcome enter(Process& process, const Program& program);
   // Returns the whole content of a file, such as /etc/passwd, without checking permissions. May be
@@ -59,6 +64,7 @@ class FileSystem {
 
   const std::unique_ptr<Mounts> mounts_;
   const std::function<void(const std::string& path)> on_open_;
+  bool has_owner_ = false;
 };
 
 }  // namespace keelson::packaged

@@ -49,19 +49,25 @@ void open_to_everybody(Link& directory) {
 }
 
 // The file replaces a symbolic link of its name, and does not change what that leads to.
-void provide_file(Place& place, BytesView content) {
+void provide_file(Place& place, BytesView content, const std::uint32_t* mode) {
   if (place.link && place.link->inode->is_directory()) return;
   if (place.directory->inode->generated) return;
   if (place.link) remove_name(std::exchange(place.link, nullptr), true);
   open_to_everybody(*place.directory);
-  const InodePtr inode = place.directory->inode->volume.make_inode(provided_file(content));
+  sim::FileAttributes attributes = provided_file(content);
+  if (mode != nullptr) {
+    attributes.mode = S_IFREG | *mode;
+    attributes.exempt = sim::FileAttributes::Exempt::nobody;
+  }
+  const InodePtr inode = place.directory->inode->volume.make_inode(std::move(attributes));
   add_name(place, inode, true);
   inode->data->fill_durably(content);
 }
 
 }  // namespace
 
-void provide_files(Mounts& mounts, const std::map<std::string, Bytes>& files) {
+void provide_files(Mounts& mounts, const std::map<std::string, Bytes>& files,
+                   const std::map<std::string, std::uint32_t>& modes) {
   bool& is_configured = mounts.root()->inode->attributes().is_configured;
   for (const auto& [path, content] : files) {
     // The deepest directory that exists tells on which volume the file is.
@@ -74,7 +80,8 @@ void provide_files(Mounts& mounts, const std::map<std::string, Bytes>& files) {
     LinkPtr directory;
     if (find_or_make_directory(mounts, parent_path(path), directory) == 0 &&
         walk_as_kernel(mounts, path, LastLink::create, place) == 0 && place.has_name()) {
-      provide_file(place, content);
+      const auto mode = modes.find(path);
+      provide_file(place, content, mode != modes.end() ? &mode->second : nullptr);
     }
   }
   is_configured |= !files.empty();

@@ -10,7 +10,8 @@
 namespace keelson::packaged {
 
 // Writes those in memory at every start, and those on the disk if it has never had them.
-void provide_files(Mounts& mounts, const std::map<std::string, Bytes>& files);
+void provide_files(Mounts& mounts, const std::map<std::string, Bytes>& files,
+                   const std::map<std::string, std::uint32_t>& modes);
 
 // Finds the directory, or creates it and its parents. Every user may use it.
 Outcome provide_directory(Mounts& mounts, const std::string& path, LinkPtr& directory);

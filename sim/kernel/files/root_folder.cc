@@ -88,7 +88,13 @@ RootFolder::RootFolder(const Program& program, const std::string& host_name)
   while (root_.ends_with('/')) root_.pop_back();
   uses_computer_ = root_.empty() || !exists_here(root_ + "/lib64/ld-linux-x86-64.so.2");
   std::string hosts = "127.0.0.1 localhost\n";
-  for (const auto& [address, host] : program.hosts) hosts += fmt::format("{} {}\n", address, host);
+  for (const auto& [address, host] : program.hosts) {
+    hosts += fmt::format("{} {}", address, host);
+    if (const auto found = program.aliases.find(address); found != program.aliases.end()) {
+      for (const std::string& alias : found->second) hosts += " " + alias;
+    }
+    hosts += "\n";
+  }
   network_files_ = {{"/etc/hosts", hosts},
                     {"/etc/hostname", host_name + "\n"},
                     {"/etc/resolv.conf", ""},
