@@ -51,11 +51,14 @@ Nemesis::~Nemesis() {
 void Nemesis::start() {
   set_conditions();
   for (const FaultAction& action : plan_.actions) {
-    later(action.at, [this, action] { begin(settle_targets(action)); });
+    later_even_if_over(action.at, [this, action] {
+      if (!over_ && !is_held()) begin(settle_targets(action));
+    });
   }
   for (std::size_t slot = 0; slot < plan_.slots; ++slot) {
     const Duration begins = plan_.slot * static_cast<std::int64_t>(slot);
-    later(begins, [this, slot, begins] {
+    later_even_if_over(begins, [this, slot, begins] {
+      if (over_ || is_held()) return;
       const auto action = plan_.draw_later(slot);
       if (!action) return;
       CHECK(is_valid(*action, states_.size()));
@@ -107,11 +110,30 @@ void Nemesis::set_conditions() {
 
 void Nemesis::strike(const FaultAction& action) {
   CHECK(is_valid(action, states_.size()));
-  if (!over_) begin(action);
+  if (!over_ && !is_held()) begin(action);
+}
+
+void Nemesis::hold(Duration span) {
+  CHECK(plan_.strike_leaders_per_thousand == 0);
+  if (over_) return;
+  ++holds_;
+  held_until_ = std::max(held_until_, world_.now() + span);
+  undo_all();
+  // The clocks have kept their conditions.
+  later(held_until_ - world_.now(), [this] {
+    world_.network().set_conditions(plan_.conditions.links);
+    for (sim::Machine* const machine : targets_.nodes) {
+      machine->disk().set_conditions(plan_.conditions.disks);
+    }
+  });
 }
 
 void Nemesis::heal_everything() {
   over_ = true;
+  undo_all();
+}
+
+void Nemesis::undo_all() {
   on_links_.clear();
   world_.network().heal_all();
   world_.network().set_conditions({});
@@ -161,8 +183,8 @@ void Nemesis::later_even_if_over(Duration span, std::function<void()> action) {
 }
 
 void Nemesis::later(Duration span, std::function<void()> action) {
-  later_even_if_over(span, [this, action = std::move(action)] {
-    if (!over_) action();
+  later_even_if_over(span, [this, holds = holds_, action = std::move(action)] {
+    if (!over_ && holds == holds_) action();
   });
 }
 

@@ -41,6 +41,8 @@ struct NemesisTargets {
   // answer is true.
   std::function<bool(std::size_t node, sim::EndReason reason, const std::string& why)> on_ended =
       {};
+  // Called just before a node's disk is wiped; may be empty.
+  std::function<void(std::size_t node)> before_wipe = {};
   // Called when a node has been given an empty disk; may be empty.
   std::function<void(std::size_t node)> on_wiped = {};
   // Whether a node that was harmed holds again what it had promised. Without it, none ever does.
@@ -79,6 +81,11 @@ class Nemesis {
   // The node loses its disk now, whatever the budget says, and is started again with an empty one.
   void lose_disk(std::size_t node);
 
+  // Undoes all faults, as heal_everything() does, but the plan goes on after `span`. Actions that
+  // are due until then are skipped. REQUIRES: the plan does not strike leaders.
+  void hold(Duration span);
+  bool is_held() const { return world_.now() < held_until_; }
+
   // Ends the plan: every link, disk and machine is well, every node runs, conditions are healthy.
   // Clocks keep their drift. Nothing goes wrong afterwards.
   void heal_everything();
@@ -112,6 +119,7 @@ class Nemesis {
   enum class LinkFault : std::uint8_t { cut, hold, clog };
 
   void set_conditions();
+  void undo_all();
   void watch_for_leaders(std::uint64_t seen);
   void strike_leader(std::size_t leader);
   FaultAction settle_targets(FaultAction action) const;
@@ -152,7 +160,7 @@ class Nemesis {
   void node_ended(std::size_t node, sim::EndReason reason, const std::string& why);
   void mend(std::size_t node);
   sim::Machine& node(std::size_t position) { return *targets_.nodes[position]; }
-  // Does it unless the plan is over by then, or this object is gone.
+  // Does it unless the plan is over by then, hold() has undone everything, or this object is gone.
   void later(Duration span, std::function<void()> action);
   void later_even_if_over(Duration span, std::function<void()> action);
 
@@ -166,6 +174,8 @@ class Nemesis {
   std::map<std::tuple<LinkFault, std::uint32_t, std::uint32_t>, std::uint32_t> on_links_;
   std::map<FaultKind, std::uint64_t> begun_;
   bool over_ = false;
+  std::uint64_t holds_ = 0;  // Calls of hold().
+  sim::TrueTime held_until_;
   // What is to be done later watches it, as the world may go on without this object.
   const std::shared_ptr<const bool> presence_ = std::make_shared<const bool>(true);
 };

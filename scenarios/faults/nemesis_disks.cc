@@ -120,6 +120,7 @@ void Nemesis::wipe(std::size_t position) {
   if (!node(position).disk().visible_content().files.empty()) {
     world_.ledger().effective("disk.wiped");
   }
+  if (targets_.before_wipe) targets_.before_wipe(position);
   node(position).disk().wipe();
   budget_.harmed(position);
   states_[position].fragile_until_sync.reset();
