@@ -51,11 +51,17 @@ constexpr Condition kConditions[] = {{"bad_network", &FaultProfile::bad_network_
 
 }  // namespace
 
-std::vector<std::string> fault_names() {
+std::vector<std::string> default_faults() {
   std::vector<std::string> names;
   for (const FaultKind kind : kKinds) names.emplace_back(name_of(kind));
   for (const Condition& condition : kConditions) names.emplace_back(condition.name);
-  names.emplace_back(kPreemption);
+  names.insert(names.end(), {kPreemption, kAction, kUpgrade});
+  return names;
+}
+
+std::vector<std::string> fault_names() {
+  std::vector<std::string> names = default_faults();
+  names.insert(names.end(), {kClockJump, kClockJumpAll, kClockJumpAtBoot});
   return names;
 }
 

@@ -11,8 +11,17 @@ namespace keelson::programs {
 // Threads lose the processor between two instructions (sim/kernel/processes/preemption.h).
 constexpr const char* kPreemption = "preemption";
 
+// These are drawn by deployment/operator_faults.h, and not by the nemesis.
+constexpr const char* kClockJump = "clock_jump";
+constexpr const char* kClockJumpAll = "clock_jump_all";
+constexpr const char* kClockJumpAtBoot = "clock_jump_at_boot";
+constexpr const char* kAction = "action";
+constexpr const char* kUpgrade = "upgrade";
+
 // All that there are, but for those that need to know how a program lays out its files.
 std::vector<std::string> fault_names();
+// All but the clock jumps, which few systems promise to survive.
+std::vector<std::string> default_faults();
 
 // Draws these faults alone. REQUIRES: each is one of fault_names().
 scenarios::FaultProfile profile_of(const std::vector<std::string>& names);

@@ -2,11 +2,14 @@
 #include "scenarios/programs/host_keys.h"
 
 #include <fmt/format.h>
+#include <fnmatch.h>
 
 #include <algorithm>
 #include <charconv>
 
-#include "core/runtime/disk.h"
+#include "scenarios/programs/reader/file_keys.h"
+#include "scenarios/programs/reader/program_keys.h"
+#include "scenarios/programs/reader/variables.h"
 
 namespace keelson::programs {
 
@@ -24,26 +27,6 @@ bool is_address(std::string_view text) {
   return parts == 4;
 }
 
-std::map<std::string, Bytes> read_files(const Keys& keys) {
-  std::map<std::string, Bytes> files;
-  for (auto& [path, content] : keys.texts_by_name("files")) {
-    if (!path.starts_with('/') || !check_path(path.substr(1))) {
-      keys.refuse("files", fmt::format("has '{}', which is no path such as /etc/my.conf", path));
-      continue;
-    }
-    const auto next = files.lower_bound(path + "/");
-    const bool is_folder = next != files.end() && next->first.starts_with(path + "/");
-    bool is_in_file = false;
-    for (const auto& [other, bytes] : files) is_in_file |= path.starts_with(other + "/");
-    if (is_folder || is_in_file) {
-      keys.refuse("files", fmt::format("has '{}' both as a file and as a folder", path));
-      continue;
-    }
-    files.emplace(path, content);
-  }
-  return files;
-}
-
 // A folder is looked for beside the description.
 std::string read_root(const Keys& keys, const std::filesystem::path& beside) {
   std::string root = (beside / keys.text("root", "/")).lexically_normal().string();
@@ -54,16 +37,50 @@ std::string read_root(const Keys& keys, const std::filesystem::path& beside) {
   return root;
 }
 
-// Refuses a program that cannot be started.
-void check_program(const Keys& keys, std::string_view key, const std::string& path,
-                   const packaged::Program& program) {
-  std::error_code ignored;
-  if (!path.starts_with('/')) {
-    keys.refuse(key, "must be a whole path, such as /usr/bin/redis-server");
-  } else if (program.root == "/" && !program.files.contains(path) &&
-             !std::filesystem::exists(path, ignored)) {
-    keys.refuse(key, fmt::format("was not found: {}; is its package installed?", path));
+// Names joined by dots. An address is none.
+bool is_host_name(std::string_view text) {
+  if (is_address(text)) return false;
+  for (std::size_t dot = 0; (dot = text.find('.')) != std::string_view::npos;) {
+    if (!is_name(text.substr(0, dot))) return false;
+    text.remove_prefix(dot + 1);
   }
+  return is_name(text);
+}
+
+void check_host_name(const Keys& keys, std::string_view key, const std::string& name) {
+  if (is_host_name(name)) return;
+  if (!keys.has("count") && name.find("{{") != std::string::npos) {
+    return keys.refuse(key, "has variables, which need 'count'");
+  }
+  keys.refuse(key,
+              "must be a host name such as n1 or db.example.com, with letters, digits, '-' "
+              "and '_' between its dots");
+}
+
+// Follows the symbolic links of the root folder, such as /var/run, that stay inside it.
+std::string resolve_in(const std::string& root, const std::string& path) {
+  std::error_code ignored;
+  const std::string top = (std::filesystem::canonical(root, ignored) / "").string();
+  const std::string real = std::filesystem::weakly_canonical(top + path, ignored).string();
+  return !top.empty() && real.starts_with(top) ? real.substr(top.size() - 1) : path;
+}
+
+bool is_in_memory(const std::string& path) {
+  const std::string top = path.substr(0, path.find('/', 1));
+  return top == "/run" || top == "/dev" || top == "/proc" || top == "/sys";
+}
+
+Texts read_data(const Keys& keys, const std::string& root) {
+  Texts directories = keys.text_or_texts("data");
+  for (std::string& path : directories) {
+    if (path.size() > 1 && path.ends_with('/')) path.pop_back();
+    if (!is_machine_path(path)) {
+      keys.refuse("data", fmt::format("has '{}', which is no directory such as /var/lib/db", path));
+    } else if (path = resolve_in(root, path); is_in_memory(path)) {
+      keys.refuse("data", fmt::format("has '{}', which is in memory and not on the disk", path));
+    }
+  }
+  return directories;
 }
 
 }  // namespace
@@ -71,7 +88,7 @@ void check_program(const Keys& keys, std::string_view key, const std::string& pa
 const Texts& host_keys() {
   static const Texts kKeys = {"name",  "address", "program", "arguments", "environment",
                               "files", "user",    "root",    "prepare",   "working_directory",
-                              "input"};
+                              "input", "aliases"};
   return kKeys;
 }
 
@@ -82,28 +99,57 @@ bool is_name(std::string_view text) {
   });
 }
 
+bool matches_pattern(const std::string& pattern, const std::string& name) {
+  return fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
+}
+
 Host read_host(const Keys& keys, std::size_t position, const std::filesystem::path& beside) {
   Host host{.name = keys.needed_text("name"),
-            .address = keys.text("address", fmt::format("10.0.0.{}", position))};
-  if (!is_name(host.name)) keys.refuse("name", "must have letters, digits, '-' and '_' alone");
+            .address = keys.text("address", default_address(position)),
+            .prepare = keys.texts("prepare"),
+            .aliases = keys.text_or_texts("aliases")};
+  check_host_name(keys, "name", host.name);
+  for (const std::string& alias : host.aliases) check_host_name(keys, "aliases", alias);
   if (!is_address(host.address)) keys.refuse("address", "must be like 10.0.0.1");
-  host.program = {.path = keys.text("program"),
-                  .arguments = keys.texts("arguments"),
-                  .environment = keys.texts_by_name("environment"),
-                  .root = read_root(keys, beside),
-                  .user = keys.text("user", "root"),
-                  .working_directory = keys.text("working_directory", "/"),
-                  .input = keys.text("input"),
-                  .files = read_files(keys),
-                  .visible_paths = {beside.string()}};
-  host.prepare = keys.texts("prepare");
-  if (!host.prepare.empty()) check_program(keys, "prepare", host.prepare.front(), host.program);
-  // The command `prepare` may install the program.
-  const bool may_be_prepared = !host.prepare.empty() && host.program.path.starts_with('/');
-  if (!host.program.path.empty() && !may_be_prepared) {
-    check_program(keys, "program", host.program.path, host.program);
-  }
+  host.program = read_program(
+      keys, {.path = "", .root = read_root(keys, beside), .visible_paths = {beside.string()}});
+  host.data = read_data(keys, host.program.root);
+  read_files(keys, beside, host.program);
+  if (!host.prepare.empty()) check_executable(keys, "prepare", host.prepare.front(), host.program);
+  // The `user` of a built-in workload is that of the database.
+  if (!keys.has("to") && !keys.has("get")) check_program(keys, host.program, host);
   return host;
+}
+
+Texts read_command(const Keys& keys, std::string_view key, const Host& host) {
+  const toml::node* const node = keys.node(key);
+  if (node != nullptr && node->is_string()) return {"/bin/sh", "-c", keys.text(key)};
+  Texts words = node != nullptr && node->is_array() ? keys.texts(key) : Texts{};
+  if (words.empty()) {
+    keys.refuse(key, R"(must be a text for the shell, or a list such as ["/bin/ls", "-l"])");
+    return {"/bin/false"};
+  }
+  if (host.prepare.empty() || !words.front().starts_with('/')) {
+    check_executable(keys, key, words.front(), host.program);
+  }
+  return words;
+}
+
+Texts read_machine_names(const Keys& keys, std::string_view key, const System& system) {
+  Texts all;
+  for (const Host& machine : system.machines) all.push_back(machine.name);
+  if (!keys.has(key)) return all;
+  const Texts patterns = keys.text_or_texts(key);
+  if (patterns.empty()) keys.refuse(key, "must name a machine");
+  for (const std::string& pattern : patterns) {
+    const auto matches = [&](const std::string& name) { return matches_pattern(pattern, name); };
+    if (std::none_of(all.begin(), all.end(), matches)) keys.refuse_word(key, pattern, all);
+  }
+  std::erase_if(all, [&](const std::string& name) {
+    return std::none_of(patterns.begin(), patterns.end(),
+                        [&](const std::string& pattern) { return matches_pattern(pattern, name); });
+  });
+  return all;
 }
 
 }  // namespace keelson::programs

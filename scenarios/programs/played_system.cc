@@ -4,12 +4,14 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
+#include <optional>
 
-#include "scenarios/faults/nemesis.h"
 #include "scenarios/programs/audience.h"
+#include "scenarios/programs/deployment/extension.h"
+#include "scenarios/programs/deployment/setup.h"
+#include "scenarios/programs/deployment/system_storm.h"
 #include "scenarios/programs/printed.h"
-#include "scenarios/programs/runner.h"
-#include "sim/machine.h"
 #include "sim/sim_disk.h"
 
 namespace keelson::programs {
@@ -19,142 +21,226 @@ namespace {
 using scenarios::RunContext;
 using namespace std::chrono_literals;
 
-// Until a system without any fault answers all of its clients.
-constexpr Duration kStart = 30s;
-
-class PlayedSystem {
+class PlayedSystem : public Deployment {
  public:
   PlayedSystem(RunContext& context, const System& system, PreparedDisks& disks)
       : context_(context), system_(system), disks_(disks) {}
-  ~PlayedSystem() {
-    for (sim::Machine* const machine : nodes_) machine->disk().set_tap(nullptr);
+  ~PlayedSystem() override {
+    for (const Supervisor& node : nodes_) node.machine().disk().set_tap(nullptr);
   }
   PlayedSystem(const PlayedSystem&) = delete;
   PlayedSystem& operator=(const PlayedSystem&) = delete;
 
   void play() {
-    play_until_failure();
+    (void)(boot() && get_ready() && weather() && recover());
     runner_.name_unsupported_calls();
   }
 
+  RunContext& context() override { return context_; }
+  const System& system() const override { return system_; }
+  sim::Machine& machine(std::string_view name) override { return context_.world.machine(name); }
+
+  std::shared_ptr<RunningCommand> start(std::string_view name, Command command) override {
+    return start_command(runner_, machine(name), system_.host(name), std::move(command));
+  }
+
+  // Healing restarts machines, which no fiber may do.
+  void hold_faults(Duration span) override {
+    held_until_ = std::max(held_until_, context_.world.now() + span);
+    context_.world.at(context_.world.now(), [this] {
+      if (supervision_.phase == Phase::storm) hold_storm();
+    });
+  }
+
+  void end_storm() override { is_storm_cut_short_ = true; }
+
  private:
-  void play_until_failure() {
-    for (const Host& host : system_.machines) nodes_.push_back(add(host));
+  // Each phase returns false if the run has failed.
+  bool boot() {
+    for (const Host& host : system_.machines) nodes_.emplace_back(supervision_, host, *add(host));
     for (const Client& client : system_.clients) clients_.push_back(add(client.host));
-    if (context_.report.failed()) return;
-    for (std::size_t i = 0; i < nodes_.size(); ++i) start(i);
+    if (context_.report.failed()) return false;
+    for (const auto& make : system_.extensions) extensions_.push_back(make(*this));
+    // No two machines boot in the same instant. Programs that seed their random numbers by the
+    // clock would draw the same ones: three nodes of etcd then split their votes for ever.
+    // A program's wall clock starts at a whole millisecond, so the delay must be longer than one.
+    Duration delay = 0us;
+    for (Supervisor& node : nodes_) {
+      const std::string& name = node.host().name;
+      node.machine().disk().set_tap(
+          &logs_.try_emplace(name, context_, system_, name).first->second);
+      node.start(delay);
+      delay += 1137us;
+    }
+    return tell_extensions(&Extension::on_start);
+  }
+
+  bool get_ready() {
+    if (!services_are_ready(system_.start_within, context_.world.now())) return false;
+    run_setup(*this, [this] { return last_lines(); });
+    if (context_.report.failed()) return false;
     audience_.start(clients_);
-    if (!all_are_answered(kStart, "a healthy system")) return;
-    has_begun_ = true;
-    scenarios::Nemesis nemesis(context_.world, targets(), plan());
-    nemesis.start();
-    if (!weather()) return;
-    nemesis.heal_everything();
-    preemptions_per_million_ = 0;
-    audience_.begin_last_look();
-    (void)all_are_answered(system_.answer_within, "after the storm, the system");
-  }
-
-  sim::Machine* add(const Host& host) {
-    sim::Machine& machine = context_.world.add_machine(host.name);
-    install(host, machine);
-    return &machine;
-  }
-
-  // The kernel adds the host's `files` when it first starts on the disk.
-  void install(const Host& host, sim::Machine& machine) {
-    const auto content = disks_.of(host);
-    if (!content) context_.fail("prepare", host.name, content.error().message);
-    if (content && *content != sim::DiskContent{}) machine.disk().fill(*content);
+    return extensions_are_ready() && all_are_answered(system_.start_within, "a healthy system") &&
+           tell_extensions(&Extension::on_ready);
   }
 
   // Lets the storm pass. What cannot be true is found soon after it was said, while the trace still
-  // shows why. False: the run has failed.
+  // shows why.
   bool weather() {
     constexpr Duration kBetweenLooks = 500ms;
+    begin_storm();
     const sim::TrueTime end = context_.world.now() + system_.storm;
-    while (context_.world.now() < end) {
+    while (context_.world.now() < end && tell_extensions(&Extension::on_storm)) {
+      if (is_storm_cut_short_ || context_.world.now() >= end) break;
       if (!context_.run_until(std::min(end, context_.world.now() + kBetweenLooks))) return false;
       audience_.judge();
     }
     return !context_.report.failed();
   }
 
-  void start(std::size_t position) {
-    const Host& host = system_.machines[position];
-    sim::Machine& machine = *nodes_[position];
-    machine.disk().set_tap(&logs_.emplace_back(context_, system_, host.name));
-    // No two machines boot in the same instant. Programs that seed their random numbers by the
-    // clock would draw the same ones: three nodes of etcd then split their votes for ever.
-    // A program's wall clock starts at a whole millisecond, so the delay must be longer than one.
-    constexpr Duration kLater = 1137us;
-    const Duration delay = kLater * static_cast<std::int64_t>(position);
-    machine.start([this, delay, &host, &machine](Env& env) {
-      env.scheduler.sleep_for(delay);
-      const auto preemptions = [this] { return preemptions_per_million_; };
-      const auto [exit_code, last_line] = runner_.run(env, machine, host, preemptions);
-      if (env.stop_requested.is_set()) return;
-      const std::string how = fmt::format("ended by itself with exit code {}", exit_code);
-      if (!has_begun_) {
-        context_.fail("program", "ended before any fault",
-                      fmt::format("{}: {} {} before any fault; it printed last: {}", host.name,
-                                  host.program.path, how, last_line));
-      }
-      last_end_ = {context_.world.now(), fmt::format("; {}: {} {}; it printed last: {}", host.name,
-                                                     host.program.path, how, last_line)};
-      env.process.fail_stop(how);  // The storm starts it again, as a supervisor would.
+  bool recover() {
+    supervision_.phase = Phase::healed;
+    supervision_.preemptions_per_million = 0;
+    if (storm_) storm_->heal();
+    // An operator's command is a fault, too. The time for recovery begins when it has ended.
+    if (storm_ && storm_->is_busy()) {
+      (void)context_.run_until([this] { return !storm_->is_busy(); }, sim::TrueTime::end());
+    }
+    if (!tell_extensions(&Extension::on_healed)) return false;
+    for (Supervisor& node : nodes_) node.check_again();
+    audience_.begin_last_look();
+    const sim::TrueTime since = context_.world.now();
+    return all_are_answered(system_.answer_within, "after the storm, the system") &&
+           services_are_ready(system_.answer_within, since) && tell_extensions(&Extension::on_end);
+  }
+
+  sim::Machine* add(const Host& host) {
+    sim::Machine& added = context_.world.add_machine(host.name);
+    install(host, added);
+    return &added;
+  }
+
+  // The kernel adds the host's `files` when it first starts on the disk.
+  void install(const Host& host, sim::Machine& target) {
+    const auto content = disks_.of(host);
+    if (!content) context_.fail("prepare", host.name, content.error().message);
+    if (content && *content != sim::DiskContent{}) target.disk().fill(*content);
+  }
+
+  void begin_storm() {
+    supervision_.phase = Phase::storm;
+    SystemStorm::Targets targets{
+        .nodes = {},
+        .clients = clients_,
+        .syncs = [this](const Supervisor& node) { return logs_.at(node.host().name).syncs(); },
+        .install = [this](const Supervisor& node) { install(node.host(), node.machine()); }};
+    for (Supervisor& node : nodes_) {
+      if (node.host().has_faults) targets.nodes.push_back(&node);
+      if (!node.host().has_faults) targets.clients.push_back(&node.machine());
+    }
+    if (targets.nodes.empty()) return;
+    storm_.emplace(*this, std::move(targets));
+    hold_storm();
+    if (!system_.has_fault(kPreemption)) return;
+    // The least is not 0, so that a shrunk run can have a single preemption.
+    constexpr std::uint32_t kPerMillion[] = {1'000, 200, 5'000, 25'000};
+    supervision_.preemptions_per_million =
+        sim::pick(context_.choices.stream("plan/preemption"), kPerMillion);
+  }
+
+  void hold_storm() {
+    if (storm_ && held_until_ > context_.world.now()) {
+      storm_->hold(held_until_ - context_.world.now());
+    }
+  }
+
+  bool tell_extensions(void (Extension::*hook)()) {
+    for (const auto& extension : extensions_) {
+      if (!context_.report.failed()) (*extension.*hook)();
+    }
+    return !context_.report.failed();
+  }
+
+  bool is_satisfied(const Dependency& dependency) const {
+    return std::all_of(nodes_.begin(), nodes_.end(), [&](const Supervisor& node) {
+      return node.host().name != dependency.machine || node.satisfies(dependency);
     });
+  }
+
+  // Lets the world run only if the condition does not hold yet.
+  bool wait_until(const std::function<bool()>& condition, sim::TrueTime limit) {
+    return condition() || context_.run_until(condition, std::max(limit, context_.world.now()));
+  }
+
+  bool services_are_ready(Duration within, sim::TrueTime since) {
+    const auto is_ready = [](const Supervisor& node) { return node.is_ready(); };
+    const auto are_all = [&] { return std::all_of(nodes_.begin(), nodes_.end(), is_ready); };
+    if (wait_until(are_all, since + within)) return true;
+    std::optional<Supervisor::NotReady> cause;
+    for (const Supervisor& node : nodes_) {
+      if (!node.is_ready() && (!cause || cause->is_waiting)) cause = node.not_ready();
+    }
+    if (!cause) return false;
+    const char* const when = supervision_.phase == Phase::starting ? "start" : "storm";
+    context_.fail("ready", fmt::format("{} after the {}", cause->service, when),
+                  fmt::format("{} after the {}, {}{}", scenarios::say(within), when, cause->why,
+                              cause->last_lines));
+    return false;
+  }
+
+  bool extensions_are_ready() {
+    const auto missing = [this] {
+      for (const auto& extension : extensions_) {
+        if (std::string what = extension->waits_for(); !what.empty()) return what;
+      }
+      return std::string();
+    };
+    if (wait_until([&] { return missing().empty(); },
+                   context_.world.now() + system_.start_within)) {
+      return true;
+    }
+    context_.fail("setup", missing(),
+                  fmt::format("{} within {}{}", missing(), scenarios::say(system_.start_within),
+                              last_lines()));
+    return false;
   }
 
   // What a store has lost is told before who was not answered.
   bool all_are_answered(Duration within, std::string_view who) {
     const sim::TrueTime since = context_.world.now();
     const auto unanswered = audience_.wait_for_answers(within);
-    if (has_begun_) audience_.judge();
+    const bool is_start = supervision_.phase == Phase::starting;
+    if (!is_start) audience_.judge();
     if (unanswered) {
+      const bool has_exited = supervision_.last_exit_at > since;
       context_.fail("answer within", fmt::format("{}: {}", who, unanswered->client),
-                    fmt::format("{} {}{}", who, unanswered->message,
-                                last_end_.first > since ? last_end_.second : ""));
+                    fmt::format("{} {}{}{}", who, unanswered->message,
+                                has_exited ? "; " + supervision_.last_exit : "",
+                                is_start ? last_lines() : ""));
     }
     return !context_.report.failed();
   }
 
-  scenarios::NemesisTargets targets() {
-    scenarios::NemesisTargets targets{.nodes = nodes_, .clients = clients_};
-    targets.log_syncs = [this](std::size_t node) { return logs_[node].syncs(); };
-    // An operator who replaces a disk sets the machine up again, as it was before the run.
-    targets.on_wiped = [this](std::size_t node) { install(system_.machines[node], *nodes_[node]); };
-    return targets;
-  }
-
-  scenarios::FaultPlan plan() {
-    // Every fault strikes the only machine of a small system, which must be up between them.
-    const auto machines = static_cast<std::int64_t>(std::min<std::size_t>(nodes_.size(), 4));
-    scenarios::FaultProfile profile = system_.faults;
-    profile.slot = 1000ms / machines;
-    profile.election_timeout = 250ms;  // Faults last for up to twelve of them.
-    scenarios::FaultPlan plan =
-        scenarios::draw_fault_plan_in_time(context_.choices, nodes_.size(), system_.storm, profile);
-    if (system_.preempts) {
-      // The least is not 0, so that a shrunk run can have a single preemption.
-      constexpr std::uint32_t kPerMillion[] = {1'000, 200, 5'000, 25'000};
-      preemptions_per_million_ = sim::pick(context_.choices.stream("plan/preemption"), kPerMillion);
-    }
-    if (!system_.lose_names) plan.conditions.disks.at_power_loss.lose_entry_per_million = 0;
-    return plan;
+  std::string last_lines() const {
+    std::string lines;
+    for (const Supervisor& node : nodes_) lines += node.last_lines();
+    return lines;
   }
 
   RunContext& context_;
   const System& system_;
   PreparedDisks& disks_;
-  std::vector<sim::Machine*> nodes_;
-  std::vector<sim::Machine*> clients_;
-  std::deque<LogFiles> logs_;  // By node.
   Runner runner_{context_, system_};
+  Supervision supervision_{context_, runner_,
+                           [this](const Dependency& each) { return is_satisfied(each); }};
+  std::deque<Supervisor> nodes_;
+  std::vector<sim::Machine*> clients_;
+  std::map<std::string, LogFiles> logs_;  // By machine.
   Audience audience_{context_, system_, runner_};
-  std::pair<sim::TrueTime, std::string> last_end_;  // Of a program, by itself, in words.
-  bool has_begun_ = false;                          // The storm.
-  std::uint32_t preemptions_per_million_ = 0;       // While it lasts.
+  std::vector<std::unique_ptr<Extension>> extensions_;
+  std::optional<SystemStorm> storm_;
+  sim::TrueTime held_until_;
+  bool is_storm_cut_short_ = false;
 };
 
 }  // namespace

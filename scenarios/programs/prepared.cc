@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "scenarios/programs/deployment/last_lines.h"
 #include "sim/choices.h"
 #include "sim/kernel/program.h"
 #include "sim/machine.h"
@@ -28,8 +29,8 @@ Result<sim::DiskContent> prepare(const Host& host, bool has_files, std::set<std:
   program.path = host.prepare.front();
   program.arguments.assign(host.prepare.begin() + 1, host.prepare.end());
   program.input.clear();
-  std::string output;
-  program.on_output = [&output](int, BytesView octets) { output += octets; };
+  LastLines output;
+  program.on_output = [&output](int, BytesView bytes) { output.add(bytes); };
   std::optional<posix::Exit> exit;
 
   sim::Choices choices(1);
@@ -41,8 +42,9 @@ Result<sim::DiskContent> prepare(const Host& host, bool has_files, std::set<std:
   const std::string how = !exit               ? "has not ended within 10 minutes"
                           : exit->why.empty() ? fmt::format("ended with exit code {}", exit->status)
                                               : exit->why;
-  return Error{ErrorCode::io_error, fmt::format("{}: '{}' {}; it printed: {}", host.name,
-                                                fmt::join(host.prepare, " "), how, output)};
+  return Error{ErrorCode::io_error,
+               fmt::format("{}: '{}' {}{}", host.name, fmt::join(host.prepare, " "), how,
+                           output.show("prepare"))};
 }
 
 bool has_looked_for_files(const Preparation& preparation, const packaged::Program& program) {
@@ -70,7 +72,7 @@ const Preparation& PreparedDisks::prepared(const Host& host, bool has_files) {
   std::string name =
       fmt::format("{}\n{}\n{}\n{}\n{}", fmt::join(host.prepare, "\n"), program.user, program.root,
                   program.working_directory, fmt::join(program.environment, "\n"));
-  if (has_files) name += fmt::format("\n{}", program.files);
+  if (has_files) name += fmt::format("\n{}\n{}", program.files, program.modes);
   if (const auto known = made_.find(name); known != made_.end()) return known->second;
   std::set<std::string> opened;
   Result<sim::DiskContent> content = prepare(host, has_files, opened);

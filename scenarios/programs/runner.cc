@@ -5,24 +5,64 @@
 
 #include <utility>
 
+#include "scenarios/programs/deployment/deployment.h"
 #include "scenarios/programs/printed.h"
 
 namespace keelson::programs {
 
+namespace {
+
+// A kernel shows only those temporary files of this computer that its settings name.
+void add_named_paths(const packaged::Program& program, packaged::Program& settings) {
+  settings.visible_paths.push_back(program.path);
+  std::vector<std::string>& texts = settings.arguments;
+  texts.insert(texts.end(), program.arguments.begin(), program.arguments.end());
+  texts.insert(texts.end(), {program.working_directory, program.input});
+  for (const auto& [name, value] : program.environment) texts.push_back(value);
+}
+
+packaged::Program kernel_settings(const Host& host, const System& system) {
+  packaged::Program settings = host.program;
+  for (const Service& service : host.services) {
+    add_named_paths(service.program, settings);
+    if (service.check) add_named_paths(service.check->command, settings);
+    if (service.upgrade) add_named_paths(*service.upgrade, settings);
+  }
+  for (const auto* const actions : {&system.setup, &system.actions}) {
+    for (const Action& action : *actions) {
+      add_named_paths(command_on(host, action.command), settings);
+    }
+  }
+  const auto add_names = [&](const Host& other) {
+    settings.hosts[other.address] = other.name;
+    if (!other.aliases.empty()) settings.aliases[other.address] = other.aliases;
+  };
+  for (const Host& other : system.machines) add_names(other);
+  for (const Client& client : system.clients) add_names(client.host);
+  return settings;
+}
+
+}  // namespace
+
 Runner::Runner(scenarios::RunContext& context, const System& system)
     : context_(context), system_(system) {
-  for (const Host& host : system.machines) hosts_[host.address] = host.name;
-  for (const Client& client : system.clients) hosts_[client.host.address] = client.host.name;
+  for (const Host& host : system.machines) settings_[host.name] = kernel_settings(host, system);
+  for (const Client& client : system.clients) {
+    settings_[client.host.name] = kernel_settings(client.host, system);
+  }
+}
+
+std::shared_ptr<packaged::Kernel> Runner::boot(Env& env, sim::Machine& machine, const Host& host) {
+  return packaged::boot(env, machine, settings_.at(host.name));
 }
 
 Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
-                        std::function<std::uint32_t()> preemptions) {
+                        packaged::Program program) {
+  const auto kernel = boot(env, machine, host);
   Printed printed(context_, system_, host.name);
-  packaged::Program program = host.program;
-  program.hosts = hosts_;
-  program.preemptions_per_million = std::move(preemptions);
-  program.on_output = [&printed](int descriptor, BytesView octets) {
-    printed.take(std::to_string(descriptor), octets);
+  program.on_output = [&printed, also = program.on_output](int descriptor, BytesView bytes) {
+    printed.take(std::to_string(descriptor), bytes);
+    if (also) also(descriptor, bytes);
   };
   program.on_crash = [&](const std::string& executable, const std::string& how) {
     if (system_.may_crash) return;

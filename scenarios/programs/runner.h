@@ -1,9 +1,8 @@
 // Runner: runs the packaged programs of a system, and watches how they end and what they print.
 #pragma once
 
-#include <cstdint>
-#include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 
@@ -22,11 +21,16 @@ class Runner {
     int exit_code = 0;
     std::string last_line;  // That it printed.
   };
-  // Runs the program of `host` on its machine until it ends. Suspends. A crash of any of its
+  // Runs a program on the machine of `host` until it ends. Suspends. A crash of any of its
   // processes fails the run.
-  // `preemptions` are those of packaged::Program.
-  End run(Env& env, sim::Machine& machine, const Host& host,
-          std::function<std::uint32_t()> preemptions = {});
+  End run(Env& env, sim::Machine& machine, const Host& host, packaged::Program program);
+  // The same with the program of a client.
+  End run(Env& env, sim::Machine& machine, const Host& host) {
+    return run(env, machine, host, host.program);
+  }
+
+  // As packaged::boot().
+  std::shared_ptr<packaged::Kernel> boot(Env& env, sim::Machine& machine, const Host& host);
 
   // Adds to the run's failure what the programs have asked for and the simulator lacks.
   void name_unsupported_calls();
@@ -34,7 +38,7 @@ class Runner {
  private:
   scenarios::RunContext& context_;
   const System& system_;
-  std::map<std::string, std::string> hosts_;  // Names by address.
+  std::map<std::string, packaged::Program> settings_;  // For the kernels, by machine.
   std::set<std::string> unsupported_;
 };
 

@@ -1,26 +1,96 @@
-// System: what a file like redis.toml describes: machines with packaged programs, clients, faults
-// and promises. The README beside this explains the file.
+// System: machines with packaged programs, clients, faults and promises. Every format that
+// describes a system is read into this. docs/testing/scenario-file.md explains the TOML format.
 #pragma once
 
 #include <chrono>
+#include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "scenarios/clients/s3_client.h"
-#include "scenarios/faults/fault_plan.h"
+#include "scenarios/programs/fault_names.h"
 #include "sim/kernel/program.h"
 
 namespace keelson::programs {
 
-// A machine and its program.
+class Deployment;
+class Extension;
+
+// Tells whether a service is ready. The times mean what they mean in a Compose file.
+struct HealthCheck {
+  // Runs on the service's machine. Exit code 0 means ready.
+  packaged::Program command = {};
+  // Without a command, the service is ready when this TCP port accepts a connection.
+  std::uint16_t port = 0;
+  Duration interval = std::chrono::milliseconds(250);  // The pause between two tries.
+  Duration timeout = std::chrono::seconds(30);         // A longer try is killed, and has failed.
+  // The start fails after this many failed tries that began after `start_period`. With 0, only
+  // System::start_within limits the tries.
+  std::uint32_t retries = 0;
+  Duration start_period = {};
+};
+
+// What a service waits for before its first start. Restarts do not wait.
+struct Dependency {
+  enum class Condition : std::uint8_t {
+    started,
+    healthy,    // Its check has passed. Without a check: it has started, or completed if `once`.
+    completed,  // It has exited with code 0.
+  };
+  std::string machine;
+  std::string service = {};  // Empty: every service of the machine.
+  Condition condition = Condition::healthy;
+};
+
+// What happens when a service exits by itself. Unless this is `always`, exit code 0 means that the
+// service has completed, and it never runs again.
+enum class Restart : std::uint8_t {
+  always,
+  on_failure,
+  never,  // A service that failed stays down until its machine restarts or the storm ends.
+};
+
+// A supervised program.
+struct Service {
+  std::string name;  // Unique on its machine. It may be empty if it is the only service there.
+  // Start from a copy of Host::program. The callbacks and the host names are set when it starts.
+  packaged::Program program = {};
+  std::vector<Dependency> after = {};
+  std::optional<HealthCheck> check = {};  // It must pass before the storm, and again after it.
+  Restart restart = Restart::always;
+  bool once = false;  // The storm waits until it has completed. REQUIRES: restart != always.
+  // Before the storm, an exit that `restart` answers with a restart does not fail the run.
+  bool may_exit_at_start = false;
+  std::optional<packaged::Program> upgrade = {};  // The version that the fault `upgrade` installs.
+};
+
+// A machine.
 struct Host {
   std::string name;
-  std::string address;             // IPv4, by which programs know the machine.
-  packaged::Program program = {};  // `hosts` and `on_output` are set when it starts.
-  // A command and its arguments that has made the machine's disk before the run, in good weather.
+  std::string address;  // IPv4, by which programs know the machine.
+  // The machine's kernel starts from this: its `root`, `files` and so on. The user, environment and
+  // working directory are the defaults for commands. Only a client runs its `path`.
+  packaged::Program program = {};
+  // A command and its arguments that has made the machine's disk before the run, without faults.
   std::vector<std::string> prepare = {};
+  std::vector<Service> services = {};     // Without any, the machine only runs commands.
+  std::vector<std::string> aliases = {};  // More names that resolve to `address`.
+  // Absolute paths of the directories that `wiped_disk` resets. Empty: the whole disk.
+  std::vector<std::string> data = {};
+  bool has_faults = true;  // False: the storm treats the machine like a client's.
+};
+
+// An operator's command.
+struct Action {
+  std::string name;
+  std::vector<std::string> command = {};   // The program and its arguments.
+  std::vector<std::string> machines = {};  // It runs on one of these.
+  Duration timeout = std::chrono::seconds(30);
 };
 
 // How long a client waits for a reply.
@@ -64,14 +134,26 @@ struct System {
   std::string about;
   std::vector<Host> machines;
   std::vector<Client> clients;
+  // These run in order when all services are ready, each on its first machine until it succeeds.
+  std::vector<Action> setup;
+  std::vector<Action> actions;  // The storm runs these like faults.
+  // Each makes a part of a run that is defined elsewhere (deployment/extension.h).
+  std::vector<std::function<std::unique_ptr<Extension>(Deployment&)>> extensions;
+  Duration start_within = std::chrono::seconds(30);  // For services, then for clients.
   Duration storm = std::chrono::seconds(10);
-  scenarios::FaultProfile faults;
-  bool preempts = true;    // Threads may lose the processor between two instructions.
+  std::vector<std::string> faults = default_faults();  // Each is one of fault_names().
+  Duration shortest_fault = {};
+  Duration longest_fault = std::chrono::seconds(3);
+  Duration longest_clock_jump = std::chrono::hours(24 * 90);
   bool lose_names = true;  // A loss of power may take names of files that were not synced.
   bool may_crash = false;  // A process may end by a fault or by abort().
   std::vector<std::string> never_printed;
   std::vector<std::string> log_files;                 // Paths of files that count as printed, too.
   Duration answer_within = std::chrono::seconds(10);  // After the storm, for each client.
+
+  bool has_fault(std::string_view name) const;
+  // REQUIRES: a machine or a client has this name.
+  const Host& host(std::string_view name) const;
 };
 
 }  // namespace keelson::programs

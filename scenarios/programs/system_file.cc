@@ -6,45 +6,24 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <set>
+#include <map>
 #include <sstream>
 
 #include "core/base/text.h"
 #include "scenarios/programs/client_keys.h"
-#include "scenarios/programs/fault_names.h"
 #include "scenarios/programs/host_keys.h"
-#include "scenarios/programs/toml_keys.h"
+#include "scenarios/programs/reader/machine_keys.h"
+#include "scenarios/programs/reader/storm_keys.h"
+#include "scenarios/programs/reader/variables.h"
 
 namespace keelson::programs {
 
 namespace {
 
-constexpr std::size_t kMachinesMost = 200;
-
-// The words under `key`, each one of `known`.
-Texts read_words(const Keys& keys, std::string_view key, const Texts& known, Texts otherwise) {
-  Texts words = keys.texts(key, std::move(otherwise));
-  for (const std::string& word : words) {
-    if (std::find(known.begin(), known.end(), word) == known.end()) {
-      keys.refuse_word(key, word, known);
-    }
-  }
-  return words;
-}
-
-void read_storm(const Keys& keys, System& system) {
-  system.storm = keys.time("length", system.storm);
-  system.lose_names = keys.flag("lose_names", true);
-  const Texts known = fault_names();
-  Texts names = read_words(keys, "faults", known, known);
-  for (const std::string& name : read_words(keys, "without", known, {})) std::erase(names, name);
-  system.faults = profile_of(names);
-  system.preempts = std::find(names.begin(), names.end(), kPreemption) != names.end();
-}
-
 void read_promises(const Keys& keys, System& system) {
-  system.never_printed = keys.texts("never_printed");
-  system.may_crash = keys.flag("may_crash", false);
+  system.never_printed = keys.texts("never_printed", system.never_printed);
+  system.may_crash = keys.flag("may_crash", system.may_crash);
+  system.start_within = keys.time("start_within", system.start_within);
   system.answer_within = keys.time("answer_within", system.answer_within);
   for (const std::string& path : keys.texts("files")) {
     if (!path.starts_with('/')) {
@@ -55,53 +34,47 @@ void read_promises(const Keys& keys, System& system) {
   }
 }
 
-void check_names(const std::vector<const toml::table*>& tables, const System& system,
-                 Complaints& complaints) {
-  std::set<std::string> taken;
-  for (std::size_t i = 0; i < tables.size(); ++i) {
-    const Host& host = i < system.machines.size() ? system.machines[i]
-                                                  : system.clients[i - system.machines.size()].host;
-    for (const std::string& name : {host.name, host.address}) {
-      if (taken.insert(name).second) continue;
-      complaints.add(tables[i]->source().begin.line,
-                     fmt::format("there are two machines or clients called '{}'", name));
+Texts names_of(const Host& host) {
+  Texts names = host.aliases;
+  names.insert(names.begin(), {host.name, host.address});
+  return names;
+}
+
+// Refuses a name or an address that is `taken`. Several machines may share an alias.
+void check_names(const Keys& keys, const Host& host, std::map<std::string, bool>& taken) {
+  for (const std::string& name : names_of(host)) {
+    const bool is_alias = name != host.name && name != host.address;
+    const auto [other, is_new] = taken.emplace(name, is_alias);
+    if (is_new || (is_alias && other->second)) continue;
+    keys.complaints().add(keys.line(),
+                          fmt::format("there are two machines or clients called '{}'", name));
+  }
+}
+
+void read_hosts(const Keys& file, const std::filesystem::path& beside, System& system) {
+  std::map<std::string, bool> taken;  // True for an alias.
+  for (const Host& host : system.machines) {
+    for (const std::string& name : names_of(host)) taken.emplace(name, false);
+  }
+  std::size_t next = system.machines.size();
+  for (const Keys& keys : read_machines(file, beside, system)) {
+    check_names(keys, system.machines[next++], taken);
+  }
+  Texts known = client_keys();
+  known.emplace_back("count");
+  for (const toml::table* const table : file.tables("client")) {
+    std::size_t position = system.machines.size() + system.clients.size() + 1;
+    for (const Keys& keys : expand_count(file.nested(*table, "[[client]]", known), position)) {
+      if (!has_room_for(keys, position)) return;
+      system.clients.push_back(read_client(keys, position++, system.machines, beside));
+      check_names(keys, system.clients.back().host, taken);
     }
   }
 }
 
-System to_system(const toml::table& whole, const std::filesystem::path& beside,
-                 Complaints& complaints) {
-  const Keys keys(whole, "the file", {"about", "machine", "client", "storm", "promises"},
-                  complaints);
-  System system;
-  system.about = keys.text("about", "A system keeps its promises.");
-  std::vector<const toml::table*> tables = keys.tables("machine");
-  if (tables.empty()) keys.refuse("machine", "is missing: a system has at least one [[machine]]");
-  const std::vector<const toml::table*> clients = keys.tables("client");
-  if (clients.empty()) {
-    keys.refuse("client", "is missing: a [[client]] shows that the system works");
-  }
-  if (tables.size() + clients.size() > kMachinesMost) {
-    keys.refuse("machine", fmt::format("and 'client' are more than {}", kMachinesMost));
-    return system;
-  }
-  for (const toml::table* const table : tables) {
-    const Keys machine(*table, "[[machine]]", host_keys(), complaints);
-    (void)machine.needed_text("program");
-    system.machines.push_back(read_host(machine, system.machines.size() + 1, beside));
-  }
-  for (const toml::table* const table : clients) {
-    const Keys client(*table, "[[client]]", client_keys(), complaints);
-    const std::size_t position = tables.size() + 1;
-    system.clients.push_back(read_client(client, position, system.machines, beside));
-    tables.push_back(table);
-  }
-  check_names(tables, system, complaints);
-  const Texts of_storm = {"length", "faults", "without", "lose_names"};
-  read_storm({keys.table("storm"), "[storm]", of_storm, complaints}, system);
-  const Texts of_promises = {"never_printed", "files", "answer_within", "may_crash"};
-  read_promises({keys.table("promises"), "[promises]", of_promises, complaints}, system);
-  return system;
+bool has_health_check(const Host& host) {
+  return std::any_of(host.services.begin(), host.services.end(),
+                     [](const Service& service) { return service.check.has_value(); });
 }
 
 Result<std::string> read_text(const std::string& path) {
@@ -132,18 +105,48 @@ std::string hint_for(const std::string& text, std::uint32_t line) {
 
 }  // namespace
 
-Result<System> read_system(const std::string& path) {
-  TRY(const std::string text, read_text(path));
-  Complaints complaints(path);
-  const toml::parse_result parsed = toml::parse(text);
-  if (!parsed) {
-    const std::uint32_t line = parsed.error().source().begin.line;
-    complaints.add(line, std::string(parsed.error().description()) + hint_for(text, line));
-    return *complaints.first();
+const Texts& system_keys() {
+  static const Texts kKeys = {"about", "machine", "client", "setup", "action", "storm", "promises"};
+  return kKeys;
+}
+
+void extend_system(const Keys& keys, const std::filesystem::path& beside, System& system) {
+  system.about = keys.text("about", system.about);
+  if (system.about.empty()) system.about = "A system keeps its promises.";
+  read_hosts(keys, beside, system);
+  if (system.machines.empty()) {
+    keys.refuse("machine", "is missing: a system has at least one [[machine]]");
   }
+  read_operator_commands(keys, system);
+  read_storm(keys, system);
+  const Texts of_promises = {"never_printed", "files", "answer_within", "may_crash",
+                             "start_within"};
+  read_promises(keys.nested(keys.table("promises"), "[promises]", of_promises), system);
+}
+
+Result<toml::table> read_toml(const std::string& path) {
+  TRY(const std::string text, read_text(path));
+  toml::parse_result parsed = toml::parse(text);
+  if (parsed) return std::move(parsed).table();
+  const std::uint32_t line = parsed.error().source().begin.line;
+  Complaints complaints(path);
+  complaints.add(line, std::string(parsed.error().description()) + hint_for(text, line));
+  return *complaints.first();
+}
+
+Result<System> read_system(const std::string& path) {
+  TRY(const toml::table whole, read_toml(path));
+  Complaints complaints(path);
+  const Keys keys(whole, "the file", system_keys(), complaints);
   std::error_code ignored;
-  const std::filesystem::path beside = std::filesystem::absolute(path, ignored).parent_path();
-  System system = to_system(parsed.table(), beside, complaints);
+  System system;
+  extend_system(keys, std::filesystem::absolute(path, ignored).parent_path(), system);
+  const bool is_observed =
+      !system.clients.empty() || !system.extensions.empty() ||
+      std::any_of(system.machines.begin(), system.machines.end(), has_health_check);
+  if (!is_observed && !complaints.first()) {
+    keys.refuse("client", "is missing: a [[client]] shows that the system works");
+  }
   if (complaints.first()) return *complaints.first();
   return system;
 }

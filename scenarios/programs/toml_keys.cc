@@ -15,7 +15,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// "500ms", "10s" or "2m"; nothing if it is no such time, or none at all.
+// "500ms", "10s", "2m", "6h" or "30d"; nothing if it is no such time, or none at all.
 std::optional<Duration> to_time(std::string_view text) {
   std::int64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
@@ -25,6 +25,9 @@ std::optional<Duration> to_time(std::string_view text) {
   if (unit == "ms") return number * 1ms;
   if (unit == "s") return number * 1s;
   if (unit == "m") return number * 1min;
+  constexpr std::int64_t kMostDays = 10'000;  // More would soon overflow.
+  if (unit == "h" && number <= kMostDays * 24) return number * 1h;
+  if (unit == "d" && number <= kMostDays) return number * 24h;
   return std::nullopt;
 }
 
@@ -46,10 +49,61 @@ std::optional<Texts> to_texts(const toml::node& node) {
   return texts;
 }
 
+// What other tools call our keys.
+constexpr std::pair<std::string_view, std::string_view> kSynonyms[] = {
+    {"command", "program"},
+    {"cmd", "program"},
+    {"entrypoint", "program"},
+    {"exec", "program"},
+    {"program", "command"},
+    {"cmd", "command"},
+    {"run", "command"},
+    {"args", "arguments"},
+    {"argv", "arguments"},
+    {"env", "environment"},
+    {"cwd", "working_directory"},
+    {"workdir", "working_directory"},
+    {"working_dir", "working_directory"},
+    {"hostname", "name"},
+    {"host", "name"},
+    {"ip", "address"},
+    {"replicas", "count"},
+    {"depends_on", "after"},
+    {"healthcheck", "ready"},
+    {"interval", "every"},
+    {"duration", "length"},
+    {"node", "machine"},
+    {"nodes", "machine"},
+    {"server", "machine"},
+    {"programs", "service"},
+    {"process", "service"},
+    {"source", "from"},
+    {"content", "text"},
+    {"stdin", "input"},
+    {"init", "setup"},
+    {"machine", "on"},
+    {"machines", "on"}};
+
+std::string nearest_key(std::string_view key, const Texts& known) {
+  for (const auto& [other, ours] : kSynonyms) {
+    if (other == key && std::find(known.begin(), known.end(), ours) != known.end()) {
+      return std::string(ours);
+    }
+  }
+  return nearest(key, known);
+}
+
 }  // namespace
 
+void Complaints::add_unknown_key(std::uint32_t line, const std::string& what) {
+  if (!is_of_unknown_key_) first_.reset();
+  is_of_unknown_key_ = false;
+  add(line, what);
+  is_of_unknown_key_ = true;
+}
+
 void Complaints::add(std::uint32_t line, const std::string& what) {
-  if (first_ && line_ <= line) return;
+  if (is_of_unknown_key_ || (first_ && line_ <= line)) return;
   line_ = line;
   first_ = Error{ErrorCode::invalid_argument, fmt::format("{}, line {}: {}", file_, line, what)};
 }
@@ -58,12 +112,30 @@ Keys::Keys(const toml::table& table, std::string title, const Texts& known, Comp
     : table_(table), title_(std::move(title)), complaints_(complaints) {
   for (const auto& [key, node] : table_) {
     if (std::find(known.begin(), known.end(), key.str()) != known.end()) continue;
-    const std::string meant = nearest(key.str(), known);
-    complaints_.add(key.source().begin.line,
-                    fmt::format("there is no '{}' in {}; {}", key.str(), title_,
-                                meant.empty() ? fmt::format("it has {}", fmt::join(known, ", "))
-                                              : fmt::format("is '{}' meant?", meant)));
+    const std::string meant = nearest_key(key.str(), known);
+    const std::string help = meant.empty() ? fmt::format("it has {}", fmt::join(known, ", "))
+                                           : fmt::format("is '{}' meant?", meant);
+    complaints_.add_unknown_key(key.source().begin.line,
+                                fmt::format("there is no '{}' in {}; {}", key.str(), title_, help));
   }
+}
+
+Keys Keys::with_variables(Expand expand) const {
+  Keys keys = *this;
+  keys.expand_ = std::move(expand);
+  return keys;
+}
+
+Keys Keys::nested(const toml::table& table, std::string title, const Texts& known) const {
+  return Keys(table, std::move(title), known, complaints_).with_variables(expand_);
+}
+
+std::string Keys::expanded(std::string_view key, const std::string& text) const {
+  if (!expand_) return text;
+  Result<std::string> result = expand_(text);
+  if (result) return *std::move(result);
+  refuse(key, result.error().message);
+  return text;
 }
 
 void Keys::refuse(std::string_view key, const std::string& what) const {
@@ -89,7 +161,8 @@ T Keys::take(std::string_view key, const std::string& rule, T otherwise, Convert
 }
 
 std::string Keys::text(std::string_view key, std::string otherwise) const {
-  return take<std::string>(key, "must be a text in quotes", std::move(otherwise), to_text);
+  return expanded(
+      key, take<std::string>(key, "must be a text in quotes", std::move(otherwise), to_text));
 }
 
 std::string Keys::needed_text(std::string_view key) const {
@@ -119,28 +192,32 @@ std::int64_t Keys::number(std::string_view key, std::int64_t least, std::int64_t
 }
 
 Texts Keys::texts(std::string_view key, Texts otherwise) const {
-  return take<Texts>(key, R"(must be a list of texts, such as ["-p", "80"])", std::move(otherwise),
-                     to_texts);
+  Texts texts = take<Texts>(key, R"(must be a list of texts, such as ["-p", "80"])",
+                            std::move(otherwise), to_texts);
+  for (std::string& text : texts) text = expanded(key, text);
+  return texts;
 }
 
 Texts Keys::text_or_texts(std::string_view key) const {
-  return take<Texts>(key, "must be a text in quotes, or a list of them", {},
-                     [](const toml::node& node) -> std::optional<Texts> {
-                       if (const auto text = to_text(node)) return Texts{*text};
-                       return to_texts(node);
-                     });
+  Texts texts = take<Texts>(key, "must be a text in quotes, or a list of them", {},
+                            [](const toml::node& node) -> std::optional<Texts> {
+                              if (const auto text = to_text(node)) return Texts{*text};
+                              return to_texts(node);
+                            });
+  for (std::string& text : texts) text = expanded(key, text);
+  return texts;
 }
 
 std::map<std::string, std::string> Keys::texts_by_name(std::string_view key) const {
   using ByName = std::map<std::string, std::string>;
   return take<ByName>(key, R"(must be a table of texts, such as { "a" = "b" })", {},
-                      [](const toml::node& node) -> std::optional<ByName> {
+                      [&](const toml::node& node) -> std::optional<ByName> {
                         if (!node.is_table()) return std::nullopt;
                         ByName texts;
                         for (const auto& [name, each] : *node.as_table()) {
                           const auto text = to_text(each);
                           if (!text) return std::nullopt;
-                          texts.emplace(name.str(), *text);
+                          texts.emplace(name.str(), expanded(key, *text));
                         }
                         return texts;
                       });

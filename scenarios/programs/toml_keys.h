@@ -1,6 +1,7 @@
 // The keys of a TOML table, taken as what they must be.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -24,11 +25,14 @@ class Complaints {
   explicit Complaints(std::string file) : file_(std::move(file)) {}
 
   void add(std::uint32_t line, const std::string& what);
+  // A misspelt key is the likely cause of other complaints, so it comes before them.
+  void add_unknown_key(std::uint32_t line, const std::string& what);
   const std::optional<Error>& first() const { return first_; }
 
  private:
   const std::string file_;
   std::uint32_t line_ = 0;
+  bool is_of_unknown_key_ = false;
   std::optional<Error> first_;
 };
 
@@ -37,7 +41,19 @@ class Keys {
   // `title` is the table as people know it: "[[machine]]". Any key that is not `known` is refused.
   Keys(const toml::table& table, std::string title, const Texts& known, Complaints& complaints);
 
+  // Returns the same keys, with `expand` applied to every text. Its error refuses the key.
+  using Expand = std::function<Result<std::string>(const std::string& text)>;
+  Keys with_variables(Expand expand) const;
+  // Returns the keys of a table inside this one. They have the same variables.
+  Keys nested(const toml::table& table, std::string title, const Texts& known) const;
+  // Replaces the variables in a text that belongs to `key`.
+  std::string expanded(std::string_view key, const std::string& text) const;
+
+  Complaints& complaints() const { return complaints_; }
+  std::uint32_t line() const { return table_.source().begin.line; }
   bool has(std::string_view key) const { return table_.contains(key); }
+  // Null if there is no such key.
+  const toml::node* node(std::string_view key) const { return table_.get(key); }
 
   // "'KEY' WHAT", at the line of the key, or of the table if that has no such key.
   void refuse(std::string_view key, const std::string& what) const;
@@ -67,6 +83,7 @@ class Keys {
   const toml::table& table_;
   const std::string title_;
   Complaints& complaints_;
+  Expand expand_;
 };
 
 }  // namespace keelson::programs

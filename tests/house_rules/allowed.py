@@ -60,6 +60,8 @@ ALLOWED = [
     Allowed("macros", "scenarios/programs/toml_keys.h", "TOML_EXCEPTIONS", "the same"),
     Allowed("heavy_header", "scenarios/programs/toml_keys.h", "toml++/toml.h",
             "for the few files that read a described system"),
+    Allowed("banned_name", "scenarios/programs/reader/file_keys.cc", "directory_iterator",
+            "copies a directory before any run, and sorts its names"),
     Allowed("macros", "tools/server/config_file.cc", "TOML_EXCEPTIONS", "the same"),
     Allowed("macros", "tools/server/admin_options.cc", "TOML_EXCEPTIONS", "the same"),
     Allowed("heavy_header", "scenarios/property/ranges.h", "rapidcheck.h",

@@ -1,6 +1,7 @@
 #include "tools/simulate/this_program.h"
 
 #include <fmt/format.h>
+#include <strings.h>
 
 #include <map>
 #include <utility>
@@ -10,6 +11,12 @@ namespace keelson::simulate {
 namespace {
 
 constexpr std::string_view kFileEnding = ".toml";
+
+// Ignores case: MY.TOML is a scenario file, too.
+bool has_ending(std::string_view name, std::string_view ending) {
+  return name.size() >= ending.size() &&
+         strncasecmp(name.data() + name.size() - ending.size(), ending.data(), ending.size()) == 0;
+}
 
 ThisProgram& instance() {
   static ThisProgram program;
@@ -54,7 +61,7 @@ const scenarios::Scenario* find_scenario(std::string_view name) {
 }
 
 bool is_scenario_file(std::string_view name) {
-  return this_program().read_scenario != nullptr && name.ends_with(kFileEnding);
+  return this_program().read_scenario != nullptr && has_ending(name, kFileEnding);
 }
 
 std::string file_stem(std::string_view scenario, std::uint64_t seed) {

@@ -44,7 +44,7 @@ struct RunInProgress {
                                        .fingerprint = crash.oracle + "/" + crash.kind,
                                        .at_ns = choices.now().ns};
     // The programs of a scenario file are processes of their own, so this crash is not theirs.
-    if (scenario.name.ends_with(".toml") && crash.oracle != "stuck") {
+    if (is_scenario_file(scenario.name) && crash.oracle != "stuck") {
       outcome.failure->oracle = scenarios::kSimulatorFault;
     }
     outcome.virtual_ns = outcome.failure->at_ns;

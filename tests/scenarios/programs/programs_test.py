@@ -116,7 +116,7 @@ class Programs(DescribedSystem):
         code, report = self.run_text(machine + prepare % "echo by hand > /srv/made" + CLIENT + promises)
         self.assertEqual((code, report["failures"][0]["oracle"]), (1, "never printed"))
         code, report = self.run_text(machine + prepare % "echo by hand; exit 3" + CLIENT)
-        self.assertIn("ended with exit code 3; it printed: by hand", str(report["failures"]))
+        self.assertIn("exit code 3\n  last lines of prepare:\n    by hand", report["failures"][0]["message"])
 
     def test_machines_start_at_different_times_of_their_clocks(self):
         script = '["-c", "echo it is $(date +%s%N); sleep 1000"]'

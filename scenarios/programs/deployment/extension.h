@@ -1,0 +1,30 @@
+// Extension: a part of a run that the system's description adds, such as a workload or an
+// invariant. A new one is made for each run, and lives until the run's machines have stopped.
+#pragma once
+
+#include <string>
+
+namespace keelson::programs {
+
+// The methods are called in this order, outside any fiber. Those named on_... may let the world run
+// (RunContext::run_until). None is called once the run has failed.
+class Extension {
+ public:
+  virtual ~Extension() = default;
+
+  // All machines are booting. Those of clients start later, when the services are ready.
+  virtual void on_start() {}
+  // Returns what the storm still has to wait for, such as "setup_complete was not reported", or an
+  // empty string. It is asked after each event, until System::start_within has passed.
+  virtual std::string waits_for() const { return ""; }
+  // All services are ready and all clients were answered. There are no faults yet.
+  virtual void on_ready() {}
+  // Called when the storm begins, and then every 500 ms while it lasts.
+  virtual void on_storm() {}
+  // All faults have just been undone. Machines that were down are booting.
+  virtual void on_healed() {}
+  // All health checks have passed again and all clients were answered.
+  virtual void on_end() {}
+};
+
+}  // namespace keelson::programs

@@ -1,0 +1,22 @@
+// LastLines: the end of a program's output, for the report of a failed start.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace keelson::programs {
+
+class LastLines {
+ public:
+  void add(std::string_view output);
+  // Returns the last twenty lines below a heading that names the program. Each line begins with a
+  // line break and an indent. Empty if nothing was printed.
+  std::string show(const std::string& program) const;
+  // Returns the last line that is not empty.
+  std::string last() const;
+
+ private:
+  std::string output_;  // Only its end is kept.
+};
+
+}  // namespace keelson::programs
