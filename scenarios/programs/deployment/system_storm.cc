@@ -11,6 +11,8 @@ namespace keelson::programs {
 
 namespace {
 
+using namespace std::chrono_literals;
+
 // Maps the lengths of faults, which are drawn up to `longest`, to between `shortest` and `longest`.
 void lengthen_faults(scenarios::FaultPlan& plan, Duration shortest, Duration longest) {
   if (!plan.draw_later || shortest == Duration::zero()) return;
@@ -29,7 +31,7 @@ scenarios::FaultPlan draw_plan(sim::Choices& choices, const System& system, std:
   // Every fault strikes the only machine of a small system, which must be up between them. Longer
   // faults begin less often for the same reason.
   const auto machines = static_cast<std::int64_t>(std::min<std::size_t>(nodes, 4));
-  profile.slot = system.longest_fault / 3 / machines;
+  profile.slot = std::max<std::int64_t>(system.longest_fault / 3ms / machines, 1) * 1ms;
   profile.election_timeout = system.longest_fault / 12;  // Faults last for up to twelve of them.
   scenarios::FaultPlan plan =
       scenarios::draw_fault_plan_in_time(choices, nodes, system.storm, profile);
