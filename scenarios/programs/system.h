@@ -67,6 +67,7 @@ struct Service {
   // Before the storm, an exit that `restart` answers with a restart does not fail the run.
   bool may_exit_at_start = false;
   std::optional<packaged::Program> upgrade = {};  // The version that the fault `upgrade` installs.
+  std::optional<Duration> restart_delay = {};     // After an exit by itself. Default: 100 ms.
 };
 
 // A machine.

@@ -155,10 +155,12 @@ void OperatorFaults::run_action(sim::ChoiceStream& stream) {
   command.program.name = action.name;
   // Other faults may make the command fail. That breaks no promise.
   command.on_end = [this, &action, &name](const CommandResult& result) {
+    is_busy_ = false;
     if (result.succeeded()) world_.ledger().effective("operator.action");
     world_.trace().note(fmt::format("action {} on {} {}", action.name, name, describe(result)));
   };
-  action_ = deployment_.start(name, std::move(command));
+  is_busy_ = true;
+  deployment_.start(name, std::move(command));
 }
 
 void OperatorFaults::upgrade(sim::ChoiceStream& stream) {

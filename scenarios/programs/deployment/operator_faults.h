@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -28,7 +27,7 @@ class OperatorFaults {
   // Corrects the clocks that have jumped alone.
   void heal();
   // An operator does not begin a command while the last one still runs.
-  bool is_busy() const { return action_ != nullptr && !action_->result(); }
+  bool is_busy() const { return is_busy_; }
 
  private:
   void draw_slot(std::size_t slot, std::uint32_t busy_per_million);
@@ -56,7 +55,7 @@ class OperatorFaults {
   Duration shared_offset_ = {};                  // The sum of the jumps of all clocks.
   std::map<std::size_t, Duration> own_offsets_;  // By node: the jumps that will be corrected.
   std::map<std::size_t, Duration> boot_jumps_;   // By node: these wait for its next start.
-  std::shared_ptr<RunningCommand> action_;
+  bool is_busy_ = false;
 };
 
 }  // namespace keelson::programs

@@ -115,11 +115,12 @@ bool Supervisor::handle_exit(Env& env, State& state, const Exit& exit) {
   shared_.last_exit_at = shared_.context.world.now();
   shared_.last_exit = fmt::format("{}{}; it printed last: {}", what, hint, state.output.last());
   // A machine goes down with its only program, and the nemesis starts it again.
-  const bool is_whole_machine = states_.size() == 1 && service.restart == Restart::always;
+  const bool is_whole_machine =
+      states_.size() == 1 && service.restart == Restart::always && !service.restart_delay;
   if (is_whole_machine && host_.has_faults && phase != Phase::starting) env.process.fail_stop(how);
   env.log.event("supervisor", fmt::format("{} {}", name_of(state), how));
   const bool stays_down = is_clean || service.restart == Restart::never;
-  while (sleep_unless_stopped(env, kRestartDelay)) {
+  while (sleep_unless_stopped(env, service.restart_delay.value_or(kRestartDelay))) {
     if (!stays_down || shared_.phase == Phase::healed) return true;
   }
   return false;

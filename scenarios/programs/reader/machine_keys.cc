@@ -21,7 +21,7 @@ Texts joined(Texts first, const Texts& second) {
 }
 
 Texts supervision_keys() {
-  return {"after", "ready", "restart", "once", "upgrade"};
+  return {"after", "ready", "restart", "restart_delay", "once", "upgrade"};
 }
 
 Texts program_keys() {
@@ -64,6 +64,7 @@ HealthCheck read_check(const Keys& keys, const Host& host, const Service& servic
 
 void read_restart(const Keys& keys, Service& service) {
   service.once = keys.flag("once", false);
+  if (keys.has("restart_delay")) service.restart_delay = keys.time("restart_delay", {});
   const std::string policy = keys.text("restart", service.once ? "never" : "always");
   if (policy == "on_failure") {
     service.restart = Restart::on_failure;
@@ -107,8 +108,9 @@ class MachineReader {
       program.files.clear();
       add_service(keys, {.name = "", .program = std::move(program)});
     } else if (keys.has("service")) {
-      for (const char* key : {"arguments", "input", "ready", "restart", "once", "upgrade"}) {
-        if (keys.has(key)) keys.refuse(key, "needs 'program'; or put it into [[machine.service]]");
+      for (const std::string& key : joined(supervision_keys(), {"arguments", "input"})) {
+        if (key == "after" || !keys.has(key)) continue;
+        keys.refuse(key, "needs 'program'; or put it into [[machine.service]]");
       }
     } else {
       (void)keys.needed_text("program");

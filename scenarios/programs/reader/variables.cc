@@ -121,6 +121,7 @@ std::vector<Keys> expand_count(const Keys& keys, std::size_t position) {
   if (count > 1 && keys.has("name") && (*group)[0].name == (*group)[1].name) {
     keys.refuse("name", fmt::format("must tell the {} copies apart, such as \"{}{{{{number}}}}\"",
                                     count, (*group)[0].name));
+    return {members.front()};
   }
   return members;
 }

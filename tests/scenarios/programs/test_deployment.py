@@ -61,6 +61,12 @@ def test_each_service_is_restarted_alone_and_shares_the_machine(sim):
     assert trace.printed("n1", "flaky") == ["shared"] * 2
 
 
+def test_a_restart_waits_for_its_delay(sim):
+    machine = N1 + shell("echo up; sleep 0.5; exit 1") + 'restart_delay = "2s"\n'
+    trace = sim.trace(machine + IDLE_CLIENT + NO_STORM.replace("1s", "6s"))
+    assert [round(line.time, 1) for line in trace if line.text == "up"] == [0, 2.5, 5]
+
+
 def test_every_service_is_watched(sim):
     machine = N1 + service("a", SLEEP)
     assert sim.failure(machine + service("b", "sleep 0.5; kill -SEGV $$") + CALM)["oracle"] == "program"
