@@ -19,3 +19,17 @@ add_custom_command(
   WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 target_sources(keelson_packaged PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/vdso.o)
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/vdso.o PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)
+# The library and the program of channel.h, embedded in the same way.
+set(sdk ${CMAKE_CURRENT_SOURCE_DIR}/sdk)
+set(without_libc ${CMAKE_CXX_COMPILER} -std=c++20 -O2 -s -nostdlib -ffreestanding -fno-exceptions -fno-rtti
+                 -fno-stack-protector -fvisibility=hidden -I${PROJECT_SOURCE_DIR} -Wl,--build-id=none,-z,noexecstack)
+add_custom_command(
+  OUTPUT sdk_files.o
+  COMMAND ${without_libc} -fPIC -shared -Wl,--hash-style=both,--no-undefined,-soname,libvoidstar.so -o voidstar.so
+          ${sdk}/voidstar.cc
+  COMMAND ${without_libc} -static -o stop_faults ${sdk}/stop_faults.cc
+  COMMAND ${CMAKE_LINKER} -r -z noexecstack -b binary -o sdk_files.o voidstar.so stop_faults
+  DEPENDS ${sdk}/voidstar.cc ${sdk}/stop_faults.cc ${sdk}/channel_call.h
+  WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+target_sources(keelson_packaged PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/sdk_files.o)
+set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/sdk_files.o PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)

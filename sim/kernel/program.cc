@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "sim/kernel/channel.h"
 #include "sim/kernel/descriptors/output.h"
 #include "sim/kernel/files/file_system.h"
 #include "sim/kernel/files/mappings.h"
@@ -23,9 +24,14 @@ namespace {
 
 constexpr int kNotStarted = 127;  // As a shell has it.
 
-std::shared_ptr<Kernel> kernel_for(Env& env, sim::Machine& machine, const Program& program) {
+std::vector<std::weak_ptr<Kernel>>& running_kernels() {
   static std::vector<std::weak_ptr<Kernel>> running;
   std::erase_if(running, [](const auto& each) { return each.expired(); });
+  return running;
+}
+
+std::shared_ptr<Kernel> kernel_for(Env& env, sim::Machine& machine, const Program& program) {
+  std::vector<std::weak_ptr<Kernel>>& running = running_kernels();
   for (const auto& each : running) {
     std::shared_ptr<Kernel> kernel = each.lock();
     if (&kernel->env == &env && kernel->root == program.root) return kernel;
@@ -141,6 +147,13 @@ posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
   errors->end_line();
   kernel->files().write_back();
   return std::move(job.exit);
+}
+
+Kernel* kernel_of(const sim::Machine& machine) {
+  for (const auto& each : running_kernels()) {
+    if (const auto kernel = each.lock(); &kernel->machine == &machine) return kernel.get();
+  }
+  return nullptr;
 }
 
 }  // namespace keelson::packaged

@@ -39,6 +39,8 @@ class Machine;
 
 namespace keelson::packaged {
 
+class Channel;
+
 struct Program {
   std::string path;                                     // Absolute, within `root`.
   std::vector<std::string> arguments = {};              // Those after the program's name.
@@ -67,6 +69,9 @@ struct Program {
   std::function<void(const std::string& what)> on_unsupported = {};
   // Called when the simulator has to end the program because of a limit of its own.
   std::function<void(const std::string& why)> on_limit = {};
+  // These two take what the program reports to the scenario (channel.h). Both may be empty.
+  std::shared_ptr<Channel> channel = {};
+  std::function<void(int process, BytesView bytes)> on_history = {};
   // Files by absolute path, written to a disk when a program first starts on it. They belong to
   // `user`, and every user may read and write them.
   std::map<std::string, Bytes> files = {};

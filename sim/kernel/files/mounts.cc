@@ -5,6 +5,7 @@
 #include <linux/magic.h>
 
 #include "core/base/check.h"
+#include "sim/kernel/files/channel_files.h"
 #include "sim/kernel/files/names.h"
 #include "sim/kernel/files/proc.h"
 #include "sim/kernel/files/special_files.h"
@@ -101,6 +102,7 @@ void Mounts::mount_devices() {
   add("ptmx", {.mode = S_IFCHR | 0666, .device = kTerminalMultiplexer});
   terminals_ = mount(directory, add_volume(kPtsKind).make_inode({.mode = S_IFDIR | 0755}));
   mount_memory(directory, kShmKind);
+  add_channel_devices(directory);
 }
 
 LinkPtr Mounts::link_of(const std::shared_ptr<Description>& description) {

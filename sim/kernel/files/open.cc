@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "sim/kernel/descriptors/pipe.h"
+#include "sim/kernel/files/channel_files.h"
 #include "sim/kernel/files/names.h"
 #include "sim/kernel/files/regular_file.h"
 #include "sim/kernel/files/special_files.h"
@@ -81,6 +82,10 @@ Outcome open_link(Thread& thread, const LinkPtr& link, int flags,
   if (inode->type() == S_IFIFO) {
     const Fifo fifo{inode->pipe, link->path(), [inode](struct stat& about) { inode->fill(about); }};
     return open_fifo(thread, fifo, kept, opened);
+  }
+  if (ChannelFile::is_device(*inode)) {
+    opened = std::make_shared<ChannelFile>(link, kept);
+    return 0;
   }
   if (inode->type() != S_IFCHR) return -ENXIO;
   const std::uint64_t device = inode->attributes().device;

@@ -9,6 +9,7 @@
 
 #include "sim/kernel/calls/memory.h"
 #include "sim/kernel/descriptors/io_buffer.h"
+#include "sim/kernel/files/channel_files.h"
 #include "sim/kernel/files/file_calls.h"
 #include "sim/kernel/files/file_system.h"
 #include "sim/kernel/files/mounts.h"
@@ -95,6 +96,8 @@ Outcome call_getdents(Thread& thread, const Arguments& call) {
 Outcome call_ftruncate(Thread& thread, const Arguments& call) {
   if (call.as_long(1) < 0) return -EINVAL;
   if (!thread.process.descriptors.find(call.as_int(0))) return -EBADF;
+  // Go's SDK truncates its output file, and reports nothing if that fails.
+  if (thread.process.descriptors.find_as<ChannelFile>(call.as_int(0))) return 0;
   const auto file = thread.process.descriptors.find_as<RegularFile>(call.as_int(0));
   return file && file->is_writable() ? file->truncate(thread, call[1]) : -EINVAL;
 }

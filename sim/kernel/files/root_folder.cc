@@ -13,6 +13,7 @@
 #include <climits>
 
 #include "core/base/check.h"
+#include "sim/kernel/files/channel_files.h"
 #include "sim/kernel/program.h"
 #include "sim/tripwire/tripwire.h"
 
@@ -73,6 +74,13 @@ RootFolder::File made_up_file(const std::string& path, mode_t mode, std::uint64_
           .size = size};
 }
 
+Outcome open_in_memory(BytesView content) {
+  const int descriptor = memfd_create("made-up file", MFD_CLOEXEC);
+  if (descriptor < 0) return -ENFILE;
+  CHECK(write(descriptor, content.data(), content.size()) == std::ssize(content));
+  return descriptor;
+}
+
 // Each file that a simulated program has open or mapped may take a real descriptor.
 void raise_descriptor_limit() {
   rlimit limit = {};
@@ -115,12 +123,16 @@ std::optional<RootFolder::File> RootFolder::find(const std::string& path) const 
   if (const auto found = network_files_.find(path); found != network_files_.end()) {
     return made_up_file(path, S_IFREG | 0644, found->second.size());
   }
+  if (const auto content = sdk_file(path)) {
+    return made_up_file(path, S_IFREG | 0755, content->size());
+  }
   for (const auto& [directory, mode] : kStandardDirectories) {
     if (path == directory) return made_up_file(path, S_IFDIR | mode, 0);
   }
   if (!root_.empty()) {
     if (auto file = find_real(root_, path)) return file;
   }
+  if (!uses_computer_ && is_above_sdk_files(path)) return made_up_file(path, S_IFDIR | 0755, 0);
   if (!uses_computer_) return std::nullopt;
   auto file = find_real("", path);
   if (file && !visible_.is_visible(path, file->attributes.mode & S_IFMT)) return std::nullopt;
@@ -173,12 +185,9 @@ std::map<std::string, mode_t> RootFolder::list(const std::string& directory) con
 
 Outcome RootFolder::open(const std::string& path) const {
   if (const auto found = network_files_.find(path); found != network_files_.end()) {
-    const int descriptor = memfd_create("network file", MFD_CLOEXEC);
-    if (descriptor < 0) return -ENFILE;
-    const std::string& content = found->second;
-    CHECK(write(descriptor, content.data(), content.size()) == std::ssize(content));
-    return descriptor;
+    return open_in_memory(found->second);
   }
+  if (const auto content = sdk_file(path)) return open_in_memory(*content);
   const bool is_in_root = !uses_computer_ || (!root_.empty() && exists_here(root_ + path));
   const sim::TripwireLifted lifted;  // The folder is an input of the run.
   const int descriptor =

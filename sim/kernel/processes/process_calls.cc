@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include "sim/kernel/calls/memory.h"
+#include "sim/kernel/files/channel_files.h"
 #include "sim/kernel/kernel.h"
 #include "sim/kernel/processes/call_lists.h"
 #include "sim/kernel/processes/exec.h"
@@ -121,6 +122,8 @@ Outcome call_prctl(Thread& thread, const Arguments& call) {
     case PR_CAPBSET_READ:
     case PR_CAPBSET_DROP:
       return control_capabilities(process.credentials, call);
+    case kChannelOption:
+      return answer_channel_call(thread, call);
     // These tune speed or name memory, or ask for what no simulated process has.
     case PR_SET_TIMERSLACK:
     case PR_SET_THP_DISABLE:
