@@ -9,6 +9,7 @@
 #include <set>
 #include <sstream>
 
+#include "tools/simulate/assertion_report.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -176,6 +177,7 @@ Summary judge(const GateReport& report) {
   // Faults are judged over all scenarios: one alone may draw a rare one in vain.
   all.judge_vacuity(false);
   judge_reached(report, all);
+  for (const Summary& each : report.scenarios) add_vacuous_assertions(each, all.vacuities);
   if (report.canary.empty()) {
     all.vacuities.push_back(
         "the canary did not fail, or did not shrink: this gate cannot detect failures");

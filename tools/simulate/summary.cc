@@ -10,6 +10,7 @@
 
 #include "core/base/bytes.h"
 #include "scenarios/stage/report.h"
+#include "tools/simulate/assertion_report.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -81,6 +82,7 @@ void Summary::judge_vacuity(bool judge_reached) {
   for (const auto& [name, count] : reached) {
     if (count == 0) vacuities.push_back(fmt::format("{}: never reached: {}", scenario, name));
   }
+  add_vacuous_assertions(*this, vacuities);
 }
 
 std::uint64_t Summary::digest() const { return seeds == 1 ? last_digest : digest_sum; }
@@ -141,6 +143,7 @@ std::string to_json(const Summary& summary) {
                                       {"digest", fmt::format("{:016x}", summary.digest())},
                                       {"faults", std::move(faults)},
                                       {"reached", json::value_from(summary.reached)},
+                                      {"assertions", assertions_as_json(summary)},
                                       {"counts", json::value_from(summary.counts)}});
 }
 
@@ -158,6 +161,7 @@ std::string to_text(const Summary& summary) {
   }
   for (const auto& text : summary.divergences) out << "  not deterministic: " << text << "\n";
   for (const auto& text : summary.vacuities) out << "  vacuous: " << text << "\n";
+  out << assertions_as_text(summary);
   out << "  faults (injected / effective):\n";
   for (const auto& [kind, count] : summary.faults) {
     out << fmt::format("    {:28} {:>10} {:>10}\n", kind, count.injected, count.effective);
