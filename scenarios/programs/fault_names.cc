@@ -65,6 +65,18 @@ std::vector<std::string> fault_names() {
   return names;
 }
 
+std::vector<std::string> antithesis_faults() {
+  std::vector<std::string> names = {"bad_network", kPreemption};
+  for (const FaultKind kind :
+       {FaultKind::partition, FaultKind::isolate, FaultKind::cut_sends, FaultKind::cut_receives,
+        FaultKind::cut_one_way, FaultKind::ring, FaultKind::bridge, FaultKind::swizzle,
+        FaultKind::hold_and_release, FaultKind::clog, FaultKind::cut_clients, FaultKind::pause,
+        FaultKind::slow_machine}) {
+    names.emplace_back(name_of(kind));
+  }
+  return names;
+}
+
 FaultProfile profile_of(const std::vector<std::string>& names) {
   const auto is_on = [&](std::string_view name) {
     return std::find(names.begin(), names.end(), name) != names.end();

@@ -23,6 +23,9 @@ std::vector<std::string> fault_names();
 // All but the clock jumps, which few systems promise to survive.
 std::vector<std::string> default_faults();
 
+// The faults that a harness for Antithesis expects: no machine ends, and no disk or clock fails.
+std::vector<std::string> antithesis_faults();
+
 // Draws these faults alone. REQUIRES: each is one of fault_names().
 scenarios::FaultProfile profile_of(const std::vector<std::string>& names);
 

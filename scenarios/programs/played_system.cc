@@ -11,6 +11,7 @@
 #include "scenarios/programs/deployment/extension.h"
 #include "scenarios/programs/deployment/setup.h"
 #include "scenarios/programs/deployment/system_storm.h"
+#include "scenarios/programs/harness/antithesis.h"
 #include "scenarios/programs/printed.h"
 #include "sim/sim_disk.h"
 
@@ -60,6 +61,7 @@ class PlayedSystem : public Deployment {
     for (const Host& host : system_.machines) nodes_.emplace_back(supervision_, host, *add(host));
     for (const Client& client : system_.clients) clients_.push_back(add(client.host));
     if (context_.report.failed()) return false;
+    extensions_.push_back(run_antithesis(*this));
     for (const auto& make : system_.extensions) extensions_.push_back(make(*this));
     // No two machines boot in the same instant. Programs that seed their random numbers by the
     // clock would draw the same ones: three nodes of etcd then split their votes for ever.
@@ -230,7 +232,9 @@ class PlayedSystem : public Deployment {
   RunContext& context_;
   const System& system_;
   PreparedDisks& disks_;
-  Runner runner_{context_, system_};
+  Runner runner_{context_, system_, [this](const sim::Machine& host, packaged::Program& program) {
+                   for (const auto& extension : extensions_) extension->prepare(host, program);
+                 }};
   Supervision supervision_{context_, runner_,
                            [this](const Dependency& each) { return is_satisfied(each); }};
   std::deque<Supervisor> nodes_;

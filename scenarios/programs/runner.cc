@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cerrno>
+#include <cstring>
 #include <utility>
 
 #include "scenarios/programs/deployment/deployment.h"
@@ -28,6 +30,7 @@ packaged::Program kernel_settings(const Host& host, const System& system) {
     if (service.check) add_named_paths(service.check->command, settings);
     if (service.upgrade) add_named_paths(*service.upgrade, settings);
   }
+  for (const packaged::Program& command : host.commands) add_named_paths(command, settings);
   for (const auto* const actions : {&system.setup, &system.actions}) {
     for (const Action& action : *actions) {
       add_named_paths(command_on(host, action.command), settings);
@@ -44,8 +47,8 @@ packaged::Program kernel_settings(const Host& host, const System& system) {
 
 }  // namespace
 
-Runner::Runner(scenarios::RunContext& context, const System& system)
-    : context_(context), system_(system) {
+Runner::Runner(scenarios::RunContext& context, const System& system, OnProgram on_program)
+    : context_(context), system_(system), on_program_(std::move(on_program)) {
   for (const Host& host : system.machines) settings_[host.name] = kernel_settings(host, system);
   for (const Client& client : system.clients) {
     settings_[client.host.name] = kernel_settings(client.host, system);
@@ -59,6 +62,7 @@ std::shared_ptr<packaged::Kernel> Runner::boot(Env& env, sim::Machine& machine, 
 Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
                         packaged::Program program) {
   const auto kernel = boot(env, machine, host);
+  if (on_program_) on_program_(machine, program);
   Printed printed(context_, system_, host.name);
   program.on_output = [&printed, also = program.on_output](int descriptor, BytesView bytes) {
     printed.take(std::to_string(descriptor), bytes);
@@ -77,7 +81,9 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
   const posix::Exit exit = packaged::run(env, machine, program);
   std::string last_line = printed.end();
   constexpr int kNotStarted = 127;
-  if (exit.status == kNotStarted && !exit.why.empty()) {
+  // Only the storm makes a disk fail. The caller may try again.
+  const bool is_disk_fault = exit.why.ends_with(std::strerror(EIO));
+  if (exit.status == kNotStarted && !exit.why.empty() && !is_disk_fault) {
     context_.fail("program", exit.why, fmt::format("{}: {}", host.name, exit.why));
   }
   return {.exit_code = exit.status, .last_line = std::move(last_line)};

@@ -1,6 +1,7 @@
 // Runner: runs the packaged programs of a system, and watches how they end and what they print.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -14,8 +15,11 @@ namespace keelson::programs {
 
 class Runner {
  public:
-  // The arguments outlive this object.
-  Runner(scenarios::RunContext& context, const System& system);
+  // Called before each program starts. It may change the program.
+  using OnProgram = std::function<void(const sim::Machine& machine, packaged::Program& program)>;
+
+  // `context` and `system` outlive this object.
+  Runner(scenarios::RunContext& context, const System& system, OnProgram on_program = {});
 
   struct End {
     int exit_code = 0;
@@ -38,6 +42,7 @@ class Runner {
  private:
   scenarios::RunContext& context_;
   const System& system_;
+  const OnProgram on_program_;
   std::map<std::string, packaged::Program> settings_;  // For the kernels, by machine.
   std::set<std::string> unsupported_;
 };

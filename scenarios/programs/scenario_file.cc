@@ -3,18 +3,26 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "core/base/text.h"
 #include "scenarios/programs/played_system.h"
 #include "scenarios/programs/system_file.h"
+#include "scenarios/stage/scenario_name.h"
 #include "sim/kernel/tracing/abilities.h"
 
 namespace keelson::programs {
 
-Result<scenarios::Scenario> read_scenario(const std::string& path) {
+Result<scenarios::Scenario> read_scenario(const std::string& name) {
+  const std::string path(scenarios::file_of_scenario(name));
   TRY(System system, read_system(path));
+  if (path != name) {
+    std::erase_if(system.faults, [kept = antithesis_faults()](const std::string& fault) {
+      return std::ranges::count(kept, fault) == 0;
+    });
+  }
   const auto abilities = packaged::check_abilities();
   if (!packaged::are_enough(abilities)) {
     return Error{ErrorCode::unsupported,
@@ -22,12 +30,12 @@ Result<scenarios::Scenario> read_scenario(const std::string& path) {
   }
   // The scenario's function owns what its texts refer to.
   struct Described {
-    std::string path;
+    std::string name;
     System system;
     PreparedDisks disks = {};
   };
-  const auto described = std::make_shared<Described>(Described{path, std::move(system)});
-  return scenarios::Scenario{.name = described->path,
+  const auto described = std::make_shared<Described>(Described{name, std::move(system)});
+  return scenarios::Scenario{.name = described->name,
                              .promise = described->system.about,
                              .must_reach = {},
                              .run = [described](scenarios::RunContext& context) {

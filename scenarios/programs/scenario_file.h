@@ -8,8 +8,9 @@
 
 namespace keelson::programs {
 
-// The scenario is called `path`. Errors: invalid_argument, if the file is wrong; unsupported, if
-// this computer cannot run packaged programs.
-Result<scenarios::Scenario> read_scenario(const std::string& path);
+// `name` is the file's path, perhaps with a suffix (scenarios/stage/scenario_name.h). Errors:
+// invalid_argument, if the file is wrong; unsupported, if this computer cannot run packaged
+// programs.
+Result<scenarios::Scenario> read_scenario(const std::string& name);
 
 }  // namespace keelson::programs

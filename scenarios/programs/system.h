@@ -8,12 +8,14 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "scenarios/clients/s3_client.h"
 #include "scenarios/programs/fault_names.h"
+#include "scenarios/programs/harness/antithesis_settings.h"
 #include "sim/kernel/program.h"
 
 namespace keelson::programs {
@@ -84,6 +86,8 @@ struct Host {
   // Absolute paths of the directories that `wiped_disk` resets. Empty: the whole disk.
   std::vector<std::string> data = {};
   bool has_faults = true;  // False: the storm treats the machine like a client's.
+  // What extensions will run here. The machine sees the files of this computer that these name.
+  std::vector<packaged::Program> commands = {};
 };
 
 // An operator's command.
@@ -140,6 +144,9 @@ struct System {
   std::vector<Action> actions;  // The storm runs these like faults.
   // Each makes a part of a run that is defined elsewhere (deployment/extension.h).
   std::vector<std::function<std::unique_ptr<Extension>(Deployment&)>> extensions;
+  AntithesisSettings antithesis;
+  // Owns the names of counts that runs make up, since a Report keeps only views of them.
+  std::shared_ptr<std::set<std::string>> count_names = std::make_shared<std::set<std::string>>();
   Duration start_within = std::chrono::seconds(30);  // For services, then for clients.
   Duration storm = std::chrono::seconds(10);
   std::vector<std::string> faults = default_faults();  // Each is one of fault_names().

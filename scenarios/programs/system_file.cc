@@ -11,6 +11,7 @@
 
 #include "core/base/text.h"
 #include "scenarios/programs/client_keys.h"
+#include "scenarios/programs/harness/harness_keys.h"
 #include "scenarios/programs/host_keys.h"
 #include "scenarios/programs/reader/machine_keys.h"
 #include "scenarios/programs/reader/storm_keys.h"
@@ -106,7 +107,8 @@ std::string hint_for(const std::string& text, std::uint32_t line) {
 }  // namespace
 
 const Texts& system_keys() {
-  static const Texts kKeys = {"about", "machine", "client", "setup", "action", "storm", "promises"};
+  static const Texts kKeys = {"about", "machine",  "client",   "setup",     "action",
+                              "storm", "promises", "workload", "invariant", "antithesis"};
   return kKeys;
 }
 
@@ -122,6 +124,7 @@ void extend_system(const Keys& keys, const std::filesystem::path& beside, System
   const Texts of_promises = {"never_printed", "files", "answer_within", "may_crash",
                              "start_within"};
   read_promises(keys.nested(keys.table("promises"), "[promises]", of_promises), system);
+  read_harness(keys, beside, system);
 }
 
 Result<toml::table> read_toml(const std::string& path) {
@@ -142,7 +145,7 @@ Result<System> read_system(const std::string& path) {
   System system;
   extend_system(keys, std::filesystem::absolute(path, ignored).parent_path(), system);
   const bool is_observed =
-      !system.clients.empty() || !system.extensions.empty() ||
+      !system.clients.empty() || !system.extensions.empty() || system.antithesis.is_on ||
       std::any_of(system.machines.begin(), system.machines.end(), has_health_check);
   if (!is_observed && !complaints.first()) {
     keys.refuse("client", "is missing: a [[client]] shows that the system works");

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "tools/simulate/faults_flag.h"
 #include "tools/simulate/summary.h"
 #include "tools/simulate/this_program.h"
 
@@ -45,6 +46,7 @@ RunTimes times_within(std::chrono::seconds limit) {
 void add_study_flags(cli::Command& command, StudyOptions& options) {
   command.add("run RUN", options.what, "A .repro file, or a scenario with --seed").required();
   command.add("--seed N", options.seed, "Seed with which the scenario fails").by_default("none");
+  add_faults_flag(command);
   add_time(command, "--budget", options.budget, "Time limit");
   command.add("--jobs N", options.workers, "Number of worker processes").range(1, 64);
   command.add("--program FILE", options.program, "Build of this program that executes the runs")

@@ -13,6 +13,7 @@
 #include <optional>
 
 #include "tools/simulate/command.h"
+#include "tools/simulate/faults_flag.h"
 #include "tools/simulate/run_source.h"
 #include "tools/simulate/summary.h"
 #include "tools/simulate/this_program.h"
@@ -68,6 +69,7 @@ void add_events(cli::Command& app, Command& chosen) {
   cli::Command command = app.add_command("events", "Print all events of a run, with digests");
   command.add("run RUN", *what, "A .repro file, or a scenario with --seed").required();
   command.add("--seed N", *seed, "Seed of the scenario").by_default("none");
+  add_faults_flag(command);
   command.on_chosen([&chosen, what, seed] {
     chosen = [what, seed] { return record(*what, *seed); };
   });

@@ -6,6 +6,7 @@
 
 #include "tools/files.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/faults_flag.h"
 #include "tools/simulate/gate.h"
 #include "tools/simulate/gate_report.h"
 #include "tools/simulate/run_source.h"
@@ -37,7 +38,11 @@ int gate(GateFlags flags) {
       return usage("--shard: '" + flags.shard + "' is not I/N with I < N");
     }
   }
-  for (const std::string& name : options.scenarios) {
+  if (has_faults_flag() && options.scenarios.empty()) return usage("--faults needs --scenario");
+  for (std::string& name : options.scenarios) {
+    const auto limited = with_faults_flag(name);
+    if (!limited) return usage(limited.error().message);
+    name = *limited;
     if (const auto scenario = look_up_scenario(name); !scenario) {
       return usage(scenario.error().message);
     }
@@ -98,6 +103,7 @@ void add_gate(cli::Command& app, Command& chosen) {
   add_time(command, "--shrink", flags->shrink,
            "Time limit for shrinking each kind of failure, or 0 not to shrink", 0);
   add_limit(command, flags->limit);
+  add_faults_flag(command);
   command.add("--junit FILE", options.junit_file, "Write a JUnit XML report").by_default("none");
   command.add("--out DIR", options.out_directory, "Directory for the files of failures");
   command.add_switch("--json", options.json, "Print the result as one JSON object");

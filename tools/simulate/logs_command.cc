@@ -9,6 +9,7 @@
 #include "sim/tripwire/tripwire.h"
 #include "tools/show/timeline.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/faults_flag.h"
 #include "tools/simulate/run_source.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/worker.h"
@@ -61,6 +62,7 @@ void add_logs(cli::Command& app, Command& chosen) {
   cli::Command command = app.add_command("logs", "Print the output of a run's programs");
   command.add("what RUN", options->what, "A .repro file, or a scenario with --seed").required();
   command.add("--seed N", options->seed, "Seed of the scenario").by_default("none");
+  add_faults_flag(command);
   command.add("--machine NAME", options->machine, "Print only the programs of this machine")
       .by_default("all");
   command.on_chosen([&chosen, options] { chosen = [options] { return print_logs(*options); }; });

@@ -16,6 +16,7 @@
 #include "tools/files.h"
 #include "tools/simulate/campaign.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/faults_flag.h"
 #include "tools/simulate/replay_command.h"
 #include "tools/simulate/run_source.h"
 #include "tools/simulate/this_program.h"
@@ -90,7 +91,10 @@ int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
   return exit_status(summary.exit_code());
 }
 
-int run(const RunCommand& command) {
+int run(RunCommand command) {
+  const auto name = with_faults_flag(command.scenario);
+  if (!name) return usage(name.error().message);
+  command.scenario = *name;
   const auto scenario = look_up_scenario(command.scenario);
   if (!scenario) return usage(scenario.error().message);
   if (command.jobs == 0 && !command.twice) return usage("--jobs must be at least 1");
@@ -142,6 +146,7 @@ void add_run_flags(cli::Command& command, RunCommand& options) {
   command.add("--out DIR", options.out_directory, "Directory for the .repro files of failures")
       .by_default("none");
   add_limit(command, options.limit);
+  add_faults_flag(command);
 }
 
 }  // namespace

@@ -16,6 +16,7 @@
 #include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/event_trace.h"
+#include "tools/simulate/faults_flag.h"
 #include "tools/simulate/moment.h"
 #include "tools/simulate/run_source.h"
 #include "tools/simulate/subprocess.h"
@@ -183,6 +184,7 @@ int run_again(const ReplayCommand& command, const Job& job, const std::string& f
 void ReplayCommand::add_to(cli::Command& command) {
   command.add("file RUN", what, "A .repro file, a recording, or a scenario with --seed").required();
   command.add("--seed N", seed, "Seed of the scenario").by_default("none");
+  add_faults_flag(command);
   command.add("--trace FILE", trace_file, "Write the run's trace").by_default("none");
   const cli::Option stop =
       command.add("--stop-at MOMENT", stop_at, "Stop at a time (3.2s), an event number, or failure")

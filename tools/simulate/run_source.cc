@@ -4,6 +4,7 @@
 
 #include "core/base/check.h"
 #include "tools/files.h"
+#include "tools/simulate/faults_flag.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -20,10 +21,11 @@ Result<sim::Repro> read_repro(const std::string& path) {
 
 Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed) {
   if (seed || is_scenario_file(what)) {
-    const auto scenario = look_up_scenario(what);
+    TRY(const std::string name, with_faults_flag(what));
+    const auto scenario = look_up_scenario(name);
     if (!scenario) return scenario.error();
     if (!seed) return Error{ErrorCode::invalid_argument, what + " is a scenario: add --seed N"};
-    return Job{.scenario = what, .seed = *seed, .wants_choices = true};
+    return Job{.scenario = name, .seed = *seed, .wants_choices = true};
   }
   if (find_scenario(what) != nullptr) {
     return Error{ErrorCode::invalid_argument, what + " is a scenario: add --seed N"};

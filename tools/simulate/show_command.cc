@@ -11,6 +11,7 @@
 #include "tools/show/story.h"
 #include "tools/show/timeline_builder.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/faults_flag.h"
 #include "tools/simulate/run_source.h"
 #include "tools/simulate/summary.h"
 #include "tools/simulate/this_program.h"
@@ -110,6 +111,7 @@ void add_show(cli::Command& app, Command& chosen) {
   cli::Command command = app.add_command("show", "Show a run as a diagram or a text timeline");
   command.add("what RUN", options->what, "A .repro file, or a scenario with --seed").required();
   command.add("--seed N", options->seed, "Seed of the scenario").by_default("none");
+  add_faults_flag(command);
   command.add("--out FILE", options->out_file, "File to write")
       .by_default("named after the run, or standard output for text");
   command.add("--format FORMAT", options->format, "Output format")

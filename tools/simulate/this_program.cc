@@ -6,6 +6,8 @@
 #include <map>
 #include <utility>
 
+#include "scenarios/stage/scenario_name.h"
+
 namespace keelson::simulate {
 
 namespace {
@@ -61,11 +63,13 @@ const scenarios::Scenario* find_scenario(std::string_view name) {
 }
 
 bool is_scenario_file(std::string_view name) {
-  return this_program().read_scenario != nullptr && has_ending(name, kFileEnding);
+  return this_program().read_scenario != nullptr &&
+         has_ending(scenarios::file_of_scenario(name), kFileEnding);
 }
 
 std::string file_stem(std::string_view scenario, std::uint64_t seed) {
   if (is_scenario_file(scenario)) {
+    scenario = scenarios::file_of_scenario(scenario);
     scenario.remove_suffix(kFileEnding.size());
     scenario.remove_prefix(scenario.rfind('/') + 1);  // 0 without one.
   }

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "sim/kernel/program.h"
+
 namespace keelson::programs {
 
 // The methods are called in this order, outside any fiber. Those named on_... may let the world run
@@ -25,6 +27,10 @@ class Extension {
   virtual void on_healed() {}
   // All health checks have passed again and all clients were answered.
   virtual void on_end() {}
+
+  // Unlike the others, this is called in a fiber of `machine`, before each of its programs starts.
+  // It may change the program, and must not suspend.
+  virtual void prepare(const sim::Machine& /*machine*/, packaged::Program& /*program*/) {}
 };
 
 }  // namespace keelson::programs
