@@ -18,6 +18,7 @@
 #include "sim/kernel/program.h"
 #include "sim/machine.h"
 #include "sim/sim_disk.h"
+#include "sim/tripwire/tripwire.h"
 #include "sim/world.h"
 
 namespace keelson::bench {
@@ -62,6 +63,7 @@ double cost_of(const std::vector<programs::Host>& hosts, programs::PreparedDisks
         give_up(fmt::format("{} ended with status {}: {}", program.path, exit.status, exit.why));
       });
     }
+    const sim::TripwireArmed armed;  // As in keelson-sim, where it makes system calls faster.
     world.run_for(span);
   }
   return processor_seconds() - before;

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/select.h>
 #include <sys/socket.h>
@@ -32,6 +33,14 @@ namespace {
 // are free to look at the clock.
 constinit thread_local int armed_depth = 0;
 
+constinit thread_local bool is_rdtsc_forbidden = false;
+
+// Real clocks need the instruction, and so does each new process.
+void allow_rdtsc() {
+  if (is_rdtsc_forbidden) prctl(PR_SET_TSC, PR_TSC_ENABLE);
+  is_rdtsc_forbidden = false;
+}
+
 void say(const char* text) {
   // Nothing is left to do if even this fails.
   if (write(STDERR_FILENO, text, strlen(text)) < 0) return;
@@ -43,6 +52,7 @@ constinit const char* tripping_call = nullptr;
 void trip(const char* name) {
   if (armed_depth == 0) [[likely]] return;
   armed_depth = 0;
+  allow_rdtsc();
   tripping_call = name;
   say("tripwire: ");
   say(name);
@@ -78,9 +88,22 @@ bool has_mode(int flags) { return (flags & O_CREAT) != 0 || (flags & O_TMPFILE) 
 namespace keelson::sim {
 
 TripwireArmed::TripwireArmed() { ++armed_depth; }
-TripwireArmed::~TripwireArmed() { --armed_depth; }
-TripwireLifted::TripwireLifted() : depth_(armed_depth) { armed_depth = 0; }
+TripwireArmed::~TripwireArmed() {
+  if (--armed_depth == 0) allow_rdtsc();
+}
+TripwireLifted::TripwireLifted() : depth_(armed_depth) {
+  armed_depth = 0;
+  allow_rdtsc();
+}
 TripwireLifted::~TripwireLifted() { armed_depth = depth_; }
+
+void forbid_rdtsc_while_armed() {
+#ifndef KEELSON_ASAN  // Its allocator reads the clock.
+  if (armed_depth == 0 || is_rdtsc_forbidden) return;
+  is_rdtsc_forbidden = true;
+  prctl(PR_SET_TSC, PR_TSC_SIGSEGV);
+#endif
+}
 
 const char* tripped_by() { return tripping_call; }
 

@@ -288,6 +288,20 @@ TEST(WorldDeathTest, SoDoOneThatAsksForChanceOrFiles) {
   EXPECT_DEATH(run_armed([](Env&) { (void)fopen("/dev/urandom", "r"); }), "tripwire: fopen");
 }
 
+TEST(WorldTest, RealClocksWorkOutsideAWorldThatHasForbiddenRdtsc) {
+  timespec now{};
+  run_armed([&now](Env&) {
+    forbid_rdtsc_while_armed();
+    {
+      const TripwireLifted lifted;
+      forbid_rdtsc_while_armed();
+      EXPECT_EQ(clock_gettime(CLOCK_MONOTONIC, &now), 0);
+    }
+    forbid_rdtsc_while_armed();
+  });
+  EXPECT_EQ(clock_gettime(CLOCK_MONOTONIC, &now), 0);
+}
+
 TEST(WorldTest, TheTripwireLetsCallsThroughOutsideAWorldAndWhenLifted) {
   timespec now{};
   EXPECT_EQ(clock_gettime(CLOCK_MONOTONIC, &now), 0);

@@ -9,11 +9,13 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <cstddef>
 #include <cstring>
 #include <utility>
 
 #include "core/base/check.h"
 #include "sim/kernel/tracing/watch.h"
+#include "sim/tripwire/tripwire.h"
 
 namespace keelson::packaged {
 
@@ -40,6 +42,10 @@ user_regs_struct with_arguments(user_regs_struct registers,
   return registers;
 }
 
+void set_register(pid_t thread, std::size_t offset, std::uint64_t value) {
+  CHECK(ptrace(PTRACE_POKEUSER, thread, offset, value) == 0 || errno == ESRCH);
+}
+
 bool is_stopped_by(int status, int signal) {
   return WIFSTOPPED(status) && WSTOPSIG(status) == signal && event_of(status) == 0;
 }
@@ -48,6 +54,7 @@ bool is_stopped_by(int status, int signal) {
 
 void Tracee::resume(int request) {
   CHECK(!has_ended_);
+  sim::forbid_rdtsc_while_armed();
   const int signal = std::exchange(given_signal_, 0);
   const long done = ptrace(static_cast<__ptrace_request>(request), id_, nullptr, signal);
   // A process that is being killed by the real kernel cannot be resumed, and its end comes next.
@@ -158,10 +165,11 @@ void Tracee::block_signals(std::uint64_t mask) const {
 
 void Tracee::answer(long result) {
   CHECK(!has_ended_);
-  user_regs_struct registers = registers_;
-  registers.rax = static_cast<std::uint64_t>(result);
-  registers.orig_rax = kNoCall;
-  set_registers(registers);
+  registers_.rax = static_cast<std::uint64_t>(result);
+  registers_.orig_rax = kNoCall;
+  // Nearly every call ends here, and setting two registers is faster than setting all.
+  set_register(id_, offsetof(user_regs_struct, rax), registers_.rax);
+  set_register(id_, offsetof(user_regs_struct, orig_rax), kNoCall);
 }
 
 // The real kernel makes some calls again when somebody interrupts them, as a watch does.
