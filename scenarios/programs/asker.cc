@@ -31,17 +31,30 @@ std::string Asker::ask_http(Deadline deadline) {
 }
 
 std::string Asker::ask_tcp(Deadline deadline) {
+  const bool was_connected = wire_.is_connected();
+  std::string trouble = exchange(deadline);
+  // Many servers close the connection after a reply, or when it is idle.
+  const bool was_closed = was_connected && !trouble.empty() && reply_.empty();
+  return was_closed && env_.clock.now() < deadline.at ? exchange(deadline) : trouble;
+}
+
+std::string Asker::exchange(Deadline deadline) {
   if (std::string trouble = wire_.connect(deadline); !trouble.empty()) return trouble;
   if (request_.send.empty()) {
     wire_.close();
     return "";
   }
-  const auto is_whole = [this](const std::string& reply) {
-    return reply.ends_with(request_.until);
+  const auto has = [this](const std::string& text) {
+    return wire_.reply().find(text) != std::string::npos;
   };
-  std::string trouble = wire_.exchange(request_.send, is_whole, deadline);
+  const auto is_whole = [&](const std::string& reply) {
+    return reply.ends_with(request_.until) || (has(request_.until) && has(request_.expect));
+  };
+  const std::string trouble = wire_.exchange(request_.send, is_whole, deadline);
   reply_ = wire_.reply();
-  return trouble;
+  // The rest of this reply must not be taken for the next one.
+  if (!reply_.ends_with(request_.until)) wire_.close();
+  return has(request_.until) ? "" : trouble;
 }
 
 }  // namespace keelson::programs

@@ -24,6 +24,7 @@ class Asker {
  private:
   std::string ask_http(Deadline deadline);
   std::string ask_tcp(Deadline deadline);
+  std::string exchange(Deadline deadline);
 
   Env& env_;
   const Request& request_;

@@ -129,6 +129,23 @@ class Programs(DescribedSystem):
         first, second = (int(time) for time in re.findall(r"program: it is (\d+)", done.stdout))
         self.assertGreater(abs(first - second), 500_000)
 
+    def test_a_reply_may_go_on_after_until_and_the_server_may_close(self):
+        server = """
+import socket
+listener = socket.create_server(("", 80))
+for count in range(1, 9999):
+    with listener.accept()[0] as client:
+        client.recv(99)
+        client.sendall(b"%d\\nMode: up\\nNodes: 5\\n" % count)
+"""
+        for until, expect, said in (("Nodes", "Mode", None), ("5\\n", "Mode", None), ("Nodes", "No!", "answered '")):
+            code, report = self.run_text(
+                f"[[machine]]\nname = 'n1'\nprogram = '/usr/bin/python3'\narguments = ['-ISc', '''{server}''']\n"
+                f'{STORE}send = "srvr"\nuntil = "{until}"\nexpect = "{expect}"\nmust_grow = true\nevery = "2s"\n'
+                '[storm]\nlength = "1s"\nfaults = []\n[promises]\nanswer_within = "2s"\n')
+            self.assertEqual(code, 1 if said else 0, report)
+            self.assertIn(said or "", json.dumps(report))
+
     def test_two_leaders_are_found(self):
         """Two machines that both say that they lead."""
         client = '[[client]]\nname = "c%d"\nget = "http://n%d/lead"\nonly_one = "leader"\n'
