@@ -82,6 +82,14 @@ Outcome control_capabilities(Credentials& own, const Arguments& call) {
   return 0;
 }
 
+// The ambient set is always empty. libcap asks for it when a program starts.
+Outcome control_ambient_capabilities(Thread& thread, const Arguments& call) {
+  if (call[1] < PR_CAP_AMBIENT_IS_SET || call[1] > PR_CAP_AMBIENT_CLEAR_ALL) return -EINVAL;
+  if (call[2] > CAP_CHECKPOINT_RESTORE) return -EINVAL;
+  if (call[1] != PR_CAP_AMBIENT_RAISE) return 0;
+  return thread.kernel.unsupported("ambient capabilities", -EPERM);
+}
+
 Outcome set_name(Thread& thread, std::uint64_t address) {
   const auto name = read_text(thread.tracee(), address);
   if (name) thread.name = name->substr(0, 15);
@@ -124,6 +132,8 @@ Outcome call_prctl(Thread& thread, const Arguments& call) {
       return control_capabilities(process.credentials, call);
     case kChannelOption:
       return answer_channel_call(thread, call);
+    case PR_CAP_AMBIENT:
+      return control_ambient_capabilities(thread, call);
     // These tune speed or name memory, or ask for what no simulated process has.
     case PR_SET_TIMERSLACK:
     case PR_SET_THP_DISABLE:

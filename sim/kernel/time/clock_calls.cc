@@ -7,23 +7,18 @@
 #include "sim/kernel/calls/memory.h"
 #include "sim/kernel/kernel.h"
 #include "sim/kernel/time/call_lists.h"
+#include "sim/kernel/time/processor_clock.h"
 #include "sim/kernel/time/time_values.h"
 
 namespace keelson::packaged {
 
 namespace {
 
-// Returns nothing if there is no such clock. A negative number names a process or a thread.
+// Returns nothing if there is no such clock.
 std::optional<Duration> time_by(Thread& thread, clockid_t clock) {
-  if (clock == CLOCK_PROCESS_CPUTIME_ID) return thread.process.processor_time;
-  if (clock == CLOCK_THREAD_CPUTIME_ID) return thread.processor_time;
+  if (const ProcessorClock used = processor_clock(thread, clock)) return used();
   if (clock > CLOCK_TAI || clock == CLOCK_TAI - 1) return std::nullopt;
-  if (clock >= 0) return thread.kernel.clocks.now_by(clock);
-  constexpr int kOfThread = 4;
-  const int id = ~(clock >> 3);
-  const Thread* const its = id == 0 ? &thread : thread.kernel.find_thread(id);
-  if (its == nullptr) return std::nullopt;
-  return (clock & kOfThread) != 0 ? its->processor_time : its->process.processor_time;
+  return thread.kernel.clocks.now_by(clock);
 }
 
 // For the usual clocks, programs look at our page instead (vdso).

@@ -19,8 +19,16 @@ constexpr Duration kFarFuture = Duration::max() / 2;
 
 }  // namespace
 
-IntervalTimer::IntervalTimer(Kernel& kernel, std::function<void(std::uint64_t)> on_expiry)
-    : kernel_(kernel), on_expiry_(std::move(on_expiry)), fibers_(kernel.env.scheduler) {}
+IntervalTimer::IntervalTimer(Kernel& kernel, std::function<void(std::uint64_t)> on_expiry,
+                             ProcessorClock used)
+    : kernel_(kernel),
+      on_expiry_(std::move(on_expiry)),
+      used_(std::move(used)),
+      fibers_(kernel.env.scheduler) {}
+
+Duration IntervalTimer::now() const {
+  return used_ ? used_().value_or(0ns) : kernel_.clocks.now_by(clock_);
+}
 
 void IntervalTimer::set(const itimerspec& setting, clockid_t clock, bool is_absolute) {
   CHECK(is_valid(setting.it_value) && is_valid(setting.it_interval));
@@ -30,12 +38,12 @@ void IntervalTimer::set(const itimerspec& setting, clockid_t clock, bool is_abso
   is_set_ = value != 0ns;
   // A relative timer does not move when the wall clock is set.
   clock_ = is_absolute ? clock : CLOCK_MONOTONIC;
-  next_ = is_absolute ? value : kernel_.clocks.now_by(clock_) + value;
+  next_ = is_absolute ? value : now() + value;
   if (is_set_ && value < kFarFuture) fibers_.spawn("timer", [this] { run(); });
 }
 
 itimerspec IntervalTimer::get() const {
-  const Duration left = is_set_ ? std::max(next_ - kernel_.clocks.now_by(clock_), 1ns) : 0ns;
+  const Duration left = is_set_ ? std::max(next_ - now(), 1ns) : 0ns;
   return {.it_interval = as_timespec(interval_), .it_value = as_timespec(left)};
 }
 
@@ -43,11 +51,13 @@ void IntervalTimer::run() {
   Clocks& clocks = kernel_.clocks;
   while (is_set_) {
     clocks.begin_turn();
-    const Duration left = next_ - clocks.now_by(clock_);
+    const Duration left = next_ - now();
     if (left > 0ns) {
       // The wall clock may be set meanwhile. Expirations that are very close come together.
       const Duration longest = clock_ == CLOCK_REALTIME ? Duration(100ms) : left;
-      const Duration shortest = interval_ != 0ns ? 20us : 0us;
+      Duration shortest = interval_ != 0ns ? 20us : 0us;
+      // Processor time passes no faster than the clock. Linux looks at it once a tick.
+      if (used_) shortest = 4ms;
       kernel_.env.scheduler.sleep_until(clocks.in(std::max(std::min(left, longest), shortest)).at);
       continue;
     }

@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "core/runtime/task_group.h"
+#include "sim/kernel/time/processor_clock.h"
 
 namespace keelson::packaged {
 
@@ -14,7 +15,9 @@ class Kernel;
 class IntervalTimer {
  public:
   // `on_expiry` gets the number of expirations since its last call. It does not suspend.
-  IntervalTimer(Kernel& kernel, std::function<void(std::uint64_t)> on_expiry);
+  // With `used`, the timer counts that processor time, whatever clock set() names.
+  IntervalTimer(Kernel& kernel, std::function<void(std::uint64_t)> on_expiry,
+                ProcessorClock used = nullptr);
 
   // Replaces the setting; a value of 0 stops the timer. An absolute value is a time of `clock`.
   // REQUIRES: both times are valid.
@@ -23,10 +26,12 @@ class IntervalTimer {
   itimerspec get() const;
 
  private:
+  Duration now() const;
   void run();
 
   Kernel& kernel_;
   const std::function<void(std::uint64_t)> on_expiry_;
+  const ProcessorClock used_;
   bool is_set_ = false;
   clockid_t clock_ = CLOCK_MONOTONIC;
   Duration next_{0};  // Since the origin of that clock.

@@ -1,23 +1,32 @@
 // Tested by tests/sim/kernel/both/signal_checks.py.
 #include "sim/kernel/time/signal_timers.h"
 
+#include <sys/time.h>
+
 #include <algorithm>
 #include <climits>
+#include <utility>
 
 #include "core/base/check.h"
 #include "sim/kernel/processes/process.h"
 
 namespace keelson::packaged {
 
-IntervalTimer& SignalTimers::alarm() {
-  if (alarm_ == nullptr) {
-    alarm_ = std::make_unique<IntervalTimer>(
-        process_.kernel, [this](std::uint64_t) { process_.signal(signal_from_kernel(SIGALRM)); });
-  }
-  return *alarm_;
+IntervalTimer& SignalTimers::alarm(int which) {
+  std::unique_ptr<IntervalTimer>& timer = alarms_.at(static_cast<std::size_t>(which));
+  if (timer != nullptr) return *timer;
+  constexpr std::array kSent = {SIGALRM, SIGVTALRM, SIGPROF};
+  const int signal = kSent.at(static_cast<std::size_t>(which));
+  ProcessorClock used;
+  if (which != ITIMER_REAL) used = [this] { return process_.processor_time; };
+  timer = std::make_unique<IntervalTimer>(
+      process_.kernel,
+      [this, signal](std::uint64_t) { process_.signal(signal_from_kernel(signal)); },
+      std::move(used));
+  return *timer;
 }
 
-int SignalTimers::create(clockid_t clock, const sigevent* event) {
+int SignalTimers::create(clockid_t clock, ProcessorClock used, const sigevent* event) {
   const int id = next_id_++;
   sigevent how = {};
   how.sigev_notify = SIGEV_SIGNAL;
@@ -26,8 +35,9 @@ int SignalTimers::create(clockid_t clock, const sigevent* event) {
   if (event != nullptr) how = *event;
   const auto on_expiry = [this, id, how](std::uint64_t expirations) { send(id, how, expirations); };
   CHECK(!created_.contains(id));
-  created_[id] = {.clock = clock,
-                  .timer = std::make_unique<IntervalTimer>(process_.kernel, on_expiry)};
+  created_[id] = {
+      .clock = clock,
+      .timer = std::make_unique<IntervalTimer>(process_.kernel, on_expiry, std::move(used))};
   return id;
 }
 
@@ -37,7 +47,7 @@ SignalTimers::Created* SignalTimers::find(int id) {
 }
 
 void SignalTimers::clear() {
-  alarm_.reset();
+  alarms_ = {};
   created_.clear();
 }
 

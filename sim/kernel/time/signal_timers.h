@@ -1,6 +1,7 @@
 // SignalTimers: the timers of a process that send it signals.
 #pragma once
 
+#include <array>
 #include <csignal>
 #include <map>
 #include <memory>
@@ -22,10 +23,10 @@ class SignalTimers {
 
   explicit SignalTimers(Process& process) : process_(process) {}
 
-  // The timer of alarm() and ITIMER_REAL.
-  IntervalTimer& alarm();
+  // A timer of setitimer(). alarm() sets that of ITIMER_REAL.
+  IntervalTimer& alarm(int which);
   // Returns the new timer's id. Without an event, the timer sends SIGALRM with its id.
-  int create(clockid_t clock, const sigevent* event);
+  int create(clockid_t clock, ProcessorClock used, const sigevent* event);
   // Null: there is none.
   Created* find(int id);
   bool remove(int id) { return created_.erase(id) == 1; }
@@ -38,7 +39,7 @@ class SignalTimers {
   void send(int id, const sigevent& event, std::uint64_t expirations);
 
   Process& process_;
-  std::unique_ptr<IntervalTimer> alarm_;
+  std::array<std::unique_ptr<IntervalTimer>, 3> alarms_;
   std::map<int, Created> created_;
   int next_id_ = 0;
 };

@@ -32,7 +32,7 @@ Outcome set_timer(Thread& thread, const Arguments& call, IntervalTimer& timer, c
 // --- alarms ---
 
 Outcome call_alarm(Thread& thread, const Arguments& call) {
-  IntervalTimer& alarm = thread.process.timers.alarm();
+  IntervalTimer& alarm = thread.process.timers.alarm(ITIMER_REAL);
   const timespec left = alarm.get().it_value;
   const timespec span = {.tv_sec = static_cast<unsigned>(call[0]), .tv_nsec = 0};
   alarm.set({.it_interval = {}, .it_value = span}, CLOCK_MONOTONIC, false);
@@ -42,9 +42,8 @@ Outcome call_alarm(Thread& thread, const Arguments& call) {
 
 Outcome call_itimer(Thread& thread, const Arguments& call) {
   if (call.as_int(0) < ITIMER_REAL || call.as_int(0) > ITIMER_PROF) return -EINVAL;
-  const bool is_real = call.as_int(0) == ITIMER_REAL;
-  IntervalTimer& alarm = thread.process.timers.alarm();
-  const itimerspec left = is_real ? alarm.get() : itimerspec{};
+  IntervalTimer& alarm = thread.process.timers.alarm(call.as_int(0));
+  const itimerspec left = alarm.get();
   const itimerval before = {as_timeval(span_of(left.it_interval)),
                             as_timeval(span_of(left.it_value))};
   if (call.number == SYS_getitimer) return write_value(thread.tracee(), call[1], before);
@@ -56,11 +55,7 @@ Outcome call_itimer(Thread& thread, const Arguments& call) {
   };
   const itimerspec setting = {precise(given->it_interval), precise(given->it_value)};
   if (!is_valid(setting.it_value) || !is_valid(setting.it_interval)) return -EINVAL;
-  if (is_real) {
-    alarm.set(setting, CLOCK_MONOTONIC, false);
-  } else if (span_of(setting.it_value) != Duration::zero()) {
-    return thread.kernel.unsupported("timers of processor time", -ENOSYS);
-  }
+  alarm.set(setting, CLOCK_MONOTONIC, false);
   return call[2] == 0 ? 0 : write_value(thread.tracee(), call[2], before);
 }
 
@@ -69,10 +64,8 @@ Outcome call_itimer(Thread& thread, const Arguments& call) {
 Outcome call_timer_create(Thread& thread, const Arguments& call) {
   constexpr std::size_t kMostTimers = 4096;
   const clockid_t clock = call.as_int(0);
-  if (clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID) {
-    return thread.kernel.unsupported("timers of processor time", -EINVAL);
-  }
-  if (!can_have_timers(clock)) return -EINVAL;
+  const ProcessorClock used = processor_clock(thread, clock);
+  if (used ? !used() : !can_have_timers(clock)) return -EINVAL;
   std::optional<sigevent> event;
   if (call[1] != 0) {
     event = read_value<sigevent>(thread.tracee(), call[1]);
@@ -82,7 +75,8 @@ Outcome call_timer_create(Thread& thread, const Arguments& call) {
   }
   SignalTimers& timers = thread.process.timers;
   if (timers.count() >= kMostTimers) return -EAGAIN;
-  return write_value(thread.tracee(), call[2], timers.create(clock, event ? &*event : nullptr));
+  return write_value(thread.tracee(), call[2],
+                     timers.create(clock, used, event ? &*event : nullptr));
 }
 
 Outcome call_on_timer(Thread& thread, const Arguments& call) {
@@ -152,12 +146,11 @@ Outcome call_on_timerfd(Thread& thread, const Arguments& call) {
 }  // namespace
 
 Calls timer_calls() {
-  constexpr std::string_view kRealTime = "No timers of processor time.";
   static constexpr NumberedCall kCalls[] = {
       {SYS_alarm, call_alarm},
       {SYS_getitimer, call_itimer},
-      {SYS_setitimer, call_itimer, Support::partial, kRealTime},
-      {SYS_timer_create, call_timer_create, Support::partial, kRealTime},
+      {SYS_setitimer, call_itimer},
+      {SYS_timer_create, call_timer_create},
       {SYS_timer_settime, call_on_timer},
       {SYS_timer_gettime, call_on_timer},
       {SYS_timer_getoverrun, call_on_timer},

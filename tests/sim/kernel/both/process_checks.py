@@ -67,6 +67,12 @@ class Waiting(unittest.TestCase):
             return error_of(os.wait)
         self.assertEqual(exit_code_of(parent), errno.ECHILD)
 
+    def test_ambient_capabilities_can_be_cleared_and_read(self):
+        ambient, is_set, lower, clear_all = 47, 1, 3, 4
+        for request, capability, result in ((clear_all, 0, 0), (lower, 10, 0), (is_set, 10, 0), (is_set, 99, -1),
+                                            (5, 0, -1)):
+            self.assertEqual(LIBC.prctl(*map(ctypes.c_ulong, (ambient, request, capability, 0, 0))), result)
+
     def test_a_subreaper_adopts_orphans_that_end_with_their_parent(self):
         def grandchild(ready):
             LIBC.prctl(1, signal.SIGKILL)

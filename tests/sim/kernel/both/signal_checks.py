@@ -57,6 +57,24 @@ class Signals(unittest.TestCase):
         self.assertEqual(struct.unpack("3i", os.read(signals, 128)[:12]), (signal.SIGALRM, 0, -2))
         self.assertEqual(LIBC.timer_delete(timer), 0)
 
+    def test_timers_of_processor_time_expire_only_by_work(self):
+        def created(clock):
+            timer = ctypes.c_void_p()
+            self.assertEqual(LIBC.timer_create(clock, None, ctypes.byref(timer)), 0)
+            self.addCleanup(LIBC.timer_delete, timer)
+            LIBC.timer_settime(timer, 0, struct.pack("4q", 0, 0, 0, 20000000), None)
+
+        for number, start in ((signal.SIGVTALRM, lambda: signal.setitimer(signal.ITIMER_VIRTUAL, 0.02)),
+                              (signal.SIGPROF, lambda: signal.setitimer(signal.ITIMER_PROF, 0.02)),
+                              (signal.SIGALRM, lambda: created(time.CLOCK_PROCESS_CPUTIME_ID)),
+                              (signal.SIGALRM, lambda: created(time.CLOCK_THREAD_CPUTIME_ID))):
+            self.block(number)
+            start()
+            self.assertIsNone(signal.sigtimedwait([number], 0.05))
+            while signal.sigtimedwait([number], 0) is None:
+                for _ in range(1000):
+                    time.monotonic()
+
     def test_a_timer_descriptor_counts_its_expirations(self):
         timer = LIBC.timerfd_create(time.CLOCK_MONOTONIC, 0)
         LIBC.timerfd_settime(timer, 0, struct.pack("4q", 0, 1000000, 0, 1000000), None)
