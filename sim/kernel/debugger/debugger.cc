@@ -196,9 +196,12 @@ void Debugger::serve(Thread& thread, int signal) {
 // --- gdb ---
 
 bool Debugger::start_gdb(const Process& process) {
-  const std::string path =
-      std::filesystem::temp_directory_path() / fmt::format("keelson-gdb-{}", getpid());
   sockaddr_un address = {};
+  // TMPDIR may name no directory, or one whose path is too long for a socket.
+  std::error_code unusable;
+  const std::string name = fmt::format("keelson-gdb-{}", getpid());
+  std::string path = std::filesystem::temp_directory_path(unusable) / name;
+  if (unusable || path.size() >= sizeof address.sun_path) path = "/tmp/" + name;
   address.sun_family = AF_UNIX;
   path.copy(address.sun_path, sizeof address.sun_path - 1);
   const int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
