@@ -7,6 +7,7 @@
 
 #include "sim/attached_disk.h"
 #include "sim/machine.h"
+#include "sim/moved_files.h"
 #include "sim/world.h"
 
 namespace keelson::sim {
@@ -34,6 +35,7 @@ Result<void> KernelDisk::wait_for(DiskOperation operation, const std::string& pa
 
 Result<void> KernelDisk::sync(const Entry& image, const std::string& path) {
   if (image.file != nullptr) return disk_.sync_file(image.file, path, Deadline::never());
+  keep_moved_files_before_sync(disk_.tree_.root(), *image.directory);
   return disk_.sync_directory(image.directory, path, Deadline::never());
 }
 

@@ -12,6 +12,7 @@
 #include "sim/attached_disk.h"
 #include "sim/links.h"
 #include "sim/machine.h"
+#include "sim/moved_files.h"
 #include "sim/power_loss_report.h"
 #include "sim/world.h"
 
@@ -69,7 +70,8 @@ void SimDisk::power_loss() {
   };
   std::optional<PowerLossReport> report;
   if (world_.trace().is_told(Kind::disk_fault)) report.emplace(tree_.root());
-  tree_.root().lose_power(losses_of, "", power_loss_choices_, losses);
+  DirectoryImage& root = tree_.root();
+  keep_moved_files_in(root, [&] { root.lose_power(losses_of, "", power_loss_choices_, losses); });
   FaultLedger& faults = world_.ledger();
   const auto count = [&](std::string_view kind, std::uint64_t times) {
     for (std::uint64_t i = 0; i < times; ++i) {

@@ -34,8 +34,8 @@ class TripwireLifted {
 
 // Makes the instruction rdtsc fault in the calling thread, if it is armed, until the tripwire is
 // lifted or disarmed. This is for speed. rdtsc faults in traced programs, and a switch between two
-// threads that differ in this writes a control register. In a virtual machine, that doubles the cost
-// of a simulated system call.
+// threads that differ in this writes a control register. In a virtual machine, that doubles the
+// cost of a simulated system call.
 void forbid_rdtsc_while_armed();
 
 // The call that ended the program, or null.

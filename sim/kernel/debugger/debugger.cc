@@ -201,7 +201,7 @@ bool Debugger::start_gdb(const Process& process) {
   std::error_code unusable;
   const std::string name = fmt::format("keelson-gdb-{}", getpid());
   std::string path = std::filesystem::temp_directory_path(unusable) / name;
-  if (unusable || path.size() >= sizeof address.sun_path) path = "/tmp/" + name;
+  if (unusable || path.size() >= sizeof address.sun_path) path = P_tmpdir "/" + name;
   address.sun_family = AF_UNIX;
   path.copy(address.sun_path, sizeof address.sun_path - 1);
   const int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);

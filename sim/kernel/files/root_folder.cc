@@ -14,6 +14,7 @@
 
 #include "core/base/check.h"
 #include "sim/kernel/files/channel_files.h"
+#include "sim/kernel/files/runtime_directories.h"
 #include "sim/kernel/program.h"
 #include "sim/tripwire/tripwire.h"
 
@@ -128,6 +129,15 @@ std::optional<RootFolder::File> RootFolder::find(const std::string& path) const 
   }
   for (const auto& [directory, mode] : kStandardDirectories) {
     if (path == directory) return made_up_file(path, S_IFDIR | mode, 0);
+  }
+  const auto is_made_by = [&path](const std::string& root) {
+    return path.starts_with("/run/") && runtime_directories(root).contains(path);
+  };
+  if ((!root_.empty() && is_made_by(root_)) || (uses_computer_ && is_made_by(""))) {
+    // The service's user would own it, and the program may change to that user by itself.
+    File directory = made_up_file(path, S_IFDIR | 0755, 0);
+    directory.attributes.exempt = Exempt::everybody;
+    return directory;
   }
   if (!root_.empty()) {
     if (auto file = find_real(root_, path)) return file;

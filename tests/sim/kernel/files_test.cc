@@ -78,6 +78,20 @@ TEST_F(FilesTest, AnUnpackedPackageIsCompletedByThisComputer) {
   EXPECT_FALSE(std::filesystem::exists(package.path() + "/etc/new"));
 }
 
+TEST_F(FilesTest, RunHasTheDirectoriesThatPackagesAskFor) {
+  const TemporaryDirectory package;
+  std::filesystem::create_directories(package.path() + "/etc/tmpfiles.d");
+  std::filesystem::create_directories(package.path() + "/etc/systemd/system");
+  std::ofstream(package.path() + "/etc/tmpfiles.d/a.conf")
+      << "# d /run/no1\nd /var/run/ab/c 0755 a a\nD! /run/de/\nf /run/no2\n";
+  std::ofstream(package.path() + "/etc/systemd/system/a.service")
+      << "[Service]\nRuntimeDirectory=fg hi/%i\n";
+  EXPECT_EQ(output_of("cd /run; for d in ab/c de fg hi no1 no2; do touch $d/x && echo $d; done"
+                      " 2> /dev/null",
+                      {.path = "", .root = package.path(), .user = "nobody"}),
+            "ab/c\nde\nfg\nhi\n");
+}
+
 TEST_F(FilesTest, AnUnpackedImageHasItsOwnLoaderAndNothingElse) {
   const TemporaryDirectory image;
   for (const std::string file :
@@ -131,6 +145,27 @@ TEST_F(FilesTest, APowerLossUndoesUnsyncedChangesOfTheRootFolder) {
 TEST_F(FilesTest, APowerLossNeverLeavesBothNamesOfARename) {
   interrupt("cd /srv; mkdir a b a/d; touch a/f; sync; mv a/d a/f b; sync b", true);
   EXPECT_EQ(output_of("cd /srv; echo a/* b/*"), "a/* b/d b/f\n");
+}
+
+TEST_F(FilesTest, APowerLossNeverTakesBothNamesOfAMovedFile) {
+  sim::DiskConditions conditions;
+  conditions.rules = {{.path_prefix = "srv/kept/"}};  // A power loss keeps the changes there.
+  disk().set_conditions(conditions);
+  const std::tuple<std::string, std::string, std::string> table[] = {
+      {"a", "mv a/d/f b", "a/d/f"},
+      {"a", "mv a/d/f b; sync a/d", "b/f"},
+      {"a", "mv a/d b; sync a", "b/d/f"},
+      {"a", "ln a/d/f b; rm a/d/f; sync a/d", "b/f"},
+      {"a", "mkdir -p b/c/e; mv a/d/f b/c/e; rmdir a/d; sync a", "b/c/e/f"},
+      {"kept", "mv kept/d/f b", "b/f"},
+      {"kept", "mkdir b/c; mv kept/d b/c; echo lost >> b/c/d/f", "b/c/d/f"},
+      {"kept", "rm kept/d/f; echo new > b/f; sync b/f", ""}};
+  for (const auto& [from, move, left] : table) {
+    disk().wipe();
+    interrupt("cd /srv; mkdir -p b " + from + "/d; echo text > " + from + "/d/f; sync; " + move,
+              true);
+    EXPECT_EQ(output_of("cd /srv; grep -rs . *"), left.empty() ? "" : left + ":text\n") << move;
+  }
 }
 
 TEST_F(FilesTest, AFileThatComesBackIsNotTakenForANewerOne) {
