@@ -37,6 +37,7 @@ keelson_tests(sns_test core/sns keelson_sns)
 keelson_tests(events_test core/events keelson_events)
 keelson_tests(coordinator_test core/coordinator keelson_scenarios)
 keelson_tests(placement_test core/placement keelson_placement)
+keelson_tests(recovery_test core/recovery keelson_recovery)
 keelson_tests(node_test core/node keelson_scenarios)
 keelson_tests(admin_test admin keelson_admin)
 target_sources(admin_test PRIVATE admin/backup/backup_format_test.cc admin/listener_under_test.cc)
@@ -79,7 +80,7 @@ keelson_script_test(house_rules house_rules/house_rules.py ${PROJECT_SOURCE_DIR}
 keelson_script_test(action_names core/access/action_names_test.py)
 keelson_script_test(house_rules_self_test house_rules/house_rules_test.py)
 set(hermetic_libraries)
-foreach(library base digest runtime storage raft transport kv state coordinator placement http access aws probe s3 dynamodb sqs sns events node
+foreach(library base digest runtime storage raft transport kv state coordinator placement recovery http access aws probe s3 dynamodb sqs sns events node
         admin)
   if(TARGET keelson_${library})
     list(APPEND hermetic_libraries $<TARGET_FILE:keelson_${library}>)

@@ -39,6 +39,11 @@ class Coordinator : public Store, public Leadership {
   // Begins and ends what goes on by itself: the ceiling, and looking after transactions and shards.
   void start();
   void stop();
+  // Begins the move of a shard anew, because a recovered group may have lost what it was sent.
+  void restart_move() {
+    shard_mover_.stop();
+    shard_mover_.start();
+  }
 
   // --- Store ---
   Result<BatchOutcome> execute(Batch batch, Deadline deadline) override;

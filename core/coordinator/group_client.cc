@@ -51,7 +51,7 @@ bool GroupClient::is_outside(GroupId group) const {
   const raft::Raft& core = raft_.core(group);
   if (core.role() == raft::Role::leader) return false;
   if (core.is_removed() || core.configuration().find(options_.self) == nullptr) return true;
-  return core.needs_snapshot() && !core.leader();
+  return (core.needs_snapshot() || core.is_replaced()) && !core.leader();
 }
 
 bool GroupClient::knows_leader(GroupId group) const {

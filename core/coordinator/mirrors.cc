@@ -64,6 +64,10 @@ std::optional<GroupId> group_of_mirror(BytesView key) {
   return GroupId(read_u64(key.substr(kMirrorRows.size())));
 }
 
+BytesView row_of_mirror(BytesView mirror) {
+  return mirror.substr(kMirrorRows.size() + 3 * sizeof(std::uint64_t) + 1);
+}
+
 Result<Mirrors::List> Mirrors::decode_list(const Bytes& key,
                                            const std::optional<VersionedValue>& row) {
   constexpr std::size_t kHead = sizeof(std::uint32_t);

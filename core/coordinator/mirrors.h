@@ -26,6 +26,8 @@ class Coordinator;
 
 // Returns the group that has this mirror, or nothing for any other key.
 std::optional<GroupId> group_of_mirror(BytesView key);
+// Returns the key of the row that a mirror is about. REQUIRES: `mirror` is the key of a mirror.
+BytesView row_of_mirror(BytesView mirror);
 
 class Mirrors {
  public:

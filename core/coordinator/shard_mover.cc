@@ -41,6 +41,9 @@ void ShardMover::loop() {
     env_.scheduler.sleep_for(is_moving ? interval / kBusyTimes : interval);
     found_shards();
     const std::optional<ShardMove> move = shards_.map().move();
+    // A map from before a recovery of the default group may name a move that was lost with it.
+    const raft::Epoch epoch = raft::epoch_of(raft_.core(options_.default_group()).current_term());
+    if (shards_.map().version() < raft::first_index_of(epoch).value) continue;
     // What fails is begun again, here or at the next leader.
     if (move && client_.leads(move->source)) (void)carry_on(*move);
   }

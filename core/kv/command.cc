@@ -70,6 +70,10 @@ constexpr auto wire_form(Of<CopyRows>) {
 }
 constexpr auto wire_form(Of<OwnRange>) { return std::tuple(field(1, &OwnRange::move)); }
 constexpr auto wire_form(Of<DropRange>) { return std::tuple(field(1, &DropRange::move)); }
+constexpr auto wire_form(Of<ResetGroup>) {
+  return std::tuple(field(1, &ResetGroup::group), field(2, &ResetGroup::shards),
+                    field(3, &ResetGroup::at));
+}
 
 // In the state of a group.
 constexpr auto wire_form(Of<Record>) {

@@ -123,9 +123,18 @@ struct RaiseCeiling {
   Duration step{};  // And that much above what it was; whole milliseconds.
 };
 
+// Makes a group agree with the shard map after a recovery or a restore, in which it may have lost
+// steps of a move. It has no stamp, and is never in a log: one replica applies it, and the others
+// get the result by a snapshot.
+struct ResetGroup {
+  GroupId group;
+  Bytes shards;  // The encoded ShardMap. The default group stores it.
+  Timestamp at;  // The group's clock moves at least to this time.
+};
+
 using Command =
     std::variant<Batch, Prepare, Decide, Finish, Forget, CollectGarbage, RaiseCeiling, ChangeShards,
-                 FenceRange, ReceiveRows, OwnRange, DropRange, CopyRows>;
+                 FenceRange, ReceiveRows, OwnRange, DropRange, CopyRows, ResetGroup>;
 
 // With a stamp of zeros.
 Bytes encode_command(const Command& command);

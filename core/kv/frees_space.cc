@@ -27,6 +27,7 @@ struct Judge {
   bool operator()(const FenceRange&) const { return true; }
   bool operator()(const OwnRange&) const { return true; }
   bool operator()(const DropRange&) const { return true; }
+  bool operator()(const ResetGroup&) const { return true; }
   bool operator()(const CopyRows&) const { return false; }
   bool operator()(const ReceiveRows&) const { return false; }
 };

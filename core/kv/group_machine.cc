@@ -30,10 +30,15 @@ CommandResult result_of(const Record& record) {
   return {.status = Status::done, .at = record.committed_at};
 }
 
+bool has_stamp(const Command& command) {
+  return !std::holds_alternative<RaiseCeiling>(command) &&
+         !std::holds_alternative<ResetGroup>(command);
+}
+
 }  // namespace
 
 bool GroupMachine::take_stamp(const StampedCommand& stamped) {
-  if (std::holds_alternative<RaiseCeiling>(stamped.command)) return true;
+  if (!has_stamp(stamped.command)) return true;
   const Stamp& stamp = stamped.stamp;
   CHECK(stamp.safe_point <= stamp.at);
   if (stamp.at <= clock_.last) return false;
@@ -63,7 +68,7 @@ Result<BatchResult> GroupMachine::apply(const Stamp& stamp, Batch& batch) {
 }
 
 Result<CommandResult> GroupMachine::apply(const Stamp& stamp, Command& command) {
-  CHECK(clock_.last == stamp.at || std::holds_alternative<RaiseCeiling>(command));
+  CHECK(clock_.last == stamp.at || !has_stamp(command));
   return std::visit(
       [&](auto& one) -> Result<CommandResult> {
         if constexpr (std::is_same_v<std::decay_t<decltype(one)>, Batch>) {
@@ -250,6 +255,40 @@ Result<CommandResult> GroupMachine::apply_one(const Stamp& stamp, DropRange& dro
   CHECK(has_ended);
   save_ownership(stamp);
   return CommandResult{.status = Status::done};
+}
+
+Result<CommandResult> GroupMachine::apply_one(const Stamp&, ResetGroup& reset) {
+  auto map = decode_shard_map(reset.shards);
+  if (!map) return CommandResult{.status = Status::rejected};
+  clock_.last = clock_.safe_point = std::max(clock_.last.next(), reset.at);
+  const Stamp stamp{.at = clock_.last, .safe_point = clock_.safe_point};
+  ownership_.reset(*map, reset.group);
+  save_ownership(stamp);
+  for (const Ownership::Part& part : ownership_.parts()) {
+    if (part.state != Ownership::State::gone) continue;
+    // The shard moved only after these transactions had ended.
+    while (const Lock* const lock = locks_.holder_in(part.range)) {
+      TRY(unlock(Bytes(lock->transaction)));
+    }
+    TRY(drop_all({first_user_key(part.range.from), part.range.to}));
+  }
+  // The entries that removed a mirror may be lost, and a missing mirror does no harm.
+  TRY(drop_all({Bytes(kMirrorRows), end_of(kMirrorRows)}));
+  if (reset.group == GroupId(0)) {
+    clock_.ceiling = std::max(clock_.ceiling, clock_.last);
+    shards_ = *std::move(map);
+    rows_.put(Bytes(kShardMapRow), {.value = encode(shards_), .version = stamp.at.value});
+  }
+  return CommandResult{.status = Status::done};
+}
+
+Result<void> GroupMachine::drop_all(const KeyRange& range) {
+  for (Bytes from = range.from;;) {
+    TRY(const std::vector<RowSize> rows, rows_.scan_sizes(from, range.to, kDroppedAtOnce));
+    for (const RowSize& row : rows) rows_.remove(row.key);
+    if (rows.size() < kDroppedAtOnce) return {};
+    from = rows.back().key + '\0';
+  }
 }
 
 void GroupMachine::save_ownership(const Stamp& stamp) {

@@ -49,6 +49,8 @@ class GroupMachine {
   Result<CommandResult> apply_one(const Stamp& stamp, CopyRows& copy);
   Result<CommandResult> apply_one(const Stamp& stamp, OwnRange& own);
   Result<CommandResult> apply_one(const Stamp& stamp, DropRange& drop);
+  Result<CommandResult> apply_one(const Stamp& stamp, ResetGroup& reset);
+  Result<void> drop_all(const KeyRange& range);
 
   Result<std::optional<std::size_t>> first_that_fails(const std::vector<Condition>& conditions);
   Result<void> write(Timestamp at, std::vector<Mutation>& mutations);

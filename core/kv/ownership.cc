@@ -75,6 +75,33 @@ bool Ownership::end_dropping(std::uint64_t move) {
   return true;
 }
 
+void Ownership::reset(const ShardMap& map, GroupId group) {
+  Ownership before = std::exchange(*this, {});
+  for (const auto& [owner, range] : map.parts_of({})) {
+    if (owner == group) continue;
+    if (!parts_.empty() && parts_.back().range.to == range.from) {
+      parts_.back().range.to = range.to;
+    } else {
+      parts_.push_back({.range = range, .state = State::gone});
+    }
+  }
+  newest_move_ = std::max(before.newest_move_, map.version());
+  const std::optional<ShardMove>& move = map.move();
+  if (!move || move->is_switched || (group != move->source && group != move->target)) return;
+  CHECK(move->number > 0);
+  newest_move_ = move->number;
+  if (group == move->source) {
+    // The target may own the range already, and would not take later writes.
+    set({.range = move->range, .state = State::fenced, .move = move->number});
+  } else if (const Part* const arriving = before.find_part(move->number, State::arriving)) {
+    set(*arriving);
+  } else if (before.newest_move_ >= move->number) {
+    cut_out(move->range);
+  } else {
+    newest_move_ = move->number - 1;
+  }
+}
+
 Timestamp Ownership::copied_as_of(std::uint64_t move) const {
   for (const Part& part : parts_) {
     if (part.move == move) return part.copied_as_of;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/kv/key_range.h"
+#include "core/kv/shard_map.h"
 #include "core/kv/store.h"
 
 namespace keelson::kv {
@@ -42,6 +43,10 @@ class Ownership {
   bool own(std::uint64_t move);
   bool begin_to_drop(std::uint64_t move);
   bool end_dropping(std::uint64_t move);
+
+  // Makes `group` serve exactly its shards of the map, whichever steps it has missed. A move of the
+  // map that is not switched can go on.
+  void reset(const ShardMap& map, GroupId group);
 
   // Returns the time of the newest CopyRows of a move whose rows are arriving, or 0.
   Timestamp copied_as_of(std::uint64_t move) const;

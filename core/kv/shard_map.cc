@@ -25,6 +25,17 @@ ShardMap ShardMap::initial(const std::vector<GroupId>& groups) {
   return map;
 }
 
+ShardMap ShardMap::of(std::uint64_t version, std::vector<Shard> shards,
+                      std::optional<ShardMove> move) {
+  CHECK(!shards.empty() && shards.front().from.empty());
+  CHECK(std::ranges::is_sorted(shards, {}, &Shard::from));
+  ShardMap map;
+  map.version_ = version;
+  map.shards_ = std::move(shards);
+  map.move_ = std::move(move);
+  return map;
+}
+
 std::size_t ShardMap::position_of(BytesView key) const {
   const auto after = std::upper_bound(
       shards_.begin(), shards_.end(), key,

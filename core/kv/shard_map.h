@@ -78,6 +78,10 @@ class ShardMap {
   // REQUIRES: at least one group.
   static ShardMap initial(const std::vector<GroupId>& groups);
 
+  // A map that a recovery or a restore has put together. REQUIRES: as shards() says.
+  static ShardMap of(std::uint64_t version, std::vector<Shard> shards,
+                     std::optional<ShardMove> move);
+
   // Grows with every change.
   std::uint64_t version() const { return version_; }
   // In the order of keys; the first begins at the empty key.

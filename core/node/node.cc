@@ -18,6 +18,7 @@
 #include "core/node/siblings.h"
 #include "core/placement/group_file.h"
 #include "core/placement/placement.h"
+#include "core/recovery/recovery.h"
 #include "core/runtime/address.h"
 #include "core/s3/expirer.h"
 #include "core/s3/janitor.h"
@@ -82,7 +83,14 @@ class Node::Log : public raft::Persistence {
 // Calls of one kind to the peers: the first octet says who answers them.
 class Node::Calls : public kv::PeerCaller {
  public:
-  enum class Kind : char { forwarded = 1, founding = 2, admin = 3, placement = 4, sibling = 5 };
+  enum class Kind : char {
+    forwarded = 1,
+    founding = 2,
+    admin = 3,
+    placement = 4,
+    sibling = 5,
+    recovery = 12
+  };
 
   Calls(const std::unique_ptr<raft::Transport>& transport, Kind kind)
       : transport_(transport), kind_(kind) {}
@@ -241,9 +249,7 @@ Result<bool> Node::start() {
   env_.log.event("node", "is in the cluster with the identity " + to_string(cluster()));
   build_groups();
   raft_->start();
-  for (const auto& [id, address] : config_.peers) {
-    if (transport_->is_connected(id)) raft_->peer_connected(id);
-  }
+  start_recovery();
   coordinator_->start();
   start_placement();
   const auto serving = open_listeners();
@@ -389,6 +395,19 @@ void Node::start_placement() {
   placement_->start();
 }
 
+void Node::start_recovery() {
+  recovery::Options options{config_.node_id, identity_.incarnation, {}, config_.election_timeout};
+  for (const auto& [id, address] : config_.peers) options.peers.insert(id);
+  recovery_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::recovery);
+  recovery_ = std::make_unique<recovery::Recovery>(env_, std::move(options), *raft_, *transport_,
+                                                   *state_, *coordinator_, *recovery_calls_);
+  recovery::Epochs& epochs = recovery_->epochs();
+  epochs.start(config_.election_timeout);
+  for (const NodeId id : epochs.peers()) {
+    if (transport_->is_connected(id)) epochs.on_connected(id);
+  }
+}
+
 Result<void> Node::open_listeners() {
   heat_ = std::make_unique<KeyHeat>(env_.clock, *coordinator_);
   adapters_ = std::make_unique<Adapters>(env_, config_, *raft_, *transport_, *state_, *heat_,
@@ -530,6 +549,7 @@ void Node::drain(Deadline deadline, const std::function<void()>& on_drained) {
   adapters_->dynamodb_janitor.stop();
   adapters_->sqs_janitor.stop();
   placement_->stop();
+  recovery_->epochs().stop();
   coordinator_->stop();
   raft_->stop();
   transport_->stop();
@@ -537,11 +557,13 @@ void Node::drain(Deadline deadline, const std::function<void()>& on_drained) {
 
 void Node::on_message(NodeId from, Incarnation incarnation, GroupId group,
                       const raft::Message& message) {
-  if (raft_ != nullptr) raft_->receive(from, incarnation, group, message);
+  if (recovery_ == nullptr) return;
+  recovery_->epochs().on_message(group, message);
+  raft_->receive(from, incarnation, group, message);
 }
 
 void Node::on_connected(NodeId peer) {
-  if (raft_ != nullptr) raft_->peer_connected(peer);
+  if (recovery_ != nullptr) recovery_->epochs().on_connected(peer);
   if (adapters_ != nullptr) adapters_->peer_versions.note(peer);
 }
 
@@ -557,6 +579,9 @@ Bytes Node::on_call(NodeId from, Bytes request) {
     case Calls::Kind::placement:
       if (placement_ == nullptr) return {};
       return placement_->serve(BytesView(request).substr(1));
+    case Calls::Kind::recovery:
+      if (recovery_ == nullptr) return {};
+      return recovery_->serve(BytesView(request).substr(1));
     case Calls::Kind::sibling:
       if (siblings_ == nullptr) return {};
       return siblings_->serve(from, BytesView(request).substr(1));

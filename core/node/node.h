@@ -43,6 +43,9 @@ class GroupFile;
 class Placement;
 struct NewGroup;
 }
+namespace recovery {
+class Recovery;
+}
 class KeyHeat;
 class Siblings;
 
@@ -107,6 +110,7 @@ class Node : private raft::TransportHandler {
   kv::Coordinator& coordinator() { return *coordinator_; }
   Siblings& siblings() { return *siblings_; }
   placement::Placement& placement() { return *placement_; }
+  recovery::Recovery& recovery() { return *recovery_; }
   raft::RaftNode& raft() { return *raft_; }
   api::Metrics& metrics() { return metrics_; }
   kv::StateStore& state() { return *state_; }
@@ -150,6 +154,7 @@ class Node : private raft::TransportHandler {
   void add_group(GroupId group, const std::map<NodeId, Incarnation>& founders);
   Result<void> adopt_group(const placement::NewGroup& group, Deadline deadline);
   void start_placement();
+  void start_recovery();
   Result<void> open_listeners();
   void hand_leadership_over(Deadline deadline);
 
@@ -171,6 +176,7 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<Calls> forwarding_calls_;
   std::unique_ptr<Calls> admin_calls_;
   std::unique_ptr<Calls> placement_calls_;
+  std::unique_ptr<Calls> recovery_calls_;
   std::unique_ptr<Calls> sibling_calls_;
   std::function<Bytes(NodeId from, Bytes request)> serve_admin_call_;
   std::unique_ptr<Founding> founding_;
@@ -180,6 +186,7 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<placement::Placement> placement_;
   std::unique_ptr<raft::TlsContext> tls_;
   std::unique_ptr<raft::Transport> transport_;
+  std::unique_ptr<recovery::Recovery> recovery_;
   std::unique_ptr<KeyHeat> heat_;  // Between the adapters and the coordinator.
   std::unique_ptr<Adapters> adapters_;
   std::unique_ptr<Listeners> listeners_;

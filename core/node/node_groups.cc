@@ -2,12 +2,18 @@
 // Tested by tests/core/node/new_groups_test.cc and the scenario split_and_merge.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "core/node/node.h"
 #include "core/placement/group_file.h"
+#include "core/recovery/recovery.h"
 
 namespace keelson {
 
 void Node::add_group(GroupId group, const std::map<NodeId, Incarnation>& founders) {
+  const bool has_other_machines = std::ranges::any_of(config_.peers, [this](const auto& peer) {
+    return !share_machine(peer.first, config_.node_id);
+  });
   const raft::Options options{.id = config_.node_id,
                               .incarnation = identity_.incarnation,
                               .heartbeat_interval = config_.heartbeat_interval,
@@ -16,7 +22,8 @@ void Node::add_group(GroupId group, const std::map<NodeId, Incarnation>& founder
                               .append_bytes_max = config_.append_bytes_max,
                               .inflight_appends_max = config_.inflight_appends_max,
                               .inflight_bytes_max = config_.inflight_bytes_max,
-                              .committed_bytes_max = config_.committed_bytes_max};
+                              .committed_bytes_max = config_.committed_bytes_max,
+                              .has_other_machines = has_other_machines};
   // A group begins with its founders. Any other node learns its members from a leader.
   raft::Configuration first;
   const auto self = founders.find(config_.node_id);
@@ -38,6 +45,7 @@ void Node::add_group(GroupId group, const std::map<NodeId, Incarnation>& founder
 Result<void> Node::adopt_group(const placement::NewGroup& group, Deadline deadline) {
   TRY(group_file_->append(group, deadline));
   add_group(group.id, group.incarnations());
+  recovery_->epochs().on_added(group.id);
   SOMETIMES(env_.marks, "node: added a group while it ran");
   env_.log.event("node", "adds the new group " + to_string(group.id));
   return {};

@@ -29,6 +29,10 @@ void RaftNode::apply_loop() {
     to_apply_.pop_front();
     if (const auto* const chunk = std::get_if<ReceivedChunk>(&work.what)) {
       take_chunk(*work.group, *chunk);
+    } else if (const auto* const epoch = std::get_if<BeginEpoch>(&work.what)) {
+      begin_epoch(*work.group, *epoch);
+    } else if (std::holds_alternative<CommitLog>(work.what)) {
+      commit_log(*work.group);
     } else {
       remove_state(*work.group);
     }

@@ -59,6 +59,7 @@ bool Raft::is_removed() const {
 void Raft::note_removal(LogIndex committed, Instant now) {
   if (is_removed_ || committed == LogIndex() || committed < configuration().index) return;
   if (leader_is_alive(now)) return;
+  if (committed < first_index_of(epoch_of(persistent_.current_term))) return;
   is_removed_ = true;
   become_follower(persistent_.current_term, now);
   after_input(now);
@@ -68,6 +69,7 @@ void Raft::note_removal(LogIndex committed, Instant now) {
 // a member that lags may still ask this node for its vote: without them it would grant that (§5.4).
 bool Raft::forget_if_removed() {
   if (role_ != Role::follower || needs_snapshot_ || !is_removed()) return false;
+  if (is_replaced() && !is_removed_) return false;  // A recovery may need this replica.
   if (handed_out_index_ == LogIndex() || handed_out_index_ < commit_index_) return false;
   SOMETIMES(marks_, "raft: log of a group forgotten after a removal");
   compact(handed_out_index_);

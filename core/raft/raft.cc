@@ -48,7 +48,8 @@ Raft::Raft(const Options& options, Recovered recovered, Random& random, Marks& m
   reset_election_timer(now);
   // Who has founded the cluster alone waits for nobody: no other node has ever had a vote.
   const bool is_founding = configuration().index == LogIndex();
-  if (may_stand() && is_founding && is_quorum(configuration(), {options_.id})) {
+  const bool waits = has_restarted_ && options_.has_other_machines;
+  if (may_stand() && is_founding && !waits && is_quorum(configuration(), {options_.id})) {
     election_deadline_ = now;
   }
   leads_first_ = may_lead_first();
@@ -59,6 +60,7 @@ Raft::Raft(const Options& options, Recovered recovered, Random& random, Marks& m
 // speak for which member is settled before a message comes here (raft_node.h).
 void Raft::step(NodeId from, const Message& message, Instant now) {
   CHECK(from != options_.id);
+  if (must_ignore(message)) return;
   if (const auto* request = std::get_if<RequestVote>(&message)) {
     on_request_vote(from, *request, now);  // Decides for itself whether to adopt the term.
   } else if (const auto* vote = std::get_if<RequestVoteReply>(&message)) {
@@ -172,7 +174,7 @@ std::map<NodeId, LogIndex> Raft::match_indexes() const {
 // need this log (dissertation §4.2.2). It does not count its own vote then.
 bool Raft::may_stand() const {
   return (is_voter(configuration()) || is_voter(committed_configuration())) && !needs_snapshot_ &&
-         !is_removed_;
+         !is_removed_ && !is_replaced();
 }
 
 bool Raft::is_voter(const Configuration& configuration) const {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/event_log.h"
+#include "core/raft/epoch.h"
 #include "core/raft/log.h"
 #include "core/raft/messages.h"
 #include "core/raft/progress.h"
@@ -38,6 +39,9 @@ struct Options {
   std::size_t inflight_appends_max = 64;   // Unacknowledged appends to one follower,
   std::size_t inflight_bytes_max = 8 << 20;  // and what their entries hold.
   std::size_t committed_bytes_max = 4 << 20;  // Of one Ready; one entry always fits.
+  // After a restart even the only voter waits for an election timeout, in which other machines can
+  // tell it of a later epoch.
+  bool has_other_machines = false;
 };
 
 // What a restart finds of a group.
@@ -163,6 +167,21 @@ class Raft {
   // that the state did not include label.index before.
   void snapshot_installed(const ReceivedChunk& received, const StateLabel& label);
 
+  // --- epochs (epoch.h) ---
+
+  // Leaves the old group for good. Does nothing unless the epoch is later than the current term's.
+  void enter_epoch(Epoch epoch, Instant now);
+  // True if a recovery has ended the epoch of this node's log.
+  bool is_replaced() const;
+  // Treats every entry as committed. REQUIRES: is_replaced(), promises_are_durable().
+  void commit_whole_log(Instant now);
+  // Restarts the log after this durable state, the first of a later epoch.
+  void begin_epoch(const StateLabel& label, Instant now);
+  // True if a restart would find the current term and vote.
+  bool promises_are_durable() const;
+  // True if this node would stand for election.
+  bool may_stand() const;
+
   // A node that cannot write hands its lead to one that can, if there is any, and until told
   // otherwise stands for election only after the others had four times as long to do so.
   void set_reluctant(bool reluctant, Instant now);
@@ -182,6 +201,7 @@ class Raft {
   std::optional<NodeId> leader() const { return leader_; }  // Of the current term, if known here.
   LogIndex commit_index() const { return commit_index_; }
   LogIndex last_log_index() const { return log_.last_index(); }
+  Term last_log_term() const { return log_.last_term(); }
   const LogStart& log_start() const { return log_.start(); }
   std::uint64_t log_bytes() const { return log_.bytes(); }
   // The latest in the log, committed or not (§6).
@@ -222,7 +242,6 @@ class Raft {
 
   // raft.cc: dispatch, terms, roles.
   bool is_voter(const Configuration& configuration) const;
-  bool may_stand() const;
   void add_progress(NodeId peer);
   // The greatest value that a majority of the voters has reached.
   LogIndex match_of_majority();
@@ -231,7 +250,6 @@ class Raft {
   void become_leader(Instant now);
   void reset_election_timer(Instant now);
   void draw_election_timeout();
-  bool promises_are_durable() const;
   void send(NodeId to, Message message);
   void reply(NodeId to, Message message);
   void after_input(Instant now);
@@ -293,6 +311,9 @@ class Raft {
   void begin_read_round_if_due(Instant now);
   void confirm_rounds(Instant now);
   void fail_reads();
+
+  // epoch.cc
+  bool must_ignore(const Message& message) const;
 
   // state_value.cc
   void append_follower_state(Bytes& out, Instant now) const;

@@ -201,6 +201,19 @@ class RaftNode {
   // See Raft::note_removal().
   void note_removal(GroupId group, LogIndex committed);
 
+  // --- epochs (epoch.h) ---
+
+  // See Raft::enter_epoch(). Never suspends.
+  void enter_epoch(GroupId group, Epoch epoch);
+  // Waits until the epoch that was entered is durable, and applies the whole log, committed or not.
+  // Errors: timed_out.
+  Result<void> seal(GroupId group, Deadline deadline);
+  // Begins the epoch from this node's state, which may be empty, with these members. The commands
+  // are applied in the same atomic step. REQUIRES: seal() has succeeded in this epoch, and no other
+  // node begins it. Errors: timed_out (it may yet happen).
+  Result<void> refound(GroupId group, Epoch epoch, std::map<NodeId, Member> members,
+                       std::vector<Bytes> commands, Deadline deadline);
+
   // Suspends until this node's view of who leads the group may have changed (true) or the deadline.
   bool wait_for_leader_change(GroupId group, Deadline deadline);
 
@@ -263,11 +276,15 @@ class RaftNode {
     std::vector<Outgoing> after_sync;
     std::vector<ReceivedChunk> chunks;
   };
-  // What the applier does, in order: one of the three.
+  // What the applier does, in order.
   struct RemoveState {};
+  struct CommitLog {};
+  struct BeginEpoch {
+    std::vector<Committed> entries;
+  };
   struct ToApply {
     Group* group;
-    std::variant<Entry, ReceivedChunk, RemoveState> what;
+    std::variant<Entry, ReceivedChunk, RemoveState, CommitLog, BeginEpoch> what;
   };
 
   // raft_node.cc
@@ -300,6 +317,10 @@ class RaftNode {
   Result<void> stage_and_install(Group& group, const ReceivedChunk& received);
   void install(Group& group, const ReceivedChunk& received);
   void remove_state(Group& group);
+
+  // epoch.cc
+  void commit_log(Group& group);
+  void begin_epoch(Group& group, const BeginEpoch& work);
 
   // balance.cc
   struct Handover {

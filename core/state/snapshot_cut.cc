@@ -1,6 +1,7 @@
 // Tested by tests/core/state/snapshot_cut_test.cc and tests/core/node/backup_test.cc.
 #include "core/state/snapshot_cut.h"
 
+#include <algorithm>
 #include <variant>
 
 #include "core/base/check.h"
@@ -16,10 +17,11 @@ namespace {
 using snapshot::malformed;
 
 // A transaction that has only read something here may be left: nothing comes of it.
-bool writes_something(BytesView prepared_row) {
+bool writes_something(BytesView prepared_row, const std::vector<GroupId>& absent) {
   const auto stamped = decode_command(prepared_row);
   const Prepare* const prepare = stamped ? std::get_if<Prepare>(&stamped->command) : nullptr;
-  return prepare == nullptr || !prepare->mutations.empty();
+  if (prepare == nullptr) return true;
+  return !prepare->mutations.empty() && std::ranges::count(absent, prepare->primary) == 0;
 }
 
 }  // namespace
@@ -55,7 +57,7 @@ Result<void> SnapshotCut::take_key(const snapshot::Key& key, Bytes& out) {
   if (key.key.starts_with(kRecordRows)) return {};
   const bool is_later = Timestamp(key.version) > at_;
   if (key.key.starts_with(kPreparedRows)) {
-    if (is_later || !writes_something(key.value)) return {};
+    if (is_later || !writes_something(key.value, absent_)) return {};
     return malformed("a transaction was under way when it was cut");
   }
   append_old_before(key.key, out);

@@ -10,11 +10,14 @@
 #pragma once
 
 #include <map>
+#include <utility>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/kv/hlc.h"
 #include "core/kv/store.h"
+#include "core/raft/types.h"
 #include "core/state/snapshot_format.h"
 
 namespace keelson::kv {
@@ -23,8 +26,10 @@ class SnapshotCut {
  public:
   // REQUIRES: in the state that the stream is of, everything stamped up to `at` was applied, no
   // lock of a transaction that writes and was prepared up to then is left, and the safe point is
-  // not after it.
-  explicit SnapshotCut(Timestamp at) : at_(at) {}
+  // not after it. A transaction whose primary is among the `absent` groups may be left: it counts
+  // as rolled back.
+  explicit SnapshotCut(Timestamp at, std::vector<GroupId> absent = {})
+      : at_(at), absent_(std::move(absent)) {}
 
   // Takes the next bytes of the stream, cut anywhere, and appends the records to `out` that stay of
   // those that are whole by now. Errors: invalid_argument (no such stream, or one that breaks the
@@ -39,6 +44,7 @@ class SnapshotCut {
   void append_old(Bytes& out);
 
   const Timestamp at_;
+  const std::vector<GroupId> absent_;
   Bytes rest_;  // Of a record whose end has not come.
   std::uint64_t checksum_ = 0;
   std::uint64_t cut_checksum_ = 0;

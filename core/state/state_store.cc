@@ -5,6 +5,7 @@
 
 #include "core/kv/command.h"
 #include "core/kv/frees_space.h"
+#include "core/raft/epoch.h"
 #include "core/raft/messages.h"
 #include "core/state/state_digest.h"
 #include "core/state/state_parts.h"
@@ -20,7 +21,8 @@ class StateStore::Application {
 
   Result<Bytes> apply(GroupId id, const raft::Entry& entry) {
     GroupState& group = group_of(id);
-    CHECK(entry.index == group.label.index.next());
+    CHECK(entry.index == group.label.index.next() ||
+          (raft::begins_epoch(entry) && entry.index > group.label.index));
     CHECK(entry.term >= group.label.term);
     group.label.index = entry.index;
     group.label.term = entry.term;

@@ -33,7 +33,7 @@ STORE = ["core/kv/store.h", "core/kv/hlc.h", "core/kv/key_range.h", "core/kv/spr
 ADAPTER = RUNTIME + ["core/digest", "core/http", "core/access", "core/aws"] + STORE
 CORE = RUNTIME + ["core/digest", "core/storage", "core/raft", "core/transport", "core/kv", "core/state", "core/coordinator",
                   "core/http", "core/access", "core/aws", "core/probe", "core/s3", "core/dynamodb", "core/sqs",
-                  "core/sns", "core/events", "core/placement", "core/node"]
+                  "core/sns", "core/events", "core/placement", "core/recovery", "core/node"]
 STAGE = CORE + ["admin", "admin/backup", "sim"]
 KERNEL = ["sim/kernel"] + [f"sim/kernel/{subject}" for subject in
                            ("calls", "debugger", "descriptors", "files", "network", "processes", "time", "tracing")]
@@ -48,6 +48,7 @@ MAY_INCLUDE = {
     "core/kv": RUNTIME + ["core/raft/types.h"],
     "core/state": RUNTIME + ["core/storage", "core/raft", "core/kv"],
     "core/coordinator": RUNTIME + ["core/raft", "core/kv", "core/state"],
+    "core/recovery": RUNTIME + ["core/raft", "core/kv", "core/state", "core/coordinator"],
     "core/placement": RUNTIME + ["core/raft", "core/kv", "core/state", "core/coordinator"],
     "core/http": RUNTIME,
     "core/access": RUNTIME + ["core/http", "core/aws"] + STORE,

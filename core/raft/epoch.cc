@@ -1,0 +1,160 @@
+// The end of an epoch and the beginning of the next, in the core and in the loop around it.
+// Tested by tests/core/raft/epoch_test.cc and the scenario lost_majority.
+#include "core/raft/epoch.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/raft/raft_node_state.h"
+
+namespace keelson::raft {
+
+namespace {
+
+// Returns the term of the sender's log, as far as a request shows it.
+std::optional<Term> log_term_in(const Message& message) {
+  if (const auto* vote = std::get_if<RequestVote>(&message)) return vote->last_log_term;
+  if (const auto* append = std::get_if<AppendEntries>(&message)) return append->prev_log_term;
+  if (const auto* install = std::get_if<InstallSnapshot>(&message)) return install->id.term;
+  return std::nullopt;
+}
+
+}  // namespace
+
+Epoch epoch_after(Term term, LogIndex index, NodeId chooser) {
+  constexpr std::uint64_t kChoosers = 1024;
+  const std::uint64_t least = (std::max(term.value, index.value) >> kBitsInEpoch) + kChoosers;
+  const std::uint64_t own = machine_of(chooser).value % kChoosers;
+  return Epoch(least + (kChoosers + own - least % kChoosers) % kChoosers);
+}
+
+// --- the core ---
+
+bool Raft::is_replaced() const {
+  return epoch_of(log_.last_term()) < epoch_of(persistent_.current_term);
+}
+
+bool Raft::must_ignore(const Message& message) const {
+  const Epoch epoch = epoch_of(term_of(message));
+  if (epoch == Epoch()) return false;
+  const std::optional<Term> log_term = log_term_in(message);
+  if (!log_term) return false;
+  // An earlier release does not know the rule of epoch.h, and stands with an old log.
+  if (epoch_of(*log_term) < epoch) return true;
+  // Two recoveries did not know of each other, and this log has grown into the other's indexes.
+  return epoch_of(log_.last_term()) < epoch && log_.last_index() >= first_index_of(epoch);
+}
+
+void Raft::enter_epoch(Epoch epoch, Instant now) {
+  if (epoch <= epoch_of(persistent_.current_term)) return;
+  SOMETIMES(marks_, "raft: heard of a later epoch");
+  become_follower(first_term_of(epoch), now);
+  leader_heard_at_.reset();
+  // A removed replica keeps what it has not deleted yet: the recovery may need it.
+  is_removed_ = is_removed_ && needs_snapshot_;
+  after_input(now);
+}
+
+void Raft::commit_whole_log(Instant now) {
+  CHECK(is_replaced() && promises_are_durable());
+  commit_index_ = log_.last_index();
+  after_input(now);
+}
+
+void Raft::begin_epoch(const StateLabel& label, Instant now) {
+  CHECK(role_ == Role::follower && label.index > log_.last_index());
+  const LogStart start{.index = label.index, .term = label.term};
+  log_.restart(start);
+  restart_to_write_ = start;
+  configurations_.clear();
+  base_configuration_ = label.configuration;
+  commit_index_ = handed_out_index_ = label.index;
+  needs_snapshot_ = is_removed_ = false;
+  election_deadline_ = now;
+  after_input(now);
+}
+
+// --- the loop ---
+
+void RaftNode::enter_epoch(GroupId id, Epoch epoch) {
+  Group& group = find(id);
+  group.core.enter_epoch(epoch, env_.clock.now());
+  wake(group);
+}
+
+Result<void> RaftNode::seal(GroupId id, Deadline deadline) {
+  Group& group = find(id);
+  const Raft& core = group.core;
+  Error late{ErrorCode::timed_out, to_string(id) + ": the disk is too slow, or full"};
+  // A restart must find the new term before the state has an entry that was never committed.
+  while (!core.promises_are_durable()) {
+    if (!group.stable_changed.wait(deadline)) return late;
+  }
+  to_apply_.push_back({&group, CommitLog{}});
+  to_apply_changed_.notify_one();
+  while (!core.needs_snapshot() && group.last_applied < core.last_log_index()) {
+    if (!group.applied_changed.wait(deadline)) return late;
+  }
+  return {};
+}
+
+// The applier does this, so that a snapshot of the old leader is installed before, or never.
+void RaftNode::commit_log(Group& group) {
+  if (!group.core.is_replaced() || !group.core.promises_are_durable()) return;
+  group.core.commit_whole_log(env_.clock.now());
+  wake(group);
+}
+
+Result<void> RaftNode::refound(GroupId id, Epoch epoch, std::map<NodeId, Member> members,
+                               std::vector<Bytes> commands, Deadline deadline) {
+  Group& group = find(id);
+  const Configuration first{first_index_of(epoch), std::move(members), {}};
+  BeginEpoch work;
+  work.entries.push_back(
+      {id, {first_term_of(epoch), first.index, EntryKind::configuration, encode(first)}});
+  for (Bytes& command : commands) {
+    const LogIndex index = work.entries.back().entry.index.next();
+    work.entries.push_back(
+        {id, {first_term_of(epoch), index, EntryKind::command, std::move(command)}});
+  }
+  to_apply_.push_back({&group, std::move(work)});
+  to_apply_changed_.notify_one();
+  while (epoch_of(group.core.log_start().term) < epoch) {
+    if (group.applied_changed.wait(deadline)) continue;
+    return Error{ErrorCode::timed_out, to_string(id) + " did not begin its new epoch in time"};
+  }
+  return {};
+}
+
+// The state comes first. A restart that finds it beside the old log discards that log, as it does
+// after a snapshot.
+void RaftNode::begin_epoch(Group& group, const BeginEpoch& work) {
+  Raft& core = group.core;
+  const Term term = work.entries.front().entry.term;
+  const bool has_applied_all = core.needs_snapshot() || group.last_applied == core.last_log_index();
+  if (epoch_of(core.current_term()) != epoch_of(term) || !core.is_replaced() ||
+      !core.promises_are_durable() || !has_applied_all) {
+    return;
+  }
+  const auto until_there_is_space = [this](const auto& step) {
+    for (auto done = step(); !done; done = step()) {
+      if (done.error().code != ErrorCode::no_space) end_with_damaged_state(done.error());
+      look_for_space(true);
+      env_.scheduler.sleep_for(kNoSpaceRetry);
+    }
+  };
+  until_there_is_space([&] { return state_machine_.apply(work.entries); });
+  until_there_is_space([&] { return state_machine_.make_durable(); });
+  const StateLabel label = state_machine_.label(group.id);
+  env_.log.event("raft", fmt::format("{}: recovered from this replica, which ended at index {}",
+                                     to_string(group.id), group.last_applied.value));
+  group.last_applied = label.index;
+  core.begin_epoch(label, env_.clock.now());
+  if (observer_ != nullptr) observer_->on_installed(group.id, label);
+  group.applied_changed.notify_all();
+  wake(group);
+}
+
+}  // namespace keelson::raft

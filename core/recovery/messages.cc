@@ -1,0 +1,78 @@
+// Tested by the scenario lost_majority.
+#include "core/recovery/messages.h"
+
+#include "core/kv/wire.h"
+#include "core/raft/messages.h"
+
+namespace keelson::recovery {
+
+using protobuf::field;
+using protobuf::Of;
+
+namespace {
+
+// A member that has an encoding of its own. Its default value stays if the bytes are damaged.
+template <auto decode, typename Record, typename T>
+constexpr auto encoded(int number, T Record::*member) {
+  return protobuf::converted<Bytes>(
+      number, [member](const Record& record) { return encode(record.*member); },
+      [member](Record& record, const Bytes& bytes) {
+        if (auto value = decode(bytes)) record.*member = *std::move(value);
+      });
+}
+
+}  // namespace
+
+constexpr auto wire_form(Of<Replica>) {
+  return std::tuple(
+      field(1, &Replica::group), field(2, &Replica::term), field(3, &Replica::last_term),
+      field(4, &Replica::last_index), field(5, &Replica::has_data), field(6, &Replica::may_stand),
+      field(7, &Replica::is_leader),
+      encoded<raft::decode_configuration>(8, &Replica::configuration),
+      encoded<kv::decode_ownership>(9, &Replica::ownership), field(10, &Replica::locks));
+}
+constexpr auto wire_form(Of<NodeReport>) {
+  return std::tuple(
+      field(1, &NodeReport::id), field(2, &NodeReport::incarnation), field(3, &NodeReport::now),
+      encoded<kv::decode_shard_map>(4, &NodeReport::shards), field(5, &NodeReport::replicas));
+}
+constexpr auto wire_form(Of<Ping>) {
+  return std::tuple(field(1, &Ping::unused));
+}
+constexpr auto wire_form(Of<ReportRequest>) {
+  return std::tuple(field(1, &ReportRequest::seal), field(2, &ReportRequest::epoch));
+}
+constexpr auto wire_form(Of<RowsRequest>) {
+  return std::tuple(
+      field(1, &RowsRequest::group), field(2, &RowsRequest::range, &kv::KeyRange::from),
+      field(3, &RowsRequest::range, &kv::KeyRange::to), field(4, &RowsRequest::limit));
+}
+constexpr auto wire_form(Of<RefoundRequest>) {
+  return std::tuple(field(1, &RefoundRequest::epoch), field(2, &RefoundRequest::group),
+                    encoded<kv::decode_shard_map>(3, &RefoundRequest::shards),
+                    field(4, &RefoundRequest::at));
+}
+constexpr auto wire_form(Of<Request>) {
+  return std::tuple(protobuf::one_of<decltype(Request::what)>(1, &Request::what));
+}
+constexpr auto wire_form(Of<Reply>) {
+  return std::tuple(field(1, &Reply::report), field(2, &Reply::rows), field(3, &Reply::refusal));
+}
+
+Bytes encode(const Request& request) {
+  return protobuf::encode_record(request);
+}
+
+Bytes encode(const Reply& reply) {
+  return protobuf::encode_record(reply);
+}
+
+Result<Request> decode_request(BytesView bytes) {
+  return protobuf::decode_record<Request>(bytes, "recovery request");
+}
+
+Result<Reply> decode_reply(BytesView bytes) {
+  return protobuf::decode_record<Reply>(bytes, "recovery reply");
+}
+
+}  // namespace keelson::recovery

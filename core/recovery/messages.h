@@ -1,0 +1,55 @@
+// What the node that runs a recovery asks of each node, and the answers.
+#pragma once
+
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/recovery/survey.h"
+
+namespace keelson::recovery {
+
+// Asks for a report. With groups, the node first enters the epoch in them and applies their logs.
+struct ReportRequest {
+  std::vector<GroupId> seal = {};
+  raft::Epoch epoch = {};
+};
+
+// Asks for the first rows of a range in the node's own replica, however old that is.
+struct RowsRequest {
+  GroupId group;
+  kv::KeyRange range = {};
+  std::size_t limit = 0;
+};
+
+// Asks the node to begin the epoch from its own replica.
+struct RefoundRequest {
+  raft::Epoch epoch;
+  GroupId group = {};
+  kv::ShardMap shards = {};
+  kv::Timestamp at = {};
+};
+
+// Asks for nothing but an answer.
+struct Ping {
+  bool unused = false;
+};
+
+struct Request {
+  std::variant<Ping, ReportRequest, RowsRequest, RefoundRequest> what;
+};
+
+struct Reply {
+  NodeReport report = {};
+  std::vector<kv::Row> rows = {};
+  std::string refusal = {};
+};
+
+Bytes encode(const Request& request);
+// The result is never empty. A node that does not know these calls answers with nothing.
+Bytes encode(const Reply& reply);
+// Errors of both: corrupt.
+Result<Request> decode_request(BytesView bytes);
+Result<Reply> decode_reply(BytesView bytes);
+
+}  // namespace keelson::recovery

@@ -1,0 +1,223 @@
+// The node that runs a recovery.
+// Tested by the scenario lost_majority and tests/real/operations/test_recovery.py.
+#include "core/recovery/recovery.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/recovery/map_repair.h"
+
+namespace keelson::recovery {
+
+namespace {
+
+constexpr GroupId kGroupOfMap(0);
+
+// Returns those of the named groups that are still to be recovered.
+Result<std::set<GroupId>> groups_to_recover(const Survey& survey, const std::set<GroupId>& named) {
+  TRY(check_is_complete(survey));
+  std::set<GroupId> lost;
+  for (const GroupId group : named) {
+    if (survey.replicas_of(group).empty()) {
+      return Error{ErrorCode::invalid_argument, "there is no " + to_string(group)};
+    }
+    if (survey.is_lost(group)) {
+      lost.insert(group);
+    } else if (survey.epoch_of(group) == raft::Epoch()) {
+      return Error{ErrorCode::conflict, to_string(group) + " has a majority: it needs no recovery"};
+    }
+  }
+  if (!lost.empty() && survey.is_lost(kGroupOfMap) && !lost.contains(kGroupOfMap)) {
+    return Error{ErrorCode::conflict, "g0 has lost its majority, too: name it with the others"};
+  }
+  return lost;
+}
+
+raft::Epoch next_epoch(const Survey& survey, const std::set<GroupId>& groups, NodeId self) {
+  raft::Term term;
+  raft::LogIndex index;
+  for (const GroupId group : groups) {
+    for (const Replica* const replica : survey.replicas_of(group)) {
+      term = std::max(term, replica->term);
+      index = std::max(index, replica->last_index);
+    }
+  }
+  return raft::epoch_after(term, index, self);
+}
+
+// An empty group begins on the node that holds the fewest groups.
+Recovered choose_founder(const Survey& survey, GroupId group) {
+  if (const Replica* const best = survey.best_replica(group)) {
+    return {group, best->node, best->last_index};
+  }
+  const auto held_by = [&survey](const Replica* replica) {
+    return std::ranges::count_if(survey.reports().at(replica->node).replicas, &Replica::has_data);
+  };
+  return {group, std::ranges::min(survey.replicas_of(group), {}, held_by)->node, {}};
+}
+
+}  // namespace
+
+Recovery::Recovery(Env& env, Options options, raft::RaftNode& raft, raft::MessageSender& sender,
+                   kv::StateStore& state, kv::Coordinator& coordinator, kv::PeerCaller& calls)
+    : env_(env),
+      options_(std::move(options)),
+      raft_(raft),
+      state_(state),
+      coordinator_(coordinator),
+      calls_(calls),
+      epochs_(env, options_.self, options_.peers, raft, sender, coordinator, calls) {}
+
+Survey Recovery::survey(Deadline deadline) {
+  const Deadline soon = std::min(deadline, Deadline::in(env_.clock, options_.election_timeout));
+  std::set<NodeId> nodes = epochs_.peers();
+  nodes.insert(options_.self);
+  Survey found;
+  TaskGroup calls(env_.scheduler);
+  for (const NodeId node : nodes) {
+    calls.spawn("survey", [&, node] {
+      auto reply = call(node, {ReportRequest{}}, soon);
+      if (reply) {
+        found.add(std::move(reply->report));
+      } else if (reply.error().code == ErrorCode::unsupported) {
+        found.add_unable(node);
+      }
+    });
+  }
+  (void)calls.join(Deadline::never());
+  return found;
+}
+
+Result<std::vector<Recovered>> Recovery::recover(const std::set<GroupId>& groups,
+                                                 const std::set<NodeId>& lost_machines,
+                                                 Deadline deadline) {
+  // Two recoveries of one node could choose the same epoch.
+  if (std::exchange(is_recovering_, true)) {
+    return Error{ErrorCode::unavailable, "this node is running another recovery"};
+  }
+  struct Turn {
+    ~Turn() { is_taken = false; }
+    bool& is_taken;
+  } const turn{is_recovering_};
+
+  const Survey before = survey(deadline);
+  TRY(const std::set<GroupId> lost, groups_to_recover(before, groups));
+  std::vector<Recovered> recovered;
+  if (lost.empty()) return recovered;
+  for (const NodeId node : before.silent()) {
+    if (lost_machines.contains(node) || lost_machines.contains(machine_of(node))) continue;
+    return Error{ErrorCode::conflict,
+                 to_string(node) + " does not answer: start it, or name it as lost"};
+  }
+  const raft::Epoch epoch = next_epoch(before, lost, options_.self);
+  TRY(const Survey sealed, seal(before, {{lost.begin(), lost.end()}, epoch}, deadline));
+  TRY(kv::ShardMap map, shard_map(sealed, deadline));
+  if (lost.contains(kGroupOfMap)) {
+    // Nodes keep the map with the highest version, and one that returns may have seen later ones.
+    map = kv::ShardMap::of(raft::first_index_of(epoch).value, map.shards(), map.move());
+  }
+  TRY(remove_mirrors(sealed, map, lost, deadline));
+  // The default group comes first, so that a second attempt finds the same map.
+  for (const GroupId group : lost) {
+    const Recovered founder = choose_founder(sealed, group);
+    TRY(call(founder.node, {RefoundRequest{epoch, group, map, sealed.latest_time()}}, deadline));
+    recovered.push_back(founder);
+  }
+  return recovered;
+}
+
+// This node seals first. After a restart it then chooses a later epoch, never this one again.
+Result<Survey> Recovery::seal(const Survey& before, const ReportRequest& request,
+                              Deadline deadline) {
+  Survey sealed;
+  TRY(Reply own, call(options_.self, {request}, deadline));
+  sealed.add(std::move(own.report));
+  for (const auto& [node, report] : before.reports()) {
+    if (node == options_.self) continue;
+    TRY(Reply reply, call(node, {request}, deadline));
+    sealed.add(std::move(reply.report));
+  }
+  return sealed;
+}
+
+Result<kv::ShardMap> Recovery::shard_map(const Survey& survey, Deadline deadline) {
+  kv::GroupClient& client = coordinator_.client();
+  if (!survey.is_lost(kGroupOfMap)) {
+    const auto reply = client.read(kGroupOfMap, {.keys = {Bytes(kv::kShardMapRow)}}, deadline);
+    if (!reply) return Error{ErrorCode::unavailable, "no shard map: " + reply.error().message};
+    const auto& row = reply->values.at(0);
+    if (!row) return coordinator_.shards();
+    return kv::decode_shard_map(row->value);
+  }
+  std::map<GroupId, GroupEvidence> groups;
+  for (const GroupId group : survey.groups()) {
+    groups[group].is_lost = survey.is_lost(group);
+    const Replica* const leader = survey.leader(group);
+    const Replica* const best = leader != nullptr ? leader : survey.best_replica(group);
+    if (best != nullptr) groups[group].ownership = best->ownership;
+  }
+  const auto has_rows = [&](GroupId group, const kv::KeyRange& range) -> Result<bool> {
+    const Replica* const best = survey.best_replica(group);
+    if (best == nullptr) return false;
+    TRY(const Reply reply, call(best->node, {RowsRequest{group, range, 1}}, deadline));
+    return !reply.rows.empty();
+  };
+  return repair_map(survey.newest_map(), groups, has_rows);
+}
+
+// A mirror in a healthy group may state a fact that only the lost entries had made true.
+Result<void> Recovery::remove_mirrors(const Survey& survey, const kv::ShardMap& map,
+                                      const std::set<GroupId>& lost, Deadline deadline) {
+  const kv::KeyRange mirrors{Bytes(kv::kMirrorRows), kv::end_of(kv::kMirrorRows)};
+  for (const GroupId group : survey.groups()) {
+    const Replica* const best = survey.best_replica(group);
+    if (best == nullptr || survey.is_lost(group)) continue;
+    kv::Batch batch{.token = env_.random.identifier()};
+    const auto note = [&](const kv::Row& row) {
+      const bool is_in_doubt = lost.contains(map.group_of(kv::row_of_mirror(row.key)));
+      if (is_in_doubt) batch.mutations.push_back({row.key, std::nullopt});
+    };
+    TRY(visit_rows(*best, mirrors, note, deadline));
+    if (batch.mutations.empty()) continue;
+    const auto removed = coordinator_.client().execute(group, std::move(batch), deadline);
+    if (!removed) return Error{ErrorCode::unavailable, removed.error().message};
+  }
+  return {};
+}
+
+Result<void> Recovery::visit_rows(const Replica& replica, kv::KeyRange range,
+                                  const std::function<void(const kv::Row&)>& visit,
+                                  Deadline deadline) {
+  constexpr std::size_t kRowsAtOnce = 100;
+  while (true) {
+    const Request request{RowsRequest{replica.group, range, kRowsAtOnce}};
+    TRY(const Reply reply, call(replica.node, request, deadline));
+    for (const kv::Row& row : reply.rows) visit(row);
+    if (reply.rows.size() < kRowsAtOnce) return {};
+    range.from = reply.rows.back().key + '\0';
+  }
+}
+
+// Errors: unsupported (the node is starting, or of an earlier release), unavailable.
+Result<Reply> Recovery::call(NodeId node, const Request& request, Deadline deadline) {
+  const auto failure = [node](const std::string& why) {
+    return Error{ErrorCode::unavailable, fmt::format("{}: {}", to_string(node), why)};
+  };
+  if (node == options_.self) {
+    auto own =
+        std::visit([&](const auto& what) { return carry_out(what, deadline); }, request.what);
+    if (!own) return failure(own.error().message);
+    return own;
+  }
+  const Result<Bytes> bytes = calls_.call(node, encode(request), deadline);
+  if (!bytes) return failure(bytes.error().message);
+  if (bytes->empty()) return Error{ErrorCode::unsupported, to_string(node) + " is starting"};
+  auto reply = decode_reply(*bytes);
+  if (!reply) return failure(reply.error().message);
+  if (!reply->refusal.empty()) return failure(reply->refusal);
+  return reply;
+}
+
+}  // namespace keelson::recovery

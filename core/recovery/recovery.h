@@ -1,0 +1,96 @@
+// Recovery: rebuilds groups that have lost their majority, while the other groups keep serving.
+// Any node can run it. It needs no leader, only the nodes that answer.
+//
+//   1. Survey   Every node reports its replicas. A group is lost if none could win an election.
+//   2. Seal     Every node that answered enters a new epoch of the lost groups (core/raft/epoch.h),
+//               durably. From then on it never helps the old group. It applies its whole log, since
+//               the lost nodes may have committed any entry of it.
+//   3. Refound  The replica with the best log begins the epoch as the only voter. In the same step
+//               it is made to agree with the shard map. The former voters become learners that
+//               vote again once they have its snapshot. Without any replica the group begins empty.
+//
+// A recovery that fails halfway leaves some groups sealed and down. Running it again finishes them.
+//
+// Transactions need no step of their own. Once a group has a leader, core/coordinator/resolver.h
+// carries out the decisions that survived and rolls back the rest.
+//
+// No protocol can stop an old majority that runs and reaches no node which knows the new epoch: to
+// its members, all others seem to be down. Its writes are discarded when it is reached.
+#pragma once
+
+#include <functional>
+#include <set>
+#include <vector>
+
+#include "core/recovery/epochs.h"
+#include "core/recovery/messages.h"
+
+namespace keelson::recovery {
+
+struct Options {
+  NodeId self;
+  Incarnation incarnation;
+  std::set<NodeId> peers;  // The configured ones.
+  Duration election_timeout;
+};
+
+// What became of one group.
+struct Recovered {
+  GroupId group;
+  NodeId node;                // Its only voter at first.
+  raft::LogIndex last_index;  // The end of the surviving log, or 0 if the group began empty.
+};
+
+class Recovery {
+ public:
+  // The references outlive this object. `calls` reach serve() on other nodes.
+  Recovery(Env& env, Options options, raft::RaftNode& raft, raft::MessageSender& sender,
+           kv::StateStore& state, kv::Coordinator& coordinator, kv::PeerCaller& calls);
+
+  Epochs& epochs() { return epochs_; }
+
+  // Asks all nodes, and waits at most an election timeout for one that hangs.
+  Survey survey(Deadline deadline);
+
+  // Returns the shard map: from the default group, or repaired if that is lost. Errors:
+  // unavailable.
+  Result<kv::ShardMap> shard_map(const Survey& survey, Deadline deadline);
+
+  // Visits the rows of a range in one node's replica, which may be behind. Errors: unavailable.
+  Result<void> visit_rows(const Replica& replica, kv::KeyRange range,
+                          const std::function<void(const kv::Row&)>& visit, Deadline deadline);
+
+  // Recovers these groups. One that an earlier call has recovered is skipped. Every member that is
+  // not on one of the lost machines must answer, so that a short outage costs no replica. Errors:
+  // conflict or invalid_argument (nothing has changed), unavailable (run it again).
+  Result<std::vector<Recovered>> recover(const std::set<GroupId>& groups,
+                                         const std::set<NodeId>& lost_machines, Deadline deadline);
+
+  // Answers a peer's call. Suspends.
+  Bytes serve(BytesView request);
+
+ private:
+  // recovery.cc: the node that runs the recovery.
+  Result<Survey> seal(const Survey& before, const ReportRequest& request, Deadline deadline);
+  Result<void> remove_mirrors(const Survey& survey, const kv::ShardMap& map,
+                              const std::set<GroupId>& lost, Deadline deadline);
+  Result<Reply> call(NodeId node, const Request& request, Deadline deadline);
+
+  // participant.cc: every node.
+  Result<Reply> carry_out(const Ping& ping, Deadline deadline);
+  Result<Reply> carry_out(const ReportRequest& request, Deadline deadline);
+  Result<Reply> carry_out(const RowsRequest& request, Deadline deadline);
+  Result<Reply> carry_out(const RefoundRequest& request, Deadline deadline);
+  Replica describe(GroupId group) const;
+
+  Env& env_;
+  const Options options_;
+  raft::RaftNode& raft_;
+  kv::StateStore& state_;
+  kv::Coordinator& coordinator_;
+  kv::PeerCaller& calls_;
+  Epochs epochs_;
+  bool is_recovering_ = false;
+};
+
+}  // namespace keelson::recovery

@@ -1,0 +1,122 @@
+// Tested by tests/core/recovery/survey_test.cc.
+#include "core/recovery/survey.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/raft/quorum.h"
+
+namespace keelson::recovery {
+
+namespace {
+
+// Raft's order of logs (§5.4.1).
+std::pair<raft::Term, raft::LogIndex> end_of_log(const Replica& replica) {
+  return {replica.last_term, replica.last_index};
+}
+
+}  // namespace
+
+void Survey::add(NodeReport report) {
+  for (Replica& replica : report.replicas) replica.node = report.id;
+  const NodeId id = report.id;
+  reports_.insert_or_assign(id, std::move(report));
+}
+
+std::set<GroupId> Survey::groups() const {
+  std::set<GroupId> ids;
+  for (const auto& [node, report] : reports_) {
+    for (const Replica& replica : report.replicas) ids.insert(replica.group);
+  }
+  return ids;
+}
+
+// A node has the groups g0, g1, ... without a gap.
+std::vector<const Replica*> Survey::replicas_of(GroupId group) const {
+  std::vector<const Replica*> replicas;
+  for (const auto& [node, report] : reports_) {
+    if (group.value < report.replicas.size()) replicas.push_back(&report.replicas[group.value]);
+  }
+  return replicas;
+}
+
+bool Survey::is_lost(GroupId group) const {
+  const std::vector<const Replica*> replicas = replicas_of(group);
+  const raft::Epoch epoch = epoch_of(group);
+  return std::none_of(replicas.begin(), replicas.end(), [&](const Replica* replica) {
+    return raft::epoch_of(replica->last_term) == epoch && could_win(*replica, replicas);
+  });
+}
+
+bool Survey::could_win(const Replica& candidate,
+                       const std::vector<const Replica*>& replicas) const {
+  if (!candidate.may_stand && !candidate.is_leader) return false;
+  std::set<NodeId> votes;
+  for (const Replica* const voter : replicas) {
+    const raft::Member* const member = candidate.configuration.find(voter->node);
+    if (member == nullptr || member->incarnation != reports_.at(voter->node).incarnation) continue;
+    // The reports are not of one moment, so a follower may seem to be ahead of its leader.
+    if (candidate.is_leader || end_of_log(*voter) <= end_of_log(candidate)) {
+      votes.insert(voter->node);
+    }
+  }
+  return raft::is_quorum(candidate.configuration, votes);
+}
+
+const Replica* Survey::best_replica(GroupId group) const {
+  const Replica* best = nullptr;
+  for (const Replica* const replica : replicas_of(group)) {
+    if (!replica->has_data) continue;
+    if (best == nullptr || end_of_log(*replica) > end_of_log(*best)) best = replica;
+  }
+  return best;
+}
+
+const Replica* Survey::leader(GroupId group) const {
+  const Replica* found = nullptr;
+  for (const Replica* const replica : replicas_of(group)) {
+    if (replica->is_leader && (found == nullptr || replica->term > found->term)) found = replica;
+  }
+  return found;
+}
+
+raft::Epoch Survey::epoch_of(GroupId group) const {
+  raft::Term term;
+  for (const Replica* const replica : replicas_of(group)) term = std::max(term, replica->term);
+  return raft::epoch_of(term);
+}
+
+std::set<NodeId> Survey::silent() const {
+  std::set<NodeId> nodes;
+  for (const GroupId group : groups()) {
+    const Replica* const best = best_replica(group);
+    if (best == nullptr) continue;
+    for (const NodeId member : best->configuration.nodes()) {
+      if (!reports_.contains(member) && !unable_.contains(member)) nodes.insert(member);
+    }
+  }
+  return nodes;
+}
+
+const kv::ShardMap& Survey::newest_map() const {
+  const kv::ShardMap* newest = &reports_.begin()->second.shards;
+  for (const auto& [node, report] : reports_) {
+    if (report.shards.version() > newest->version()) newest = &report.shards;
+  }
+  return *newest;
+}
+
+kv::Timestamp Survey::latest_time() const {
+  kv::Timestamp latest;
+  for (const auto& [node, report] : reports_) latest = std::max(latest, report.now);
+  return latest;
+}
+
+Result<void> check_is_complete(const Survey& survey) {
+  if (survey.unable().empty()) return {};
+  return Error{ErrorCode::conflict,
+               to_string(*survey.unable().begin()) +
+                   " is starting, or runs an earlier release: wait for it, or upgrade it"};
+}
+
+}  // namespace keelson::recovery

@@ -1,0 +1,73 @@
+// Survey: what the nodes that answer have of each group, and which groups cannot elect a leader.
+// It is taken without a leader of any group, so it works while the default group is down.
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "core/kv/command.h"
+#include "core/kv/ownership.h"
+#include "core/raft/epoch.h"
+
+namespace keelson::recovery {
+
+// What one node has of one group.
+struct Replica {
+  GroupId group;
+  NodeId node = {};
+  raft::Term term = {};
+  raft::Term last_term = {};
+  raft::LogIndex last_index = {};
+  bool has_data = false;
+  bool may_stand = false;
+  bool is_leader = false;
+  raft::Configuration configuration = {};
+  kv::Ownership ownership = {};
+  std::vector<kv::Lock> locks = {};
+};
+
+struct NodeReport {
+  NodeId id;
+  Incarnation incarnation = {};
+  kv::Timestamp now = {};
+  kv::ShardMap shards = {};  // The newest that the node has seen.
+  std::vector<Replica> replicas = {};
+};
+
+class Survey {
+ public:
+  void add(NodeReport report);
+  // The node answered without a report: it is starting, or runs an earlier release.
+  void add_unable(NodeId node) { unable_.insert(node); }
+
+  const std::map<NodeId, NodeReport>& reports() const { return reports_; }
+  const std::set<NodeId>& unable() const { return unable_; }
+  std::set<GroupId> groups() const;
+  std::vector<const Replica*> replicas_of(GroupId group) const;
+
+  // True if no replica could win an election among the nodes that answered.
+  bool is_lost(GroupId group) const;
+  // Returns the replica with data whose log is most up to date, or null.
+  const Replica* best_replica(GroupId group) const;
+  // Returns the replica that leads in the highest term, or null.
+  const Replica* leader(GroupId group) const;
+  // Returns the latest epoch of the group that a node has heard of.
+  raft::Epoch epoch_of(GroupId group) const;
+  // Returns the members of any group that did not answer.
+  std::set<NodeId> silent() const;
+  // REQUIRES: there is a report.
+  const kv::ShardMap& newest_map() const;
+  kv::Timestamp latest_time() const;
+
+ private:
+  bool could_win(const Replica& candidate, const std::vector<const Replica*>& replicas) const;
+
+  std::map<NodeId, NodeReport> reports_;
+  std::set<NodeId> unable_;
+};
+
+// Errors: conflict (a node that runs gave no report, so a group may only seem to be lost).
+Result<void> check_is_complete(const Survey& survey);
+
+}  // namespace keelson::recovery

@@ -1,0 +1,96 @@
+#include "core/recovery/map_repair.h"
+
+#include <gtest/gtest.h>
+
+#include <vector>
+
+namespace keelson::recovery {
+namespace {
+
+constexpr std::size_t kStepsOfAMove = 8;
+
+// The map, the groups, and the one group that has rows from "k" to "m", after some step.
+struct Moment {
+  kv::ShardMap map;
+  std::map<GroupId, GroupEvidence> groups;
+  GroupId holder;
+};
+
+// Returns every moment of these moves of the shard at "k", which starts in g1.
+std::vector<Moment> history(const std::vector<std::uint64_t>& targets) {
+  const GroupId g1(1);
+  Moment now{kv::ShardMap::of(3, {{"", GroupId(0)}, {"k", g1}, {"m", g1}}, {}), {}, g1};
+  for (std::uint64_t id = 0; id < 4; ++id) now.groups[GroupId(id)] = {};
+  std::vector<Moment> moments{now};
+  const auto step = [&](bool is_done) {
+    EXPECT_TRUE(is_done);
+    moments.push_back(now);
+  };
+  for (const std::uint64_t id : targets) {
+    step(now.map.apply(kv::MoveShard{"k", GroupId(id)}).has_value());
+    const kv::ShardMove move = now.map.move().value_or(kv::ShardMove());
+    kv::Ownership& source = now.groups[move.source].ownership;
+    kv::Ownership& target = now.groups[move.target].ownership;
+    step(target.begin_to_receive(move.number, move.range));
+    step(source.fence(move.number, move.range));
+    now.holder = move.target;
+    step(target.own(move.number));
+    step(now.map.apply(kv::SwitchShard{move.number}).has_value());
+    step(source.begin_to_drop(move.number));
+    step(source.end_dropping(move.number));
+    step(now.map.apply(kv::EndMove{move.number}).has_value());
+  }
+  return moments;
+}
+
+TEST(MapRepairTest, AnyEarlierMapLeadsToTheGroupThatHasTheRows) {
+  const std::vector<Moment> moments = history({2, 3, 1, 0});
+  std::map<std::uint64_t, kv::ShardMove> moves;
+  for (const Moment& moment : moments) {
+    if (const auto& move = moment.map.move()) moves[move->number] = *move;
+  }
+  for (std::size_t end = 0; end < moments.size(); ++end) {
+    const Moment& truth = moments[end];
+    const auto has_rows = [&](GroupId group, const kv::KeyRange&) -> Result<bool> {
+      return group == truth.holder;
+    };
+    for (std::size_t known = 0; known <= end; ++known) {
+      SCOPED_TRACE(testing::Message() << "the map of step " << known << " at step " << end);
+      const kv::ShardMap map = *repair_map(moments[known].map, truth.groups, has_rows);
+      const std::optional<kv::ShardMove>& move = map.move();
+      EXPECT_EQ(map.group_of("j"), GroupId(0));
+      EXPECT_EQ(map.group_of("m"), GroupId(1));
+      // From the first copy to the last drop, only the same move can finish the groups' work.
+      const std::size_t step = end % kStepsOfAMove;
+      if (step >= 2 && step <= 6) {
+        ASSERT_TRUE(move);
+      }
+      if (!move) {
+        EXPECT_EQ(map.group_of("k"), truth.holder);
+        continue;
+      }
+      const kv::ShardMove meant = moves.at(move->number);
+      EXPECT_EQ(std::pair(move->source, move->target), std::pair(meant.source, meant.target));
+      EXPECT_EQ(map.group_of("k"), move->is_switched ? move->target : move->source);
+    }
+  }
+}
+
+TEST(MapRepairTest, AResetGroupServesExactlyItsShardsWhateverItMissed) {
+  const std::vector<Moment> moments = history({2, 3, 1});
+  for (std::size_t end = 0; end < moments.size(); end += kStepsOfAMove) {
+    const kv::ShardMap& map = moments[end].map;
+    for (std::size_t kept = 0; kept <= end; ++kept) {
+      for (auto [id, group] : moments[kept].groups) {
+        group.ownership.reset(map, id);
+        for (const char* const key : {"a", "k", "m"}) {
+          EXPECT_EQ(group.ownership.serves(key), map.group_of(key) == id) << kept << " " << end;
+        }
+        EXPECT_TRUE(group.ownership.begin_to_receive(map.version() + 1, {"x", "y"}));
+      }
+    }
+  }
+}
+
+}  // namespace
+}  // namespace keelson::recovery

@@ -1,0 +1,55 @@
+#include "core/recovery/survey.h"
+
+#include <gtest/gtest.h>
+
+namespace keelson::recovery {
+namespace {
+
+constexpr GroupId kG0(0);
+
+// The voters are n1, n2 and n3, each with the incarnation of its number.
+NodeReport voter(std::uint64_t id, std::uint64_t last_term, std::uint64_t last_index) {
+  Replica replica{.group = kG0,
+                  .term = raft::Term(last_term),
+                  .last_term = raft::Term(last_term),
+                  .last_index = raft::LogIndex(last_index),
+                  .has_data = true,
+                  .may_stand = true};
+  for (const std::uint64_t member : {1, 2, 3}) {
+    replica.configuration.members[NodeId(member)] = {.incarnation = Incarnation(member)};
+  }
+  return {.id = NodeId(id), .incarnation = Incarnation(id), .replicas = {replica}};
+}
+
+Survey survey_of(const std::vector<NodeReport>& reports) {
+  Survey survey;
+  for (const NodeReport& report : reports) survey.add(report);
+  return survey;
+}
+
+TEST(SurveyTest, AGroupIsLostIfNoReplicaCouldWinAnElection) {
+  NodeReport wiped = voter(2, 0, 0);
+  wiped.incarnation = Incarnation(99);
+  wiped.replicas[0] = {.group = kG0};
+  NodeReport without_state = voter(2, 1, 9);
+  without_state.replicas[0].has_data = without_state.replicas[0].may_stand = false;
+  NodeReport sealed = voter(3, 1, 5);
+  sealed.replicas[0].term = raft::first_term_of(raft::Epoch(1025));
+  sealed.replicas[0].may_stand = false;
+
+  EXPECT_FALSE(survey_of({voter(1, 1, 5), voter(2, 1, 9)}).is_lost(kG0));
+  EXPECT_FALSE(survey_of({voter(1, 1, 9), without_state}).is_lost(kG0));
+  EXPECT_TRUE(survey_of({voter(1, 1, 5)}).is_lost(kG0));
+  EXPECT_TRUE(survey_of({voter(1, 1, 5), wiped}).is_lost(kG0));
+  EXPECT_TRUE(survey_of({voter(1, 1, 5), without_state}).is_lost(kG0));
+  EXPECT_TRUE(survey_of({voter(1, 1, 5), voter(2, 1, 5), sealed}).is_lost(kG0));
+}
+
+TEST(SurveyTest, TheBestReplicaHasTheLatestTermAndThenTheLongestLog) {
+  const Survey survey = survey_of({voter(1, 1, 9), voter(2, 2, 5), voter(3, 2, 4)});
+  EXPECT_EQ(survey.best_replica(kG0)->node, NodeId(2));
+  EXPECT_EQ(survey_of({voter(2, 1, 1)}).silent(), (std::set{NodeId(1), NodeId(3)}));
+}
+
+}  // namespace
+}  // namespace keelson::recovery
