@@ -151,6 +151,9 @@ api::HttpResponse AdminApi::answer(const api::HttpRequest& request, const Caller
   if (const auto rest = behind_endpoint(endpoint, "growth"); rest && ground_.placement != nullptr) {
     return serve_growth(*ground_.placement, request, caller, *rest, deadline);
   }
+  if (endpoint == "recovery" && ground_.recovery != nullptr) {
+    return serve_recovery(*ground_.recovery, request, caller, deadline);
+  }
   return read(caller, request, endpoint, deadline);
 }
 

@@ -9,6 +9,7 @@
 //   s3/buckets...               admin/buckets_api.h
 //   sqs/queues...               admin/queues_api.h
 //   growth...                   admin/growth_api.h: automatic placement
+//   recovery                    admin/recovery_api.h: groups that have lost their majority
 //   users...                    admin/users_api.h: who may do what on the other listeners
 //   audit                       admin/audit_api.h
 //   keyviz/...                  admin/heat_api.h: what is busy
@@ -33,6 +34,7 @@
 #include "admin/operator_api.h"
 #include "admin/overview.h"
 #include "admin/queues_api.h"
+#include "admin/recovery_api.h"
 #include "admin/static_bundle.h"
 #include "admin/tables_api.h"
 #include "admin/users_api.h"
@@ -55,6 +57,7 @@ struct AdminGround {
   // What clients ask of this node. Null: nobody counts.
   const KeyHeat* heat = nullptr;
   placement::Placement* placement = nullptr;  // Without it there is no endpoint "growth".
+  recovery::Recovery* recovery = nullptr;     // Without it there is no endpoint "recovery".
 };
 
 struct AdminSettings {

@@ -52,6 +52,10 @@ class ClusterControl {
   virtual Result<std::unique_ptr<api::BodySource>> gather_backup(kv::Timestamp, Deadline) {
     return std::unique_ptr<api::BodySource>();
   }
+  // See admin/backup/partial_backup.h. Returns null if every group has its majority.
+  virtual Result<std::unique_ptr<api::BodySource>> backup_without_lost_groups(bool, Deadline) {
+    return std::unique_ptr<api::BodySource>();
+  }
 
   // Makes this node's state durable and cuts its logs as far as that allows. Suspends. Errors:
   // no_space.

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "admin/backup/backup_source.h"
+#include "admin/backup/partial_backup.h"
 #include "core/base/version.h"
 #include "core/placement/placement.h"
 #include "core/runtime/address.h"
@@ -234,6 +235,14 @@ Result<std::unique_ptr<api::BodySource>> NodeControl::gather_backup(kv::Timestam
   }
   TRY(auto moment, parts_->gather(leaders, at, deadline));
   return backup_of(std::move(moment), at);
+}
+
+Result<std::unique_ptr<api::BodySource>> NodeControl::backup_without_lost_groups(
+    bool may_be_partial, Deadline deadline) {
+  if (parts_ == nullptr) return Error{ErrorCode::unavailable, "this node is starting"};
+  return open_backup_without_lost_groups({env_, node_.raft(), node_.coordinator().client(),
+                                          node_.recovery(), *parts_, node_.config().cluster_id},
+                                         may_be_partial, deadline);
 }
 
 std::unique_ptr<api::BodySource> NodeControl::backup_of(std::unique_ptr<kv::StateMoment> moment,

@@ -53,6 +53,8 @@ class NodeControl : public ClusterView, public ClusterControl {
   Result<std::unique_ptr<api::BodySource>> open_backup(kv::Timestamp at) override;
   Result<std::unique_ptr<api::BodySource>> gather_backup(kv::Timestamp at,
                                                          Deadline deadline) override;
+  Result<std::unique_ptr<api::BodySource>> backup_without_lost_groups(bool may_be_partial,
+                                                                      Deadline deadline) override;
   Result<void> compact_logs() override { return node_.raft().compact_now(); }
   std::optional<GroupId> group_that_needs_this_node() const override {
     return node_.siblings().group_that_needs_this_machine();

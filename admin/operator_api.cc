@@ -137,7 +137,15 @@ api::HttpResponse OperatorApi::backup(const api::HttpRequest& request, const Cal
                                       Deadline deadline) {
   TRY(expect_method(request, {"GET"}));
   TRY(expect_full(caller));
-  auto source = open_backup(caller, deadline);
+  const bool may_be_partial = request.query == "partial=true";
+  if (request.query.starts_with("partial") && !may_be_partial && request.query != "partial=false") {
+    return invalid_request("partial: must be true or false");
+  }
+  auto source = control_.backup_without_lost_groups(may_be_partial, deadline);
+  if (!source && source.error().code == ErrorCode::not_found) {
+    return unavailable("groups_down", source.error().message);
+  }
+  if (source && *source == nullptr) source = open_backup(caller, deadline);
   if (!source) return unavailable("unavailable", source.error().message);
   api::HttpResponse response = answer_of_type("application/octet-stream");
   response.headers.add("Content-Disposition", "attachment; filename=\"keelson.backup\"");

@@ -10,7 +10,9 @@
 //   POST drain                this node ends in good order; 202 {node_id, draining}. Not while a
 //                             group needs it for a majority, unless {"forced": true}
 //   GET  backup               admin/backup/backup_format.h, made while it is sent. Waits until
-//                             no shard moves; 503 unavailable if one still does then
+//                             no shard moves; 503 unavailable if one still does then. 503
+//                             groups_down if a group with keys has no majority; ?partial=true
+//                             leaves it out instead
 //
 // What is a matter of the group's leader is carried out there (admin/leader_requests.h).
 //

@@ -83,7 +83,8 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
                          .console = hooks.console,
                          .queues = &node.queues(),
                          .heat = &node.heat(),
-                         .placement = &node.placement()},
+                         .placement = &node.placement(),
+                         .recovery = &node.recovery()},
       admin_settings(node));
   node.serve_admin_calls([&listener, &control](NodeId from, Bytes request) {
     if (auto reply = control->serve_backup_part(request)) return *std::move(reply);

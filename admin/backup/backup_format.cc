@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace keelson::admin::backup {
@@ -21,7 +22,51 @@ enum Kind : std::uint8_t {
   kEnd = 5,
 };
 
+void append_gaps(Bytes& out, const Gaps& gaps) {
+  append_u64(out, gaps.at.value);
+  append_u32(out, static_cast<std::uint32_t>(gaps.absent.size()));
+  for (const GroupId group : gaps.absent) append_u64(out, group.value);
+  const Bytes map = encode(gaps.shards);
+  append_u32(out, static_cast<std::uint32_t>(map.size()));
+  out += map;
+}
+
+// Takes them off the front of `bytes`. Returns nothing if they are malformed.
+std::optional<Gaps> take_gaps(BytesView& bytes, std::uint32_t groups) {
+  if (bytes.size() < 12) return std::nullopt;
+  Gaps gaps{.at = kv::Timestamp(read_u64(bytes))};
+  const std::size_t count = read_u32(bytes.substr(8));
+  bytes.remove_prefix(12);
+  if (bytes.size() < 8 * count + 4) return std::nullopt;
+  for (; gaps.absent.size() < count; bytes.remove_prefix(8)) {
+    const GroupId group(read_u64(bytes));
+    const bool is_in_order = gaps.absent.empty() || gaps.absent.back() < group;
+    if (!is_in_order || group.value >= groups) return std::nullopt;
+    gaps.absent.push_back(group);
+  }
+  const std::size_t size = read_u32(bytes);
+  auto map = kv::decode_shard_map(bytes.substr(4, size));
+  if (!map || bytes.size() - 4 < size) return std::nullopt;
+  gaps.shards = *std::move(map);
+  bytes.remove_prefix(4 + size);
+  return gaps;
+}
+
 }  // namespace
+
+std::vector<GroupId> Gaps::missing() const {
+  std::vector<GroupId> groups = absent;
+  std::erase_if(groups, [this](GroupId group) {
+    return std::ranges::count(shards.shards(), group, &kv::Shard::group) == 0;
+  });
+  return groups;
+}
+
+std::string names_of(const std::vector<GroupId>& groups) {
+  std::string names;
+  for (const GroupId group : groups) names += (names.empty() ? "" : ", ") + to_string(group);
+  return names;
+}
 
 bool begins_backup(BytesView bytes) {
   return bytes.size() > kHeadSize && bytes.substr(kHeadSize).starts_with(kMagic);
@@ -42,9 +87,10 @@ void Writer::frame(std::uint8_t kind, BytesView body, Bytes& out) {
 
 void Writer::header(const Header& header, Bytes& out) {
   Bytes body(kMagic);
-  append_u32(body, kVersion);
+  append_u32(body, header.gaps ? kVersionWithGaps : kVersion);
   append_u64(body, static_cast<std::uint64_t>(header.wall_ms));
   append_u32(body, header.groups);
+  if (header.gaps) append_gaps(body, *header.gaps);
   body.append(header.cluster_id);
   frame(kHeader, body, out);
 }
@@ -133,14 +179,23 @@ Result<void> Reader::take_header(BytesView body) {
     return wrong("this is no Keelson backup");
   }
   body.remove_prefix(kMagic.size());
-  if (const std::uint32_t version = read_u32(body); version != kVersion) {
-    return wrong(fmt::format("the file is of version {}, this program knows {}", version,
-                             kVersion));
+  const std::uint32_t version = read_u32(body);
+  if (version != kVersion && version != kVersionWithGaps) {
+    return wrong(fmt::format("the file is of version {}, this program knows {} and {}", version,
+                             kVersion, kVersionWithGaps));
+  }
+  const std::uint32_t groups = read_u32(body.substr(12));
+  BytesView rest = body.substr(16);
+  std::optional<Gaps> gaps;
+  if (version == kVersionWithGaps) {
+    gaps = take_gaps(rest, groups);
+    if (!gaps) return wrong("its list of absent groups is malformed");
   }
   has_header_ = true;
   summary_.header = {.wall_ms = static_cast<std::int64_t>(read_u64(body.substr(4))),
-                     .groups = read_u32(body.substr(12)),
-                     .cluster_id = Bytes(body.substr(16))};
+                     .groups = groups,
+                     .cluster_id = Bytes(rest),
+                     .gaps = std::move(gaps)};
   return visitor_ != nullptr ? visitor_->on_header(summary_.header) : Result<void>();
 }
 
@@ -180,7 +235,7 @@ Result<void> Reader::take_group_end(BytesView body) {
 
 Result<void> Reader::take_end(BytesView body) {
   if (open_ || body.size() != 8 || read_u64(body) != summary_.frames ||
-      summary_.groups.size() != summary_.header.groups) {
+      summary_.groups.size() + summary_.header.absent().size() != summary_.header.groups) {
     return wrong("the backup cannot end here");
   }
   has_end_ = true;

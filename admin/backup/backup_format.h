@@ -2,7 +2,8 @@
 //
 //   file      = header (group data* group_end)* end           integers little-endian
 //   frame     = size:u32 kind:u8 body checksum:u64    `size` counts the body; at most 16 MiB
-//   header    (kind 1) = "keelson backup\n" version:u32 wall_ms:u64 groups:u32 cluster_id
+//   header    (kind 1) = "keelson backup\n" version:u32 wall_ms:u64 groups:u32 gaps? cluster_id
+//   gaps      = at:u64 count:u32 group:u64* size:u32 shard_map       in version 2 only
 //   group     (kind 2) = group:u64 index:u64 term:u64          in the order of ids
 //   data      (kind 3) = a piece of the group's snapshot (core/state/snapshot_format.h)
 //   group_end (kind 4) = snapshot_bytes:u64 content_digest:u64     core/state/snapshot_content.h
@@ -17,6 +18,10 @@
 // with all that it wrote, in whatever groups, or not at all. No shard was moving then, so every key
 // is in the one group that the shard map says. `index` and `term` are those of a log that went on
 // from there a little: what a new cluster's log begins after.
+//
+// Version 2 is written only if groups were down (admin/backup/partial_backup.h). They have no
+// frames, though `groups` counts them. A move may then have stood still: the header's map says
+// which group has each key. A transaction that involved a missing group may be there in part.
 #pragma once
 
 #include <cstdint>
@@ -26,12 +31,15 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "core/kv/hlc.h"
+#include "core/kv/shard_map.h"
 #include "core/raft/types.h"
 #include "core/state/snapshot_content.h"
 
 namespace keelson::admin::backup {
 
 inline constexpr std::uint32_t kVersion = 1;
+inline constexpr std::uint32_t kVersionWithGaps = 2;
 inline constexpr std::size_t kBodyMost = 16 << 20;
 
 // Whether a file that begins with these octets, of which kBeginningBytes are enough, is a backup of
@@ -39,10 +47,25 @@ inline constexpr std::size_t kBodyMost = 16 << 20;
 inline constexpr std::size_t kBeginningBytes = 32;
 bool begins_backup(BytesView bytes);
 
+// What a backup lacks, because groups were down.
+struct Gaps {
+  std::vector<GroupId> absent = {};  // Sorted.
+  kv::ShardMap shards = {};
+  kv::Timestamp at = {};  // The time of the cut.
+
+  // Returns the absent groups that had keys. The backup is partial if there are any.
+  std::vector<GroupId> missing() const;
+};
+// Returns a text such as "g1, g4".
+std::string names_of(const std::vector<GroupId>& groups);
+
 struct Header {
   std::int64_t wall_ms = 0;  // When it was taken, by its node's clock.
   std::uint32_t groups = 0;
   std::string cluster_id;
+  std::optional<Gaps> gaps = {};
+
+  std::vector<GroupId> absent() const { return gaps ? gaps->absent : std::vector<GroupId>(); }
 };
 struct Group {
   GroupId group;
@@ -100,6 +123,9 @@ class Reader {
   // Errors: invalid_argument (no backup, of another version, damaged or out of order; the message
   // names frame and offset), those of the visitor.
   Result<void> put(BytesView bytes);
+
+  // Has the header, and the groups that have ended.
+  const Summary& so_far() const { return summary_; }
 
   // The file has ended. Errors: invalid_argument (it is cut off, saying where).
   Result<Summary> finish() const;

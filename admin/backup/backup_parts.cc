@@ -1,6 +1,7 @@
 // Tested by tests/real/cluster/growth_test.py.
 #include "admin/backup/backup_parts.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -26,6 +27,7 @@ struct BackupParts::Request {
   std::vector<GroupId> groups = {};  // A read names one.
   kv::Timestamp at = {};
   std::uint64_t chunk = 0;
+  std::vector<GroupId> absent = {};
 };
 
 struct BackupParts::Reply {
@@ -45,7 +47,8 @@ constexpr auto wire_form(protobuf::Of<BackupParts::Request>) {
   using protobuf::field;
   using Request = BackupParts::Request;
   return std::tuple(field(1, &Request::kind), field(2, &Request::backup),
-                    field(3, &Request::groups), field(4, &Request::at), field(5, &Request::chunk));
+                    field(3, &Request::groups), field(4, &Request::at), field(5, &Request::chunk),
+                    field(6, &Request::absent));
 }
 constexpr auto wire_form(protobuf::Of<BackupParts::Reply>) {
   using protobuf::field;
@@ -76,9 +79,10 @@ class BackupParts::Gathered : public kv::StateMoment {
     for (const auto& [group, leader] : leaders_) groups_[leader].push_back(group);
   }
 
-  Result<void> begin(kv::Timestamp at, Deadline deadline) {
+  Result<void> begin(kv::Timestamp at, const std::vector<GroupId>& absent, Deadline deadline) {
     for (const auto& [node, groups] : groups_) {
-      const auto opened = parts_.ask(node, {Request::Kind::open, backup_, groups, at}, deadline);
+      const auto opened =
+          parts_.ask(node, {Request::Kind::open, backup_, groups, at, 0, absent}, deadline);
       if (opened) continue;
       tell_all(Request::Kind::close);
       return opened.error();
@@ -154,9 +158,10 @@ BackupParts::BackupParts(Env& env, NodeId self, raft::RaftNode& raft, kv::StateS
 BackupParts::~BackupParts() = default;
 
 Result<std::unique_ptr<kv::StateMoment>> BackupParts::gather(
-    const std::map<GroupId, NodeId>& leaders, kv::Timestamp at, Deadline deadline) {
+    const std::map<GroupId, NodeId>& leaders, kv::Timestamp at, Deadline deadline,
+    const std::vector<GroupId>& absent) {
   auto gathered = std::make_unique<Gathered>(*this, leaders);
-  TRY(gathered->begin(at, deadline));
+  TRY(gathered->begin(at, absent, deadline));
   return std::unique_ptr<kv::StateMoment>(std::move(gathered));
 }
 
@@ -222,11 +227,30 @@ Result<BackupParts::Reply> BackupParts::open(const Request& request) {
   }
   const Deadline deadline = Deadline::in(env_.clock, kPartCallTime);
   for (const GroupId group : request.groups) TRY(raft_.linearizable_read(group, deadline));
+  if (!request.absent.empty()) TRY(await_transactions(request, deadline));
   TRY(auto moment, open_moment_to_cut(raft_, state_, request.groups, request.at));
   parts_.emplace(request.backup,
                  std::make_unique<Part>(Part{std::move(moment), request.groups, env_.clock.now()}));
   timers_.spawn("backup part", [this, backup = request.backup] { expire(backup); });
   return Reply();
+}
+
+// A complete backup waits by reading each shard. That would never get past the lock of a
+// transaction whose primary is down.
+Result<void> BackupParts::await_transactions(const Request& request, Deadline deadline) {
+  constexpr Duration kLockPause = std::chrono::milliseconds(10);
+  const auto is_open = [&request](const kv::Lock& lock) {
+    return lock.prepared_at <= request.at && std::ranges::count(request.absent, lock.primary) == 0;
+  };
+  for (const GroupId group : request.groups) {
+    while (std::ranges::any_of(state_.memory(group).locks.locks(), is_open)) {
+      if (env_.clock.now() >= deadline.at) {
+        return Error{ErrorCode::conflict, "a transaction has not ended"};
+      }
+      env_.scheduler.sleep_for(kLockPause);
+    }
+  }
+  return {};
 }
 
 Result<BackupParts::Reply> BackupParts::read(Part& part, const Request& request) {

@@ -28,9 +28,11 @@ class BackupParts {
 
   // Opens a moment on each of these leaders from which its groups can be cut at `at`. This object
   // outlives each call of the result, whose only error is unavailable. Errors: unavailable,
-  // conflict (a leader has changed or has forgotten that time: choose another).
+  // conflict (a leader has changed or has forgotten that time: choose another). With `absent`
+  // groups, the leaders first wait for the transactions that other groups can still decide.
   Result<std::unique_ptr<kv::StateMoment>> gather(const std::map<GroupId, NodeId>& leaders,
-                                                  kv::Timestamp at, Deadline deadline);
+                                                  kv::Timestamp at, Deadline deadline,
+                                                  const std::vector<GroupId>& absent = {});
 
   // Answers a peer's request, or returns nothing if it is not about backups. Suspends.
   std::optional<Bytes> serve(BytesView bytes);
@@ -43,6 +45,7 @@ class BackupParts {
   Result<Reply> ask(NodeId node, const Request& request, Deadline deadline);
   Result<Reply> carry_out(const Request& request);
   Result<Reply> open(const Request& request);
+  Result<void> await_transactions(const Request& request, Deadline deadline);
   Result<Reply> read(Part& part, const Request& request);
   void expire(const Bytes& backup);
 

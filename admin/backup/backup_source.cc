@@ -34,7 +34,7 @@ BackupSource::BackupSource(raft::RaftNode& raft, std::unique_ptr<kv::StateMoment
                            const backup::Header& header)
     : raft_(raft), moment_(std::move(moment)), at_(at), groups_(std::move(groups)),
       header_(header) {
-  CHECK(header_.groups == groups_.size());
+  CHECK(header_.groups == groups_.size() + header_.absent().size());
 }
 
 Result<Bytes> BackupSource::next(Deadline) {
@@ -68,7 +68,7 @@ Result<void> BackupSource::begin_group(Bytes& out) {
   writer_.group({groups_[group_], label.index, label.term}, out);
   next_chunk_ = 0;
   snapshot_bytes_ = 0;
-  cut_.emplace(at_);
+  cut_.emplace(at_, header_.absent());
   content_ = kv::SnapshotContent();
   return {};
 }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/placement/group_file.h"
+#include "core/raft/epoch.h"
 #include "core/raft/messages.h"
 #include "core/state/state_store.h"
 #include "core/storage/data_directory.h"
@@ -61,7 +62,9 @@ Result<void> check_has_all_groups(const Survivor& survivor) {
   for (const GroupId group : needed) {
     if (logs.contains(group)) continue;
     return Error{ErrorCode::invalid_argument,
-                 fmt::format("this node has no replica of {}: restore a backup", to_string(group))};
+                 fmt::format("this node has no replica of {}: start the surviving nodes and run "
+                             "`keelsonctl recover` without --node, or restore a backup",
+                             to_string(group))};
   }
   return {};
 }
@@ -87,6 +90,13 @@ Result<GroupRemains> take_group(Survivor& survivor, GroupId group) {
     return Error{ErrorCode::corrupt, fmt::format("cannot recover {}: it has no state, and its log "
                                                  "is compacted up to index {}; restore a backup",
                                                  to_string(group), remains.log.start.index.value)};
+  }
+  const raft::Term last_term = std::max(remains.last().term, remains.state.term);
+  if (raft::epoch_of(last_term) < raft::epoch_of(remains.log.hard_state.current_term)) {
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("a recovery of {} has begun: start the surviving nodes, and run "
+                             "`keelsonctl recover` without --node",
+                             to_string(group))};
   }
   if (!remains.log_has_state()) {
     survivor.wal->restart(group, remains.state);

@@ -3,8 +3,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "admin/backup/restore_layout.h"
+#include "core/placement/messages.h"
+#include "core/raft/messages.h"
 #include "core/state/snapshot_content.h"
 #include "core/storage/wal.h"
 
@@ -18,8 +22,8 @@ raft::SnapshotId id_of(const backup::Group& group) {
 
 }  // namespace
 
-Restore::Restore(Env& env, storage::Identity identity)
-    : env_(env), identity_(std::move(identity)), reader_(this) {
+Restore::Restore(Env& env, storage::Identity identity, std::optional<std::size_t> replicas)
+    : env_(env), identity_(std::move(identity)), replicas_(replicas), reader_(this) {
   CHECK(identity_.founders.contains(identity_.node_id));
 }
 
@@ -34,6 +38,7 @@ Result<void> Restore::on_header(const backup::Header& header) {
                              "nodes of the old one would take it for theirs",
                              header.cluster_id)};
   }
+  if (replicas_) identity_ = derive_identity(identity_, header, *replicas_);
   TRY(state_, kv::StateStore::open(env_, {}, Deadline::never()));
   return {};
 }
@@ -46,14 +51,14 @@ Result<void> Restore::on_group(const backup::Group& group) {
 }
 
 Result<void> Restore::on_data(BytesView bytes) {
-  if (group_.index.value == 0) return {};
+  if (group_.index.value == 0 || !holds(group_.group)) return {};
   if (piece_) TRY(stage(false));
   piece_ = Bytes(bytes);
   return {};
 }
 
 Result<void> Restore::on_group_end(const backup::Summary::Content&) {
-  if (group_.index.value == 0) return {};
+  if (group_.index.value == 0 || !holds(group_.group)) return {};
   CHECK(piece_.has_value());
   TRY(stage(true));
   return state_->install(group_.group, id_of(group_),
@@ -68,7 +73,9 @@ Result<void> Restore::stage(bool is_last) {
 
 Result<backup::Summary> Restore::finish() {
   TRY(const backup::Summary summary, reader_.finish());
-  for (const auto& content : summary.groups) TRY(compare(content));
+  for (const auto& content : summary.groups) {
+    if (holds(content.group.group)) TRY(compare(content));
+  }
   TRY(begin_log(summary));
   return summary;
 }
@@ -89,14 +96,55 @@ Result<void> Restore::compare(const backup::Summary::Content& content) {
   return {};
 }
 
+bool Restore::holds(GroupId group) const {
+  return !replicas_ ||
+         members_of(group, identity_.founders, *replicas_).contains(identity_.node_id);
+}
+
+// Applies what the new cluster needs besides the backup, and returns where the group's log begins.
+// Every member of the group applies the same entries.
+Result<raft::LogStart> Restore::adjust(const backup::Header& header, backup::Group group) {
+  raft::LogStart end{group.index, group.term};
+  const auto apply = [&](raft::EntryKind kind, Bytes data) {
+    end = {end.index.next(), std::max(end.term, raft::Term(1))};
+    return state_->apply({{group.group, {end.term, end.index, kind, std::move(data)}}});
+  };
+  // A log that begins after a missing state keeps the node from standing for election.
+  if (!holds(group.group)) return std::max(end, {raft::LogIndex(1), raft::Term(1)});
+  if (replicas_) {
+    const raft::Configuration members{
+        end.index.next(), members_of(group.group, identity_.founders, *replicas_), {}};
+    TRY(apply(raft::EntryKind::configuration, raft::encode(members)));
+  }
+  if (header.gaps) {
+    const kv::ResetGroup reset{group.group, encode(header.gaps->shards), header.gaps->at};
+    TRY(apply(raft::EntryKind::command, kv::encode_command(kv::Command(reset))));
+  }
+  if (replicas_ && group.group == placement::kDefaultGroup) {
+    const placement::Directory on{.is_on = true,
+                                  .replicas = static_cast<std::uint32_t>(*replicas_)};
+    const Bytes row =
+        Bytes(kv::kDirectoryRows) + to_string(storage::identity_of_cluster(identity_.founders));
+    Bytes entry = kv::encode_command(kv::Batch{.mutations = {{row, encode(on)}}});
+    kv::set_stamp(entry, {.at = state_->memory(group.group).clock.last.next(), .safe_point = {}});
+    TRY(apply(raft::EntryKind::command, std::move(entry)));
+  }
+  return end;
+}
+
 // What is in the state is in no log any more; a term that has been is not begun again.
 Result<void> Restore::begin_log(const backup::Summary& summary) {
+  std::vector<backup::Group> groups;
+  for (const auto& content : summary.groups) groups.push_back(content.group);
+  for (const GroupId absent : summary.header.absent()) groups.push_back({absent, {}, {}});
   TRY(const auto wal, storage::Wal::open(env_, {}, Deadline::never()));
-  for (const auto& [group, bytes, digest] : summary.groups) {
-    if (group.index.value == 0) continue;
-    wal->append(group.group, raft::HardState{.current_term = group.term, .voted_for = {}}, {});
-    wal->restart(group.group, {.index = group.index, .term = group.term});
+  for (const backup::Group& group : groups) {
+    TRY(const raft::LogStart start, adjust(summary.header, group));
+    if (start.index.value == 0) continue;
+    wal->append(group.group, raft::HardState{.current_term = start.term, .voted_for = {}}, {});
+    wal->restart(group.group, start);
   }
+  TRY(state_->make_durable());
   TRY(wal->write_and_sync(Deadline::never()));
   return storage::write_identity(env_.disk, identity_, Deadline::never());
 }

@@ -1,6 +1,7 @@
 // A backup made into the data directory of one node of a new cluster, which begins with the content
 // of the old one: the state of every group at the backup's index, and a log that begins after it.
 // Nothing of the old cluster's membership is taken over: the founders are those of the identity.
+// A group that the backup lacks begins empty.
 #pragma once
 
 #include <memory>
@@ -15,8 +16,10 @@ namespace keelson::admin {
 
 class Restore : private backup::Visitor {
  public:
-  // `env` outlives this object; its Disk is the directory. REQUIRES: that is empty.
-  Restore(Env& env, storage::Identity identity);
+  // `env` outlives this object; its Disk is the directory. REQUIRES: that is empty. With
+  // `replicas`, the cluster starts with placement on, and the directory gets only its share of the
+  // groups (admin/backup/restore_layout.h).
+  Restore(Env& env, storage::Identity identity, std::optional<std::size_t> replicas = {});
   ~Restore() override;
 
   // Takes the file in pieces cut anywhere. The first call makes the state. Suspends. Errors:
@@ -36,10 +39,13 @@ class Restore : private backup::Visitor {
   Result<void> on_group_end(const backup::Summary::Content& content) override;
   Result<void> stage(bool is_last);
   Result<void> compare(const backup::Summary::Content& content);
+  bool holds(GroupId group) const;
+  Result<raft::LogStart> adjust(const backup::Header& header, backup::Group group);
   Result<void> begin_log(const backup::Summary& summary);
 
   Env& env_;
-  const storage::Identity identity_;
+  storage::Identity identity_;
+  const std::optional<std::size_t> replicas_;
   backup::Reader reader_;
   std::unique_ptr<kv::StateStore> state_;
 

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <cerrno>
+#include <csignal>
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
@@ -18,6 +19,7 @@
 
 #include "admin/backup/go_on_alone.h"
 #include "admin/backup/restore.h"
+#include "core/http/date.h"
 #include "net/os_random.h"
 #include "net/real_env.h"
 #include "tools/ctl/operator.h"
@@ -30,7 +32,8 @@ namespace files = std::filesystem;
 namespace {
 
 constexpr std::size_t kPieceBytes = 1 << 20;
-constexpr std::uint64_t kProgressBytes = 64 << 20;
+constexpr Duration kProgressInterval = std::chrono::seconds(1);
+constexpr std::string_view kStandardStream = "-";
 // Longer than it takes to elect a leader.
 constexpr int kTriesMost = 10;
 constexpr Duration kBetweenTries = std::chrono::milliseconds(500);
@@ -42,6 +45,16 @@ Error failed(const std::string& what, const std::string& path) {
 int fail(const char* what, const Error& error) {
   fmt::print(stderr, "keelsonctl: {}: {}\n", what, error.message);
   return kFailed;
+}
+
+Result<void> write_all(int descriptor, BytesView bytes, const std::string& name) {
+  while (!bytes.empty()) {
+    const ssize_t count = ::write(descriptor, bytes.data(), bytes.size());
+    if (count < 0 && errno == EINTR) continue;
+    if (count < 0) return failed("cannot write", name);
+    bytes.remove_prefix(static_cast<std::size_t>(count));
+  }
+  return {};
 }
 
 // A file that has its name only when it is whole and durable, and is gone otherwise.
@@ -59,15 +72,7 @@ class NewFile {
     descriptor_ = ::open(temporary_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     return descriptor_ < 0 ? Result<void>(failed("cannot make", temporary_)) : Result<void>();
   }
-  Result<void> write(BytesView bytes) {
-    while (!bytes.empty()) {
-      const ssize_t count = ::write(descriptor_, bytes.data(), bytes.size());
-      if (count < 0 && errno == EINTR) continue;
-      if (count < 0) return failed("cannot write", temporary_);
-      bytes.remove_prefix(static_cast<std::size_t>(count));
-    }
-    return {};
-  }
+  Result<void> write(BytesView bytes) { return write_all(descriptor_, bytes, temporary_); }
   Result<void> keep() {
     if (fsync(descriptor_) != 0) return failed("cannot sync", temporary_);
     if (rename(temporary_.c_str(), path_.c_str()) != 0) return failed("cannot name", path_);
@@ -94,8 +99,8 @@ Result<void> sync_directory_of(const std::string& path) {
 // Gives the file to `take` piece by piece.
 Result<void> read_file(const std::string& path,
                        const std::function<Result<void>(BytesView)>& take) {
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rb"),
-                                                             &std::fclose);
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(
+      path == kStandardStream ? stdin : std::fopen(path.c_str(), "rb"), &std::fclose);
   if (!file) return failed("cannot open", path);
   Bytes piece(kPieceBytes, '\0');
   while (true) {
@@ -112,7 +117,10 @@ Result<admin::backup::Summary> check_file(const std::string& path) {
   return reader.finish();
 }
 
-void print_summary(const admin::backup::Summary& summary, const std::string& path, bool as_json) {
+void print_summary(const admin::backup::Summary& summary, const std::string& path, bool as_json,
+                   std::FILE* to = stdout) {
+  const admin::backup::Header& header = summary.header;
+  const std::vector<GroupId> missing = header.gaps.value_or(admin::backup::Gaps()).missing();
   json::array groups;
   for (const auto& [group, bytes, digest] : summary.groups) {
     groups.push_back(json::object{{"group_id", to_string(group.group)},
@@ -121,19 +129,26 @@ void print_summary(const admin::backup::Summary& summary, const std::string& pat
                                   {"snapshot_bytes", bytes},
                                   {"content_digest", fmt::format("{:016x}", digest)}});
     if (!as_json) {
-      fmt::print("{}: index {}, term {}, {} bytes, content {:016x}\n", to_string(group.group),
+      fmt::print(to, "{}: index {}, term {}, {} bytes, content {:016x}\n", to_string(group.group),
                  group.index.value, group.term.value, bytes, digest);
     }
   }
   if (as_json) {
-    fmt::print("{}\n", json::serialize(json::object{{"file", path},
-                                                    {"cluster_id", summary.header.cluster_id},
-                                                    {"taken_ms", summary.header.wall_ms},
-                                                    {"bytes", summary.bytes},
-                                                    {"groups", std::move(groups)}}));
-  } else {
-    fmt::print("{}: {} bytes, of cluster {}\n", path, summary.bytes, summary.header.cluster_id);
+    json::array missing_names;
+    for (const GroupId group : missing) missing_names.emplace_back(to_string(group));
+    return fmt::print(to, "{}\n",
+                      json::serialize(json::object{{"file", path},
+                                                   {"cluster_id", header.cluster_id},
+                                                   {"taken_ms", header.wall_ms},
+                                                   {"bytes", summary.bytes},
+                                                   {"groups", std::move(groups)},
+                                                   {"missing", std::move(missing_names)}}));
   }
+  fmt::print(to, "{}: {} bytes, of cluster {}, taken at {}\n", path, summary.bytes,
+             header.cluster_id, api::iso_date(header.wall_ms));
+  if (missing.empty()) return;
+  fmt::print(to, "This backup is PARTIAL: it lacks the keys of {}\n",
+             admin::backup::names_of(missing));
 }
 
 // Runs `work` on a fiber of a node that has the directory as its disk.
@@ -234,8 +249,14 @@ class NewDirectories {
 };
 
 Result<admin::backup::Summary> restore(const RestoreOptions& options) {
-  // All of it is checked before anything is made.
-  TRY(admin::backup::Summary summary, check_file(options.from));
+  // A file is checked before anything is made. A pipe can be read only once.
+  std::error_code code;
+  admin::backup::Summary summary;
+  if (options.from != kStandardStream && !files::is_fifo(options.from, code)) {
+    TRY(check_file(options.from));
+  } else if (options.directories.size() > 1) {
+    return Error{ErrorCode::invalid_argument, "a pipe can fill only one --node: name a file"};
+  }
   NewDirectories made(options.directories);
   TRY(made.begin());
   OsRandom random;
@@ -245,17 +266,18 @@ Result<admin::backup::Summary> restore(const RestoreOptions& options) {
   for (const auto& [node, directory] : options.directories) {
     identity.founders[node] = Incarnation(1 + stream->below(UINT64_MAX));
   }
-  for (const auto& [node, incarnation] : identity.founders) {
+  for (const NodeId machine : options.machines) identity.founders.try_emplace(machine);
+  for (const auto& [node, directory] : options.directories) {
     identity.node_id = node;
-    identity.incarnation = incarnation;
+    identity.incarnation = identity.founders.at(node);
     const auto fill = [&](Env& env) -> Result<void> {
-      admin::Restore work(env, identity);
+      admin::Restore work(env, identity, options.replicas);
       TRY(read_file(options.from, [&](BytesView piece) { return work.put(piece); }));
       TRY(summary, work.finish());
       return {};
     };
     TRY(in_directory(node, made.temporary(node), fill));
-    fmt::print(stderr, "{}: {} is made\n", to_string(node), options.directories.at(node));
+    fmt::print(stderr, "{}: {} is made\n", to_string(node), directory);
   }
   TRY(made.keep());
   return summary;
@@ -277,47 +299,85 @@ Result<void> check_place(const std::string& path) {
                fmt::format("{} already exists and is not a backup: name another file", path)};
 }
 
-}  // namespace
+// Asks again for a while if the node does not answer, or finds no leader. A group without a
+// majority is not waited for.
+Result<AdminAnswer> ask_for_backup(Scheduler& scheduler, AdminClient& client, bool is_partial,
+                                   const std::function<Result<void>(BytesView)>& take) {
+  const std::string endpoint = is_partial ? "cluster/backup?partial=true" : "cluster/backup";
+  for (int tries = 1;; ++tries) {
+    auto answer = client.get_large(endpoint, take);
+    const bool is_not_ready =
+        answer ? answer->status == 503 && text_field(answer->body, "error") != "groups_down"
+               : answer.error().code == ErrorCode::unavailable;
+    if (!is_not_ready || tries == kTriesMost) return answer;
+    fmt::print(stderr, "waiting: {}\n",
+               answer ? text_field(answer->body, "message") : answer.error().message);
+    scheduler.sleep_for(kBetweenTries);
+  }
+}
 
-int take_backup(Scheduler& scheduler, AdminClient& client, const std::string& out, bool json) {
-  if (const auto free = check_place(out); !free) return fail("backup", free.error());
-  NewFile file(out);
-  if (const auto opened = file.open(); !opened) return fail("backup", opened.error());
+// Checks the backup while it passes to `write`. An error has been printed, and is the exit code.
+Result<admin::backup::Summary, int> download(Scheduler& scheduler, AdminClient& client,
+                                             const BackupOptions& options,
+                                             const std::function<Result<void>(BytesView)>& write) {
   admin::backup::Reader reader(nullptr);
-  std::uint64_t bytes = 0, told = 0;
+  std::uint64_t bytes = 0;
+  Instant told_at = scheduler.clock().now();
   const auto take = [&](BytesView piece) -> Result<void> {
     TRY(reader.put(piece));
-    TRY(file.write(piece));
+    TRY(write(piece));
     bytes += piece.size();
-    if (bytes >= told + kProgressBytes) {
-      told = bytes;
-      fmt::print(stderr, "{} MiB\n", bytes >> 20);
-    }
+    if (scheduler.clock().now() - told_at < kProgressInterval) return {};
+    told_at = scheduler.clock().now();
+    const admin::backup::Summary& so_far = reader.so_far();
+    fmt::print(stderr, "{} MiB, {} of {} groups\n", bytes >> 20, so_far.groups.size(),
+               so_far.header.groups - so_far.header.absent().size());
     return {};
   };
-  const auto is_not_ready = [](const Result<AdminAnswer>& answer) {
-    return answer ? answer->status == 503 : answer.error().code == ErrorCode::unavailable;
-  };
-  auto answer = client.get_large("cluster/backup", take);
-  for (int tries = 1; is_not_ready(answer) && tries < kTriesMost; ++tries) {
-    scheduler.sleep_for(kBetweenTries);
-    answer = client.get_large("cluster/backup", take);
-  }
+  const auto answer = ask_for_backup(scheduler, client, options.is_partial, take);
   if (!answer) {
-    fmt::print(stderr, "keelsonctl: backup: {}; nothing was kept\n", answer.error().message);
-    return answer.error().code == ErrorCode::io_error ? kFailed : kUnreachable;
+    fmt::print(stderr, "keelsonctl: backup: {}; {}\n", answer.error().message,
+               options.out == kStandardStream ? "discard the output" : "nothing was kept");
+    return int{answer.error().code == ErrorCode::io_error ? kFailed : kUnreachable};
   }
   if (answer->status != 200) {
+    const std::string code = text_field(answer->body, "error");
     const std::string message = text_field(answer->body, "message");
-    fmt::print(stderr, "keelsonctl: backup: {}\n",
-               message.empty() ? text_field(answer->body, "error") : message);
-    return answer->status == 503 ? kUnreachable : kFailed;
+    const bool has_hint = code == "groups_down" && !options.is_partial;
+    fmt::print(stderr, "keelsonctl: backup: {}{}\n", message.empty() ? code : message,
+               has_hint ? "; --partial saves the others, and `keelsonctl recover` says more" : "");
+    return int{answer->status == 503 ? kUnreachable : kFailed};
   }
-  const auto summary = reader.finish();
+  auto summary = reader.finish();
   if (!summary) return fail("backup", summary.error());
+  return *std::move(summary);
+}
+
+}  // namespace
+
+int take_backup(Scheduler& scheduler, AdminClient& client, const BackupOptions& options) {
+  if (options.out == kStandardStream) {
+    if (isatty(STDOUT_FILENO) != 0) {
+      return fail("backup", {ErrorCode::invalid_argument,
+                             "standard output is a terminal: redirect it, or name a file"});
+    }
+    std::signal(SIGPIPE, SIG_IGN);  // A reader that ends early is an error like any other.
+    const auto summary = download(scheduler, client, options, [](BytesView piece) {
+      return write_all(STDOUT_FILENO, piece, "standard output");
+    });
+    if (summary) print_summary(*summary, options.out, options.json, stderr);
+    return summary ? kDone : summary.error();
+  }
+  if (const auto free = check_place(options.out); !free) return fail("backup", free.error());
+  NewFile file(options.out);
+  if (const auto opened = file.open(); !opened) return fail("backup", opened.error());
+  const auto summary =
+      download(scheduler, client, options, [&file](BytesView piece) { return file.write(piece); });
+  if (!summary) return summary.error();
   if (const auto kept = file.keep(); !kept) return fail("backup", kept.error());
-  if (const auto synced = sync_directory_of(out); !synced) return fail("backup", synced.error());
-  print_summary(*summary, out, json);
+  const auto synced = sync_directory_of(options.out);
+  if (!synced) return fail("backup", synced.error());
+  print_summary(*summary, options.out, options.json);
   return kDone;
 }
 
@@ -361,7 +421,7 @@ int restore_backup(const RestoreOptions& options) {
   print_summary(*summary, options.from, options.json);
   fmt::print(stderr,
              "start each node with --cluster-id {} --groups {}; --bootstrap is not needed\n",
-             options.cluster_id, summary->groups.size());
+             options.cluster_id, summary->header.groups);
   return kDone;
 }
 

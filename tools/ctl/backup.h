@@ -2,6 +2,8 @@
 #pragma once
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 
 #include "core/raft/types.h"
@@ -9,10 +11,16 @@
 
 namespace keelson::ctl {
 
+struct BackupOptions {
+  std::string out;          // "-" is standard output.
+  bool is_partial = false;  // Leaves out groups that have no majority.
+  bool json = false;
+};
+
 // Takes a backup of the node that `client` asks, checks it while it is written, makes it durable,
 // and gives it its name only then. Asks again for a while when the node does not answer, or finds
 // no leader. Returns the exit code.
-int take_backup(Scheduler& scheduler, AdminClient& client, const std::string& out, bool json);
+int take_backup(Scheduler& scheduler, AdminClient& client, const BackupOptions& options);
 
 // What is in the file, after checking all of it. Returns the exit code.
 int show_backup(const std::string& from, bool json);
@@ -22,9 +30,12 @@ int show_backup(const std::string& from, bool json);
 int go_on_alone(NodeId node, const std::string& directory, const std::string& cluster_id);
 
 struct RestoreOptions {
-  std::string from;
+  std::string from;  // "-" is standard input.
   std::string cluster_id;
   std::map<NodeId, std::string> directories;  // Of the new nodes.
+  // With these two, the cluster has placement, and the directories may be only some of its own.
+  std::set<NodeId> machines;
+  std::optional<std::size_t> replicas;
   bool json = false;
 };
 

@@ -4,6 +4,7 @@
 // has happened and asking again later may help.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <functional>
 
@@ -29,10 +30,13 @@ struct Options {
   UserOptions user;
   GrowthOptions growth;
   std::string target;
-  std::string out;
+  BackupOptions backup;
   RestoreOptions restore;
   std::vector<std::string> nodes;  // "n1=DIR".
   std::string survivor;            // "n1=DIR", for `recover`.
+  std::string lost_groups;         // "g1,g4".
+  std::string machines;            // "n1,n2,n3".
+  std::optional<std::uint64_t> replicas;
   bool no_wait = false;
   bool waits = false;
   bool forced = false;
@@ -113,7 +117,56 @@ Result<void> read_directories(Options& options) {
   return {};
 }
 
+// Returns the items of a list such as "g1, g4".
+std::vector<std::string> items_of(std::string_view list) {
+  std::vector<std::string> items;
+  for (std::size_t from = 0; from < list.size();) {
+    const std::size_t end = std::min(list.find(',', from), list.size());
+    items.emplace_back(without_margins(list.substr(from, end - from)));
+    from = end + 1;
+  }
+  return items;
+}
+
+Result<void> read_layout(Options& options) {
+  RestoreOptions& restore = options.restore;
+  const auto wrong = [](std::string why) { return Error{ErrorCode::invalid_argument, why}; };
+  if (options.machines.empty()) {
+    return options.replicas ? wrong("--replicas needs --machines") : Result<void>();
+  }
+  for (const std::string& name : items_of(options.machines)) {
+    const auto id = admin::parse_node_id(name);
+    if (!id || core_of(*id) != 0) return wrong("--machines: '" + name + "' is not n1, n2, ...");
+    if (!restore.machines.insert(*id).second)
+      return wrong("--machines: " + name + " is listed twice");
+  }
+  for (const auto& [node, directory] : restore.directories) {
+    if (!restore.machines.contains(node)) return wrong("--machines lacks " + to_string(node));
+  }
+  restore.replicas = options.replicas.value_or(restore.machines.size() == 1 ? 1 : 3);
+  if (*restore.replicas > restore.machines.size() ||
+      (*restore.replicas < 3 && restore.machines.size() > 1)) {
+    return wrong("placement needs at least 3 replicas and as many machines, or a single machine");
+  }
+  return {};
+}
+
+int recover_groups(const Options& options) {
+  if (!options.restore.cluster_id.empty()) {
+    return bad_usage({ErrorCode::invalid_argument, "--cluster-id needs --node"});
+  }
+  if (options.lost_groups.empty()) return with_operator(options, &Operator::show_losses);
+  return with_operator(options, [&](Operator& op) {
+    return op.recover(items_of(options.lost_groups), items_of(options.machines));
+  });
+}
+
 int recover(Options& options) {
+  if (options.survivor.empty()) return recover_groups(options);
+  if (!options.lost_groups.empty()) {
+    return bad_usage({ErrorCode::invalid_argument,
+                      "--accept-data-loss is for a running cluster: leave out --node"});
+  }
   options.nodes = {options.survivor};
   if (const auto read = read_directories(options); !read) return bad_usage(read.error());
   const auto& [node, directory] = *options.restore.directories.begin();
@@ -122,6 +175,7 @@ int recover(Options& options) {
 
 int restore(Options& options) {
   if (const auto read = read_directories(options); !read) return bad_usage(read.error());
+  if (const auto read = read_layout(options); !read) return bad_usage(read.error());
   options.restore.json = options.common.json;
   return restore_backup(options.restore);
 }
@@ -322,29 +376,51 @@ void add_node_commands(Commands& commands, Options& options) {
 
 void add_backup_commands(Commands& commands, Options& options) {
   const auto back_up = [&options](Scheduler& scheduler, AdminClient& client) {
-    return take_backup(scheduler, client, options.out, options.common.json);
+    options.backup.json = options.common.json;
+    return take_backup(scheduler, client, options.backup);
   };
-  commands
-      .add("backup", "Back up all groups while the cluster keeps serving",
-           [&options, back_up] { return with_client(options, back_up); })
-      .add("--out FILE", options.out, "File to write; it appears when the backup is complete")
+  cli::Command take = commands.add("backup", "Back up all groups while the cluster keeps serving",
+                                   [&options, back_up] { return with_client(options, back_up); });
+  take.add("--out FILE", options.backup.out,
+           "File to write, or - for standard output; a file appears when it is complete")
       .required();
+  take.add_switch("--partial", options.backup.is_partial,
+                  "Leave out the groups that have no majority");
   commands
       .add("verify", "Check a backup and show its contents",
            [&options] { return show_backup(options.restore.from, options.common.json); })
-      .add("file FILE", options.restore.from, "The backup")
+      .add("file FILE", options.restore.from, "The backup, or - for standard input")
       .required();
   cli::Command make = commands.add("restore", "Create a new cluster's directories from a backup",
                                    [&options] { return restore(options); });
-  make.add("--from FILE", options.restore.from, "The backup").required();
+  make.add("--from FILE", options.restore.from, "The backup, or - for standard input").required();
   make.add("--cluster-id NAME", options.restore.cluster_id, "The new cluster's name").required();
   make.add("--node ID=DIR", options.nodes, "A node of the new cluster and its directory; repeat it")
       .required();
-  cli::Command alone = commands.add(
-      "recover", "After losing a majority, turn a stopped node into a new cluster",
-      [&options] { return recover(options); });
-  alone.add("--node ID=DIR", options.survivor, "The stopped node and its directory").required();
-  alone.add("--cluster-id NAME", options.restore.cluster_id, "The new cluster's name")
+  make.add("--machines IDS", options.machines,
+           "Restore with placement: all machines of the new cluster, as in n1,n2,n3,n4")
+      .by_default("every --node gets all groups");
+  make.add("--replicas N", options.replicas, "Number of voters in each group, with --machines")
+      .range(1, 99)
+      .by_default("3");
+}
+
+void add_recover_command(Commands& commands, Options& options) {
+  cli::Command command = commands.add("recover", "Rebuild groups that have lost their majority",
+                                      [&options] { return recover(options); });
+  command
+      .add("--accept-data-loss GROUPS", options.lost_groups,
+           "Rebuild these groups, as in g1,g4. Writes that only lost nodes had are gone")
+      .by_default("only show what would be lost");
+  command
+      .add("--lost IDS", options.machines, "The lost machines, as in n4,n5; all others must answer")
+      .by_default("none");
+  command
+      .add("--node ID=DIR", options.survivor,
+           "Instead, turn this stopped node, which has all groups, into a new cluster")
+      .by_default("none");
+  command
+      .add("--cluster-id NAME", options.restore.cluster_id, "With --node: the new cluster's name")
       .by_default("only show what the node has");
 }
 
@@ -379,6 +455,7 @@ int run(int argc, char** argv) {
   add_growth_commands(commands, options.growth);
   add_node_commands(commands, options);
   add_backup_commands(commands, options);
+  add_recover_command(commands, options);
   if (const auto exit_code = program.parse({argv + 1, argv + argc})) return *exit_code;
   return chosen();
 }

@@ -93,6 +93,10 @@ class Operator {
   // growth.cc
   int growth(const GrowthOptions& options);
 
+  // recover.cc
+  int show_losses();
+  int recover(const std::vector<std::string>& groups, const std::vector<std::string>& machines);
+
   // users.cc
   int user(const UserOptions& options);
 
@@ -112,6 +116,8 @@ class Operator {
   Result<ShardsView> shards_of_leader();
   int change_shards(const ShardStep& step);
   int wait_until_moved(const std::string& key, const std::string& group);
+  int wait_until_recovered(const std::vector<std::string>& groups,
+                           const std::vector<std::string>& transactions);
   void begin_to_wait();
   // Who has not caught up in which group, or why that is not known; nothing if all have.
   std::string who_lags();

@@ -1,0 +1,157 @@
+// The command `keelsonctl recover` on a running cluster.
+// Tested by tests/real/operations/test_recovery.py.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "admin/json_members.h"
+#include "tools/ctl/operator.h"
+
+namespace keelson::ctl {
+
+namespace json = boost::json;
+
+namespace {
+
+std::vector<std::string> names_in(const json::object& object, std::string_view name) {
+  const json::value* const list = object.if_contains(name);
+  const auto names =
+      json::try_value_to<std::vector<std::string>>(list != nullptr ? *list : nullptr);
+  return names ? *names : std::vector<std::string>();
+}
+
+void print_names(const char* label, const std::vector<std::string>& names) {
+  if (!names.empty()) fmt::print("{}: {}\n", label, fmt::join(names, ", "));
+}
+
+void print_lost_group(const json::object& group) {
+  const std::string id = admin::text_in(group, "id");
+  const bool has_keys = admin::flag_in(group, "has_keys");
+  const json::object* const replica = group.at("replica").if_object();
+  if (replica == nullptr) {
+    return fmt::print("{} has no replica left. It would start empty{}\n", id,
+                      has_keys ? ": ALL ITS DATA IS LOST" : ", and it has no keys");
+  }
+  fmt::print("{} (voters {}) would continue from {}, at index {}. {}\n", id,
+             fmt::join(names_in(group, "voters"), ", "), admin::text_in(*replica, "node"),
+             admin::number_in(*replica, "index"),
+             has_keys ? "Any later writes are lost" : "It has no keys");
+}
+
+// A machine's name covers its siblings.
+std::string lost_flag(const std::vector<std::string>& silent) {
+  std::vector<std::string> names;
+  for (const std::string& node : silent) {
+    if (std::ranges::count(names, node.substr(0, node.find('.'))) == 0) names.push_back(node);
+  }
+  return names.empty() ? "" : fmt::format("--lost {} ", fmt::join(names, ","));
+}
+
+void print_losses(const json::object& losses) {
+  print_names("nodes that answer", names_in(losses, "answered"));
+  print_names("nodes that do not answer", names_in(losses, "silent"));
+  if (losses.at("lost").as_array().empty()) {
+    return fmt::print("Every group has its majority. There is nothing to recover.\n");
+  }
+  std::vector<std::string> groups;
+  for (const json::value& group : losses.at("lost").as_array()) {
+    print_lost_group(group.as_object());
+    groups.push_back(admin::text_in(group.as_object(), "id"));
+  }
+  const json::object& affected = losses.at("affected").as_object();
+  print_names("affected buckets", names_in(affected, "buckets"));
+  print_names("affected tables", names_in(affected, "tables"));
+  print_names("affected queues", names_in(affected, "queues"));
+  print_names("these groups also hold the lists of all", names_in(affected, "catalogues"));
+  print_names("no replica is left to name the affected", names_in(affected, "unknown"));
+  fmt::print(
+      "Nothing was changed. If the missing nodes may return, wait for them.\n"
+      "Otherwise make sure that they are stopped, and run:\n"
+      "    keelsonctl recover {}--accept-data-loss {}\n",
+      lost_flag(names_in(losses, "silent")), fmt::join(groups, ","));
+}
+
+void print_recovered(const json::object& answer) {
+  for (const json::value& value : answer.at("recovered").as_array()) {
+    const json::object& group = value.as_object();
+    const std::uint64_t index = admin::number_in(group, "index");
+    fmt::print("{} continues on {}, {}\n", admin::text_in(group, "id"),
+               admin::text_in(group, "node"),
+               index == 0 ? "empty" : fmt::format("from index {}", index));
+  }
+}
+
+std::vector<std::string> common(const std::vector<std::string>& all,
+                                std::vector<std::string> some) {
+  std::erase_if(some, [&](const std::string& one) { return std::ranges::count(all, one) == 0; });
+  return some;
+}
+
+}  // namespace
+
+int Operator::show_losses() {
+  const auto answer = client_.get("recovery");
+  if (!answer) return explain("recover", answer.error());
+  if (answer->status != 200) return explain("recover", *answer);
+  const auto losses = admin::parse_object(answer->body);
+  if (options_.json || !losses || !losses->contains("lost")) {
+    fmt::print("{}\n", answer->body);
+  } else {
+    print_losses(*losses);
+  }
+  return kDone;
+}
+
+int Operator::recover(const std::vector<std::string>& groups,
+                      const std::vector<std::string>& machines) {
+  const json::object request{{"accept_data_loss", json::array(groups.begin(), groups.end())},
+                             {"lost", json::array(machines.begin(), machines.end())}};
+  const auto answer = client_.post("recovery", json::serialize(request));
+  if (answer && answer->status != 200 && answer->status != 503) return explain("recover", *answer);
+  if (!answer && answer.error().code != ErrorCode::timed_out &&
+      answer.error().code != ErrorCode::connection_lost) {
+    return explain("recover", answer.error());
+  }
+  const auto done = answer ? admin::parse_object(answer->body) : std::nullopt;
+  if (!done || !done->contains("recovered")) {
+    fmt::print(stderr, "keelsonctl: recover: {}; run the command again to finish\n",
+               answer ? text_field(answer->body, "message") : answer.error().message);
+    return kUnknown;
+  }
+  if (options_.json) {
+    fmt::print("{}\n", answer->body);
+  } else {
+    print_recovered(*done);
+  }
+  return wait_until_recovered(groups, names_in(*done, "transactions"));
+}
+
+int Operator::wait_until_recovered(const std::vector<std::string>& groups,
+                                   const std::vector<std::string>& transactions) {
+  for (; has_time(); pause()) {
+    const auto answer = client_.get("recovery");
+    if (!answer || answer->status != 200) continue;
+    const json::object state = admin::parse_object(answer->body).value_or(json::object());
+    const auto waiting = common(groups, names_in(state, "without_leader"));
+    // A transaction may also need a group that was not named.
+    const bool is_all_up = names_in(state, "without_leader").empty();
+    const std::size_t open = common(transactions, names_in(state, "transactions")).size();
+    if (!waiting.empty()) {
+      progress(fmt::format("waiting for a leader of {}", fmt::join(waiting, ", ")));
+    } else if (open > 0 && is_all_up) {
+      progress(fmt::format("waiting for {} transactions to be settled", open));
+    } else {
+      fmt::print(stderr, "The groups serve again. {} of {} open transactions are settled.\n",
+                 transactions.size() - open, transactions.size());
+      fmt::print(stderr,
+                 "Some have only one copy now: replace the lost machines, or remove them "
+                 "with `keelsonctl growth leave`.\n");
+      return kDone;
+    }
+  }
+  fmt::print(stderr, "keelsonctl: recover: not finished in time; run the command again\n");
+  return kUnknown;
+}
+
+}  // namespace keelson::ctl
