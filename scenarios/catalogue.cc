@@ -10,6 +10,7 @@
 #include "scenarios/foreign_directory.h"
 #include "scenarios/growth_storms.h"
 #include "scenarios/lost_disks.h"
+#include "scenarios/lost_majority.h"
 #include "scenarios/membership_storms.h"
 #include "scenarios/probe_bounds.h"
 #include "scenarios/s3_storms.h"
@@ -29,6 +30,7 @@ const std::vector<Scenario>& all_scenarios() {
     for (Scenario& scenario : shard_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : growth_storms()) all.push_back(std::move(scenario));
     all.push_back(lost_disks());
+    all.push_back(lost_majority());
     all.push_back(foreign_directory());
     all.push_back(bootstrap_storm());
     all.push_back(probe_bounds());
