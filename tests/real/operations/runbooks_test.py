@@ -1,17 +1,19 @@
 #!/usr/bin/env -S PYTHONPATH=. python3
 """The runbooks of docs/node/runbooks, typed as they stand by root on machines of the test's own.
 
-    runbooks_test.py KEELSON [--released OLDER-KEELSON] [unittest's arguments]
+    runbooks_test.py KEELSON [--released OLDER-KEELSON] [--placement] [unittest's arguments]
 
 Each command of a page runs on the machines that the sentence before it names, in their order, and must succeed. With an
-older program the upgrade begins there.
+older program the upgrade begins there. With --placement there are five machines, not three.
 """
 
 import argparse
 import os
 import re
+import shutil
 import subprocess
 import sys
+import textwrap
 
 from tests.real.operations.machines import Machine, Site, read, require_mounts
 from tests.support import ROOT
@@ -24,20 +26,24 @@ OBJECTS = 40
 options = argparse.Namespace(released=None)
 
 
-def steps_of(page):
-    """[(heading, [machine], [command])] of a page, in its order."""
-    steps, heading, machines = [], "", []
+def steps_of(page, has_placement):
+    """[(heading, [machine], script)] of a page, in its order. "every" stands for all machines."""
+    other_kind = "Without placement" if has_placement else "With placement"
+    steps, heading, sentence = [], "", ""
     for part in re.split(r"\n\n+", read(os.path.join(PAGES, page + ".md")).strip("\n")):
-        if part.startswith("    "):
-            steps.append((heading, machines, [line.strip() for line in part.splitlines()]))
-        elif part.startswith("#"):
+        if part.startswith("#"):
             heading = part.strip("# ")
-        else:
-            machines = re.findall(r"\bn\d\b", re.split(r"(?<=[.?:*])\s", part)[-1])
+        elif not part.startswith("    "):
+            sentence = re.split(r"(?<=[.?:*])\s", part)[-1]
+        elif heading != other_kind and not sentence.startswith(other_kind):
+            steps.append((heading, re.findall(r"\b(?:n\d|every)\b", sentence), textwrap.dedent(part)))
     return steps
 
 
 class Runbooks(RealTest):
+    NAMES = ("n1", "n2", "n3")
+    HAS_PLACEMENT = False
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -55,11 +61,11 @@ class Runbooks(RealTest):
 
     def add_machine(self, name, more="", **how):
         self.machines[name] = Machine(self.site, name, **how)
-        self.machines[name].configure(("n1", "n2", "n3"), more)
+        self.machines[name].configure(self.NAMES, more)
 
     def begin(self, more="", **how):
-        """Three nodes that serve, and objects in them. `how`: what is special about a machine, or about all."""
-        for name in ("n1", "n2", "n3"):
+        """Nodes that serve, and objects in them. `how`: what is special about a machine, or about all."""
+        for name in self.NAMES:
             self.add_machine(name, more, **how.get(name, how.get("all", {})))
         for machine in self.machines.values():
             machine.type("systemctl start keelson")
@@ -74,58 +80,66 @@ class Runbooks(RealTest):
                 self.assertEqual((answer.status, answer.body), (200, b"%d" % number * 999), f"{number} at {name}")
             self.assertEqual(self.machines[name].s3("PUT", f"/kept/by-{name}", b"x").status, 200)
 
+    def steps_of(self, page):
+        return steps_of(page, self.HAS_PLACEMENT)
+
     def follow(self, steps):
         """Types what the page says. What was said, as one text."""
         told = ""
-        for _, machines, commands in steps:
-            self.assertTrue(machines and commands, steps)
-            for name in machines:
-                for command in commands:
-                    code, said = self.machines[name].type(command)
-                    told += f"{name}# {command}\n{said}"
-                    # The one that only looks also says by its exit code what it has seen.
-                    if code != 0 and command != "keelsonctl overview":
-                        self.fail(f"{told}\nexit code {code}; the log of {name}:\n{self.machines[name].log()[-3000:]}")
+        for _, machines, script in steps:
+            self.assertTrue(machines and script, steps)
+            for name in sorted(self.machines) if machines == ["every"] else machines:
+                # The one command that only looks also says by its exit code what it has seen.
+                code, said = self.machines[name].type(
+                    "set -e\n" + re.sub("^keelsonctl overview$", r"\g<0> || true", script, flags=re.MULTILINE))
+                told += f"{name}# {script}\n{said}"
+                if code != 0:
+                    self.fail(f"{told}\nexit code {code}; the log of {name}:\n{self.machines[name].log()[-3000:]}")
         return told
 
     def test_1_upgrade(self):
-        self.begin(all={"release": "released" if options.released else ""})
-        steps = steps_of("upgrade")
-        if options.released:  # Whose admin listener knows no overview yet.
+        is_older = options.released and not self.HAS_PLACEMENT
+        self.begin(all={"release": "released" if is_older else ""})
+        steps = self.steps_of("upgrade")
+        if is_older:  # Whose admin listener knows no overview yet.
             self.machines["n1"].type(f"install {self.site.packages['']}/keelsonctl /usr/local/bin")
-        self.assertEqual([machines for _, machines, _ in steps], [["n1"], ["n1", "n2", "n3"]])
+        self.assertEqual([machines for _, machines, _ in steps], [["n1"], ["every"]])
         told = self.follow(steps)
-        self.assertEqual(told.count("all is well"), 4 if not options.released else 3, told)
-        self.expect_all_kept("n1", "n2", "n3")
+        self.assertEqual(told.count("all is well"), len(self.NAMES) + (0 if is_older else 1), told)
+        self.expect_all_kept(*self.NAMES)
 
     def test_2_replace_node(self):
         self.begin()
         empty, other = (
-            [step for step in steps_of("replace-node") if step[0] == heading]
+            [step for step in self.steps_of("replace-node") if step[0] == heading]
             for heading in ("Replace a lost disk", "Replace a machine"))
         self.follow(empty)
         self.expect_all_kept("n3")
         self.machines.pop("n3").destroy()
-        self.add_machine("n4")
-        self.machines["n4"].type("sed -i 's/\"n4\"/\"n1\"/' /etc/keelson/keelson.toml")  # It is a copy of n1's.
+        self.add_machine("n6")
+        self.machines["n6"].type("sed -i 's/\"n6\"/\"n1\"/' /etc/keelson/keelson.toml")  # It is a copy of n1's.
         told = self.follow(other)
         self.assertIn("all is well", told)
         self.assertNotIn("n3", self.machines["n2"].type("keelsonctl members")[1])
-        for name in ("n1", "n2"):  # With what the page has written for their next start.
-            self.follow([("", [name], ["systemctl restart keelson", "keelsonctl overview --wait"])])
-        self.expect_all_kept("n1", "n2", "n4")
+        # With what the page has written for their next start.
+        self.follow([("", ["n1", "n2"], "systemctl restart keelson\nkeelsonctl overview --wait")])
+        self.expect_all_kept(*self.machines)
 
     def test_3_lost_majority(self):
         self.begin()
         for name in ("n2", "n3"):
             self.machines.pop(name).destroy()
-        steps = steps_of("lost-majority")
-        self.follow(steps[:2])
+        look, confirm, *replace = self.steps_of("lost-majority")
+        told = self.follow([look])
+        self.assertIn("affected buckets: kept", told)
+        printed = told.splitlines()[-1].strip()
+        self.assertEqual(printed.split()[:-1], confirm[2].split()[:-1])  # Only the list of groups differs.
+        self.follow([("", confirm[1], printed)])
         self.expect_all_kept("n1")
         for name in ("n2", "n3"):
             self.add_machine(name)
-        self.assertIn("all is well", self.follow(steps[2:]))
-        self.expect_all_kept("n1", "n2", "n3")
+        self.assertIn("all is well", self.follow(replace))
+        self.expect_all_kept(*self.NAMES)
 
     def test_4_full_disk(self):
         self.begin(n2={"disk_mib": 400}, more="disk-reserve-bytes = 16777216\n")
@@ -134,26 +148,47 @@ class Runbooks(RealTest):
         wait_until("the node has noticed", lambda: "The disk of n2 is full" in self.machines["n1"].type(
             "keelsonctl overview")[1], 30)
         self.assertEqual(self.machines["n1"].s3("PUT", "/kept/meanwhile", b"x").status, 200)
-        told = self.follow(steps_of("full-disk"))
+        told = self.follow(self.steps_of("full-disk"))
         self.assertIn("The disk of n2 is full", told)
         self.assertIn("all is well", told)
-        self.expect_all_kept("n1", "n2", "n3")
+        self.expect_all_kept(*self.NAMES)
 
     def test_5_restore(self):
         self.begin()
-        steps = steps_of("restore")
+        steps = self.steps_of("restore")
         self.follow(steps[:2])
+        for name in self.NAMES[1:]:
+            shutil.copy(f"{self.machines['n1'].folder}/var/backups/keelson.backup",
+                        f"{self.machines[name].folder}/var/backups")
         for number in range(OBJECTS):
             self.assertEqual(self.machines["n3"].s3("DELETE", f"/kept/{number}").status, 204)
         self.assertIn("all is well", self.follow(steps[2:]))
-        self.expect_all_kept("n1", "n2", "n3")
+        self.expect_all_kept(*self.NAMES)
+
+
+class RunbooksWithPlacement(Runbooks):
+    NAMES = ("n1", "n2", "n3", "n4", "n5")
+    HAS_PLACEMENT = True
+
+    def begin(self, more="", **how):
+        """The planner has moved all keys to a new group, g1, whose voters are n1 to n3."""
+        super().begin(more, **how)
+        first = self.machines["n1"]
+        self.follow([("", ["n1"], "keelsonctl growth on --groups-per-machine 1")])
+
+        def has_moved():
+            return " g1" in (shards := first.type("keelsonctl shards")[1]) and " g0" not in shards
+        wait_until("g0 has given its keys away", has_moved, 60, pause=0.2)
+        self.follow([("", ["n1"], "keelsonctl growth on --groups-per-machine 0\nkeelsonctl overview --wait")])
 
 
 def follow_all_at_once():
     """Each page in a process and a network of its own, as most of the time is spent waiting."""
+    kind = "RunbooksWithPlacement" if "--placement" in sys.argv else "Runbooks"
+    arguments = [argument for argument in sys.argv if argument != "--placement"]
     tests = [name for name in dir(Runbooks) if name.startswith("test_")]
     running = [subprocess.Popen(
-        ["setpriv", "--pdeathsig", "TERM", sys.executable, "-B", *sys.argv, f"Runbooks.{name}"],
+        ["setpriv", "--pdeathsig", "TERM", sys.executable, "-B", *arguments, f"{kind}.{name}"],
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) for name in tests]
     for process in running:
         print(process.communicate()[0], flush=True)
