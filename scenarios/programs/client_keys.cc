@@ -40,7 +40,8 @@ std::string read_server(const Keys& keys, std::string_view key, const std::strin
   Texts names;
   for (const Host& machine : machines) {
     names.push_back(machine.name);
-    if (parts->host != machine.name && parts->host != machine.address) continue;
+    const bool is_alias = is_among(machine.aliases, parts->host);
+    if (parts->host != machine.name && parts->host != machine.address && !is_alias) continue;
     return fmt::format("{}:{}", machine.name, parts->port);
   }
   keys.refuse(key, fmt::format("names '{}', which is no machine; there are {}", parts->host,

@@ -41,6 +41,12 @@ def test_names_with_dots_and_aliases_resolve(sim):
     assert name == "db.example.com"
 
 
+def test_a_client_may_use_an_alias(sim):
+    client = '[[client]]\nname = "c"\nto = "primary:80"\n'
+    failure = sim.failure(N1 + 'aliases = "primary"\n' + shell(SLEEP) + client + NO_STORM + SOON)
+    assert "n1:80" in failure["message"]
+
+
 def test_files_come_from_this_computer_with_their_modes(sim):
     (sim.folder / "tree/deep").mkdir(parents=True)
     (sim.folder / "tree/deep/tool").write_text("#!/bin/sh\necho {{name}} ran\n")
