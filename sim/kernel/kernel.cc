@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "sim/kernel/container.h"
 #include "sim/kernel/debugger/debugger.h"
 #include "sim/kernel/files/file_system.h"
 #include "sim/kernel/job.h"
@@ -22,7 +23,9 @@ namespace keelson::packaged {
 Kernel::Kernel(Env& world, sim::Machine& its_machine, const Program& program)
     : env(world),
       machine(its_machine),
-      host_name(its_machine.name()),
+      host_name(program.container && !program.container->host_name.empty()
+                    ? program.container->host_name
+                    : its_machine.name()),
       hosts(program.hosts),
       root(program.root),
       clocks(world),

@@ -10,6 +10,7 @@
 
 #include "core/base/check.h"
 #include "sim/kernel/channel.h"
+#include "sim/kernel/container.h"
 #include "sim/kernel/descriptors/output.h"
 #include "sim/kernel/files/file_system.h"
 #include "sim/kernel/files/mappings.h"
@@ -23,6 +24,23 @@ namespace keelson::packaged {
 namespace {
 
 constexpr int kNotStarted = 127;  // As a shell has it.
+constexpr const char* kDefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+// Standard input that stays open and never has a byte.
+class SilentInput final : public Description {
+ public:
+  using Description::Description;
+  Outcome read(Thread&, std::span<char>) override { return -EAGAIN; }
+  std::uint32_t ready() const override { return 0; }
+  std::string name() const override { return "/dev/pts/0"; }
+};
+
+std::shared_ptr<Description> input_of(Kernel& kernel, const Program& program) {
+  if (program.container && program.container->keeps_input_open) {
+    return std::make_shared<SilentInput>(kernel);
+  }
+  return kernel.files().make_memory_file("input", program.input.size(), program.input);
+}
 
 std::vector<std::weak_ptr<Kernel>>& running_kernels() {
   static std::vector<std::weak_ptr<Kernel>> running;
@@ -45,12 +63,40 @@ Command command_of(const Program& program, const User& user) {
   Command command{.path = program.path, .arguments = program.arguments};
   command.arguments.insert(command.arguments.begin(), program.path);
   std::map<std::string, std::string> environment = program.environment;
-  environment.emplace("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
+  environment.emplace("PATH", kDefaultPath);
   environment.emplace("HOME", user.home);
   for (const auto& [name, value] : environment) {
     command.environment.push_back(fmt::format("{}={}", name, value));
   }
   return command;
+}
+
+// Looks for a name without a slash in PATH, as execvp() does.
+Outcome execute_from_path(Thread& thread, const Program& program, Command command) {
+  if (program.path.find('/') != std::string::npos) return execute(thread, std::move(command));
+  const auto given = program.environment.find("PATH");
+  const std::string folders = given != program.environment.end() ? given->second : kDefaultPath;
+  Outcome outcome = -ENOENT;
+  for (std::size_t begin = 0; begin < folders.size();) {
+    const std::size_t end = std::min(folders.find(':', begin), folders.size());
+    command.path = folders.substr(begin, end - begin) + "/" + program.path;
+    const Outcome executed = execute(thread, command);
+    if (executed != -ENOENT && executed != -ENOTDIR && executed != -EACCES) return executed;
+    if (executed == -EACCES) outcome = executed;
+    begin = end + 1;
+  }
+  return outcome;
+}
+
+// Returns the group that does not exist, if there is one.
+std::optional<std::string> add_extra_groups(Kernel& kernel, const Program& program, User& user) {
+  if (!program.container) return std::nullopt;
+  for (const std::string& name : program.container->extra_groups) {
+    const std::optional<unsigned> group = find_group(kernel.files(), name);
+    if (!group) return name;
+    user.credentials.groups.push_back(*group);
+  }
+  return std::nullopt;
 }
 
 // The first step of the first thread, whose real process is still empty.
@@ -64,7 +110,8 @@ void start(Thread& thread, const User& user) {
   if (const Outcome entered = thread.kernel.files().enter(process, program); entered < 0) {
     give_up(fmt::format("{} cannot be the working directory", program.working_directory), entered);
   }
-  if (const Outcome executed = execute(thread, command_of(program, user)); executed < 0) {
+  const Outcome executed = execute_from_path(thread, program, command_of(program, user));
+  if (executed < 0) {
     give_up(fmt::format("{} cannot be started", program.path), executed);
   }
 }
@@ -87,7 +134,7 @@ void wait_for_end(Kernel& kernel, Job& job) {
   stopper.spawn("stop", [&] {
     (void)kernel.env.stop_requested.wait(Deadline::never());
     siginfo_t about = {};
-    about.si_signo = SIGTERM;
+    about.si_signo = job.program.container ? job.program.container->stop_signal : SIGTERM;
     if (Process* const first = kernel.find_process(job.first_process)) first->signal(about);
   });
   if (job.program.kill != nullptr) {
@@ -122,8 +169,11 @@ std::shared_ptr<Kernel> boot(Env& env, sim::Machine& machine, const Program& set
 
 posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
   const std::shared_ptr<Kernel> kernel = kernel_for(env, machine, program);
-  const std::optional<User> user = find_user(kernel->files(), program.user);
+  std::optional<User> user = find_user(kernel->files(), program.user);
   if (!user) return {.status = kNotStarted, .why = "there is no user " + program.user};
+  if (const auto missing = add_extra_groups(*kernel, program, *user)) {
+    return {.status = kNotStarted, .why = "there is no group " + *missing};
+  }
   auto tracee = launch(kernel->clocks.file());
   if (!tracee) {
     if (program.on_limit) program.on_limit(tracee.error().message);
@@ -137,7 +187,7 @@ posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
   process.mappings = std::make_shared<Mappings>();
   const auto output = std::make_shared<Output>(*kernel, program, 1);
   const auto errors = std::make_shared<Output>(*kernel, program, 2);
-  const auto input = kernel->files().make_memory_file("input", program.input.size(), program.input);
+  const auto input = input_of(*kernel, program);
   CHECK(process.descriptors.open(input, false) == 0);
   CHECK(process.descriptors.open(output, false) == 1);
   CHECK(process.descriptors.open(errors, false) == 2);

@@ -40,9 +40,11 @@ class Machine;
 namespace keelson::packaged {
 
 class Channel;
+struct Container;
+class SharedVolumes;
 
 struct Program {
-  std::string path;                                     // Absolute, within `root`.
+  std::string path;  // Within `root`. A name without a slash is looked for in PATH.
   std::vector<std::string> arguments = {};              // Those after the program's name.
   std::map<std::string, std::string> environment = {};  // PATH and HOME have defaults.
   // A folder with the files that the program finds: "/" is this computer, and another one is an
@@ -50,7 +52,7 @@ struct Program {
   // never changes it: what it writes, renames and creates is
   // on the machine's SimDisk, whose files hide those of the same path here.
   std::string root = "/";
-  std::string user = "root";  // A name in the /etc/passwd of `root`, or a number.
+  std::string user = "root";  // A name in /etc/passwd or a number; ":GROUP" may follow.
   std::string working_directory = "/";
   std::string input = {};  // What it reads from standard input, before the end of that.
   // IPv4 addresses of the machines in the world's network, by which programs know them.
@@ -78,6 +80,9 @@ struct Program {
   // This computer's temporary files, logs and data of services are hidden from the program
   // (files/visible_paths.h). These paths stay visible, as do all that the fields above name.
   std::vector<std::string> visible_paths = {};
+  // If set, the machine has these files in the place of `root` (container.h).
+  std::shared_ptr<const Container> container = {};
+  std::shared_ptr<SharedVolumes> shared_volumes = {};  // Null: the container shares nothing.
   // Called with the absolute path of each file that is executed or opened for reading, and of each
   // directory that is opened for listing, whether or not it exists.
   std::function<void(const std::string& path)> on_open = {};

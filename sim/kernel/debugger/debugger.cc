@@ -32,7 +32,7 @@ constinit Debugger* present_debugger = nullptr;
 // Starts gdb, which connects to that socket. Returns 0 if it cannot be started.
 pid_t spawn_gdb(const Process& process, const std::string& socket) {
   const std::string program = program_on_host(process);
-  const std::string libraries = "set sysroot " + process.kernel.root;
+  const std::string libraries = "set sysroot " + root_on_host(process);
   const std::string connect = "target remote " + socket;
   const char* const arguments[] = {"gdb",           "-q",  "-iex",          libraries.c_str(),
                                    program.c_str(), "-ex", connect.c_str(), nullptr};
@@ -234,6 +234,7 @@ void Debugger::wait_for_gdb() {
   if (gdb_process_ == 0) return;
   while (waitpid(gdb_process_, nullptr, 0) < 0 && errno == EINTR) continue;
   gdb_process_ = 0;
+  remove_root_on_host();
   std::signal(SIGINT, SIG_DFL);
 }
 

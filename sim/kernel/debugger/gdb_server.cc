@@ -12,10 +12,13 @@
 #include <charconv>
 #include <csignal>
 #include <cstring>
+#include <filesystem>
 
 #include "core/base/bytes.h"
 #include "core/base/check.h"
 #include "sim/kernel/calls/calls.h"
+#include "sim/kernel/container.h"
+#include "sim/kernel/job.h"
 #include "sim/kernel/kernel.h"
 
 namespace keelson::packaged {
@@ -109,11 +112,28 @@ std::string part_of(const std::string& whole, std::string_view range) {
   return part;
 }
 
+std::string temporary_root() {
+  return std::filesystem::temp_directory_path() / fmt::format("keelson-gdb-{}.root", getpid());
+}
+
 }  // namespace
 
+std::string root_on_host(const Process& process) {
+  const auto& container = process.job.program.container;
+  if (!container) return process.kernel.root;
+  container->files.link_into(temporary_root());
+  return temporary_root();
+}
+
+void remove_root_on_host() {
+  std::error_code ignored;
+  std::filesystem::remove_all(temporary_root(), ignored);
+}
+
 std::string program_on_host(const Process& process) {
-  const std::string in_root = process.kernel.root + process.executable;
-  const bool is_in_root = process.kernel.root != "/" && access(in_root.c_str(), F_OK) == 0;
+  const std::string root = root_on_host(process);
+  const std::string in_root = root + process.executable;
+  const bool is_in_root = root != "/" && access(in_root.c_str(), F_OK) == 0;
   return is_in_root ? in_root : process.executable;
 }
 

@@ -51,6 +51,10 @@ class GdbServer {
   int selected_ = 0;  // and the one whose registers gdb wants.
 };
 
+// Returns the folder in which gdb finds the process's files. For a container it makes a temporary
+// one, which remove_root_on_host() removes.
+std::string root_on_host(const Process& process);
+void remove_root_on_host();
 // Returns where gdb finds the file of the process's program.
 std::string program_on_host(const Process& process);
 

@@ -116,6 +116,7 @@ Outcome call_faccessat(Thread& thread, const Arguments& call) {
   Outcome found = read_path(thread, call[1], path);
   if (found == 0) found = find_link(thread, call.as_int(0), path, flags, link, &who);
   if (found < 0) return found;
+  if ((wanted & W_OK) != 0 && link->is_read_only()) return -EROFS;
   return link->inode->permits(who, wanted) ? 0 : -EACCES;
 }
 
@@ -129,6 +130,7 @@ sim::FileAttributes& attributes_to_change(Link& link, std::uint32_t event = IN_A
 
 Outcome change_mode(const Credentials& who, Link& link, std::uint64_t wanted) {
   const Inode& inode = *link.inode;
+  if (link.is_read_only()) return -EROFS;
   if (inode.type() == S_IFLNK) return -EOPNOTSUPP;
   if (!inode.is_owned_by(who)) return -EPERM;
   auto mode = static_cast<mode_t>(wanted & ALLPERMS);
@@ -157,6 +159,7 @@ Outcome call_fchmod(Thread& thread, const Arguments& call) {
 Outcome change_owner(const Credentials& who, Link& link, unsigned user, unsigned group) {
   constexpr unsigned kUnchanged = UINT32_MAX;
   const Inode& inode = *link.inode;
+  if (link.is_read_only()) return -EROFS;
   if (!who.can(CAP_CHOWN)) {
     const bool is_owner = inode.is_owned_by(who);
     if (user != kUnchanged && (!is_owner || user != who.user.files)) return -EPERM;
@@ -223,6 +226,7 @@ Outcome change_times(Thread& thread, int directory, std::uint64_t path, const Ti
     if (!is_special && (time.tv_nsec < 0 || time.tv_nsec >= kNsPerSecond)) return -EINVAL;
   }
   const Credentials& who = thread.process.credentials;
+  if (link->is_read_only()) return -EROFS;
   if (!link->inode->is_owned_by(who)) {
     if (!both_are(UTIME_NOW)) return -EPERM;
     if (!link->inode->permits(who, W_OK)) return -EACCES;

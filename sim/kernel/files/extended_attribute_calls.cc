@@ -55,6 +55,7 @@ Outcome find_attribute(Thread& thread, const Arguments& call, bool writes, LinkP
   if (!text) return -EFAULT;
   name = *std::move(text);
   if (name.empty() || name.size() > kMaxNameBytes) return -ERANGE;
+  if (writes && link->is_read_only()) return -EROFS;
   return check_attribute_access(thread.process.credentials, *link->inode, name, writes);
 }
 

@@ -118,6 +118,10 @@ Outcome FileSystem::find_socket(Thread& thread, const std::string& path, FileId&
   if (const Outcome outcome = find_link(thread, AT_FDCWD, path, 0, link); outcome < 0)
     return outcome;
   if (!link->inode->permits(thread.process.credentials, W_OK)) return -EACCES;
+  if (link->inode->volume.context.users.size() > 1) {
+    // The socket is found if it is this container's own.
+    (void)thread.kernel.unsupported("Unix sockets between containers", -ECONNREFUSED);
+  }
   if (link->inode->type() != S_IFSOCK) return -ECONNREFUSED;
   found = id_of(*link->inode);
   return 0;

@@ -32,12 +32,12 @@ void Inode::move_to(sim::Entry image) {
 
 unsigned Inode::user() const {
   const unsigned id = attributes_->user;
-  return id == sim::FileAttributes::kOfProgram ? volume.context.program_user : id;
+  return id == sim::FileAttributes::kOfProgram ? volume.context.machine().program_user : id;
 }
 
 unsigned Inode::group() const {
   const unsigned id = attributes_->group;
-  return id == sim::FileAttributes::kOfProgram ? volume.context.program_group : id;
+  return id == sim::FileAttributes::kOfProgram ? volume.context.machine().program_group : id;
 }
 
 void Inode::fill(struct stat& about) const {
@@ -78,7 +78,7 @@ bool Inode::permits(const Credentials& who, int wanted) const {
   if (!is_directory() && (wanted & X_OK) != 0 && (mode & 0111) == 0) return false;
   if (who.can(CAP_DAC_OVERRIDE) || attributes_->exempt == Exempt::everybody) return true;
   if (attributes_->exempt == Exempt::program_user &&
-      who.user.files == volume.context.program_user) {
+      who.user.files == volume.context.machine().program_user) {
     return true;
   }
   return who.can(CAP_DAC_READ_SEARCH) && (is_directory() ? (wanted & W_OK) == 0 : wanted == R_OK);
@@ -88,7 +88,8 @@ bool Inode::is_owned_by(const Credentials& who) const {
   if (who.user.files == user() || who.can(CAP_FOWNER)) return true;
   // The sticky bit marks a directory that users share, such as the one for temporary files.
   return attributes_->exempt != sim::FileAttributes::Exempt::nobody &&
-         (attributes_->mode & S_ISVTX) == 0 && who.user.files == volume.context.program_user;
+         (attributes_->mode & S_ISVTX) == 0 &&
+         who.user.files == volume.context.machine().program_user;
 }
 
 void Inode::note_access() {
@@ -113,7 +114,9 @@ void Inode::note_change() {
 
 std::string Link::path(const Link* root) const {
   std::string text;
-  for (const Link* link = this; link != root && link->parent; link = link->parent.get()) {
+  for (const Link* link = this; link != root; link = link->parent.get()) {
+    link = &link->covered();
+    if (!link->parent) break;
     text.insert(0, link->name).insert(0, 1, '/');
   }
   return text.empty() ? "/" : text;
@@ -127,7 +130,7 @@ std::string Link::shown_path(const Link* root) const {
 }
 
 bool Link::is_at_or_below(const Link& other) const {
-  for (const Link* link = this; link != nullptr; link = link->parent.get()) {
+  for (const Link* link = this; link != nullptr; link = link->covered().parent.get()) {
     if (link == &other) return true;
   }
   return false;
@@ -135,6 +138,29 @@ bool Link::is_at_or_below(const Link& other) const {
 
 bool Link::is_mount_point() const {
   return !parent || &parent->inode->volume != &inode->volume;
+}
+
+const Link& Link::covered() const {
+  if (parent) return *this;
+  for (const MountPoint& point : inode->volume.context.machine().mount_points) {
+    if (point.root.get() == this) return *point.covered;
+  }
+  return *this;
+}
+
+bool Link::is_read_only() const {
+  bool is_mounted = false;
+  for (const MountPoint& point : inode->volume.context.machine().mount_points) {
+    if (&point.root->inode->volume != &inode->volume) continue;
+    if (!point.is_read_only) return false;
+    is_mounted = true;
+  }
+  return is_mounted;
+}
+
+void Link::dismantle() {
+  for (const auto& [child_name, child] : children) child->dismantle();
+  children.clear();
 }
 
 }  // namespace keelson::packaged

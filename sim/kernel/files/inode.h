@@ -107,9 +107,16 @@ struct Link {
   std::string shown_path(const Link* root = nullptr) const;
   bool is_at_or_below(const Link& other) const;
   bool is_mount_point() const;
+  // For the root of a MountedVolume, returns the link that it covers on the calling machine. Else
+  // returns this link.
+  const Link& covered() const;
+  // True if the calling machine has mounted the link's volume read-only.
+  bool is_read_only() const;
+  // Frees all links below this one, which refer to their parents.
+  void dismantle();
 
   InodePtr inode;
-  LinkPtr parent = {};  // Null for the machine's root.
+  LinkPtr parent = {};  // Null for the root of a machine or of a MountedVolume.
   std::string name = {};
   bool is_removed = false;
   // A directory has all its entries here, except those of the root folder that nobody has asked

@@ -8,7 +8,10 @@
 #include "core/base/check.h"
 #include "sim/kernel/calls/memory.h"
 #include "sim/kernel/files/volume.h"
+#include "sim/kernel/kernel.h"
 #include "sim/kernel/processes/thread.h"
+#include "sim/machine.h"
+#include "sim/world.h"
 
 namespace keelson::packaged {
 
@@ -114,6 +117,8 @@ void Inotify::push(int number, std::uint32_t mask, std::uint32_t cookie, const s
   if (!events_.empty() && events_.back() == event) return;
   events_.push_back(std::move(event));
   changed(EPOLLIN);
+  // Another machine has changed a shared volume.
+  if (kernel_.machine.world().running() != &kernel_.machine) kernel_.machine.touch();
 }
 
 Outcome Inotify::read(Thread&, std::span<char> into) {

@@ -6,11 +6,14 @@
 
 #include "core/base/check.h"
 #include "sim/kernel/files/channel_files.h"
+#include "sim/kernel/files/mounted_volume.h"
 #include "sim/kernel/files/names.h"
 #include "sim/kernel/files/proc.h"
+#include "sim/kernel/files/provided_files.h"
 #include "sim/kernel/files/special_files.h"
 #include "sim/kernel/files/terminal.h"
 #include "sim/kernel/kernel.h"
+#include "sim/kernel/program.h"
 #include "sim/machine.h"
 
 namespace keelson::packaged {
@@ -31,16 +34,10 @@ constexpr VolumeKind kRunKind = {"/run", "tmpfs", "tmpfs", TMPFS_MAGIC, 23, kGib
 constexpr VolumeKind kUnnamedKind = {"", "", "tmpfs", TMPFS_MAGIC, 1, 4 * kGibibyte};
 constexpr VolumeKind kStandInKind = {"", "", "anon_inodefs", ANON_INODE_FS_MAGIC, 14, 0};
 
-// Links refer to their parents, and parents to them.
-void dismantle(Link& link) {
-  for (const auto& [name, child] : link.children) dismantle(*child);
-  link.children.clear();
-}
-
 }  // namespace
 
 Mounts::Mounts(Kernel& kernel, const Program& program)
-    : context_{.kernel = kernel, .folder = RootFolder(program, kernel.machine.name())},
+    : context_{.own_kernel = &kernel, .folder = RootFolder(program, kernel.host_name)},
       disk_(context_, kDiskKind, kernel.machine.disk()),
       unnamed_(context_, kUnnamedKind),
       stand_ins_(context_, kStandInKind),
@@ -49,10 +46,36 @@ Mounts::Mounts(Kernel& kernel, const Program& program)
   mount(root_, make_sys(add_volume(kSysKind)));
   mount_memory(root_, kRunKind);
   mount_devices();
+  if (program.container) mount_volumes(program);
 }
 
 Mounts::~Mounts() {
-  dismantle(*root_);
+  context_.mount_points.clear();
+  root_->dismantle();
+  for (const auto& volume : mounted_) volume->remove_user(context_);
+}
+
+void Mounts::mount_volumes(const Program& program) {
+  constexpr std::uint64_t kFirstDevice = 64;
+  std::vector<std::size_t> read_only;
+  for (const Mount& wanted : program.container->mounts) {
+    const LinkPtr covered =
+        provide_mount_point(*this, wanted.path, S_ISDIR(wanted.content.root().mode));
+    if (!covered) {
+      context_.kernel().env.log.event("kernel", "cannot mount a volume at " + wanted.path);
+      continue;
+    }
+    const std::shared_ptr<MountedVolume> volume =
+        wanted.shared_name.empty() || !program.shared_volumes
+            ? std::make_shared<MountedVolume>(wanted.content, kFirstDevice + mounted_.size())
+            : program.shared_volumes->find(wanted);
+    volume->add_user(context_);
+    mounted_.push_back(volume);
+    if (wanted.is_read_only) read_only.push_back(context_.mount_points.size());
+    context_.mount_points.push_back({covered, volume->root()});
+  }
+  // This comes last, because a read-only volume may have needed a mount point for another.
+  for (const std::size_t index : read_only) context_.mount_points[index].is_read_only = true;
 }
 
 Volume& Mounts::add_volume(const VolumeKind& kind) {
@@ -65,7 +88,7 @@ LinkPtr Mounts::mount(const LinkPtr& parent, InodePtr directory) {
   const std::string name(path.substr(path.rfind('/') + 1));
   directory->links = 2;
   LinkPtr& link = parent->children[name];
-  if (link) dismantle(*link);
+  if (link) link->dismantle();
   return link = std::make_shared<Link>(Link{std::move(directory), parent, name});
 }
 

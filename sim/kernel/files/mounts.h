@@ -4,6 +4,8 @@
 //   /proc, /sys      computed by the kernel
 //   /dev, /dev/shm,  in memory, so a restart empties them
 //   /run
+//
+// A container may mount more (mounted_volume.h).
 #pragma once
 
 #include <memory>
@@ -13,6 +15,8 @@
 #include "sim/kernel/files/disk_volume.h"
 
 namespace keelson::packaged {
+
+class MountedVolume;
 
 class Mounts {
  public:
@@ -41,12 +45,14 @@ class Mounts {
   LinkPtr mount(const LinkPtr& parent, InodePtr directory);
   LinkPtr mount_memory(const LinkPtr& parent, const VolumeKind& kind);
   void mount_devices();
+  void mount_volumes(const Program& program);
 
   VolumeContext context_;
   DiskVolume disk_;
   Volume unnamed_;
   Volume stand_ins_;
   std::vector<std::unique_ptr<Volume>> others_;
+  std::vector<std::shared_ptr<MountedVolume>> mounted_;
   LinkPtr root_;
   LinkPtr terminals_;
 };

@@ -35,17 +35,19 @@ std::size_t height_of(const Link& link) {
 }
 
 Outcome too_deep(const Link& directory) {
-  return directory.inode->volume.context.kernel.unsupported("directories deeper than 256 levels",
-                                                            -ENAMETOOLONG);
+  return directory.inode->volume.context.kernel().unsupported("directories deeper than 256 levels",
+                                                              -ENAMETOOLONG);
 }
 
 Outcome check_may_change(const Credentials& who, const Link& directory) {
   if (directory.is_removed) return -ENOENT;
+  if (directory.is_read_only()) return -EROFS;
   if (!directory.inode->permits(who, W_OK | X_OK)) return -EACCES;
   return directory.inode->volume.kind.capacity == 0 ? -EPERM : 0;
 }
 
 Outcome check_may_remove(const Credentials& who, const Link& link, bool as_directory) {
+  if (!link.parent) return -EBUSY;
   if (const Outcome may = check_may_change(who, *link.parent); may < 0) return may;
   const Inode& directory = *link.parent->inode;
   const bool is_sticky = (directory.attributes().mode & S_ISVTX) != 0;

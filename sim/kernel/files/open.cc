@@ -27,10 +27,12 @@ bool opens_for_writing(int flags) {
   return (flags & O_ACCMODE) != O_RDONLY || (flags & O_TRUNC) != 0;
 }
 
-Outcome check_may_open(const Credentials& who, const Inode& inode, int flags) {
+Outcome check_may_open(const Credentials& who, const Link& link, int flags) {
+  const Inode& inode = *link.inode;
   if ((flags & O_DIRECTORY) != 0 && !inode.is_directory()) return -ENOTDIR;
   if (inode.type() == S_IFLNK) return -ELOOP;
   if (inode.is_directory() && opens_for_writing(flags)) return -EISDIR;
+  if (inode.data && opens_for_writing(flags) && link.is_read_only()) return -EROFS;
   const int wanted =
       ((flags & O_ACCMODE) != O_WRONLY ? R_OK : 0) | (opens_for_writing(flags) ? W_OK : 0);
   if (!inode.permits(who, wanted)) return -EACCES;
@@ -80,6 +82,9 @@ Outcome open_link(Thread& thread, const LinkPtr& link, int flags,
     return 0;
   }
   if (inode->type() == S_IFIFO) {
+    if (inode->volume.context.users.size() > 1) {
+      return thread.kernel.unsupported("FIFOs in a shared volume", -ENXIO);
+    }
     const Fifo fifo{inode->pipe, link->path(), [inode](struct stat& about) { inode->fill(about); }};
     return open_fifo(thread, fifo, kept, opened);
   }
@@ -100,6 +105,7 @@ Outcome open_unnamed(Thread& thread, const LinkPtr& directory, int flags, mode_t
                      std::shared_ptr<Description>& opened) {
   const Process& process = thread.process;
   if (!directory->inode->is_directory()) return -ENOTDIR;
+  if (directory->is_read_only()) return -EROFS;
   if (!directory->inode->permits(process.credentials, W_OK | X_OK)) return -EACCES;
   if (directory->inode->generated) return -EOPNOTSUPP;
   if (directory->is_removed) return -EPERM;
@@ -148,7 +154,7 @@ Outcome open_path(Thread& thread, int directory, const std::string& path, int fl
   if (inode.generated && inode.generated->description) {
     return open_again(thread, inode.generated->description, flags, opened);
   }
-  if (const Outcome may = check_may_open(thread.process.credentials, inode, flags); may < 0)
+  if (const Outcome may = check_may_open(thread.process.credentials, *place.link, flags); may < 0)
     return may;
   return open_link(thread, place.link, flags, opened);
 }

@@ -11,10 +11,19 @@
 #include "sim/kernel/files/inotify.h"
 #include "sim/kernel/files/volume.h"
 #include "sim/kernel/kernel.h"
+#include "sim/machine.h"
 
 namespace keelson::packaged {
 
 namespace {
+
+// Process ids repeat on machines that share a volume, so an owner's id also has the machine's.
+constexpr std::uint64_t kIdsPerMachine = std::uint64_t{1} << 22;
+
+LockOwner lock_owner(const Process& process) {
+  return {LockOwner::Kind::process,
+          process.kernel.machine.index() * kIdsPerMachine + static_cast<std::uint64_t>(process.id)};
+}
 
 // Records for whom a process waits, as long as it does.
 class LockWait {
@@ -49,14 +58,14 @@ struct flock describe_lock(const FileLock& lock) {
   about.l_type = lock.is_exclusive ? F_WRLCK : F_RDLCK;
   about.l_start = static_cast<off_t>(lock.range.begin);
   about.l_len = lock.range.end == UINT64_MAX ? 0 : static_cast<off_t>(lock.range.size());
-  about.l_pid = is_of_process ? static_cast<pid_t>(lock.owner.id) : -1;
+  about.l_pid = is_of_process ? static_cast<pid_t>(lock.owner.id % kIdsPerMachine) : -1;
   return about;
 }
 
 }  // namespace
 
 OpenFile::OpenFile(LinkPtr link, int its_flags)
-    : Description(link->inode->volume.context.kernel),
+    : Description(link->inode->volume.context.kernel()),
       link_(std::move(link)),
       number_(++inode().volume.context.last_description) {
   flags = its_flags;
@@ -67,12 +76,15 @@ OpenFile::~OpenFile() {
   if ((flags & O_PATH) != 0) return;
   release({LockOwner::Kind::flock, number_}, kWholeFile);
   release({LockOwner::Kind::description, number_}, kWholeFile);
+  for (const std::uint64_t id : lockers_) release({LockOwner::Kind::process, id}, kWholeFile);
   notify(*link_, is_writable() ? IN_CLOSE_WRITE : IN_CLOSE_NOWRITE);
 }
 
 void OpenFile::on_close(Process& process) {
   if ((flags & O_PATH) != 0) return;
-  release({LockOwner::Kind::process, static_cast<std::uint64_t>(process.id)}, kWholeFile);
+  const LockOwner owner = lock_owner(process);
+  lockers_.erase(owner.id);
+  release(owner, kWholeFile);
 }
 
 std::uint32_t OpenFile::ready() const {
@@ -128,9 +140,7 @@ Outcome OpenFile::control_lock(Thread& thread, int command, std::uint64_t addres
   const int type = request->l_type;
   if (asks && type != F_RDLCK && type != F_WRLCK) return -EINVAL;
   FileLock lock{{LockOwner::Kind::description, number_}, {}, type == F_WRLCK};
-  if (!is_of_description) {
-    lock.owner = {LockOwner::Kind::process, static_cast<std::uint64_t>(thread.process.id)};
-  }
+  if (!is_of_description) lock.owner = lock_owner(thread.process);
   if (const Outcome valid = range_of(*request, lock.range); valid < 0) return valid;
   if (type != F_RDLCK && type != F_WRLCK && type != F_UNLCK) return -EINVAL;
   if (!asks && ((type == F_RDLCK && !is_readable()) || (type == F_WRLCK && !is_writable()))) {
@@ -170,12 +180,13 @@ Outcome OpenFile::acquire(Thread& thread, const FileLock& lock, bool waits) {
     const FileLock* const held = inode().locks.conflict(lock);
     if (held == nullptr) {
       inode().locks.set(lock);
+      if (lock.owner.kind == LockOwner::Kind::process) lockers_.insert(lock.owner.id);
       // It may have replaced an exclusive lock.
-      if (!lock.is_exclusive) kernel_.changed();
+      if (!lock.is_exclusive) inode().volume.context.wake_users();
       return 0;
     }
     if (!waits || lock.owner.kind != LockOwner::Kind::process) return -EAGAIN;
-    if (!wait) wait.emplace(inode().volume.context.lock_waits, thread.process.id);
+    if (!wait) wait.emplace(inode().volume.context.lock_waits, static_cast<int>(lock.owner.id));
     return wait->wait_for(held->owner) ? -EAGAIN : -EDEADLK;
   });
 }
@@ -187,7 +198,7 @@ void OpenFile::release(LockOwner owner, sim::ByteRange range) {
     if (owner == LockOwner{LockOwner::Kind::process, static_cast<std::uint64_t>(holder)})
       holder = 0;
   }
-  kernel_.changed();
+  inode().volume.context.wake_users();
 }
 
 }  // namespace keelson::packaged

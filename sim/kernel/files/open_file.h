@@ -41,6 +41,9 @@ class OpenFile : public Description {
 
   const LinkPtr link_;
   const std::uint64_t number_;
+  // Processes that have locked through it and not closed it. A power loss closes nothing, and their
+  // locks in a shared volume must go all the same.
+  std::set<std::uint64_t> lockers_;
 };
 
 }  // namespace keelson::packaged

@@ -13,6 +13,7 @@
 #include "sim/kernel/files/machine_files.h"
 #include "sim/kernel/files/mounts.h"
 #include "sim/kernel/files/open_file.h"
+#include "sim/kernel/job.h"
 #include "sim/kernel/kernel.h"
 #include "sim/kernel/network/network_stack.h"
 #include "sim/kernel/processes/proc_files.h"
@@ -197,8 +198,13 @@ Generated process_directory(Subject subject) {
 
 // The id of a thread can be looked up too, although it is not listed.
 InodePtr process_by_id(const Inode& above, std::string_view name) {
-  Kernel& kernel = above.volume.context.kernel;
-  const int id = number_in(name);
+  Kernel& kernel = above.volume.context.kernel();
+  int id = number_in(name);
+  // In a container, scripts reach the output of the first process as /proc/1/fd/1.
+  const auto oldest = kernel.processes().begin();
+  if (id == 1 && oldest != kernel.processes().end() && oldest->second->job.program.container) {
+    id = oldest->first;
+  }
   for (const auto& [process_id, process] : kernel.processes()) {
     if (process_id != id && process->find_thread(id) == nullptr) continue;
     InodePtr inode =
@@ -233,7 +239,7 @@ InodePtr proc_entry(const Inode& above, std::string_view name) {
 }  // namespace
 
 InodePtr make_proc(Volume& volume) {
-  const auto names = [&kernel = volume.context.kernel] {
+  const auto names = [&kernel = volume.context.kernel()] {
     std::vector<std::string> all = fixed_directory(proc_machine_files(), 0444).names();
     all.insert(all.end(), {"mounts", "net", "self", "sys", "thread-self"});
     std::ranges::copy(ids_as_names(kernel.processes()), std::back_inserter(all));

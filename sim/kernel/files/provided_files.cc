@@ -44,6 +44,7 @@ Outcome find_or_make_directory(Mounts& mounts, const std::string& path, LinkPtr&
 void open_to_everybody(Link& directory) {
   Inode& inode = *directory.inode;
   if (inode.attributes().origin.empty() || !directory.parent) return;
+  if (inode.volume.context.folder.has_exact_permissions()) return;
   inode.volume.take_over(directory);
   inode.attributes().exempt = sim::FileAttributes::Exempt::everybody;
 }
@@ -91,6 +92,19 @@ Outcome provide_directory(Mounts& mounts, const std::string& path, LinkPtr& dire
   const Outcome outcome = find_or_make_directory(mounts, path, directory);
   if (outcome == 0) open_to_everybody(*directory);
   return outcome;
+}
+
+LinkPtr provide_mount_point(Mounts& mounts, const std::string& path, bool is_directory) {
+  LinkPtr directory;
+  Place place;
+  if (find_or_make_directory(mounts, is_directory ? path : parent_path(path), directory) < 0 ||
+      walk_as_kernel(mounts, path, LastLink::follow, place) < 0) {
+    return nullptr;
+  }
+  if (!place.link) provide_file(place, "", nullptr);
+  const bool fits = place.link && place.link->parent && !place.directory->inode->generated &&
+                    place.link->inode->is_directory() == is_directory;
+  return fits ? place.link : nullptr;
 }
 
 }  // namespace keelson::packaged

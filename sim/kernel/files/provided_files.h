@@ -16,4 +16,7 @@ void provide_files(Mounts& mounts, const std::map<std::string, Bytes>& files,
 // Finds the directory, or creates it and its parents. Every user may use it.
 Outcome provide_directory(Mounts& mounts, const std::string& path, LinkPtr& directory);
 
+// Finds or creates the directory or file that a volume is to cover. Null: there can be none.
+LinkPtr provide_mount_point(Mounts& mounts, const std::string& path, bool is_directory);
+
 }  // namespace keelson::packaged

@@ -13,6 +13,7 @@
 #include <climits>
 
 #include "core/base/check.h"
+#include "sim/kernel/container.h"
 #include "sim/kernel/files/channel_files.h"
 #include "sim/kernel/files/runtime_directories.h"
 #include "sim/kernel/program.h"
@@ -75,11 +76,30 @@ RootFolder::File made_up_file(const std::string& path, mode_t mode, std::uint64_
           .size = size};
 }
 
+RootFolder::File file_of_tree(const std::string& path, const FileTree::File& found) {
+  RootFolder::File file = made_up_file(path, found.mode, S_ISREG(found.mode) ? found.size : 0);
+  sim::FileAttributes& attributes = file.attributes;
+  attributes.user = found.is_open_to_all ? sim::FileAttributes::kOfProgram : found.user;
+  attributes.group = found.is_open_to_all ? sim::FileAttributes::kOfProgram : found.group;
+  attributes.exempt = found.is_open_to_all ? Exempt::everybody : Exempt::nobody;
+  attributes.modified = {.seconds = found.modified, .nanoseconds = 0};
+  attributes.accessed = attributes.changed = attributes.born = attributes.modified;
+  if (S_ISLNK(found.mode)) attributes.target = found.text;
+  return file;
+}
+
 Outcome open_in_memory(BytesView content) {
   const int descriptor = memfd_create("made-up file", MFD_CLOEXEC);
   if (descriptor < 0) return -ENFILE;
   CHECK(write(descriptor, content.data(), content.size()) == std::ssize(content));
   return descriptor;
+}
+
+Outcome open_real(const std::string& path) {
+  const sim::TripwireLifted lifted;  // The folder is an input of the run.
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (descriptor >= 0) return descriptor;
+  return errno == EMFILE ? -ENFILE : -errno;
 }
 
 // Each file that a simulated program has open or mapped may take a real descriptor.
@@ -108,7 +128,29 @@ RootFolder::RootFolder(const Program& program, const std::string& host_name)
                     {"/etc/hostname", host_name + "\n"},
                     {"/etc/resolv.conf", ""},
                     {"/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n"}};
+  if (program.container) use(*program.container);
   raise_descriptor_limit();
+}
+
+RootFolder::RootFolder(const FileTree& tree)
+    : is_of_machine_(false), tree_(tree), visible_(Program{}) {}
+
+void RootFolder::use(const Container& container) {
+  root_.clear();
+  uses_computer_ = false;
+  tree_ = container.files;
+  // The kernel needs these to be directories, whatever the image has there.
+  for (const std::string_view path : {"/etc", "/run", "/dev/shm"}) {
+    const FileTree::File* const file = tree_->find(path);
+    if (file != nullptr && (path == "/dev/shm" || !S_ISDIR(file->mode))) tree_->remove(path);
+  }
+  // The simulator puts its library for assertions here.
+  if (tree_->resolve("/usr/lib") == "/usr/lib" && tree_->find("/usr/lib") == nullptr) {
+    tree_->put("/usr/lib", {});
+  }
+  std::string extra;
+  for (const auto& [address, name] : container.extra_hosts) extra += address + " " + name + "\n";
+  network_files_["/etc/hosts"].insert(0, extra);
 }
 
 std::uint64_t RootFolder::number_of(const std::string& path) {
@@ -124,9 +166,13 @@ std::optional<RootFolder::File> RootFolder::find(const std::string& path) const 
   if (const auto found = network_files_.find(path); found != network_files_.end()) {
     return made_up_file(path, S_IFREG | 0644, found->second.size());
   }
-  if (const auto content = sdk_file(path)) {
+  if (const auto content = sdk_file(path); content && is_of_machine_) {
     return made_up_file(path, S_IFREG | 0755, content->size());
   }
+  if (const FileTree::File* const found = tree_ ? tree_->find(path) : nullptr) {
+    return file_of_tree(path, *found);
+  }
+  if (!is_of_machine_) return std::nullopt;
   for (const auto& [directory, mode] : kStandardDirectories) {
     if (path == directory) return made_up_file(path, S_IFDIR | mode, 0);
   }
@@ -184,6 +230,8 @@ std::map<std::string, mode_t> RootFolder::list(const std::string& directory) con
     if (!name.empty() && join(directory, name) == path) entries.emplace(name, type);
   };
   for (const auto& [path, content] : network_files_) add_if_here(path, S_IFREG);
+  if (tree_) entries.merge(tree_->list(directory));
+  if (!is_of_machine_) return entries;
   for (const auto& [path, mode] : kStandardDirectories) add_if_here(path, S_IFDIR);
   if (!root_.empty()) add_real_entries(root_ + directory, entries);
   if (uses_computer_ &&
@@ -197,13 +245,16 @@ Outcome RootFolder::open(const std::string& path) const {
   if (const auto found = network_files_.find(path); found != network_files_.end()) {
     return open_in_memory(found->second);
   }
-  if (const auto content = sdk_file(path)) return open_in_memory(*content);
+  if (const auto content = sdk_file(path); content && is_of_machine_) {
+    return open_in_memory(*content);
+  }
+  if (tree_) {
+    const FileTree::File* const file = tree_->find(path);
+    if (file == nullptr) return -ENOENT;
+    return file->stored.empty() ? open_in_memory(file->text) : open_real(file->stored);
+  }
   const bool is_in_root = !uses_computer_ || (!root_.empty() && exists_here(root_ + path));
-  const sim::TripwireLifted lifted;  // The folder is an input of the run.
-  const int descriptor =
-      ::open((is_in_root ? root_ + path : path).c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (descriptor >= 0) return descriptor;
-  return errno == EMFILE ? -ENFILE : -errno;
+  return open_real(is_in_root ? root_ + path : path);
 }
 
 }  // namespace keelson::packaged

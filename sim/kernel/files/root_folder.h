@@ -3,7 +3,8 @@
 //
 // A folder that has a dynamic loader of its own is a whole system, such as an unpacked image.
 // Another one is an unpacked package, and what it lacks is taken from this computer. The files in
-// /etc that name machines are those of the simulated network.
+// /etc that name machines are those of the simulated network. A container's files are a FileTree,
+// and it sees nothing else of this computer.
 #pragma once
 
 #include <cstdint>
@@ -13,14 +14,19 @@
 
 #include "sim/file_attributes.h"
 #include "sim/kernel/calls/outcome.h"
+#include "sim/kernel/files/file_tree.h"
 #include "sim/kernel/files/visible_paths.h"
 
 namespace keelson::packaged {
+
+struct Container;
 
 // Paths are absolute, and lead through no symbolic link.
 class RootFolder {
  public:
   RootFolder(const Program& program, const std::string& host_name);
+  // Has the files of the tree and no others.
+  explicit RootFolder(const FileTree& tree);
 
   struct File {
     sim::FileAttributes attributes;  // Its `origin` is the path.
@@ -32,6 +38,8 @@ class RootFolder {
   std::map<std::string, mode_t> list(const std::string& directory) const;
   // Returns a real descriptor for reading, which the caller closes.
   Outcome open(const std::string& path) const;
+  // True if no permission is to be relaxed, because the files have their real owners.
+  bool has_exact_permissions() const { return tree_.has_value(); }
 
   // Inode numbers come from paths, so they are the same in every run. All are above this one.
   static constexpr std::uint64_t kFirstNumber = std::uint64_t{1} << 48;
@@ -39,10 +47,13 @@ class RootFolder {
   static std::string join(const std::string& directory, std::string_view name);
 
  private:
+  void use(const Container& container);
   std::optional<File> find_real(const std::string& prefix, const std::string& path) const;
 
   std::string root_;  // Without "/" at its end, so empty for this computer.
-  bool uses_computer_;
+  bool uses_computer_ = false;
+  bool is_of_machine_ = true;  // It has the directories that every machine has.
+  std::optional<FileTree> tree_;
   VisiblePaths visible_;
   std::map<std::string, std::string> network_files_;  // Contents by path.
 };

@@ -9,11 +9,31 @@
 #include "sim/kernel/files/file_data.h"
 #include "sim/kernel/kernel.h"
 #include "sim/kernel/time/time_values.h"
+#include "sim/machine.h"
+#include "sim/world.h"
 
 namespace keelson::packaged {
 
-sim::FileTime VolumeContext::now() const {
-  const timespec time = as_timespec(kernel.clocks.now_by(CLOCK_REALTIME));
+VolumeContext& VolumeContext::machine() {
+  if (own_kernel != nullptr) return *this;
+  CHECK(!users.empty());
+  for (VolumeContext* const user : users) {
+    sim::Machine& candidate = user->own_kernel->machine;
+    if (candidate.world().running() == &candidate) return *user;
+  }
+  return *users.front();  // A machine has lost power, and its files are being closed.
+}
+
+void VolumeContext::wake_users() {
+  if (own_kernel != nullptr) own_kernel->changed();
+  for (VolumeContext* const user : users) {
+    user->own_kernel->changed();
+    user->own_kernel->machine.touch();
+  }
+}
+
+sim::FileTime VolumeContext::now() {
+  const timespec time = as_timespec(kernel().clocks.now_by(CLOCK_REALTIME));
   return {.seconds = time.tv_sec, .nanoseconds = time.tv_nsec};
 }
 

@@ -18,12 +18,26 @@
 
 namespace keelson::packaged {
 
-// What all volumes of a machine share.
-struct VolumeContext {
-  sim::FileTime now() const;
+// The root of a MountedVolume, and the link of a machine that it covers.
+struct MountPoint {
+  LinkPtr covered;
+  LinkPtr root;
+  bool is_read_only = false;
+};
 
-  Kernel& kernel;
+// What all volumes of a machine share. A MountedVolume has a context of its own.
+struct VolumeContext {
+  // These three are about the machine that is using the volume right now.
+  VolumeContext& machine();
+  Kernel& kernel() { return *machine().own_kernel; }
+  sim::FileTime now();
+  // Lets the waiting threads of every machine that uses the volume try again.
+  void wake_users();
+
+  Kernel* const own_kernel;  // Null for a MountedVolume.
   const RootFolder folder;
+  std::vector<MountPoint> mount_points = {};  // Only a machine has any.
+  std::vector<VolumeContext*> users = {};     // The machines that have a MountedVolume mounted.
   unsigned program_user = 0;
   unsigned program_group = 0;
   std::uint64_t last_description = 0;  // Descriptions own locks by their numbers.

@@ -27,13 +27,17 @@ Outcome look_up_name(const Walker& walker, Place& place) {
   if (place.name == ".") {
     place.link = directory;
   } else if (place.name == "..") {
-    place.link = directory == walker.root || !directory->parent ? directory : directory->parent;
+    const LinkPtr& above = directory->covered().parent;
+    place.link = directory == walker.root || !above ? directory : above;
   } else if (directory->is_removed) {
     return -ENOENT;
   } else if (place.name.size() > kMaxNameBytes) {
     return -ENAMETOOLONG;
   } else {
     place.link = Volume::lookup(directory, place.name);
+    for (const MountPoint& point : directory->inode->volume.context.machine().mount_points) {
+      if (point.covered == place.link) place.link = point.root;
+    }
   }
   return 0;
 }

@@ -45,9 +45,7 @@ User make_user(unsigned id, unsigned group, const std::string& home) {
   return user;
 }
 
-}  // namespace
-
-std::optional<User> find_user(FileSystem& files, const std::string& name) {
+std::optional<User> log_in(FileSystem& files, const std::string& name) {
   // name:password:user:group:comment:home:shell
   for (const auto& fields : lines_of(files, "/etc/passwd")) {
     if (fields.size() < 6 || (fields[0] != name && fields[2] != name)) continue;
@@ -68,6 +66,26 @@ std::optional<User> find_user(FileSystem& files, const std::string& name) {
   if (const auto id = id_in(name)) return make_user(*id, 0, "/");
   if (name == "root") return make_user(0, 0, "/root");
   return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<User> find_user(FileSystem& files, const std::string& name) {
+  const std::size_t colon = name.find(':');
+  std::optional<User> user = log_in(files, colon == 0 ? "root" : name.substr(0, colon));
+  if (!user || colon == std::string::npos || colon + 1 == name.size()) return user;
+  const std::optional<unsigned> group = find_group(files, name.substr(colon + 1));
+  if (!group) return std::nullopt;
+  user->credentials.group = {*group, *group, *group, *group};
+  user->credentials.groups.clear();
+  return user;
+}
+
+std::optional<unsigned> find_group(FileSystem& files, const std::string& name) {
+  for (const auto& entry : lines_of(files, "/etc/group")) {
+    if (entry.size() >= 3 && entry[0] == name) return id_in(entry[2]);
+  }
+  return name == "root" ? 0 : id_in(name);
 }
 
 }  // namespace keelson::packaged

@@ -15,7 +15,9 @@ struct User {
   std::string home = "/";
 };
 
-// `name` may be a number, which needs no entry. Neither does "root". May suspend.
+// `name` is USER or USER:GROUP. A number needs no entry, and neither does "root". May suspend.
 std::optional<User> find_user(FileSystem& files, const std::string& name);
+// Returns the id of a group that is given by name or number. May suspend.
+std::optional<unsigned> find_group(FileSystem& files, const std::string& name);
 
 }  // namespace keelson::packaged
