@@ -78,6 +78,12 @@ class Parser {
     }
     const std::string_view name = line_.substr(0, colon);
     const std::string_view value = line_.substr(colon + 2);
+    if (name == "input") {
+      const auto input = split_last(value);
+      if (!input) return bad("an input is \"name digest\"");
+      repro_.inputs[std::string(input->first)] = input->second;
+      return {};
+    }
     if (!headers_.emplace(name).second) return bad(fmt::format("a second \"{}\"", name));
     if (name == "seed") {
       const auto seed = parse_number(value);
@@ -130,6 +136,9 @@ std::string to_text(const Repro& repro) {
   append_header(text, "oracle", repro.oracle);
   append_header(text, "fingerprint", repro.fingerprint);
   append_header(text, "seed", fmt::format("{}", repro.seed));
+  for (const auto& [name, digest] : repro.inputs) {
+    append_header(text, "input", fmt::format("{} {}", name, digest));
+  }
   text += '\n';
   for (const auto& [stream, choices] : repro.choices) {
     CHECK(!stream.empty() && stream.front() != '#' && stream.find('\n') == std::string::npos);

@@ -1,7 +1,8 @@
 // Repro: a run as a text file that a person can read, shorten by hand, and attach to a report.
 //
-//   file    = "keelson-repro 1" LF  { header }  LF  { choice }
+//   file    = "keelson-repro 1" LF  { header | input }  LF  { choice }
 //   header  = ( "scenario" | "build" | "oracle" | "fingerprint" | "seed" ) ":" SP value LF
+//   input   = "input:" SP name SP digest LF
 //   choice  = stream SP nth SP value LF
 //
 // Headers come in that order when written, in any order and at most once each when read; only the
@@ -28,6 +29,8 @@ struct Repro {
   std::string fingerprint = {};
   std::uint64_t seed = 0;  // For information: the choices are what is replayed.
   std::map<std::string, std::vector<Choice>> choices = {};
+  // The digests of the images and programs that the run used, by names that may have spaces.
+  std::map<std::string, std::string> inputs = {};
 
   bool operator==(const Repro&) const = default;
 };

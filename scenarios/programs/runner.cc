@@ -9,6 +9,7 @@
 
 #include "scenarios/programs/deployment/deployment.h"
 #include "scenarios/programs/printed.h"
+#include "sim/kernel/container.h"
 
 namespace keelson::programs {
 
@@ -53,6 +54,8 @@ Runner::Runner(scenarios::RunContext& context, const System& system, OnProgram o
   for (const Client& client : system.clients) {
     settings_[client.host.name] = kernel_settings(client.host, system);
   }
+  const auto volumes = packaged::make_shared_volumes();
+  for (auto& [name, settings] : settings_) settings.shared_volumes = volumes;
 }
 
 std::shared_ptr<packaged::Kernel> Runner::boot(Env& env, sim::Machine& machine, const Host& host) {

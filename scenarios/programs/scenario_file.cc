@@ -16,8 +16,12 @@
 namespace keelson::programs {
 
 Result<scenarios::Scenario> read_scenario(const std::string& name) {
+  return read_scenario(name, read_system);
+}
+
+Result<scenarios::Scenario> read_scenario(const std::string& name, const SystemReader& read) {
   const std::string path(scenarios::file_of_scenario(name));
-  TRY(System system, read_system(path));
+  TRY(System system, read(path));
   if (path != name) {
     std::erase_if(system.faults, [kept = antithesis_faults()](const std::string& fault) {
       return std::ranges::count(kept, fault) == 0;

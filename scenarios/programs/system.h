@@ -35,6 +35,7 @@ struct HealthCheck {
   // System::start_within limits the tries.
   std::uint32_t retries = 0;
   Duration start_period = {};
+  Duration first_delay = {};  // Before the storm, the first try waits this long after a start.
 };
 
 // What a service waits for before its first start. Restarts do not wait.

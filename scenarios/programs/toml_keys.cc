@@ -105,6 +105,7 @@ void Complaints::add_unknown_key(std::uint32_t line, const std::string& what) {
 void Complaints::add(std::uint32_t line, const std::string& what) {
   if (is_of_unknown_key_ || (first_ && line_ <= line)) return;
   line_ = line;
+  text_ = what;
   first_ = Error{ErrorCode::invalid_argument, fmt::format("{}, line {}: {}", file_, line, what)};
 }
 

@@ -28,10 +28,14 @@ class Complaints {
   // A misspelt key is the likely cause of other complaints, so it comes before them.
   void add_unknown_key(std::uint32_t line, const std::string& what);
   const std::optional<Error>& first() const { return first_; }
+  // The parts of first(), for a table that was translated from another format.
+  std::uint32_t first_line() const { return line_; }
+  const std::string& first_text() const { return text_; }
 
  private:
   const std::string file_;
   std::uint32_t line_ = 0;
+  std::string text_;
   bool is_of_unknown_key_ = false;
   std::optional<Error> first_;
 };

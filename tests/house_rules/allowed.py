@@ -67,6 +67,7 @@ ALLOWED = [
             "for the few files that read a described system"),
     Allowed("banned_name", "scenarios/programs/reader/file_keys.cc", "directory_iterator",
             "copies a directory before any run, and sorts its names"),
+    Allowed("banned_name", "scenarios/images/real_files.cc", "directory_iterator", "the names are sorted before any use"),
     Allowed("macros", "tools/server/config_file.cc", "TOML_EXCEPTIONS", "the same"),
     Allowed("macros", "tools/server/admin_options.cc", "TOML_EXCEPTIONS", "the same"),
     Allowed("heavy_header", "scenarios/property/ranges.h", "rapidcheck.h",

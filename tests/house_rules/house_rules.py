@@ -88,6 +88,9 @@ MAY_INCLUDE = {
                                              "scenarios/programs", "scenarios/programs/deployment", "scenarios/programs/reader"],
     "scenarios/programs/deployment": RUNTIME + ["sim", "sim/kernel", "scenarios/stage", "scenarios/faults", "scenarios/programs"],
     "scenarios/programs/reader": RUNTIME + ["sim/kernel", "scenarios/programs", "scenarios/programs/deployment"],
+    "scenarios/images": RUNTIME + ["core/aws/digest.h", "sim/kernel/files/file_tree.h"],
+    "scenarios/compose": RUNTIME + ["sim/kernel/container.h", "sim/kernel/files/file_tree.h", "scenarios/images",
+                                    "scenarios/programs", "scenarios/programs/deployment"],
     "scenarios/oracles": STAGE + ["scenarios/stage", "scenarios/nodes", "scenarios/faults", "scenarios/clients", "scenarios/checker"],
     "scenarios/workloads": STAGE + ["scenarios/stage", "scenarios/nodes", "scenarios/faults", "scenarios/clients", "scenarios/oracles",
                                     "scenarios/checker"],
@@ -109,6 +112,8 @@ WRAPPED = {
     r"sqlite3": ["core/storage"],
     r"boost/beast": ["core/http"],
     r"pugixml": ["core/http"],
+    r"archive": ["scenarios/images"],
+    r"yaml\.h": ["scenarios/compose"],
 }
 # What gives a clock, a socket, a file, a thread or hashed order: not in a hermetic folder.
 OUTSIDE_HEADERS = re.compile(

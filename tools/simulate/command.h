@@ -14,6 +14,7 @@
 #include "tools/command_line.h"
 #include "tools/simulate/process_debugger.h"
 #include "tools/simulate/subprocess.h"
+#include "tools/simulate/this_program.h"
 #include "tools/simulate/watchdog.h"
 
 namespace keelson::simulate {
@@ -34,6 +35,7 @@ void add_logs(cli::Command& app, Command& chosen);
 void add_explore(cli::Command& app, Command& chosen);
 void add_resemble(cli::Command& app, Command& chosen);
 void add_refused(cli::Command& app, Command& chosen);
+void add_config(cli::Command& app, Command& chosen);
 
 // What a program consists of beside the subcommands that all have.
 struct ProgramParts {
@@ -46,7 +48,8 @@ struct ProgramParts {
   Result<scenarios::Scenario> (*read_scenario)(const std::string& path) = nullptr;
   // Replays a file of another kind than .repro and returns the exit code; nothing: it is none.
   std::optional<int> (*replay_other)(const std::string& file, const std::string& trace) = nullptr;
-  MakeProcessDebugger debug_processes = nullptr;  // See ThisProgram.
+  MakeProcessDebugger debug_processes = nullptr;                     // See ThisProgram.
+  InputDigests (*digest_inputs)(const std::string& path) = nullptr;  // See ThisProgram.
 };
 
 // Returns the exit code. program.h has a simpler one for other projects.

@@ -1,10 +1,10 @@
 // keelson-sim: Keelson's own scenarios. The README beside this has the contract.
 #include "core/base/version.h"
 #include "scenarios/catalogue.h"
-#include "scenarios/programs/scenario_file.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/packaged_debugger.h"
 #include "tools/simulate/replay_recording.h"
+#include "tools/simulate/scenario_files.h"
 
 int main(int argc, char** argv) {
   namespace simulate = keelson::simulate;
@@ -16,7 +16,9 @@ int main(int argc, char** argv) {
                                .replay_other = simulate::replay_recording};
 #if defined(__x86_64__)
   parts.more_commands.push_back(simulate::add_refused);
-  parts.read_scenario = keelson::programs::read_scenario;
+  parts.more_commands.push_back(simulate::add_config);
+  parts.read_scenario = simulate::read_scenario_file;
+  parts.digest_inputs = simulate::digest_inputs_of_file;
   parts.debug_processes = simulate::debug_packaged_programs;
 #else
   parts.read_scenario = [](const std::string& path) {

@@ -17,6 +17,7 @@
 #include "tools/simulate/campaign.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/faults_flag.h"
+#include "tools/simulate/inputs.h"
 #include "tools/simulate/replay_command.h"
 #include "tools/simulate/run_source.h"
 #include "tools/simulate/this_program.h"
@@ -128,7 +129,9 @@ int run(RunCommand command) {
 }
 
 void add_run_flags(cli::Command& command, RunCommand& options) {
-  command.add("scenario SCENARIO", options.scenario, "A name from `list`, or a scenario file")
+  command
+      .add("scenario SCENARIO", options.scenario,
+           "A name from `list`, a scenario file or a Compose file")
       .required();
   command.add("--seed N", options.seed, "First seed");
   command.add("--seeds N", options.seeds, "Number of consecutive seeds to run");
@@ -167,9 +170,12 @@ int run_program(int argc, char** argv, ProgramParts parts) {
                     .scenarios = std::move(parts.scenarios),
                     .feels_conditions = parts.feels_conditions,
                     .read_scenario = parts.read_scenario,
-                    .debug_processes = parts.debug_processes});
+                    .debug_processes = parts.debug_processes,
+                    .digest_inputs = parts.digest_inputs});
   cli::Program app(program_name(), parts.about, parts.version);
   app.require_commands(1);
+  std::string images;
+  if (parts.digest_inputs != nullptr) add_images_flag(app, images);
   const cli::Command list_command =
       app.add_command("list", "List the scenarios and the properties (promises) they check");
 
@@ -194,6 +200,7 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   const cli::Command worker_app = app.add_hidden_command("worker");
 
   if (const auto exit_code = app.parse({argv + 1, argv + argc})) return *exit_code;
+  if (const auto usable = use_images(images); !usable) return usage(usable.error().message);
   if (list_command.is_chosen()) return list();
   if (run_app.is_chosen()) return run(run_command);
   if (replay_app.is_chosen()) {

@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "tools/files.h"
 #include "tools/simulate/faults_flag.h"
+#include "tools/simulate/inputs.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -31,6 +32,7 @@ Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed)
     return Error{ErrorCode::invalid_argument, what + " is a scenario: add --seed N"};
   }
   TRY(auto repro, read_repro(what));
+  warn_of_other_inputs(what, repro);
   return Job{.scenario = repro.scenario,
              .seed = repro.seed,
              .fixed = std::move(repro.choices),

@@ -12,8 +12,6 @@ namespace keelson::simulate {
 
 namespace {
 
-constexpr std::string_view kFileEnding = ".toml";
-
 // Ignores case: MY.TOML is a scenario file, too.
 bool has_ending(std::string_view name, std::string_view ending) {
   return name.size() >= ending.size() &&
@@ -63,14 +61,15 @@ const scenarios::Scenario* find_scenario(std::string_view name) {
 }
 
 bool is_scenario_file(std::string_view name) {
+  const std::string_view file = scenarios::file_of_scenario(name);
   return this_program().read_scenario != nullptr &&
-         has_ending(scenarios::file_of_scenario(name), kFileEnding);
+         (has_ending(file, ".toml") || has_ending(file, ".yaml") || has_ending(file, ".yml"));
 }
 
 std::string file_stem(std::string_view scenario, std::uint64_t seed) {
   if (is_scenario_file(scenario)) {
     scenario = scenarios::file_of_scenario(scenario);
-    scenario.remove_suffix(kFileEnding.size());
+    scenario = scenario.substr(0, scenario.rfind('.'));
     scenario.remove_prefix(scenario.rfind('/') + 1);  // 0 without one.
   }
   return fmt::format("{}-{}", scenario, seed);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,16 +14,21 @@
 
 namespace keelson::simulate {
 
+// Digests by names such as "image redis:7".
+using InputDigests = std::map<std::string, std::string>;
+
 struct ThisProgram {
   std::string called_as = "build/bin/keelson-sim";  // For lines that people paste.
   std::vector<scenarios::Scenario> scenarios = {};  // In the order in which they are listed.
   // True if the systems of its scenarios notice every condition of a world, such as clocks that
   // drift: one that never has an effect is then a fault of the simulator.
   bool feels_conditions = false;
-  // Reads a scenario from a .toml file, whose path is its name. Null: this program knows no such.
+  // Reads a scenario from a file, whose path is its name. Null: this program knows no such.
   Result<scenarios::Scenario> (*read_scenario)(const std::string& path) = nullptr;
   // Shows the processes of such a scenario. Null: it has none.
   MakeProcessDebugger debug_processes = nullptr;
+  // Returns what the runs of such a scenario depend on, after it has been read. May be null.
+  InputDigests (*digest_inputs)(const std::string& path) = nullptr;
 };
 
 const ThisProgram& this_program();

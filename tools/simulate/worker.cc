@@ -15,6 +15,7 @@
 #include "tools/files.h"
 #include "tools/simulate/crashes.h"
 #include "tools/simulate/free_memory.h"
+#include "tools/simulate/inputs.h"
 #include "tools/simulate/job.h"
 #include "tools/simulate/this_program.h"
 
@@ -136,6 +137,8 @@ int run_worker() {
     CHECK(job.has_value());
     const scenarios::Scenario* const scenario = find_scenario(job->scenario);
     CHECK(scenario != nullptr);
+    // A run that crashes this process must not have to read the inputs for its .repro file.
+    if (!job->repro_path.empty()) (void)inputs_of(job->scenario);
     sim::Choices choices = choices_of(*job);
     AnswerTo answer{.job = *job, .choices = choices};
     const scenarios::RunOptions options{
@@ -157,6 +160,7 @@ void write_repro(const std::string& path, const Outcome& outcome, const sim::Cho
     repro.oracle = outcome.failure->oracle;
     repro.fingerprint = outcome.failure->fingerprint;
   }
+  repro.inputs = inputs_of(outcome.scenario);
   repro.choices = choices.recorded();
   const auto written = files::write(path, sim::to_text(repro));
   if (!written) fmt::print(stderr, "{}\n", written.error().message);

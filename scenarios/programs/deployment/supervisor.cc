@@ -154,6 +154,11 @@ void Supervisor::check_until_healthy(Env& env, State& state) {
   const std::string name = name_of(state);
   while (shared_.phase != Phase::storm && state.runs_in == machine_.incarnation()) {
     const sim::TrueTime started_at = state.started_at;
+    const Duration early = check.first_delay - (shared_.context.world.now() - started_at);
+    if (shared_.phase == Phase::starting && early > Duration::zero()) {
+      env.scheduler.sleep_for(early);
+      continue;
+    }
     const bool counts = shared_.context.world.now() - started_at >= check.start_period;
     std::string trouble = check_once(env, state);
     if (state.runs_in == 0 || state.started_at != started_at) continue;  // It exited meanwhile.

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "sim/kernel/channel.h"
+#include "sim/kernel/container.h"
 #include "sim/kernel/files/root_folder.h"
 
 namespace keelson::programs {
@@ -33,13 +34,22 @@ std::optional<TestCommand::Kind> kind_of_command(std::string_view name) {
   return std::nullopt;
 }
 
+packaged::RootFolder files_of(const Host& host) {
+  if (!host.program.container) return {host.program, host.name};
+  packaged::FileTree files = host.program.container->files;
+  for (const packaged::Mount& mount : host.program.container->mounts) {
+    files.graft(mount.path, mount.content);
+  }
+  return packaged::RootFolder(files);
+}
+
 // Returns the names of the files in all templates that the host comes with.
 std::set<std::string> template_files_of(const Host& host) {
   std::set<std::string> names;
   for (const auto& [path, content] : host.program.files) {
     if (path.starts_with(kTemplates)) names.insert(path.substr(path.rfind('/') + 1));
   }
-  const packaged::RootFolder root(host.program, host.name);
+  const packaged::RootFolder root = files_of(host);
   for (const auto& each : root.list(kTemplates)) {
     for (const auto& file : root.list(packaged::RootFolder::join(kTemplates, each.first))) {
       names.insert(file.first);

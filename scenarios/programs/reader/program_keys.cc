@@ -71,6 +71,7 @@ packaged::Program read_program(const Keys& keys, packaged::Program base) {
 void check_executable(const Keys& keys, std::string_view key, const std::string& path,
                       const packaged::Program& settings) {
   namespace fs = std::filesystem;
+  if (settings.container) return;  // Its kernel looks for the program, also in PATH.
   if (!path.starts_with('/')) {
     return keys.refuse(key, "must be a whole path, such as /usr/bin/redis-server");
   }
@@ -91,6 +92,7 @@ void check_executable(const Keys& keys, std::string_view key, const std::string&
 }
 
 void check_program(const Keys& keys, const packaged::Program& program, const Host& host) {
+  if (host.program.container) return;  // Its kernel reports what the image lacks.
   // The command `prepare` may install the program, and add users other than its own.
   const bool is_prepared = !host.prepare.empty();
   if (keys.has("program") && !(is_prepared && program.path.starts_with('/'))) {

@@ -1,0 +1,69 @@
+"""`keelson-sim config` agrees with Docker Compose.
+
+normal_forms.json has what `docker-compose config` printed for each case. To record it again, set DOCKER_COMPOSE to the
+path of that program (version 2 or later; it needs no daemon) and run this file.
+"""
+
+import json
+import os
+import pathlib
+
+import pytest
+
+from tests.scenarios.compose.normal_forms import CASES, ENVIRONMENT
+from tests.support.commands import run
+
+RECORDED = pathlib.Path(__file__).with_name("normal_forms.json")
+
+
+def essence(text, project):
+    """Returns the name and the services, without the paths of this test and what Compose only implies."""
+    def plain(value):
+        if isinstance(value, list):
+            return [plain(item) for item in value]
+        if not isinstance(value, dict):
+            return value
+        if "networks" in value:
+            value["networks"] = {name: settings or {} for name, settings in value["networks"].items()}
+        return {key: plain(item) for key, item in value.items() if item is not None and key != "bind"
+                and (key, item) not in [("volume", {}), ("restart", True)]}
+
+    document = json.loads(text.replace(str(project.folder.parent), "/parent"))
+    return {"name": document["name"], "services": plain(document["services"])}
+
+
+def record(case, project, files):
+    flags = [word for file in files for word in ["-f", file]]
+    text = run(os.environ["DOCKER_COMPOSE"], *flags, "config", "--format", "json", cwd=project.folder,
+               env=project.environment).stdout
+    forms = json.loads(RECORDED.read_text()) | {case: essence(text.replace("$$", "$"), project)}
+    lines = [f"{json.dumps(name)}: {json.dumps(forms[name])}" for name in CASES if name in forms]
+    RECORDED.write_text("{\n" + ",\n".join(lines) + "\n}\n")
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_the_normal_form_is_that_of_docker_compose(project, case):
+    for name, text in CASES[case].items():
+        project.write(name, text.encode())
+    project.environment |= ENVIRONMENT
+    files = [name for name in CASES[case] if name.startswith("compose")]
+    if "DOCKER_COMPOSE" in os.environ:
+        record(case, project, files)
+    assert essence(project.sim("config", *files).stdout, project) == json.loads(RECORDED.read_text())[case]
+
+
+@pytest.mark.parametrize("text, message", [
+    ("", "is empty"),
+    ("- a", "must be a mapping"),
+    ("volumes: {}", "has no 'services'"),
+    ("services: {a: {extends: a}}", "leads back to itself"),
+    ("include: [compose.yaml]", "leads back to itself"),
+    ("a: " + "[" * 100 + "]" * 100, "nested more than 64 levels"),
+    ("a0: &a0 [x]\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}, *a{n}]\n" for n in range(40)), "more than 64 MiB"),
+    ("#" * (5 << 20), "more than 4 MiB"),
+    ("services: {a: {image: '${'}}", "has no closing brace"),
+    ("services: {a: {image: box, env_file: absent}}", "names a missing file"),
+], ids=lambda value: value[:24])
+def test_a_bad_file_is_refused(project, text, message):
+    project.write("compose.yaml", text)
+    assert message in project.sim("config", "compose.yaml", expect=2).stderr

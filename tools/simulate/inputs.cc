@@ -1,0 +1,60 @@
+// Tested by tests/scenarios/compose/test_failures.py.
+#include "tools/simulate/inputs.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "core/base/check.h"
+
+namespace keelson::simulate {
+
+InputDigests inputs_of(const std::string& scenario) {
+  if (this_program().digest_inputs == nullptr || !is_scenario_file(scenario)) return {};
+  InputDigests inputs;
+  for (const auto& [name, digest] : this_program().digest_inputs(scenario)) {
+    std::string one_line = name;
+    std::replace(one_line.begin(), one_line.end(), '\n', ' ');
+    inputs[one_line] = digest;
+  }
+  return inputs;
+}
+
+void warn_of_other_inputs(const std::string& file, const sim::Repro& repro) {
+  if (repro.inputs.empty()) return;  // An earlier release wrote the file, or a person did.
+  const InputDigests present = inputs_of(repro.scenario);
+  std::string lines;
+  for (const auto& [name, digest] : repro.inputs) {
+    const auto now = present.find(name);
+    if (now == present.end()) {
+      lines += fmt::format("  {}: no longer used\n", name);
+    } else if (now->second != digest) {
+      lines += fmt::format("  {}: was {}, is {}\n", name, digest, now->second);
+    }
+  }
+  for (const auto& [name, digest] : present) {
+    if (!repro.inputs.contains(name)) lines += fmt::format("  {}: new\n", name);
+  }
+  if (lines.empty()) return;
+  fmt::print(stderr, "{}: warning: {} was recorded with other inputs, so this run may differ:\n{}",
+             program_name(), file, lines);
+}
+
+void add_images_flag(cli::Command& program, std::string& folder) {
+  program.add("--images DIR", folder, "Folder or archive with the images of a Compose file")
+      .by_default("KEELSON_IMAGES, or `images` beside the file");
+  program.share_flags_with_commands();
+}
+
+Result<void> use_images(const std::string& folder) {
+  if (folder.empty()) return {};
+  if (access(folder.c_str(), R_OK) != 0) {
+    return Error{ErrorCode::invalid_argument, fmt::format("--images: cannot read '{}'", folder)};
+  }
+  CHECK(setenv("KEELSON_IMAGES", folder.c_str(), 1) == 0);
+  return {};
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,71 @@
+// Tested by tests/scenarios/compose.
+#include "tools/simulate/scenario_files.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "scenarios/compose/description.h"
+#include "scenarios/compose/project.h"
+#include "scenarios/programs/scenario_file.h"
+#include "tools/simulate/command.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+struct FileInputs {
+  std::function<InputDigests()> digest;
+  std::optional<InputDigests> digests = {};
+};
+
+// By the names of the scenarios that this process has read.
+std::map<std::string, FileInputs>& inputs_of_files() {
+  static std::map<std::string, FileInputs> inputs;
+  return inputs;
+}
+
+compose::Variables process_environment() {
+  compose::Variables variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view text = *entry;
+    const std::size_t equals = text.find('=');
+    if (equals != text.npos) variables.emplace(text.substr(0, equals), text.substr(equals + 1));
+  }
+  return variables;
+}
+
+int print_normal_form(const std::vector<std::string>& files) {
+  const Result<compose::Project> project = compose::read_project(files, process_environment());
+  if (!project) return usage(project.error().message);
+  fmt::print("{}\n", compose::to_json(project->document));
+  return 0;
+}
+
+}  // namespace
+
+Result<scenarios::Scenario> read_scenario_file(const std::string& name) {
+  return programs::read_scenario(name, [&](const std::string& path) -> Result<programs::System> {
+    TRY(compose::Description read, compose::read_description(path, process_environment()));
+    inputs_of_files()[name] = {std::move(read.digest_inputs)};
+    return std::move(read.system);
+  });
+}
+
+InputDigests digest_inputs_of_file(const std::string& name) {
+  FileInputs& inputs = inputs_of_files().at(name);
+  if (!inputs.digests) inputs.digests = inputs.digest();
+  return *inputs.digests;
+}
+
+void add_config(cli::Command& app, Command& chosen) {
+  const auto files = std::make_shared<std::vector<std::string>>();
+  cli::Command command = app.add_command("config", "Print a Compose file as it was read, in JSON");
+  command.add("files FILE", *files, "Compose files; later ones override earlier ones").required();
+  command.on_chosen([&chosen, files] { chosen = [files] { return print_normal_form(*files); }; });
+}
+
+}  // namespace keelson::simulate
