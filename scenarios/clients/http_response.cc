@@ -130,10 +130,10 @@ bool HttpResponseParser::take_head() {
   if (end == Bytes::npos) {
     if (buffer_.size() > kHeadLimit) return fail("the head is too long");
     // Nothing that can still become a status line: say so now rather than wait for more.
-    constexpr std::string_view kStart = "HTTP/1.1 ";
+    constexpr std::string_view kStart = "HTTP/1.";
     if (buffer_.compare(0, kStart.size(), kStart.substr(0, buffer_.size())) != 0) {
-      return fail(fmt::format("the response does not begin with HTTP/1.1 but with {}",
-                              to_hex(BytesView(buffer_).substr(0, 16))));
+      return fail(fmt::format("the response does not begin with HTTP/1.x but with {:?}",
+                              BytesView(buffer_).substr(0, 64)));
     }
     return false;
   }
@@ -166,7 +166,7 @@ bool HttpResponseParser::parse_head(std::string_view head) {
     keeps_connection_ = !line.starts_with("HTTP/1.0 ");
     if ((keeps_connection_ && !line.starts_with("HTTP/1.1 ")) || status < 100 || status > 599 ||
         line[12] != ' ' || !is_field_text(line)) {
-      return fail(fmt::format("the status line is malformed: {}", to_hex(line.substr(0, 64))));
+      return fail(fmt::format("the status line is malformed: {:?}", line.substr(0, 64)));
     }
     response_.status = static_cast<int>(status);
     response_.reason = line.substr(13);
@@ -178,7 +178,7 @@ bool HttpResponseParser::parse_field(std::string_view line) {
   const std::size_t colon = line.find(':');
   if (colon == std::string_view::npos || !is_token(line.substr(0, colon)) ||
       !is_field_text(line.substr(colon + 1))) {
-    return fail(fmt::format("a header line is malformed: {}", to_hex(line.substr(0, 64))));
+    return fail(fmt::format("a header line is malformed: {:?}", line.substr(0, 64)));
   }
   response_.headers.push_back(
       {std::string(line.substr(0, colon)), std::string(trim(line.substr(colon + 1)))});

@@ -16,8 +16,7 @@ std::string Asker::ask() {
   std::string trouble = request_.get.empty() ? ask_tcp(deadline) : ask_http(deadline);
   if (!trouble.empty()) return trouble;
   if (reply_.find(request_.expect) != std::string::npos) return "";
-  constexpr std::size_t kShown = 100;
-  return fmt::format("{} answered '{}'", request_.to, reply_.substr(0, kShown));
+  return unexpected_reply(request_.to, reply_);
 }
 
 std::string Asker::ask_http(Deadline deadline) {
@@ -27,7 +26,8 @@ std::string Asker::ask_http(Deadline deadline) {
   constexpr int kOk = 200;
   return result.response.status == kOk
              ? ""
-             : fmt::format("{} answered with status {}", request_.to, result.response.status);
+             : fmt::format("{} answered with status {}: {}", request_.to, result.response.status,
+                           printable(reply_));
 }
 
 std::string Asker::ask_tcp(Deadline deadline) {

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <charconv>
 
-#include "scenarios/programs/store.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::programs {
@@ -34,8 +33,8 @@ void Audience::start(const std::vector<sim::Machine*>& machines) {
     const Client& client = system_.clients[i];
     sim::Machine& machine = *machines[i];
     if (!client.store.protocol.empty()) {
-      Witness& witness = witnesses_.emplace_back(context_, machine, client);
-      start_sessions(machine, client, witness);
+      workloads_.push_back(make_workload({context_, machine, client}));
+      start_sessions(machine, client, *workloads_.back());
       continue;
     }
     Dialogue& dialogue = dialogues_.emplace_back(Dialogue{.client = client});
@@ -49,14 +48,13 @@ void Audience::start(const std::vector<sim::Machine*>& machines) {
   }
 }
 
-void Audience::start_sessions(sim::Machine& machine, const Client& client, Witness& witness) {
+void Audience::start_sessions(sim::Machine& machine, const Client& client,
+                              GeneratedWorkload& workload) {
   for (std::size_t session = 0; session < client.store.sessions; ++session) {
     Dialogue& dialogue = dialogues_.emplace_back(Dialogue{.client = client});
-    const auto program = [this, session, &dialogue, &witness](Env& env) {
-      const StoreRequests& requests = dialogue.client.store;
-      const std::string& server = requests.servers[session % requests.servers.size()];
-      const auto store = find_protocol(requests.protocol)->make(env, requests, server);
-      converse(env, dialogue, [&] { return witness.ask(*store, session, env); });
+    const auto program = [this, session, &dialogue, &workload](Env& env) {
+      const auto opened = workload.open(env, session);
+      converse(env, dialogue, [&] { return opened->ask(); });
     };
     if (session == 0) {
       machine.start(program);
@@ -83,7 +81,7 @@ std::string Audience::request(Asker& asker, Dialogue& dialogue) {
   std::string trouble = asker.ask();
   if (!trouble.empty() || !dialogue.client.request.must_grow) return trouble;
   const std::optional<std::int64_t> number = number_in(asker.reply());
-  if (!number) return fmt::format("there is no number in '{}'", asker.reply());
+  if (!number) return fmt::format("there is no number in '{}'", printable(asker.reply()));
   if (dialogue.number && *number <= *dialogue.number) {
     const std::string& name = dialogue.client.host.name;
     context_.fail("must grow", name,
@@ -120,7 +118,7 @@ std::string Audience::command(Env& env, sim::Machine& machine, const Client& cli
 }
 
 void Audience::begin_last_look() {
-  for (Witness& witness : witnesses_) witness.begin_last_look();
+  for (const auto& workload : workloads_) workload->begin_last_look();
   for (std::size_t i = 0; i < machines_.size(); ++i) {
     if (system_.clients[i].host.program.path.empty()) continue;
     machines_[i]->kill();
@@ -150,7 +148,7 @@ std::optional<Audience::Unanswered> Audience::wait_for_answers(Duration within) 
 }
 
 void Audience::judge() {
-  for (Witness& witness : witnesses_) witness.judge();
+  for (const auto& workload : workloads_) workload->check();
 }
 
 }  // namespace keelson::programs

@@ -10,7 +10,7 @@
 
 #include "scenarios/programs/asker.h"
 #include "scenarios/programs/runner.h"
-#include "scenarios/programs/witness.h"
+#include "scenarios/programs/workloads/generated_workload.h"
 
 namespace keelson::programs {
 
@@ -57,7 +57,7 @@ class Audience {
   // Asks once; returns why the answer was not as expected.
   using Ask = std::function<std::string()>;
   void converse(Env& env, Dialogue& dialogue, const Ask& ask);
-  void start_sessions(sim::Machine& machine, const Client& client, Witness& witness);
+  void start_sessions(sim::Machine& machine, const Client& client, GeneratedWorkload& workload);
   std::string request(Asker& asker, Dialogue& dialogue);
   // Fails the run if another client of its group was answered as expected just before, and this one
   // just before that.
@@ -72,7 +72,7 @@ class Audience {
   std::vector<sim::Machine*> machines_;
   // Fibers refer to them.
   std::deque<Dialogue> dialogues_;
-  std::deque<Witness> witnesses_;
+  std::vector<std::unique_ptr<GeneratedWorkload>> workloads_;
   std::map<std::string, std::deque<GoodReply>> recent_;  // By Request::only_one.
 };
 

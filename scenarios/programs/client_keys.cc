@@ -5,8 +5,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "core/runtime/address.h"
+#include "scenarios/checker/check_options.h"
 #include "scenarios/programs/host_keys.h"
 #include "scenarios/programs/store.h"
 
@@ -69,6 +71,56 @@ void read_path(const Keys& keys, StoreRequests& store) {
   if (!is_s3 && !store.path.starts_with('/')) keys.refuse("path", "must begin with /");
 }
 
+// "REPEATABLE READ" is "repeatable-read".
+std::string level_name(std::string text) {
+  for (char& c : text) c = c == ' ' || c == '_' ? '-' : static_cast<char>(std::tolower(c & 0xff));
+  return text;
+}
+
+void read_sql_keys(const Keys& keys, StoreRequests& store) {
+  const bool is_postgres = store.protocol == "postgres";
+  store.user = keys.text("user", is_postgres ? "postgres" : "root");
+  store.database = keys.text("database", is_postgres ? "postgres" : "keelson");
+  if (store.model != "list-append") return;
+  const Texts sql_levels = {"read-uncommitted", "read-committed", "repeatable-read",
+                            "serializable"};
+  store.isolation = level_name(keys.text("isolation", "serializable"));
+  if (!is_among(sql_levels, store.isolation)) {
+    keys.refuse_word("isolation", store.isolation, sql_levels);
+  }
+  // These databases implement REPEATABLE READ with snapshots, which allow write skew.
+  const bool has_snapshots = store.isolation == "repeatable-read";
+  store.checked_isolation = level_name(
+      keys.text("expect_isolation", has_snapshots ? "snapshot-isolation" : store.isolation));
+  if (keys.has("expect_isolation") &&
+      !is_among(checker::isolation_names(), store.checked_isolation)) {
+    keys.refuse_word("expect_isolation", store.checked_isolation, checker::isolation_names());
+  }
+}
+
+void read_redis_keys(const Keys& keys, const std::vector<Host>& machines, StoreRequests& store) {
+  store.sentinel = keys.text("sentinel");
+  store.replicas = static_cast<std::size_t>(
+      keys.number("replicas", 0, static_cast<std::int64_t>(machines.size()), 0));
+  for (const Host& machine : machines) {
+    store.machine_names[machine.address] = machine.name;
+    for (const std::string& alias : machine.aliases) store.machine_names[alias] = machine.name;
+  }
+}
+
+void refuse_misplaced_keys(const Keys& keys, const StoreRequests& store) {
+  const auto only_for = [&](const Texts& names, bool applies, std::string_view what) {
+    for (const std::string& name : names) {
+      if (keys.has(name) && !applies) keys.refuse(name, fmt::format("is only for {}", what));
+    }
+  };
+  only_for({"sentinel", "replicas"}, store.protocol == "redis", "the protocol redis");
+  only_for({"isolation", "expect_isolation"}, store.model == "list-append",
+           "the model list-append");
+  only_for({"database"}, is_among({"mariadb", "mysql", "postgres"}, store.protocol),
+           "the protocols of SQL");
+}
+
 StoreRequests read_store(const Keys& keys, const std::vector<Host>& machines) {
   StoreRequests store;
   store.protocol = keys.text("protocol");
@@ -82,7 +134,9 @@ StoreRequests read_store(const Keys& keys, const std::vector<Host>& machines) {
   store.sessions = static_cast<std::size_t>(
       keys.number("sessions", 1, kSessionsMost, static_cast<std::int64_t>(sessions)));
   read_path(keys, store);
-  store.user = keys.text("user", "postgres");
+  read_sql_keys(keys, store);
+  read_redis_keys(keys, machines, store);
+  refuse_misplaced_keys(keys, store);
   if (keys.has("access_key") || keys.has("secret_key")) {
     store.keys = {.access_key = keys.needed_text("access_key"),
                   .secret_key = keys.needed_text("secret_key"),
@@ -107,7 +161,8 @@ void refuse_others(const Keys& keys, const Texts& meant_for_others, std::string_
 }
 
 const Texts kRequestKeys = {"send", "until", "expect", "must_grow", "only_one"};
-const Texts kStoreKeys = {"model", "sessions", "path", "access_key", "secret_key", "region"};
+const Texts kStoreKeys = {"model", "sessions", "path", "access_key", "secret_key", "region",
+                          "database", "isolation", "expect_isolation", "sentinel", "replicas"};
 
 }  // namespace
 

@@ -7,6 +7,7 @@
 #include "scenarios/clients/http_client.h"
 #include "scenarios/clients/s3_client.h"
 #include "scenarios/programs/store.h"
+#include "scenarios/programs/wire.h"
 
 namespace keelson::programs {
 
@@ -27,9 +28,8 @@ class HttpStore : public Store {
         result.end == CallResult::End::never_sent ? checker::Outcome::fail : unanswered(operation);
     if (result.end != CallResult::End::answered) return http_.server() + ": " + result.why;
     if (!take(result.response, operation)) {
-      constexpr std::size_t kShown = 100;
       return fmt::format("{} answered with status {}: {}", http_.server(), result.response.status,
-                         result.response.body.substr(0, kShown));
+                         printable(result.response.body));
     }
     operation.outcome = checker::Outcome::ok;
     return "";
@@ -96,7 +96,11 @@ class S3Store : public Store {
     operation.outcome = checker::Outcome::fail;
     if (!has_bucket_) {
       const scenarios::S3Answer made = client_.create_bucket(deadline);
-      if (made.outcome != scenarios::Outcome::ok) return server_ + ": " + made.why;
+      // Servers refuse an existing bucket in many ways, and a user may lack the permission to
+      // create one. The operation itself shows whether the bucket can be used.
+      const bool is_refused = made.outcome == scenarios::Outcome::fail && made.status != 0;
+      if (made.outcome != scenarios::Outcome::ok && !is_refused) return server_ + ": " + made.why;
+      refusal_ = is_refused ? fmt::format(" (creating the bucket: {})", made.why) : "";
       has_bucket_ = true;
     }
     using Call = scenarios::Call;
@@ -111,6 +115,10 @@ class S3Store : public Store {
     if (answer.outcome == scenarios::Outcome::ok) operation.outcome = checker::Outcome::ok;
     if (answer.outcome == scenarios::Outcome::unknown) operation.outcome = unanswered(operation);
     if (!answer.violation.empty()) return server_ + ": " + answer.violation;
+    if (answer.error_code == "NoSuchBucket" && !refusal_.empty()) {
+      has_bucket_ = false;
+      return server_ + ": " + answer.why + refusal_;
+    }
     return operation.outcome == checker::Outcome::ok ? "" : server_ + ": " + answer.why;
   }
 
@@ -118,6 +126,7 @@ class S3Store : public Store {
   const std::string server_;
   scenarios::S3Client client_;
   bool has_bucket_ = false;
+  std::string refusal_;  // Why the bucket was not created, or empty.
 };
 
 }  // namespace

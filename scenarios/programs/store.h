@@ -35,10 +35,13 @@ const Protocol* find_protocol(std::string_view name);
 
 // Each file has one or two protocols. `env` and `requests` outlive the store.
 std::unique_ptr<Store> make_redis(Env&, const StoreRequests&, const std::string& server);
-std::unique_ptr<Store> make_postgres(Env&, const StoreRequests&, const std::string& server);
+std::unique_ptr<Store> make_sql(Env&, const StoreRequests&, const std::string& server);
 std::unique_ptr<Store> make_etcd(Env&, const StoreRequests&, const std::string& server);
 std::unique_ptr<Store> make_http(Env&, const StoreRequests&, const std::string& server);
 std::unique_ptr<Store> make_s3(Env&, const StoreRequests&, const std::string& server);
+
+// Returns the server that follows `server` among those of `requests`; after the last, the first.
+const std::string& next_server(const StoreRequests& requests, const std::string& server);
 
 // The outcome of an operation whose request was sent, and not answered well.
 inline checker::Outcome unanswered(const checker::Operation& operation) {

@@ -119,12 +119,20 @@ struct Request {
 // together they must follow a model.
 struct StoreRequests {
   std::string protocol;  // "redis". Empty: the client does not do this.
-  std::string model;     // "register", "kv" or "queue", as keelson-check knows them.
+  std::string model;     // One of the protocol's models, such as "kv".
   std::vector<std::string> servers = {};       // "n1:6379"; sessions take turns in using them.
   std::size_t sessions = 0;                    // How many ask at once.
   std::string path;                            // http: before each key. s3: the bucket.
-  std::string user;                            // postgres: who logs in.
+  std::string user;                            // SQL: who logs in.
   std::optional<scenarios::S3Keys> keys = {};  // s3: without them requests are not signed.
+  std::string database = {};                   // SQL.
+  // list-append: the SQL isolation level, such as "repeatable-read", and the level to check.
+  std::string isolation = {};
+  std::string checked_isolation = {};
+  std::string sentinel = {};  // redis: the name of the primary, if `servers` are sentinels.
+  std::size_t replicas = 0;   // redis: how many replicas must confirm a write.
+  // The name of each machine, by its address and its aliases. Servers redirect clients to these.
+  std::map<std::string, std::string> machine_names = {};
 };
 
 // It asks in one of three ways: by its command (the program of `host`), `request` or `store`.

@@ -9,6 +9,11 @@
 
 namespace keelson::programs {
 
+// Returns the start of some bytes as one line of text, with escapes for what is not printable.
+std::string printable(std::string_view bytes);
+// "n1:6379 answered '-ERR unknown command'".
+std::string unexpected_reply(const std::string& server, std::string_view reply);
+
 class Wire {
  public:
   using IsWhole = std::function<bool(const std::string& reply)>;
@@ -22,8 +27,9 @@ class Wire {
   // These suspend, and return why it failed; empty: it did not.
   // Connects, unless there is a connection.
   std::string connect(Deadline deadline);
-  // Sends a request and reads until the reply is whole. After a failure the connection is closed,
-  // as what comes late must not be taken for the next reply. REQUIRES: is_connected().
+  // Sends a request, which may be empty, and reads until the reply is whole. After a failure the
+  // connection is closed, as what comes late must not be taken for the next reply.
+  // REQUIRES: is_connected().
   std::string exchange(BytesView request, const IsWhole& is_whole, Deadline deadline);
 
   // The reply to the last request, as far as it came.

@@ -291,16 +291,31 @@ void for_drawn_histories(const std::string& model, const Compare& compare) {
           checked_text(history.text, {.model = model, .isolation = std::string(level.name)});
       SCOPED_TRACE(history.text + words);
       ASSERT_FALSE(words.starts_with("h:"));
-      compare(!words.starts_with("invalid"),
+      compare(level, !words.starts_with("invalid"),
               NaiveIsolation(history.transactions, level, has_lists).is_valid());
     }
   }
 }
 
+// No read shows the order of the last appends to a list. Serializability allows any order for them,
+// but under snapshot isolation each order may close another cycle, and the checker tries none.
+TEST(Transactions, ListsGetTheVerdictOfTheNaiveReference) {
+  std::array<int, 2> verdicts{};
+  int missed = 0;
+  for_drawn_histories("list-append", [&](const Isolation& level, bool passes, bool is_valid) {
+    const bool may_miss = passes && level.worst != CycleKind::g2_item;
+    EXPECT_TRUE(passes == is_valid || may_miss);
+    missed += passes == is_valid ? 0 : 1;
+    ++verdicts[is_valid ? 1 : 0];
+  });
+  EXPECT_GT(std::min(verdicts[0], verdicts[1]), 3000);
+  EXPECT_LT(20 * missed, verdicts[0]);
+}
+
 TEST(Transactions, RegistersRaiseNoFalseAlarmAndMissLittle) {
   int invalid = 0;
   int missed = 0;
-  for_drawn_histories("rw-register", [&](bool passes, bool is_valid) {
+  for_drawn_histories("rw-register", [&](const Isolation&, bool passes, bool is_valid) {
     EXPECT_TRUE(passes || !is_valid);
     invalid += is_valid ? 0 : 1;
     missed += passes && !is_valid ? 1 : 0;
