@@ -40,8 +40,8 @@ def test_shrink_show_cause_and_stop(project, repro):
     replayed = project.sim("replay", "least.repro", expect=1)
     assert "a is not ready" in replayed.stdout and "the same failure as recorded" in replayed.stdout
     assert replayed.stderr == ""
-    assert "a: program: mkdir: can't create" in project.sim("show", "least.repro", "--format", "text").stdout
-    assert "kill" in project.sim("cause", "least.repro", "--budget", "2").stdout
+    assert "kill a" in project.sim("show", "least.repro", "--format", "text").stdout
+    assert "'ready' at" in project.sim("cause", "least.repro", "--budget", "1").stdout
     stopped = project.sim("replay", "least.repro", "--stop-at", "300ms", expect=1)
     assert re.search(r"a: process \d+, /bin/busybox", stopped.stdout)
 
