@@ -118,7 +118,7 @@ def test_a_failover_of_redis_loses_what_no_replica_confirmed(sim):
 
 def test_read_committed_is_not_serializable(sim):
     text = example("postgres-transactions.toml").replace('= "serializable"', '= "read-committed"')
-    assert "-rw->" in sim.failure(text + 'every = "10ms"\n' + CALM)["message"]
+    assert "-rw->" in sim.failure(text.replace("[promises]", 'every = "10ms"\n[promises]') + CALM)["message"]
 
 
 def test_a_client_of_a_redis_cluster_follows_moved(sim):
