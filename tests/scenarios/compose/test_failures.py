@@ -42,7 +42,7 @@ def test_shrink_show_cause_and_stop(project, repro):
     assert replayed.stderr == ""
     assert "kill a" in project.sim("show", "least.repro", "--format", "text").stdout
     assert "'ready' at" in project.sim("cause", "least.repro", "--budget", "1").stdout
-    stopped = project.sim("replay", "least.repro", "--stop-at", "300ms", expect=1)
+    stopped = project.sim("replay", "least.repro", "--stop-at", "300ms")
     assert re.search(r"a: process \d+, /bin/busybox", stopped.stdout)
 
 
