@@ -178,7 +178,8 @@ void Overview::judge_majorities(const NodeReports& reports, std::vector<Reason>&
   for (const auto& [lost, groups] : groups_of_loss) {
     const char* const advice = lost.only_writes
                                    ? "Give full disks space, and start what has stopped."
-                                   : "Start what has stopped, or restore the network.";
+                                   : "Start what has stopped, or restore the network. If it is "
+                                     "lost for good, run `keelsonctl recover`.";
     Reason reason{.code = lost.only_writes ? "no_writes" : "no_leader",
                   .text = fmt::format("{} fail in {}: there is no majority without {}. {}",
                                       lost.only_writes ? "Writes" : "Reads and writes",

@@ -109,7 +109,7 @@ TEST_F(OverviewTest, ALostMajorityIsNamedAtOnceAndSoAreItsConsoles) {
   EXPECT_EQ(reasons(lost), "no_leader g0, unreachable n1, unreachable n3");
   EXPECT_EQ(lost.at("reasons").at(0).at("text"),
             "Reads and writes fail in g0: there is no majority without n1, n3. Start what has "
-            "stopped, or restore the network.");
+            "stopped, or restore the network. If it is lost for good, run `keelsonctl recover`.");
   EXPECT_EQ(lost.at("nodes").at(0).at("listeners").at("admin"), "http://n1:8080");
   nobody_answers = false;
   EXPECT_EQ(reasons(look(1s)), "");

@@ -187,7 +187,8 @@ class Actions(ConsoleTest):
         browser.reads("Reads and writes fail", 5)
         print(f"\n  told after {time.monotonic() - begin:.1f} s", flush=True)
         names = ", ".join(node.name for node in dead)
-        browser.reads(f"there is no majority without {names}. Start what has stopped, or restore the network. since ")
+        browser.reads(f"there is no majority without {names}. Start what has stopped, or restore the network. "
+                      "If it is lost for good, run `keelsonctl recover`. since ")
         links = browser.run("return [...document.querySelectorAll('.banner a')].map((each) => each.href)")
         for node in dead:
             self.assertIn(f"http://{node.addresses['admin']}/admin/buckets", links)
