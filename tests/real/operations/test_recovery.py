@@ -48,6 +48,11 @@ def read(node, path):
     return answers[-1].status == 200 and answers[-1].body == path.encode()
 
 
+def has_state(node, group):
+    status = json.loads(node.request("admin", "GET", "/admin/api/v1/cluster").body)
+    return status["groups"][group]["applied_index"] > 0
+
+
 def losses(cluster):
     return json.loads(cluster.ctl("recover", "--json").stdout)
 
@@ -107,8 +112,7 @@ def test_two_of_five_are_lost_under_load_and_return(five):
 def test_the_default_group_and_a_group_without_replicas(five):
     n1, n2, n3, n4, n5 = five.nodes
     five.ctl("transfer-leader", "--group", "g0", "--to", "n4")
-    wait_until("n1 and n2 have dropped g2", lambda: all(
-        "g2: does not belong" in five.children.log_of(name) for name in ("n1", "n2")), 30)
+    wait_until("n1 and n2 have dropped g2", lambda: not has_state(n1, 2) and not has_state(n2, 2), 30)
     for node in (n3, n4, n5):
         node.process.send_signal(signal.SIGSTOP)
     lost = losses(five)
