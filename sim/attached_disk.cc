@@ -30,8 +30,10 @@ Result<std::size_t> AttachedFile::pread(std::span<char> into, std::uint64_t offs
 
 void AttachedFile::write_now(BytesView bytes, std::uint64_t offset) {
   if (bytes.empty()) return;
-  if (!disk_.strikes(SimDisk::FileFault::misdirected_write, path_) ||
-      !disk_.misdirect(*image_, path_, bytes, offset)) {
+  if (disk_.is_write_lost_ && disk_.is_write_lost_(path_, offset)) [[unlikely]] {
+    disk_.lose_write(*image_, path_, bytes, offset);
+  } else if (!disk_.strikes(SimDisk::FileFault::misdirected_write, path_) ||
+             !disk_.misdirect(*image_, path_, bytes, offset)) {
     image_->write(bytes, offset);
   }
   disk_.world_.trace().record(

@@ -156,6 +156,7 @@ void SimDisk::heal() {
   conditions_ = healthy;
   slowness_ = Duration{};
   armed_.clear();
+  is_write_lost_ = nullptr;
   may_strike_ = false;
   capacity_.reset();
   unstick();

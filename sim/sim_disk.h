@@ -145,6 +145,10 @@ class SimDisk : private EventTarget {
   void fail_next(DiskOperation operation, std::uint32_t count = 1, std::string path_prefix = "");
   // The next `count` writes of such files land elsewhere. One that finds no place to land is right.
   void misdirect_next_write(std::string path_prefix = "", std::uint32_t count = 1);
+  // Writes for which `is_lost` returns true change nothing but the file's size, and report success.
+  // An empty function ends it.
+  using WriteFilter = std::function<bool(const std::string& path, std::uint64_t offset)>;
+  void lose_writes(WriteFilter is_lost) { is_write_lost_ = std::move(is_lost); }
   // The next `count` syncs of such files that have something to save do not, and say that they did.
   void lose_next_sync(std::string path_prefix = "", std::uint32_t count = 1);
   // The disk holds `bytes` at most; what is above already stays. Nothing: without limit.
@@ -251,6 +255,9 @@ class SimDisk : private EventTarget {
   void look_for_strikes();
   // Puts the bytes elsewhere. False if there is no such place.
   bool misdirect(FileImage& file, const std::string& path, BytesView bytes, std::uint64_t offset);
+  // Leaves the old bytes in place of these. Returns false if they are the same.
+  bool omit_write(FileImage& file, BytesView bytes, std::uint64_t offset);
+  void lose_write(FileImage& file, const std::string& path, BytesView bytes, std::uint64_t offset);
   // A read meets what was done to its bytes. Errors: io_error.
   Result<void> meet_harms(FileImage& file, const std::string& path, ByteRange range);
   // Whose names are durable, with a path that begins so, in the order of paths.
@@ -274,6 +281,7 @@ class SimDisk : private EventTarget {
   bool is_stuck_ = false;
   bool is_used_ = false;
   std::vector<Armed> armed_;
+  WriteFilter is_write_lost_;
   bool may_strike_ = false;  // Something is armed, or some share is not 0.
   std::optional<std::uint64_t> capacity_;
 

@@ -165,15 +165,27 @@ bool SimDisk::misdirect(FileImage& file, const std::string& path, BytesView byte
     target.note_harm(HarmKind::misdirected_write, {place.offset, place.offset + landing.size()});
   }
 
-  const std::uint64_t end = offset + bytes.size();
-  if (end > file.visible().size()) file.truncate(end);
-  const bool misses = file.visible().read(offset, bytes.size()) != bytes;
-  if (misses) file.note_harm(HarmKind::lost_write, {offset, end});
+  const bool misses = omit_write(file, bytes, offset);
   world_.ledger().injected("disk.misdirected_write");
   if (changes || misses) world_.ledger().effective("disk.misdirected_write");
   note_fault(fmt::format("misdirects {} bytes from {} at {} to {} at {}", bytes.size(), path,
                          offset, place.file.path, place.offset));
   return true;
+}
+
+bool SimDisk::omit_write(FileImage& file, BytesView bytes, std::uint64_t offset) {
+  const std::uint64_t end = offset + bytes.size();
+  if (end > file.visible().size()) file.truncate(end);
+  const bool misses = file.visible().read(offset, bytes.size()) != bytes;
+  if (misses) file.note_harm(HarmKind::lost_write, {offset, end});
+  return misses;
+}
+
+void SimDisk::lose_write(FileImage& file, const std::string& path, BytesView bytes,
+                         std::uint64_t offset) {
+  world_.ledger().injected("disk.lost_write");
+  if (omit_write(file, bytes, offset)) world_.ledger().effective("disk.lost_write");
+  note_fault(fmt::format("loses a write of {} bytes at {} of {}", bytes.size(), offset, path));
 }
 
 // --- harm to what is at rest ---

@@ -10,7 +10,7 @@ namespace keelson::kv {
 Result<void> StateDurability::open(std::unique_ptr<MarkFile> mark) {
   TRY(mark->check_groups(groups(), files_.path()));
   mark_ = std::move(mark);
-  files_.set_before_wal_begins([this] { return mark_without_wal(); });
+  files_.set_before_wal_begins([this](std::uint64_t salt) { return mark_new_wal(salt); });
   TRY(connection_, SqliteDatabase::open(
                        files_, {.cache_bytes = 64 << 10, .sync_wal = [this] { return sync(); }}));
   // What the connection learns of the -wal file it learns with its first transaction.
@@ -29,11 +29,15 @@ std::map<GroupId, DurabilityMark::Group> StateDurability::groups() const {
 
 Result<void> StateDurability::sync() {
   CHECK(lock.is_held());
-  DurabilityMark mark{.wal = wal_extent(files_), .groups = groups()};
+  const WalExtent wal = wal_extent(files_);
+  auto committed = groups();
   const std::uint64_t begun = wal_begun_;
   TRY(files_.sync_wal());
   const FiberLock::Hold hold(mark_lock_);
-  if (wal_begun_ != begun) mark.wal = {};  // Those frames are in the database file by now.
+  DurabilityMark mark = mark_->mark();
+  mark.groups = std::move(committed);
+  // If the file was begun anew meanwhile, those frames are in the database file by now.
+  if (wal_begun_ == begun && wal.frames > 0) mark.wal = wal;
   if (mark == mark_->mark()) return {};
   return mark_->write(mark);
 }
@@ -46,13 +50,14 @@ Result<void> StateDurability::forget(GroupId group) {
 }
 
 // Called before the -wal file is begun anew. Otherwise a header that is torn then would be taken
-// for a rotten one.
-Result<void> StateDurability::mark_without_wal() {
+// for a rotten one. From now on only the database file has the pages, so their checksums are saved.
+Result<void> StateDurability::mark_new_wal(std::uint64_t salt) {
   const FiberLock::Hold hold(mark_lock_);
   ++wal_begun_;
-  if (mark_->mark().wal.frames == 0) return {};
   DurabilityMark mark = mark_->mark();
-  mark.wal = {};
+  TRY(mark.pages_root, files_.page_checksums().save(mark.pages_root, Deadline::never()));
+  if (mark.wal.frames > 0) mark.previous_wal = mark.wal;
+  mark.wal = {.salt = salt, .frames = 0};
   return mark_->write(mark);
 }
 

@@ -40,7 +40,7 @@ class StateDurability {
 
  private:
   std::map<GroupId, DurabilityMark::Group> groups() const;
-  Result<void> mark_without_wal();
+  Result<void> mark_new_wal(std::uint64_t salt);
 
   SqliteFiles& files_;
   const StateWriter& writer_;

@@ -21,10 +21,51 @@ namespace {
 constexpr std::uint64_t kMagic = 0x0a31'5255'444c'454b;  // "KELDUR1\n" on disk.
 constexpr std::uint64_t kSlotBytes = 64 << 10;
 constexpr std::size_t kAllocated = 4096;
-static_assert(5 * 8 + 4 * 8 * MarkFile::kGroupsMost + 8 <= kSlotBytes);
+constexpr std::size_t kNotesMax = 3;
+static_assert(5 * 8 + 4 * 8 * (MarkFile::kGroupsMost + kNotesMax) + 8 <= kSlotBytes);
+
+enum class Note : std::uint64_t { pages_root = 0x81, previous_salt = 0x82, previous_frames = 0x83 };
+constexpr int kNoteBits = PageChecksums::kRootBits;
+constexpr std::uint64_t kNoteMask = (std::uint64_t{1} << kNoteBits) - 1;
+
+GroupId id_of(Note kind, std::uint64_t value) {
+  return GroupId(static_cast<std::uint64_t>(kind) << kNoteBits | (value & kNoteMask));
+}
+
+std::map<GroupId, MarkedGroup> groups_and_notes(const DurabilityMark& mark) {
+  std::map<GroupId, MarkedGroup> entries = mark.groups;
+  CHECK(entries.empty() || entries.rbegin()->first < id_of(Note::pages_root, 0));
+  if (!mark.pages_root) return entries;
+  CHECK(*mark.pages_root <= kNoteMask);
+  entries[id_of(Note::pages_root, *mark.pages_root)];
+  entries[id_of(Note::previous_salt, mark.previous_wal.salt)];
+  entries[id_of(Note::previous_frames, mark.previous_wal.frames)];
+  return entries;
+}
+
+// Moves the notes out of the mark's groups. Notes of later releases are dropped.
+void take_notes(DurabilityMark& mark) {
+  const auto first = mark.groups.lower_bound(id_of(Note::pages_root, 0));
+  for (auto note = first; note != mark.groups.end(); ++note) {
+    const std::uint64_t value = note->first.value & kNoteMask;
+    if (note->first == id_of(Note::pages_root, value)) mark.pages_root = value;
+    if (note->first == id_of(Note::previous_salt, value)) mark.previous_wal.salt = value;
+    if (note->first == id_of(Note::previous_frames, value)) mark.previous_wal.frames = value;
+  }
+  mark.groups.erase(first, mark.groups.end());
+}
+
+// Each salt is marked before the -wal file gets it. Frames under any other salt, or a part of the
+// previous file, would be laid over pages to which they do not belong.
+bool is_marked_wal(const DurabilityMark& mark, const WalExtent& found) {
+  if (!mark.pages_root || found.salt == mark.wal.salt) return true;
+  if (mark.wal.frames > 0) return false;
+  const bool is_previous = ((found.salt ^ mark.previous_wal.salt) & kNoteMask) == 0;
+  return found.frames == 0 || (is_previous && found.frames >= mark.previous_wal.frames);
+}
 
 Bytes encode(std::uint64_t sequence, const DurabilityMark& mark) {
-  Bytes bytes = packed(kMagic, sequence, mark.wal.salt, mark.wal.frames, mark.groups);
+  Bytes bytes = packed(kMagic, sequence, mark.wal.salt, mark.wal.frames, groups_and_notes(mark));
   append_u64(bytes, hash64(bytes));
   return bytes;
 }
@@ -43,6 +84,7 @@ std::optional<Slot> decode(BytesView bytes) {
                                     slot.mark.wal.frames, slot.mark.groups);
   const BytesView checked = bytes.substr(0, bytes.size() - rest.size());
   if (!is_whole || magic != kMagic || !take_packed(rest, checksum)) return std::nullopt;
+  take_notes(slot.mark);
   return checksum == hash64(checked) ? std::optional(std::move(slot)) : std::nullopt;
 }
 
@@ -95,6 +137,11 @@ Result<bool> MarkFile::read_slot(std::uint64_t slot, Deadline deadline) {
 }
 
 Result<void> MarkFile::check_wal(SqliteFiles& files) const {
+  if (!is_marked_wal(mark_, wal_extent(files))) {
+    return Error{ErrorCode::corrupt,
+                 fmt::format("{}: {}-wal, from offset 0, is not the one that was marked: the disk "
+                             "has lost or damaged a write", path_, files.path())};
+  }
   if (mark_.wal.frames == 0) return {};
   TRY(const bool has_header, has_wal_header(files));
   if (!has_header) {

@@ -8,8 +8,13 @@
 //
 // Grammar, integers little-endian; the file has two slots, 65536 octets apart, so that one of them
 // is whole whatever a loss of power does to a write of the other:
-//   slot  = magic:u64 sequence:u64 wal_salt:u64 wal_frames:u64 count:u64 group[count] checksum:u64
-//   group = id:u64 index:u64 term:u64 digest:u64           by id
+//   slot  = magic:u64 sequence:u64 wal_salt:u64 wal_frames:u64 count:u64 entry[count] checksum:u64
+//   entry = group | note                                   by their first u64
+//   group = id:u64 index:u64 term:u64 digest:u64
+//   note  = value:u56 kind:u8 zero[24]
+// Notes: 0x81 is the root of the page checksums, 0x82 and 0x83 are salt and frames of the previous
+// -wal file. A release without notes takes them for empty groups, and drops them before it changes
+// the database file. So a root is never out of date, even after a downgrade.
 // A sequence's slot is its last bit; the higher sequence counts, or what is whole. The checksum is
 // XXH3 of all before it. The first 4096 octets of both slots are allocated when the file is made.
 #pragma once
@@ -17,6 +22,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/raft/types.h"
@@ -38,8 +44,12 @@ struct MarkedGroup {
 struct DurabilityMark {
   using Group = MarkedGroup;
 
-  WalExtent wal;
+  WalExtent wal;  // Without frames, it has the salt that the -wal file is about to get.
   std::map<GroupId, Group> groups;
+  // See core/storage/page_checksums.h. Absent until this release begins the -wal file anew.
+  std::optional<std::uint64_t> pages_root = {};
+  // The -wal file that was last copied to the database file. Only 56 bits of the salt are stored.
+  WalExtent previous_wal = {};
 
   bool operator==(const DurabilityMark&) const = default;
 };

@@ -29,8 +29,9 @@ Result<void> make_if_missing(Env& env, const std::string& folder, Deadline deadl
   const auto has = [&](const char* name) {
     return std::find(names.begin(), names.end(), name) != names.end();
   };
+  TRY(PageChecksums::create_files(disk, folder, deadline));  // Older releases have none.
   if (has("state.db")) {
-    if (has("state.db-wal")) return {};
+    if (has("state.db-wal")) return disk.sync_directory(folder, deadline);
     return Error{ErrorCode::corrupt, fmt::format("{}-wal: it is missing, from offset 0", path)};
   }
   // A -wal file without a database is what is left of one that was set aside.
@@ -50,6 +51,7 @@ Result<void> make_if_missing(Env& env, const std::string& folder, Deadline deadl
 Result<void> StateStore::Parts::open(Deadline deadline) {
   files->set_deadline(deadline);
   TRY(auto mark, MarkFile::open(env.disk, options.folder + "/DURABLE", deadline));
+  TRY(files->page_checksums().load(env.disk, options.folder, mark->mark().pages_root, deadline));
   // The first look recovers what the -wal file has.
   auto opened = SqliteDatabase::open(*files, {.cache_bytes = options.cache_bytes / 2});
   TRY(mark->check_wal(*files));  // What the file has lost explains whatever else does not fit.
@@ -113,7 +115,8 @@ Result<std::unique_ptr<StateStore>> StateStore::open(Env& env, StateStoreOptions
 
 // The database first: without its -wal file it would be an older state than was promised.
 Result<void> StateStore::set_aside(Env& env, const StateStoreOptions& options, Deadline deadline) {
-  for (const char* const name : {"/state.db", "/state.db-wal", "/DURABLE"}) {
+  for (const char* const name :
+       {"/state.db", "/state.db-wal", "/DURABLE", "/PAGES.0", "/PAGES.1"}) {
     const std::string path = options.folder + name;
     auto renamed = env.disk.rename(path, path + ".damaged", deadline);
     if (!renamed && renamed.error().code != ErrorCode::not_found) return renamed;

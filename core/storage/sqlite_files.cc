@@ -40,6 +40,14 @@ std::uint32_t short_checksum(std::span<const char> page) {
   return std::max<std::uint32_t>(1, low);  // 0 stands for "not written".
 }
 
+std::uint64_t salt_in_header(BytesView wal_header) {
+  constexpr std::size_t kSaltAt = 16;
+  std::uint64_t salt = 0;
+  CHECK(wal_header.size() >= kWalHeader);
+  std::memcpy(&salt, wal_header.data() + kSaltAt, sizeof salt);
+  return salt;
+}
+
 // What SQLite looks for in the header before it opens the -wal file: the size of pages, the bytes
 // reserved in each, and that there is a -wal file.
 void put_constant_header(std::span<char> page) {
@@ -118,10 +126,7 @@ Result<void> SqliteFiles::check_page(std::span<const char> page, std::uint64_t o
                                                  page_number(offset), offset, how)};
   };
   if (!is_whole(page, offset)) return damaged("fails its checksum");
-  const std::uint64_t index = offset / kPageSize;
-  const auto run = written_checksums_.find(index / kPagesInRun);
-  const std::uint32_t written =
-      run == written_checksums_.end() ? 0 : run->second[index % kPagesInRun];
+  const std::uint32_t written = page_checksums_.get(offset / kPageSize);
   if (written == 0 || written == short_checksum(page)) return {};
   return damaged("is an older version: the disk has lost a write");
 }
@@ -168,8 +173,7 @@ Result<void> SqliteFiles::write_page(BytesView page, std::uint64_t offset) {
   number.clear();
   append_u64(number, checksum_of(page_to_write_, offset));
   std::copy(number.begin(), number.end(), page_to_write_.begin() + kChecked);
-  const std::uint64_t index = offset / kPageSize;
-  written_checksums_[index / kPagesInRun][index % kPagesInRun] = short_checksum(page_to_write_);
+  page_checksums_.set(offset / kPageSize, short_checksum(page_to_write_));
   if (pages_together_bytes_ <= kPageSize) return put(database_, view(page_to_write_), offset);
   if (!pages_.empty() && offset != pages_at_ + pages_.size()) TRY(write_pages());
   if (pages_.empty()) pages_at_ = offset;
@@ -266,7 +270,7 @@ Result<void> SqliteFiles::write_wal(BytesView bytes, std::uint64_t offset) {
   }
   // Its header, or something out of the order of appending.
   TRY(write_gathered());
-  if (offset == 0 && before_wal_begins_) TRY(before_wal_begins_());
+  if (offset == 0 && before_wal_begins_) TRY(before_wal_begins_(salt_in_header(bytes)));
   return put(wal_, bytes, offset);
 }
 

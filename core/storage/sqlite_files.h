@@ -13,9 +13,10 @@
 // damaged it gets what never changes in it (the size of pages), and page 1 itself only if it is
 // whole.
 //
-// A LOST WRITE leaves the page's older version, which passes its checksum. So the checksums of the
-// pages written since the file was opened are kept in memory, and compared at each read. A write
-// that was lost before the file was opened is not found here.
+// A LOST WRITE leaves the page's older version, which passes its checksum. So each read compares
+// the page with the checksum that it had when it was last written (core/storage/page_checksums.h).
+// The owner loads that table at the start, and saves it before the -wal file is begun anew. Pages
+// that were written after that are all in the -wal file, so a restart reads them from there.
 //
 // WRITE-AHEAD LOG ("state.db-wal"). SQLite's format: a header of 32 bytes, frames of 24 + 4096,
 // chained by checksums of SQLite's own that end the recovery at the first frame that does not fit.
@@ -42,7 +43,6 @@
 #include <array>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -52,6 +52,7 @@
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/runtime/disk.h"
+#include "core/storage/page_checksums.h"
 
 namespace keelson {
 
@@ -72,6 +73,8 @@ class SqliteFiles {
 
   const std::string& path() const { return path_; }
   bool has_wal() const { return wal_.file != nullptr; }
+
+  PageChecksums& page_checksums() { return page_checksums_; }
 
   // Pages that a checkpoint writes one behind the other go to the disk together, when there are so
   // many bytes of them, or at the latest with its sync; one by one, unless set.
@@ -108,8 +111,9 @@ class SqliteFiles {
   // After a rollback: drops frames that wait for the one that commits them.
   void forget_gathered();
   // Called before the -wal file is begun anew, when all of it is durable in the database file: what
-  // remembers its frames must forget them first. May suspend; its error is the write's.
-  void set_before_wal_begins(std::function<Result<void>()> action) {
+  // remembers its frames must forget them first. It gets the new salt, as WalExtent has it. May
+  // suspend; its error is the write's.
+  void set_before_wal_begins(std::function<Result<void>(std::uint64_t salt)> action) {
     before_wal_begins_ = std::move(action);
   }
   // What a call does after every 256 KiB that it has written, if it is set: it may suspend, so that
@@ -175,15 +179,12 @@ class SqliteFiles {
   std::uint64_t pages_at_ = 0;
   std::size_t pages_together_bytes_ = kPageSize;
 
-  // 32 bits of the checksum of each page that was written, or 0. The key is the number of a run of
-  // pages, so that parts of a large file that are never written take no memory.
-  static constexpr std::size_t kPagesInRun = 1024;
-  std::map<std::uint64_t, std::array<std::uint32_t, kPagesInRun>> written_checksums_;
+  PageChecksums page_checksums_;
 
   // XXH3 of the page in each frame of the -wal file, from frame 1 at [0]; 0 where it is not known.
   std::vector<std::uint64_t> frame_checksums_;
   // Frames of a transaction that has not committed yet, and where they belong.
-  std::function<Result<void>()> before_wal_begins_;
+  std::function<Result<void>(std::uint64_t salt)> before_wal_begins_;
   std::function<void()> pause_;
   std::uint64_t written_since_pause_ = 0;
   Bytes gathered_;

@@ -21,6 +21,9 @@ struct OpenDurability {
       CHECK(MarkFile::make(env.disk, kMarkPath, never).has_value());
       CHECK(env.disk.sync_directory("", never).has_value());
     }
+    CHECK(env.disk.create_directory("pages", never).has_value());
+    CHECK(PageChecksums::create_files(env.disk, "pages", never).has_value());
+    CHECK(state.files->page_checksums().load(env.disk, "pages", {}, never).has_value());
     const FiberLock::Hold writing(writer.lock);
     CHECK(writer.open(state.connect(), bodies).has_value());
     auto mark = MarkFile::open(env.disk, kMarkPath, never);

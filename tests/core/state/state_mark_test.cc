@@ -180,6 +180,16 @@ TEST(StateMarkTest, AnOlderStateIsFoundOut) {
   });
   std::string message;
   EXPECT_EQ(code_at_open(machine, message), "corrupt");
+  EXPECT_NE(message.find("is not the one that was marked"), std::string::npos) << message;
+
+  // The mark of an older release does not name the -wal file.
+  machine.run([](Env& env) {
+    const auto marks = MarkFile::open(env.disk, kMark, Deadline::never());
+    DurabilityMark mark = (*marks)->mark();
+    mark.pages_root.reset();
+    ASSERT_TRUE((*marks)->write(mark));
+  });
+  EXPECT_EQ(code_at_open(machine, message), "corrupt");
   EXPECT_NE(message.find("g1 was durable at index 60 "), std::string::npos) << message;
   EXPECT_NE(message.find("has it at index 24 "), std::string::npos) << message;
 }
