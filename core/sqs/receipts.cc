@@ -32,6 +32,8 @@ struct Held {
 struct Whereabouts {
   std::vector<Bytes> row_keys;
   bool has_changed_visibility = false;
+
+  bool operator==(const Whereabouts&) const = default;
 };
 
 // Deletes messages, or hides them for another time.
@@ -157,7 +159,20 @@ class Receipting {
 
   Outcome<std::vector<std::optional<Held>>> look_where_due(
       const Queue& queue, const std::vector<std::size_t>& numbers) {
-    TRY(const auto whereabouts, find_where_due(queue, numbers));
+    TRY(auto whereabouts, find_where_due(queue, numbers));
+    while (true) {
+      TRY(auto held, look_at(queue, numbers, whereabouts));
+      if (std::ranges::all_of(held, [](const auto& one) { return one.has_value(); })) return held;
+      // A message that another request has moved between the two reads is not gone.
+      TRY(auto again, find_where_due(queue, numbers));
+      if (again == whereabouts) return held;
+      whereabouts = std::move(again);
+    }
+  }
+
+  Outcome<std::vector<std::optional<Held>>> look_at(const Queue& queue,
+                                                    const std::vector<std::size_t>& numbers,
+                                                    const std::vector<Whereabouts>& whereabouts) {
     std::vector<Bytes> keys;
     for (const Whereabouts& one : whereabouts) {
       keys.insert(keys.end(), one.row_keys.begin(), one.row_keys.end());

@@ -69,8 +69,10 @@ Outcome<std::vector<ReceivedMessage>> repeat_attempt(const Context& context, con
   batch.mutations.push_back(
       {due_key(queue, due, messages.front().place.substr(0, kGroupOctets)), Bytes()});
   TRY(const auto outcome, context.store.execute(std::move(batch), deadline));
-  if (!outcome.applied) messages.clear();
-  return messages;
+  if (outcome.applied) return messages;
+  // An earlier sending of the same attempt may have come between, and the messages are still its.
+  if (outcome.failed_condition > 0) return repeat_attempt(context, queue, wish, deadline);
+  return std::vector<ReceivedMessage>();
 }
 
 }  // namespace keelson::api::sqs
