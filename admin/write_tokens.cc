@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "admin/answers.h"
+#include "core/aws/service_store.h"
 #include "core/digest/digest.h"
 #include "core/kv/key_range.h"
 #include "core/kv/spread.h"
@@ -77,7 +78,7 @@ api::HttpResponse WriteTokens::once(const Write& write,
 // Takes away what its neighbours have left there long ago.
 Result<bool> WriteTokens::begin(const Bytes& key, const Bytes& value, Deadline deadline) {
   kv::Batch batch{.token = random_.identifier()};
-  batch.conditions.push_back({.key = key, .kind = kv::Condition::Kind::absent});
+  batch.conditions.push_back(api::is_absent(key));
   batch.mutations.push_back({key, value});
   TRY(const kv::ScanReply neighbours, store_.scan({.from = key,
                                                    .to = kv::end_of(first_write()),

@@ -160,18 +160,25 @@ class RecordStore : public ServiceStore<Refusal> {
 
 // --- conditions of batches ---
 
-inline kv::Condition exists(Bytes key) {
-  return {.key = std::move(key)};
+// `site` lets tests/conditions drop the conditions of one line. A helper passes on its caller's.
+
+inline kv::Condition exists(Bytes key, SourceLine site = SourceLine::here()) {
+  return {.key = std::move(key), .site = site};
 }
-inline kv::Condition is_absent(Bytes key) {
-  return {.key = std::move(key), .kind = kv::Condition::Kind::absent};
+inline kv::Condition is_absent(Bytes key, SourceLine site = SourceLine::here()) {
+  return {.key = std::move(key), .kind = kv::Condition::Kind::absent, .site = site};
 }
-inline kv::Condition version_is(Bytes key, std::uint64_t version) {
-  return {.key = std::move(key), .kind = kv::Condition::Kind::version_is, .version = version};
+inline kv::Condition version_is(Bytes key, std::uint64_t version,
+                                SourceLine site = SourceLine::here()) {
+  return {.key = std::move(key),
+          .kind = kv::Condition::Kind::version_is,
+          .version = version,
+          .site = site};
 }
 // The value is still what was read, or there still is none.
-inline kv::Condition is_unchanged(Bytes key, const std::optional<kv::VersionedValue>& value) {
-  return value ? version_is(std::move(key), value->version) : is_absent(std::move(key));
+inline kv::Condition is_unchanged(Bytes key, const std::optional<kv::VersionedValue>& value,
+                                  SourceLine site = SourceLine::here()) {
+  return value ? version_is(std::move(key), value->version, site) : is_absent(std::move(key), site);
 }
 
 }  // namespace keelson::api

@@ -99,8 +99,14 @@ Result<T> Coordinator::while_shards_move(Deadline deadline, const WorkOnce& work
 
 Result<BatchOutcome> Coordinator::execute(Batch batch, Deadline deadline) {
   TRY(client_.check_size(batch));
-  if (!mirrors_.is_mirrored_row_changed(batch)) return execute_as_it_is(std::move(batch), deadline);
-  return mirrors_.execute_and_remove(std::move(batch), deadline);
+  const auto run = [this, deadline](Batch&& whole) {
+    if (!mirrors_.is_mirrored_row_changed(whole)) {
+      return execute_as_it_is(std::move(whole), deadline);
+    }
+    return mirrors_.execute_and_remove(std::move(whole), deadline);
+  };
+  if (!options_.batch_hook) return run(std::move(batch));
+  return options_.batch_hook(env_.scheduler, std::move(batch), run);
 }
 
 Result<BatchOutcome> Coordinator::execute_as_it_is(Batch batch, Deadline deadline) {

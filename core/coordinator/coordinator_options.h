@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/cluster_identity.h"
+#include "core/coordinator/batch_hook.h"
 #include "core/coordinator/timestamps.h"
 #include "core/raft/types.h"
 #include "core/runtime/clock.h"
@@ -35,6 +36,7 @@ struct CoordinatorOptions {
   // Returns the key of the list of a row's mirrors (mirrors.h), or nothing if it never has any.
   Bytes (*mirror_list_of)(BytesView key) = nullptr;
   ClusterIdentity cluster = {};
+  BatchHook batch_hook = {};
 
   GroupId default_group() const { return groups.front(); }
 };

@@ -11,6 +11,7 @@
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/kv/hlc.h"
+#include "core/base/source_line.h"
 #include "core/raft/types.h"
 #include "core/runtime/clock.h"
 
@@ -29,6 +30,7 @@ struct Condition {
   Kind kind = Kind::exists;
   std::uint64_t version = 0;  // For version_is; for range_is, the RangeDigest of what was there.
   Bytes end = {};             // For range_is; empty: no end.
+  SourceLine site = {};       // Where it was made, for a BatchHook. It is never sent or stored.
 };
 
 // Tells the content of one range of keys from any other, for Condition::Kind::range_is.
@@ -43,11 +45,12 @@ class RangeDigest {
 };
 
 // That there are no keys from `from` to before `to` (empty: no end).
-inline Condition nothing_between(Bytes from, Bytes to) {
+inline Condition nothing_between(Bytes from, Bytes to, SourceLine site = SourceLine::here()) {
   return {.key = std::move(from),
           .kind = Condition::Kind::range_is,
           .version = RangeDigest().value(),
-          .end = std::move(to)};
+          .end = std::move(to),
+          .site = site};
 }
 
 // A new value for a key, or its removal.

@@ -14,6 +14,7 @@
 #include "core/node/key_heat.h"
 #include "core/node/node_metrics.h"
 #include "core/node/peer_versions.h"
+#include "core/node/scrub.h"
 #include "core/node/shared_handler.h"
 #include "core/node/siblings.h"
 #include "core/placement/group_file.h"
@@ -89,7 +90,8 @@ class Node::Calls : public kv::PeerCaller {
     admin = 3,
     placement = 4,
     sibling = 5,
-    recovery = 12
+    recovery = 12,
+    scrub = 13,
   };
 
   Calls(const std::unique_ptr<raft::Transport>& transport, Kind kind)
@@ -252,6 +254,7 @@ Result<bool> Node::start() {
   start_recovery();
   coordinator_->start();
   start_placement();
+  scrub_->start();
   const auto serving = open_listeners();
   if (serving || env_.stop_requested.is_set()) return serving.has_value();
   return serving.error();
@@ -361,7 +364,8 @@ void Node::build_groups() {
                                              .transaction_ttl = config_.transaction_ttl,
                                              .shard_interval = 5 * config_.heartbeat_interval,
                                              .mirror_list_of = api::s3::mirror_list_of,
-                                             .cluster = cluster()};
+                                             .cluster = cluster(),
+                                             .batch_hook = config_.batch_hook};
   for (const auto& [id, address] : config_.peers) coordinator_options.peers.push_back(id);
   for (std::size_t i = 0; i < config_.group_count; ++i) {
     add_group(GroupId(i), identity_.founders);
@@ -375,6 +379,8 @@ void Node::build_groups() {
   sibling_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::sibling);
   siblings_ = std::make_unique<Siblings>(env_.clock, config_, *coordinator_, *raft_, metrics_,
                                          *sibling_calls_);
+  scrub_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::scrub);
+  scrub_ = std::make_unique<Scrub>(env_, config_, *raft_, *state_, *scrub_calls_, metrics_);
 }
 
 void Node::start_placement() {
@@ -548,6 +554,7 @@ void Node::drain(Deadline deadline, const std::function<void()>& on_drained) {
   adapters_->s3_collector.stop();
   adapters_->dynamodb_janitor.stop();
   adapters_->sqs_janitor.stop();
+  scrub_->stop();
   placement_->stop();
   recovery_->epochs().stop();
   coordinator_->stop();
@@ -585,6 +592,9 @@ Bytes Node::on_call(NodeId from, Bytes request) {
     case Calls::Kind::sibling:
       if (siblings_ == nullptr) return {};
       return siblings_->serve(from, BytesView(request).substr(1));
+    case Calls::Kind::scrub:
+      if (scrub_ == nullptr) return {};
+      return scrub_->serve(from, BytesView(request).substr(1));
     case Calls::Kind::admin:
       if (!serve_admin_call_) return {};
       return serve_admin_call_(from, request.substr(1));

@@ -47,6 +47,7 @@ namespace recovery {
 class Recovery;
 }
 class KeyHeat;
+class Scrub;
 class Siblings;
 
 class Node : private raft::TransportHandler {
@@ -174,6 +175,7 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<kv::StateStore> state_;
   std::unique_ptr<Calls> founding_calls_;
   std::unique_ptr<Calls> forwarding_calls_;
+  std::unique_ptr<Calls> scrub_calls_;
   std::unique_ptr<Calls> admin_calls_;
   std::unique_ptr<Calls> placement_calls_;
   std::unique_ptr<Calls> recovery_calls_;
@@ -184,6 +186,7 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<kv::Coordinator> coordinator_;
   std::unique_ptr<Siblings> siblings_;
   std::unique_ptr<placement::Placement> placement_;
+  std::unique_ptr<Scrub> scrub_;
   std::unique_ptr<raft::TlsContext> tls_;
   std::unique_ptr<raft::Transport> transport_;
   std::unique_ptr<recovery::Recovery> recovery_;

@@ -166,6 +166,10 @@ Result<void> validate(const NodeConfig& config) {
       config.s3_collect_grace < config.request_timeout) {
     return wrong("s3-collect-grace-s", "must be at least the request timeout, and the interval 1");
   }
+  if (config.scrub_bytes_per_second < 1024) {
+    return wrong("scrub-bytes-per-second",
+                 "must be at least 1024; --scrub-interval-s 0 turns the scrub off");
+  }
   return validate_sizes(config);
 }
 

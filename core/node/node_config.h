@@ -110,6 +110,11 @@ struct NodeConfig {
   // Lets browsers send the cookies of sessions over plain HTTP to other machines than their own.
   bool admin_insecure_cookies = false;
 
+  // The pause between two passes of the scrub over a group (core/node/scrub.h); zero: no scrub.
+  Duration scrub_interval = std::chrono::hours(24);
+  std::uint64_t scrub_bytes_per_second = 2 << 20;
+  kv::BatchHook batch_hook;  // Only simulations set it.
+
   std::uint64_t wal_segment_bytes = storage::WalOptions().segment_bytes;
   std::uint64_t wal_preallocate_bytes = storage::WalOptions().preallocate_bytes;
   std::uint64_t log_bytes_max = raft::RaftNodeOptions().log_bytes_max;

@@ -80,13 +80,13 @@ Outcome<std::uint64_t> BucketStore::plain_version(const std::string& bucket, Dea
   return found[0]->version;
 }
 
-kv::Condition WriteSettings::are_current(std::string_view bucket) const {
+kv::Condition WriteSettings::are_current(std::string_view bucket, SourceLine site) const {
   Bytes row = versioning_record_key(bucket);
-  return version == 0 ? is_absent(std::move(row)) : version_is(std::move(row), version);
+  return version == 0 ? is_absent(std::move(row), site) : version_is(std::move(row), version, site);
 }
 
-kv::Condition bucket_exists(std::string_view bucket) {
-  return exists(bucket_record_key(bucket));
+kv::Condition bucket_exists(std::string_view bucket, SourceLine site) {
+  return exists(bucket_record_key(bucket), site);
 }
 
 }  // namespace keelson::api::s3

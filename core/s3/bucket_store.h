@@ -24,7 +24,8 @@ struct WriteSettings {
   VersioningRecord record = {};
   std::uint64_t version = 0;  // The version of the row; 0 if the bucket has none.
 
-  kv::Condition are_current(std::string_view bucket) const;
+  kv::Condition are_current(std::string_view bucket,
+                            SourceLine site = SourceLine::here()) const;
 };
 
 class BucketStore : public ServiceStore<Refusal> {
@@ -62,7 +63,7 @@ class BucketStore : public ServiceStore<Refusal> {
 };
 
 // That the bucket is there. The first condition of whatever is written into it.
-kv::Condition bucket_exists(std::string_view bucket);
+kv::Condition bucket_exists(std::string_view bucket, SourceLine site = SourceLine::here());
 
 // A record of ours that cannot be read is our fault: InternalError.
 template <typename Record>

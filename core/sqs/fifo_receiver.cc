@@ -237,7 +237,7 @@ Outcome<bool> FifoReceiver::tidy(const std::vector<Group>& groups) {
 
 // As if they had not been received.
 void FifoReceiver::put_back(std::vector<ReceivedMessage> messages) {
-  kv::Batch batch{.conditions = {{.key = mark_key(queue_)}}};
+  kv::Batch batch{.conditions = {exists(mark_key(queue_))}};
   for (const ReceivedMessage& one : messages) {
     Bytes key = ordered_key(queue_, one.place);
     batch.conditions.push_back(version_is(key, one.version));

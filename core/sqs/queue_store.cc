@@ -30,8 +30,8 @@ Outcome<const access::Policy*> QueueStore::parsed_policy(std::string_view docume
   return policies_.find(document);
 }
 
-kv::Condition is_current(const Queue& queue) {
-  return version_is(mark_key(queue), queue.version);
+kv::Condition is_current(const Queue& queue, SourceLine site) {
+  return version_is(mark_key(queue), queue.version, site);
 }
 
 std::vector<kv::Mutation> write_queue(const Queue& queue) {

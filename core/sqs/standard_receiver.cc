@@ -255,7 +255,8 @@ void StandardReceiver::put_back(std::vector<ReceivedMessage> messages) {
   for (const ReceivedMessage& one : messages) {
     Bytes key = due_key(queue_, one.due, one.place);
     kv::Batch batch{
-        .conditions = {{.key = mark_key(queue_)}, version_is(key, one.version)},
+        .conditions = {exists(mark_key(queue_)),  // It need not be current.
+                       version_is(key, one.version)},
         .mutations = {{std::move(key), std::nullopt},
                       {due_key(queue_, now, one.place), one.state.put_back().encode()}}};
     if (one.state.receives > 1) {

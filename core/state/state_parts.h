@@ -8,6 +8,7 @@
 #include "core/state/state_durability.h"
 #include "core/state/state_rows.h"
 #include "core/state/state_saver.h"
+#include "core/state/state_slices.h"
 #include "core/state/state_store.h"
 #include "core/state/state_unsaved.h"
 #include "core/state/state_writer.h"
@@ -53,6 +54,7 @@ class StateStore::Parts {
   StateWriter writer{env.scheduler, *files, options.tokens_remembered};
   StateBodies bodies{env, options.place_of};
   StateReader reader{options, applied, bodies};
+  StateSlices slices{env.scheduler, applied, reader};
   StateDurability durability{env.scheduler, *files, writer};
   StateSaver saver{env, options, applied, writer, bodies, durability.lock};
 

@@ -149,19 +149,21 @@ Result<std::vector<RowSize>> StoreRows::scan_sizes(BytesView from, BytesView to,
 }
 
 Result<std::optional<BatchOutcome>> StoreRows::find_outcome(std::uint64_t number, BytesView token) {
+  TRY(const UnsavedRows::Token found, this->token(number));
+  return found.token == token ? decode_batch_result(found.outcome).outcome : std::nullopt;
+}
+
+Result<UnsavedRows::Token> StoreRows::token(std::uint64_t number) {
   CHECK(applied_.lock.is_held());
-  const auto outcome_if = [&](BytesView its_token, BytesView outcome) {
-    return its_token == token ? decode_batch_result(outcome).outcome : std::nullopt;
-  };
   for (const Unsaved* const rows : {&applied_.unsaved, &applied_.saving}) {
     const UnsavedRows::Token* const unsaved = rows->find_token(store_, number);
-    if (unsaved != nullptr) return outcome_if(unsaved->token, unsaved->outcome);
+    if (unsaved != nullptr) return *unsaved;
   }
   SqliteStatement& row = reader_.find_token_;
   const StatementUse use(row);
   row.bind(1, store_).bind(2, number % reader_.options_.tokens_remembered);
   TRY(const bool is_row, row.step());
-  if (is_row) return outcome_if(row.bytes(0), row.bytes(1));
+  if (is_row) return UnsavedRows::Token{number, Bytes(row.bytes(0)), Bytes(row.bytes(1))};
   return Error{ErrorCode::corrupt, fmt::format("{}/state.db: token {} of store {} is missing",
                                                reader_.options_.folder, number, store_)};
 }

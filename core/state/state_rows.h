@@ -52,6 +52,8 @@ class StoreRows final : public Rows {
 
   // The outcome of the token of this number, if it is this one. REQUIRES: it is remembered.
   Result<std::optional<BatchOutcome>> find_outcome(std::uint64_t number, BytesView token);
+  // REQUIRES: the token of this number is remembered.
+  Result<UnsavedRows::Token> token(std::uint64_t number);
 
  private:
   struct SavedRow {

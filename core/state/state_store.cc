@@ -130,6 +130,7 @@ Result<std::vector<Bytes>> StateStore::apply(const std::vector<raft::Committed>&
   for (const raft::Committed& committed : entries) {
     TRY(Bytes result, application.apply(committed.group, committed.entry));
     results.push_back(std::move(result));
+    if (parts_->slices.is_awaited()) parts_->slices.read_awaited(committed.group);
   }
   return results;
 }
@@ -203,6 +204,11 @@ Result<std::vector<RowSize>> StateStore::scan_sizes(GroupId group, BytesView fro
                                                     std::size_t limit) {
   const FiberLock::Hold reading(parts_->applied.lock);
   return StoreRows(parts_->reader, parts_->group(group).store).scan_sizes(from, to, limit);
+}
+
+Result<SliceDigest> StateStore::digest_slice(GroupId group, raft::LogIndex index,
+                                             BytesView position, Deadline deadline) {
+  return parts_->slices.digest(group, index, position, deadline);
 }
 
 Result<std::uint64_t> StateStore::content_digest(GroupId group) {

@@ -80,6 +80,16 @@ struct StateStoreSizes {
   std::size_t open_snapshots = 0;
 };
 
+// The digest of some consecutive rows or tokens of a group. Replicas that have applied the same
+// entries return the same for the same position.
+struct SliceDigest {
+  std::uint64_t digest = 0;
+  std::uint64_t bytes = 0;  // Of the keys and values that were read.
+  Bytes next = {};          // The position of the next slice. Empty after the last one.
+
+  bool operator==(const SliceDigest&) const = default;
+};
+
 // All groups of a node at one moment between two calls of StateStore::apply(). The store outlives
 // it. It counts as one open snapshot.
 class StateMoment {
@@ -164,6 +174,11 @@ class StateStore final : public raft::StateMachine {
   // Over keys, values and versions in order, then the remembered tokens and their outcomes, oldest
   // first; walks all of the group, and applying waits. May suspend. Errors: io_error, corrupt.
   Result<std::uint64_t> content_digest(GroupId group);
+  // Waits until the group has applied `index`, and reads the slice at `position` as of exactly that
+  // entry. The first position is empty. Errors: conflict (a later entry was applied already),
+  // timed_out, invalid_argument (no such position), io_error, corrupt.
+  Result<SliceDigest> digest_slice(GroupId group, raft::LogIndex index, BytesView position,
+                                   Deadline deadline);
   // How many tokens of the group are remembered. Never suspends.
   std::uint64_t tokens_remembered(GroupId group) const;
 

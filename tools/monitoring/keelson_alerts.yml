@@ -43,6 +43,14 @@ groups:
           summary: "The disk of {{ $labels.instance }} is full within a day, if it goes on as in the last six hours."
           runbook: docs/node/runbooks/full-disk.md
 
+      - alert: KeelsonScrubFindsDamage
+        expr: increase(keelson_scrub_errors_total[1h]) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The scrub of {{ $labels.instance }} has found damaged rows. Its log names the replica."
+          runbook: docs/node/operate.md
+
       - alert: KeelsonPeerLags
         expr: keelson_raft_peer_lag_entries > 10000
         for: 10m

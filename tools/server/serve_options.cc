@@ -159,6 +159,10 @@ void add_size_flags(cli::Command& app, NodeConfig& config) {
           "Memory for caching pages and rows of the state database");
   app.add("--disk-reserve-bytes BYTES", config.disk_reserve_bytes,
           "With less free disk space, the node accepts only writes that free space");
+  add_span<std::chrono::seconds>(app, "--scrub-interval-s SECONDS", config.scrub_interval,
+                                 "Pause between two scrubs of a group; 0 is off");
+  app.add("--scrub-bytes-per-second BYTES", config.scrub_bytes_per_second,
+          "Rate at which a node scrubs the groups that it leads");
 }
 
 void add_time_flags(cli::Command& app, NodeConfig& config) {

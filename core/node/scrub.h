@@ -1,0 +1,72 @@
+// Scrub: reads all stored rows in the background, and compares the replicas of each group.
+//
+// A group's leader walks it in small slices (core/state/state_slices.h). It names the last entry of
+// its log, and each member reads the slice as of that entry and replies with a digest. Reading
+// checks the checksums of pages and large values. A replica is damaged if one of these fails, or if
+// a majority of the voters agree on another digest. Its node then sets its state aside and ends, as
+// for any damage, and gets the state from its peers after the restart.
+//
+// Nothing is written to the log. A member of an older release gives no digest, and is left out.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "core/coordinator/group_client.h"
+#include "core/http/metrics.h"
+#include "core/node/node_config.h"
+#include "core/runtime/task_group.h"
+
+namespace keelson {
+
+class Scrub {
+ public:
+  // The references outlive this object.
+  Scrub(Env& env, const NodeConfig& config, raft::RaftNode& raft, kv::StateStore& state,
+        kv::PeerCaller& peers, api::Metrics& metrics);
+
+  void start();
+  void stop() { fiber_.stop(); }
+
+  // Answers a call of another node's Scrub. An empty reply is a refusal. May suspend.
+  Bytes serve(NodeId from, BytesView request);
+
+ private:
+  // Every member tracks this, so that a new leader continues the pass.
+  struct Progress {
+    Instant due;
+    Bytes position = {};
+    std::optional<std::uint64_t> last_digest = {};  // Of the last slice that this node read.
+  };
+  using Digests = std::map<NodeId, kv::SliceDigest>;
+
+  void run();
+  std::optional<GroupId> due_group();
+  std::uint64_t scrub_slice(GroupId group);
+  Digests collect(GroupId group, const raft::Configuration& members, const Bytes& position);
+  void compare(GroupId group, const raft::Configuration& members, const Digests& digests);
+  std::optional<kv::SliceDigest> read_slice(GroupId group, raft::LogIndex index,
+                                            BytesView position);
+  void note_damage(const std::string& what);
+  void repair_if_safe();
+  Progress& progress_of(GroupId group);
+  Deadline deadline() const;
+
+  Env& env_;
+  const NodeConfig& config_;
+  raft::RaftNode& raft_;
+  kv::StateStore& state_;
+  kv::PeerCaller& peers_;
+  api::Counter& bytes_;
+  api::Counter& passes_;
+  api::Counter& errors_;
+  api::Counter& skipped_;
+
+  const Instant first_pass_;
+  std::map<GroupId, Progress> progress_;
+  std::optional<Error> damage_;  // Found in this node's state, and not repaired yet.
+  WaitQueue damage_found_;
+  TaskGroup fiber_;
+};
+
+}  // namespace keelson
