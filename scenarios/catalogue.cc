@@ -11,6 +11,7 @@
 #include "scenarios/growth_storms.h"
 #include "scenarios/lost_disks.h"
 #include "scenarios/lost_majority.h"
+#include "scenarios/lost_writes.h"
 #include "scenarios/membership_storms.h"
 #include "scenarios/probe_bounds.h"
 #include "scenarios/s3_storms.h"
@@ -31,6 +32,7 @@ const std::vector<Scenario>& all_scenarios() {
     for (Scenario& scenario : growth_storms()) all.push_back(std::move(scenario));
     all.push_back(lost_disks());
     all.push_back(lost_majority());
+    all.push_back(lost_writes());
     all.push_back(foreign_directory());
     all.push_back(bootstrap_storm());
     all.push_back(probe_bounds());

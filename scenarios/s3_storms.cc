@@ -63,7 +63,11 @@ void run_bucket_storm(RunContext& context, StormOptions options, const std::stri
     for (std::size_t node = 1; node <= storm.cluster().size(); ++node) {
       storm.cluster().set_protocol_version(node, raft::kProtocolVersionMax);
     }
-    return Clients(context.world, context.report, more...);
+    if constexpr (std::is_same_v<Clients, S3ExpiryWorkload>) {
+      return Clients(context.world, context.report, storm.holds());
+    } else {
+      return Clients(context.world, context.report, more...);
+    }
   });
 }
 
@@ -141,6 +145,7 @@ std::vector<Scenario> s3_storms() {
                       "s3 locks: a lock held against a wrong clock",
                       "s3 locks: a version went after its date",
                       "s3 expiry: an object expired in the storm",
+                      "s3 expiry: a key was overwritten while the expirer was held",
                       "s3 expiry: an old version went in the storm", "s3 rights: a session ended",
                       "s3 rights: a session was let in", "s3 rights: a user lost one",
                       "s3 rights: a Deny bound root"},

@@ -5,6 +5,7 @@
 #include "scenarios/oracles/log_clock.h"
 #include "scenarios/staged_storm.h"
 #include "scenarios/workloads/sqs_workload.h"
+#include "scenarios/workloads/topics_workload.h"
 
 namespace keelson::scenarios {
 
@@ -29,6 +30,23 @@ void run_queue(RunContext& context, SqsKind kind) {
                     .no_set_up = "a healthy cluster made no queue",
                     .no_end = "the queues were not emptied"},
                    [&] { return SqsWorkload(context.world, kind, clock, context.report); });
+}
+
+void run_topics(RunContext& context) {
+  const auto make_workload = [&](Storm& storm) {
+    // Topics are refused while a node is older.
+    for (std::size_t node = 1; node <= storm.cluster().size(); ++node) {
+      storm.cluster().set_protocol_version(node, raft::kProtocolVersionMax);
+    }
+    return TopicsWorkload(context.world, context.report);
+  };
+  run_staged_storm(
+      context,
+      {.storm = {.nodes = 3, .probes = false, .s3_clients = 1, .s3_interval = milliseconds(200)},
+       .protocol = "sns",
+       .no_set_up = "a healthy cluster made no topic",
+       .no_end = "the queues of the topics were not emptied"},
+      make_workload);
 }
 
 }  // namespace
@@ -59,6 +77,14 @@ std::vector<Scenario> sqs_storms() {
                       "sqs: what was acknowledged was sent again and known",
                       "sqs: a receive was tried again under its attempt's id"},
        .run = [](RunContext& context) { run_queue(context, SqsKind::fifo); }},
+      {.name = "topics",
+       .promise = "A published message reaches all queues of its topic or none, each once, and "
+                  "those of a FIFO topic in order.",
+       .must_reach = {"topics: a message reached both queues",
+                      "topics: a publish of unknown outcome arrived",
+                      "topics: a FIFO message was published again",
+                      "storm: a batch was held after its read"},
+       .run = run_topics},
   };
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/s3/records.h"
 #include "scenarios/clients/s3_signing.h"
+#include "scenarios/nodes/condition_trial.h"
 #include "scenarios/stage/words.h"
 #include "sim/sim_network.h"
 
@@ -198,6 +199,9 @@ NodeConfig Storm::draw_config() {
   draw_limits(context_.choices.stream("storm/raft limits"), config);
   config.body_bytes_least =
       pick<std::uint64_t>(context_.choices.stream("storm/bodies"), {64 << 10, 100, 8});
+  // A scrub that blames a healthy replica ends its node, which fails the run.
+  if (context_.choices.stream("storm/scrub").chance(100'000)) config.scrub_interval = seconds(1);
+  config.batch_hook = batch_hook(std::bind_front(&BatchHolds::maybe_hold, &holds_), context_.trial);
   if (options_.adjust) options_.adjust(config);
   return config;
 }
@@ -343,8 +347,11 @@ void Storm::run(Workload* workload, const StagedStorm& words) {
     workload->start();
     const auto is_set_up = [&] { return workload->is_set_up(); };
     if (!context_.demand(words.protocol, words.no_set_up, kBound, is_set_up)) return;
+    if (context_.choices.stream("storm/has holds").chance(400'000)) holds_.start();
   }
   rage();
+  holds_.stop();
+  context_.report.reached("storm: a batch was held after its read", holds_.count());
   if (context_.report.failed()) return;
   heal();
   if (workload != nullptr) workload->stop();

@@ -19,6 +19,7 @@
 #include "scenarios/oracles/shard_checks.h"
 #include "scenarios/oracles/stamp_check.h"
 #include "scenarios/oracles/wire_tap.h"
+#include "scenarios/nodes/batch_holds.h"
 #include "scenarios/nodes/cluster.h"
 #include "scenarios/stage/scenario.h"
 #include "scenarios/workloads/operator.h"
@@ -112,6 +113,7 @@ class Storm : public ApplyObserver {
 
   Cluster& cluster() { return *cluster_; }
   Nemesis& nemesis() { return *nemesis_; }
+  const BatchHolds& holds() const { return holds_; }
   RunContext& context() { return context_; }
   const NodeConfig& config() const { return config_; }
   // Counts the groups that the cluster has created, too.
@@ -152,6 +154,7 @@ class Storm : public ApplyObserver {
   RunContext& context_;
   StormOptions options_;
   sim::ChoiceStream& chance_;
+  BatchHolds holds_{context_.world};
   NodeConfig config_;
   std::size_t group_count_ = config_.group_count;
   RaftChecks raft_checks_;

@@ -86,6 +86,10 @@ class Nemesis {
   void hold(Duration span);
   bool is_held() const { return world_.now() < held_until_; }
 
+  // The node's disk drops these writes (SimDisk::lose_writes), whatever the budget says.
+  void lose_writes(std::size_t node,
+                   std::function<bool(const std::string& path, std::uint64_t offset)> is_lost);
+
   // Ends the plan: every link, disk and machine is well, every node runs, conditions are healthy.
   // Clocks keep their drift. Nothing goes wrong afterwards.
   void heal_everything();

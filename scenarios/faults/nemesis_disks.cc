@@ -143,6 +143,12 @@ void Nemesis::lose_disk(std::size_t position) {
   later(std::chrono::milliseconds(20), [this, position] { let_up(position); });
 }
 
+void Nemesis::lose_writes(std::size_t position, sim::SimDisk::WriteFilter is_lost) {
+  budget_.harmed(position);
+  states_[position].may_fail = true;
+  node(position).disk().lose_writes(std::move(is_lost));
+}
+
 bool Nemesis::is_fragile(std::size_t position) {
   NodeState& state = states_[position];
   if (!state.fragile_until_sync) return false;

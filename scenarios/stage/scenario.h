@@ -19,6 +19,8 @@
 
 namespace keelson::scenarios {
 
+class ConditionTrial;
+
 // Where a run is cut off, whatever becomes of it: choices that were changed may make it go on for
 // ever. It fails then, by oracle "limits".
 struct RunLimits {
@@ -32,6 +34,7 @@ struct RunContext {
   Report& report;
   Watcher* watcher = nullptr;  // Null: nobody looks on.
   RunLimits limits = {};
+  ConditionTrial* trial = nullptr;  // For the nodes of the run (scenarios/nodes/condition_trial.h).
 
   // A promise is broken, now; as Report::fail.
   void fail(std::string_view oracle, std::string_view kind, std::string message) {

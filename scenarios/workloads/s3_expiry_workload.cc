@@ -6,6 +6,7 @@
 #include <set>
 
 #include "core/http/xml.h"
+#include "core/s3/records.h"
 
 namespace keelson::scenarios {
 
@@ -47,6 +48,7 @@ void S3ExpiryWorkload::act(Client& client) {
     if (client.chance.chance(300'000)) write_key(client);
     return;
   }
+  overwrite_held_key(client);
   if (!client.chance.chance(300'000)) return;
   constexpr std::int64_t kDays[] = {1, 1, 2, 30, 0};
   Rule rule{.prefix = kKeyPrefixes[client.chance.rarely(300'000, 3)]};
@@ -98,8 +100,27 @@ bool S3ExpiryWorkload::set_rule(Client& client, const Rule& rule) {
 void S3ExpiryWorkload::write_key(Client& client) {
   const char* const prefix = kKeyPrefixes[client.chance.choose(std::size(kKeyPrefixes))];
   const std::string name = fmt::format("{}{}", prefix, ++keys_begun_);
-  Key key;
-  for (std::uint64_t left = 1 + client.chance.choose(3); left > 0; --left) {
+  write_versions(client, name, {}, 1 + client.chance.choose(3));
+}
+
+// Only the expirer changes a finished key. Its held batch must not hit the new version.
+void S3ExpiryWorkload::overwrite_held_key(Client& client) {
+  const std::size_t root = api::s3::object_record_prefix("expiring").size();
+  for (const Bytes& row : holds_.keys()) {
+    const std::string name = row.substr(std::min(root, row.size()));
+    if (row != api::s3::object_record_key("expiring", name) || !keys_.contains(name)) continue;
+    const Key old = keys_.extract(name).mapped();
+    write_versions(client, name, {.older_versions = old.older_versions + old.versions.size()}, 1);
+    report_.reached("s3 expiry: a key was overwritten while the expirer was held");
+    client.env.scheduler.sleep_for(BatchHolds::kLongest);
+    (void)list(client);
+    return;
+  }
+}
+
+void S3ExpiryWorkload::write_versions(Client& client, const std::string& name, Key key,
+                                      std::uint64_t count) {
+  for (std::uint64_t left = count; left > 0; --left) {
     Version version{{}, calendar_.earliest_today(client.protocol.node), world_.now()};
     const S3Told told = put(client, "/expiring/" + name, "x");
     if (told.outcome != Outcome::ok || is_stopping_) return;  // The key is not judged.
@@ -121,7 +142,7 @@ bool S3ExpiryWorkload::list(Client& client) {
     if (key.finished >= since) continue;
     const ListedKey& listed = listing[name];
     key.has_marker = listed.markers > 0;
-    if (listed.markers > key.versions.size()) {
+    if (listed.markers > key.versions.size() + key.older_versions) {
       fail("s3 expiry", "markers", name + " has a delete marker on a delete marker");
     }
     if (listed.has_current && key.is_expired) fail("s3 expiry", "back", name + " has come back");

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/nodes/batch_holds.h"
 #include "scenarios/oracles/setting_history.h"
 #include "scenarios/workloads/s3_calendar_workload.h"
 
@@ -15,7 +16,8 @@ namespace keelson::scenarios {
 
 class S3ExpiryWorkload : public S3CalendarWorkload {
  public:
-  using S3CalendarWorkload::S3CalendarWorkload;
+  S3ExpiryWorkload(sim::World& world, Report& report, const BatchHolds& holds)
+      : S3CalendarWorkload(world, report), holds_(holds) {}
 
  private:
   struct Rule {
@@ -36,6 +38,7 @@ class S3ExpiryWorkload : public S3CalendarWorkload {
     sim::TrueTime seen_current = {};
     bool is_expired = false;
     bool has_marker = false;
+    std::size_t older_versions = 0;  // Written before overwrite_held_key(), and no longer checked.
   };
 
   bool prepare(Client& client) override;
@@ -44,6 +47,8 @@ class S3ExpiryWorkload : public S3CalendarWorkload {
 
   bool set_rule(Client& client, const Rule& rule);
   void write_key(Client& client);
+  void write_versions(Client& client, const std::string& name, Key key, std::uint64_t count);
+  void overwrite_held_key(Client& client);
   // Lists and judges all keys. False if no node answered.
   bool list(Client& client);
   void judge_current(const std::string& name, Key& key);
@@ -52,6 +57,7 @@ class S3ExpiryWorkload : public S3CalendarWorkload {
   void demand_rule(const std::string& name, sim::TrueTime seen, std::int64_t counted_from,
                    std::size_t newer);
 
+  const BatchHolds& holds_;
   SettingHistory<Rule> rules_{Rule{{}, 0, 0}};
   std::map<std::string, Key> keys_;
   std::size_t keys_begun_ = 0;
