@@ -149,6 +149,14 @@ keelson_script_test(package_tutorial package/tutorial_test.py ${PROJECT_BINARY_D
 keelson_tests(properties_test properties keelson_scenarios keelson_property test_promise)
 target_sources(properties_test PRIVATE scenarios/property/property_test.cc properties/stories.cc properties/story.cc)
 
+# Races between a read and the write that depends on it, and which conditions of batches they need.
+keelson_tests(conditions_test conditions keelson_scenarios)
+target_sources(conditions_test PRIVATE conditions/race.cc conditions/race_file.cc conditions/steps.cc)
+target_compile_definitions(conditions_test PRIVATE SOURCE_FOLDER="${PROJECT_SOURCE_DIR}")
+add_executable(storm-conditions conditions/storm_conditions.cc)
+target_link_libraries(storm-conditions PRIVATE keelson_scenarios)
+keelson_test_options(storm-conditions)
+
 keelson_script_test(keelson_check tools/keelson_check_test.py $<TARGET_FILE:keelson-check>)
 keelson_tests(checker_test scenarios/checker keelson_checker rapidcheck test_promise)
 target_sources(checker_test PRIVATE scenarios/checker/generated_histories.cc scenarios/checker/naive_checker.cc)
