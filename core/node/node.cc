@@ -85,13 +85,7 @@ class Node::Log : public raft::Persistence {
 class Node::Calls : public kv::PeerCaller {
  public:
   enum class Kind : char {
-    forwarded = 1,
-    founding = 2,
-    admin = 3,
-    placement = 4,
-    sibling = 5,
-    recovery = 12,
-    scrub = 13,
+    forwarded = 1, founding = 2, admin = 3, placement = 4, sibling = 5, recovery = 12, scrub = 13
   };
 
   Calls(const std::unique_ptr<raft::Transport>& transport, Kind kind)
