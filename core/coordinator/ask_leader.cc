@@ -8,10 +8,12 @@ bool may_have_happened(ErrorCode code) {
 }
 
 std::optional<ErrorCode> ask_leader(LeaderView& view, GroupId group, Effect effect,
-                                    const Attempt& attempt, Deadline deadline) {
+                                    const Attempt& attempt, Deadline deadline,
+                                    Correction correction) {
   bool is_unknown = false;
   while (true) {
-    const std::optional<ErrorCode> refused = attempt(view.leader_of(group));
+    const std::optional<NodeId> leader = view.leader_of(group);
+    const std::optional<ErrorCode> refused = attempt(leader);
     if (!refused) return std::nullopt;
     const bool was_lost = may_have_happened(*refused);
     // A later refusal says nothing about what an earlier attempt may have done.
@@ -19,6 +21,9 @@ std::optional<ErrorCode> ask_leader(LeaderView& view, GroupId group, Effect effe
     const bool is_over =
         was_lost ? effect == Effect::each_time
                  : *refused != ErrorCode::not_leader && *refused != ErrorCode::unavailable;
+    if (leader && (was_lost || !is_over) && correction == Correction::by_view) {
+      view.correct(group, *leader, *refused, deadline);
+    }
     if (!is_over && view.wait_for_leader(group, deadline)) continue;
     if (is_unknown) return ErrorCode::timed_out;
     return is_over ? *refused : ErrorCode::unavailable;

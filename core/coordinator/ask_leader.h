@@ -40,6 +40,14 @@ class LeaderView {
   // Suspends until that may have changed. Returns false when no attempt can follow: the deadline is
   // too close, or this node will not be told who leads.
   virtual bool wait_for_leader(GroupId group, Deadline deadline) = 0;
+  // An attempt at this node has failed, so leader_of() may be wrong. May suspend.
+  virtual void correct(GroupId /*group*/, NodeId /*asked*/, ErrorCode /*why*/, Deadline) {}
+};
+
+// Says who corrects the view after a failed attempt.
+enum class Correction {
+  by_view,     // ask_leader() calls LeaderView::correct().
+  by_attempt,  // The reply has a hint, which the attempt has already given to the view.
 };
 
 // Makes one attempt at that leader; there may be none. Returns nothing when the request was
@@ -53,6 +61,7 @@ bool may_have_happened(ErrorCode code);
 // something; unavailable: there was no leader in time, and nothing has changed; any other code is
 // that of the refusal.
 std::optional<ErrorCode> ask_leader(LeaderView& view, GroupId group, Effect effect,
-                                    const Attempt& attempt, Deadline deadline);
+                                    const Attempt& attempt, Deadline deadline,
+                                    Correction correction = Correction::by_view);
 
 }  // namespace keelson::kv

@@ -18,6 +18,11 @@ constexpr std::uint32_t kHopsMax = 1;
 // Of a command that is not a batch: what it says of itself beside the rows it carries.
 constexpr std::size_t kCommandOverheadMax = 64 << 10;
 
+// A search in the background gives up after this many nodes, and goes on with its next round.
+constexpr int kNodesAskedAtOnce = 8;
+// A node that is asked who leads gets this many retry intervals to answer.
+constexpr int kIntervalsForHint = 10;
+
 Effect effect_of(const Work& work) {
   if (const auto* const batch = std::get_if<Batch>(&work)) {
     return batch->token.empty() ? Effect::each_time : Effect::once;
@@ -29,7 +34,10 @@ Effect effect_of(const Work& work) {
 
 std::optional<NodeId> GroupClient::leader_of(GroupId group) const {
   if (leads(group)) return options_.self;
-  if (is_outside(group)) return search_.node_to_ask(group, nodes_to_ask(group));
+  if (is_outside(group)) {
+    const auto hint = search_.hint(group);
+    return hint ? hint->leader : search_.node_to_ask(group, nodes_to_ask(group));
+  }
   const std::optional<NodeId> leader = raft_.core(group).leader();
   return leader == options_.self ? std::nullopt : leader;  // It led, and does not any more.
 }
@@ -46,6 +54,20 @@ bool GroupClient::wait_for_leader(GroupId group, Deadline deadline) {
   return true;
 }
 
+// Only the store's replies have hints, so the node is asked for one.
+void GroupClient::correct(GroupId group, NodeId asked, ErrorCode why, Deadline deadline) {
+  if (asked == options_.self || !is_outside(group)) return;
+  if (may_have_happened(why)) return search_.on_failure(group, nodes_to_ask(group), asked);
+  SOMETIMES(env_.marks, "kv: a hint was corrected for an admin request");
+  ask_who_leads(asked, group, deadline);
+}
+
+// The reply to any request corrects the search.
+void GroupClient::ask_who_leads(NodeId node, GroupId group, Deadline deadline) {
+  const Deadline soon = Deadline::in(env_.clock, kIntervalsForHint * options_.retry_interval);
+  (void)forward(node, group, ReadRequest{.keys = {Bytes(kClockRow)}}, std::min(deadline, soon));
+}
+
 bool GroupClient::is_outside(GroupId group) const {
   if (!has_group(group)) return true;
   const raft::Raft& core = raft_.core(group);
@@ -55,14 +77,16 @@ bool GroupClient::is_outside(GroupId group) const {
 }
 
 bool GroupClient::knows_leader(GroupId group) const {
-  return is_outside(group) ? search_.is_known(group) : raft_.core(group).leader().has_value();
+  if (is_outside(group)) return search_.hint(group).has_value();
+  return raft_.core(group).leader().has_value();
 }
 
 void GroupClient::look_for_leaders(Deadline deadline) {
   for (const GroupId group : raft_.groups()) {
-    if (knows_leader(group) || !is_outside(group)) continue;
-    // Any request finds the leader on its way.
-    (void)read(group, {.keys = {Bytes(kClockRow)}}, deadline);
+    for (int asked = 0; asked < kNodesAskedAtOnce; ++asked) {
+      if (knows_leader(group) || !is_outside(group) || env_.clock.now() >= deadline.at) break;
+      if (const auto node = leader_of(group)) ask_who_leads(*node, group, deadline);
+    }
   }
 }
 
@@ -93,7 +117,8 @@ Result<Answer> GroupClient::ask(GroupId group, const Work& work, Deadline deadli
     }
     return code;
   };
-  const auto refused = ask_leader(*this, group, effect, std::ref(attempt), deadline);
+  const auto refused =
+      ask_leader(*this, group, effect, std::ref(attempt), deadline, Correction::by_attempt);
   if (!refused) return answer;
   return Error{*refused, std::move(answer).error().message};
 }
@@ -152,7 +177,7 @@ Result<Answer> GroupClient::forward(NodeId leader, GroupId group, const Work& wo
   Circuit& circuit = circuits_[group];
   const raft::Term term = has_group(group) ? raft_.core(group).current_term() : raft::Term();
   if (circuit.leader != leader || circuit.term != term) circuit = {.leader = leader, .term = term};
-  if (circuit.open_until > env_.clock.now()) {
+  if (circuit.open_until > env_.clock.now() && !is_outside(group)) {
     SOMETIMES(env_.marks, "kv: a leader that does not answer was not asked");
     ++counts_.refused_by_open_circuit;
     return Error{ErrorCode::unavailable, fmt::format("{} does not answer", to_string(leader))};
@@ -170,7 +195,7 @@ Result<Answer> GroupClient::forward(NodeId leader, GroupId group, const Work& wo
   if (!bytes) {
     ++counts_.forwards_failed;
     if (is_outside(group)) {
-      search_.on_silence(group);
+      search_.on_failure(group, nodes_to_ask(group), leader);
     } else if (is_the_same && ++circuit.failures >= options_.failures_to_open) {
       circuit.failures = 0;
       circuit.open_until = env_.clock.now() + options_.open_for;
@@ -182,6 +207,7 @@ Result<Answer> GroupClient::forward(NodeId leader, GroupId group, const Work& wo
   auto reply = forward_reply_from_bytes(*bytes);
   if (!reply || reply->request_id != request.request_id ||
       (reply->result && reply->result->index() != work.index())) {
+    if (is_outside(group)) search_.on_failure(group, nodes_to_ask(group), leader);
     return Error{ErrorCode::timed_out, fmt::format("{} gave no usable reply", to_string(leader))};
   }
   timestamps_.observe(reply->now);
@@ -194,10 +220,11 @@ void GroupClient::note_answer(GroupId group, NodeId from, const ForwardReply& re
                                       reply.result.error().code != ErrorCode::unavailable);
   if (leads || reply.leader == from) {
     if (leads) SOMETIMES(env_.marks, "kv: served for a group that the node does not belong to");
-    return search_.on_leader(group, from, reply.term);
+    return search_.on_leader(group, {from, reply.term});
   }
-  const bool is_another = reply.leader && reply.leader != options_.self;
-  search_.on_other(group, reply.term, is_another ? reply.leader : std::nullopt);
+  std::optional<LeaderHint> hint;
+  if (reply.leader && reply.leader != options_.self) hint = {*reply.leader, reply.term};
+  search_.on_failure(group, nodes_to_ask(group), from, hint);
 }
 
 Bytes GroupClient::serve_forwarded(BytesView bytes) {
@@ -221,13 +248,16 @@ Bytes GroupClient::serve_forwarded(BytesView bytes) {
   reply.result =
       here_.work(request->group, request->work, Deadline::in(env_.clock, request->remaining));
   if (!reply.result) SOMETIMES(env_.marks, "kv: forwarded request refused");
-  const raft::Raft& core = raft_.core(request->group);
   reply.now = timestamps_.now();
-  reply.term = core.current_term();
-  // Who does not belong to the group has heard who leads from others, or may have long ago.
-  reply.leader = !is_outside(request->group)        ? core.leader()
-                 : search_.is_known(request->group) ? leader_of(request->group)
-                                                    : std::nullopt;
+  if (!is_outside(request->group)) {
+    const raft::Raft& core = raft_.core(request->group);
+    reply.term = core.current_term();
+    reply.leader = core.leader();
+  } else if (const auto hint = search_.hint(request->group)) {
+    // The hint may be old. Its own term lets the caller see that.
+    reply.term = hint->term;
+    reply.leader = hint->leader;
+  }
   return to_bytes(reply);
 }
 

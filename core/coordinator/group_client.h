@@ -77,6 +77,7 @@ class GroupClient : public CeilingSource, public LeaderView {
 
   std::optional<NodeId> leader_of(GroupId group) const override;
   bool wait_for_leader(GroupId group, Deadline deadline) override;
+  void correct(GroupId group, NodeId asked, ErrorCode why, Deadline deadline) override;
 
   // Whether no leader tells this node of the group: it was removed, or never belonged to it, or has
   // lost its data and was not admitted again.
@@ -103,6 +104,7 @@ class GroupClient : public CeilingSource, public LeaderView {
   Result<Answer> try_once(GroupId group, std::optional<NodeId> leader, const Work& work,
                           Deadline deadline);
   Result<Answer> forward(NodeId leader, GroupId group, const Work& work, Deadline deadline);
+  void ask_who_leads(NodeId node, GroupId group, Deadline deadline);
   void note_answer(GroupId group, NodeId from, const ForwardReply& reply);
   std::vector<NodeId> nodes_to_ask(GroupId group) const;
 
