@@ -21,6 +21,7 @@ constexpr std::size_t kReadBytes = 16 * 1024;
 constexpr Duration kLingerTime = 1s;
 constexpr std::size_t kLingerBytes = 8 * 1024 * 1024;
 constexpr Duration kAcceptBackoff = 100ms;
+constexpr std::string_view kTooMany = "too many connections";
 
 }  // namespace
 
@@ -37,6 +38,8 @@ struct HttpServer::Session {
   RequestReader reader;
   HttpHandler* handler = nullptr;  // Of the request that is read or answered.
   bool waits_for_request = true;
+  bool is_spare = false;       // It is beyond the limit, and serves one probe at most.
+  bool answers_probe = false;  // It is spare, and its probe has no answer yet.
   std::string out;
 };
 
@@ -147,18 +150,35 @@ void HttpServer::accept_loop() {
       scheduler_.sleep_for(kAcceptBackoff);
       continue;
     }
-    if (sessions_.size() >= options_.connections_limit) {
+    const bool is_spare = sessions_.size() - spare_sessions_.size() >= options_.connections_limit;
+    if (is_spare && !make_room_for_spare()) {
       refuse_connection(**connection);
     } else {
-      open_session(*std::move(connection));
+      open_session(*std::move(connection), is_spare);
     }
   }
+}
+
+// A probe is sent at once, so the oldest spare connection is the least likely to bring one.
+bool HttpServer::make_room_for_spare() {
+  if (!options_.is_probe) return false;
+  if (spare_sessions_.size() < options_.spare_connections) return true;
+  scheduler_.yield();  // After a burst, the spare connections have not read their requests yet.
+  if (spare_sessions_.size() < options_.spare_connections) return true;
+  const auto oldest = std::ranges::find_if(
+      spare_sessions_, [this](std::uint64_t id) { return !sessions_.at(id)->answers_probe; });
+  if (oldest == spare_sessions_.end()) return false;
+  if (Session& session = *sessions_.at(*oldest); session.waits_for_request) {
+    refuse_connection(*session.connection);
+  }
+  end_session(*oldest);
+  return true;
 }
 
 void HttpServer::refuse_connection(Connection& connection) {
   refused_connections_.add();
   std::string out;
-  HttpResponse response = handler_.refusal({}, 503, "too many connections");
+  HttpResponse response = handler_.refusal({}, 503, kTooMany);
   response.headers.set("Retry-After", "1");
   serialize(response, {.close = true, .date = date()}, out);
   // A fresh connection has room for it; if not, the client learns from the closing.
@@ -166,12 +186,14 @@ void HttpServer::refuse_connection(Connection& connection) {
   connection.shutdown_write();
 }
 
-void HttpServer::open_session(std::unique_ptr<Connection> connection) {
+void HttpServer::open_session(std::unique_ptr<Connection> connection, bool is_spare) {
   const std::uint64_t id = next_session_++;
   Session& session =
       *(sessions_[id] = std::make_unique<Session>(std::move(connection), options_.request_limits));
   connections_gauge_.set(static_cast<std::int64_t>(sessions_.size()));
   session.id = id;
+  session.is_spare = is_spare;
+  if (is_spare) spare_sessions_.insert(id);
   session.connection->set_on_break([this, id] { end_session(id); });
   session.fiber = &connection_fibers_.spawn("http connection", [this, id, &session] {
     struct Forget {
@@ -179,6 +201,7 @@ void HttpServer::open_session(std::unique_ptr<Connection> connection) {
       const std::uint64_t id;
       ~Forget() {
         server.sessions_.erase(id);
+        server.spare_sessions_.erase(id);
         server.connections_gauge_.set(static_cast<std::int64_t>(server.sessions_.size()));
       }
     } forget{*this, id};
@@ -193,6 +216,7 @@ void HttpServer::end_session(std::uint64_t session_id) {
   CHECK(found != sessions_.end());
   connection_fibers_.kill(*found->second->fiber);
   sessions_.erase(id);  // Nothing is left of it unless the fiber never had its first turn.
+  spare_sessions_.erase(id);
   connections_gauge_.set(static_cast<std::int64_t>(sessions_.size()));
 }
 
@@ -207,6 +231,7 @@ bool HttpServer::drain(Deadline deadline) {
   const bool orderly = connection_fibers_.join(deadline);
   connection_fibers_.stop();
   sessions_.clear();
+  spare_sessions_.clear();
   connections_gauge_.set(0);
   return orderly;
 }
@@ -214,6 +239,7 @@ bool HttpServer::drain(Deadline deadline) {
 void HttpServer::serve(Session& session) {
   while (serve_one(session)) {
   }
+  session.answers_probe = false;
   session.connection->shutdown_write();
   session.reader.read_away(kLingerBytes, Deadline::in(clock_, kLingerTime));
 }
@@ -252,6 +278,7 @@ bool HttpServer::serve_one(Session& session) {
 bool HttpServer::respond(Session& session, RequestBody* body) {
   HttpRequest& request = session.parser().request();
   std::optional<InFlight> counted(std::in_place, *this);
+  session.answers_probe = session.is_spare;
   std::optional<ClientWatch> watch;
   if (session.handler == options_.long_waits) watch.emplace(*this, session);
   const HttpResponse response =
@@ -261,8 +288,8 @@ bool HttpServer::respond(Session& session, RequestBody* body) {
   request.body_source = nullptr;
   const bool ends_with_connection =
       response.source && !response.source->size() && request.minor_version == 0;
-  const bool close = draining_ || !session.parser().keep_alive() || ends_with_connection ||
-                     (body != nullptr && !body->can_be_skipped());
+  const bool close = draining_ || session.is_spare || !session.parser().keep_alive() ||
+                     ends_with_connection || (body != nullptr && !body->can_be_skipped());
   return answer(session, response, close) && !close && !draining_;
 }
 
@@ -283,6 +310,11 @@ HttpServer::Reading HttpServer::read_request(Session& session) {
     if (parser.head_done() && !had_head) {
       had_head = true;
       session.handler = &handler_.handler_of(parser.request());
+      if (session.is_spare && !options_.is_probe(parser.request())) {
+        refused_connections_.add();
+        refuse(session, 503, kTooMany);
+        return Reading::closed;
+      }
       parser.set_body_limit(session.handler->body_limit(parser.request()));
       if (parser.error()) return Reading::refused;
       if (session.handler->streams_body(parser.request())) return Reading::streamed;
@@ -353,7 +385,9 @@ bool HttpServer::stream(Session& session, BodySource& source) {
 // word.
 bool HttpServer::refuse(Session& session, int status, std::string_view message) {
   const HttpRequest& head = session.parser().request();
-  (void)answer(session, session.handler->refusal(head, status, message), true);
+  HttpResponse response = session.handler->refusal(head, status, message);
+  if (status == 503) response.headers.set("Retry-After", "1");
+  (void)answer(session, response, true);
   return false;
 }
 

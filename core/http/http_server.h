@@ -12,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "core/http/http.h"
@@ -29,6 +30,10 @@ struct HttpServerOptions {
   std::string listener;  // "admin", "s3": a label of metrics.
   HttpRequestParser::Limits request_limits = {};
   std::size_t connections_limit = 4096;  // Beyond: 503, and the connection is closed.
+  // With this function, some connections beyond the limit may still send one request. It is
+  // answered if the function returns true, so clients cannot lock probes out.
+  std::function<bool(const HttpRequest& head)> is_probe = {};
+  std::size_t spare_connections = 32;
   Duration idle_time = std::chrono::seconds(60);
   Duration head_time = std::chrono::seconds(10);
   Duration request_time = std::chrono::seconds(60);
@@ -78,7 +83,8 @@ class HttpServer {
   class ClientWatch;
 
   void accept_loop();
-  void open_session(std::unique_ptr<Connection> connection);
+  void open_session(std::unique_ptr<Connection> connection, bool is_spare);
+  bool make_room_for_spare();
   void refuse_connection(Connection& connection);
   void end_session(std::uint64_t id);
 
@@ -111,6 +117,7 @@ class HttpServer {
 
   std::unique_ptr<Listener> listener_;
   std::map<std::uint64_t, std::unique_ptr<Session>> sessions_;
+  std::set<std::uint64_t> spare_sessions_;  // Those of the sessions that are beyond the limit.
   std::uint64_t next_session_ = 1;
   // Last, so that the fibers end before what they use.
   TaskGroup connection_fibers_;

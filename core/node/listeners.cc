@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
@@ -62,6 +63,13 @@ Result<void> Listeners::open(const ListenerEntry& entry) {
   api::HttpServerOptions options;
   options.listener = entry.name;
   options.connections_limit = limits_.connections_max;
+  if (const api::Probes* const probes = open->probes.get()) {
+    options.spare_connections = std::min(options.spare_connections, limits_.connections_max);
+    // The shared listener has the console's probes, too.
+    options.is_probe = [probes](const api::HttpRequest& head) {
+      return probes->owns(head) || head.raw_path.starts_with("/admin/healthz");
+    };
+  }
   options.handle_time = limits_.handle_time + entry.wait_time;
   if (entry.wait_time > Duration::zero()) {
     options.long_waits = entry.awaited == nullptr ? &entry.handler : entry.awaited;

@@ -249,6 +249,30 @@ TEST_F(HttpServerTest, ConnectionsBeyondTheLimitAreRefused) {
   EXPECT_EQ(status_line(receive(*d)), "HTTP/1.1 200 OK");
 }
 
+TEST_F(HttpServerTest, ProbesAreAnsweredBeyondTheLimitHoweverManyClientsIdle) {
+  start({.listener = "test",
+         .connections_limit = 1,
+         .is_probe = [](const HttpRequest& head) { return head.raw_path == "/wait"; },
+         .spare_connections = 2});
+  const auto within = connect();
+  const auto slow_probe = connect();
+  send(*slow_probe, "GET /wait HTTP/1.1\r\nHost: h\r\n\r\n");
+  std::vector<std::unique_ptr<Connection>> silent(10);
+  for (auto& connection : silent) connection = connect();
+  EXPECT_EQ(server_->connection_count(), 3u);
+  EXPECT_EQ(status_line(receive(*silent.front())), "HTTP/1.1 503 Service Unavailable");
+  const auto client = connect();
+  send(*client, kGet);
+  EXPECT_EQ(status_line(receive(*client)), "HTTP/1.1 503 Service Unavailable");
+  echo_.gate.set();
+  EXPECT_TRUE(receive(*slow_probe).ends_with("GET/wait<end>"));
+  const auto probe = connect();
+  send(*probe, "GET /wait HTTP/1.1\r\nHost: h\r\n\r\n");
+  EXPECT_TRUE(receive(*probe).ends_with("GET/wait<end>"));
+  send(*within, kGet);
+  EXPECT_EQ(status_line(receive(*within)), "HTTP/1.1 200 OK");
+}
+
 TEST_F(HttpServerTest, ADrainLetsRequestsFinishAndSaysClose) {
   const auto idle = connect();
   const auto busy = connect();
