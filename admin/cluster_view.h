@@ -79,6 +79,7 @@ struct NodeStatus {
   // Where clients reach its listeners: "admin", "s3", "dynamodb", "sqs", and "shared", where all of
   // them are. As URLs without a path.
   std::map<std::string, std::string> listeners = {};
+  std::vector<std::string> planner_stalls = {};  // See core/placement/stalls.h.
 };
 
 class ClusterView {

@@ -33,6 +33,9 @@ json::array machines_json(const placement::Status& status) {
     const auto leads = std::count_if(status.survey.groups.begin(), status.survey.groups.end(),
                                      [&](const auto& group) { return group.leader == report.id; });
     const char* const absence = machine.is_lost ? "lost" : "silent";
+    const auto if_it_answers = [&](std::uint64_t number) {
+      return report.silent_ms == 0 ? json::value(number) : json::value();
+    };
     machines.push_back(json::object{{"id", to_string(report.id)},
                                     {"zone", machine.zone},
                                     {"rack", machine.rack},
@@ -41,8 +44,8 @@ json::array machines_json(const placement::Status& status) {
                                     {"groups", machine.groups.size()},
                                     {"leads", leads},
                                     {"bytes", machine.held},
-                                    {"free_bytes", report.free_bytes},
-                                    {"percent_full", machine.percent_full()}});
+                                    {"free_bytes", if_it_answers(report.free_bytes)},
+                                    {"percent_full", if_it_answers(machine.percent_full())}});
   }
   return machines;
 }

@@ -53,6 +53,7 @@ NodeStatus NodeControl::node_status() const {
   if (disk_size_) status.disk_size = disk_size_();
   status.foreign_peers = node_.foreign_peers();
   status.listeners = listeners();
+  status.planner_stalls = node_.placement().stalls();
   const std::pair<const char*, const std::string&> kShown[] = {
       {"admin", node_.admin_keys().tls.certificate},
       {"clients", node_.certificate()},

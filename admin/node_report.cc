@@ -20,12 +20,19 @@ std::string_view view_of(const json::string_view text) {
   return {text.data(), text.size()};
 }
 
+std::vector<std::string> texts_of(const json::value* list) {
+  std::vector<std::string> texts;
+  if (list == nullptr || !list->is_array()) return texts;
+  for (const json::value& text : list->get_array()) {
+    if (text.is_string()) texts.emplace_back(view_of(text.get_string()));
+  }
+  return texts;
+}
+
 std::vector<NodeId> nodes_of(const json::value* list) {
   std::vector<NodeId> nodes;
-  if (list == nullptr || !list->is_array()) return nodes;
-  for (const json::value& name : list->get_array()) {
-    if (!name.is_string()) continue;
-    if (const auto node = parse_node_id(view_of(name.get_string()))) nodes.push_back(*node);
+  for (const std::string& name : texts_of(list)) {
+    if (const auto node = parse_node_id(name)) nodes.push_back(*node);
   }
   return nodes;
 }
@@ -96,6 +103,7 @@ std::string NodeReport::encode() const {
                    {"certificate_ends", std::move(ends)},
                    {"foreign_peers", std::move(foreign)},
                    {"listeners", std::move(urls)},
+                   {"planner_stalls", json::array(planner_stalls.begin(), planner_stalls.end())},
                    {"sees", std::move(reach)},
                    {"groups", std::move(all)}});
 }
@@ -133,6 +141,7 @@ std::optional<NodeReport> NodeReport::decode(std::string_view text) {
           std::string(view_of(field.value().get_string()));
     }
   }
+  report.planner_stalls = texts_of(said.if_contains("planner_stalls"));
   report.is_disk_low = flag_in(said, "is_disk_low");
   report.is_disk_full = flag_in(said, "is_disk_full");
   report.is_draining = flag_in(said, "is_draining");

@@ -17,8 +17,9 @@ namespace {
 
 constexpr const char* kReport = "report";
 constexpr const char* kPing = "ping";
-constexpr Duration kAnswerTime = std::chrono::seconds(1);
 constexpr Duration kPingTime = std::chrono::milliseconds(500);
+// A healthy node may wait for a hanging one twice: to check a session, and for a ping.
+constexpr Duration kAnswerTime = std::chrono::milliseconds(1200);
 // How long an election may take before it is called one that fails.
 constexpr Duration kElectionPatience = std::chrono::seconds(3);
 
@@ -74,7 +75,8 @@ NodeReport Overview::report(const Caller& caller, Deadline deadline) {
                     .wall_ms = clock_.wall_ms(),
                     .disk_size = node.disk_size,
                     .certificate_ends = node.certificate_ends,
-                    .listeners = node.listeners};
+                    .listeners = node.listeners,
+                    .planner_stalls = node.planner_stalls};
   for (const auto& [peer, cluster] : node.foreign_peers) {
     report.foreign_peers[peer] = to_string(cluster);
   }
@@ -121,23 +123,33 @@ NodeReport Overview::report_after(const GroupIndexes& indexes, const Caller& cal
   return report(caller, deadline);
 }
 
-void Overview::take(NodeId node, const PeerQuestions::Reply& reply, NodeReports& reports) {
-  auto& known = reports[node];
-  if (!reply.is_there) return;
-  known = reply.body ? NodeReport::decode(*reply.body) : std::nullopt;
-  // An older node knows no questions: it is there, and that is all there is to say.
-  if (!known) known = NodeReport{.id = node, .wall_ms = clock_.wall_ms()};
-  const std::int64_t apart = clock_.wall_ms() - known->wall_ms;
-  clock_errors_[node] = std::max(apart < 0 ? -apart : apart - in_ms(reply.took), std::int64_t{0});
+void Overview::ask(const std::vector<NodeId>& nodes, const std::string& about, const Caller& caller,
+                   Deadline deadline, NodeReports& reports) {
+  const std::int64_t asked_ms = clock_.wall_ms();
+  for (const auto& [node, reply] : peers_.ask(nodes, kReport, about, caller, deadline)) {
+    auto& known = reports[node];
+    if (!reply.is_there) continue;
+    known = reply.body ? NodeReport::decode(*reply.body) : std::nullopt;
+    // An older node knows no questions: it is there, and that is all there is to say.
+    if (!known) known = NodeReport{.id = node, .wall_ms = asked_ms};
+    // The node read its clock between the question and its own reply, however late others were.
+    const std::int64_t ahead = known->wall_ms - (asked_ms + in_ms(reply.took));
+    clock_errors_[node] = std::max({ahead, asked_ms - known->wall_ms, std::int64_t{0}});
+  }
 }
 
+// This node's pings get their own time: a hanging node has used up that of the questions.
 NodeReports Overview::ask_all(const Caller& caller, Deadline deadline) {
-  deadline = std::min(deadline, Deadline::in(clock_, kAnswerTime));
   NodeReports reports;
   clock_errors_.clear();
-  for (const auto& [node, reply] :
-       peers_.ask(other_nodes(view_.status()), kReport, "", caller, deadline)) {
-    take(node, reply, reports);
+  const ClusterStatus before = view_.status();
+  ask(other_nodes(before), "", caller, std::min(deadline, Deadline::in(clock_, kAnswerTime)),
+      reports);
+  // This node reports last. The others cannot have applied what it commits while it waits.
+  caught_up_to_ = latest_commits(reports);
+  for (const GroupStatus& group : before.groups) {
+    if (group.is_elsewhere) continue;
+    caught_up_to_[group.group_id] = std::max(caught_up_to_[group.group_id], group.commit_index);
   }
   NodeReport own = report(caller, deadline);
   const NodeId self = own.id;
@@ -157,7 +169,6 @@ const Overview::Commits* Overview::earlier_commits() const {
 // A moment's delay is no lag: nodes that are behind are asked again, and answer when they have
 // applied what was committed at the first question.
 void Overview::let_catch_up(NodeReports& reports, const Caller& caller, Deadline deadline) {
-  caught_up_to_ = latest_commits(reports);
   std::vector<NodeId> behind;
   for (const auto& [node, report] : reports) {
     if (report && !has_applied(*report, caught_up_to_)) behind.push_back(node);
@@ -167,9 +178,8 @@ void Overview::let_catch_up(NodeReports& reports, const Caller& caller, Deadline
     reports[self] = report_after(caught_up_to_, caller, deadline);
   }
   if (behind.empty()) return;
-  const auto replies = peers_.ask(behind, kReport, encode_indexes(caught_up_to_), caller,
-                                  std::min(deadline, Deadline::in(clock_, kAnswerTime)));
-  for (const auto& [node, reply] : replies) take(node, reply, reports);
+  ask(behind, encode_indexes(caught_up_to_), caller,
+      std::min(deadline, Deadline::in(clock_, kCatchUp + kAnswerTime)), reports);
 }
 
 void Overview::remember_commits(const NodeReports& reports) {
@@ -217,7 +227,7 @@ std::string Overview::describe(const Caller& caller, Deadline deadline) {
         report && report->disk_free ? json::value(*report->disk_free) : json::value();
     entry["disk_size"] =
         report && report->disk_size ? json::value(*report->disk_size) : json::value();
-    entry["draining"] = report && report->is_draining;
+    entry["draining"] = report ? json::value(report->is_draining) : json::value();
     entry["seen_by"] = std::move(seen_by);
     if (report && !report->listeners.empty()) listeners_[node] = report->listeners;
     if (const auto told = listeners_.find(node); told != listeners_.end()) {

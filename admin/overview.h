@@ -7,7 +7,8 @@
 //    nodes:[{id, version, disk_free, disk_size, draining, seen_by:{NODE: ms or null},
 //            listeners?:{"admin", "s3", "dynamodb", "sqs", "shared": URL}}]}
 //
-// The listeners of a node that does not answer are those that it told of last.
+// A node that does not answer has null for all that only it can tell, and the listeners that it
+// told of last.
 //
 // Every node is asked at once; each says how it is and whom it reaches. Reasons, the worst first:
 //
@@ -22,6 +23,7 @@
 //                 of members is under way
 //   lagging       the node has not applied yet what was committed 5 s ago; if nobody looked then,
 //                 what was committed a moment ago
+//   placement     the planner is stalled (core/placement/stalls.h)
 //   disk_low      the disk will be full soon
 //   clock         the node's clock and this one's are more than half a second apart
 //   certificate   a TLS certificate that the node shows ends within 14 days, or has ended
@@ -61,6 +63,7 @@ struct NodeReport {
   std::map<std::string, std::int64_t> certificate_ends = {};  // As in NodeStatus.
   std::map<NodeId, std::string> foreign_peers = {};           // Each with its cluster's identity.
   std::map<std::string, std::string> listeners = {};          // As in NodeStatus.
+  std::vector<std::string> planner_stalls = {};
 
   std::string encode() const;
   static std::optional<NodeReport> decode(std::string_view text);
@@ -99,7 +102,7 @@ class Overview {
   Overview(const Clock& clock, const ClusterView& view, ClusterControl& control,
            PeerQuestions& peers);
 
-  // The answer's body. Suspends for two seconds at most, or a little longer when nobody leads.
+  // The answer's body. Suspends for a few seconds at most.
   std::string describe(const Caller& caller, Deadline deadline);
 
  private:
@@ -112,7 +115,8 @@ class Overview {
   NodeReport report_after(const GroupIndexes& indexes, const Caller& caller, Deadline deadline);
   void wait_for_elections(Deadline deadline);
   NodeReports ask_all(const Caller& caller, Deadline deadline);
-  void take(NodeId node, const PeerQuestions::Reply& reply, NodeReports& reports);
+  void ask(const std::vector<NodeId>& nodes, const std::string& about, const Caller& caller,
+           Deadline deadline, NodeReports& reports);
   // The commit indexes of about 5 s ago; null if nobody looked then.
   const Commits* earlier_commits() const;
   void let_catch_up(NodeReports& reports, const Caller& caller, Deadline deadline);

@@ -53,6 +53,17 @@ void judge_certificates(const NodeReport& node, std::int64_t now_ms, std::vector
   }
 }
 
+// Many groups often wait for the same thing, and `keelsonctl growth` lists them all.
+void judge_planner(const NodeReport& node, std::vector<Reason>& reasons) {
+  const std::vector<std::string>& stalls = node.planner_stalls;
+  if (stalls.empty()) return;
+  const std::string more =
+      stalls.size() > 1 ? fmt::format(" (and {} more)", stalls.size() - 1) : "";
+  reasons.push_back({.code = "placement",
+                     .text = fmt::format("The planner is stalled: {}{}. See `keelsonctl growth`.",
+                                         stalls.front(), more)});
+}
+
 const NodeReport::Group* leader_report(const NodeReports& reports, GroupId group) {
   for (const auto& [node, report] : reports) {
     if (!report) continue;
@@ -232,11 +243,16 @@ void Overview::judge_lag(const NodeReports& reports, std::vector<Reason>& reason
   const Commits* const earlier = earlier_commits();
   const GroupIndexes& due = earlier != nullptr ? earlier->indexes : caught_up_to_;
   const GroupIndexes latest = latest_commits(reports);
+  const bool is_any_silent =
+      std::any_of(reports.begin(), reports.end(), [](const auto& each) { return !each.second; });
   for (const auto& [node, report] : reports) {
     if (!report) continue;
     for (const auto& [group, said] : report->groups) {
       const auto was = due.find(group);
       if (was == due.end() || said.applied_index >= was->second) continue;
+      // A follower cannot learn of further commits while its leader is silent.
+      const bool has_applied_all = said.applied_index >= said.commit_index;
+      if (has_applied_all && is_any_silent && leader_report(reports, group) == nullptr) continue;
       reasons.push_back(
           {.code = "lagging",
            .text = fmt::format("{} lags in {}: it is {} entries behind.", to_string(node),
@@ -276,6 +292,7 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
   judge_lag(reports, reasons);
   for (const auto& [node, report] : reports) {
     if (report) judge_disk(*report, reasons);
+    if (report) judge_planner(*report, reasons);
     if (report) judge_certificates(*report, clock_.wall_ms(), reasons);
     const auto apart = clock_errors_.find(node);
     if (apart == clock_errors_.end() || apart->second < kClockMs) continue;
@@ -286,8 +303,8 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
          .node = node});
   }
   static constexpr std::string_view kWorstFirst[] = {
-      "no_leader",  "no_writes", "foreign",  "disk_full", "unreachable",
-      "redundancy", "lagging",   "disk_low", "clock",     "certificate"};
+      "no_leader", "no_writes", "foreign",  "disk_full", "unreachable", "redundancy",
+      "lagging",   "placement", "disk_low", "clock",     "certificate"};
   const auto rank = [](const Reason& reason) {
     return std::find(std::begin(kWorstFirst), std::end(kWorstFirst), reason.code);
   };

@@ -42,7 +42,10 @@ void PeerQuestions::on(const std::string& name, AdminRole least, Answer answer) 
                [this, least, answer = std::move(answer)](NodeId, const std::string& authorization,
                                                          const Message& question,
                                                          Deadline deadline) -> Message {
-                 const auto caller = authenticator_.recognise(authorization, false, deadline);
+                 // A session's check asks the store, whose leader may hang. It must leave time for
+                 // the answer, or this node would seem to be the one that hangs.
+                 const Deadline soon = Deadline::in(clock_, (deadline.at - clock_.now()) / 4);
+                 const auto caller = authenticator_.recognise(authorization, false, soon);
                  if (!caller) return {.text = caller.error().body, .status = caller.error().status};
                  if (least == AdminRole::full && !expect_full(*caller))
                    return {.text = "", .status = 403};

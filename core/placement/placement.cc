@@ -3,11 +3,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
 #include "core/coordinator/ask_leader.h"
-#include "core/placement/planner.h"
+#include "core/placement/stalls.h"
 
 namespace keelson::placement {
 
@@ -15,6 +16,9 @@ namespace {
 
 // After a longer gap between roll calls, nobody knows for how long a machine has been silent.
 constexpr int kGapIntervalsMax = 10;
+// The planner is stalled when a small task takes this many intervals, or so many rounds fail.
+constexpr int kTaskIntervalsMax = 60;
+constexpr int kFailedRoundsMax = 5;
 
 }  // namespace
 
@@ -38,8 +42,7 @@ void Placement::start() {
       env_.scheduler.sleep_for(options_.interval);
       const Directory directory = local_directory();
       adopt_groups(directory);
-      if (!coordinator_.is_leader() || !directory.is_on) continue;
-      (void)plan_once(Deadline::in(env_.clock, 4 * options_.interval));  // The next round retries.
+      plan_round(directory);
     }
   });
   fibers_.spawn("group sizes", [this] {
@@ -70,12 +73,26 @@ void Placement::adopt_groups(const Directory& directory) {
   }
 }
 
+void Placement::plan_round(const Directory& directory) {
+  if (!coordinator_.is_leader() || !directory.is_on) {
+    stalls_.clear();
+    failed_rounds_ = 0;
+    return;
+  }
+  const auto planned = plan_once(Deadline::in(env_.clock, 4 * options_.interval));
+  failed_rounds_ = planned ? 0 : std::min(failed_rounds_ + 1, kFailedRoundsMax);
+  if (failed_rounds_ == kFailedRoundsMax) stalls_ = {"it cannot plan: " + planned.error().message};
+}
+
 Result<void> Placement::plan_once(Deadline deadline) {
   call_roll(true);
   TRY(const Stored before, load(deadline));
   TRY(const Survey survey, own_survey(false));
-  const Directory after = plan(before.directory, survey).directory;
+  const Plan next = plan(before.directory, survey);
+  const Directory& after = next.directory;
   TRY(const bool is_stored, store(before, after, deadline));
+  const Duration patience = kTaskIntervalsMax * options_.interval;
+  stalls_ = find_stalls(next, survey, patience / std::chrono::milliseconds(1));
   if (!is_stored) return {};
   TaskGroup steps(env_.scheduler);
   for (const Task& task : after.tasks) {

@@ -37,6 +37,9 @@ class Placement {
   // Answers a peer's call. Suspends.
   Bytes serve(BytesView request);
 
+  // Says why the planner does not get its work done (stalls.h). Empty unless this node plans.
+  const std::vector<std::string>& stalls() const { return stalls_; }
+
   const Agent& agent() const { return agent_; }
 
  private:
@@ -47,6 +50,7 @@ class Placement {
 
   Directory local_directory();
   void adopt_groups(const Directory& directory);
+  void plan_round(const Directory& directory);
   Result<void> plan_once(Deadline deadline);
   void call_roll(bool is_on);
   Result<Survey> own_survey(bool is_fresh);
@@ -66,6 +70,8 @@ class Placement {
   Agent agent_;
   Surveyor surveyor_;
   std::optional<Instant> surveyed_at_;
+  std::vector<std::string> stalls_;
+  int failed_rounds_ = 0;
   TaskGroup fibers_;
 };
 

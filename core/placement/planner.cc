@@ -44,7 +44,7 @@ bool is_obsolete(const Task& task, const Directory& directory, const Survey& sur
   }
   if (to == nullptr || to->is_lost || to->is_leaving || directory.is_paused(task.rule)) return true;
   if (!may_vote(*group, task.to, task.from)) return true;
-  return task.group != kDefaultGroup && to->percent_full() > kTooFullPercent;
+  return task.group != kDefaultGroup && to->is_up && to->percent_full() > kTooFullPercent;
 }
 
 void end_tasks(Directory& directory, const Survey& survey) {
@@ -67,6 +67,7 @@ class Planner {
   Planner(Plan& plan, const Survey& survey)
       : directory_(plan.directory),
         waits_(plan.waits),
+        stalls_(plan.stalls),
         survey_(survey),
         ledger_(directory_, survey) {
     for (const Task& task : directory_.tasks) {
@@ -90,8 +91,8 @@ class Planner {
       if (!node.is_up && !node.is_leaving) ++silent;
     }
     if (3 * silent >= machines) {
-      return wait("{} of {} machines are silent. The network may be at fault, so nothing moves",
-                  silent, machines);
+      return stall("{} of {} machines are silent. The network may be at fault, so nothing moves",
+                   silent, machines);
     }
     apply(Rule::repair, &Planner::repair);
     apply(Rule::leave, &Planner::empty_leaving_machines);
@@ -321,8 +322,8 @@ class Planner {
     if (staying < directory_.voters_wanted(group.id) && !contains(group.learners, from)) {
       const Account* const place = ledger_.best_place(group, from);
       if (place == nullptr && staying < directory_.replicas) {
-        return wait("{} needs another machine, and none has room: {}", to_string(group.id),
-                    task.reason);
+        return stall("{} needs another machine, and none has room: {}", to_string(group.id),
+                     task.reason);
       }
       // A lost machine sends nothing, so any number of its replicas can be rebuilt at once.
       const bool is_source_busy = from != kNoNode && ledger_[from].is_up && ledger_[from].is_busy();
@@ -355,8 +356,15 @@ class Planner {
     waits_.push_back(fmt::format(form, std::forward<Arguments>(arguments)...));
   }
 
+  template <typename... Arguments>
+  void stall(fmt::format_string<Arguments...> form, Arguments&&... arguments) {
+    wait(form, std::forward<Arguments>(arguments)...);
+    stalls_.push_back(waits_.back());
+  }
+
   Directory& directory_;
   std::vector<std::string>& waits_;
+  std::vector<std::string>& stalls_;
   const Survey& survey_;
   Ledger ledger_;
   std::set<GroupId> occupied_;  // A group takes part in one task at a time.

@@ -12,6 +12,7 @@ namespace keelson::placement {
 struct Plan {
   Directory directory;                  // Has the new tasks, and the new state of the earlier ones.
   std::vector<std::string> waits = {};  // Each says what a rule cannot do, and why.
+  std::vector<std::string> stalls = {};  // Has those of the waits that need an operator.
 };
 
 // REQUIRES: the survey has every machine that its groups name, and the default group.

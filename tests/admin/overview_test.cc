@@ -232,6 +232,14 @@ TEST_F(OverviewTest, FullDisksComeBeforeThoseThatWillBe) {
             "give it space.");
 }
 
+TEST_F(OverviewTest, AStalledPlannerIsNotWell) {
+  other.planner_stalls = {"task 7 is late", "task 8 is late"};
+  const Json overview = look();
+  EXPECT_EQ(reasons(overview), "placement");
+  EXPECT_EQ(overview.at("reasons").at(0).at("text"),
+            "The planner is stalled: task 7 is late (and 1 more). See `keelsonctl growth`.");
+}
+
 TEST_F(OverviewTest, AClockThatIsOffIsNamed) {
   clock_error = 400;
   EXPECT_EQ(reasons(look()), "");

@@ -184,7 +184,7 @@ export interface NodeInfo {
   version: string | null;
   disk_free: number | null;
   disk_size: number | null;
-  draining: boolean;
+  draining: boolean | null;
   seen_by: Record<string, number | null>;
   // "admin", "s3", "dynamodb", "sqs", and "shared", which has all of them.
   listeners?: Record<string, string>;

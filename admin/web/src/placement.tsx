@@ -14,8 +14,9 @@ interface Machine {
   groups: number;
   leads: number;
   bytes: number;
-  free_bytes: number;
-  percent_full: number;
+  // Both are null while the machine is silent.
+  free_bytes: number | null;
+  percent_full: number | null;
 }
 
 interface Task {
@@ -98,8 +99,11 @@ function MachineCard({ machine, ask }: { machine: Machine; ask: Ask }): JSX.Elem
         Holds g0 and {countText(machine.groups, "other group")}, leads {machine.leads}
       </p>
       <p>
-        <progress max={100} value={machine.percent_full} aria-label={`Used space of ${id}`} />
-        {sizeText(machine.bytes)} of data, {sizeText(machine.free_bytes)} free
+        {machine.percent_full === null ? null : (
+          <progress max={100} value={machine.percent_full} aria-label={`Used space of ${id}`} />
+        )}
+        {sizeText(machine.bytes)} of data,{" "}
+        {machine.free_bytes === null ? "free space unknown" : `${sizeText(machine.free_bytes)} free`}
       </p>
       <div class="buttons">
         <DeedButton deed={zoning} ask={ask} />

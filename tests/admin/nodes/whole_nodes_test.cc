@@ -15,6 +15,7 @@ using Json = boost::json::value;
 
 NodeConfig config_with_operators() {
   NodeConfig config = scenarios::scenario_config(3, 1);
+  config.election_timeout = 1500ms;  // A node that hangs stays connected for twice as long.
   config.admin_keys = {.operators = {{"alice", {"wonderland", AdminRole::full}}},
                        .session_key = Bytes(kSessionKeyBytes, 'k'),
                        .previous_session_key = {}};
@@ -129,6 +130,25 @@ TEST_F(WholeNodesTest, TheOverviewNamesANodeThatIsGone) {
   const Json& reason = answer.body.at("reasons").at(0);
   EXPECT_EQ(reason.at("code"), "unreachable");
   EXPECT_EQ(reason.at("node").as_string(), "n" + std::to_string(victim));
+}
+
+TEST_F(WholeNodesTest, TheOverviewBlamesOnlyTheNodeThatHangs) {
+  for (const bool leader_hangs : {false, true}) {
+    const std::size_t leader = nodes_.elect();
+    const std::size_t victim = leader_hangs ? leader : leader % 3 + 1;
+    const std::size_t asked = victim % 3 + 1;
+    log_in(asked);
+    EXPECT_EQ(ask(asked, "GET", "cluster").status, 200);
+    nodes_.cluster().machine(victim).pause();
+    const Json overview = ask(asked, "GET", "overview").body;
+    const auto& reasons = overview.at("reasons").as_array();
+    ASSERT_EQ(reasons.size(), 1u) << boost::json::serialize(reasons);
+    EXPECT_EQ(reasons[0].at("text").as_string(),
+              "n" + std::to_string(victim) + " does not answer.");
+    EXPECT_TRUE(overview.at("nodes").at(victim - 1).at("draining").is_null());
+    nodes_.cluster().machine(victim).resume();
+    nodes_.run_for(10s);
+  }
 }
 
 TEST_F(WholeNodesTest, WhatTheAdminListenerWritesTheDataListenersRead) {
