@@ -192,19 +192,14 @@ std::optional<NodeId> Coordinator::leader_hint() const {
 
 raft::Term Coordinator::term() const { return raft_.core(default_group()).current_term(); }
 
+// core/node/readiness.h adds what only the leaders can tell.
 bool Coordinator::is_ready() const {
   if (draining_) return false;
-  const auto is_needed = [this](GroupId group) {
-    const std::vector<Shard>& all = shards().shards();
-    return group == default_group() || std::any_of(all.begin(), all.end(), [group](auto& shard) {
-             return shard.group == group;
-           });
-  };
   for (const GroupId group : raft_.groups()) {
-    // A new group has no leader at first. No request needs it until it has keys.
-    if (!client_.knows_leader(group) && is_needed(group)) return false;
     if (client_.is_outside(group)) continue;
     const raft::Raft& core = raft_.core(group);
+    // Nothing depends on a replica that is still on its way here.
+    if (group != default_group() && !core.configuration().is_voter(options_.self)) continue;
     if (core.commit_index().value - raft_.last_applied(group).value > options_.ready_lag_max) {
       return false;
     }

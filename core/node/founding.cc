@@ -86,6 +86,7 @@ Bytes Founding::answer() const {
 std::optional<Founders> Founding::agree(const std::vector<NodeId>& others, bool may_convene,
                                         const CallingMembers& callers) {
   CHECK(founders_.empty());
+  informants_.clear();
   const bool convenes = may_convene && is_lowest(self_, others);
   env_.log.event("founding", convenes ? "a new data directory: asks whether there is a cluster"
                                       : "a new data directory: waits for a cluster");
@@ -139,6 +140,9 @@ Founders Founding::choose(const Round& round, bool is_complete) const {
 }
 
 Founders Founding::accept(Founders founders, const Round& round) {
+  for (const auto& [node, its_founders] : round.known) {
+    if (its_founders == founders) informants_.push_back(node);
+  }
   if (is_founder(founders)) {
     env_.log.event("founding", "is one of the founders");
     return founders;
@@ -183,6 +187,7 @@ std::string Founding::waiting_for(const std::vector<NodeId>& others, const Round
   } else {
     text = "waits for a cluster to join; to found a new one, start this node with --bootstrap";
   }
+  if (others.empty() && !may_convene) return text + "; no member has answered";
   return text + (silent.empty() ? "; all peers answer, none is in a cluster"
                                 : "; no answer from " + silent);
 }

@@ -69,6 +69,9 @@ class Founding {
   std::optional<Founders> agree(const std::vector<NodeId>& others, bool may_convene,
                                 const CallingMembers& callers = {});
 
+  // The members that told agree() of the cluster. Empty if this node has bootstrapped it.
+  const std::vector<NodeId>& informants() const { return informants_; }
+
   // The result is durable: others may take it from here.
   void set_founders(Founders founders) { founders_ = std::move(founders); }
   const Founders& founders() const { return founders_; }
@@ -109,6 +112,7 @@ class Founding {
   const NodeId self_;
   const Incarnation incarnation_;
   Founders founders_;
+  std::vector<NodeId> informants_;
 };
 
 }  // namespace keelson

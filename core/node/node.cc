@@ -11,9 +11,12 @@
 #include "core/dynamodb/janitor.h"
 #include "core/events/destinations.h"
 #include "core/events/mover.h"
+#include "core/node/cluster_shape.h"
+#include "core/node/joining.h"
 #include "core/node/key_heat.h"
 #include "core/node/node_metrics.h"
 #include "core/node/peer_versions.h"
+#include "core/node/readiness.h"
 #include "core/node/scrub.h"
 #include "core/node/shared_handler.h"
 #include "core/node/siblings.h"
@@ -85,7 +88,16 @@ class Node::Log : public raft::Persistence {
 class Node::Calls : public kv::PeerCaller {
  public:
   enum class Kind : char {
-    forwarded = 1, founding = 2, admin = 3, placement = 4, sibling = 5, recovery = 12, scrub = 13
+    forwarded = 1,
+    founding = 2,
+    admin = 3,
+    placement = 4,
+    sibling = 5,
+    recovery = 12,
+    scrub = 13,
+    shape = 20,
+    readiness = 21,
+    admission = 22,
   };
 
   Calls(const std::unique_ptr<raft::Transport>& transport, Kind kind)
@@ -225,9 +237,11 @@ Result<bool> Node::start() {
   TRY(validate(config_));
   const auto deadline = Deadline::in(env_.clock, config_.start_timeout);
   TRY(open_data_directory(deadline));
+  TRY(Shape stored, read_shape(env_, cluster(), deadline));
+  TRY(count_groups(stored));
   TRY(open_state(deadline));
   TRY(open_tls());
-  connect_peers();
+  connect_peers(std::move(stored));
   const auto listening = wait_to_listen(env_, config_.listen_patience, [this]() -> Result<void> {
     const Address of_core = address_of_core(config_.raft_listen, core_of(config_.node_id));
     auto started = transport_->start(config_.cores > 1 ? of_core : config_.raft_listen);
@@ -237,16 +251,22 @@ Result<bool> Node::start() {
   if (!listening && env_.stop_requested.is_set()) return false;
   if (!listening) return listening.error();
   warn_of_loopback(env_.log, "raft", config_.raft_listen, transport_->address());
+  joining_->seek_members();
   TRY(const bool is_founded, found());
   if (!is_founded) {
+    joining_->stop();
     transport_->stop();
     return false;
   }
   env_.log.event("node", "is in the cluster with the identity " + to_string(cluster()));
+  adopt_shape();
   build_groups();
   raft_->start();
   start_recovery();
   coordinator_->start();
+  shape_->start(*raft_);
+  joining_->seek_admission(coordinator_->client());
+  readiness_->start();
   start_placement();
   scrub_->start();
   const auto serving = open_listeners();
@@ -266,18 +286,6 @@ Result<void> Node::open_data_directory(Deadline deadline) {
   identity_ = *identity;
   group_file_ = std::make_unique<placement::GroupFile>(env_.disk);
   TRY(group_file_->open(deadline));
-  const std::vector<placement::NewGroup>& added = group_file_->groups();
-  if (!added.empty() && added.front().id.value != config_.group_count) {
-    return wrong("groups", fmt::format("must stay {}: the cluster has created its other groups",
-                                       added.front().id.value));
-  }
-  if (!wal_->recovered().empty()) {
-    const GroupId last = wal_->recovered().rbegin()->first;
-    if (last.value >= config_.group_count + added.size()) {
-      return wrong("groups", fmt::format("the data directory has {}: {} groups are needed at least",
-                                         to_string(last), last.value + 1));
-    }
-  }
   log_ = std::make_unique<Log>(*wal_);
   return {};
 }
@@ -318,7 +326,7 @@ Result<void> Node::open_tls() {
   return {};
 }
 
-void Node::connect_peers() {
+void Node::connect_peers(Shape stored) {
   raft::TransportOptions options{.self = config_.node_id,
                                  .incarnation = identity_.incarnation,
                                  .cluster_id = config_.cluster_id,
@@ -340,6 +348,11 @@ void Node::connect_peers() {
   admin_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::admin);
   founding_ = std::make_unique<Founding>(env_, *founding_calls_, config_.node_id,
                                          identity_.incarnation, identity_.founders);
+  shape_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::shape);
+  shape_ =
+      std::make_unique<ClusterShape>(env_, config_, *transport_, *shape_calls_, std::move(stored));
+  admission_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::admission);
+  joining_ = std::make_unique<Joining>(env_, config_, *transport_, *admission_calls_, *shape_);
 }
 
 void Node::build_groups() {
@@ -370,9 +383,12 @@ void Node::build_groups() {
   }
   coordinator_ = std::make_unique<kv::Coordinator>(env_, std::move(coordinator_options), *raft_,
                                                    *forwarding_calls_, *state_);
+  readiness_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::readiness);
+  readiness_ = std::make_unique<Readiness>(env_, config_, identity_.incarnation, *raft_,
+                                           *coordinator_, *transport_, *readiness_calls_);
   sibling_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::sibling);
-  siblings_ = std::make_unique<Siblings>(env_.clock, config_, *coordinator_, *raft_, metrics_,
-                                         *sibling_calls_);
+  siblings_ = std::make_unique<Siblings>(env_.clock, config_, *coordinator_, *readiness_, *raft_,
+                                         metrics_, *sibling_calls_);
   scrub_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::scrub);
   scrub_ = std::make_unique<Scrub>(env_, config_, *raft_, *state_, *scrub_calls_, metrics_);
 }
@@ -551,6 +567,9 @@ void Node::drain(Deadline deadline, const std::function<void()>& on_drained) {
   scrub_->stop();
   placement_->stop();
   recovery_->epochs().stop();
+  readiness_->stop();
+  joining_->stop();
+  shape_->stop();
   coordinator_->stop();
   raft_->stop();
   transport_->stop();
@@ -565,6 +584,7 @@ void Node::on_message(NodeId from, Incarnation incarnation, GroupId group,
 
 void Node::on_connected(NodeId peer) {
   if (recovery_ != nullptr) recovery_->epochs().on_connected(peer);
+  shape_->on_connected(peer);
   if (adapters_ != nullptr) adapters_->peer_versions.note(peer);
 }
 
@@ -574,6 +594,14 @@ Bytes Node::on_call(NodeId from, Bytes request) {
   switch (static_cast<Calls::Kind>(request.front())) {
     case Calls::Kind::founding:
       return founding_->answer();
+    case Calls::Kind::shape:
+      return shape_->answer();
+    case Calls::Kind::readiness:
+      if (readiness_ == nullptr) return {};
+      return readiness_->serve(from, BytesView(request).substr(1));
+    case Calls::Kind::admission:
+      if (raft_ == nullptr) return {};
+      return joining_->admit(*raft_, from, BytesView(request).substr(1));
     case Calls::Kind::forwarded:
       if (coordinator_ == nullptr) return {};
       return coordinator_->client().serve_forwarded(BytesView(request).substr(1));

@@ -46,8 +46,12 @@ struct NewGroup;
 namespace recovery {
 class Recovery;
 }
+class ClusterShape;
+class Joining;
 class KeyHeat;
+class Readiness;
 class Scrub;
+struct Shape;
 class Siblings;
 
 class Node : private raft::TransportHandler {
@@ -109,6 +113,7 @@ class Node : private raft::TransportHandler {
 
   const NodeConfig& config() const { return config_; }
   kv::Coordinator& coordinator() { return *coordinator_; }
+  const Readiness& readiness() const { return *readiness_; }
   Siblings& siblings() { return *siblings_; }
   placement::Placement& placement() { return *placement_; }
   recovery::Recovery& recovery() { return *recovery_; }
@@ -149,8 +154,10 @@ class Node : private raft::TransportHandler {
   Result<void> open_state(Deadline deadline);
   Result<void> open_tls();
   Result<void> renew_peer_tls(const raft::TlsMaterial& peer_tls);
-  void connect_peers();
+  void connect_peers(Shape stored);
+  Result<void> count_groups(const Shape& stored);
   Result<bool> found();
+  void adopt_shape();
   void build_groups();
   void add_group(GroupId group, const std::map<NodeId, Incarnation>& founders);
   Result<void> adopt_group(const placement::NewGroup& group, Deadline deadline);
@@ -160,7 +167,7 @@ class Node : private raft::TransportHandler {
   void hand_leadership_over(Deadline deadline);
 
   Env& env_;
-  const NodeConfig config_;
+  NodeConfig config_;  // start() corrects its groups and peers; it does not change afterwards.
   AdminKeys admin_keys_;
   raft::TlsMaterial listener_tls_;
   std::string peer_certificate_;
@@ -176,6 +183,9 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<Calls> founding_calls_;
   std::unique_ptr<Calls> forwarding_calls_;
   std::unique_ptr<Calls> scrub_calls_;
+  std::unique_ptr<Calls> shape_calls_;
+  std::unique_ptr<Calls> readiness_calls_;
+  std::unique_ptr<Calls> admission_calls_;
   std::unique_ptr<Calls> admin_calls_;
   std::unique_ptr<Calls> placement_calls_;
   std::unique_ptr<Calls> recovery_calls_;
@@ -190,6 +200,9 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<raft::TlsContext> tls_;
   std::unique_ptr<raft::Transport> transport_;
   std::unique_ptr<recovery::Recovery> recovery_;
+  std::unique_ptr<ClusterShape> shape_;
+  std::unique_ptr<Joining> joining_;
+  std::unique_ptr<Readiness> readiness_;
   std::unique_ptr<KeyHeat> heat_;  // Between the adapters and the coordinator.
   std::unique_ptr<Adapters> adapters_;
   std::unique_ptr<Listeners> listeners_;

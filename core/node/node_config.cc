@@ -88,6 +88,10 @@ Result<void> validate_peers(const NodeConfig& config) {
   if (!config.peers.contains(config.node_id)) {
     return wrong("peers", fmt::format("does not name this node, {}", to_string(config.node_id)));
   }
+  for (const Address& address : config.join) {
+    const auto parts = split_address(address);
+    if (!parts) return wrong("join", parts.error().message);
+  }
   if (config.protocol_version_max < raft::kProtocolVersionMin ||
       config.protocol_version_max > raft::kProtocolVersionMax) {
     return wrong("protocol-version-max", fmt::format("must be {} to {}", raft::kProtocolVersionMin,
@@ -107,6 +111,7 @@ Result<void> validate_peers(const NodeConfig& config) {
   if (is_protected || config.peer_plaintext_off_loopback) return {};
   if (!config.raft_listen.empty()) TRY(validate_unprotected("raft-listen", config.raft_listen));
   for (const auto& [id, address] : config.peers) TRY(validate_unprotected("peers", address));
+  for (const Address& address : config.join) TRY(validate_unprotected("join", address));
   return {};
 }
 
@@ -136,6 +141,7 @@ Result<void> validate(const NodeConfig& config) {
   if (config.cores < 1 || config.cores > kCoresMax) {
     return wrong("cores", fmt::format("must be 1 to {}", kCoresMax));
   }
+  if (config.connections_max < 1) return wrong("connections-max", "must be at least 1");
   if (config.group_count < 1 || config.group_count > 1024) {
     return wrong("groups", "must be 1 to 1024");
   }

@@ -26,8 +26,13 @@ namespace keelson {
 struct NodeConfig {
   NodeId node_id;
   std::string cluster_id;
-  // Every voter, this node too, with the address of its raft listener.
+  // Raft addresses: this node's, and those of the nodes that it bootstraps with or may join by.
+  // A started node adds the members that it has learned of (core/node/cluster_shape.h).
   std::map<NodeId, Address> peers;
+  // Raft addresses of members whose ids need not be known (core/node/joining.h).
+  std::vector<Address> join;
+  // With a new data directory, the node asks to be added to the default group as a learner.
+  bool asks_for_admission = false;
   // What peers must prove that they know; empty: nothing. With it, frames between nodes are
   // authentic, not hidden.
   Bytes peer_secret;
@@ -40,7 +45,8 @@ struct NodeConfig {
   std::uint32_t protocol_version_max = raft::kProtocolVersionMax;
   // The number of nodes that this machine runs (core/node/siblings.h).
   std::size_t cores = 1;
-  // Raft groups g0, g1, ...; g0 is the default group.
+  // A bootstrap creates the Raft groups g0, g1, ...; g0 is the default group. A node that joins
+  // takes the cluster's number instead.
   std::size_t group_count = 1;
   // Lets the node of the lowest id found a cluster, once, when all peers are there and none of them
   // belongs to one (core/node/founding.h). A node with an empty directory joins the cluster

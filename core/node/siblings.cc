@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/number.h"
+#include "core/node/readiness.h"
 
 namespace keelson {
 
@@ -25,6 +26,8 @@ NodeConfig config_of_core(NodeConfig machine, std::size_t core) {
   machine.node_id = node_on_core(machine.node_id, core);
   machine.peers.emplace(machine.node_id, address);
   machine.bootstrap = false;
+  machine.join.clear();
+  machine.asks_for_admission = false;  // The planner admits it.
   machine.metrics_listen.clear();
   return machine;
 }
@@ -33,6 +36,10 @@ std::optional<NodeId> Siblings::leading_sibling() const {
   const auto leader = own_.leader_hint();
   if (!leader || *leader == config_.node_id || !share_machine(*leader, config_.node_id)) return {};
   return leader;
+}
+
+bool Siblings::is_ready() const {
+  return readiness_.is_machine_ready();
 }
 
 Result<void> Siblings::verify_leader(Deadline deadline) {

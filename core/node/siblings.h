@@ -15,6 +15,8 @@
 
 namespace keelson {
 
+class Readiness;
+
 // Returns the configuration of the machine's node on this core. Only the first has a metrics port.
 NodeConfig config_of_core(NodeConfig machine, std::size_t core);
 
@@ -22,8 +24,15 @@ class Siblings final : public kv::Leadership, public api::HttpHandler {
  public:
   // The references outlive this object. A call of `peers` reaches serve() on the other node.
   Siblings(const Clock& clock, const NodeConfig& config, kv::Leadership& own,
-           const raft::RaftNode& raft, const api::Metrics& metrics, kv::PeerCaller& peers)
-      : clock_(clock), config_(config), own_(own), raft_(raft), metrics_(metrics), peers_(peers) {}
+           const Readiness& readiness, const raft::RaftNode& raft, const api::Metrics& metrics,
+           kv::PeerCaller& peers)
+      : clock_(clock),
+        config_(config),
+        own_(own),
+        readiness_(readiness),
+        raft_(raft),
+        metrics_(metrics),
+        peers_(peers) {}
 
   // Returns a group that would have no majority without this machine. Suspends.
   std::optional<GroupId> group_that_needs_this_machine();
@@ -37,7 +46,7 @@ class Siblings final : public kv::Leadership, public api::HttpHandler {
   std::optional<NodeId> leader_hint() const override { return own_.leader_hint(); }
   raft::Term term() const override { return own_.term(); }
   bool is_draining() const override { return own_.is_draining(); }
-  bool is_ready() const override { return own_.is_ready(); }
+  bool is_ready() const override;
 
   // --- the metrics listener: /metrics has this node's, /metrics?core=2 those of a sibling ---
   api::HttpResponse handle(const api::HttpRequest& request, Deadline deadline) override;
@@ -51,6 +60,7 @@ class Siblings final : public kv::Leadership, public api::HttpHandler {
   const Clock& clock_;
   const NodeConfig& config_;
   kv::Leadership& own_;
+  const Readiness& readiness_;
   const raft::RaftNode& raft_;
   const api::Metrics& metrics_;
   kv::PeerCaller& peers_;

@@ -1,10 +1,8 @@
 // GroupFile: the file GROUPS in a node's data directory. It lists the groups that the planner has
 // created, so that a node can start them without the default group.
 //
-//   file = "keelson groups 1" NL record checksum
-//
-// The record is encode() of core/placement/messages.h. The checksum is XXH3 of all before it, in 8
-// bytes, little-endian. A node that has added no group has no such file.
+// It is a CheckedFile with the first line "keelson groups 1". Its content is encode() of
+// core/placement/messages.h. A node that has added no group has no such file.
 #pragma once
 
 #include <vector>

@@ -55,6 +55,8 @@ struct Transport::Peer {
 
   const NodeId id;
   Address address;  // Empty while no configuration names it: it may dial, and is not dialled.
+  Address fallback;             // Where other members say that it is; may be empty.
+  bool tries_fallback = false;  // Changes with each attempt that fails.
   // The other cluster that its data directory was of when it was last heard; 0: it was of ours.
   ClusterIdentity foreign;
   WaitQueue address_changed;
@@ -159,6 +161,21 @@ void Transport::set_peer(NodeId id, const Address& address) {
   peer.address_changed.notify_all();
   // A peer that moved and dials ends the older connection itself, by dialling again.
   if (has_moved && options_.self < id && peer.connection != nullptr) peer.connection->reset();
+}
+
+void Transport::set_fallback(NodeId id, const Address& address) {
+  if (id == options_.self) return;
+  Peer& peer = find_or_add(id);
+  const bool had_no_address = peer.address.empty() && peer.fallback.empty();
+  peer.fallback = address;
+  if (had_no_address) peer.address_changed.notify_all();
+}
+
+Result<NodeId> Transport::identify(const Address& address, Deadline deadline) {
+  const auto session = begin_dialled(address, std::nullopt, deadline);
+  if (session) return session->peer;
+  refusals_.refused(fmt::format("no session with {}: {}", address, session.error().message));
+  return session.error();
 }
 
 Transport::Peer& Transport::find_or_add(NodeId id) {
@@ -334,7 +351,7 @@ void Transport::dial_loop(Peer& peer) {
   Duration pause = soon;
   bool was_connected = true;
   while (true) {
-    if (peer.address.empty()) {
+    if (peer.address.empty() && peer.fallback.empty()) {
       (void)peer.address_changed.wait(Deadline::never());
       continue;
     }
@@ -352,9 +369,11 @@ void Transport::dial_loop(Peer& peer) {
 // One attempt, and the session if it succeeds.
 void Transport::dial(Peer& peer) {
   const Address address = peer.address;
-  auto session = begin_dialled(peer, Deadline::in(env_.clock, options_.idle_timeout));
+  const Address dialled = address_to_dial(peer);
+  auto session = begin_dialled(dialled, peer.id, Deadline::in(env_.clock, options_.idle_timeout));
   if (!session) {
-    refusals_.refused(fmt::format("no session with {} at {}: {}", to_string(peer.id), address,
+    peer.tries_fallback = !peer.tries_fallback;
+    refusals_.refused(fmt::format("no session with {} at {}: {}", to_string(peer.id), dialled,
                                   session.error().message));
     return;
   }
@@ -362,14 +381,20 @@ void Transport::dial(Peer& peer) {
   if (peer.address == address && peer.connection == nullptr) run_session(peer, *std::move(session));
 }
 
-Result<Session> Transport::begin_dialled(const Peer& peer, Deadline deadline) {
-  Address address = peer.address;
-  if (core_of(peer.id) > 0) {
-    // A sibling moves with its machine.
-    const Peer* const first = find(machine_of(peer.id));
-    if (first != nullptr && !first->address.empty()) address = first->address;
-    address = address_of_core(address, core_of(peer.id));
-  }
+Address Transport::address_to_dial(const Peer& peer) const {
+  const auto address_of = [&peer](const Peer& machine) {
+    if (machine.address.empty()) return machine.fallback;
+    return peer.tries_fallback && !machine.fallback.empty() ? machine.fallback : machine.address;
+  };
+  if (core_of(peer.id) == 0) return address_of(peer);
+  // A sibling moves with its machine.
+  const Peer* const first = find(machine_of(peer.id));
+  const bool has_first = first != nullptr && !address_of(*first).empty();
+  return address_of_core(address_of(has_first ? *first : peer), core_of(peer.id));
+}
+
+Result<Session> Transport::begin_dialled(const Address& address, std::optional<NodeId> expected,
+                                         Deadline deadline) {
   TRY(auto connection, env_.network.connect(address, deadline));
   const TlsConnection* secured = nullptr;
   if (options_.tls != nullptr) {
@@ -377,10 +402,10 @@ Result<Session> Transport::begin_dialled(const Peer& peer, Deadline deadline) {
     secured = under_tls.get();
     connection = std::move(under_tls);
   }
-  const auto check = [&peer, secured](NodeId found) -> Result<void> {
-    if (found == peer.id) return check_certificate(secured, found);
+  const auto check = [expected, secured](NodeId found) -> Result<void> {
+    if (!expected || found == *expected) return check_certificate(secured, found);
     return Error{ErrorCode::invalid_argument,
-                 fmt::format("expected {}, found {}", to_string(peer.id), to_string(found))};
+                 fmt::format("expected {}, found {}", to_string(*expected), to_string(found))};
   };
   const Hello ours = make_hello();
   TRY(Session session, dial_session(std::move(connection), ours, options_.secret, check, deadline));

@@ -88,6 +88,12 @@ class Transport : public MessageSender {
   void send(NodeId to, GroupId group, const Message& message) override;
   void set_peer(NodeId id, const Address& address) override;
   void forget_peer(NodeId id) override;
+  // Gives a peer a second address, which is dialled when the first is missing or fails. An empty
+  // address removes it.
+  void set_fallback(NodeId id, const Address& address);
+  // Returns the node that listens at this address, after a handshake. Errors: those of
+  // Network::connect() and dial_session().
+  Result<NodeId> identify(const Address& address, Deadline deadline);
   std::optional<std::uint32_t> version_of(NodeId peer) const override;
 
   // Asks a peer and waits for its reply. Errors: unavailable (nothing was sent), timed_out and
@@ -105,6 +111,7 @@ class Transport : public MessageSender {
   void accept_loop();
   void dial_loop(Peer& peer);
   void dial(Peer& peer);
+  Address address_to_dial(const Peer& peer) const;
   void greet(std::unique_ptr<Connection> connection);
   void run_session(Peer& peer, Session session);
   void read_loop(Peer& peer, Session& session);
@@ -115,7 +122,8 @@ class Transport : public MessageSender {
   void serve_call(Peer& peer, std::uint64_t request_id, Bytes request);
   void on_reply(BytesView body);
   Hello make_hello();
-  Result<Session> begin_dialled(const Peer& peer, Deadline deadline);
+  Result<Session> begin_dialled(const Address& address, std::optional<NodeId> expected,
+                                Deadline deadline);
   Result<Session> begin_accepted(std::unique_ptr<Connection> connection, Deadline deadline);
   Result<void> check_dialling_peer(NodeId id) const;
   Result<void> check_cluster(const Session& session, ClusterIdentity ours);

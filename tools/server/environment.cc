@@ -43,8 +43,9 @@ bool describes_a_service(const std::string& variable, std::string_view value) {
 
 // keelsonctl, keelson-sim and the balancers' configurations read these.
 bool is_for_another_program(const std::string& variable) {
-  for (const char* name :
-       {"ADMIN", "ADMIN_CA_FILE", "PROBE", "S3_N1", "S3_N2", "S3_N3", "SIM_WORKER"}) {
+  constexpr std::string_view kNode = "KEELSON_S3_N";
+  if (variable.starts_with(kNode) && variable.size() == kNode.size() + 1) return true;
+  for (const char* name : {"ADMIN", "ADMIN_CA_FILE", "PROBE", "S3_NAME", "SIM_WORKER"}) {
     if (variable == std::string(kPrefix) + name) return true;
   }
   return false;

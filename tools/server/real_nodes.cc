@@ -1,5 +1,6 @@
 #include "tools/server/real_nodes.h"
 
+#include <fmt/format.h>
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -8,6 +9,7 @@
 #include <filesystem>
 
 #include "admin/console_files.h"
+#include "core/node/readiness.h"
 #include "tools/server/launch.h"
 #include "tools/server/tls_chance.h"
 
@@ -50,7 +52,7 @@ void report_readiness(Env& env, Node& node, SharedPorts& ports) {
   const NodeId self = node.config().node_id;
   while (true) {
     const bool is_member = node.raft().core(GroupId(0)).configuration().find(self) != nullptr;
-    const bool is_ready = is_member && node.coordinator().is_ready();
+    const bool is_ready = is_member && node.readiness().is_node_ready();
     ports.mark_ready(core_of(self), is_ready ? 3 * kInterval : Duration::zero());
     env.scheduler.sleep_for(kInterval);
   }
@@ -86,9 +88,16 @@ void RealNodes::limit_clients() {
   const std::size_t descriptors =
       raise_descriptor_limit() / (cores_ != nullptr ? cores_->count() : nodes_.size());
   const std::size_t for_clients = std::max(descriptors, 2 * kDescriptorsKept) - kDescriptorsKept;
+  const std::size_t share = for_clients / kListenersOfNode;
+  const std::size_t room = share - std::min(share / 2, api::HttpServerOptions().spare_connections);
   for (const auto& running : nodes_) {
     std::size_t& most = running->config.connections_max;
-    most = std::min(most, for_clients / kListenersOfNode);
+    if (most <= room) continue;
+    running->real->env().log.event(
+        "node", fmt::format("--connections-max is lowered to {}: raise the limit of open files "
+                            "(ulimit -n)",
+                            room));
+    most = room;
   }
 }
 

@@ -38,6 +38,43 @@ Result<std::map<NodeId, Address>> parse_peers(const std::string& text) {
   return peers;
 }
 
+// Returns the address at which peers reach this node.
+Result<Address> own_address(const ServeOptions& options, const NodeConfig& config) {
+  const bool is_advertised = !options.advertise.empty();
+  if (!is_advertised && config.peers.contains(config.node_id)) {
+    return config.peers.at(config.node_id);
+  }
+  if (!is_advertised && config.join.empty()) {
+    return wrong("--peers", fmt::format("does not name this node, {}; add it, or give --advertise",
+                                        options.node_id));
+  }
+  const Address& address = is_advertised ? options.advertise : config.raft_listen;
+  if (address.empty()) return wrong("--advertise", "is required with --join");
+  const auto parts = split_address(address);
+  const std::string flag = is_advertised ? "--advertise" : "--raft-listen";
+  if (!parts) return wrong(flag, parts.error().message);
+  if (parts->host.empty() || parts->host == "0.0.0.0" || parts->host == "[::]" ||
+      parts->port == 0) {
+    return wrong(flag, fmt::format("peers cannot dial {}; give --advertise a host and a port that "
+                                   "they reach",
+                                   address));
+  }
+  return address;
+}
+
+Result<void> read_members(const ServeOptions& options, NodeConfig& config) {
+  TRY(config.peers, parse_peers(options.peers));
+  if (config.peers.empty() && config.join.empty()) {
+    return wrong("--peers", "is required unless --join is given");
+  }
+  // The image and the Kubernetes manifests give --bootstrap to every node.
+  if (!config.join.empty() || !config.peers.contains(config.node_id)) config.bootstrap = false;
+  config.asks_for_admission = !config.join.empty() || !options.advertise.empty();
+  TRY(const Address own, own_address(options, config));
+  config.peers[config.node_id] = own;
+  return {};
+}
+
 Result<void> read_peer_files(const ServeOptions& options, NodeConfig& config) {
   const std::pair<const FileFlag&, std::string&> kFiles[] = {
       {options.peer_secret_file, config.peer_secret},
@@ -71,11 +108,21 @@ void add_cluster_flags(cli::Command& app, ServeOptions& options) {
   app.add("--cluster-id NAME", config.cluster_id, "The cluster's name, the same on all nodes")
       .required();
   app.add("--peers ID=HOST:PORT,...", options.peers,
-          "The Raft address of every voter, including this node")
-      .required();
+          "Raft addresses of the nodes to bootstrap with, or of some members of a running cluster")
+      .by_default("none");
+  app.add("--join HOST:PORT", config.join,
+          "Raft address of any member, or several separated by commas. The node never bootstraps, "
+          "and with an empty data directory it joins that cluster as a learner")
+      .comma_separated()
+      .by_default("none");
+  app.add("--advertise HOST:PORT", options.advertise,
+          "Address at which peers reach this node. With it, a node that finds a running cluster "
+          "joins it as a learner")
+      .by_default("its address in --peers, or --raft-listen");
   app.add_switch("--bootstrap", config.bootstrap,
                  "Create a new cluster if all peers are running and none belongs to one");
-  app.add("--groups N", config.group_count, "Number of Raft groups; g0 is the default group");
+  app.add("--groups N", config.group_count,
+          "Number of Raft groups that a bootstrap creates; other nodes learn it from the cluster");
   app.add("--cores N", config.cores,
           "Number of nodes to run behind the same ports, one per thread; the additional nodes join "
           "after `keelsonctl growth on`");
@@ -98,7 +145,7 @@ void add_peer_flags(cli::Command& app, ServeOptions& options) {
 
 void add_listen_flags(cli::Command& app, NodeConfig& config) {
   app.add("--raft-listen HOST:PORT", config.raft_listen, "Address for peer traffic")
-      .by_default("this node's address in --peers");
+      .by_default("this node's address in --advertise or --peers");
   app.add("--listen HOST:PORT", config.shared_listen,
           "One more address that serves S3, DynamoDB, SQS, their probes and the console. With it, "
           "the default ports below are skipped if they are in use")
@@ -109,6 +156,8 @@ void add_listen_flags(cli::Command& app, NodeConfig& config) {
   app.add("--admin-listen HOST:PORT", config.admin_listen, "Address for the admin API and console");
   app.add("--metrics-listen HOST:PORT", config.metrics_listen, "Address for Prometheus metrics")
       .by_default("none");
+  app.add("--connections-max N", config.connections_max,
+          "Number of connections that each listener accepts; probes are answered beyond it");
 }
 
 void add_encryption_flags(cli::Command& app, ServeOptions& options) {
@@ -277,10 +326,7 @@ void shorten_logs(std::uint64_t record_bytes, NodeConfig& config) {
 Result<NodeConfig> to_config(const ServeOptions& options) {
   NodeConfig config = options.config;
   TRY(config.node_id, parse_node_id(options.node_id, "--node-id"));
-  TRY(config.peers, parse_peers(options.peers));
-  if (!config.peers.contains(config.node_id)) {
-    return wrong("--peers", fmt::format("does not name this node, {}", options.node_id));
-  }
+  TRY(read_members(options, config));
   TRY(read_peer_files(options, config));
   config.optional_listeners = optional_listeners(options);
   if (config.raft_listen.empty()) config.raft_listen = config.peers.at(config.node_id);

@@ -25,6 +25,7 @@ struct ServeOptions {
   std::string node_id;
   std::string data_dir;
   std::string peers;
+  std::string advertise;
   FileFlag peer_secret_file;
   FileFlag peer_cert;
   FileFlag peer_key;

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "core/kv/spread.h"
+#include "core/node/siblings.h"
 #include "core/placement/placement.h"
 #include "sim/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
@@ -60,7 +61,7 @@ TEST_F(NewGroupsTest, EveryNodeIsReadyWhileTheyAreCreated) {
   order(placement::Configure{.is_on = true, .groups_per_machine = 1});
   for (int step = 0; step < 1000; ++step) {
     nodes_.run_for(10ms);
-    ASSERT_TRUE(nodes_.cluster().node(2)->coordinator().is_ready()) << step;
+    ASSERT_TRUE(nodes_.cluster().node(2)->siblings().is_ready()) << step;
   }
   EXPECT_TRUE(nodes_.cluster().node(2)->raft().has_group(GroupId(2)));
 }

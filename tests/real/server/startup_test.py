@@ -179,8 +179,9 @@ class Startup(RealTest):
         # The directory has two groups, whatever is forgotten.
         forgotten = text.replace("groups = 2\r\n", "").encode()
         process = self.serve("forgotten", forgotten, *serving)
-        self.assertEqual(process.wait(20), 2)
-        self.assertIn("groups: the data directory has g1: 2 groups are needed", self.children.log_of("forgotten"))
+        wait_until("it has both groups", lambda: "at the bootstrap: 2;" in self.children.log_of("forgotten"), 20)
+        process.terminate()
+        self.assertEqual(process.wait(20), 0)
 
     def signed(self, node, key):
         """A request by that key whose signature is wrong: which of the two is said first tells if the key is known."""

@@ -1,0 +1,175 @@
+// Tested by tests/core/node/joining_test.cc.
+#include "core/node/cluster_shape.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/protobuf_record.h"
+#include "core/placement/checked_file.h"
+
+namespace keelson {
+
+// The key is const when a map is written, and not when it is read.
+template <typename Id>
+constexpr auto wire_form(protobuf::Of<std::pair<Id, Address>>) {
+  using Entry = std::pair<Id, Address>;
+  return std::tuple(protobuf::field(1, &Entry::first), protobuf::field(2, &Entry::second));
+}
+constexpr auto wire_form(protobuf::Of<Shape>) {
+  using protobuf::field;
+  return std::tuple(field(1, &Shape::cluster), field(2, &Shape::groups),
+                    field(3, &Shape::addresses), field(4, &Shape::awaits_admission));
+}
+
+namespace {
+
+placement::CheckedFile shape_file() {
+  return {"SHAPE", "keelson shape 1\n"};
+}
+
+}  // namespace
+
+Result<Shape> read_shape(Env& env, ClusterIdentity cluster, Deadline deadline) {
+  auto content = shape_file().read(env.disk, deadline);
+  if (!content && content.error().code != ErrorCode::corrupt) return std::move(content).error();
+  if (!content) env.log.event("node", content.error().message + "; going by --groups and --peers");
+  if (content && *content) {
+    auto shape = protobuf::decode_record<Shape>(**content, "shape");
+    if (shape && shape->cluster == cluster) return shape;
+  }
+  return Shape{.cluster = cluster};
+}
+
+ClusterShape::ClusterShape(Env& env, const NodeConfig& config, raft::Transport& transport,
+                           kv::PeerCaller& peers, Shape stored)
+    : env_(env),
+      config_(config),
+      configured_(config.peers),
+      transport_(transport),
+      peers_(peers),
+      shape_(stored),
+      stored_(std::move(stored)),
+      fibers_(env.scheduler) {
+  for (const auto& [id, address] : shape_.addresses) transport_.set_fallback(id, address);
+}
+
+Result<void> ClusterShape::create(ClusterIdentity cluster, Deadline deadline) {
+  shape_ = {.cluster = cluster, .groups = config_.group_count};
+  for (const auto& [id, address] : configured_) note_address(id, address);
+  return store(deadline);
+}
+
+Result<bool> ClusterShape::learn(ClusterIdentity cluster, const std::vector<NodeId>& members,
+                                 Deadline deadline) {
+  bool has_answer = false;
+  shape_.groups = 0;
+  for (const NodeId member : members) {
+    const auto theirs = ask(member);
+    if (!theirs && theirs.error().code == ErrorCode::unsupported) has_answer = true;
+    if (!theirs || theirs->cluster != cluster || theirs->groups == 0) continue;
+    has_answer = true;
+    shape_.groups = theirs->groups;
+    take_addresses(member, *theirs);
+    break;
+  }
+  if (!has_answer) return false;
+  shape_.cluster = cluster;
+  shape_.awaits_admission = config_.asks_for_admission;
+  TRY(store(deadline));
+  return true;
+}
+
+void ClusterShape::start(const raft::RaftNode& raft) {
+  fibers_.spawn("cluster shape", [this, &raft] {
+    while (true) {
+      env_.scheduler.sleep_for(5 * config_.heartbeat_interval);
+      compare_with_new_peers();
+      forget_former_members(raft);
+      warn_of_bootstrap(raft.core(GroupId(0)).configuration());
+      if (shape_ != stored_) (void)store(Deadline::never());  // The next round tries again.
+    }
+  });
+}
+
+void ClusterShape::note_address(NodeId machine, const Address& address) {
+  if (address.empty() || core_of(machine) > 0 || share_machine(machine, config_.node_id)) return;
+  shape_.addresses[machine] = address;
+  transport_.set_fallback(machine, address);
+}
+
+Bytes ClusterShape::answer() const {
+  Shape told{.cluster = shape_.cluster,
+             .groups = shape_.groups != 0 ? shape_.groups : config_.group_count,
+             .addresses = shape_.addresses};
+  told.addresses[machine_of(config_.node_id)] = configured_.at(config_.node_id);
+  for (const auto& [id, address] : configured_) {
+    if (transport_.is_connected(id)) told.addresses.try_emplace(id, address);
+  }
+  return protobuf::encode_record(told);
+}
+
+// Errors: unsupported (the peer is of an earlier release), corrupt, and those of PeerCaller.
+Result<Shape> ClusterShape::ask(NodeId peer) {
+  TRY(const Bytes reply, peers_.call(peer, {}, Deadline::in(env_.clock, config_.election_timeout)));
+  if (reply.empty()) return Error{ErrorCode::unsupported, "the peer is of an earlier release"};
+  return protobuf::decode_record<Shape>(reply, "shape");
+}
+
+// A machine knows its own address best. What it says of others counts while they are out of reach.
+void ClusterShape::take_addresses(NodeId from, const Shape& theirs) {
+  for (const auto& [id, address] : theirs.addresses) {
+    const bool is_settled = shape_.addresses.contains(id) && transport_.is_connected(id);
+    if (share_machine(id, from) || !is_settled) note_address(id, address);
+  }
+}
+
+void ClusterShape::compare_with_new_peers() {
+  for (const NodeId peer : std::exchange(to_ask_, {})) {
+    const auto theirs = ask(peer);
+    if (!theirs && theirs.error().code == ErrorCode::timed_out) to_ask_.insert(peer);
+    if (!theirs || theirs->cluster != shape_.cluster) continue;
+    take_addresses(peer, *theirs);
+    if (theirs->groups == config_.group_count) continue;
+    env_.log.event("node", fmt::format("{} runs with --groups {}, and this node with {}: empty the "
+                                       "data directory of the one that is wrong",
+                                       to_string(peer), theirs->groups, config_.group_count));
+  }
+}
+
+void ClusterShape::forget_former_members(const raft::RaftNode& raft) {
+  // A node that is catching up sees the configurations of long ago.
+  const raft::Raft& first = raft.core(GroupId(0));
+  if (!first.leader() || first.configuration().find(config_.node_id) == nullptr) return;
+  const std::vector<GroupId> groups = raft.groups();
+  for (auto next = shape_.addresses.begin(); next != shape_.addresses.end();) {
+    const auto entry = next++;
+    const auto has_it = [&](GroupId group) {
+      const raft::Raft& core = raft.core(group);
+      return !core.is_removed() && core.configuration().find(entry->first) != nullptr;
+    };
+    if (std::ranges::any_of(groups, has_it)) continue;
+    transport_.set_fallback(entry->first, {});
+    shape_.addresses.erase(entry);
+  }
+}
+
+void ClusterShape::warn_of_bootstrap(const raft::Configuration& members) {
+  const auto is_other_machine = [this](NodeId id) { return !share_machine(id, config_.node_id); };
+  if (has_warned_ || !config_.bootstrap || configured_.size() > 1) return;
+  if (std::ranges::none_of(members.nodes(), is_other_machine)) return;
+  has_warned_ = true;
+  env_.log.event("node",
+                 "the cluster has grown beyond --peers. Give this node --join with the address of "
+                 "another member, or it may bootstrap a second cluster if it loses its disk");
+}
+
+Result<void> ClusterShape::store(Deadline deadline) {
+  Shape next = shape_;
+  TRY(shape_file().write(env_.disk, protobuf::encode_record(next), deadline));
+  stored_ = std::move(next);
+  return {};
+}
+
+}  // namespace keelson

@@ -1,0 +1,78 @@
+// ClusterShape: how many groups the cluster was bootstrapped with, and where its machines are.
+//
+// Raft's configurations have neither the number of groups nor the addresses of the first machines.
+// A node with a new data directory learns both from any member, and peers compare addresses
+// whenever they connect. A learned address is the transport's fallback, so it never overrides one
+// that works. The file SHAPE keeps all this for the next start.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "core/coordinator/group_client.h"
+#include "core/node/node_config.h"
+#include "core/runtime/task_group.h"
+#include "core/transport/transport.h"
+
+namespace keelson {
+
+// This is the content of the file, and the reply to a peer.
+struct Shape {
+  ClusterIdentity cluster = {};  // A recovery changes it, and the file is then ignored.
+  std::uint64_t groups = 0;      // Is 0 in a directory that was made without this file.
+  std::map<NodeId, Address> addresses = {};
+  bool awaits_admission = false;  // See core/node/joining.h.
+
+  bool operator==(const Shape&) const = default;
+};
+
+// Returns the shape that the directory has stored for this cluster; empty if it has none. A damaged
+// file counts as none. Errors: io_error, invalid_argument (a later format).
+Result<Shape> read_shape(Env& env, ClusterIdentity cluster, Deadline deadline);
+
+class ClusterShape {
+ public:
+  // The references outlive this object. A call of `peers` reaches answer() on the other node.
+  ClusterShape(Env& env, const NodeConfig& config, raft::Transport& transport,
+               kv::PeerCaller& peers, Shape stored);
+
+  // Takes the shape of a cluster that this node has just bootstrapped. Errors: io_error, no_space.
+  Result<void> create(ClusterIdentity cluster, Deadline deadline);
+  // Takes the shape from one of these members; false if none answers. Members of earlier releases
+  // cannot tell it, so --groups counts if only they answer. Errors: as above.
+  Result<bool> learn(ClusterIdentity cluster, const std::vector<NodeId>& members,
+                     Deadline deadline);
+  // Keeps the addresses up to date. `raft` must live until stop().
+  void start(const raft::RaftNode& raft);
+  void stop() { fibers_.stop(); }
+
+  void on_connected(NodeId peer) { to_ask_.insert(peer); }
+  void note_address(NodeId machine, const Address& address);
+  void note_admission() { shape_.awaits_admission = false; }
+  Bytes answer() const;
+
+  const Shape& shape() const { return shape_; }
+
+ private:
+  Result<Shape> ask(NodeId peer);
+  void take_addresses(NodeId from, const Shape& theirs);
+  void compare_with_new_peers();
+  void forget_former_members(const raft::RaftNode& raft);
+  void warn_of_bootstrap(const raft::Configuration& members);
+  Result<void> store(Deadline deadline);
+
+  Env& env_;
+  const NodeConfig& config_;
+  const std::map<NodeId, Address> configured_;
+  raft::Transport& transport_;
+  kv::PeerCaller& peers_;
+  Shape shape_;
+  Shape stored_;
+  std::set<NodeId> to_ask_;
+  bool has_warned_ = false;
+  TaskGroup fibers_;
+};
+
+}  // namespace keelson

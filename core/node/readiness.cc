@@ -1,0 +1,252 @@
+// Tested by tests/core/node/readiness_test.cc and every storm.
+#include "core/node/readiness.h"
+
+#include <algorithm>
+
+#include "core/base/protobuf_record.h"
+
+namespace keelson {
+
+struct StandingRequest {
+  Incarnation incarnation = {};
+  std::vector<GroupId> groups = {};
+};
+struct StandingReply {
+  std::vector<Standing> standings = {};  // Has those of the groups that the node leads.
+  std::uint64_t groups = 0;              // The number of groups that it knows.
+  bool is_whole = false;
+};
+
+constexpr auto wire_form(protobuf::Of<Standing>) {
+  using protobuf::field;
+  return std::tuple(field(1, &Standing::group), field(2, &Standing::term),
+                    field(3, &Standing::commit_index), field(4, &Standing::configuration),
+                    field(5, &Standing::is_member), field(6, &Standing::is_voter),
+                    field(7, &Standing::lacks_vote));
+}
+constexpr auto wire_form(protobuf::Of<StandingRequest>) {
+  using protobuf::field;
+  return std::tuple(field(1, &StandingRequest::incarnation), field(2, &StandingRequest::groups));
+}
+constexpr auto wire_form(protobuf::Of<StandingReply>) {
+  using protobuf::field;
+  return std::tuple(field(1, &StandingReply::standings), field(2, &StandingReply::groups),
+                    field(3, &StandingReply::is_whole));
+}
+
+namespace {
+
+constexpr GroupId kFirstGroup(0);
+
+bool has_lost_vote(const raft::Member& member, Incarnation incarnation) {
+  return member.regains_vote || (member.is_voter && member.incarnation != incarnation);
+}
+
+}  // namespace
+
+Readiness::Readiness(Env& env, const NodeConfig& config, Incarnation incarnation,
+                     raft::RaftNode& raft, kv::Coordinator& coordinator,
+                     const raft::Transport& transport, kv::PeerCaller& peers)
+    : env_(env),
+      config_(config),
+      incarnation_(incarnation),
+      raft_(raft),
+      coordinator_(coordinator),
+      transport_(transport),
+      peers_(peers),
+      patience_(3 * config.election_timeout),
+      fibers_(env.scheduler) {
+  track_groups(raft_.groups().size(), false);
+}
+
+void Readiness::start() {
+  fibers_.spawn("readiness", [this] {
+    const Duration interval = 5 * config_.heartbeat_interval;
+    const Instant begun = env_.clock.now();
+    for (;; ++round_) {
+      track_groups(raft_.groups().size(), knows_all_groups_);
+      if (!was_ready_) coordinator_.client().look_for_leaders(Deadline::in(env_.clock, interval));
+      TaskGroup calls(env_.scheduler);
+      for (const auto& question : questions()) {
+        calls.spawn("ask a leader", [this, question] { ask(question.first, question.second); });
+      }
+      (void)calls.join(Deadline::never());
+      was_ready_ = was_ready_ || is_machine_ready();
+      // A node that starts asks often, so that it is ready soon.
+      const Duration soon = std::max(interval / 200, (env_.clock.now() - begun) / 8);
+      env_.scheduler.sleep_for(was_ready_ ? interval : std::min(soon, interval));
+    }
+  });
+}
+
+// --- the decision ---
+
+bool Readiness::is_node_ready() const {
+  const auto is_served = [this](const kv::Shard& shard) {
+    return reachable_leader(shard.group).has_value();
+  };
+  const auto is_member = [this](GroupId id) { return !coordinator_.client().is_outside(id); };
+  return coordinator_.is_ready() && is_whole() && std::ranges::any_of(raft_.groups(), is_member) &&
+         std::ranges::any_of(coordinator_.shards().shards(), is_served);
+}
+
+// A sibling that the planner admits later has no votes yet.
+bool Readiness::is_machine_ready() const {
+  return is_node_ready() && std::ranges::all_of(siblings(), [this](NodeId sibling) {
+           const auto told = is_sibling_whole_.find(sibling);
+           return told == is_sibling_whole_.end() ? was_ready_ : told->second;
+         });
+}
+
+bool Readiness::is_whole() const {
+  return std::ranges::none_of(groups_, [this](const auto& entry) {
+    const bool is_led = env_.clock.now() < entry.second.led_at + patience_;
+    return is_led && lacks_something(entry.first, entry.second);
+  });
+}
+
+bool Readiness::lacks_something(GroupId id, const Group& group) const {
+  if (!group.is_confirmed && !has_caught_up(id, group)) return true;
+  if (!raft_.has_group(id) || raft_.core(id).is_removed()) return false;
+  const raft::Member* const self = raft_.core(id).configuration().find(config_.node_id);
+  if (self == nullptr) return false;
+  const bool lacks_state = raft_.core(id).needs_snapshot() || raft_.core(id).is_replaced();
+  return has_lost_vote(*self, incarnation_) || (self->is_voter && lacks_state);
+}
+
+bool Readiness::has_caught_up(GroupId id, const Group& group) const {
+  return group.due && raft_.has_group(id) && raft_.last_applied(id) >= *group.due;
+}
+
+std::optional<NodeId> Readiness::reachable_leader(GroupId id) const {
+  const kv::GroupClient& client = coordinator_.client();
+  const auto leader = client.knows_leader(id) ? client.leader_of(id) : std::nullopt;
+  if (leader && (*leader == config_.node_id || transport_.is_connected(*leader))) return leader;
+  return std::nullopt;
+}
+
+std::vector<NodeId> Readiness::siblings() const {
+  std::vector<NodeId> admitted;
+  for (std::size_t core = 0; core < config_.cores; ++core) {
+    const NodeId id = node_on_core(config_.node_id, core);
+    if (id == config_.node_id) continue;
+    if (raft_.core(kFirstGroup).configuration().find(id) != nullptr) admitted.push_back(id);
+  }
+  return admitted;
+}
+
+// --- asking ---
+
+// This node cannot have lost anything of a group that was created while it ran.
+void Readiness::track_groups(std::uint64_t count, bool are_new) {
+  while (groups_.size() < count) {
+    groups_.emplace(GroupId(groups_.size()),
+                    Group{.is_confirmed = are_new, .led_at = env_.clock.now()});
+  }
+}
+
+std::map<NodeId, std::vector<GroupId>> Readiness::questions() {
+  std::map<NodeId, std::vector<GroupId>> asked;
+  for (const NodeId sibling : siblings()) asked.try_emplace(sibling);
+  std::vector<NodeId> others = raft_.core(kFirstGroup).configuration().nodes();
+  for (const auto& [id, address] : config_.peers) others.push_back(id);
+  for (auto& [id, group] : groups_) {
+    const bool is_member = !coordinator_.client().is_outside(id);
+    const auto leader = reachable_leader(id);
+    if (leader && is_member) group.led_at = env_.clock.now();
+    if (leader && (is_member || !group.is_confirmed)) asked[*leader].push_back(id);
+    // Nobody tells a node that was removed while it was away, and a learner does not even notice
+    // that its leader is gone. So the other nodes are asked in turn.
+    if (is_member && (!leader || !raft_.core(id).configuration().is_voter(config_.node_id))) {
+      const NodeId other = others[round_ % others.size()];
+      if (other != leader) asked[other].push_back(id);
+    }
+  }
+  return asked;
+}
+
+void Readiness::ask(NodeId node, const std::vector<GroupId>& groups) {
+  const Bytes request = protobuf::encode_record(StandingRequest{incarnation_, groups});
+  const Deadline deadline = Deadline::in(env_.clock, config_.election_timeout);
+  const auto bytes = node == config_.node_id ? Result<Bytes>(serve(node, request))
+                                             : peers_.call(node, request, deadline);
+  if (!bytes) return;
+  const auto reply = protobuf::decode_record<StandingReply>(*bytes, "standing");
+  if (!reply) return;
+  const bool is_older_release = bytes->empty();
+  if (share_machine(node, config_.node_id)) is_sibling_whole_[node] = reply->is_whole;
+  for (const Standing& standing : reply->standings) {
+    take(standing);
+    if (standing.group != kFirstGroup || knows_all_groups_) continue;
+    track_groups(reply->groups, false);
+    knows_all_groups_ = true;
+  }
+  for (const GroupId id : groups) {
+    const bool leads = std::ranges::count(reply->standings, id, &Standing::group) > 0;
+    if (leads || reachable_leader(id) != node) continue;
+    // Such a leader cannot tell, so this node goes by what it knows itself.
+    if (is_older_release) groups_.at(id) = {.is_confirmed = true, .led_at = env_.clock.now()};
+    if (!is_older_release) coordinator_.client().correct(id, node, ErrorCode::not_leader, deadline);
+  }
+}
+
+void Readiness::take(const Standing& standing) {
+  const GroupId id = standing.group;
+  const auto found = groups_.find(id);
+  if (found == groups_.end()) return;
+  Group& group = found->second;
+  const Instant now = env_.clock.now();
+  group.led_at = now;
+  if (standing.lacks_vote) {
+    group = {.is_confirmed = false, .led_at = now};
+    return;
+  }
+  // A replica that the planner is moving here is not counted on yet.
+  const bool is_arriving = group.is_confirmed && !standing.is_voter && id != kFirstGroup;
+  if (!standing.is_member || is_arriving) {
+    group = {.is_confirmed = true, .led_at = now};
+  } else if (!group.due || has_caught_up(id, group)) {
+    group.is_confirmed = group.is_confirmed || group.due.has_value();
+    group.due = standing.commit_index;
+    group.due_since = now;
+  } else if (now >= group.due_since + patience_) {
+    group.is_confirmed = false;
+  }
+  if (standing.is_member || coordinator_.client().is_outside(id)) return;
+  if (standing.term >= raft_.core(id).current_term()) {
+    raft_.note_removal(id, standing.configuration);
+  }
+}
+
+// --- answering ---
+
+Bytes Readiness::serve(NodeId from, BytesView request) const {
+  StandingReply reply{.groups = groups_.size(),
+                      .is_whole = share_machine(from, config_.node_id) && is_whole()};
+  if (const auto asked = protobuf::decode_record<StandingRequest>(request, "standing")) {
+    for (const GroupId id : asked->groups) {
+      if (!coordinator_.client().leads(id)) continue;
+      reply.standings.push_back(standing_of(from, asked->incarnation, id));
+    }
+  }
+  return protobuf::encode_record(reply);
+}
+
+// A change of members counts against the node at once, and for it only when it is committed.
+Standing Readiness::standing_of(NodeId node, Incarnation incarnation, GroupId id) const {
+  const raft::Raft& core = raft_.core(id);
+  Standing standing{.group = id,
+                    .term = core.current_term(),
+                    .commit_index = core.commit_index(),
+                    .configuration = core.committed_configuration().index};
+  for (const auto* const members : {&core.configuration(), &core.committed_configuration()}) {
+    const raft::Member* const member = members->find(node);
+    if (member == nullptr) continue;
+    standing.is_member = true;
+    standing.is_voter = standing.is_voter || members->is_voter(node);
+    standing.lacks_vote = standing.lacks_vote || has_lost_vote(*member, incarnation);
+  }
+  return standing;
+}
+
+}  // namespace keelson
