@@ -19,6 +19,7 @@
 #include "scenarios/sqs_storms.h"
 #include "scenarios/storms.h"
 #include "scenarios/transaction_storms.h"
+#include "scenarios/wandering_groups.h"
 #include "scenarios/without_leader.h"
 
 namespace keelson::scenarios {
@@ -30,6 +31,7 @@ const std::vector<Scenario>& all_scenarios() {
     for (Scenario& scenario : membership_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : shard_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : growth_storms()) all.push_back(std::move(scenario));
+    all.push_back(wandering_groups());
     all.push_back(lost_disks());
     all.push_back(lost_majority());
     all.push_back(lost_writes());

@@ -6,6 +6,7 @@
 
 #include "scenarios/clients/http_client.h"
 #include "scenarios/clients/s3_signing.h"
+#include "scenarios/node_service.h"
 #include "scenarios/stage/words.h"
 #include "scenarios/storm.h"
 
@@ -103,6 +104,15 @@ void Storm::demand_progress() {
                       options_.liveness_bound, [this] { return s3_->has_stopped(); });
   judge_->kill();  // It refers to this function's variables.
   if (made && shard_operator_) demand_settled_shards();
+  for (const std::size_t position : core_) {
+    // A machine that has left the cluster owes nothing.
+    if (!made || context_.report.failed() || !belongs_to(GroupId(0), position)) continue;
+    demand_service(context_, *cluster_, *judge_,
+                   {.node = position + 1,
+                    .groups = group_count_,
+                    .bound = options_.liveness_bound,
+                    .admin_token = config_.admin_token});
+  }
   if (made && !context_.report.failed()) compare_contents();
   const bool all_are_there = core_.size() == cluster_->size() && core_.size() > 2;
   if (context_.report.failed() || !all_are_there || !chance_.chance(300'000)) return;
