@@ -20,7 +20,7 @@ endmacro()
 keelson_lane(foreground 1
   real_growth:40 real_kubernetes:39 real_sqs:33 real_cores:33 real_netns:27 real_operator:21 conformance_test:18
   real_guards:13 real_kill:13 real_rolling:13 recorder_test:11 real_startup:11 real_dynamodb:11 real_durable_load:10
-  real_streams:8 real_caddy:7 real_haproxy:6 server_test:4 net_test:2 transport_test:1 simulate_test:1)
+  real_streams:8 real_caddy:7 real_haproxy:6 real_configurations:6 server_test:4 net_test:2 transport_test:1 simulate_test:1)
 keelson_lane(foreground 2
   real_console_elections:77 real_console:48 package_debian:48 real_s3_matrix:26 real_console_data:23
   real_console_pages:23 show_page:19 real_recorder:18 real_recorder_netns:16 package_image:15 real_console_tasks:15

@@ -25,9 +25,11 @@ spec:
           command: [haproxy, -db, -f, /etc/haproxy/haproxy.cfg]
           env:
             - {name: KEELSON_LISTEN, value: "0.0.0.0:4566"}
-            - {name: KEELSON_S3_N1, value: "keelson-1:4566"}
-            - {name: KEELSON_S3_N2, value: "keelson-2:4566"}
-            - {name: KEELSON_S3_N3, value: "keelson-3:4566"}
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+            # The name has an address for each pod. HAProxy uses no search domains, so it is written in full.
+            - {name: KEELSON_S3_NAME, value: "keelson-peers.$(POD_NAMESPACE).svc.cluster.local:4566"}
           ports:
             - {name: clients, containerPort: 4566}
           readinessProbe:

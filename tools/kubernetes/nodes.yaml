@@ -3,7 +3,7 @@ kind: StatefulSet
 metadata:
   name: keelson
 spec:
-  replicas: 3
+  replicas: 3  # After `kubectl scale`, change it here too, or the next `kubectl apply` scales back.
   ordinals: {start: 1}
   serviceName: keelson-peers
   # All at once at the founding, which needs every node. Updates still replace one pod after the other.
@@ -44,6 +44,8 @@ spec:
                 fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
             - {name: KEELSON_NODE_ID, value: n$(POD_INDEX)}
             - {name: KEELSON_CLUSTER_ID, value: keelson}
+            # The first three pods bootstrap the cluster. Any other pod joins it, and is admitted by itself.
+            - {name: KEELSON_ADVERTISE, value: "keelson-$(POD_INDEX).keelson-peers:7000"}
             - name: KEELSON_PEERS
               value: n1=keelson-1.keelson-peers:7000,n2=keelson-2.keelson-peers:7000,n3=keelson-3.keelson-peers:7000
             - {name: KEELSON_RAFT_LISTEN, value: "0.0.0.0:7000"}

@@ -18,7 +18,7 @@ spec:
   ports:
     - {name: clients, port: 4566, targetPort: clients}
 ---
-# For the nodes: names of the pods, from the moment that they run.
+# For the nodes and HAProxy: names of the pods, from the moment that they run.
 apiVersion: v1
 kind: Service
 metadata:
@@ -29,34 +29,3 @@ spec:
   selector: {app: keelson}
   ports:
     - {name: peers, port: 7000, targetPort: peers}
-# For HAProxy: an address for each node that stays when its pod is replaced, as HAProxy looks names up once.
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: keelson-1
-spec:
-  publishNotReadyAddresses: true
-  selector: {statefulset.kubernetes.io/pod-name: keelson-1}
-  ports:
-    - {name: clients, port: 4566, targetPort: clients}
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: keelson-2
-spec:
-  publishNotReadyAddresses: true
-  selector: {statefulset.kubernetes.io/pod-name: keelson-2}
-  ports:
-    - {name: clients, port: 4566, targetPort: clients}
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: keelson-3
-spec:
-  publishNotReadyAddresses: true
-  selector: {statefulset.kubernetes.io/pod-name: keelson-3}
-  ports:
-    - {name: clients, port: 4566, targetPort: clients}

@@ -3,17 +3,21 @@
 
 kubectl puts them together. Then this test is the kubelet: it starts each container's command with its variables, files
 and names, in a network namespace and a root folder of its own, and replaces the nodes one after the other under load.
-Each comes back at another address. No request fails but with a 503 that may be sent again.
+Each comes back at another address. No request fails but with a 503 that may be sent again. Then it follows the
+page to scale the cluster.
 """
 
 import base64
 import hashlib
 import importlib.machinery
 import importlib.util
+import json
 import os
 import re
+import shlex
 import shutil
 import signal
+import subprocess
 import time
 
 from tests.support import ROOT
@@ -21,6 +25,7 @@ from tests.support.clients import signature_of
 from tests.support.cluster import Cluster
 from tests.support.commands import run
 from tests.support.http_client import request
+from tests.support.name_server import NameServer
 from tests.support.namespaces import Fabric, reenter_in_namespace, require_kernel_support
 from tests.support.processes import RealTest, find_program, main, require_programs, skip, wait_until
 from tests.support.rolling_load import Client, ItemClient, Load, MessageClient, ObjectClient
@@ -42,13 +47,17 @@ def load_image_tool():
     return module
 
 
+def read_page():
+    with open(os.path.join(ROOT, "docs", "node", "kubernetes.md"), encoding="utf-8") as page:
+        return page.read()
+
+
 def render(folder):
     """Types the page's commands, with `kubectl kustomize` for the one that needs a cluster."""
     for name in ("kubernetes", "balancers"):
         shutil.copytree(os.path.join(TOOLS, name), os.path.join(folder, name))
     here = os.path.join(folder, "kubernetes")
-    with open(os.path.join(TOOLS, "..", "docs", "node", "kubernetes.md"), encoding="utf-8") as page:
-        commands = re.findall("^    (.*)$", page.read(), re.MULTILINE)
+    commands = re.findall("^    (.*)$", read_page(), re.MULTILINE)
     assert commands.pop() == "kubectl apply -k ."
     done = run("bash", "-e", stdin="\n".join([*commands, "kubectl kustomize ."]), cwd=here)
     return [each for each in yaml.safe_load_all(done.stdout) if each]
@@ -57,10 +66,11 @@ def render(folder):
 def variables_of(container, labels):
     """As the kubelet makes them: $(NAME) stands for an earlier one."""
     found = {}
-    for each in container["env"]:
+    for each in container.get("env", []):
         if "valueFrom" in each:
-            label = re.fullmatch(r"metadata\.labels\['(.*)'\]", each["valueFrom"]["fieldRef"]["fieldPath"])[1]
-            found[each["name"]] = labels[label]
+            path = each["valueFrom"]["fieldRef"]["fieldPath"]
+            label = re.fullmatch(r"metadata\.labels\['(.*)'\]", path)
+            found[each["name"]] = labels[label[1]] if label else {"metadata.namespace": "default"}[path]
         else:
             found[each["name"]] = re.sub(r"\$\((\w+)\)", lambda name: found[name[1]], each["value"])
     return found
@@ -88,16 +98,14 @@ class Kubernetes(RealTest):
 
     def test_1_what_the_manifests_name_is_there(self):
         templates = [self.nodes["template"], self.balancer["template"]]
-        for index in range(1, 4):
-            templates[0]["metadata"]["labels"]["statefulset.kubernetes.io/pod-name"] = f"keelson-{index}"
-            for (kind, name), each in self.objects.items():
-                if kind != "Service" or name[-1] in "123" and name[-1] != str(index):
-                    continue
-                selected = [template for template in templates
-                            if each["spec"]["selector"].items() <= template["metadata"]["labels"].items()]
-                self.assertEqual(len(selected), 1, name)
-                ports = {port["name"] for port in selected[0]["spec"]["containers"][0]["ports"]}
-                self.assertLessEqual({port["targetPort"] for port in each["spec"]["ports"]}, ports, name)
+        for (kind, name), each in self.objects.items():
+            if kind != "Service":
+                continue
+            selected = [template for template in templates
+                        if each["spec"]["selector"].items() <= template["metadata"]["labels"].items()]
+            self.assertEqual(len(selected), 1, name)
+            ports = {port["name"] for port in selected[0]["spec"]["containers"][0]["ports"]}
+            self.assertLessEqual({port["targetPort"] for port in each["spec"]["ports"]}, ports, name)
         self.assertIn(("Service", self.nodes["serviceName"]), self.objects)
         budget = self.objects["PodDisruptionBudget", "keelson"]["spec"]
         self.assertEqual((budget["maxUnavailable"], budget["selector"]), (1, self.nodes["selector"]))
@@ -106,11 +114,12 @@ class Kubernetes(RealTest):
         self.assertGreater(templates[0]["spec"]["terminationGracePeriodSeconds"] * 1000, drain_ms)
 
     def write_names(self):
-        """What the cluster's name server says: pods by their present addresses, services by theirs, which stay."""
+        """What the cluster's name server says: each pod's address for its peers, and all pods' for the balancer."""
         lines = ["127.0.0.1 localhost"]
         for index, node in enumerate(self.cluster.nodes, 1):
-            lines += [f"{node.addresses['raft'].split(':')[0]} keelson-{index}.{self.nodes['serviceName']}",
-                      f"{node.addresses['s3'].split(':')[0]} keelson-{index}"]
+            lines.append(f"{node.addresses['raft'].split(':')[0]} keelson-{index}.{self.nodes['serviceName']}")
+        self.name_server.addresses[f"{self.nodes['serviceName']}.default.svc.cluster.local"] = [
+            node.addresses["s3"].split(":")[0] for node in self.cluster.nodes[:self.nodes["replicas"]]]
         with open(self.names, "w", encoding="ascii") as file:  # In place, as it is bound elsewhere.
             file.write("\n".join(lines) + "\n")
 
@@ -118,7 +127,8 @@ class Kubernetes(RealTest):
         """What the image has, without its package. All pods share it."""
         image = load_image_tool()
         root = os.path.join(self.children.folder, "root")
-        sources = {"usr/bin/keelson": self.binary, **image.libraries(self.binary)}
+        sources = {"usr/bin/keelson": self.binary, "usr/bin/keelsonctl": self.program("keelsonctl"),
+                   **image.libraries(self.binary), **image.libraries(self.program("keelsonctl"))}
         for path, source in sources.items():
             os.makedirs(os.path.dirname(os.path.join(root, path)), exist_ok=True)
             shutil.copy(source, os.path.join(root, path))
@@ -130,11 +140,11 @@ class Kubernetes(RealTest):
             os.mkdir(os.path.join(root, folder))
         return root, image.ENVIRONMENT, f"{image.USER}:{image.USER}"
 
-    def start_pod(self, index):
-        """The container of that pod, as its manifest and the image have it."""
+    def in_pod(self, index, container=None):
+        """Returns the start of a command line that runs in that pod, as its manifest and the image have it."""
         node = self.cluster.nodes[index - 1]
         pod = self.nodes["template"]["spec"]
-        container = pod["containers"][0]
+        container = container or pod["containers"][0]
         variables = {**self.environment, **variables_of(container, {"apps.kubernetes.io/pod-index": str(index)})}
         data = os.path.join(self.children.folder, f"data-{index}")
         os.makedirs(data, exist_ok=True)
@@ -143,10 +153,14 @@ class Kubernetes(RealTest):
         mounts = [(sources[each["name"]], each["mountPath"]) for each in container["volumeMounts"]]
         binds = "".join(f"mount --bind {source} {self.root}{path} && "
                         for source, path in [*mounts, (self.names, "/etc/hosts")])
-        node.process = self.children.start(f"keelson-{index}", [
-            *node.prefix, find_program("unshare"), "--mount", "sh", "-c", binds + 'exec "$@"', "sh",
-            find_program("env"), "-i", *(f"{name}={value}" for name, value in variables.items()),
-            find_program("chroot"), f"--userspec={self.user}", self.root, "/usr/bin/keelson", *container["args"]])
+        return [*node.prefix, find_program("unshare"), "--mount", "sh", "-c", binds + 'exec "$@"', "sh",
+                find_program("env"), "-i", *(f"{name}={value}" for name, value in variables.items()),
+                find_program("chroot"), f"--userspec={self.user}", self.root]
+
+    def start_pod(self, index):
+        arguments = self.nodes["template"]["spec"]["containers"][0]["args"]
+        self.cluster.nodes[index - 1].process = self.children.start(
+            f"keelson-{index}", [*self.in_pod(index), "/usr/bin/keelson", *arguments])
 
     def wait_ready(self, index):
         probe = self.nodes["template"]["spec"]["containers"][0]["readinessProbe"]["httpGet"]
@@ -162,10 +176,10 @@ class Kubernetes(RealTest):
         container = self.balancer["template"]["spec"]["containers"][0]
         folder = self.write_volume(self.balancer["template"]["spec"]["volumes"], "haproxy", "configuration")
         place = container["volumeMounts"][0]["mountPath"]
-        binds = f"mount --bind {self.names} /etc/hosts && mount --bind {folder} {place}"
+        binds = f"mount --bind {folder} {place}"
         self.children.start("haproxy", [
-            "unshare", "--mount", "sh", "-c", binds + ' && exec "$@"', "sh", find_program(container["command"][0]),
-            *container["command"][1:]], variables_of(container, {}))
+            *NameServer.prefix(self.children), "sh", "-c", binds + ' && exec "$@"', "sh",
+            find_program(container["command"][0]), *container["command"][1:]], variables_of(container, {}))
 
     def sign_with_the_key_of_the_page(self):
         with open(os.path.join(self.secrets, "credentials.toml"), encoding="ascii") as file:
@@ -179,8 +193,9 @@ class Kubernetes(RealTest):
             return {**headers, "Authorization": signature}
         Client.sign = sign
 
-    def test_2_nodes_are_replaced_one_after_the_other(self):
-        self.cluster = Cluster(self.children, self.binary, Fabric(self.children, 3).nodes)
+    def test_2_nodes_are_replaced_and_scaled(self):
+        self.cluster = Cluster(self.children, self.binary, Fabric(self.children, 4).nodes)
+        self.name_server = NameServer()
         for node in self.cluster.nodes:
             host = node.addresses["s3"].split(":")[0]
             node.addresses.update({name: f"{host}:4566" for name in ("s3", "dynamodb", "sqs")})
@@ -206,9 +221,51 @@ class Kubernetes(RealTest):
                 wait_until("every client writes", lambda counts=before: load.failures() or all(
                     now - then >= 30 for now, then in zip(load.counts(), counts)), PATIENCE_S)
         self.assertEqual(load.failures(), [], load.told())
-        for client in load.clients:
-            self.assertEqual(client.missing_at(self.cluster.nodes[0]), [])
         print(f"\n  {load.told()}", flush=True)
+        self.follow_the_page(load.clients)
+
+    def follow_the_page(self, clients):
+        grow, shrink = re.findall("```sh\n(.*?)```", read_page(), re.DOTALL)
+        self.type_commands(grow)
+        self.wait_ready(4)
+        wait_until("the new pod holds data", lambda: any(
+            "n4" in group["voters"] for group in self.growth()["groups"][1:]), PATIENCE_S, 0.5)
+        self.type_commands(shrink)
+        for client in clients:
+            self.assertEqual(client.missing_at(self.cluster.nodes[2]), [])
+        wait_until("every group has three voters again", lambda: all(
+            len(group["voters"]) == 3 for group in self.growth()["groups"]), PATIENCE_S, 0.5)
+
+    def growth(self):
+        return json.loads(run(*self.in_pod(1), "/usr/bin/keelsonctl", "--json", "growth").stdout)
+
+    def type_commands(self, lines):
+        """Does what kubectl and Kubernetes would do for each line."""
+        for line in lines.splitlines():
+            _, verb, *words = shlex.split(line)
+            if verb == "exec":
+                self.run_in_pod(self.in_pod(int(words[0][-1])), words[2:])
+            elif verb == "scale":
+                self.scale(int(words[-1]))
+            elif (verb, words[0]) == ("delete", "pvc"):
+                for index in (1, 2, 3) if words[1] == "--selector" else (words[1][-1],):
+                    shutil.rmtree(os.path.join(self.children.folder, f"data-{index}"))
+            else:
+                self.fail(line)
+
+    def run_in_pod(self, prefix, words):
+        subprocess.run([*prefix, *words], check=True, timeout=PATIENCE_S)
+
+    def scale(self, replicas):
+        before, self.nodes["replicas"] = self.nodes["replicas"], replicas
+        if 0 < replicas < before:
+            wait_until("the pod has left", lambda: len(self.growth()["machines"]) == replicas, PATIENCE_S, 0.5)
+        for node in self.cluster.nodes[replicas:before]:
+            node.process.kill()
+            node.process.wait()
+        self.write_names()
+        for index in range(before + 1, replicas + 1):
+            self.start_pod(index)
 
     def replace(self, index):
         node = self.cluster.nodes[index - 1]
