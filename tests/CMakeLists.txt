@@ -129,6 +129,7 @@ foreach(script ${real_tests})
   string(REGEX REPLACE ".*/(.*)_test.py" "real_\\1" name ${script})
   keelson_script_test(${name} ${script} $<TARGET_FILE:keelson>)
 endforeach()
+keelson_script_test(real_runbooks_placement real/operations/runbooks_test.py $<TARGET_FILE:keelson> --placement)
 # Its short form; the whole table has the AWS CLI, the balancer, and killed leaders too.
 keelson_script_test(real_s3_matrix real/s3/s3_matrix.py $<TARGET_FILE:keelson>
                     --clients boto3,s3cmd,s3cmd-default,restic --kinds follower)

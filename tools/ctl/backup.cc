@@ -402,8 +402,8 @@ int go_on_alone(NodeId node, const std::string& directory, const std::string& cl
                "the highest index,\nand give its cluster another name: --cluster-id NAME\n");
   } else {
     fmt::print("{} is cluster {} now. Start it with that name; then add new nodes, with new "
-               "directories.\nEach needs --groups {}. Never start the old ones again.\n",
-               to_string(node), cluster_id, remains.empty() ? 1 : remains.back().group.value + 1);
+               "directories.\nNever start the old ones again.\n",
+               to_string(node), cluster_id);
   }
   return kDone;
 }
@@ -419,9 +419,8 @@ int restore_backup(const RestoreOptions& options) {
   const auto summary = restore(options);
   if (!summary) return fail("restore", summary.error());
   print_summary(*summary, options.from, options.json);
-  fmt::print(stderr,
-             "start each node with --cluster-id {} --groups {}; --bootstrap is not needed\n",
-             options.cluster_id, summary->header.groups);
+  fmt::print(stderr, "start each node with --cluster-id {}; --bootstrap is not needed\n",
+             options.cluster_id);
   return kDone;
 }
 

@@ -131,7 +131,7 @@ class Runbooks(RealTest):
             self.machines.pop(name).destroy()
         look, confirm, *replace = self.steps_of("lost-majority")
         told = self.follow([look])
-        self.assertIn("affected buckets: kept", told)
+        self.assertIn("would continue from n1", told)
         printed = told.splitlines()[-1].strip()
         self.assertEqual(printed.split()[:-1], confirm[2].split()[:-1])  # Only the list of groups differs.
         self.follow([("", confirm[1], printed)])
@@ -171,7 +171,7 @@ class RunbooksWithPlacement(Runbooks):
     HAS_PLACEMENT = True
 
     def begin(self, more="", **how):
-        """The planner has moved all keys to a new group, g1, whose voters are n1 to n3."""
+        """The planner has moved all keys out of g0. Its first new group has the voters n1 to n3."""
         super().begin(more, **how)
         first = self.machines["n1"]
         self.follow([("", ["n1"], "keelsonctl growth on --groups-per-machine 1")])
