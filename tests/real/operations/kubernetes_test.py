@@ -4,7 +4,7 @@
 kubectl puts them together. Then this test is the kubelet: it starts each container's command with its variables, files
 and names, in a network namespace and a root folder of its own, and replaces the nodes one after the other under load.
 Each comes back at another address. No request fails but with a 503 that may be sent again. Then it follows the
-page to scale the cluster.
+page to scale the cluster, back it up and restore it.
 """
 
 import base64
@@ -193,7 +193,7 @@ class Kubernetes(RealTest):
             return {**headers, "Authorization": signature}
         Client.sign = sign
 
-    def test_2_nodes_are_replaced_and_scaled(self):
+    def test_2_nodes_are_replaced_scaled_and_restored(self):
         self.cluster = Cluster(self.children, self.binary, Fabric(self.children, 4).nodes)
         self.name_server = NameServer()
         for node in self.cluster.nodes:
@@ -225,12 +225,12 @@ class Kubernetes(RealTest):
         self.follow_the_page(load.clients)
 
     def follow_the_page(self, clients):
-        grow, shrink = re.findall("```sh\n(.*?)```", read_page(), re.DOTALL)
+        grow, shrink, back_up, restore = re.findall("```sh\n(.*?)```", read_page(), re.DOTALL)
         self.type_commands(grow)
         self.wait_ready(4)
         wait_until("the new pod holds data", lambda: any(
             "n4" in group["voters"] for group in self.growth()["groups"][1:]), PATIENCE_S, 0.5)
-        self.type_commands(shrink)
+        self.type_commands(shrink + back_up + restore)
         for client in clients:
             self.assertEqual(client.missing_at(self.cluster.nodes[2]), [])
         wait_until("every group has three voters again", lambda: all(
@@ -250,11 +250,27 @@ class Kubernetes(RealTest):
             elif (verb, words[0]) == ("delete", "pvc"):
                 for index in (1, 2, 3) if words[1] == "--selector" else (words[1][-1],):
                     shutil.rmtree(os.path.join(self.children.folder, f"data-{index}"))
+            elif verb == "attach":
+                with open(os.path.join(TOOLS, "kubernetes", "restore.yaml"), encoding="utf-8") as file:
+                    claim, pod = yaml.safe_load_all(file)
+                self.assertEqual(claim["spec"], self.nodes["volumeClaimTemplates"][0]["spec"])
+                container = pod["spec"]["containers"][0]
+                self.run_in_pod(self.in_pod(1, container), [*container["command"], *container["args"], *words[2:]])
+            elif verb == "set":
+                name, value = words[-1].split("=")
+                self.nodes["template"]["spec"]["containers"][0]["env"].append({"name": name, "value": value})
+            elif verb == "rollout":
+                for index in range(1, self.nodes["replicas"] + 1):
+                    self.wait_ready(index)
             else:
-                self.fail(line)
+                self.assertRegex(line, "restore.yaml|keelson-restore")
 
     def run_in_pod(self, prefix, words):
-        subprocess.run([*prefix, *words], check=True, timeout=PATIENCE_S)
+        """Honours a last `< FILE` or `> FILE`, through a pipe as kubectl does."""
+        direction, file = (words[-2], os.path.join(self.children.folder, words[-1]))
+        command = shlex.join([*prefix, *(words[:-2] if direction in "<>" else words)])
+        piped = {"<": f"cat {file} | {command}", ">": f"{command} | cat > {file}"}.get(direction, command)
+        subprocess.run(["bash", "-o", "pipefail", "-c", piped], check=True, timeout=PATIENCE_S)
 
     def scale(self, replicas):
         before, self.nodes["replicas"] = self.nodes["replicas"], replicas
