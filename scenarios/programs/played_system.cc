@@ -55,6 +55,12 @@ class PlayedSystem : public Deployment {
 
   void end_storm() override { is_storm_cut_short_ = true; }
 
+  std::string last_lines() const override {
+    std::string lines;
+    for (const Supervisor& node : nodes_) lines += node.last_lines();
+    return lines;
+  }
+
  private:
   // Each phase returns false if the run has failed.
   bool boot() {
@@ -74,7 +80,7 @@ class PlayedSystem : public Deployment {
       node.start(delay);
       delay += 1137us;
     }
-    return tell_extensions(&Extension::on_start);
+    return !context_.report.failed();
   }
 
   bool get_ready() {
@@ -82,7 +88,7 @@ class PlayedSystem : public Deployment {
     run_setup(*this, [this] { return last_lines(); });
     if (context_.report.failed()) return false;
     audience_.start(clients_);
-    return extensions_are_ready() && all_are_answered(system_.start_within, "a healthy system") &&
+    return all_are_answered(system_.start_within, "a healthy system") &&
            tell_extensions(&Extension::on_ready);
   }
 
@@ -190,23 +196,6 @@ class PlayedSystem : public Deployment {
     return false;
   }
 
-  bool extensions_are_ready() {
-    const auto missing = [this] {
-      for (const auto& extension : extensions_) {
-        if (std::string what = extension->waits_for(); !what.empty()) return what;
-      }
-      return std::string();
-    };
-    if (wait_until([&] { return missing().empty(); },
-                   context_.world.now() + system_.start_within)) {
-      return true;
-    }
-    context_.fail("setup", missing(),
-                  fmt::format("{} within {}{}", missing(), scenarios::say(system_.start_within),
-                              last_lines()));
-    return false;
-  }
-
   // What a store has lost is told before who was not answered.
   bool all_are_answered(Duration within, std::string_view who) {
     const sim::TrueTime since = context_.world.now();
@@ -221,12 +210,6 @@ class PlayedSystem : public Deployment {
                                 is_start ? last_lines() : ""));
     }
     return !context_.report.failed();
-  }
-
-  std::string last_lines() const {
-    std::string lines;
-    for (const Supervisor& node : nodes_) lines += node.last_lines();
-    return lines;
   }
 
   RunContext& context_;

@@ -32,6 +32,10 @@ Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed)
     return Error{ErrorCode::invalid_argument, what + " is a scenario: add --seed N"};
   }
   TRY(auto repro, read_repro(what));
+  TRY(const std::string limited, with_faults_flag(repro.scenario));
+  if (limited != repro.scenario) {
+    return Error{ErrorCode::invalid_argument, what + " was recorded without --faults"};
+  }
   warn_of_other_inputs(what, repro);
   return Job{.scenario = repro.scenario,
              .seed = repro.seed,

@@ -33,6 +33,9 @@ class Deployment {
   virtual void hold_faults(Duration span) = 0;
   // Ends the storm at the next call of Extension::on_storm(), at the latest.
   virtual void end_storm() = 0;
+
+  // Returns what the services printed last, to be appended to the message of a failed start.
+  virtual std::string last_lines() const = 0;
 };
 
 // Returns the program that runs `words` (a path and its arguments) with the root, user, environment

@@ -2,8 +2,6 @@
 // invariant. A new one is made for each run, and lives until the run's machines have stopped.
 #pragma once
 
-#include <string>
-
 #include "sim/kernel/program.h"
 
 namespace keelson::programs {
@@ -14,11 +12,6 @@ class Extension {
  public:
   virtual ~Extension() = default;
 
-  // All machines are booting. Those of clients start later, when the services are ready.
-  virtual void on_start() {}
-  // Returns what the storm still has to wait for, such as "setup_complete was not reported", or an
-  // empty string. It is asked after each event, until System::start_within has passed.
-  virtual std::string waits_for() const { return ""; }
   // All services are ready and all clients were answered. There are no faults yet.
   virtual void on_ready() {}
   // Called when the storm begins, and then every 500 ms while it lasts.

@@ -39,9 +39,10 @@ class AntithesisRun final : public Extension {
     if (!settings_.waits_for_setup && commands().empty()) return;
     if (!context_.run_until([this] { return messages_.is_setup_complete(); },
                             context_.world.now() + settings_.setup_within)) {
-      return context_.fail("setup", "setup_complete",
-                           fmt::format("no program reported setup_complete within {}",
-                                       scenarios::say(settings_.setup_within)));
+      return context_.fail(
+          "setup", "setup_complete",
+          fmt::format("no program reported setup_complete within {}{}",
+                      scenarios::say(settings_.setup_within), deployment_.last_lines()));
     }
     // The setup may have installed more commands.
     const std::vector<TestCommand> found = commands();

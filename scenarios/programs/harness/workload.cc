@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
 #include <utility>
 
@@ -26,6 +27,19 @@ bool completes_with_ok(std::string_view line) {
     const bool is_type = member.key() == "type" || member.key() == "event";
     return is_type && (member.value() == "ok" || member.value() == ":ok");
   });
+}
+
+// Unlike the checker's own report, this also reads well where line ends are shown as blanks.
+std::string describe_anomalies(const checker::CheckOptions& options,
+                               const checker::Conclusion& conclusion) {
+  if (conclusion.anomalies.empty()) return conclusion.summary;
+  std::string text = fmt::format("its history breaks the model '{}'{}:", options.model,
+                                 options.isolation.empty() ? "" : " (" + options.isolation + ")");
+  for (const checker::Anomaly& anomaly : conclusion.anomalies) {
+    text += fmt::format("\n{}: {}", anomaly.name, anomaly.explanation);
+  }
+  boost::algorithm::replace_all(text, "\n", "\n      ");
+  return text;
 }
 
 class WorkloadRun final : public Extension {
@@ -108,12 +122,10 @@ class WorkloadRun final : public Extension {
     program.environment["KEELSON_COPY"] = std::to_string(copy.number);
     program.environment["KEELSON_START"] = std::to_string(++starts_);
     program.environment["KEELSON_RANDOM"] = packaged::kRandomDevice;
-    if (checker_) {
-      program.environment["KEELSON_HISTORY"] = packaged::kHistoryDevice;
-      program.on_history = [this, &copy](int process, BytesView bytes) {
-        for (const std::string& line : copy.lines.add(process, bytes)) record(copy, line);
-      };
-    }
+    program.environment["KEELSON_HISTORY"] = packaged::kHistoryDevice;
+    program.on_history = [this, &copy](int process, BytesView bytes) {
+      for (const std::string& line : copy.lines.add(process, bytes)) record(copy, line);
+    };
     copy.has_ok = false;
     copy.command = start_check(
         deployment_, workload_.machine,
@@ -122,7 +134,12 @@ class WorkloadRun final : public Extension {
   }
 
   void record(Copy& copy, const std::string& line) {
-    if (!checker_ || context_.report.failed()) return;
+    if (context_.report.failed()) return;
+    if (!checker_) {
+      return context_.fail(
+          "history", "no model for " + name_,
+          fmt::format("workload {} writes a history, but has no 'model' to check it", name_));
+    }
     ++lines_;
     context_.world.trace().line(deployment_.machine(workload_.machine).index(), sim::Kind::log,
                                 "history", fmt::format("line {}: {}", lines_, excerpt(line)));
@@ -183,8 +200,9 @@ class WorkloadRun final : public Extension {
           conclusion.kind != Kind::unknown);
     if (conclusion.kind != Kind::invalid) return;
     const std::string anomaly = conclusion.anomalies.empty() ? "" : conclusion.anomalies[0].name;
-    context_.fail("history", fmt::format("{}: {}", name_, anomaly),
-                  fmt::format("workload {}: {}", name_, describe(conclusion)));
+    context_.fail(
+        "history", fmt::format("{}: {}", name_, anomaly),
+        fmt::format("workload {}: {}", name_, describe_anomalies(*workload_.check, conclusion)));
   }
 
   Deployment& deployment_;

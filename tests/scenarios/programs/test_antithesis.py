@@ -161,7 +161,8 @@ def test_a_command_that_fails_fails_the_run(sim, kind):
 
 def test_a_harness_that_cannot_start_or_end_says_why(sim):
     install(sim.folder, {"t/first_x": "exec sleep 1000"})
-    assert "no program reported setup_complete within" in sim.failure(driver_machine("") + NO_STORM)["message"]
+    message = sim.failure(driver_machine("echo no database") + NO_STORM)["message"]
+    assert "no program reported setup_complete within" in message and "no database" in message
     assert "t/first_x timed out" in sim.failure(driver_machine() + NO_STORM)["message"]
     (sim.folder / "image" / TEMPLATES / "t/first_x").chmod(0o644)
     assert "t/first_x is not executable" in sim.failure(driver_machine() + NO_STORM)["message"]
@@ -272,4 +273,16 @@ def test_faults_antithesis_leaves_machines_and_disks_alone(sim):
     assert kinds() & {"crash", "kill", "stop"}
     limited = kinds("--faults", "antithesis")
     assert "pause" in limited and not limited & {"crash", "kill", "stop", "full_disk", "step_wall_clock"}
-    assert "--faults" in sim("run", "my.toml", "--faults", "antithesys", expect=2).stderr
+
+
+def test_a_repro_file_keeps_its_faults_flag(sim):
+    install(sim.folder, {"t/finally_x": "exit 1"})
+    flag = ["--faults", "antithesis"]
+    sim.failure(IDLE + driver_machine() + NO_STORM, "--out", "limited", *flag)
+    assert "scenario: my.toml+antithesis\n" in (sim.folder / "limited/my-1.repro").read_text()
+    sim("replay", "limited/my-1.repro", expect=1)
+    sim("replay", "limited/my-1.repro", *flag, expect=1)
+    sim("run", "my.toml", "--out", "all", expect=1)
+    for arguments in (["replay", "all/my-1.repro", *flag], ["run", "canary", *flag], ["gate", *flag],
+                      ["run", "my.toml", "--faults", "antithesys"]):
+        assert "--faults" in sim(*arguments, expect=2).stderr

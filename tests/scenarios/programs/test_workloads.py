@@ -1,4 +1,6 @@
 """[[workload]] and [[invariant]]: programs of the user's that check a system."""
+import re
+
 import pytest
 
 from tests.scenarios.programs.harness_support import EXAMPLE, IDLE, assertions_of, command_line  # noqa: F401
@@ -30,10 +32,11 @@ def test_a_planted_bug_is_found_through_the_history_and_shrunk(sim):
     planted = EXAMPLE.replace("os.fsync(directory)", "pass") + '[storm]\nlength = "2s"\nfaults = ["crash"]\n'
     failure = sim.failure(planted, "--seeds", "40", "--until-failure")
     assert failure["oracle"] == "history" and "lost" in failure["fingerprint"]
-    sim("shrink", "my.toml", "--seed", str(failure["seed"]), "--budget", "5s", "--out", "small.repro")
-    sim("run", "my.toml", "--seed", str(failure["seed"]), "--out", ".", expect=1)
-    assert (sim.folder / "small.repro").stat().st_size < (sim.folder / f"my-{failure['seed']}.repro").stat().st_size
-    assert "lost" in sim("replay", "small.repro", expect=1).stdout
+    sim("shrink", "my.toml", "--seed", str(failure["seed"]), "--budget", "5m", "--out", "small.repro")
+    text = sim("show", "small.repro", "--format", "text", expect=None).stdout
+    lost = re.search(r"lost element: (\d+) was acknowledged", text)[1]
+    beginning = "\n".join(text.splitlines()[:10])
+    assert "1 fault:" in beginning and "crash" in beginning and f"/srv/numbers/{lost} lost its name" in beginning
 
 
 @pytest.mark.parametrize("script", [
@@ -43,8 +46,9 @@ def test_a_planted_bug_is_found_through_the_history_and_shrunk(sim):
     f"printf '{WRITE[:-2]}'",
     f"printf '{WRITE[:9]}'; printf '{WRITE[9:]}'",
     f"printf '\\033[1;39m{WRITE}'",
+    f"printf '\\357\\273\\277{WRITE}'",
     f"printf '{WRITE}'; printf '{WRITE[:9]}'; sleep 1000",
-], ids=["plain", "CRLF", "blank lines", "no last newline", "in pieces", "colors", "killed within a line"])
+], ids=["plain", "CRLF", "blank lines", "no last newline", "in pieces", "colors", "BOM", "killed within a line"])
 def test_forms_of_a_valid_history(sim, script):
     assert sim.passes(register_workload(script))["counts"]["operations of workloads"] > 1
 
@@ -63,6 +67,11 @@ def test_forms_of_a_valid_history(sim, script):
 def test_a_wrong_history_fails_the_run(sim, script, oracle, words):
     failure = sim.failure(register_workload(script))
     assert failure["oracle"] == oracle and words in failure["message"]
+
+
+def test_a_history_without_a_model_fails_the_run(sim):
+    failure = sim.failure(register_workload(f"printf '{WRITE}'").replace('model = "register"', ""))
+    assert "has no 'model'" in failure["message"]
 
 
 def test_python_writes_each_line_at_once(sim):
