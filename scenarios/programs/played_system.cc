@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <sstream>
 
 #include "scenarios/programs/audience.h"
 #include "scenarios/programs/deployment/extension.h"
@@ -21,6 +22,20 @@ namespace {
 
 using scenarios::RunContext;
 using namespace std::chrono_literals;
+
+// The last line of a client that failed, without the words that have digits. It is part of the
+// failure's fingerprint, so that shrinking does not trade one error of the client for another.
+std::string error_of_client(const std::string& message) {
+  constexpr std::string_view kMark = " printed last: ";
+  const std::size_t mark = message.find(kMark);
+  if (mark == std::string::npos) return "";
+  std::istringstream words(message.substr(mark + kMark.size()));
+  std::string kept;
+  for (std::string word; words >> word;) {
+    if (word.find_first_of("0123456789") == std::string::npos) kept += " " + word;
+  }
+  return kept.empty() ? "" : ":" + kept;
+}
 
 class PlayedSystem : public Deployment {
  public:
@@ -204,7 +219,9 @@ class PlayedSystem : public Deployment {
     if (!is_start) audience_.judge();
     if (unanswered) {
       const bool has_exited = supervision_.last_exit_at > since;
-      context_.fail("answer within", fmt::format("{}: {}", who, unanswered->client),
+      context_.fail("answer within",
+                    fmt::format("{}: {}{}", who, unanswered->client,
+                                error_of_client(unanswered->message)),
                     fmt::format("{} {}{}{}", who, unanswered->message,
                                 has_exited ? "; " + supervision_.last_exit : "",
                                 is_start ? last_lines() : ""));

@@ -75,3 +75,20 @@ def test_the_page_opens_on_the_fault_in_the_words_of_run(shrunk, browser):
     assert browser.run("return keelson.diagram.marks.some((mark) => mark.item.text === 'serving')")
     assert not re.search("leader|follower|term|AppendEntries", browser.text("body"))
     assert browser.console() == []
+
+
+def test_the_error_of_a_client_tells_failures_apart(programs, tmp_path):
+    (tmp_path / "ref.toml").write_text("""
+[[machine]]
+name = "n1"
+program = "/bin/sleep"
+arguments = ["1000"]
+
+[[client]]
+name = "dev"
+program = "/bin/sh"
+arguments = ["-c", "echo not our ref $$; exit 1"]
+every = "5s"
+""")
+    run(programs / "keelson-sim", "run", "ref.toml", "--seed", "1", "--out", "found", cwd=tmp_path, expect=1)
+    assert re.search("answer within/.*dev: not our ref$", next((tmp_path / "found").iterdir()).read_text(), re.M)
