@@ -69,6 +69,8 @@ class Runbooks(RealTest):
             self.add_machine(name, more, **how.get(name, how.get("all", {})))
         for machine in self.machines.values():
             machine.type("systemctl start keelson")
+        for machine in self.machines.values():  # A majority can make the bucket before the others listen.
+            wait_until(f"{machine.name} answers", lambda: machine.s3("GET", "/").status == 200, 30)
         wait_until("a bucket is made", lambda: self.machines["n1"].s3("PUT", "/kept").status == 200, 30)
         for number in range(OBJECTS):
             self.assertEqual(self.machines["n2"].s3("PUT", f"/kept/{number}", b"%d" % number * 999).status, 200)
