@@ -24,10 +24,9 @@ std::string Asker::ask_http(Deadline deadline) {
   if (result.end != scenarios::CallResult::End::answered) return request_.to + ": " + result.why;
   reply_ = result.response.body;
   constexpr int kOk = 200;
-  return result.response.status == kOk
-             ? ""
-             : fmt::format("{} answered with status {}: {}", request_.to, result.response.status,
-                           printable(reply_));
+  return result.response.status == kOk ? ""
+                                       : fmt::format("{} answered with status {}: {}", request_.to,
+                                                     result.response.status, printable(reply_));
 }
 
 std::string Asker::ask_tcp(Deadline deadline) {

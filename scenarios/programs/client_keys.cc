@@ -161,8 +161,9 @@ void refuse_others(const Keys& keys, const Texts& meant_for_others, std::string_
 }
 
 const Texts kRequestKeys = {"send", "until", "expect", "must_grow", "only_one"};
-const Texts kStoreKeys = {"model", "sessions", "path", "access_key", "secret_key", "region",
-                          "database", "isolation", "expect_isolation", "sentinel", "replicas"};
+const Texts kStoreKeys = {"model",   "sessions", "path",      "access_key",       "secret_key",
+                          "region",  "database", "isolation", "expect_isolation", "sentinel",
+                          "replicas"};
 
 }  // namespace
 

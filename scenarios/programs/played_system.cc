@@ -219,12 +219,12 @@ class PlayedSystem : public Deployment {
     if (!is_start) audience_.judge();
     if (unanswered) {
       const bool has_exited = supervision_.last_exit_at > since;
-      context_.fail("answer within",
-                    fmt::format("{}: {}{}", who, unanswered->client,
-                                error_of_client(unanswered->message)),
-                    fmt::format("{} {}{}{}", who, unanswered->message,
-                                has_exited ? "; " + supervision_.last_exit : "",
-                                is_start ? last_lines() : ""));
+      context_.fail(
+          "answer within",
+          fmt::format("{}: {}{}", who, unanswered->client, error_of_client(unanswered->message)),
+          fmt::format("{} {}{}{}", who, unanswered->message,
+                      has_exited ? "; " + supervision_.last_exit : "",
+                      is_start ? last_lines() : ""));
     }
     return !context_.report.failed();
   }

@@ -118,8 +118,8 @@ struct Request {
 // A client that draws its requests, as a protocol has them (store.h), and remembers the replies:
 // together they must follow a model.
 struct StoreRequests {
-  std::string protocol;  // "redis". Empty: the client does not do this.
-  std::string model;     // One of the protocol's models, such as "kv".
+  std::string protocol;                        // "redis". Empty: the client does not do this.
+  std::string model;                           // One of the protocol's models, such as "kv".
   std::vector<std::string> servers = {};       // "n1:6379"; sessions take turns in using them.
   std::size_t sessions = 0;                    // How many ask at once.
   std::string path;                            // http: before each key. s3: the bucket.
