@@ -65,7 +65,7 @@ void list_contents(const FileTree& tree, const std::string& path, std::string& l
 
 Result<FileTree> read_bind_source(const images::Path& path) {
   const std::string folder = path / "";
-  const FileTree empty(FileTree::File{.is_open_to_all = true});
+  FileTree empty(FileTree::File{.is_open_to_all = true});
   if (folder == "/dev/shm/") return empty;
   if (folder == "/" || folder.starts_with("/proc/") || folder.starts_with("/sys/") ||
       folder.starts_with("/dev/") || folder.ends_with(".sock/")) {

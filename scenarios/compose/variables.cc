@@ -43,7 +43,7 @@ Result<std::string> expand_braces(std::string_view inside, const Variables& vari
   const std::string name(inside.substr(0, name_length(inside)));
   std::string_view rest = inside.substr(name.size());
   const auto found = variables.find(name);
-  const std::string value = found != variables.end() ? found->second : "";
+  std::string value = found != variables.end() ? found->second : "";
   if (!name.empty() && rest.empty()) return value;
   const bool is_set = rest.starts_with(':') ? !value.empty() : found != variables.end();
   if (rest.starts_with(':')) rest.remove_prefix(1);

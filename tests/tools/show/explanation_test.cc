@@ -82,7 +82,7 @@ TEST_F(ExplanationTest, AWholeStormIsCutToItsLastFaults) {
 
 TEST_F(ExplanationTest, TheStoryFoldsRetries) {
   for (int i = 0; i < 40; ++i) {
-    at(100 * i, 2, EventKind::output, "attempt " + std::to_string(i));
+    at(std::int64_t{100} * i, 2, EventKind::output, "attempt " + std::to_string(i));
     at(100 * i + 1, 2, EventKind::output, "refused");
   }
   EXPECT_EQ(to_story(timeline, 40),
