@@ -42,7 +42,7 @@ WRONG = [
     (MACHINE + CLIENT + '[promises]\nfiles = ["log"]\n', "line 9: 'files' has 'log', which is no path"),
     (MACHINE + 'prepare = ["initdb"]\n' + CLIENT, "line 5: 'prepare' must be a whole path"),
     (MACHINE + STORE + 'protocol = "rediss"\n', "line 8: 'protocol' has 'rediss'; is 'redis' meant?"),
-    (MACHINE + STORE + 'protocol = "mysql"\n', "has 'mysql', which is none of etcd, http, postgres, redis, s3"),
+    (MACHINE + STORE + 'protocol = "cassandra"\n', "has 'cassandra', which is none of etcd, http, mariadb, mysql"),
     (MACHINE + STORE + 'protocol = "s3"\nmodel = "queue"\n', "'model' has 'queue', which is none of kv, register"),
     (MACHINE + STORE + 'protocol = "redis"\nexpect = "x"\n',
      "line 9: 'expect' means nothing to a client with 'protocol'"),
