@@ -179,6 +179,7 @@ class PlayedStory {
 
   Telling run() {
     cluster_.start();
+    plan_first_transfer();
     plan_blows();
     for (std::size_t i = 0; i < clients_.size(); ++i) {
       clients_[i]->start([this, i](Env& env) { work(env, i + 1); });
@@ -211,6 +212,20 @@ class PlayedStory {
       term = std::max(term, cluster_.node(number)->raft().core(kStoryGroup).current_term().value);
     }
     return term;
+  }
+
+  // The first election waits for every peer's answer, so its moment depends on the learner and on
+  // who dials whom. A transfer at a fixed moment starts the leader's timers anew.
+  void plan_first_transfer() {
+    world_.at(world_.now() + scaled(790ms), [this] {
+      CHECK(leads(cluster_, where_.images[0]));
+      node(0).spawn("operator", [this](Env& env) {
+        raft::RaftNode& raft = cluster_.node(where_.images[0])->raft();
+        CHECK(raft.transfer_leadership(kStoryGroup, NodeId(where_.images[1]),
+                                       Deadline::in(env.clock, scaled(500ms)))
+                  .has_value());
+      });
+    });
   }
 
   // Longer than an election timeout at times, and never so long that peers give each other up.
