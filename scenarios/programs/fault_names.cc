@@ -62,6 +62,7 @@ std::vector<std::string> default_faults() {
 std::vector<std::string> fault_names() {
   std::vector<std::string> names = default_faults();
   names.insert(names.end(), {kClockJump, kClockJumpAll, kClockJumpAtBoot});
+  names.insert(names.end(), std::begin(kAimedFaults), std::end(kAimedFaults));
   return names;
 }
 

@@ -18,9 +18,18 @@ constexpr const char* kClockJumpAtBoot = "clock_jump_at_boot";
 constexpr const char* kAction = "action";
 constexpr const char* kUpgrade = "upgrade";
 
+// These strike at system calls (deployment/aimed_faults.h).
+constexpr const char* kAimedPark = "aimed_park";
+constexpr const char* kAimedPause = "aimed_pause";
+constexpr const char* kAimedKill = "aimed_kill";
+constexpr const char* kAimedCrash = "aimed_crash";
+constexpr const char* kAimedError = "aimed_error";
+constexpr const char* kAimedFaults[] = {kAimedPark, kAimedPause, kAimedKill, kAimedCrash,
+                                        kAimedError};
+
 // All that there are, but for those that need to know how a program lays out its files.
 std::vector<std::string> fault_names();
-// All but the clock jumps, which few systems promise to survive.
+// All but the aimed faults, and the clock jumps, which few systems promise to survive.
 std::vector<std::string> default_faults();
 
 // The faults that a harness for Antithesis expects: no machine ends, and no disk or clock fails.

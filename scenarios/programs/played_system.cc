@@ -79,6 +79,7 @@ class PlayedSystem : public Deployment {
  private:
   // Each phase returns false if the run has failed.
   bool boot() {
+    connect_aimed_faults();
     for (const Host& host : system_.machines) nodes_.emplace_back(supervision_, host, *add(host));
     for (const Client& client : system_.clients) clients_.push_back(add(client.host));
     if (context_.report.failed()) return false;
@@ -135,6 +136,15 @@ class PlayedSystem : public Deployment {
     const sim::TrueTime since = context_.world.now();
     return all_are_answered(system_.answer_within, "after the storm, the system") &&
            services_are_ready(system_.answer_within, since) && tell_extensions(&Extension::on_end);
+  }
+
+  // Naming the site of each call takes time, so it is done only on request.
+  void connect_aimed_faults() {
+    const auto is_on = [this](const char* kind) { return system_.has_fault(kind); };
+    if (std::none_of(std::begin(kAimedFaults), std::end(kAimedFaults), is_on)) return;
+    supervision_.on_site = [this](sim::Machine& node, const packaged::Site& site, bool is_after) {
+      return storm_ && storm_->aimed_faults().visit(node, site, is_after);
+    };
   }
 
   sim::Machine* add(const Host& host) {

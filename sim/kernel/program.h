@@ -42,6 +42,7 @@ namespace keelson::packaged {
 class Channel;
 struct Container;
 class SharedVolumes;
+struct Site;
 
 struct Program {
   std::string path;  // Within `root`. A name without a slash is looked for in PATH.
@@ -96,6 +97,9 @@ struct Program {
   std::function<void()> on_background = {};
   // When this event is set, the program is killed as by SIGKILL.
   Event* kill = nullptr;
+  // Called before each system call that has a site (calls/sites.h), and again after it if it has
+  // succeeded. It may suspend the thread. True, before a call, fails that call with EIO.
+  std::function<bool(const Site& site, bool is_after)> on_site = {};
 };
 
 class Kernel;

@@ -79,6 +79,11 @@ Supervisor::Exit Supervisor::run_service(Env& env, State& state) {
   if (host_.has_faults) {
     program.preemptions_per_million = [this] { return shared_.preemptions_per_million; };
   }
+  if (host_.has_faults && shared_.on_site) {
+    program.on_site = [this](const packaged::Site& site, bool is_after) {
+      return shared_.on_site(machine_, site, is_after);
+    };
+  }
   state.has_started = true;
   state.is_healthy = false;
   state.failed_checks = 0;

@@ -23,6 +23,8 @@ struct Supervision {
   std::function<bool(const Dependency&)> is_satisfied;
   Phase phase = Phase::starting;
   std::uint32_t preemptions_per_million = 0;
+  // As Program::on_site, for the services that faults may strike. Empty: no fault is aimed.
+  std::function<bool(sim::Machine&, const packaged::Site&, bool is_after)> on_site = {};
   // The last time that a service exited by itself, and a sentence about it.
   sim::TrueTime last_exit_at = {};
   std::string last_exit = {};

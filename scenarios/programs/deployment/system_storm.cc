@@ -46,7 +46,8 @@ SystemStorm::SystemStorm(Deployment& deployment, Targets targets)
     : targets_(std::move(targets)),
       nemesis_(deployment.context().world, nemesis_targets(),
                draw_plan(deployment.context().choices, deployment.system(), targets_.nodes.size())),
-      operator_faults_(deployment, nemesis_, targets_.nodes) {
+      operator_faults_(deployment, nemesis_, targets_.nodes),
+      aimed_faults_(deployment, nemesis_, targets_.nodes) {
   nemesis_.start();
   operator_faults_.start();
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "scenarios/faults/nemesis.h"
+#include "scenarios/programs/deployment/aimed_faults.h"
 #include "scenarios/programs/deployment/operator_faults.h"
 
 namespace keelson::programs {
@@ -28,6 +29,7 @@ class SystemStorm {
   void heal();
   // True while an operator's command runs.
   bool is_busy() const { return operator_faults_.is_busy(); }
+  AimedFaults& aimed_faults() { return aimed_faults_; }
 
  private:
   scenarios::NemesisTargets nemesis_targets();
@@ -36,6 +38,7 @@ class SystemStorm {
   const Targets targets_;
   scenarios::Nemesis nemesis_;
   OperatorFaults operator_faults_;
+  AimedFaults aimed_faults_;
   sim::DiskContent before_wipe_;
 };
 

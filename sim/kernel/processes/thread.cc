@@ -9,8 +9,10 @@
 
 #include "core/base/check.h"
 #include "sim/kernel/calls/call_text.h"
+#include "sim/kernel/calls/sites.h"
 #include "sim/kernel/calls/table.h"
 #include "sim/kernel/debugger/debugger.h"
+#include "sim/kernel/job.h"
 #include "sim/kernel/kernel.h"
 #include "sim/kernel/tracing/injection.h"
 #include "sim/kernel/tracing/spins.h"
@@ -29,6 +31,20 @@ Outcome refuse_call(Thread& thread, const Arguments& call) {
   // Programs probe for calls that are newer than Linux 6.1, and do without them.
   const std::string_view name = system_call(call.number).name;
   return name.empty() ? -ENOSYS : thread.kernel.unsupported(fmt::format("{}()", name), -ENOSYS);
+}
+
+// Runs the call's handler, between the two points at which a fault can be aimed.
+Outcome handle_call(Thread& thread, const Arguments& call) {
+  const Handler known = system_call(call.number).handler;
+  const Handler handler = known != nullptr ? known : refuse_call;
+  const auto& on_site = thread.process.job.program.on_site;
+  const std::optional<Site> site = on_site ? site_of(thread, call) : std::nullopt;
+  if (!site) return handler(thread, call);
+  if (on_site(*site, false)) return -EIO;
+  thread.process.wait_until_it_may_run();
+  const Outcome outcome = handler(thread, call);
+  if (outcome >= 0) (void)on_site(*site, true);
+  return outcome;
 }
 
 }  // namespace
@@ -121,8 +137,7 @@ void Thread::answer_call() {
   const bool is_read_early = (call.number == SYS_execve || call.number == SYS_execveat) &&
                              kernel.machine.world().trace().is_told(sim::Kind::call);
   const std::string text_before = is_read_early ? text_of_call(*tracee_, call, 0) : "";
-  const Handler handler = system_call(call.number).handler;
-  const Outcome outcome = (handler != nullptr ? handler : refuse_call)(*this, call);
+  const Outcome outcome = handle_call(*this, call);
   record(call, outcome, text_before);
   present_call_ = -1;
   const bool is_interrupted = outcome == kInterrupted || outcome == kEndsWait;

@@ -1,0 +1,15 @@
+// Finds the site of a system call.
+#pragma once
+
+#include <optional>
+
+#include "sim/kernel/calls/calls.h"
+#include "sim/kernel/site.h"
+
+namespace keelson::packaged {
+
+// A call has a site if it changes or syncs a file or a name, locks or unlocks a file, unmaps
+// memory, or exchanges data with another machine. Call this before the handler.
+std::optional<Site> site_of(Thread& thread, const Arguments& call);
+
+}  // namespace keelson::packaged
