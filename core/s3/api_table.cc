@@ -2,6 +2,7 @@
 #include "core/s3/api_table.h"
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 
 #include "core/base/check.h"
@@ -291,14 +292,28 @@ bool OperationRow::takes_parameter(std::string_view parameter) const {
 }
 
 std::span<const OperationRow> operation_rows() {
+  static_assert(std::is_sorted(std::begin(kOperationRows), std::end(kOperationRows),
+                               [](const auto& a, const auto& b) { return a.level < b.level; }));
   return kOperationRows;
 }
 
 const OperationRow& row_of(const Request& request) {
-  const auto* const found = std::ranges::find_if(kOperationRows, [&](const OperationRow& row) {
-    return row.operation == request.operation &&
-           (row.selector.empty() || request.parameter(row.selector) != nullptr);
-  });
+  // Every request comes here, so the search begins at the operation's first row.
+  static constexpr auto kFirstRows = [] {
+    std::array<std::size_t, std::size(kOperationRows)> first = {};
+    for (std::size_t i = first.size(); i-- > 0;) {
+      const auto operation = kOperationRows[i].operation;
+      if (operation) first.at(static_cast<std::size_t>(*operation)) = i;
+    }
+    return first;
+  }();
+  const auto* const first =
+      kOperationRows + kFirstRows.at(static_cast<std::size_t>(request.operation));
+  const auto* const found =
+      std::find_if(first, std::end(kOperationRows), [&](const OperationRow& row) {
+        return row.operation == request.operation &&
+               (row.selector.empty() || request.parameter(row.selector) != nullptr);
+      });
   CHECK(found != std::end(kOperationRows));
   return *found;
 }

@@ -65,7 +65,10 @@ ResourceLevel level_of(const Request& request) {
 // check_supported() refuses the request if its parameters select another.
 std::optional<Operation> find_operation(std::string_view method, const Request& request) {
   const ResourceLevel level = level_of(request);
-  for (const OperationRow& row : operation_rows()) {
+  const auto rows = operation_rows();
+  const auto first = std::partition_point(
+      rows.begin(), rows.end(), [&](const OperationRow& row) { return row.level < level; });
+  for (const OperationRow& row : std::span(first, rows.end())) {
     if (row.level != level || !row.operation || row.method != method) continue;
     if (row.selector.empty()) return row.operation;
     const std::string* const given = request.parameter(row.selector);
