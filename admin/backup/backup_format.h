@@ -47,7 +47,7 @@ inline constexpr std::size_t kBodyMost = 16 << 20;
 inline constexpr std::size_t kBeginningBytes = 32;
 bool begins_backup(BytesView bytes);
 
-// What a backup lacks, because groups were down.
+// A backup lacks these parts, because groups were down.
 struct Gaps {
   std::vector<GroupId> absent = {};  // Sorted.
   kv::ShardMap shards = {};

@@ -33,7 +33,7 @@ class LeaderSearch {
   void on_failure(GroupId group, const std::vector<NodeId>& nodes, NodeId asked,
                   std::optional<LeaderHint> its_hint = std::nullopt);
 
-  // Whether a hint of a higher term has come since the last call. It can be followed at once.
+  // Returns true if a hint of a higher term has come since the last call. Follow it at once.
   bool take_news(GroupId group);
 
  private:

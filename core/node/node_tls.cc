@@ -1,4 +1,4 @@
-// How a node checks its certificates at the start, and replaces them at a reload.
+// A node checks its certificates at the start, and replaces them at a reload.
 // Tested by tests/real/access/https_test.py.
 #include <utility>
 

@@ -20,7 +20,7 @@
 
 namespace keelson {
 
-// What the leader of a group says about the node that asks.
+// The leader of a group says this about the node that asks.
 struct Standing {
   GroupId group;
   raft::Term term = {};

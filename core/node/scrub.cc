@@ -17,7 +17,7 @@ enum class ScrubRequest : std::uint8_t { read = 1, repair = 2 };
 
 // A node that restarts every day must still scrub, but not while it catches up.
 constexpr Duration kFirstPassAfter = std::chrono::minutes(10);
-// How often an idle scrub looks whether it has become the leader of a group that is due.
+// An idle scrub checks this often whether it leads a group that is due.
 constexpr Duration kScrubIdlePause = std::chrono::seconds(10);
 // Small rows cost more than their bytes, so the throttle counts a slice as at least this much.
 constexpr std::uint64_t kSliceCostMin = 64 << 10;

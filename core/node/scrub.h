@@ -36,7 +36,7 @@ class Scrub {
   struct Progress {
     Instant due;
     Bytes position = {};
-    std::optional<std::uint64_t> last_digest = {};  // Of the last slice that this node read.
+    std::optional<std::uint64_t> last_digest = {};  // It covers this node's last slice.
   };
   using Digests = std::map<NodeId, kv::SliceDigest>;
 

@@ -276,7 +276,7 @@ class RaftNode {
     std::vector<Outgoing> after_sync;
     std::vector<ReceivedChunk> chunks;
   };
-  // What the applier does, in order.
+  // The applier does these in order.
   struct RemoveState {};
   struct CommitLog {};
   struct BeginEpoch {

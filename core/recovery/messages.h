@@ -1,4 +1,4 @@
-// What the node that runs a recovery asks of each node, and the answers.
+// The node that runs a recovery sends these requests, and gets these replies.
 #pragma once
 
 #include <string>

@@ -34,7 +34,7 @@ struct Options {
   Duration election_timeout;
 };
 
-// What became of one group.
+// This is the outcome for one group.
 struct Recovered {
   GroupId group;
   NodeId node;                // Its only voter at first.

@@ -12,7 +12,7 @@
 
 namespace keelson::recovery {
 
-// What one node has of one group.
+// This describes one node's replica of one group.
 struct Replica {
   GroupId group;
   NodeId node = {};

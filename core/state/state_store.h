@@ -84,7 +84,7 @@ struct StateStoreSizes {
 // entries return the same for the same position.
 struct SliceDigest {
   std::uint64_t digest = 0;
-  std::uint64_t bytes = 0;  // Of the keys and values that were read.
+  std::uint64_t bytes = 0;  // It counts the keys and values that were read.
   Bytes next = {};          // The position of the next slice. Empty after the last one.
 
   bool operator==(const SliceDigest&) const = default;

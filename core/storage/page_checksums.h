@@ -51,7 +51,7 @@ class PageChecksums {
   struct Copy {
     std::string path;
     std::unique_ptr<File> file;
-    std::vector<std::optional<std::uint64_t>> hashes;  // Of the runs that are known to be durable.
+    std::vector<std::optional<std::uint64_t>> hashes;  // Only durable runs have a hash.
   };
 
   Result<void> read(std::uint64_t root, Deadline deadline);

@@ -1,5 +1,5 @@
 // A bank: transfers move money between accounts, so every read of all accounts has the same total.
-// As in Jepsen, only the reads are checked. Tested by tests/scenarios/checker/models_test.cc.
+// Only the reads are checked, as in Jepsen. Tested by tests/scenarios/checker/models_test.cc.
 #include <fmt/format.h>
 
 #include <boost/json.hpp>

@@ -1,4 +1,4 @@
-// What a history is checked against, and what the check concludes.
+// These types hold the options of a check, and its conclusion.
 #pragma once
 
 #include <cstddef>

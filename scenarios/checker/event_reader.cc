@@ -16,7 +16,7 @@ namespace keelson::checker {
 // The fields of a record that both formats have.
 struct RecordHead {
   bool is_jepsen = false;
-  std::optional<Outcome> outcome;  // Nothing for an invocation.
+  std::optional<Outcome> outcome;  // An invocation has none.
   std::string process;
   std::string op;
   std::optional<std::string> key;

@@ -21,7 +21,7 @@ namespace keelson::checker {
 struct Change {
   std::int64_t revision = 0;
   std::string key = {};
-  std::optional<std::string> value = {};  // Nothing for a deletion.
+  std::optional<std::string> value = {};  // A deletion has none.
 
   bool operator==(const Change&) const = default;
 };

@@ -74,7 +74,7 @@ class SetChecker : public ModelChecker {
   };
 
   struct LastRead {
-    std::size_t position = 0;  // Of its invocation.
+    std::size_t position = 0;  // It is the position of the invocation.
     std::size_t line = 0;
   };
 

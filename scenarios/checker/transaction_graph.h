@@ -21,7 +21,7 @@ enum class Relation : std::uint8_t {
   link,   // Leaves a junction, and continues the relation that entered it.
 };
 
-// Which order of transactions an edge relies on, or an isolation level respects.
+// An edge relies on one of these orders, and an isolation level respects one.
 enum class Order : std::uint8_t { none, process, real_time };
 
 struct Edge {

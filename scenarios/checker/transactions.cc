@@ -26,7 +26,7 @@ Result<void> Transactions::invoke(const Event& event) {
 Result<void> Transactions::complete(const Event& event) {
   const std::uint32_t number = open_.at(event.invoked_position);
   if (event.outcome == Outcome::ok) {
-    // As in Jepsen, the completion says what the transaction did.
+    // The completion says what the transaction did, as in Jepsen.
     const bool has_value = !event.value.is_null();
     const auto invoked = accesses(number);
     if (!has_value && !std::all_of(invoked.begin(), invoked.end(),

@@ -17,7 +17,7 @@
 
 namespace keelson::checker {
 
-// In the place of the number of a transaction or of a value: there is none.
+// This number stands for no transaction, or no value.
 inline constexpr std::uint32_t kNil = std::numeric_limits<std::uint32_t>::max();
 
 // A read or a write within a transaction.
@@ -37,7 +37,7 @@ struct Transaction {
   std::uint32_t accesses = 0;
   std::size_t invoked = 0;  // Positions, as in Event.
   std::size_t completed = 0;
-  std::size_t line = 0;  // Of the completion, if there is one.
+  std::size_t line = 0;  // It is the completion's line, if there is one.
 
   bool is_committed() const {
     return outcome == Outcome::ok || (outcome == Outcome::unknown && is_seen);

@@ -13,7 +13,7 @@
 
 namespace keelson::compose {
 
-// Where the paths of a file begin.
+// The paths of a file are relative to these places.
 struct Folders {
   // Returns the absolute path for one that may be relative, or begin with "~".
   std::string absolute(const std::string& path) const;

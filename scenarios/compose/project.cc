@@ -38,7 +38,7 @@ Words one_or_more(const Node& node) {
   return node.is_scalar() ? Words{node.text} : texts_of(node);
 }
 
-// Where the paths of a file begin, and what its variables are.
+// A file has a base directory for its paths, and its own variables.
 struct FileContext {
   Folders folders;
   Variables variables;

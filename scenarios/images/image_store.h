@@ -16,7 +16,7 @@
 namespace keelson::images {
 
 struct Image {
-  std::string digest;  // Of its configuration, and so the same in every format.
+  std::string digest;  // It covers the configuration, so every format gives the same.
   ImageConfig config;
   packaged::FileTree files;
 };
@@ -53,7 +53,7 @@ class ImageStore {
 
   const Settings settings_;
   std::optional<std::vector<Listed>> listed_;
-  std::string unreadable_;              // What is wrong with the other bundles in the folder.
+  std::string unreadable_;              // It says why other bundles cannot be read.
   std::map<std::string, Image> found_;  // By name.
 };
 

@@ -48,7 +48,7 @@ struct Manifest {
   Words layer_members;  // In the order of ImageConfig::layers.
 };
 
-// Of an image for several platforms, returns the one for x86-64.
+// Returns the image for x86-64 if there are several platforms.
 Result<std::vector<Manifest>> read_manifests(const Bundle& bundle);
 
 }  // namespace keelson::images

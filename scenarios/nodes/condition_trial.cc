@@ -25,7 +25,7 @@ std::string name_of_site(const SourceLine& site) {
 
 Result<kv::BatchOutcome> ConditionTrial::run(kv::Batch batch, const Execute& execute) {
   std::vector<std::string> sites;
-  std::vector<std::size_t> positions;  // Of the conditions that are kept, in the caller's batch.
+  std::vector<std::size_t> positions;  // They locate the kept conditions in the caller's batch.
   for (kv::Condition& condition : std::exchange(batch.conditions, {})) {
     sites.push_back(name_of_site(condition.site));
     used_.insert(sites.back());

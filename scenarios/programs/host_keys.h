@@ -26,7 +26,7 @@ Texts read_machine_names(const Keys& keys, std::string_view key, const System& s
 // Whether it has letters, digits, "-" and "_" alone.
 bool is_name(std::string_view text);
 
-// Whether the name matches a pattern as in a shell.
+// Returns true if the name matches a shell pattern.
 bool matches_pattern(const std::string& pattern, const std::string& name);
 
 }  // namespace keelson::programs

@@ -1,4 +1,4 @@
-// What `wiped_disk` leaves of a machine whose data is in directories of its own.
+// `wiped_disk` removes only the data directories, if a machine names them.
 #pragma once
 
 #include <string>

@@ -16,7 +16,7 @@ namespace keelson::programs {
 namespace {
 
 constexpr Duration kRestartDelay = std::chrono::milliseconds(100);
-// How often a service that waits for other services looks at them.
+// A service that waits for other services checks them this often.
 constexpr Duration kDependencyPoll = std::chrono::milliseconds(10);
 constexpr const char* kBackgroundHint =
     "; it seems to put itself into the background, but it must stay in the foreground: look for "

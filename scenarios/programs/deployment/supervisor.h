@@ -16,7 +16,7 @@ namespace keelson::programs {
 
 enum class Phase : std::uint8_t { starting, storm, healed };
 
-// What the supervisors of a run share.
+// The supervisors of a run share this state.
 struct Supervision {
   scenarios::RunContext& context;
   Runner& runner;
@@ -52,7 +52,7 @@ class Supervisor {
   struct NotReady {
     std::string service;      // As full_name() has it.
     std::string why;          // "n1 is not ready: port 80 ..."
-    std::string last_lines;   // Of the service and its check.
+    std::string last_lines;   // The service and its check printed these.
     bool is_waiting = false;  // For another service, which is the cause.
   };
   bool is_ready() const;
@@ -60,7 +60,7 @@ class Supervisor {
   NotReady not_ready() const;
   // Returns the last lines of each service.
   std::string last_lines() const;
-  // What the disk held before any service ran. Empty unless the host has `data`.
+  // The disk held this before any service ran. It is empty unless the host has `data`.
   const sim::DiskContent& initial_disk() const { return initial_disk_; }
 
  private:

@@ -15,7 +15,7 @@ struct AntithesisSettings {
   Duration setup_within = std::chrono::minutes(5);
   // The limit for a first_, eventually_ or finally_ command, and for a singleton after the storm.
   Duration command_within = std::chrono::minutes(10);
-  // How long the other commands may go on after the storm.
+  // The other commands may go on this long after the storm.
   Duration drivers_within = std::chrono::minutes(1);
 };
 

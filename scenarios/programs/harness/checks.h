@@ -1,4 +1,4 @@
-// What workloads, invariants and test commands share: how they start, and how they are reported.
+// Workloads, invariants and test commands share this code, which starts and reports them.
 #pragma once
 
 #include <memory>

@@ -19,7 +19,7 @@ struct SqlReply {
   std::optional<std::string> value = {};  // The first column of the first row.
 };
 
-// What differs between the databases. Its functions suspend.
+// A dialect holds what differs between the databases. Its functions suspend.
 struct SqlDialect {
   // REQUIRES: the wire has just connected.
   SqlReply (*log_in)(Wire& wire, const StoreRequests& requests, Deadline deadline);
