@@ -36,6 +36,15 @@ bool lies_in(const std::string& path, const std::string& folder) {
   return (path + "/").starts_with(folder + "/");
 }
 
+// Returns the regular file in which the path would lie, if there is one.
+std::optional<std::string> file_above(const FileTree& files, const std::string& path) {
+  for (std::size_t slash = path.rfind('/'); slash > 0; slash = path.rfind('/', slash - 1)) {
+    const FileTree::File* const file = files.find(path.substr(0, slash));
+    if (file != nullptr && S_ISREG(file->mode)) return path.substr(0, slash);
+  }
+  return std::nullopt;
+}
+
 // A number is decimal already, and a string is octal.
 Result<std::uint32_t> as_mode(const Node& node) {
   const auto mode =
@@ -111,6 +120,10 @@ class VolumePlanner {
         return lies_in(path, folder);
       };
       const bool is_covered = std::ranges::any_of(in_memory, is_above);
+      if (const auto file = file_above(container.files, target); file && !is_covered) {
+        return use.place->error(
+            fmt::format("nothing can be mounted at '{}': '{}' is a file", target, *file));
+      }
       const FileTree::File* const below = is_covered ? nullptr : container.files.find(target);
       if (below != nullptr && !S_ISLNK(below->mode) && S_ISDIR(below->mode) != is_folder) {
         return use.place->error(fmt::format("'{}' is a {} in the container, but its source is {}",

@@ -57,11 +57,17 @@ void check_host_name(const Keys& keys, std::string_view key, const std::string& 
               "and '_' between its dots");
 }
 
-// Follows the symbolic links of the root folder, such as /var/run, that stay inside it.
+// Follows the symbolic links of the root folder, such as /var/run, that lead to its directories.
 std::string resolve_in(const std::string& root, const std::string& path) {
   std::error_code ignored;
   const std::string top = (std::filesystem::canonical(root, ignored) / "").string();
-  const std::string real = std::filesystem::weakly_canonical(top + path, ignored).string();
+  std::size_t end = path.size();
+  while (end > 0 && !std::filesystem::is_directory(top + path.substr(0, end), ignored)) {
+    end = path.rfind('/', end - 1);
+  }
+  if (end == 0) return path;
+  const std::string above = std::filesystem::canonical(top + path.substr(0, end), ignored);
+  const std::string real = (above == "/" ? "" : above) + path.substr(end);
   return !top.empty() && real.starts_with(top) ? real.substr(top.size() - 1) : path;
 }
 
@@ -114,6 +120,7 @@ Host read_host(const Keys& keys, std::size_t position, const std::filesystem::pa
   host.program = read_program(
       keys, {.path = "", .root = read_root(keys, beside), .visible_paths = {beside.string()}});
   host.data = read_data(keys, host.program.root);
+  host.program.data_directories = host.data;
   read_files(keys, beside, host.program);
   if (!host.prepare.empty()) check_executable(keys, "prepare", host.prepare.front(), host.program);
   // The `user` of a built-in workload is that of the database.

@@ -169,6 +169,9 @@ std::shared_ptr<Kernel> boot(Env& env, sim::Machine& machine, const Program& set
 
 posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
   const std::shared_ptr<Kernel> kernel = kernel_for(env, machine, program);
+  if (const std::string& error = kernel->files().setup_error(); !error.empty()) {
+    return {.status = kNotStarted, .why = error};
+  }
   std::optional<User> user = find_user(kernel->files(), program.user);
   if (!user) return {.status = kNotStarted, .why = "there is no user " + program.user};
   if (const auto missing = add_extra_groups(*kernel, program, *user)) {

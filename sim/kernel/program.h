@@ -76,7 +76,8 @@ struct Program {
   std::shared_ptr<Channel> channel = {};
   std::function<void(int process, BytesView bytes)> on_history = {};
   // Files by absolute path, written to a disk when a program first starts on it. They belong to
-  // `user`, and every user may read and write them.
+  // `user`, and every user may read and write them. A path that ends with "/" is a directory. They
+  // replace what is in their way. If one cannot be created, no program starts.
   std::map<std::string, Bytes> files = {};
   // This computer's temporary files, logs and data of services are hidden from the program
   // (files/visible_paths.h). These paths stay visible, as do all that the fields above name.
@@ -100,6 +101,8 @@ struct Program {
   // Called before each system call that has a site (calls/sites.h), and again after it if it has
   // succeeded. It may suspend the thread. True, before a call, fails that call with EIO.
   std::function<bool(const Site& site, bool is_after)> on_site = {};
+  // The program keeps its data in these. A file or dangling link of `root` in their way is removed.
+  std::vector<std::string> data_directories = {};
 };
 
 class Kernel;

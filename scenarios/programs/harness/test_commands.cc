@@ -47,7 +47,8 @@ packaged::RootFolder files_of(const Host& host) {
 std::set<std::string> template_files_of(const Host& host) {
   std::set<std::string> names;
   for (const auto& [path, content] : host.program.files) {
-    if (path.starts_with(kTemplates)) names.insert(path.substr(path.rfind('/') + 1));
+    if (!path.starts_with(kTemplates) || path.ends_with('/')) continue;
+    names.insert(path.substr(path.rfind('/') + 1));
   }
   const packaged::RootFolder root = files_of(host);
   for (const auto& each : root.list(kTemplates)) {

@@ -1,8 +1,10 @@
-// Tested by tests/scenarios/programs/test_deployment.py and test_scenario_errors.py.
+// Tested by tests/scenarios/programs/test_deployment.py, test_provided_files.py and
+// test_scenario_errors.py.
 #include "scenarios/programs/reader/file_keys.h"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <fstream>
 #include <iterator>
@@ -35,6 +37,14 @@ std::optional<std::uint32_t> read_mode(const Keys& keys) {
   if (mode >= 0 && mode <= 07777) return static_cast<std::uint32_t>(mode);
   keys.refuse("mode", R"(must be octal permissions, such as "0644")");
   return std::nullopt;
+}
+
+// The kernel refuses these too, but it cannot name their line. A directory ends with "/".
+bool is_taken_by_kernel(const std::string& path) {
+  constexpr std::string_view kComputed[] = {"/proc/", "/sys/", "/dev/pts/"};
+  const auto is_above = [&](std::string_view folder) { return (path + "/").starts_with(folder); };
+  return path == "/dev" || path == "/dev/shm" || path == "/run" ||
+         (!path.ends_with('/') && std::ranges::any_of(kComputed, is_above));
 }
 
 class FileReader {
@@ -91,6 +101,7 @@ class FileReader {
            each.increment(error)) {
         names.insert(each->path().filename().string());
       }
+      if (names.empty() && !path.empty()) add_directory(path);
       for (const std::string& name : names) {
         if (!copy(keys, source / name, fmt::format("{}/{}", path, name), mode)) return false;
       }
@@ -104,13 +115,23 @@ class FileReader {
     return true;
   }
 
+  // Refuses a bad path and returns false. `entry` is the path, with a "/" if it is a directory.
+  bool accepts(const std::string& path, const std::string& entry) const {
+    const auto refuse = [&](std::string_view problem) {
+      refuse_entry(fmt::format("has '{}'{}", path, problem));
+      return false;
+    };
+    if (!is_machine_path(path)) return refuse(", which is no path such as /etc/my.conf");
+    if (is_taken_by_kernel(entry)) return refuse(", where the kernel mounts a file system");
+    return !clashes(entry) || refuse(" both as a file and as a folder");
+  }
+
+  void add_directory(const std::string& path) {
+    if (accepts(path, path + "/")) settings_.files[path + "/"] = "";
+  }
+
   void add(const std::string& path, Bytes content, std::optional<std::uint32_t> mode) {
-    if (!is_machine_path(path)) {
-      return refuse_entry(fmt::format("has '{}', which is no path such as /etc/my.conf", path));
-    }
-    if (clashes(path)) {
-      return refuse_entry(fmt::format("has '{}' both as a file and as a folder", path));
-    }
+    if (!accepts(path, path)) return;
     // Paths come in sorted order, so a single file replaces one of a copied directory.
     settings_.files[path] = std::move(content);
     settings_.modes.erase(path);

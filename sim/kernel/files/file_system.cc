@@ -25,7 +25,9 @@ FileId id_of(const Inode& inode) {
 
 FileSystem::FileSystem(Kernel& kernel, const Program& program)
     : mounts_(std::make_unique<Mounts>(kernel, program)), on_open_(program.on_open) {
-  provide_files(*mounts_, program.files, program.modes);
+  Result<void> done = mounts_->mount_volumes(program);
+  if (done) done = provide_files(*mounts_, program);
+  if (!done) setup_error_ = done.error().message;
 }
 
 FileSystem::~FileSystem() = default;

@@ -28,6 +28,9 @@ class FileSystem {
   FileSystem(Kernel& kernel, const Program& program);
   ~FileSystem();
 
+  // Says which file or mount of the program is impossible, and why. It is empty if all are there.
+  const std::string& setup_error() const { return setup_error_; }
+
   // The owner has Program::files, and may write to the root folder. It is the user of the first
   // program, unless it was set before.
   void set_owner(const Credentials& owner);
@@ -64,6 +67,7 @@ class FileSystem {
 
   const std::unique_ptr<Mounts> mounts_;
   const std::function<void(const std::string& path)> on_open_;
+  std::string setup_error_;
   bool has_owner_ = false;
 };
 

@@ -46,7 +46,6 @@ Mounts::Mounts(Kernel& kernel, const Program& program)
   mount(root_, make_sys(add_volume(kSysKind)));
   mount_memory(root_, kRunKind);
   mount_devices();
-  if (program.container) mount_volumes(program);
 }
 
 Mounts::~Mounts() {
@@ -55,16 +54,13 @@ Mounts::~Mounts() {
   for (const auto& volume : mounted_) volume->remove_user(context_);
 }
 
-void Mounts::mount_volumes(const Program& program) {
+Result<void> Mounts::mount_volumes(const Program& program) {
+  if (!program.container) return {};
   constexpr std::uint64_t kFirstDevice = 64;
   std::vector<std::size_t> read_only;
   for (const Mount& wanted : program.container->mounts) {
-    const LinkPtr covered =
-        provide_mount_point(*this, wanted.path, S_ISDIR(wanted.content.root().mode));
-    if (!covered) {
-      context_.kernel().env.log.event("kernel", "cannot mount a volume at " + wanted.path);
-      continue;
-    }
+    TRY(const LinkPtr covered,
+        provide_mount_point(*this, wanted.path, S_ISDIR(wanted.content.root().mode)));
     const std::shared_ptr<MountedVolume> volume =
         wanted.shared_name.empty() || !program.shared_volumes
             ? std::make_shared<MountedVolume>(wanted.content, kFirstDevice + mounted_.size())
@@ -76,6 +72,7 @@ void Mounts::mount_volumes(const Program& program) {
   }
   // This comes last, because a read-only volume may have needed a mount point for another.
   for (const std::size_t index : read_only) context_.mount_points[index].is_read_only = true;
+  return {};
 }
 
 Volume& Mounts::add_volume(const VolumeKind& kind) {

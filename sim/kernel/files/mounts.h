@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "sim/kernel/files/disk_volume.h"
 
 namespace keelson::packaged {
@@ -24,6 +25,9 @@ class Mounts {
   ~Mounts();
   Mounts(const Mounts&) = delete;
   Mounts& operator=(const Mounts&) = delete;
+
+  // Mounts the volumes of the program's container, if it has one.
+  Result<void> mount_volumes(const Program& program);
 
   const LinkPtr& root() const { return root_; }
   // The directory /dev/pts.
@@ -45,7 +49,6 @@ class Mounts {
   LinkPtr mount(const LinkPtr& parent, InodePtr directory);
   LinkPtr mount_memory(const LinkPtr& parent, const VolumeKind& kind);
   void mount_devices();
-  void mount_volumes(const Program& program);
 
   VolumeContext context_;
   DiskVolume disk_;

@@ -111,6 +111,19 @@ def test_mounts(project):
     assert (project.folder / "rw/file").read_text() == "unchanged\n"
 
 
+@pytest.mark.parametrize("keys, message", [
+    ("volumes: [./conf:/conf:ro, /conf/file]", "nothing can be mounted at /conf/file: Not a directory"),
+    ("volumes: [./conf:/conf:ro, ./conf/file:/conf/sub]", "nothing can be mounted at /conf/sub: Is a directory"),
+    ("volumes: [./conf/file:/dev/shm]", "nothing can be mounted at /dev/shm: Is a directory"),
+    ("working_dir: /etc/passwd", "/etc/passwd cannot be the working directory: Not a directory"),
+])
+def test_a_container_does_not_start_without_a_mount_or_its_directory(project, keys, message):
+    project.write("conf/file", "")
+    project.write("conf/sub/file", "")
+    project.add_image(Cmd=["true"])
+    assert message in project.trace(f"services: {{a: {{image: box, {keys}}}}}", expect=1)
+
+
 def test_containers_share_a_volume_and_its_locks(project):
     project.add_image(Layer().program("/usr/bin/flock"))
     assert project.printed("""
@@ -187,6 +200,8 @@ def test_a_toml_file_adds_to_a_compose_file(project):
     ("post_start: [{command: ls}]", "'post_start' is not supported"),
     ("volumes: [./engine.sock:/engine.sock]", "a container cannot reach this computer"),
     ("volumes: [./missing:/etc/passwd]", "'/etc/passwd' is a file in the container"),
+    ("volumes: [/etc/passwd/x/y]", "nothing can be mounted at '/etc/passwd/x/y': '/etc/passwd' is a file"),
+    ("tmpfs: /etc/passwd/x", "nothing can be mounted at '/etc/passwd/x': '/etc/passwd' is a file"),
     ("volumes: [unknown:/data]", "'unknown', which is not among the volumes"),
     ("enviroment: [A=1]", "did you mean 'environment'?"),
     ("depends_on: [a]", "makes a cycle: a waits for a"),
