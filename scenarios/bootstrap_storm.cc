@@ -6,6 +6,7 @@
 #include "scenarios/bootstrap_storm.h"
 
 #include "scenarios/storm.h"
+#include "scenarios/storm_ending.h"
 
 namespace keelson::scenarios {
 
@@ -28,11 +29,7 @@ class BootstrapStorm {
       return;
     }
     context_.report.reached("bootstrap: the first node was admitted again");
-    storm_.heal();
-    storm_.demand_progress();
-    if (context_.report.failed()) return;
-    storm_.stop_orderly();
-    storm_.check();
+    heal_and_check(storm_);
   }
 
  private:

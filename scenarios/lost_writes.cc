@@ -3,6 +3,7 @@
 #include <string>
 
 #include "scenarios/storm.h"
+#include "scenarios/storm_ending.h"
 #include "sim/sim_disk.h"
 
 namespace keelson::scenarios {
@@ -52,11 +53,7 @@ class LostWrites {
       let_victim_lead();
       if (!context_.run_for(milliseconds(300))) return;
     }
-    storm_.heal();
-    storm_.demand_progress();
-    if (context_.report.failed()) return;
-    storm_.stop_orderly();
-    storm_.check();
+    heal_and_check(storm_);
   }
 
  private:

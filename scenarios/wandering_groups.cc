@@ -10,6 +10,7 @@
 
 #include "scenarios/node_service.h"
 #include "scenarios/storm.h"
+#include "scenarios/storm_ending.h"
 
 namespace keelson::scenarios {
 
@@ -37,11 +38,7 @@ class WanderingGroups {
     }
     storm_.rage();
     if (context_.report.failed()) return;
-    storm_.heal();
-    storm_.demand_progress();
-    if (context_.report.failed()) return;
-    storm_.stop_orderly();
-    storm_.check();
+    heal_and_check(storm_);
   }
 
  private:
