@@ -5,6 +5,8 @@
 #include <boost/json.hpp>
 #include <optional>
 #include <set>
+#include <tuple>
+#include <utility>
 
 #include "core/base/check.h"
 #include "core/sqs/batch_entries.h"
@@ -54,18 +56,24 @@ class Receipting {
     }
     done_.assign(asked_.size(), false);
     bool may_guess = deed_ == Deed::remove;
+    bool is_confirmed = false;  // The queue may come from a cache, and a round checks it.
     while (context_.clock.now() < call_.deadline.at) {
       TRY(const Queue queue, find_queue(context_, call_, name, call_.deadline));
+      auto before = std::pair(asked_, done_);
       const std::vector<std::size_t> numbers = next_round(queue);
-      if (numbers.empty()) return answers();
+      if (numbers.empty() && is_confirmed) return answers();
       std::vector<std::optional<Held>> held;
       if (may_guess && can_guess(queue, numbers)) {
         for (const std::size_t i : numbers) held.push_back(guess(queue, asked_[i]->receipt));
-      } else {
+      } else if (!numbers.empty()) {
         TRY(held, look(queue, numbers));
       }
       TRY(const auto outcome, carry_out(queue, numbers, held));
-      if (!outcome.applied && outcome.failed_condition == 0) context_.store.forget(name);
+      is_confirmed = outcome.applied || outcome.failed_condition != 0;
+      if (!is_confirmed) {
+        context_.store.forget(name);
+        std::tie(asked_, done_) = std::move(before);
+      }
       // The guess was wrong, or somebody was faster: now with a look.
       may_guess = may_guess && outcome.applied;
     }
@@ -272,7 +280,10 @@ class Receipting {
       }
       carried_out.push_back(i);
     }
-    if (carried_out.empty()) return kv::BatchOutcome{.applied = true};
+    if (carried_out.empty()) {
+      TRY(const Queue current, read_queue(context_, call_, queue.name));
+      return kv::BatchOutcome{.applied = current.version == queue.version};
+    }
     TRY(auto outcome, context_.store.execute(std::move(batch), call_.deadline));
     for (const std::size_t i : carried_out) done_[i] = outcome.applied;
     if (outcome.applied && deed_ == Deed::remove) {

@@ -242,5 +242,52 @@ TEST_F(SqsMessagesTest, MessagesAreWithinLimits) {
             "InvalidParameterValueException");
 }
 
+// The other node deletes and purges queues, so the cache of this one is stale.
+class SqsStaleQueueTest : public SqsFixture {
+ protected:
+  std::string ask_other(const std::string& action, const std::string& request) {
+    const HttpRequest http = json_request(action, request);
+    return text_of(on_fiber([&] { return other_.handle(http, Deadline::in(clock_, kLimit)); }));
+  }
+
+  Metrics other_metrics_;
+  SqsAdapter other_{clock_, scheduler_, chance_, store_, nullptr, other_metrics_, {}};
+};
+
+TEST_F(SqsStaleQueueTest, AReceiptOfADeletedQueueGetsQueueDoesNotExist) {
+  const std::pair<std::string, std::string> requests[] = {
+      {"ChangeMessageVisibility", "'VisibilityTimeout':5,'ReceiptHandle':'@'"},
+      {"DeleteMessage", "'ReceiptHandle':'@'"},
+      {"ChangeMessageVisibilityBatch",
+       "'Entries':[{'Id':'a','VisibilityTimeout':5,'ReceiptHandle':'@'}]"},
+      {"DeleteMessageBatch", "'Entries':[{'Id':'a','ReceiptHandle':'@'}]"}};
+  for (const bool is_fifo : {false, true}) {
+    for (auto [action, members] : requests) {
+      const std::string queue = action + (is_fifo ? ".fifo" : "");
+      const std::string url = "{'QueueUrl':'" + queue + "'";
+      create(queue);
+      post(queue, "a", is_fifo ? ",'MessageGroupId':'g','MessageDeduplicationId':'d'" : "");
+      const std::string handle = value_of(receive(queue), "ReceiptHandle");
+      ASSERT_EQ(remove(queue, handle), "{}");
+      ASSERT_EQ(ask_other("DeleteQueue", url + "}"), "{}");
+      members.replace(members.find('@'), 1, handle);
+      advance(1min);  // The receipt expires.
+      const std::string answer = ask(action, url + "," + members + "}");
+      EXPECT_TRUE(answer.starts_with("QueueDoesNotExist")) << queue << ": " << answer;
+    }
+  }
+}
+
+TEST_F(SqsStaleQueueTest, AReceiptFromAfterAPurgeDeletesItsMessage) {
+  create("jobs");
+  post("jobs", "old");
+  ASSERT_EQ(ask_other("PurgeQueue", "{'QueueUrl':'jobs'}"), "{}");
+  ask_other("SendMessage", "{'QueueUrl':'jobs','MessageBody':'new'}");
+  const std::string received = ask_other("ReceiveMessage", "{'QueueUrl':'jobs'}");
+  EXPECT_EQ(remove("jobs", value_of(received, "ReceiptHandle")), "{}");
+  advance(1h);
+  EXPECT_EQ(receive("jobs"), "{}");
+}
+
 }  // namespace
 }  // namespace keelson::api::sqs
