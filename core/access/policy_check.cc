@@ -195,7 +195,7 @@ class StatementCheck {
   const PolicyOwner& owner_;
   const bool is_deny_;
   const bool is_of_bucket_;
-  ResourceTypes types_ = 0;  // What the statement's resources can match.
+  ResourceTypes types_ = 0;  // The statement's resources can match these types.
   bool reaches_other_services_ = false;
 };
 

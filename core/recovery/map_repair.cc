@@ -117,7 +117,7 @@ class MapRepair {
   const kv::ShardMap& known_;
   const std::map<GroupId, GroupEvidence>& groups_;
   const HasRows& has_rows_;
-  std::map<Bytes, GroupId> owners_;  // By the first key of each shard.
+  std::map<Bytes, GroupId> owners_;  // Each shard is listed under its first key.
   std::optional<kv::ShardMove> move_;
 };
 

@@ -1,4 +1,4 @@
-// What every node does for the node that runs a recovery. Tested by the scenario lost_majority.
+// Every node helps the one that runs a recovery like this. Tested by the scenario lost_majority.
 #include <utility>
 
 #include "core/recovery/recovery.h"

@@ -47,7 +47,7 @@ Outcome<Notifications> deduplicate(const Context& context, const Topic& topic, N
   }
   TRY(const auto rows, context.store.get(keys, deadline));
   const kv::Timestamp number = context.store.next_number();
-  std::map<Bytes, Bytes> originals;  // By key.
+  std::map<Bytes, Bytes> originals;  // Each original is stored under its key.
   Notifications fresh;
   for (std::size_t i = 0; i < all.size(); ++i) {
     sqs::Message& message = all[i].message;

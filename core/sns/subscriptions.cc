@@ -58,7 +58,7 @@ Outcome<Subscription*> find_subscription(Topic& topic, const std::string& id) {
   return &found->second;
 }
 
-// What AWS would refuse is reported before what only we do not support.
+// An error that AWS would report comes before a feature that only we do not support.
 Outcome<Subscription> asked_subscription(const Call& call, const NamedValues& attributes) {
   TRY(const std::string protocol, call.request.required_text("Protocol"));
   const bool is_queue = equal_without_case(protocol, "sqs");

@@ -35,7 +35,7 @@ Outcome<void> Delivery::add_ordered(Deadline deadline) {
   TRY(const auto found, context_.store.get(keys, deadline));
   const kv::Timestamp number = context_.store.next_number();
   std::set<Bytes> added;
-  std::map<std::string, std::uint32_t> positions;  // By queue.
+  std::map<std::string, std::uint32_t> positions;  // Each queue has one position.
   for (std::size_t i = 0; i < keys.size(); ++i) {
     auto& [queue, message] = ordered_[i];
     if (is_recent(context_.store, found[i]) || !added.insert(keys[i]).second) {

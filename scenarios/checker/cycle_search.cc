@@ -12,7 +12,7 @@ namespace keelson::checker {
 
 namespace {
 
-// Which walks through the graph count. A walk goes from state to state: state 2n is node n, and
+// A rule says which walks count. A walk goes from state to state: state 2n is node n, and
 // state 2n + 1 is node n just after an rw edge, if the rule cares about that.
 struct WalkRule {
   Order order = Order::none;
@@ -112,7 +112,7 @@ class Components {
   }
 
   const WalkRule rule_;
-  std::vector<std::uint32_t> component_;  // By state.
+  std::vector<std::uint32_t> component_;  // The index is the state.
   bool has_cycle_ = false;
   std::vector<Frame> path_;
   std::vector<std::uint32_t> open_;  // Visited states that have no component yet.
@@ -195,7 +195,7 @@ class SmallestCycle {
   const Adjacency& adjacency_;
   const Components& components_;
   const WalkRule rest_;
-  std::vector<Reached> reached_;  // By state.
+  std::vector<Reached> reached_;  // The index is the state.
   std::vector<std::uint32_t> touched_;
   std::deque<std::uint32_t> queue_;
   std::int64_t steps_left_;

@@ -224,7 +224,7 @@ class EventReader::State {
   EventSink& sink_;
   const json::value null_;
   std::optional<bool> independent_;
-  std::map<std::string, OpenOperation> open_;  // By process.
+  std::map<std::string, OpenOperation> open_;  // The key is the process.
   std::size_t position_ = 0;
 };
 

@@ -158,8 +158,8 @@ class SetChecker : public ModelChecker {
   const bool trusts_reads_;
   const bool checks_every_read_;
   ValueNumbers numbers_;
-  std::vector<Element> elements_;     // By number.
-  std::vector<std::uint32_t> known_;  // In the order of Element::known_at.
+  std::vector<Element> elements_;     // The index is the element's number.
+  std::vector<std::uint32_t> known_;  // It is sorted by Element::known_at.
   LastRead last_read_;
   AnomalyList anomalies_;
 };

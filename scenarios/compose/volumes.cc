@@ -19,7 +19,7 @@ using packaged::FileTree;
 
 // A container's use of a volume.
 struct Use {
-  const Node* place;        // For errors.
+  const Node* place;        // Errors name this place.
   std::string volume = {};  // Tells volumes apart. Empty: a tmpfs.
   bool is_read_only = false;
   bool copies_image = false;  // While the volume is empty, it takes what the image has there.

@@ -126,7 +126,7 @@ class S3Store : public Store {
   const std::string server_;
   scenarios::S3Client client_;
   bool has_bucket_ = false;
-  std::string refusal_;  // Why the bucket was not created, or empty.
+  std::string refusal_;  // It says why the bucket was not created, or is empty.
 };
 
 }  // namespace

@@ -249,7 +249,7 @@ class PlayedSystem : public Deployment {
                            [this](const Dependency& each) { return is_satisfied(each); }};
   std::deque<Supervisor> nodes_;
   std::vector<sim::Machine*> clients_;
-  std::map<std::string, LogFiles> logs_;  // By machine.
+  std::map<std::string, LogFiles> logs_;  // The key is the machine's name.
   Audience audience_{context_, system_, runner_};
   std::vector<std::unique_ptr<Extension>> extensions_;
   std::optional<SystemStorm> storm_;

@@ -49,7 +49,7 @@ std::optional<Texts> to_texts(const toml::node& node) {
   return texts;
 }
 
-// What other tools call our keys.
+// Other tools use these names for our keys.
 constexpr std::pair<std::string_view, std::string_view> kSynonyms[] = {
     {"command", "program"},
     {"cmd", "program"},

@@ -8,11 +8,11 @@ namespace keelson::races {
 
 namespace {
 
-// How the held step and the intruder are ordered.
+// The held step and the intruder run in one of these orders.
 enum class Order { held_first, intruder_first, intruder_alone, race };
 
 struct Outcome {
-  std::string answer;  // Of the held step.
+  std::string answer;  // The held step gave it.
   std::string rest;    // The intruder's answer, and the state.
   bool was_held = false;
 

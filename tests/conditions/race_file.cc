@@ -69,7 +69,7 @@ std::vector<std::string> statements_of(const std::vector<std::string>& lines) {
 
 std::vector<Family> parse_families(const std::vector<std::string>& lines) {
   std::vector<Family> families;
-  std::map<std::size_t, std::string> variants;  // Of the last family, by position in `families`.
+  std::map<std::size_t, std::string> variants;  // It maps positions in `families` to variants.
   Macros macros;
   for (const std::string& statement : statements_of(lines)) {
     std::string rest = statement;

@@ -1,4 +1,4 @@
-"""What the results of tools/mutants come to: the table of results.csv, its sums, and what to try in
+"""This module sums up the results of tools/mutants: the table of results.csv, its sums, and what to try in
 a hurry."""
 
 import csv

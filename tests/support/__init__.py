@@ -1,4 +1,4 @@
-"""What the Python tests share: commands, HTTP, processes, clusters, clients and a browser."""
+"""The Python tests share these helpers: commands, HTTP, processes, clusters, clients and a browser."""
 
 import os
 

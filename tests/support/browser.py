@@ -137,7 +137,7 @@ class Browser:
         return self.driver.execute_cdp_cmd(name, parameters)
 
     def console(self):
-        """What the page has logged since the last call. The browser's own pages log, too."""
+        """Returns the page's log messages since the last call. The browser's own pages log, too."""
         messages = [entry["message"] for entry in self.driver.get_log("browser")]
         return [message for message in messages if not message.startswith("chrome://")]
 

@@ -19,7 +19,7 @@ secret_key = "{SECRET_KEY}"
 # A key is (access key, secret key, session token).
 ROOT_KEY = (ACCESS_KEY, SECRET_KEY, None)
 
-# For --admin-credentials.
+# This text is the file for --admin-credentials.
 OPERATORS = """
 [[operator]]
 access_key = "alice"
@@ -32,7 +32,7 @@ secret_key = "builder"
 role = "read_only"
 """
 
-# Where tools/setup installs the JavaScript clients of AWS and MinIO.
+# tools/setup installs the JavaScript clients of AWS and MinIO here.
 JAVASCRIPT_CLIENTS = os.path.join(ROOT, "build", "aws_clients")
 
 

@@ -76,7 +76,7 @@ class Lint(unittest.TestCase):
                  "b.h": "inline int g() { return 1; }\n", ".clang-tidy": "Checks: '-*,clang-analyzer-core.*'\n"}
 
         def check_in_fresh_checkout(changes):
-            """Whether a.cc passes, and whether clang-tidy ran."""
+            """Returns whether a.cc passes, and whether clang-tidy ran."""
             lint = load_lint()
             lint.ROOT = self.folder = self.enterContext(tempfile.TemporaryDirectory())
             for name, text in {**files, **changes}.items():

@@ -17,7 +17,7 @@ from tests.support import commands
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 KEELSON = os.path.abspath(sys.argv.pop(1))
 PAGE = os.path.abspath(sys.argv.pop(1)) if len(sys.argv) > 1 and sys.argv[1].endswith(".1") else ""
-FLAG = re.compile(r"^  (?:-\w,)?--([\w-]+)(?: ([A-Z]\S*))?", re.MULTILINE)  # In --help.
+FLAG = re.compile(r"^  (?:-\w,)?--([\w-]+)(?: ([A-Z]\S*))?", re.MULTILINE)  # It matches a line of --help.
 
 
 def text_of(pattern):

@@ -23,7 +23,7 @@ def changed_files(revision: str) -> set[str]:
 
 
 def build_targets(project: Project, selection: Selection, changed: set[str]) -> list[str]:
-    """What the chosen tests run, and whatever compiles a changed source: a benchmark has no test."""
+    """Returns what the chosen tests run, and whatever compiles a changed source: a benchmark has no test."""
     targets = {name for name, target in project.targets.items()
                if any(path.endswith(".cc") for path in target.files & changed)}
     for name in selection.tests:

@@ -21,7 +21,7 @@ class Test(NamedTuple):
     is_cpp: bool
     seconds: float
     files: set[str]  # Its own code: test sources, or a script with its imports.
-    folders: set[str]  # Where that code is, without shared helpers.
+    folders: set[str]  # That code is in these folders. Shared helpers do not count.
     targets: set[str]  # The targets that it runs or reads.
     outputs: set[str]  # Other things that must be built for it.
 

@@ -96,7 +96,7 @@ def mirror_of(project: Project, path: str) -> str:
 
 
 def names_any(project: Project, test: Test, names: set[str]) -> bool:
-    """Whether the test's code names one of these files, as it does a page or a script that it checks."""
+    """Returns whether the test's code names one of these files, as it does a page or a script that it checks."""
     return any(re.search(rf"[\"/]{re.escape(name)}(\.md)?\"", project.sources.text(path))
                for name in names for path in test.files)
 

@@ -1,4 +1,4 @@
-"""Which files of the tree a C++ or Python file uses, read from its #include and import lines."""
+"""This module finds the files of the tree that a C++ or Python file uses, from its #include and import lines."""
 
 import os
 import re

@@ -17,7 +17,7 @@ struct Line {
   std::string text;
   bool is_output = false;
   bool is_fault = false;
-  std::size_t times = 1;  // With the lines that were folded into it.
+  std::size_t times = 1;  // It also counts the lines that were folded into it.
   std::int64_t last_at = 0;
 };
 
@@ -62,7 +62,7 @@ class Story {
     for (const Event& event : timeline_.events) tell(event);
     for (const State& state : timeline_.states) tell(state);
     for (const Operation& operation : timeline_.operations) tell(operation);
-    // What programs print says more than the bytes that they send.
+    // The output of programs says more than the bytes that they send.
     const bool has_output = std::ranges::any_of(lines_, &Line::is_output);
     if (timeline_.is_told_in_full && !has_output) {
       for (const Message& message : timeline_.messages) tell(message);

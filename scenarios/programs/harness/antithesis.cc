@@ -81,7 +81,7 @@ class AntithesisRun final : public Extension {
   scenarios::RunContext& context_;
   const AntithesisSettings& settings_;
   SdkMessages messages_;
-  std::map<std::string, ProgramDraws> draws_;  // By machine and program.
+  std::map<std::string, ProgramDraws> draws_;  // The key names the machine and the program.
   std::optional<TestSchedule> schedule_;
   bool has_storm_begun_ = false;
 };

@@ -144,7 +144,7 @@ void evaluate(Deployment& deployment, const sim::Machine& machine, const Asserti
 }  // namespace
 
 void SdkMessages::take(const sim::Machine& machine, std::string_view message) {
-  // What follows a failure may be its consequence, and must not be counted.
+  // A message after a failure may be its consequence, and must not be counted.
   if (without_margins(message).empty() || deployment_.context().report.failed()) return;
   // A message that is dropped in silence could be a broken assertion.
   const auto refuse = [&](const Error& error) {

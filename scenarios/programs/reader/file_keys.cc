@@ -154,7 +154,7 @@ class FileReader {
   const Keys& machine_;
   const fs::path& beside_;
   packaged::Program& settings_;
-  std::uint32_t line_ = 0;  // Of the entry that is being read.
+  std::uint32_t line_ = 0;  // The entry that is being read begins here.
   std::uintmax_t copied_bytes_ = 0;
   std::size_t copied_entries_ = 0;
 };

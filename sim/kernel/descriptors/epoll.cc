@@ -32,7 +32,7 @@ class Epoll::Item : public ChangeWatcher {
   const int descriptor;
   Description& target;
   epoll_event wanted;
-  std::optional<std::list<Item*>::iterator> place;  // In the ready list.
+  std::optional<std::list<Item*>::iterator> place;  // It points into the ready list.
 };
 
 Epoll::Epoll(Kernel& kernel) : Description(kernel) {}

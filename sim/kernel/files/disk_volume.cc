@@ -43,7 +43,7 @@ std::uint64_t hash_of_name(const Inode& directory, const std::string& name) {
   return hash64(name, directory.attributes().number);
 }
 
-// What mount() knows of each inode, by number.
+// mount() collects these facts about each inode, by number.
 struct DiskVolume::Census {
   std::map<std::uint64_t, std::uint32_t> names;
   std::map<std::uint64_t, InodePtr> loaded;

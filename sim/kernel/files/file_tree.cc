@@ -66,7 +66,7 @@ std::optional<FileTree> FileTree::subtree(std::string_view path) const {
 }
 
 std::optional<std::string> FileTree::resolve(std::string_view path) const {
-  int links_left = 40;  // As in Linux.
+  int links_left = 40;  // Linux has the same limit.
   std::string resolved;
   std::string expanded;  // Owns the rest of the path after a link was followed.
   for (auto name = take_first_name(path); !name.empty(); name = take_first_name(path)) {

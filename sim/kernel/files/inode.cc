@@ -94,7 +94,7 @@ bool Inode::is_owned_by(const Credentials& who) const {
 
 void Inode::note_access() {
   constexpr std::int64_t kSecondsPerDay = 86'400;
-  // What comes from the root folder is on a file system that is mounted read-only.
+  // A file from the root folder is on a file system that is mounted read-only.
   if (!attributes_->origin.empty() || generated) return;
   const sim::FileTime now = volume.context.now();
   const sim::FileTime last = attributes_->accessed;

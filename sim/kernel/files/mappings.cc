@@ -17,7 +17,7 @@ namespace keelson::packaged {
 namespace {
 
 constexpr std::uint64_t kAddressLimit = std::uint64_t{1} << 47;
-// What these do depends on the limits and the free memory of this computer.
+// The effect of these flags depends on the limits and the free memory of this computer.
 constexpr int kIgnoredMapFlags = MAP_LOCKED | MAP_POPULATE | MAP_SYNC;
 
 std::uint64_t in_whole_pages(std::uint64_t size) {

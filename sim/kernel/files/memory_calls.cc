@@ -74,7 +74,7 @@ Outcome call_memfd_create(Thread& thread, const Arguments& call) {
   constexpr std::size_t kMaxName = 249;
   const auto flags = static_cast<unsigned>(call[1]);
   if ((flags & ~(MFD_CLOEXEC | MFD_ALLOW_SEALING)) != 0) {
-    return (flags & MFD_HUGETLB) != 0 ? -ENOSYS : -EINVAL;  // As without hugetlbfs.
+    return (flags & MFD_HUGETLB) != 0 ? -ENOSYS : -EINVAL;  // There is no hugetlbfs.
   }
   const auto name = read_text(thread.tracee(), call[0]);
   if (!name) return -EFAULT;

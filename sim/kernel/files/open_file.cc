@@ -36,7 +36,7 @@ class LockWait {
 
   // Returns false if the holder waits, perhaps through others, for this process.
   bool wait_for(const LockOwner& holder) {
-    constexpr int kMaxChain = 10;  // As in Linux.
+    constexpr int kMaxChain = 10;  // Linux has the same limit.
     entry_->second = holder.kind == LockOwner::Kind::process ? static_cast<int>(holder.id) : 0;
     int next = entry_->second;
     for (int step = 0; step <= kMaxChain && next != entry_->first; ++step) {

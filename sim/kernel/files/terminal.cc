@@ -29,7 +29,7 @@ struct TerminalSettings {
   std::array<char, 19> characters = {3, 28, 127, 21, 4, 0, 1, 0, 17, 19, 26, 0, 18, 15, 23, 22};
 };
 
-// What both ends share.
+// Both ends share this state.
 struct Terminal {
   static constexpr std::size_t kBufferBytes = 4096;
 

@@ -74,11 +74,11 @@ VisiblePaths::VisiblePaths(const Program& program) {
 // The text may be an option, a list of paths, a shell script or a configuration file.
 void VisiblePaths::add_paths_in(std::string_view text) {
   constexpr std::string_view kSeparators = " \t\r\n\"'`=:,;()<>[]{}|&@";
-  bool is_own = false;  // What a script removes or creates is its own, and not this computer's.
+  bool is_own = false;  // A path that a script removes or creates is not this computer's.
   for (std::size_t begin = 0; begin < text.size();) {
     const std::size_t end = std::min(text.find_first_of(kSeparators, begin), text.size());
     std::string_view word = text.substr(begin, end - begin);
-    if (word.size() > 2 && word[0] == '-') word.remove_prefix(2);  // As in -I/path.
+    if (word.size() > 2 && word[0] == '-') word.remove_prefix(2);  // An example is -I/path.
     is_own |= word == "rm" || word == "mkdir";
     if (word.starts_with('/') && is_in_changing_place(word)) {
       const std::string path = normal_path(word);

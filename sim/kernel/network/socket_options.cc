@@ -112,7 +112,7 @@ const NumberOption* find_number_option(int level, int name) {
   return nullptr;
 }
 
-// Whether this value stands for the option's default.
+// Returns true if this value stands for the option's default.
 bool means_default(int level, int name, int value) {
   if (level == SOL_TCP) return name == TCP_MAXSEG && value == 0;
   if (level == SOL_IP) return value == -1 && (name == IP_TTL || name == IP_MULTICAST_TTL);

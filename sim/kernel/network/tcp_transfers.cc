@@ -1,4 +1,4 @@
-// How TCP sockets send and receive bytes.
+// TCP sockets send and receive bytes here.
 #include <linux/sockios.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>

@@ -1,4 +1,4 @@
-// How Unix sockets send and receive bytes, descriptors and credentials.
+// Unix sockets send and receive bytes, descriptors and credentials here.
 #include <linux/capability.h>
 
 #include <algorithm>

@@ -100,7 +100,7 @@ BytesView bytes_of(const std::vector<std::uint64_t>& words) {
 // `extras` is the address of 16 random bytes, the platform's name and the program's path.
 std::vector<std::uint64_t> auxiliary_vector(const Credentials& own, const ElfFile& program,
                                             const ElfFile& loader, std::uint64_t extras) {
-  constexpr std::uint64_t kProcessorFeatures = 0x178bfbff;  // What every x86-64 has in cpuid's edx.
+  constexpr std::uint64_t kProcessorFeatures = 0x178bfbff;  // Every x86-64 has them in cpuid's edx.
   const bool is_secure =
       own.user.real != own.user.effective || own.group.real != own.group.effective;
   // clang-format off

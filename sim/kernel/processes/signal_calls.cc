@@ -143,7 +143,7 @@ Outcome call_rt_sigtimedwait(Thread& thread, const Arguments& call) {
   return outcome == kInterrupted ? kEndsWait : outcome;
 }
 
-// What signalfd() makes. A thread reads its own pending signals from it.
+// signalfd() makes this file. A thread reads its own pending signals from it.
 class SignalFile : public Description {
  public:
   SignalFile(Kernel& kernel, int process) : Description(kernel), process_(process) {}

@@ -1,4 +1,4 @@
-// How a thread gets its signals. The real kernel knows which signals it blocks, and builds the
+// A thread gets its signals here. The real kernel knows which signals it blocks, and builds the
 // frames of its handlers. The simulator decides which thread gets which signal, and when.
 // Tested by tests/sim/kernel/both/signal_checks.py.
 #include <fmt/format.h>

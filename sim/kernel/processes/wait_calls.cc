@@ -16,7 +16,7 @@ namespace keelson::packaged {
 
 namespace {
 
-// What pidfd_open() makes. It is readable once its process has ended.
+// pidfd_open() makes this file. It is readable once its process has ended.
 class ProcessHandle : public Description {
  public:
   ProcessHandle(Kernel& kernel, int id) : Description(kernel), id_(id) {}

@@ -32,7 +32,7 @@ using namespace std::string_view_literals;
 
 constexpr std::string_view kTrap = "\x0f\x0b"sv;  // ud2
 
-// Where the shared object has its syscall instruction.
+// Returns the address of the shared object's syscall instruction.
 std::uint64_t system_call_address() {
   Elf64_Ehdr header = {};
   std::memcpy(&header, _binary_vdso_so_start, sizeof header);

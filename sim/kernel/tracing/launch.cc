@@ -55,7 +55,7 @@ struct EmptyProgram {
   unsigned char code[8] = {0x0f, 0x05, 0x0f, 0x0b};  // syscall; ud2
 };
 
-// What the new process is told while it still has the simulator's memory.
+// The new process reads these while it still has the simulator's memory.
 struct Orders {
   int program_file;
   int clock_file;

@@ -17,7 +17,7 @@ namespace {
 
 struct ModelOperation {
   std::string name;
-  HttpRequest request;  // With the members that the model requires.
+  HttpRequest request;  // It has the members that the model requires.
   std::vector<std::string> parameters;
   std::vector<std::string> headers;
 };

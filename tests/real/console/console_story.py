@@ -30,7 +30,7 @@ class ConsoleTest(RealTest):
     is_patient = False  # Whether the leader dies in every change that can do without it.
     node_count = 3
     records_requests = False
-    is_signed = False  # Whether clients need the keys of support/clients.py.
+    is_signed = False  # If it is true, clients need the keys of support/clients.py.
 
     @classmethod
     def setUpClass(cls):

@@ -114,7 +114,7 @@ class Kubernetes(RealTest):
         self.assertGreater(templates[0]["spec"]["terminationGracePeriodSeconds"] * 1000, drain_ms)
 
     def write_names(self):
-        """What the cluster's name server says: each pod's address for its peers, and all pods' for the balancer."""
+        """Writes the cluster's DNS names: each pod's address for its peers, and all pods' for the balancer."""
         lines = ["127.0.0.1 localhost"]
         for index, node in enumerate(self.cluster.nodes, 1):
             lines.append(f"{node.addresses['raft'].split(':')[0]} keelson-{index}.{self.nodes['serviceName']}")

@@ -103,7 +103,7 @@ class Runbooks(RealTest):
         is_older = options.released and not self.HAS_PLACEMENT
         self.begin(all={"release": "released" if is_older else ""})
         steps = self.steps_of("upgrade")
-        if is_older:  # Whose admin listener knows no overview yet.
+        if is_older:  # The older release's admin listener knows no overview yet.
             self.machines["n1"].type(f"install {self.site.packages['']}/keelsonctl /usr/local/bin")
         self.assertEqual([machines for _, machines, _ in steps], [["n1"], ["every"]])
         told = self.follow(steps)

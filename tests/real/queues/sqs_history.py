@@ -1,4 +1,4 @@
-"""What clients asked of a queue and were told, as keelson-check reads it (docs/testing/checker.md)."""
+"""This module records the requests to a queue and their answers for keelson-check (docs/testing/checker.md)."""
 
 import json
 import random

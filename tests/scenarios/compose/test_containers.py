@@ -1,4 +1,4 @@
-"""What the keys of a Compose file do to the containers."""
+"""The keys of a Compose file have their effects on the containers."""
 
 import re
 

@@ -11,7 +11,7 @@ from tests.support.processes import require_programs
 
 
 def without_numbers(text):
-    """What a seed means depends on the version of redis and on the processor."""
+    """The run of a seed depends on the version of redis and on the processor."""
     return re.sub(r"[0-9]+(\.[0-9]+)?", "#", text)
 
 

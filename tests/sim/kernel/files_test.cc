@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 
 class FilesTest : public PackagedTest {
  protected:
-  // What a shell script writes, on the machine's disk as it is by now.
+  // Returns the output of a shell script that runs on the machine's disk as it is by now.
   std::string output_of(const std::string& script, Program program = {.path = ""}) {
     program.path = "/bin/sh";
     program.arguments = {"-c", script};
