@@ -1,6 +1,8 @@
 // Tested by tests/sim/world_test.cc.
 #include "sim/event_queue.h"
 
+#include <algorithm>
+
 #include "core/base/check.h"
 
 namespace keelson::sim {
@@ -8,6 +10,7 @@ namespace keelson::sim {
 namespace {
 
 constexpr std::size_t kArity = 4;
+constexpr std::size_t kSoonMax = 16;
 
 bool earlier(const ScheduledEvent& a, const ScheduledEvent& b) {
   return a.at != b.at ? a.at < b.at : a.sequence < b.sequence;
@@ -18,6 +21,33 @@ bool earlier(const ScheduledEvent& a, const ScheduledEvent& b) {
 void EventQueue::schedule(TrueTime at, EventTarget& target, std::uint64_t argument) {
   CHECK(at >= now_);
   const ScheduledEvent event{at, next_sequence_++, &target, argument};
+  // The new event has the highest sequence, so it comes after all others of its time.
+  if (!heap_.empty() && at >= heap_.front().at) return push_to_heap(event);
+  soon_.push_back(event);
+  auto hole = soon_.end() - 1;
+  for (; hole != soon_.begin() && hole[-1].at <= at; --hole) *hole = hole[-1];
+  *hole = event;
+  if (soon_.size() <= kSoonMax) return;
+  push_to_heap(soon_.front());
+  soon_.erase(soon_.begin());
+}
+
+ScheduledEvent EventQueue::take_next() {
+  CHECK(!empty());
+  if (soon_.empty()) {
+    // The further away the heap's first event is, the more new events stay out of the heap.
+    soon_.resize(std::min(heap_.size(), kSoonMax / 2));
+    std::generate(soon_.rbegin(), soon_.rend(), [this] { return pop_from_heap(); });
+  }
+  const ScheduledEvent next = soon_.back();
+  soon_.pop_back();
+  CHECK(next.at >= now_);
+  now_ = next.at;
+  ++taken_;
+  return next;
+}
+
+void EventQueue::push_to_heap(const ScheduledEvent& event) {
   std::size_t hole = heap_.size();
   heap_.push_back(event);
   while (hole > 0) {
@@ -29,8 +59,7 @@ void EventQueue::schedule(TrueTime at, EventTarget& target, std::uint64_t argume
   heap_[hole] = event;
 }
 
-ScheduledEvent EventQueue::take_next() {
-  CHECK(!heap_.empty());
+ScheduledEvent EventQueue::pop_from_heap() {
   const ScheduledEvent next = heap_.front();
   const ScheduledEvent last = heap_.back();
   heap_.pop_back();
@@ -49,15 +78,12 @@ ScheduledEvent EventQueue::take_next() {
     hole = least;
   }
   if (size > 0) heap_[hole] = last;
-  CHECK(next.at >= now_);
-  now_ = next.at;
-  ++taken_;
   return next;
 }
 
 void EventQueue::advance_to(TrueTime time) {
   CHECK(time >= now_);
-  CHECK(heap_.empty() || time <= heap_.front().at);
+  CHECK(empty() || time <= next_time());
   now_ = time;
 }
 

@@ -28,9 +28,9 @@ class EventQueue {
   // REQUIRES: at >= now().
   void schedule(TrueTime at, EventTarget& target, std::uint64_t argument = 0);
 
-  bool empty() const { return heap_.empty(); }
+  bool empty() const { return soon_.empty() && heap_.empty(); }
   // REQUIRES: !empty().
-  TrueTime next_time() const { return heap_.front().at; }
+  TrueTime next_time() const { return soon_.empty() ? heap_.front().at : soon_.back().at; }
   // Takes the next event and moves now() to it. REQUIRES: !empty().
   ScheduledEvent take_next();
 
@@ -40,9 +40,15 @@ class EventQueue {
   std::uint64_t taken() const { return taken_; }
 
  private:
+  void push_to_heap(const ScheduledEvent& event);
+  ScheduledEvent pop_from_heap();
+
   TrueTime now_;
   std::uint64_t next_sequence_ = 0;
   std::uint64_t taken_ = 0;
+  // Most events are messages, which arrive before any of the many timeouts is due. They stay in
+  // this short list: all its events are before those of the heap, and the next one is last.
+  std::vector<ScheduledEvent> soon_;
   std::vector<ScheduledEvent> heap_;  // A 4-ary heap.
 };
 

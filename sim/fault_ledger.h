@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <string_view>
+#include <utility>
 
 namespace keelson::sim {
 
@@ -16,14 +17,25 @@ class FaultLedger {
     std::uint64_t effective = 0;
   };
 
+  FaultLedger() = default;
+  FaultLedger(const FaultLedger&) = delete;
+  FaultLedger& operator=(const FaultLedger&) = delete;
+
   // REQUIRES: `kind` is a string literal ("net.cut_one_way").
-  void injected(std::string_view kind) { ++counts_[kind].injected; }
-  void effective(std::string_view kind) { ++counts_[kind].effective; }
+  void injected(std::string_view kind) { ++count_of(kind).injected; }
+  void effective(std::string_view kind) { ++count_of(kind).effective; }
 
   const std::map<std::string_view, Count>& counts() const { return counts_; }
 
  private:
+  // A slow link counts the same kind for every message.
+  Count& count_of(std::string_view kind) {
+    if (last_ == nullptr || last_->first != kind) last_ = &*counts_.try_emplace(kind).first;
+    return last_->second;
+  }
+
   std::map<std::string_view, Count> counts_;
+  std::pair<const std::string_view, Count>* last_ = nullptr;
 };
 
 }  // namespace keelson::sim

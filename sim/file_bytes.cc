@@ -11,6 +11,7 @@ namespace keelson::sim {
 namespace {
 
 constexpr std::size_t kBlockBytes = 64 * 1024;
+constexpr std::size_t kPageSize = 4096;
 
 // Calls `visit(block, at, begin, length)` for each block's part of a range: where it is in the
 // block, and where in the range.
@@ -24,6 +25,12 @@ void for_each_part(std::uint64_t offset, std::uint64_t length, Visit visit) {
   }
 }
 
+// Returns the bytes that a block stores of this part. The rest of the part is zeros.
+BytesView stored_part(const std::vector<char>* block, std::size_t at, std::size_t length) {
+  if (block == nullptr || at >= block->size()) return {};
+  return BytesView(block->data(), block->size()).substr(at, length);
+}
+
 }  // namespace
 
 bool is_zeros(BytesView bytes) {
@@ -33,8 +40,15 @@ bool is_zeros(BytesView bytes) {
 
 Bytes FileBytes::read(std::uint64_t offset, std::uint64_t length) const {
   if (offset >= size_) return {};
-  Bytes bytes(std::min(length, size_ - offset), '\0');
-  read_into(bytes, offset);
+  const std::size_t size = std::min(length, size_ - offset);
+  Bytes bytes;
+  bytes.reserve(size);
+  for_each_part(offset, size, [&](std::size_t number, std::size_t at, std::size_t,
+                                  std::size_t part) {
+    const BytesView stored = stored_part(blocks_[number].get(), at, part);
+    if (!stored.empty()) bytes.append(stored);
+    if (stored.size() < part) bytes.append(part - stored.size(), '\0');
+  });
   return bytes;
 }
 
@@ -42,10 +56,8 @@ void FileBytes::read_into(std::span<char> into, std::uint64_t offset) const {
   CHECK(offset + into.size() <= size_);
   for_each_part(offset, into.size(), [&](std::size_t number, std::size_t at, std::size_t begin,
                                          std::size_t length) {
-    const Block& block = blocks_[number];
-    const std::size_t there = block == nullptr ? 0 : block->size();
-    const std::size_t copied = at < there ? std::min(length, there - at) : 0;
-    if (copied > 0) std::memcpy(into.data() + begin, block->data() + at, copied);
+    const BytesView stored = stored_part(blocks_[number].get(), at, length);
+    const std::size_t copied = stored.copy(into.data() + begin, length);
     if (copied < length) std::memset(into.data() + begin + copied, 0, length - copied);
   });
 }
@@ -77,7 +89,10 @@ void FileBytes::write_block(Block& block, BytesView bytes, std::size_t at) {
   }
   std::vector<char>& own = *block;
   const std::size_t end = at + bytes.size();
-  if (end > own.capacity()) own.reserve(std::min(kBlockBytes, std::max(end, 2 * own.capacity())));
+  if (end > own.capacity()) {
+    // A block that keeps growing beyond a page belongs to a log, as a rule, and will be filled.
+    own.reserve(there > 0 && end > kPageSize ? kBlockBytes : std::max(end, 2 * own.capacity()));
+  }
   if (at > there) own.resize(at);
   const std::size_t overwritten = std::min(bytes.size(), own.size() - at);
   if (overwritten > 0) std::memcpy(own.data() + at, bytes.data(), overwritten);

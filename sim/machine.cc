@@ -73,6 +73,7 @@ Machine::Machine(World& world, std::string name, std::uint32_t index)
              [this](std::string_view what) {
                world_.trace().record(index_, Kind::clock, hash64(what),
                                      [&] { return std::string(what); });
+               timer_event_for_.reset();
                touch();
              }) {
   if (world.shuffle_per_million() != 0) {
@@ -285,9 +286,10 @@ bool Machine::waits_because_slow() {
 // the timer has been put off since, finds nothing due and arms again: most deadlines are put off.
 void Machine::arm_timer() {
   const std::optional<Instant> next = incarnation_->scheduler.next_timer();
-  if (!next) return;
+  if (!next || (timer_event_ != 0 && timer_event_for_ && *timer_event_for_ <= *next)) return;
   const TrueTime due = clock_.true_time_of(*next);
   if (due == TrueTime::end()) return;
+  timer_event_for_ = *next;
   if (timer_event_ != 0 && timer_event_at_ <= due) return;
   timer_event_ = ++last_event_number_;
   timer_event_at_ = due;

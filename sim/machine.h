@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -150,6 +151,8 @@ class Machine : public EventTarget {
   std::uint64_t last_event_number_ = 0;
   std::uint64_t timer_event_ = 0;  // Will fire timers; 0 when none is pending.
   TrueTime timer_event_at_;
+  // That event comes in time for a timer of this instant or later, unless the clock is disturbed.
+  std::optional<Instant> timer_event_for_;
   std::uint64_t run_event_ = 0;    // Will let a slow machine run.
   bool run_is_due_ = false;
 };

@@ -35,8 +35,14 @@ std::int64_t SimClock::oscillator() const {
 }
 
 Instant SimClock::now() const {
+  if (read_at_ != events_.now()) [[unlikely]] read_anew();
+  return last_reading_;
+}
+
+void SimClock::read_anew() const {
   if (pending_ != 0) [[unlikely]] note_effects(origin | drift | frozen);
-  return reading();
+  read_at_ = events_.now();
+  last_reading_ = reading();
 }
 
 std::int64_t SimClock::wall_ms() const {
@@ -83,12 +89,14 @@ void SimClock::inject(std::string_view kind, Pending pending) {
 
 void SimClock::boot(Instant boot_origin) {
   CHECK(boot_origin.ns >= 0 && boot_origin.ns < kFarAway);
+  read_at_ = kNotRead;
   origin_ = boot_origin.ns - oscillator();
   if (boot_origin.ns != 0) inject("clock.origin", origin);
 }
 
 void SimClock::set_drift_ppm(std::int32_t ppm) {
   CHECK(-kDriftPpmLimit <= ppm && ppm <= kDriftPpmLimit);
+  read_at_ = kNotRead;
   base_oscillator_ = unfrozen_oscillator();
   base_at_ = events_.now();
   drift_ppm_ = ppm;
@@ -114,6 +122,7 @@ void SimClock::step_wall(std::int64_t ms) {
 
 void SimClock::freeze(Duration span) {
   CHECK(span >= Duration::zero());
+  read_at_ = kNotRead;
   frozen_oscillator_ = oscillator();
   thaw_at_ = std::max(thaw_at_, events_.now() + span);
   if (span > Duration::zero()) inject("clock.freeze", frozen);

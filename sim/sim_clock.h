@@ -60,6 +60,7 @@ class SimClock : public Clock {
 
   std::int64_t unfrozen_oscillator() const;
   std::int64_t oscillator() const;
+  void read_anew() const;
   void note_effects(unsigned differing) const;
   void inject(std::string_view kind, Pending pending);
 
@@ -82,6 +83,10 @@ class SimClock : public Clock {
   std::int64_t wall_steps_ms_ = 0;
   mutable bool is_wall_read_ = false;
   mutable unsigned pending_ = 0;     // Injected, and no read has differed because of it yet.
+  // A machine reads its clock many times in one turn. A disturbance discards the kept reading.
+  static constexpr TrueTime kNotRead{-1};
+  mutable TrueTime read_at_ = kNotRead;
+  mutable Instant last_reading_;
 };
 
 }  // namespace keelson::sim

@@ -51,7 +51,7 @@ Error not_an_address(const Address& address) {
 SimConnection::SimConnection(Wire& wire, std::size_t end, Scheduler& scheduler)
     : wire_(&wire),
       end_(end),
-      peer_(fmt::format("{}:{}", wire.end(1 - end).host->name, wire.end(1 - end).port)),
+      peer_(wire.end(1 - end).host->name + ':' + std::to_string(wire.end(1 - end).port)),
       is_broken_(wire.end(end).is_broken),
       readable_(scheduler),
       writable_(scheduler) {
@@ -81,14 +81,14 @@ Error SimConnection::lost() const {
 }
 
 Result<void> SimConnection::finish_opening(Deadline deadline) {
-  const Error late{ErrorCode::timed_out, fmt::format("{} does not answer", peer_)};
+  const auto late = [this] { return Error{ErrorCode::timed_out, peer_ + " does not answer"}; };
   while (!end().is_open && !is_broken_) {
-    if (!readable_.wait(deadline) && !end().is_open && !is_broken_) return late;
+    if (!readable_.wait(deadline) && !end().is_open && !is_broken_) return late();
   }
   if (!is_broken_) return {};
   // A reset refuses; giving up without one is silence.
-  if (!wire_->into(end_).reset_was_put()) return late;
-  return Error{ErrorCode::unavailable, fmt::format("{} refuses the connection", peer_)};
+  if (!wire_->into(end_).reset_was_put()) return late();
+  return Error{ErrorCode::unavailable, peer_ + " refuses the connection"};
 }
 
 Result<std::size_t> SimConnection::read(std::span<char> into, Deadline deadline) {

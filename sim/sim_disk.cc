@@ -335,6 +335,15 @@ void SimDisk::free_slot(std::size_t slot) {
 
 DiskContent SimDisk::visible_content() const { return tree_.visible(); }
 
+bool SimDisk::has_visible_files() const {
+  const auto has_files = [](const auto& self, const DirectoryImage& directory) -> bool {
+    return std::ranges::any_of(directory.visible(), [&](const auto& named) {
+      return named.second.file != nullptr || self(self, *named.second.directory);
+    });
+  };
+  return has_files(has_files, tree_.root());
+}
+
 std::optional<Bytes> SimDisk::read_durable(const std::string& path) const {
   const auto file = tree_.durable_file(path);
   return file == nullptr ? std::nullopt : std::optional(file->durable());

@@ -188,6 +188,7 @@ class SimDisk : private EventTarget {
   const FileBytes* visible_file(const std::string& path) const;
   // All that the node could read now.
   DiskContent visible_content() const;
+  bool has_visible_files() const;
   std::uint64_t used_bytes() const { return tree_.used_bytes(); }
 
  private:

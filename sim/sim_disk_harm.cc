@@ -265,7 +265,8 @@ std::optional<DiskHarm> SimDisk::misplace_block(const std::string& path,
   const auto content = [&](std::uint64_t offset) {
     return file.visible().read(offset, block_bytes);
   };
-  std::erase_if(blocks, [&](std::uint64_t block) { return content(block) == content(target); });
+  const Bytes replaced = content(target);
+  std::erase_if(blocks, [&](std::uint64_t block) { return content(block) == replaced; });
   if (blocks.empty()) return std::nullopt;
   file.replace_at_rest(content(blocks[chance.choose(blocks.size())]), target);
   file.note_harm(HarmKind::misdirected_write, {target, target + block_bytes});

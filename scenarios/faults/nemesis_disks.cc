@@ -117,9 +117,7 @@ void Nemesis::misdirect(const FaultAction& action) {
 
 void Nemesis::wipe(std::size_t position) {
   world_.ledger().injected("disk.wiped");
-  if (!node(position).disk().visible_content().files.empty()) {
-    world_.ledger().effective("disk.wiped");
-  }
+  if (node(position).disk().has_visible_files()) world_.ledger().effective("disk.wiped");
   if (targets_.before_wipe) targets_.before_wipe(position);
   node(position).disk().wipe();
   budget_.harmed(position);

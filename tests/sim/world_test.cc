@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include <random>
+#include <set>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -45,6 +46,27 @@ TEST(EventQueueTest, EventsComeByTimeAndThoseOfOneTimeInTheOrderOfScheduling) {
   }
   EXPECT_TRUE(events.empty());
   EXPECT_EQ(events.taken(), 1000u);
+}
+
+TEST(EventQueueTest, TheOrderHoldsWhileNearAndFarEventsComeAndGo) {
+  Choices choices(1);
+  ChoiceStream& chance = choices.stream("events");
+  EventQueue events;
+  Recorder recorder;
+  std::set<std::pair<TrueTime, std::uint64_t>> expected;
+  for (std::uint64_t i = 0; i < 20'000; ++i) {
+    const bool is_filling = i / 200 % 2 == 0;
+    if (expected.empty() || chance.chance(is_filling ? 700'000 : 300'000)) {
+      const TrueTime at = events.now() + Duration(chance.choose(chance.chance(200'000) ? 1000 : 5));
+      events.schedule(at, recorder, i);
+      expected.emplace(at, i);
+    } else {
+      ASSERT_EQ(events.next_time(), expected.begin()->first);
+      ASSERT_EQ(events.take_next().argument, expected.begin()->second);
+      expected.erase(expected.begin());
+    }
+    ASSERT_EQ(events.empty(), expected.empty());
+  }
 }
 
 TEST(WorldTest, RunsUntilATimeInclusiveOrUntilACondition) {
