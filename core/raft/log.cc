@@ -8,13 +8,15 @@
 
 namespace keelson::raft {
 
-Log::Log(const LogStart& start, std::vector<Entry> recovered) : start_(start) {
+Log::Log(const LogStart& start, std::vector<Entry> recovered)
+    : start_(start), last_index_(start.index) {
   for (Entry& entry : recovered) append(std::move(entry));
   stable_index_ = written_index_ = last_index();
 }
 
 Term Log::term_at(LogIndex index) const {
   CHECK(index >= start_.index && index <= last_index());
+  if (index == last_index()) return last_term();
   return index == start_.index ? start_.term : at(index).term;
 }
 
@@ -44,6 +46,7 @@ void Log::append(Entry entry) {
   CHECK(entry.index == last_index().next());
   CHECK(entry.term >= last_term() && entry.term.value > 0);
   bytes_ += entry.data.size();
+  last_index_ = entry.index;
   entries_.push_back(std::move(entry));
 }
 
@@ -52,6 +55,7 @@ void Log::truncate_from(LogIndex first) {
   while (last_index() >= first) {
     bytes_ -= entries_.back().data.size();
     entries_.pop_back();
+    last_index_ = last_index_.previous();
   }
   stable_index_ = std::min(stable_index_, last_index());
   written_index_ = std::min(written_index_, last_index());
@@ -74,7 +78,7 @@ void Log::restart(const LogStart& start) {
   entries_.clear();
   bytes_ = 0;
   start_ = start;
-  stable_index_ = written_index_ = start.index;
+  stable_index_ = written_index_ = last_index_ = start.index;
   // What is under way holds nothing of this log.
   for (OutstandingWrite& write : outstanding_) write.last = LogIndex(0);
 }

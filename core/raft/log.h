@@ -27,7 +27,7 @@ class Log {
   Log(const LogStart& start, std::vector<Entry> recovered);
 
   const LogStart& start() const { return start_; }
-  LogIndex last_index() const { return LogIndex(start_.index.value + entries_.size()); }
+  LogIndex last_index() const { return last_index_; }
   Term last_term() const { return entries_.empty() ? start_.term : entries_.back().term; }
   // Term 0 at index 0. REQUIRES: start().index <= index <= last_index().
   Term term_at(LogIndex index) const;
@@ -73,6 +73,7 @@ class Log {
 
   LogStart start_;
   std::deque<Entry> entries_;  // entries_[i] has index start_.index + 1 + i.
+  LogIndex last_index_;        // It is kept, because a deque computes its size.
   std::uint64_t bytes_ = 0;
   // Invariant: start_.index <= stable_index_ <= written_index_ <= last_index().
   LogIndex stable_index_;

@@ -131,11 +131,14 @@ bool Raft::has_ready(bool may_apply) const {
 Ready Raft::take_ready(bool may_apply) {
   if (role_ == Role::leader) send_appends();
   Ready ready;
-  ready.messages = std::exchange(messages_, {});
-  ready.after_sync = std::exchange(promises_, {});
-  ready.reads = std::exchange(reads_, {});
-  ready.snapshot_chunks = std::exchange(chunks_, {});
-  ready.snapshots_wanted = std::exchange(snapshots_wanted_, {});
+  const auto hand_out = [](auto& gathered, auto& into) {
+    if (!gathered.empty()) into.swap(gathered);
+  };
+  hand_out(messages_, ready.messages);
+  hand_out(promises_, ready.after_sync);
+  hand_out(reads_, ready.reads);
+  hand_out(chunks_, ready.snapshot_chunks);
+  hand_out(snapshots_wanted_, ready.snapshots_wanted);
 
   const bool new_hard_state = persistent_ != handed_out_;
   if (new_hard_state || log_.has_unwritten() || restart_to_write_ || !ready.after_sync.empty() ||
@@ -161,6 +164,11 @@ Ready Raft::take_ready(bool may_apply) {
   return ready;
 }
 
+void Raft::reuse(std::vector<Outgoing>&& sent) {
+  sent.clear();
+  if (messages_.capacity() == 0) messages_.swap(sent);
+}
+
 std::map<NodeId, LogIndex> Raft::match_indexes() const {
   std::map<NodeId, LogIndex> indexes;
   if (role_ != Role::leader) return indexes;
@@ -180,7 +188,7 @@ bool Raft::may_stand() const {
 bool Raft::is_voter(const Configuration& configuration) const {
   const Member* const found = configuration.find(options_.id);
   return found != nullptr && found->incarnation == options_.incarnation &&
-         configuration.is_voter(options_.id);
+         (found->is_voter || configuration.outgoing.contains(options_.id));
 }
 
 void Raft::set_reluctant(bool reluctant, Instant now) {

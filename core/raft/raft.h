@@ -195,6 +195,8 @@ class Raft {
   // a later call while the caller has enough to apply.
   [[nodiscard]] Ready take_ready(bool may_apply = true);
   bool has_ready(bool may_apply = true) const;
+  // Takes back a Ready's list of messages when they are sent, so that its memory serves the next.
+  void reuse(std::vector<Outgoing>&& sent);
 
   Role role() const { return role_; }
   Term current_term() const { return persistent_.current_term; }

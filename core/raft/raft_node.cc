@@ -105,6 +105,7 @@ RaftNode::ReadRounds RaftNode::read_rounds(GroupId group) const {
 
 std::vector<GroupId> RaftNode::groups() const {
   std::vector<GroupId> ids;
+  ids.reserve(groups_.size());
   for (const auto& [id, group] : groups_) ids.push_back(id);
   return ids;
 }
@@ -130,12 +131,15 @@ std::size_t RaftNode::waiting_callers() const {
 // --- the loop ---
 
 void RaftNode::run() {
+  std::vector<Group*> attended;
   while (true) {
     while (awake_.empty() && next_turn() > env_.clock.now()) {
       (void)work_.wait(Deadline{next_turn()});
     }
     wake_due();
-    for (Group* const group : std::exchange(awake_, {})) attend(*group);
+    attended.swap(awake_);
+    for (Group* const group : attended) attend(*group);
+    attended.clear();
   }
 }
 
@@ -194,14 +198,15 @@ Instant RaftNode::next_turn() const {
 
 void RaftNode::carry_out(Group& group, Ready ready) {
   if (!disk_is_stalled(group)) send_all(group, ready.messages);
+  group.core.reuse(std::move(ready.messages));
   if (ready.write) write_down(group, ready);
   if (!ready.committed.empty()) {
     to_apply_bytes_ += bytes_of(ready.committed);
     for (Entry& entry : ready.committed) to_apply_.push_back({&group, std::move(entry)});
     to_apply_changed_.notify_one();
   }
-  answer_reads(group, ready.reads);
-  begin_snapshots(group, ready.snapshots_wanted);
+  if (!ready.reads.empty()) answer_reads(group, ready.reads);
+  if (!ready.snapshots_wanted.empty()) begin_snapshots(group, ready.snapshots_wanted);
 }
 
 void RaftNode::write_down(Group& group, Ready& ready) {

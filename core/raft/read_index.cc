@@ -75,6 +75,7 @@ Round Raft::round_of_majority() {
 }
 
 void Raft::confirm_rounds(Instant now) {
+  if (confirmed_round_ == round_) return;
   const Round echoed = round_of_majority();
   if (echoed <= confirmed_round_) return;
 

@@ -42,6 +42,7 @@ bool Configuration::is_voter(NodeId id) const {
 
 std::vector<NodeId> Configuration::nodes() const {
   std::vector<NodeId> ids;
+  ids.reserve(members.size() + outgoing.size());
   for (const auto& [id, member] : members) ids.push_back(id);
   for (const auto& [id, member] : outgoing) {
     if (!members.contains(id)) ids.push_back(id);

@@ -23,7 +23,9 @@ bool is_heartbeat(const Message& message);
 
 // REQUIRES: is_heartbeat(message).
 void append_beat(Bytes& out, GroupId group, const Message& message);
-// Errors: corrupt. What it lets through is what decode() of messages.h would.
+// Takes the first beat off a body. Errors: corrupt. It accepts what decode() of messages.h would.
+Result<void> take_beat(BytesView& rest, GroupMessage& beat);
+// Errors: those of take_beat().
 Result<std::vector<GroupMessage>> parse_beats(BytesView body);
 
 }  // namespace keelson::raft

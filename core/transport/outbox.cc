@@ -18,7 +18,6 @@ void Outbox::put_beat(GroupId group, const Message& message) {
 }
 
 void Outbox::close_beats() {
-  if (beats_.empty()) return;
   bytes_ += 1;
   queue(Lane::control).push_back({FrameKind::heartbeats, std::exchange(beats_, {})});
 }
@@ -37,9 +36,13 @@ void Outbox::take_first(Queue& queue, Bytes& out, FrameSeal* seal) {
 }
 
 void Outbox::take(Bytes& out, FrameSeal* seal) {
-  close_beats();
   Queue& control = queue(Lane::control);
   while (!control.empty()) take_first(control, out, seal);
+  if (!beats_.empty()) {
+    append_frame(out, FrameKind::heartbeats, {}, beats_, seal);
+    bytes_ -= beats_.size();
+    beats_.clear();
+  }
   Queue& log = queue(Lane::log);
   Queue& snapshots = queue(Lane::snapshot);
   while (out.size() < kWriteBytes && !(log.empty() && snapshots.empty())) {

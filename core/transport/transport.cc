@@ -472,7 +472,7 @@ void Transport::read_loop(Peer& peer, Session& session) {
   ReadBuffer buffer;
   buffer.put(session.received);
   while (true) {
-    while (true) {
+    while (!buffer.unread().empty()) {
       std::size_t consumed = 0;
       const auto frame = parse_frame(buffer.unread(), options_.frame_bytes_max, consumed,
                                      session.receiving.get());
@@ -522,8 +522,9 @@ Result<void> Transport::dispatch(Peer& peer, const Frame& frame) {
 }
 
 Result<void> Transport::on_heartbeats(Peer& peer, BytesView body) {
-  TRY(const auto beats, parse_beats(body));
-  for (const GroupMessage& beat : beats) {
+  GroupMessage beat;
+  while (!body.empty()) {
+    TRY(take_beat(body, beat));
     handler_.on_message(peer.id, peer.incarnation, beat.group, beat.message);
   }
   return {};

@@ -77,9 +77,12 @@ void WireTap::on_raft_frame(NodeId from, NodeId to, BytesView body) {
 }
 
 void WireTap::on_heartbeats(NodeId from, NodeId to, BytesView body) {
-  const auto parsed = raft::parse_beats(body);
-  if (!parsed) return broken_message(from, to, parsed.error().message);
-  for (const raft::GroupMessage& beat : *parsed) on_message(from, to, beat);
+  raft::GroupMessage beat;
+  while (!body.empty()) {
+    const auto taken = raft::take_beat(body, beat);
+    if (!taken) return broken_message(from, to, taken.error().message);
+    on_message(from, to, beat);
+  }
 }
 
 void WireTap::on_message(NodeId from, NodeId to, const raft::GroupMessage& parsed) {
