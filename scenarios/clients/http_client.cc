@@ -149,7 +149,7 @@ Bytes HttpClient::encode(const HttpRequest& request) const {
   Bytes bytes;
   bytes.reserve(kHeadBytesExpected + request.body.size());
   bytes.append(request.method).append(" ").append(request.target).append(" HTTP/1.1\r\n");
-  if (!has_field(request.headers, "Host")) bytes += "Host: " + server_ + "\r\n";
+  if (!has_field(request.headers, "Host")) bytes.append("Host: ").append(server_).append("\r\n");
   for (const HttpField& field : request.headers) {
     bytes.append(field.name).append(": ").append(field.value).append("\r\n");
   }
@@ -157,7 +157,7 @@ Bytes HttpClient::encode(const HttpRequest& request) const {
                             request.method == "POST";
   if (wants_length && !has_field(request.headers, "Content-Length") &&
       !has_field(request.headers, "Transfer-Encoding")) {
-    bytes += "Content-Length: " + std::to_string(request.body.size()) + "\r\n";
+    bytes.append("Content-Length: ").append(std::to_string(request.body.size())).append("\r\n");
   }
   bytes.append("\r\n").append(request.body);
   return bytes;

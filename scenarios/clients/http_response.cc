@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace keelson::scenarios {
 
@@ -17,9 +18,8 @@ constexpr std::size_t kFieldsExpected = 16;
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
 bool equal_without_case(std::string_view a, std::string_view b) {
-  return a.size() == b.size() &&
-         std::equal(a.begin(), a.end(), b.begin(),
-                    [](char x, char y) { return lower(x) == lower(y); });
+  const auto is_same = [](char x, char y) { return lower(x) == lower(y); };
+  return a.size() == b.size() && (a == b || std::equal(a.begin(), a.end(), b.begin(), is_same));
 }
 
 // RFC 9110, 5.6.2: letters, digits, and these.
@@ -40,10 +40,16 @@ bool is_token(std::string_view text) {
   });
 }
 
+constexpr std::array<bool, 256> field_text_bytes() {
+  std::array<bool, 256> bytes{};
+  for (unsigned c = 0; c < bytes.size(); ++c) bytes[c] = c == '\t' || (c >= 0x20 && c != 0x7f);
+  return bytes;
+}
+
 bool is_field_text(std::string_view text) {
+  static constexpr std::array<bool, 256> kBytes = field_text_bytes();
   return std::all_of(text.begin(), text.end(), [](char c) {
-    const auto octet = static_cast<unsigned char>(c);
-    return octet == '\t' || (octet >= 0x20 && octet != 0x7f);
+    return kBytes[static_cast<unsigned char>(c)];
   });
 }
 
@@ -70,7 +76,9 @@ std::optional<std::uint64_t> number(std::string_view text, unsigned base) {
 
 }  // namespace
 
-bool HttpField::has_name(std::string_view other) const { return equal_without_case(name, other); }
+bool HttpField::has_name(std::string_view other) const {
+  return name.size() == other.size() && equal_without_case(name, other);
+}
 
 const std::string* HttpResponse::header(std::string_view name) const {
   for (const HttpField& field : headers) {
@@ -111,8 +119,8 @@ bool HttpResponseParser::step() {
     case Framing::none: state_ = State::complete; return false;
     case Framing::length:
       if (buffer_.size() < content_length_) return false;
-      response_.body = buffer_.substr(0, content_length_);
-      buffer_.erase(0, content_length_);
+      response_.body = std::exchange(buffer_, buffer_.substr(content_length_));
+      response_.body.resize(content_length_);
       state_ = State::complete;
       return false;
     case Framing::chunked: return take_chunks();
@@ -137,11 +145,10 @@ bool HttpResponseParser::take_head() {
     }
     return false;
   }
-  const Bytes head = buffer_.substr(0, end + 2);
-  buffer_.erase(0, end + 4);
-  response_ = {};
+  response_.headers.clear();  // An interim response may have left some.
   response_.headers.reserve(kFieldsExpected);
-  if (!parse_head(head)) return false;
+  if (!parse_head(BytesView(buffer_).substr(0, end + 2))) return false;
+  buffer_.erase(0, end + 4);
   if (response_.status >= 100 && response_.status < 200) {
     if (response_.status == 101) return fail("the server switches protocols");
     return true;

@@ -126,7 +126,7 @@ S3Answer S3Client::exchange(HttpRequest request, Deadline deadline, const Manner
       answer.outcome = classify_s3(result.response, is_write);
       if (answer.status >= 300) {
         answer.error_code = s3_error_code(result.response.body);
-        answer.why = fmt::format("{} {}", answer.status, answer.error_code);
+        answer.why = std::to_string(answer.status) + ' ' + answer.error_code;
       }
       if (result.surplus_bytes) answer.violation = "more bytes came than the answer has";
       break;

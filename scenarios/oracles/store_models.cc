@@ -10,6 +10,7 @@
 
 #include "scenarios/checker/check_history.h"
 #include "core/base/check.h"
+#include "scenarios/stage/words.h"
 
 namespace keelson::scenarios {
 
@@ -25,7 +26,7 @@ checker::Outcome outcome_of(Outcome outcome) {
   check_failed("known outcome", __FILE__, __LINE__);
 }
 
-std::string quoted(const Bytes& value) { return fmt::format("'{}'", value); }
+std::string quoted(const Bytes& value) { return concat({"'", value, "'"}); }
 
 checker::Operation operation_of(const Operation& operation) {
   checker::Operation checked;
@@ -58,18 +59,19 @@ struct ObjectPart {
 
 std::map<std::string_view, ObjectPart> cut_by_key(const History& history) {
   std::map<std::string_view, ObjectPart> parts;
-  const auto part_of = [&](History::Id op) -> ObjectPart& {
-    return parts[history.operations()[op].key];
-  };
-  for (History::Id op = 0; op < history.operations().size(); ++op) {
-    part_of(op).operations.push_back(op);
+  std::vector<ObjectPart*> part_of;  // By operation.
+  for (const Operation& operation : history.operations()) {
+    ObjectPart& part = parts[operation.key];
+    part.operations.push_back(part_of.size());
+    part_of.push_back(&part);
   }
-  for (const History::Event& event : history.events()) part_of(event.op).events.push_back(event);
+  for (const History::Event& event : history.events()) part_of[event.op]->events.push_back(event);
   return parts;
 }
 
 checker::History history_of(const History& history, const ObjectPart& part) {
   checker::History checked;
+  checked.operations.reserve(part.operations.size());
   for (const History::Id op : part.operations) {
     checked.operations.push_back(operation_of(history.operations()[op]));
   }

@@ -22,13 +22,14 @@ const char* name_of(Outcome outcome) {
 std::string describe_call(const Operation& operation) {
   const Call& call = operation.call;
   switch (call.kind) {
-    case Call::Kind::get: return fmt::format("get {}", operation.key);
-    case Call::Kind::put: return fmt::format("put {} = '{}'", operation.key, call.value);
+    case Call::Kind::get: return concat({"get ", operation.key});
+    case Call::Kind::put: return concat({"put ", operation.key, " = '", call.value, "'"});
     case Call::Kind::put_if_absent:
-      return fmt::format("put {} = '{}' if absent", operation.key, call.value);
+      return concat({"put ", operation.key, " = '", call.value, "' if absent"});
     case Call::Kind::put_if_match:
-      return fmt::format("put {} = '{}' if it is '{}'", operation.key, call.value, call.expected);
-    case Call::Kind::remove: return fmt::format("delete {}", operation.key);
+      return concat({"put ", operation.key, " = '", call.value, "' if it is '", call.expected,
+                     "'"});
+    case Call::Kind::remove: return concat({"delete ", operation.key});
   }
   check_failed("known kind of call", __FILE__, __LINE__);
 }
@@ -37,7 +38,7 @@ std::string describe_answer(const Operation& operation) {
   if (operation.outcome != Outcome::ok) return name_of(operation.outcome);
   if (!operation.answer.condition_held) return "refused";
   if (operation.call.kind != Call::Kind::get) return "done";
-  return operation.answer.value ? fmt::format("'{}'", *operation.answer.value) : "absent";
+  return operation.answer.value ? concat({"'", *operation.answer.value, "'"}) : "absent";
 }
 
 std::string describe(const Operation& operation) {

@@ -26,4 +26,13 @@ std::string say(sim::Duration span) {
   return fmt::format("{}ns", ns);
 }
 
+std::string concat(std::initializer_list<std::string_view> parts) {
+  std::size_t size = 0;
+  for (const std::string_view part : parts) size += part.size();
+  std::string text;
+  text.reserve(size);
+  for (const std::string_view part : parts) text += part;
+  return text;
+}
+
 }  // namespace keelson::scenarios

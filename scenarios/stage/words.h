@@ -1,7 +1,9 @@
 // How oracles speak: times and nodes as a person writes them.
 #pragma once
 
+#include <initializer_list>
 #include <string>
+#include <string_view>
 
 #include "sim/true_time.h"
 
@@ -11,5 +13,8 @@ namespace keelson::scenarios {
 std::string say(sim::TrueTime time);
 // "350ms", "1.250s", "40us", "12ns".
 std::string say(sim::Duration span);
+
+// Joins the parts. Text that every operation needs uses this, for fmt::format costs much more.
+std::string concat(std::initializer_list<std::string_view> parts);
 
 }  // namespace keelson::scenarios

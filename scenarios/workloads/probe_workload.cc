@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "scenarios/stage/client_trace.h"
+#include "scenarios/stage/words.h"
 #include "scenarios/clients/http_client.h"
 #include "scenarios/nodes/cluster.h"
 #include "scenarios/workloads/operation_paths.h"
@@ -53,7 +54,7 @@ const std::vector<Listener>& http_listeners() {
 class ProbeCaller {
  public:
   ProbeCaller(Env& env, sim::Choices& choices, std::size_t the_node, const Listener& the_listener)
-      : node(the_node), listener(the_listener),
+      : node(the_node), listener(the_listener), node_name(fmt::format("n{}", the_node)),
         client(env.network, env.scheduler, Cluster::address(the_node, the_listener.port)),
         chance(choices.stream(fmt::format("probe/n{}/{}", the_node, the_listener.name))),
         targets(probe_targets(the_listener.name)), odd_targets(odd_probe_targets(listener.name)),
@@ -72,6 +73,7 @@ class ProbeCaller {
 
   const std::size_t node;
   const Listener& listener;
+  const std::string node_name;
   HttpClient client;
   sim::ChoiceStream& chance;
 
@@ -116,7 +118,7 @@ void ProbeWorkload::probe_listener(Env& env, std::size_t node, const Listener& l
 }
 
 void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
-  ProbeCall call{.node = fmt::format("n{}", caller.node),
+  ProbeCall call{.node = caller.node_name,
                  .listener = caller.listener.name,
                  .method = caller.chance.chance(300'000) ? "HEAD" : "GET",
                  .target = caller.draw_target(options_.odd_path_per_thousand)};
@@ -132,7 +134,7 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
                         .status = 0};
   sim::Machine& machine = *machines_[caller.node - 1];
   const std::uint64_t traced = trace_call(
-      machine, fmt::format("{} {} {}", call.method, call.target.target, call.listener), call.node);
+      machine, concat({call.method, " ", call.target.target, " ", call.listener}), call.node);
   const CallResult result =
       caller.client.call(draw_request(caller.chance, call), Deadline::in(env.clock, kProbePatience),
                          manners, [&](int status) {
@@ -140,7 +142,6 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
                            seen.end = world_.now();
                          });
   if (seen.status == 0) seen.end = world_.now();
-  const std::string client = fmt::format("p{}", caller.node);
   trace_return(machine, traced, outcome_of(seen, result),
                seen.status != 0 ? std::to_string(seen.status) : result.why);
   judge(call, seen, result);
@@ -148,7 +149,7 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
   const bool was_polite = manners.kind == Manners::Kind::polite;
   if (!was_polite || result.end == CallResult::End::never_sent) return;
   if (call.target.expectation == ProbeExpectation::not_200) return;  // Not a probe's business.
-  const auto late = judge_probe_time(call, client, seen.start, seen.end, options_.bound,
+  const auto late = judge_probe_time(call, machine.name(), seen.start, seen.end, options_.bound,
                                      disturbances_);
   if (late) report_.fail("probe bound", late->kind, late->message, world_.now());
 }

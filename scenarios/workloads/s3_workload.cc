@@ -1,10 +1,9 @@
 #include "scenarios/workloads/s3_workload.h"
 
-#include <fmt/format.h>
-
 #include <memory>
 
 #include "scenarios/stage/client_trace.h"
+#include "scenarios/stage/words.h"
 #include "scenarios/oracles/store_models.h"
 #include "scenarios/nodes/cluster.h"
 #include "scenarios/workloads/operation_paths.h"
@@ -24,7 +23,7 @@ S3Workload::S3Workload(sim::World& world, const S3WorkloadOptions& options, Repo
   is_settled_ = true;  // There is no last look.
 }
 
-std::string S3Workload::key(std::size_t number) { return fmt::format("key-{}", number); }
+std::string S3Workload::key(std::size_t number) { return concat({"key-", std::to_string(number)}); }
 
 bool S3Workload::set_up(Client& client) {
   for (const std::string& bucket : s3_.buckets) {
@@ -41,7 +40,7 @@ bool S3Workload::set_up(Client& client) {
 Call S3Workload::draw_call(Client& client, const std::string& key) {
   Call call;
   const auto fresh_value = [&] {
-    Bytes value = fmt::format("v{}", next_value_++);
+    Bytes value = concat({"v", std::to_string(next_value_++)});
     value.resize(value.size() + client.chance.choose(s3_.value_bytes_most), '.');
     return value;
   };
@@ -68,9 +67,9 @@ Call S3Workload::draw_call(Client& client, const std::string& key) {
 }
 
 void S3Workload::work(Client& client) {
-  const std::string bucket = s3_.buckets[client.chance.choose(s3_.buckets.size())];
+  const std::string& bucket = s3_.buckets[client.chance.choose(s3_.buckets.size())];
   const std::string object = key(client.chance.choose(s3_.keys_a_bucket));
-  const std::string name = bucket + "/" + object;
+  const std::string name = concat({bucket, "/", object});
   const Call call = draw_call(client, name);
   Manners manners;
   manners.kind = static_cast<Manners::Kind>(
@@ -84,11 +83,10 @@ void S3Workload::work(Client& client) {
     connection = std::make_unique<S3Client>(
         client.env, Cluster::address(client.protocol.node, kS3Port), bucket, s3_.keys);
   }
-  const auto id = history_.call(client.number, name, call, fmt::format("n{}", client.protocol.node),
-                                world_.now());
+  const std::string node = concat({"n", std::to_string(client.protocol.node)});
+  const auto id = history_.call(client.number, name, call, node, world_.now());
   sim::Machine& machine = client.protocol.machine;
-  const std::uint64_t traced = trace_call(machine, describe_call(history_.operations()[id]),
-                                          fmt::format("n{}", client.protocol.node));
+  const std::uint64_t traced = trace_call(machine, describe_call(history_.operations()[id]), node);
   const S3Answer answer = connection->perform(
       object, call, Deadline::in(client.env.clock, s3_.patience), manners);
   if (!answer.violation.empty()) {
