@@ -24,7 +24,9 @@ constexpr std::size_t kOldVersionsAtOnce = 256;
 Resolver::Resolver(Env& env, const CoordinatorOptions& options, GroupClient& client,
                    Timestamps& timestamps, raft::RaftNode& raft, StateStore& state)
     : env_(env), options_(options), client_(client), timestamps_(timestamps), raft_(raft),
-      state_(state), finishing_(env.scheduler), fibers_(env.scheduler) {}
+      state_(state), records_(state, {Bytes(kRecordRows), end_of(kRecordRows)}),
+      old_versions_(state, {Bytes(kHistoryRows), end_of(kHistoryRows)}),
+      finishing_(env.scheduler), fibers_(env.scheduler) {}
 
 void Resolver::start() {
   fibers_.spawn("looking after transactions", [this] { look_after_loop(); });
@@ -127,8 +129,7 @@ void Resolver::look_after_locks(GroupId group) {
 }
 
 void Resolver::look_after_records(GroupId group) {
-  const auto rows =
-      state_.scan(group, kRecordRows, end_of(kRecordRows), kRecordsAtOnce);
+  const auto rows = records_.scan(group, kRecordsAtOnce);
   if (!rows) raft_.end_with_damaged_state(rows.error());
   const Duration is_over = 2 * options_.transaction_ttl;
   for (const Row& row : *rows) {
@@ -149,8 +150,9 @@ void Resolver::look_after_records(GroupId group) {
 void Resolver::collect_garbage(GroupId group) {
   Bytes& from = collected_to_[group];
   const Bytes first = from.empty() ? Bytes(kHistoryRows) : from;
-  const auto rows =
-      state_.scan(group, first, end_of(kHistoryRows), kOldVersionsAtOnce);
+  const auto rows = from.empty()
+                        ? old_versions_.scan(group, kOldVersionsAtOnce)
+                        : state_.scan(group, first, end_of(kHistoryRows), kOldVersionsAtOnce);
   if (!rows) raft_.end_with_damaged_state(rows.error());
   if (rows->empty()) {
     from.clear();

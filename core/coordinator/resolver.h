@@ -14,6 +14,7 @@
 
 #include "core/coordinator/coordinator_options.h"
 #include "core/coordinator/group_client.h"
+#include "core/coordinator/rare_rows.h"
 #include "core/coordinator/timestamps.h"
 #include "core/kv/command.h"
 #include "core/raft/raft_node.h"
@@ -66,6 +67,8 @@ class Resolver {
   raft::RaftNode& raft_;
   StateStore& state_;
   TransactionCounts counts_;
+  RareRows records_;
+  RareRows old_versions_;
   std::map<GroupId, Bytes> collected_to_;
   TaskGroup finishing_;
   TaskGroup fibers_;

@@ -34,15 +34,17 @@ bool is_expired(const Item& item, const std::string& attribute, std::int64_t now
 
 }  // namespace
 
-Janitor::Janitor(const Context& context, const kv::Leadership& leadership)
-    : context_(context), leadership_(leadership), fibers_(context.scheduler) {}
+Janitor::Janitor(const Context& context, const kv::Leadership& leadership,
+                 std::function<bool()> may_have_tables)
+    : context_(context), leadership_(leadership), may_have_tables_(std::move(may_have_tables)),
+      fibers_(context.scheduler) {}
 
 void Janitor::start() {
   // What fails now is done the next time.
   fibers_.spawn("dynamodb janitor", [this] {
     while (true) {
       context_.scheduler.sleep_for(context_.options.upkeep_interval);
-      if (leadership_.is_leader()) (void)work_off();
+      if (leadership_.is_leader() && may_have_tables_()) (void)work_off();
     }
   });
   fibers_.spawn("dynamodb sweeper", [this] {
@@ -54,7 +56,7 @@ void Janitor::start() {
   fibers_.spawn("dynamodb streams", [this] {
     while (true) {
       context_.scheduler.sleep_for(kUpkeepsPerStreamPass * context_.options.upkeep_interval);
-      if (leadership_.is_leader()) (void)tend_streams();
+      if (leadership_.is_leader() && may_have_tables_()) (void)tend_streams();
     }
   });
 }

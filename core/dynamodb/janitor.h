@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 #include "core/dynamodb/call.h"
 #include "core/dynamodb/table.h"
@@ -26,7 +27,10 @@ struct JanitorCounts {
 class Janitor {
  public:
   // What `context` refers to, and `leadership`, outlive this object.
-  Janitor(const Context& context, const kv::Leadership& leadership);
+  // `may_have_tables` returns false if this node knows by itself that catalogue_keys() is empty.
+  // The janitor then skips its round, whose reads would each need a quorum.
+  Janitor(const Context& context, const kv::Leadership& leadership,
+          std::function<bool()> may_have_tables = [] { return true; });
 
   void start();
   void stop() { fibers_.stop(); }
@@ -68,6 +72,7 @@ class Janitor {
 
   const Context context_;
   const kv::Leadership& leadership_;
+  const std::function<bool()> may_have_tables_;
   JanitorCounts counts_;
   TaskGroup fibers_;
 };

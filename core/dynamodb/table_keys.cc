@@ -34,6 +34,10 @@ Bytes token_prefix(std::uint32_t bucket) {
 
 }  // namespace
 
+kv::KeyRange catalogue_keys() {
+  return beginning_with(of_catalogue(""));
+}
+
 Bytes table_record_key(std::string_view name) {
   return of_catalogue("table/") + Bytes(name);
 }

@@ -37,6 +37,9 @@ namespace keelson::api::dynamodb {
 inline constexpr std::uint32_t kPartitions = 8;   // A new table has these, or one.
 inline constexpr std::size_t kTableIdOctets = 8;  // Keys have so much of a table's id.
 
+// Returns a range that has the rows of all tables, streams, sizes and remains.
+kv::KeyRange catalogue_keys();
+
 Bytes table_record_key(std::string_view name);
 kv::KeyRange table_records();
 std::string name_of_table_record(BytesView key);

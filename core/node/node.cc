@@ -7,8 +7,10 @@
 
 #include "core/aws/region.h"
 #include "core/base/check.h"
+#include "core/coordinator/rare_rows.h"
 #include "core/dynamodb/dynamodb_adapter.h"
 #include "core/dynamodb/janitor.h"
+#include "core/dynamodb/table_keys.h"
 #include "core/events/destinations.h"
 #include "core/events/mover.h"
 #include "core/node/cluster_shape.h"
@@ -46,6 +48,17 @@ bool may_have(kv::Coordinator& coordinator, kv::StateStore& state, const Bytes& 
   if (coordinator.client().is_outside(group)) return true;
   const auto found = state.read(group, {.keys = {key}});
   return !found || !found->reply || found->reply->values.at(0).has_value();
+}
+
+// Returns false only if this node leads the range's group, and has neither a row of the range nor a
+// transaction that may write one.
+bool may_have_any(kv::Coordinator& coordinator, kv::StateStore& state, kv::RareRows& rows) {
+  const GroupId group = coordinator.group_of(rows.range().from);
+  if (!coordinator.client().leads(group)) return true;
+  const auto found = rows.scan(group, 1);
+  const kv::GroupMemory& memory = state.memory(group);
+  return !found || !found->empty() || !memory.ownership.serves(rows.range()) ||
+         !memory.locks.is_empty();
 }
 
 }  // namespace
@@ -129,7 +142,9 @@ class Node::Adapters : public api::s3::BlobSharing {
                   .follows_client_region = config.region == api::kAnyRegion},
                  {config.cluster_id,
                   [this] { return peer_versions.all_speak(raft::kVersionOfStreams); }}),
-        dynamodb_janitor(dynamodb.context(), coordinator),
+        dynamodb_catalogue(state, api::dynamodb::catalogue_keys()),
+        dynamodb_janitor(dynamodb.context(), coordinator,
+                         [&] { return may_have_any(coordinator, state, dynamodb_catalogue); }),
         sqs(env.clock, env.scheduler, env.random, store,
             credentials.empty() ? nullptr : &credentials, to_show, sqs_options(config)),
         sqs_janitor(sqs.context(), coordinator, &topics),
@@ -191,6 +206,7 @@ class Node::Adapters : public api::s3::BlobSharing {
   api::s3::ClockWatch s3_clocks;
   api::s3::Expirer s3_expirer;
   api::DynamoDbAdapter dynamodb;
+  kv::RareRows dynamodb_catalogue;
   api::dynamodb::Janitor dynamodb_janitor;
   api::sns::SnsService topics;
   api::SqsAdapter sqs;

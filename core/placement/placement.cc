@@ -28,10 +28,10 @@ Placement::Placement(Env& env, const Options& options, raft::RaftNode& raft, kv:
     : env_(env),
       options_(options),
       raft_(raft),
-      state_(state),
       coordinator_(coordinator),
       peers_(peers),
       row_(Bytes(kv::kDirectoryRows) + to_string(options.cluster)),
+      local_row_(state, {row_, row_ + '\0'}),
       agent_(env, options_, raft, state, coordinator),
       surveyor_(raft.groups()),
       fibers_(env.scheduler) {}
@@ -55,7 +55,7 @@ void Placement::start() {
 
 // Looks at this node's own state, which costs no message.
 Directory Placement::local_directory() {
-  const auto rows = state_.scan(kDefaultGroup, row_, row_ + '\0', 1);
+  const auto rows = local_row_.scan(kDefaultGroup, 1);
   if (!rows) raft_.end_with_damaged_state(rows.error());
   if (rows->empty()) return {};
   auto directory = decode_directory(rows->front().value.value);

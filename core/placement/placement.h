@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/coordinator/rare_rows.h"
 #include "core/placement/agent.h"
 #include "core/placement/orders.h"
 #include "core/placement/surveyor.h"
@@ -63,10 +64,10 @@ class Placement {
   Env& env_;
   const Options options_;
   raft::RaftNode& raft_;
-  kv::StateStore& state_;
   kv::Coordinator& coordinator_;
   kv::PeerCaller& peers_;
   const Bytes row_;
+  kv::RareRows local_row_;
   Agent agent_;
   Surveyor surveyor_;
   std::optional<Instant> surveyed_at_;
