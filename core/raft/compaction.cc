@@ -16,6 +16,9 @@ namespace {
 
 // A log that is so much shorter than it may be is let alone.
 constexpr std::uint64_t kShortLog = 16;
+// No disk is written so fast that this much is gone in a second, so it is checked less often.
+constexpr std::uint64_t kAmpleBytes = std::uint64_t{16} << 30;
+constexpr int kIntervalsWhenAmple = 5;
 
 }  // namespace
 
@@ -142,7 +145,9 @@ void RaftNode::space_loop() {
     } else {
       reserved_.reserve();
     }
-    env_.scheduler.sleep_until(env_.clock.now() + options_.space_check_interval);
+    const bool has_reserved_all = reserved_.usable_of(room_) == room_;
+    const bool is_ample = has_reserved_all && room_ > options_.disk_reserve_bytes + kAmpleBytes;
+    env_.scheduler.sleep_for(options_.space_check_interval * (is_ample ? kIntervalsWhenAmple : 1));
   }
 }
 

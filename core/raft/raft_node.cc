@@ -375,6 +375,7 @@ void RaftNode::receive(NodeId from, Incarnation incarnation, GroupId group_id,
   if (is_reply(message) && speaks_for_another(group, from, incarnation)) {
     return note_stranger(group, from, incarnation);
   }
+  const LogIndex committed = group.core.commit_index();
   const auto* const append = std::get_if<AppendEntries>(&message);
   if (append != nullptr && disk_is_full_ && !append->entries.empty()) {
     group.core.step(from, what_has_room(*append), env_.clock.now());
@@ -396,7 +397,12 @@ void RaftNode::receive(NodeId from, Incarnation incarnation, GroupId group_id,
                                        appended->match_index.value));
   }
   promote_if_caught_up(group, from);
-  wake(group);
+  // Most answers only confirm a heartbeat, and leave the leader's loop nothing to do.
+  const Raft& core = group.core;
+  const bool only_confirms = appended != nullptr && core.role() == Role::leader &&
+                             core.commit_index() == committed && !core.has_ready() &&
+                             core.is_transferring() == group.seen_transferring;
+  if (!only_confirms) wake(group);
 }
 
 Result<Bytes> RaftNode::propose(GroupId id, Bytes command, Deadline deadline, Room room) {

@@ -53,6 +53,16 @@ class FullDiskTest : public testing::Test {
   WorldOfNodes nodes_{config()};
 };
 
+TEST_F(FullDiskTest, AnIdleLeaderNoticesWithinASecondThatItsEmptyDiskWasFilled) {
+  nodes_.elect();
+  nodes_.run_for(3s);
+  const std::size_t leader = nodes_.elect();
+  nodes_.cluster().machine(leader).disk().leave_free(kReserve / 2);
+  nodes_.run_for(1100ms);
+  EXPECT_NE(nodes_.leader(), leader);
+  EXPECT_NE(nodes_.leader(), 0u);
+}
+
 TEST_F(FullDiskTest, ReadsAndDeletesGoOnUnderTheSameLeader) {
   ASSERT_TRUE(change("a", "1"));
   const std::size_t leader = nodes_.elect();
