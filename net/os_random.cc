@@ -32,10 +32,7 @@ std::unique_ptr<Random> OsRandom::stream(std::string_view) {
 }
 
 Bytes OsRandom::identifier() {
-  Bytes octets;
-  append_u64(octets, next());
-  append_u64(octets, next());
-  return octets;
+  return Bytes(FixedInts(next(), next()).view());
 }
 
 std::uint64_t OsRandom::next() {

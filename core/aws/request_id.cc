@@ -8,17 +8,16 @@ namespace {
 std::string hex(std::uint64_t number, bool upper) {
   const char* const digits = upper ? "0123456789ABCDEF" : "0123456789abcdef";
   std::string out(16, '\0');
-  for (std::size_t i = 0; i < 16; ++i) out[i] = digits[number >> (60 - 4 * i) & 15];
+  char* const first = out.data();
+#pragma GCC unroll 16
+  for (std::size_t i = 0; i < 16; ++i) first[i] = digits[number >> (60 - 4 * i) & 15];
   return out;
 }
 
 }  // namespace
 
 std::uint64_t RequestIds::mix(std::uint64_t part) const {
-  Bytes counted;
-  append_u64(counted, count_);
-  append_u64(counted, part);
-  return hash64(counted, seed_);
+  return hash64(FixedInts(count_, part).view(), seed_);
 }
 
 std::string RequestIds::next_short() {

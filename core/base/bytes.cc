@@ -2,22 +2,14 @@
 
 #include <xxhash.h>
 
-#include <bit>
 #include <cstring>
 
 #include "core/base/check.h"
+#include "core/base/xxhash.h"
 
 namespace keelson {
 
 namespace {
-
-// Every machine we build for is little-endian; elsewhere the two functions would swap.
-static_assert(std::endian::native == std::endian::little);
-
-template <typename Int>
-void append_little_endian(Bytes& out, Int value) {
-  out.append(reinterpret_cast<const char*>(&value), sizeof value);
-}
 
 template <typename Int>
 Int read_little_endian(BytesView bytes) {
@@ -30,6 +22,7 @@ Int read_little_endian(BytesView bytes) {
 }  // namespace
 
 std::uint64_t hash64(BytesView bytes, std::uint64_t seed) {
+  if (bytes.size() > XXH3_MIDSIZE_MAX) return hash64_of_long(bytes, seed);
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
 }
 
@@ -40,18 +33,23 @@ Bytes digest_of_name(BytesView name) {
 }
 
 std::string to_hex(BytesView bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
+  static constexpr auto kPairs = [] {
+    constexpr std::string_view kDigits = "0123456789abcdef";
+    std::array<std::array<char, 2>, 256> pairs = {};
+    for (std::size_t i = 0; i < pairs.size(); ++i) pairs[i] = {kDigits[i >> 4], kDigits[i & 15]};
+    return pairs;
+  }();
   std::string hex(bytes.size() * 2, '\0');
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
-    const auto octet = static_cast<unsigned char>(bytes[i]);
-    hex[2 * i] = kDigits[octet >> 4];
-    hex[2 * i + 1] = kDigits[octet & 15];
+  char* next = hex.data();
+  for (const unsigned char byte : bytes) {
+    std::memcpy(next, kPairs[byte].data(), 2);
+    next += 2;
   }
   return hex;
 }
 
-void append_u32(Bytes& out, std::uint32_t value) { append_little_endian(out, value); }
-void append_u64(Bytes& out, std::uint64_t value) { append_little_endian(out, value); }
+void append_u32(Bytes& out, std::uint32_t value) { out += FixedInts(value).view(); }
+void append_u64(Bytes& out, std::uint64_t value) { out += FixedInts(value).view(); }
 std::uint32_t read_u32(BytesView bytes) { return read_little_endian<std::uint32_t>(bytes); }
 std::uint64_t read_u64(BytesView bytes) { return read_little_endian<std::uint64_t>(bytes); }
 

@@ -2,7 +2,11 @@
 // and frames and for trace digests (XXH3, 64 bits, of libxxhash).
 #pragma once
 
+#include <array>
+#include <bit>
+#include <concepts>
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <string_view>
 
@@ -20,6 +24,25 @@ Bytes digest_of_name(BytesView name);
 
 // Two hex digits an octet, lower case.
 std::string to_hex(BytesView bytes);
+
+// Every machine we build for is little-endian; elsewhere these functions would swap.
+static_assert(std::endian::native == std::endian::little);
+
+// Holds little-endian integers one after the other, each as wide as its type. It needs no
+// allocation, and goes into a string with one append.
+template <std::unsigned_integral... Ints>
+class FixedInts {
+ public:
+  explicit FixedInts(Ints... values) {
+    char* next = bytes_.data();
+    ((std::memcpy(next, &values, sizeof values), next += sizeof values), ...);
+  }
+
+  BytesView view() const { return {bytes_.data(), bytes_.size()}; }
+
+ private:
+  std::array<char, (sizeof(Ints) + ...)> bytes_;
+};
 
 // Little-endian fixed-width integers, as frames and records have them.
 void append_u32(Bytes& out, std::uint32_t value);

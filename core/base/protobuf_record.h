@@ -20,10 +20,12 @@
 #include <climits>
 #include <functional>
 #include <map>
+#include <memory>
 #include <tuple>
 #include <type_traits>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "core/base/packed.h"
 #include "core/base/protobuf_fields.h"
@@ -60,7 +62,14 @@ concept Optional = requires(const T& value) {
 };
 
 template <typename T>
-void write_fields(FieldWriter& out, const T& record);
+concept VectorOfRecords =
+    Structure<typename T::value_type> && std::is_same_v<T, std::vector<typename T::value_type>>;
+
+// `out` is one of the sinks of protobuf_fields.h.
+template <typename T>
+void write_fields(auto& out, const T& record);
+template <typename T>
+std::size_t size_of_fields(const T& record);
 template <typename T>
 bool read_fields(BytesView bytes, T& record);
 
@@ -123,22 +132,25 @@ bool add_element(std::map<Key, Value>& map, std::pair<Key, Value>&& element) {
 
 // `is_present`: it is written even if it is 0 or empty, as an element or an alternative is.
 template <typename T>
-void write_value(FieldWriter& out, int number, const T& value, bool is_present = false) {
+void write_value(auto& out, int number, const T& value, bool is_present = false) {
   if constexpr (is_number<T>()) {
     out.number(number, to_number(value), is_present);
-  } else if constexpr (std::is_same_v<T, Bytes>) {
+  } else if constexpr (std::is_same_v<T, Bytes> || std::is_same_v<T, BytesView>) {
     out.octets(number, value, is_present);
   } else if constexpr (Wrapper<T>) {
     write_value(out, number, value.*kForm<T>, is_present);
   } else if constexpr (Structure<T>) {
-    FieldWriter counter;
-    write_fields(counter, value);
-    out.begin_message(number, counter.size());
-    write_fields(out, value);
+    const std::size_t size = size_of_fields(value);
+    out.begin_message(number, size);
+    if constexpr (std::is_same_v<decltype(out), FieldCounter&>) {
+      out.skip(size);
+    } else {
+      write_fields(out, value);
+    }
   } else if constexpr (Optional<T>) {
     if (value) write_value(out, number, *value, true);
   } else if constexpr (is_number<typename ElementOf<T>::Type>()) {
-    FieldWriter counter;
+    FieldCounter counter;
     for (const auto& element : value) counter.varint(to_number(element));
     if (counter.size() > 0) out.begin_message(number, counter.size());
     for (const auto& element : value) out.varint(to_number(element));
@@ -153,7 +165,9 @@ bool read_value(const ReadField& field, T& value) {
   if constexpr (is_number<T>()) {
     return field.type == FieldType::varint && from_number(field.value, value);
   } else if constexpr (std::is_same_v<T, Bytes>) {
-    value = field.octets;
+    // assign() takes twice as long, because it allows for overlap.
+    std::destroy_at(&value);
+    std::construct_at(&value, field.octets);
     return field.type == FieldType::octets;
   } else if constexpr (Wrapper<T>) {
     return read_value(field, value.*kForm<T>);
@@ -161,6 +175,8 @@ bool read_value(const ReadField& field, T& value) {
     return field.type == FieldType::octets && read_fields(field.octets, value);
   } else if constexpr (Optional<T>) {
     return read_value(field, value.emplace());
+  } else if constexpr (VectorOfRecords<T>) {
+    return read_value(field, value.emplace_back());
   } else {
     typename ElementOf<T>::Type element{};
     if constexpr (is_number<decltype(element)>()) {
@@ -198,7 +214,7 @@ struct Field {
     return Enumeration<std::decay_t<decltype(value)>>;
   }
   template <typename T>
-  void write(FieldWriter& out, const T& record) const {
+  void write(auto& out, const T& record) const {
     write_value(out, number, std::invoke(get, record));
   }
   template <typename T>
@@ -231,7 +247,7 @@ struct Converted {
     return false;
   }
   template <typename T>
-  void write(FieldWriter& out, const T& record) const {
+  void write(auto& out, const T& record) const {
     const auto value = get(record);
     if constexpr (std::is_pointer_v<std::decay_t<decltype(value)>>) {
       if (value != nullptr) write_value(out, number, *value);
@@ -275,7 +291,7 @@ struct OneOf {
     return true;
   }
   template <typename T>
-  void write(FieldWriter& out, const T& record) const {
+  void write(auto& out, const T& record) const {
     const Variant& variant = std::invoke(get, record);
     const int number = first + static_cast<int>(variant.index());
     std::visit([&](const auto& one) { write_value(out, number, one, true); }, variant);
@@ -294,8 +310,16 @@ constexpr auto one_of(int first, Get get) {
 // --- records ---
 
 template <typename T>
-void write_fields(FieldWriter& out, const T& record) {
+void write_fields(auto& out, const T& record) {
   std::apply([&](const auto&... fields) { (fields.write(out, record), ...); }, kForm<T>);
+}
+
+template <typename T>
+std::size_t size_of_fields(const T& record) {
+  FieldCounter counter;
+  write_fields(counter, record);
+  CHECK(counter.size() <= INT_MAX);  // Callers bound what they send.
+  return counter.size();
 }
 
 template <typename T>
@@ -303,34 +327,41 @@ bool read_fields(BytesView bytes, T& record) {
   auto is_missing = std::apply(
       [&](const auto&... fields) { return std::array{fields.clear(record)...}; }, kForm<T>);
   while (!bytes.empty()) {
-    const auto read = take_field(bytes);
-    if (!read) return false;
+    ReadField read;
+    if (!take_field(bytes, read)) return false;
     bool is_good = true;
     std::size_t place = 0;
     const auto take = [&](const auto& field) {
-      if (field.has(read->number)) {
-        is_good = field.read(*read, record);
-        is_missing[place] = false;
+      if (!field.has(read.number)) {
+        ++place;
+        return false;
       }
-      ++place;
+      is_good = field.read(read, record);
+      is_missing[place] = false;
+      return true;
     };
-    std::apply([&](const auto&... fields) { (take(fields), ...); }, kForm<T>);
+    std::apply([&](const auto&... fields) { (void)(take(fields) || ...); }, kForm<T>);
     if (!is_good) return false;
   }
   return std::none_of(is_missing.begin(), is_missing.end(), std::identity());
 }
 
+// Appends the record, whose size_of_fields() is `size`. The appender's buffer must not stay on the
+// stack of a caller that suspends, so this is not inlined.
+template <typename T>
+[[gnu::noinline]] void append_record(Bytes& out, const T& record, std::size_t size) {
+  const std::size_t end = out.size() + size;
+  if (out.capacity() < end) out.reserve(end);
+  FieldAppender appender(out);
+  write_fields(appender, record);
+  appender.flush();
+  CHECK(out.size() == end);
+}
+
 // Behind what `out` has.
 template <typename T>
 void append_record(Bytes& out, const T& record) {
-  FieldWriter counter;
-  write_fields(counter, record);
-  CHECK(counter.size() <= INT_MAX);  // Callers bound what they send.
-  const std::size_t end = out.size() + counter.size();
-  out.reserve(end);
-  FieldWriter writer(out);
-  write_fields(writer, record);
-  CHECK(out.size() == end);
+  append_record(out, record, size_of_fields(record));
 }
 
 template <typename T>
@@ -343,7 +374,7 @@ Bytes encode_record(const T& record) {
 // `what` is for the error. Errors: corrupt.
 template <typename T>
 Result<void> decode_record(BytesView bytes, const char* what, T& record) {
-  if (read_fields(bytes, record)) return {};
+  if (read_fields(bytes, record)) [[likely]] return {};
   return Error{ErrorCode::corrupt,
                std::string(what) + ": " + std::to_string(bytes.size()) + " bytes that are not one"};
 }

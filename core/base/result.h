@@ -97,13 +97,15 @@ class [[nodiscard]] Result<void, E> {
 
 #define KEELSON_JOIN_(a, b) a##b
 #define KEELSON_JOIN(a, b) KEELSON_JOIN_(a, b)
-#define KEELSON_TRY_VALUE(result, declaration, expression)   \
-  auto result = (expression);                                \
-  if (!result.has_value()) return std::move(result).error(); \
+// Without [[unlikely]] the compiler takes the code behind a few TRYs for cold, and inlines nothing.
+#define KEELSON_TRY_VALUE(result, declaration, expression) \
+  auto result = (expression);                              \
+  if (!result.has_value()) [[unlikely]]                    \
+    return std::move(result).error();                      \
   declaration = *std::move(result)
 #define KEELSON_TRY_VOID(expression)                                                       \
   do {                                                                                     \
-    if (auto try_result = (expression); !try_result.has_value())                           \
+    if (auto try_result = (expression); !try_result.has_value()) [[unlikely]]              \
       return std::move(try_result).error();                                                \
   } while (false)
 #define KEELSON_TRY_2(declaration, expression) \

@@ -91,9 +91,12 @@ constexpr std::size_t kOutcomeBytes = 13;
 // The kind of a command is its place in the variant, from 1 on.
 template <typename T>
 Bytes encode_entry(std::size_t place, const T& command) {
-  Bytes entry(kHeadBytes, '\0');
-  entry.front() = static_cast<char>(place + 1);
-  protobuf::append_record(entry, command);
+  const FixedInts head(static_cast<std::uint8_t>(place + 1), std::uint64_t{0}, std::uint64_t{0});
+  const std::size_t size = protobuf::size_of_fields(command);
+  Bytes entry;
+  entry.reserve(kHeadBytes + size);
+  entry += head.view();
+  protobuf::append_record(entry, command, size);
   return entry;
 }
 
@@ -104,6 +107,20 @@ bool read_command(const protobuf::ReadField& body, std::size_t place, Command& c
   Batch& batch = command.emplace<0>();
   batch.conditions.reserve(kUsualConditions);
   return protobuf::read_value(body, batch);
+}
+
+Result<void> read_entry(BytesView entry, StampedCommand& read) {
+  if (entry.size() < kHeadBytes) return Error{ErrorCode::corrupt, "command: too short"};
+  const Stamp stamp{.at = Timestamp(read_u64(entry.substr(1))),
+                    .safe_point = Timestamp(read_u64(entry.substr(9)))};
+  if (stamp.safe_point > stamp.at) return Error{ErrorCode::corrupt, "command: its stamp is none"};
+  const std::size_t kind = static_cast<unsigned char>(entry.front());
+  const protobuf::ReadField body{.type = protobuf::FieldType::octets,
+                                 .octets = entry.substr(kHeadBytes)};
+  read.stamp = stamp;
+  if (read_command(body, kind - 1, read.command)) return {};
+  return Error{ErrorCode::corrupt, fmt::format("command of kind {}: its {} bytes are not one",
+                                               kind, body.octets.size())};
 }
 
 }  // namespace
@@ -117,32 +134,22 @@ Bytes encode_command(const Command& command) {
 void set_stamp(Bytes& entry, const Stamp& stamp) {
   CHECK(entry.size() >= kHeadBytes);
   CHECK(stamp.safe_point <= stamp.at);
-  for (std::size_t i = 0; i < 8; ++i) {
-    entry[1 + i] = static_cast<char>(stamp.at.value >> 8 * i);
-    entry[9 + i] = static_cast<char>(stamp.safe_point.value >> 8 * i);
-  }
+  const FixedInts times(stamp.at.value, stamp.safe_point.value);
+  times.view().copy(&entry[1], kHeadBytes - 1);
 }
 
 Result<StampedCommand> decode_command(BytesView entry) {
-  if (entry.size() < kHeadBytes) return Error{ErrorCode::corrupt, "command: too short"};
-  const Stamp stamp{.at = Timestamp(read_u64(entry.substr(1))),
-                    .safe_point = Timestamp(read_u64(entry.substr(9)))};
-  if (stamp.safe_point > stamp.at) return Error{ErrorCode::corrupt, "command: its stamp is none"};
-  const std::size_t kind = static_cast<unsigned char>(entry.front());
-  const protobuf::ReadField body{.type = protobuf::FieldType::octets,
-                                 .octets = entry.substr(kHeadBytes)};
-  StampedCommand read{stamp, {}};
-  if (read_command(body, kind - 1, read.command)) return read;
-  return Error{ErrorCode::corrupt, fmt::format("command of kind {}: its {} bytes are not one",
-                                               kind, body.octets.size())};
+  Result<StampedCommand> read(std::in_place);  // A command is costly to move.
+  if (auto done = read_entry(entry, *read); !done) read = std::move(done).error();
+  return read;
 }
 
 Bytes encode(const BatchResult& result) {
   if (result.outcome) {
-    Bytes bytes(1, result.outcome->applied ? '\1' : '\0');
-    append_u32(bytes, static_cast<std::uint32_t>(result.outcome->failed_condition));
-    append_u64(bytes, result.outcome->version);
-    return bytes;
+    const auto& [applied, failed_condition, version, mutations] = *result.outcome;
+    const FixedInts fields(static_cast<std::uint8_t>(applied),
+                           static_cast<std::uint32_t>(failed_condition), version);
+    return Bytes(fields.view());
   }
   if (result.has_moved) return Bytes(1, kResultMoved);
   if (!result.lock) return Bytes(1, kResultRejected);

@@ -1,14 +1,10 @@
 // Tested by tests/core/state/state_store_test.cc, against the model.
 #include "core/state/state_digest.h"
 
-#include <array>
-
 namespace keelson::kv {
 
 void FieldDigest::add(std::uint64_t number) {
-  std::array<char, 8> octets;
-  for (std::size_t i = 0; i < octets.size(); ++i) octets[i] = static_cast<char>(number >> 8 * i);
-  value_ = hash64({octets.data(), octets.size()}, value_);
+  value_ = hash64(FixedInts(number).view(), value_);
 }
 
 void FieldDigest::add(BytesView bytes) {

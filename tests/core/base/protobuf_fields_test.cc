@@ -16,6 +16,26 @@ TEST(ProtobufFields, HaveTheBytesOfTheWireFormatsDocumentation) {
   EXPECT_EQ(writer.size(), out.size());
 }
 
+TEST(ProtobufFields, AllSinksAgreeWhereverTheAppendersBufferEnds) {
+  for (std::size_t size = 0; size < 1200; ++size) {
+    const auto write = [text = Bytes(size, 'x')](auto& sink) {
+      sink.octets(1, text);
+      for (int field = 2; field < 40; ++field) sink.number(field, UINT64_MAX >> (field * 7 % 64));
+      sink.octets(40, text, true);
+    };
+    Bytes written, appended;
+    FieldWriter writer(written);
+    FieldAppender appender(appended);
+    FieldCounter counter;
+    write(writer);
+    write(appender);
+    write(counter);
+    appender.flush();
+    ASSERT_EQ(appended, written) << size;
+    ASSERT_EQ(counter.size(), written.size());
+  }
+}
+
 TEST(ProtobufFields, WhatIsPresentIsWrittenThoughItIsEmpty) {
   Bytes out;
   FieldWriter writer(out);
