@@ -72,6 +72,10 @@ class Node::Log : public raft::Persistence {
               const std::vector<raft::Entry>& entries) override {
     wal_.append(group, hard_state, entries);
   }
+  void append_views(GroupId group, const std::optional<raft::HardState>& hard_state,
+                    const raft::EntryViews& entries) override {
+    wal_.append_views(group, hard_state, entries);
+  }
   void compact(GroupId group, const raft::LogStart& start) override { wal_.compact(group, start); }
   void restart(GroupId group, const raft::LogStart& start) override { wal_.restart(group, start); }
   Result<void> write_and_sync(Deadline deadline) override { return wal_.write_and_sync(deadline); }

@@ -44,6 +44,7 @@ std::vector<Committed> RaftNode::take_entries() {
   std::vector<Committed> entries;
   std::size_t bytes = 0;
   const std::size_t most = disk_is_full_ ? kApplyEntriesFull : kApplyEntriesMax;
+  entries.reserve(std::min(most, to_apply_.size()));
   while (!to_apply_.empty() && entries.size() < most && bytes < kApplyBytesMax) {
     auto* const entry = std::get_if<Entry>(&to_apply_.front().what);
     if (entry == nullptr) break;
@@ -75,7 +76,9 @@ void RaftNode::apply_entries() {
     env_.scheduler.sleep_until(env_.clock.now() + kNoSpaceRetry);
   }
   std::set<GroupId> changed;
-  for (const Committed& committed : entries) changed.insert(committed.group);
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    if (i == 0 || entries[i].group != entries[i - 1].group) changed.insert(entries[i].group);
+  }
   for (const GroupId id : changed) {
     if (observer_ != nullptr) observer_->on_state_changed(id);
     find(id).applied_changed.notify_all();
@@ -91,13 +94,20 @@ void RaftNode::finish_applying(const Committed& committed, Bytes result) {
   CHECK(entry.index == group.last_applied.next());  // State machine safety starts here.
   group.last_applied = entry.index;
   if (observer_ != nullptr) observer_->on_applied(group.id, entry);
-  const auto waiting = group.proposals.find(entry.index);
-  if (waiting == group.proposals.end()) return;
-  Proposal& proposal = *waiting->second;
+  give_up_proposals_before(group, entry.index);
+  if (group.proposals.empty() || group.proposals.front().index != entry.index) return;
+  Proposal& proposal = group.proposals.front();
   proposal.result = std::move(result);
   // An entry of another term at this index: ours can never be committed (§5.3, log matching).
   proposal.decide(entry.term == proposal.term ? Proposal::Outcome::applied
                                               : Proposal::Outcome::replaced);
+}
+
+// A snapshot or a new epoch has passed over their entries, so their results are not known here.
+void RaftNode::give_up_proposals_before(Group& group, LogIndex index) {
+  while (!group.proposals.empty() && group.proposals.front().index < index) {
+    group.proposals.front().decide(Proposal::Outcome::unknown);
+  }
 }
 
 void RaftNode::end_with_damaged_state(const Error& error) {
@@ -214,10 +224,7 @@ void RaftNode::install(Group& group, const ReceivedChunk& received) {
     observer_->on_installed(group.id, label);
     observer_->on_state_changed(group.id);
   }
-  // What it brought is applied; with which result, is not known here.
-  while (!group.proposals.empty() && group.proposals.begin()->first <= label.index) {
-    group.proposals.begin()->second->decide(Proposal::Outcome::unknown);
-  }
+  give_up_proposals_before(group, label.index.next());
   group.applied_changed.notify_all();
 }
 

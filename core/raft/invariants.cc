@@ -1,5 +1,6 @@
 // check_invariants(): what one node can see of the safety properties of Figure 3, and of its own
-// bookkeeping. After every input, in every build; it looks at no entry of the log but the ends.
+// bookkeeping. It runs in every build, after every input but a proposal, and before anything is
+// handed out. It looks at no entry of the log but the ends.
 #include "core/base/check.h"
 #include "core/raft/quorum.h"
 #include "core/raft/raft.h"

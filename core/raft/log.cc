@@ -83,25 +83,35 @@ void Log::restart(const LogStart& start) {
   for (OutstandingWrite& write : outstanding_) write.last = LogIndex(0);
 }
 
-std::vector<Entry> Log::slice(LogIndex first, LogIndex last, std::size_t bytes_max) const {
+std::pair<Log::Place, Log::Place> Log::range(LogIndex first, LogIndex last,
+                                             std::size_t bytes_max) const {
   CHECK(first > start_.index && first <= last && last <= last_index());
-  const std::size_t begin = first.value - start_.index.value - 1;
-  const std::size_t limit = last.value - start_.index.value;
-  std::size_t end = begin + 1;  // One past the last entry taken.
-  std::size_t bytes = entries_[begin].data.size();
-  while (end < limit && bytes + entries_[end].data.size() <= bytes_max) {
-    bytes += entries_[end].data.size();
-    ++end;
-  }
-  return {entries_.begin() + static_cast<std::ptrdiff_t>(begin),
-          entries_.begin() + static_cast<std::ptrdiff_t>(end)};
+  const Place begin =
+      entries_.begin() + static_cast<std::ptrdiff_t>(first.value - start_.index.value - 1);
+  const Place limit = begin + static_cast<std::ptrdiff_t>(last.value - first.value + 1);
+  Place end = std::next(begin);
+  std::size_t bytes = begin->data.size();
+  for (; end != limit && bytes + end->data.size() <= bytes_max; ++end) bytes += end->data.size();
+  return {begin, end};
 }
 
-std::vector<Entry> Log::take_unwritten(WriteId write) {
+std::vector<Entry> Log::slice(LogIndex first, LogIndex last, std::size_t bytes_max) const {
+  const auto [begin, end] = range(first, last, bytes_max);
+  return {begin, end};
+}
+
+EntryViews Log::view(LogIndex first, LogIndex last, std::size_t bytes_max) const {
+  const auto [begin, end] = range(first, last, bytes_max);
+  EntryViews views(static_cast<std::size_t>(end - begin));
+  std::transform(begin, end, views.begin(), EntryView::of);
+  return views;
+}
+
+EntryViews Log::view_unwritten(WriteId write) {
   CHECK(outstanding_.empty() || outstanding_.back().id < write);
   if (!has_unwritten()) return {};
-  std::vector<Entry> entries =
-      slice(written_index_.next(), last_index(), std::numeric_limits<std::size_t>::max());
+  EntryViews entries =
+      view(written_index_.next(), last_index(), std::numeric_limits<std::size_t>::max());
   written_index_ = last_index();
   outstanding_.push_back({write, written_index_});
   return entries;

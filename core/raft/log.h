@@ -53,12 +53,15 @@ class Log {
   // Copies of [first, last], as many as fit into `bytes_max` but at least one.
   // REQUIRES: start().index < first <= last <= last_index().
   std::vector<Entry> slice(LogIndex first, LogIndex last, std::size_t bytes_max) const;
+  // Returns the same entries without a copy. They are valid until the log loses them.
+  EntryViews view(LogIndex first, LogIndex last, std::size_t bytes_max) const;
 
   // Every entry up to here is durable as it stands.
   LogIndex stable_index() const { return stable_index_; }
   bool has_unwritten() const { return written_index_ < last_index(); }
   // Hands out, once, the entries that no write holds yet. REQUIRES: ids grow.
-  std::vector<Entry> take_unwritten(WriteId write);
+  EntryViews view_unwritten(WriteId write);
+  std::vector<Entry> take_unwritten(WriteId write) { return copies_of(view_unwritten(write)); }
   // `write` and all before it are durable.
   void persisted(WriteId write);
 
@@ -70,6 +73,9 @@ class Log {
     WriteId id;
     LogIndex last;  // What it will make stable.
   };
+
+  using Place = std::deque<Entry>::const_iterator;
+  std::pair<Place, Place> range(LogIndex first, LogIndex last, std::size_t bytes_max) const;
 
   LogStart start_;
   std::deque<Entry> entries_;  // entries_[i] has index start_.index + 1 + i.

@@ -14,6 +14,12 @@ class MessageSender {
   virtual ~MessageSender() = default;
   // Never suspends; may drop, and does so when `to` is not known.
   virtual void send(NodeId to, GroupId group, const Message& message) = 0;
+  // Sends the message with these entries. A sender overrides this to save their copy.
+  virtual void send_entries(NodeId to, GroupId group, AppendEntries message,
+                            const EntryViews& entries) {
+    message.entries = copies_of(entries);
+    send(to, group, std::move(message));
+  }
 
   // The members of groups, as their configurations name them; what the operator named at start is
   // known without. Neither suspends, and saying the same again does nothing.

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <limits>
+#include <span>
 
 #include "core/base/check.h"
 #include "core/base/protobuf_record.h"
@@ -16,10 +17,14 @@ using protobuf::Of;
 
 // --- the fields of the messages, by the numbers of core/raft/raft.proto ---
 
-// Its index follows from its place.
-constexpr auto wire_form(Of<Entry>) {
-  return std::tuple(field(1, &Entry::term), field(2, &Entry::kind), field(3, &Entry::data));
+// The index of an entry follows from its place.
+template <typename AnyEntry>
+constexpr auto entry_form() {
+  return std::tuple(field(1, &AnyEntry::term), field(2, &AnyEntry::kind),
+                    field(3, &AnyEntry::data));
 }
+constexpr auto wire_form(Of<Entry>) { return entry_form<Entry>(); }
+constexpr auto wire_form(Of<EntryView>) { return entry_form<EntryView>(); }
 // A member of a configuration.
 template <typename Id>
 constexpr auto wire_form(Of<std::pair<Id, Member>>) {
@@ -48,11 +53,13 @@ constexpr auto wire_form(Of<RequestVoteReply>) {
                     field(3, &Reply::pre_vote), field(4, &Reply::removed_by),
                     field(5, &Reply::voted_in));
 }
-constexpr auto wire_form(Of<AppendEntries>) {
-  return std::tuple(field(1, &AppendEntries::term), field(2, &AppendEntries::prev_log_index),
-                    field(3, &AppendEntries::prev_log_term), field(4, &AppendEntries::entries),
-                    field(5, &AppendEntries::leader_commit), field(6, &AppendEntries::round));
+template <typename Append>
+constexpr auto append_form() {
+  return std::tuple(field(1, &Append::term), field(2, &Append::prev_log_index),
+                    field(3, &Append::prev_log_term), field(4, &Append::entries),
+                    field(5, &Append::leader_commit), field(6, &Append::round));
 }
+constexpr auto wire_form(Of<AppendEntries>) { return append_form<AppendEntries>(); }
 constexpr auto wire_form(Of<AppendEntriesReply>) {
   using Reply = AppendEntriesReply;
   return std::tuple(field(1, &Reply::term), field(2, &Reply::success),
@@ -77,6 +84,17 @@ constexpr auto wire_form(Of<TimeoutNow>) { return std::tuple(field(1, &TimeoutNo
 constexpr auto wire_form(Of<Message>) {
   return std::tuple(protobuf::one_of<Message>(1, std::identity()));
 }
+
+// This is written as an AppendEntries.
+struct AppendOfViews {
+  Term term;
+  LogIndex prev_log_index;
+  Term prev_log_term;
+  std::span<const EntryView> entries;
+  LogIndex leader_commit;
+  Round round;
+};
+constexpr auto wire_form(Of<AppendOfViews>) { return append_form<AppendOfViews>(); }
 
 namespace {
 
@@ -180,10 +198,11 @@ struct Checker {
   }
 };
 
-void check_entries(const AppendEntries& message) {
+template <typename Append>
+void check_entries(const Append& message) {
   LogIndex index = message.prev_log_index;
   Term term = message.prev_log_term;
-  for (const Entry& entry : message.entries) {
+  for (const auto& entry : message.entries) {
     CHECK(entry.index == index.next());
     CHECK(entry.term >= term && entry.term <= message.term);
     index = entry.index;
@@ -257,15 +276,30 @@ void encode(const Message& message, Bytes& out) {
   protobuf::append_record(out, message);
 }
 
-Result<Message> decode(BytesView bytes) {
-  BytesView rest = bytes;
-  const auto kind = protobuf::take_field(rest);
-  constexpr int kKinds = std::variant_size_v<Message>;
-  if (kind && rest.empty() && kind->number > kKinds) {
+void encode(const AppendEntries& message, const EntryViews& entries, Bytes& out) {
+  constexpr int kField = 3;
+  static_assert(std::is_same_v<std::variant_alternative_t<kField - 1, Message>, AppendEntries>);
+  const AppendOfViews append{message.term, message.prev_log_index, message.prev_log_term,
+                             entries,      message.leader_commit,  message.round};
+  check_entries(append);
+  const std::size_t size = protobuf::size_of_fields(append);
+  protobuf::FieldWriter(out).begin_message(kField, size);
+  protobuf::append_record(out, append, size);
+}
+
+Result<void> decode(BytesView bytes, Message& message) {
+  if (auto read = protobuf::decode_record(bytes, "raft message", message); !read) {
+    const auto kind = protobuf::take_field(bytes);
+    constexpr int kKinds = std::variant_size_v<Message>;
+    if (!kind || !bytes.empty() || kind->number <= kKinds) return read;
     return Error{ErrorCode::unsupported, "raft message: of an unknown kind"};
   }
-  TRY(Message message, protobuf::decode_record<Message>(bytes, "raft message"));
-  TRY(std::visit(Checker(), message));
+  return std::visit(Checker(), message);
+}
+
+Result<Message> decode(BytesView bytes) {
+  Message message;
+  TRY(decode(bytes, message));
   return message;
 }
 

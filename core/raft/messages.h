@@ -109,6 +109,8 @@ bool is_reply(const Message& message);
 struct Outgoing {
   NodeId to;
   Message message;
+  // Only Raft::take_ready_in_place() sets this: it stands for the entries of an AppendEntries.
+  EntryViews entries_in_log = {};
   bool operator==(const Outgoing&) const = default;
 };
 
@@ -119,9 +121,13 @@ std::string describe(const Message& message);
 // REQUIRES: what decode() demands of entries: indexes that follow prev_log_index one by one, terms
 // that never fall and stay within the message's.
 void encode(const Message& message, Bytes& out);
+// Encodes the message with these entries in the place of its own.
+void encode(const AppendEntries& message, const EntryViews& entries, Bytes& out);
 // Errors: unsupported (a message of a kind that this version does not know: a later one has it),
 // corrupt (no message).
 Result<Message> decode(BytesView bytes);
+// Decodes in place, because a message is costly to move.
+Result<void> decode(BytesView bytes, Message& message);
 
 // The data of an entry of kind configuration or joint_configuration, and of a snapshot's label.
 Bytes encode(const Configuration& configuration);

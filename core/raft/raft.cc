@@ -105,10 +105,11 @@ Instant Raft::next_deadline() const {
   return transfer_ ? std::min(deadline, transfer_->deadline) : deadline;
 }
 
-std::optional<LogIndex> Raft::propose(Bytes command, Instant now) {
+// A command changes nothing but the log's end, and nothing leaves before take_ready(). That call
+// sends the entries and checks the invariants, once for all commands of a batch.
+std::optional<LogIndex> Raft::propose(Bytes command, Instant) {
   if (role_ != Role::leader || transfer_) return std::nullopt;
   append_own(EntryKind::command, std::move(command));
-  after_input(now);
   return log_.last_index();
 }
 
@@ -129,6 +130,16 @@ bool Raft::has_ready(bool may_apply) const {
 }
 
 Ready Raft::take_ready(bool may_apply) {
+  Ready ready = take_ready_in_place(may_apply);
+  ready.entries = copies_of(std::exchange(ready.entries_in_log, {}));
+  for (auto& [to, message, in_log] : ready.messages) {
+    if (in_log.empty()) continue;
+    std::get<AppendEntries>(message).entries = copies_of(std::exchange(in_log, {}));
+  }
+  return ready;
+}
+
+Ready Raft::take_ready_in_place(bool may_apply) {
   if (role_ == Role::leader) send_appends();
   Ready ready;
   const auto hand_out = [](auto& gathered, auto& into) {
@@ -147,7 +158,7 @@ Ready Raft::take_ready(bool may_apply) {
     ready.write = last_write_;
     ready.log_restart = std::exchange(restart_to_write_, {});
     if (ready.log_restart) restart_write_ = last_write_;
-    ready.entries = log_.take_unwritten(last_write_);
+    ready.entries_in_log = log_.view_unwritten(last_write_);
     if (new_hard_state) {
       ready.hard_state = handed_out_ = persistent_;
       hard_state_write_ = last_write_;

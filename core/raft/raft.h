@@ -95,6 +95,8 @@ struct Ready {
   // 6. Send each of these followers a snapshot, unless that is under way: its log cannot be
   //    continued from this one, or its state is lost. Repeated as long as it is so.
   std::set<NodeId> snapshots_wanted;
+  // Only take_ready_in_place() sets this: it stands for `entries`.
+  EntryViews entries_in_log;
 };
 
 class Raft {
@@ -194,6 +196,9 @@ class Raft {
   // stop the node: nothing may be promised that a restart would forget. What is committed waits for
   // a later call while the caller has enough to apply.
   [[nodiscard]] Ready take_ready(bool may_apply = true);
+  // Does the same, but leaves the entries that are to be sent or written in the log. The views of
+  // them, in `entries_in_log`, are valid until the next input.
+  [[nodiscard]] Ready take_ready_in_place(bool may_apply = true);
   bool has_ready(bool may_apply = true) const;
   // Takes back a Ready's list of messages when they are sent, so that its memory serves the next.
   void reuse(std::vector<Outgoing>&& sent);

@@ -80,13 +80,8 @@ void RaftNode::stop() {
   sending_snapshots_.stop();
   fibers_.stop();
   for (const auto& [id, group] : groups_) {
-    while (!group->proposals.empty()) {
-      group->proposals.begin()->second->decide(Proposal::Outcome::unknown);
-    }
-    for (const auto& [token, read] : std::exchange(group->reads, {})) {
-      read->is_decided = true;
-      read->decided.notify_all();
-    }
+    while (!group->proposals.empty()) group->proposals.front().decide(Proposal::Outcome::unknown);
+    while (!group->reads.empty()) group->reads.front().decide(std::nullopt);
   }
 }
 
@@ -148,7 +143,7 @@ void RaftNode::attend(Group& group) {
   const Instant now = env_.clock.now();
   if (group.core.next_deadline() <= now) group.core.tick(now);
   const bool may_apply = to_apply_bytes_ < kToApplyBytesMax;
-  if (group.core.has_ready(may_apply)) carry_out(group, group.core.take_ready(may_apply));
+  if (group.core.has_ready(may_apply)) carry_out(group, group.core.take_ready_in_place(may_apply));
   const LogIndex log_start = group.core.log_start().index;
   if (group.core.forget_if_removed()) {
     if (group.core.log_start().index > log_start) {
@@ -210,10 +205,11 @@ void RaftNode::carry_out(Group& group, Ready ready) {
 }
 
 void RaftNode::write_down(Group& group, Ready& ready) {
-  const bool writes_nothing = !ready.hard_state && !ready.log_restart && ready.entries.empty();
+  const EntryViews& entries = ready.entries_in_log;
+  const bool writes_nothing = !ready.hard_state && !ready.log_restart && entries.empty();
   if (ready.log_restart) persistence_.restart(group.id, *ready.log_restart);
-  if (ready.hard_state || !ready.entries.empty()) {
-    persistence_.append(group.id, ready.hard_state, ready.entries);
+  if (ready.hard_state || !entries.empty()) {
+    persistence_.append_views(group.id, ready.hard_state, entries);
   }
   PendingWrite write{&group, *ready.write, std::move(ready.after_sync),
                      std::move(ready.snapshot_chunks)};
@@ -268,18 +264,21 @@ bool RaftNode::disk_is_stalled(const Group& group) const {
 }
 
 void RaftNode::send_all(Group& group, const std::vector<Outgoing>& messages) {
-  for (const Outgoing& outgoing : messages) sender_.send(outgoing.to, group.id, outgoing.message);
+  for (const auto& [to, message, entries] : messages) {
+    if (entries.empty()) {
+      sender_.send(to, group.id, message);
+    } else {
+      sender_.send_entries(to, group.id, std::get<AppendEntries>(message), entries);
+    }
+  }
 }
 
 void RaftNode::answer_reads(Group& group, const std::vector<ReadResult>& results) {
   for (const ReadResult& result : results) {
-    const auto [first, last] = group.reads.equal_range(result.token);
-    for (auto it = first; it != last; ++it) {
-      it->second->is_decided = true;
-      it->second->read_index = result.read_index;
-      it->second->decided.notify_all();
+    for (auto next = group.reads.begin(); next != group.reads.end();) {
+      PendingRead& read = *next++;
+      if (read.token == result.token) read.decide(result.read_index);
     }
-    group.reads.erase(first, last);
   }
 }
 
@@ -318,11 +317,10 @@ void RaftNode::notice_leader_change(Group& group) {
 // Another leader may commit what was proposed here, or may not: the honest answer is "unknown".
 // What is committed is applied here too, and answered then.
 void RaftNode::give_up_proposals(Group& group) {
-  auto next = group.proposals.upper_bound(group.core.commit_index());
-  while (next != group.proposals.end()) {
+  for (auto next = group.proposals.begin(); next != group.proposals.end();) {
+    Proposal& proposal = *next++;
+    if (proposal.index <= group.core.commit_index()) continue;
     SOMETIMES(env_.marks, "raft: proposal unknown, leadership lost");
-    Proposal& proposal = *next->second;
-    ++next;
     proposal.decide(Proposal::Outcome::unknown);
   }
 }
@@ -449,8 +447,8 @@ Result<LogIndex> RaftNode::confirm_leadership(GroupId id, Deadline deadline) {
   ++(*token > group.last_token ? group.read_rounds.begun : group.read_rounds.shared);
   group.last_token = std::max(group.last_token, *token);
   PendingRead read(env_.scheduler, group, *token);
-  while (!read.is_decided) {
-    if (!read.decided.wait(deadline) && !read.is_decided) {
+  while (!read.is_decided()) {
+    if (!read.decided.wait(deadline) && !read.is_decided()) {
       return Error{ErrorCode::timed_out, fmt::format("{}: no quorum answered", to_string(id))};
     }
   }

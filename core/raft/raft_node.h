@@ -41,6 +41,11 @@ class Persistence {
   // Buffers. An entry replaces all entries of its index and above.
   virtual void append(GroupId group, const std::optional<HardState>& hard_state,
                       const std::vector<Entry>& entries) = 0;
+  // Does the same. An implementation overrides this to save the copy of the entries.
+  virtual void append_views(GroupId group, const std::optional<HardState>& hard_state,
+                            const EntryViews& entries) {
+    append(group, hard_state, copies_of(entries));
+  }
   // Buffers: the entries up to `start` are not needed any more.
   virtual void compact(GroupId group, const LogStart& start) = 0;
   // Buffers: no entry is needed any more, the next one follows `start`.
@@ -301,6 +306,7 @@ class RaftNode {
   void answer_reads(Group& group, const std::vector<ReadResult>& results);
   void notice_leader_change(Group& group);
   void give_up_proposals(Group& group);
+  static void give_up_proposals_before(Group& group, LogIndex index);
   void notice_configuration_change(Group& group);
   void name_peers();
   void finish_writes(std::vector<PendingWrite> writes);

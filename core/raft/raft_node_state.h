@@ -1,6 +1,7 @@
 // What RaftNode keeps of a group, and of those who wait. For the .cc files of RaftNode only.
 #pragma once
 
+#include <boost/intrusive/list.hpp>
 #include <map>
 #include <memory>
 #include <optional>
@@ -18,6 +19,42 @@ constexpr std::size_t kToApplyBytesMax = 16 << 20;
 
 // Until what was not written for want of space is tried again.
 constexpr Duration kNoSpaceRetry = std::chrono::milliseconds(50);
+
+// A caller that waits for its command. It is in its group's list until the outcome is known.
+struct RaftNode::Proposal : boost::intrusive::list_base_hook<> {
+  enum class Outcome { pending, applied, replaced, unknown };
+
+  Proposal(Scheduler& scheduler, Group& owner, LogIndex at, Term in, std::size_t size);
+  ~Proposal();
+  Proposal(const Proposal&) = delete;
+  Proposal& operator=(const Proposal&) = delete;
+
+  void decide(Outcome to);
+
+  Group& group;
+  const LogIndex index;
+  const Term term;
+  const std::size_t bytes;
+  Outcome outcome = Outcome::pending;
+  Bytes result;
+  WaitQueue decided;
+};
+
+// A caller that waits for a read round. It is in its group's list until the round has ended.
+struct RaftNode::PendingRead : boost::intrusive::list_base_hook<> {
+  PendingRead(Scheduler& scheduler, Group& owner, ReadToken with);
+  ~PendingRead();
+  PendingRead(const PendingRead&) = delete;
+  PendingRead& operator=(const PendingRead&) = delete;
+
+  void decide(std::optional<LogIndex> index);
+  bool is_decided() const { return !is_linked(); }
+
+  Group& group;
+  const ReadToken token;
+  std::optional<LogIndex> read_index;
+  WaitQueue decided;
+};
 
 struct RaftNode::Group {
   Group(Env& env, GroupId group_id, const Options& group_options, Recovered recovered,
@@ -39,9 +76,9 @@ struct RaftNode::Group {
   Instant deadline = Deadline::never().at;  // Its place in RaftNode::deadlines_.
 
   // Callers that wait, each on its own stack.
-  std::map<LogIndex, Proposal*> proposals;
+  boost::intrusive::list<Proposal> proposals;  // Their indexes grow.
   std::size_t proposals_bytes = 0;  // Of their commands.
-  std::multimap<ReadToken, PendingRead*> reads;
+  boost::intrusive::list<PendingRead> reads;
   ReadToken last_token;
   ReadRounds read_rounds;
   std::uint64_t elections = 0;
@@ -88,35 +125,39 @@ struct RaftNode::Group {
   std::map<NodeId, SnapshotStream*> snapshot_streams;
 };
 
-struct RaftNode::Proposal {
-  enum class Outcome { pending, applied, replaced, unknown };
+inline RaftNode::Proposal::Proposal(Scheduler& scheduler, Group& owner, LogIndex at, Term in,
+                                    std::size_t size)
+    : group(owner), index(at), term(in), bytes(size), decided(scheduler) {
+  CHECK(group.proposals.empty() || group.proposals.back().index < index);
+  group.proposals.push_back(*this);
+  group.proposals_bytes += bytes;
+}
 
-  Proposal(Scheduler& scheduler, Group& owner, LogIndex at, Term in, std::size_t size)
-      : group(owner), index(at), term(in), bytes(size), decided(scheduler) {
-    const bool is_new = group.proposals.emplace(index, this).second;
-    CHECK(is_new);
-    group.proposals_bytes += bytes;
-  }
-  ~Proposal() {
-    group.proposals_bytes -= bytes;
-    const auto found = group.proposals.find(index);
-    if (found != group.proposals.end() && found->second == this) group.proposals.erase(found);
-  }
+inline RaftNode::Proposal::~Proposal() {
+  group.proposals_bytes -= bytes;
+  if (is_linked()) group.proposals.erase(group.proposals.iterator_to(*this));
+}
 
-  void decide(Outcome to) {
-    outcome = to;
-    group.proposals.erase(index);
-    decided.notify_all();
-  }
+inline void RaftNode::Proposal::decide(Outcome to) {
+  outcome = to;
+  group.proposals.erase(group.proposals.iterator_to(*this));
+  decided.notify_all();
+}
 
-  Group& group;
-  const LogIndex index;
-  const Term term;
-  const std::size_t bytes;
-  Outcome outcome = Outcome::pending;
-  Bytes result;
-  WaitQueue decided;
-};
+inline RaftNode::PendingRead::PendingRead(Scheduler& scheduler, Group& owner, ReadToken with)
+    : group(owner), token(with), decided(scheduler) {
+  group.reads.push_back(*this);
+}
+
+inline RaftNode::PendingRead::~PendingRead() {
+  if (is_linked()) group.reads.erase(group.reads.iterator_to(*this));
+}
+
+inline void RaftNode::PendingRead::decide(std::optional<LogIndex> index) {
+  read_index = index;
+  group.reads.erase(group.reads.iterator_to(*this));
+  decided.notify_all();
+}
 
 // Measures one call of propose(), however it ends.
 class RaftNode::Measured {
@@ -139,20 +180,6 @@ class RaftNode::Measured {
   Group& group_;
   const Instant begun_;
   bool is_applied_ = false;
-};
-
-struct RaftNode::PendingRead {
-  PendingRead(Scheduler& scheduler, Group& owner, ReadToken with)
-      : group(owner), place(owner.reads.emplace(with, this)), decided(scheduler) {}
-  ~PendingRead() {
-    if (!is_decided) group.reads.erase(place);
-  }
-
-  Group& group;
-  const std::multimap<ReadToken, PendingRead*>::iterator place;
-  bool is_decided = false;
-  std::optional<LogIndex> read_index;
-  WaitQueue decided;
 };
 
 // One snapshot on its way to one follower.

@@ -134,13 +134,13 @@ void Raft::send_appends() {
                           .entries = {},
                           .leader_commit = commit_index_,
                           .round = round_};
+    EntryViews entries;
     if (with_entries) {
-      request.entries =
-          log_.slice(progress.next_index(), log_.last_index(), options_.append_bytes_max);
-      progress.entries_sent(request.entries.back().index, bytes_of(request.entries));
+      entries = log_.view(progress.next_index(), log_.last_index(), options_.append_bytes_max);
+      progress.entries_sent(entries.back().index, bytes_of(entries));
     }
     progress.append_sent();
-    send(peer, std::move(request));
+    messages_.push_back({peer, std::move(request), std::move(entries)});
     // What append_bytes_max has cut off goes with the next take_ready().
     if (progress.next_index() <= log_.last_index() && progress.may_send_entries()) {
       appends_due_ = true;

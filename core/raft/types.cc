@@ -29,6 +29,28 @@ std::size_t bytes_of(const std::vector<Entry>& entries) {
   return bytes;
 }
 
+std::size_t bytes_of(const EntryViews& entries) {
+  std::size_t bytes = 0;
+  for (const EntryView& entry : entries) bytes += entry.data.size();
+  return bytes;
+}
+
+EntryViews views_of(const std::vector<Entry>& entries) {
+  EntryViews views;
+  views.reserve(entries.size());
+  for (const Entry& entry : entries) views.push_back(EntryView::of(entry));
+  return views;
+}
+
+std::vector<Entry> copies_of(const EntryViews& entries) {
+  std::vector<Entry> copies;
+  copies.reserve(entries.size());
+  for (const auto& [term, index, kind, data] : entries) {
+    copies.push_back({term, index, kind, Bytes(data)});
+  }
+  return copies;
+}
+
 const Member* Configuration::find(NodeId id) const {
   if (const auto found = members.find(id); found != members.end()) return &found->second;
   const auto found = outgoing.find(id);

@@ -69,8 +69,26 @@ struct Entry {
   bool operator==(const Entry&) const = default;
 };
 
-// Of the entries' data.
+// Refers to an entry that stays where it is, because its data may be large.
+struct EntryView {
+  Term term;
+  LogIndex index;
+  EntryKind kind = EntryKind::command;
+  BytesView data;
+
+  static EntryView of(const Entry& entry) {
+    return {entry.term, entry.index, entry.kind, entry.data};
+  }
+  bool operator==(const EntryView&) const = default;
+};
+using EntryViews = std::vector<EntryView>;
+
+EntryViews views_of(const std::vector<Entry>& entries);
+std::vector<Entry> copies_of(const EntryViews& entries);
+
+// These count the entries' data.
 std::size_t bytes_of(const std::vector<Entry>& entries);
+std::size_t bytes_of(const EntryViews& entries);
 
 // Figure 2, "persistent state on all servers", without the log.
 struct HardState {

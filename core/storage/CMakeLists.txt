@@ -1,3 +1,3 @@
-# core/raft/types.h is included for Entry and HardState: words only, no library of Raft is linked.
-keelson_library(keelson_storage keelson_runtime sqlite3)
+# Of Raft it includes only core/raft/types.h, for entries and HardState.
+keelson_library(keelson_storage keelson_raft keelson_runtime sqlite3)
 keelson_alone(wal_replay.cc)

@@ -101,8 +101,8 @@ RecoveredGroup Wal::take_recovered(GroupId group) {
   return state;
 }
 
-void Wal::append(GroupId group, const std::optional<raft::HardState>& hard_state,
-                 const std::vector<raft::Entry>& entries) {
+void Wal::append_views(GroupId group, const std::optional<raft::HardState>& hard_state,
+                       const raft::EntryViews& entries) {
   if (!hard_state && entries.empty()) return;
   if (hard_state) {
     add({.kind = Change::Kind::hard_state, .group = group, .hard_state = *hard_state});
@@ -119,16 +119,16 @@ void Wal::append(GroupId group, const std::optional<raft::HardState>& hard_state
   }
   if (!entries.empty()) {
     note_places(group, entries);
-    wal_format::append_entries(gathered_, group, entries);
+    wal_format::append_entry_views(gathered_, group, entries);
   }
   CHECK(gathered_.size() - kBatchHeaderBytes <= wal_format::kPayloadBytesMax);
   ++additions_;
 }
 
-void Wal::note_places(GroupId group, const std::vector<raft::Entry>& entries) {
+void Wal::note_places(GroupId group, const raft::EntryViews& entries) {
   places_.forget_from(group, entries.front().index);
   std::uint64_t position = gathered_.size() + wal_format::kEntriesHeadBytes;
-  for (const raft::Entry& entry : entries) {
+  for (const raft::EntryView& entry : entries) {
     position += wal_format::kEntryHeadBytes;
     if (entry.data.size() >= options_.large_entry_bytes) {
       places_.gather(group, entry.index, position);

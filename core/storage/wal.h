@@ -123,7 +123,11 @@ class Wal {
   // Adds one group's writes. REQUIRES: the term does not go back; entries continue the group's log,
   // or replace its suffix, without a gap, and their terms do not go back.
   void append(GroupId group, const std::optional<raft::HardState>& hard_state,
-              const std::vector<raft::Entry>& entries);
+              const std::vector<raft::Entry>& entries) {
+    append_views(group, hard_state, raft::views_of(entries));
+  }
+  void append_views(GroupId group, const std::optional<raft::HardState>& hard_state,
+                    const raft::EntryViews& entries);
   // The group's entries up to start.index are not needed any more; those beyond are kept.
   // REQUIRES: the entry `start` is in the group's log, or is where it starts now.
   void compact(GroupId group, raft::LogStart start);
@@ -190,7 +194,7 @@ class Wal {
   // --- batches (wal.cc) ---
   void add(const Change& change);
   static Result<void> apply(const Change& change, GroupLogs& logs);
-  void note_places(GroupId group, const std::vector<raft::Entry>& entries);
+  void note_places(GroupId group, const raft::EntryViews& entries);
   bool has_gathered() const;
   void take_gathered(Purpose purpose);
   void give_back_gathered();

@@ -3,8 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <array>
-
 #include "core/storage/byte_reader.h"
 
 namespace keelson::storage::wal_format {
@@ -17,16 +15,9 @@ constexpr std::uint32_t kVersion = 2;
 // What a batch's header and place say, mixed; the checksum of the payload starts from it. Salted,
 // so that a search through a client's bytes finds no header in them, whatever the client chose.
 std::uint64_t mix_header(const BatchPlace& place, std::uint32_t length, std::uint64_t sequence) {
-  std::array<char, 32> fields;
-  const auto put = [&](std::size_t at, std::size_t size, std::uint64_t value) {
-    for (std::size_t i = 0; i < size; ++i) fields[at + i] = static_cast<char>(value >> (8 * i));
-  };
-  put(0, 4, place.segment);
-  put(4, 4, length);
-  put(8, 8, place.position);
-  put(16, 8, sequence);
-  put(24, 8, place.salt);
-  return hash64(BytesView(fields.data(), fields.size()), place.salt);
+  const FixedInts fields(std::uint32_t{place.segment}, length, std::uint64_t{place.position},
+                         sequence, std::uint64_t{place.salt});
+  return hash64(fields.view(), place.salt);
 }
 
 constexpr std::string_view kKeptPrefix = "kept-";
@@ -97,15 +88,12 @@ void seal_batch(Bytes& frame, const BatchPlace& place, std::uint64_t sequence) {
   CHECK(frame.size() >= kBatchHeaderBytes);
   const BytesView payload = BytesView(frame).substr(kBatchHeaderBytes);
   CHECK(payload.size() <= kPayloadBytesMax);
-  Bytes header;
   const auto length = static_cast<std::uint32_t>(payload.size());
   const std::uint64_t mixed = mix_header(place, length, sequence);
-  append_u32(header, static_cast<std::uint32_t>(mixed));
-  append_u32(header, length);
-  append_u64(header, sequence);
-  append_u64(header, hash64(payload, mixed));
-  CHECK(header.size() == kBatchHeaderBytes);
-  frame.replace(0, kBatchHeaderBytes, header);
+  const FixedInts header(static_cast<std::uint32_t>(mixed), length, sequence,
+                         hash64(payload, mixed));
+  CHECK(header.view().size() == kBatchHeaderBytes);
+  header.view().copy(frame.data(), kBatchHeaderBytes);
 }
 
 std::optional<BatchView> read_batch(BytesView bytes, const BatchPlace& place) {
@@ -134,20 +122,19 @@ void append_hard_state(Bytes& payload, GroupId group, const raft::HardState& har
   append_fields(payload, hard_state);
 }
 
-void append_entries(Bytes& payload, GroupId group, const std::vector<raft::Entry>& entries) {
+void append_entry_views(Bytes& payload, GroupId group, const raft::EntryViews& entries) {
   CHECK(!entries.empty());
   CHECK(entries.size() <= UINT32_MAX);
   begin_record(payload, group, RecordKind::entries);
   append_u32(payload, static_cast<std::uint32_t>(entries.size()));
-  std::size_t size = payload.size();
-  for (const raft::Entry& entry : entries) size += kEntryHeadBytes + entry.data.size();
+  const std::size_t size =
+      payload.size() + entries.size() * kEntryHeadBytes + raft::bytes_of(entries);
   if (size > payload.capacity()) payload.reserve(size);
-  for (const raft::Entry& entry : entries) {
+  for (const raft::EntryView& entry : entries) {
     CHECK(entry.data.size() <= kPayloadBytesMax);
-    append_u64(payload, entry.term.value);
-    append_u64(payload, entry.index.value);
-    payload.push_back(static_cast<char>(entry.kind));
-    append_u32(payload, static_cast<std::uint32_t>(entry.data.size()));
+    const FixedInts head(entry.term.value, entry.index.value, static_cast<std::uint8_t>(entry.kind),
+                         static_cast<std::uint32_t>(entry.data.size()));
+    payload += head.view();
     payload += entry.data;
   }
 }

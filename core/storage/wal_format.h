@@ -65,7 +65,10 @@ bool may_be_batch(BytesView bytes, std::uint64_t first_sequence, std::uint64_t l
 
 void append_hard_state(Bytes& payload, GroupId group, const raft::HardState& hard_state);
 // REQUIRES: entries is not empty.
-void append_entries(Bytes& payload, GroupId group, const std::vector<raft::Entry>& entries);
+void append_entry_views(Bytes& payload, GroupId group, const raft::EntryViews& entries);
+inline void append_entries(Bytes& payload, GroupId group, const std::vector<raft::Entry>& entries) {
+  append_entry_views(payload, group, raft::views_of(entries));
+}
 
 void append_cut(Bytes& payload, GroupId group, const raft::LogStart& start);
 void append_restart(Bytes& payload, GroupId group, const raft::LogStart& start);

@@ -88,17 +88,30 @@ std::size_t octets_missing(BytesView bytes, const FrameSeal* seal) {
   return whole > bytes.size() ? whole - bytes.size() : 0;
 }
 
+std::size_t frame_head_size(bool is_sealed) {
+  return kLengthSize + (is_sealed ? FrameSeal::kSize : kChecksumSize) + 1;
+}
+
+void finish_frame(Bytes& out, std::size_t at, FrameKind kind, FrameSeal* seal) {
+  const std::size_t payload_at = at + frame_head_size(seal != nullptr) - 1;
+  CHECK(payload_at < out.size());
+  out[payload_at] = static_cast<char>(kind);
+  const BytesView payload = BytesView(out).substr(payload_at);
+  FixedInts(static_cast<std::uint32_t>(payload.size())).view().copy(&out[at], kLengthSize);
+  char* const check = &out[at + kLengthSize];
+  if (seal != nullptr) {
+    seal->next(payload).copy(check, FrameSeal::kSize);
+  } else {
+    FixedInts(hash64(payload)).view().copy(check, kChecksumSize);
+  }
+}
+
 void append_frame(Bytes& out, FrameKind kind, BytesView head, BytesView body, FrameSeal* seal) {
-  append_u32(out, static_cast<std::uint32_t>(1 + head.size() + body.size()));
-  const std::size_t check_at = out.size();
-  out.append(seal != nullptr ? FrameSeal::kSize : kChecksumSize, '\0');
-  const std::size_t payload_at = out.size();
-  out.push_back(static_cast<char>(kind));
+  const std::size_t at = out.size();
+  out.append(frame_head_size(seal != nullptr), '\0');
   out.append(head);
   out.append(body);
-  const BytesView payload = BytesView(out).substr(payload_at);
-  const Bytes check = seal != nullptr ? seal->next(payload) : u64_head(hash64(payload));
-  out.replace(check_at, check.size(), check);
+  finish_frame(out, at, kind, seal);
 }
 
 }  // namespace keelson::raft

@@ -69,6 +69,10 @@ Result<std::optional<Frame>> parse_frame(BytesView bytes, std::size_t frame_byte
 std::size_t octets_missing(BytesView bytes, const FrameSeal* seal);
 void append_frame(Bytes& out, FrameKind kind, BytesView head, BytesView body,
                   FrameSeal* seal = nullptr);
+// A sender can leave this many bytes free before a body, and so save the copy of append_frame().
+std::size_t frame_head_size(bool is_sealed);
+// Fills in the head of the frame that begins at `at` and ends with `out`.
+void finish_frame(Bytes& out, std::size_t at, FrameKind kind, FrameSeal* seal);
 
 // A sealed frame, for who listens and has no key.
 Result<std::optional<Frame>> parse_frame_without_key(BytesView bytes, std::size_t frame_bytes_max,

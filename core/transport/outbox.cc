@@ -5,9 +5,10 @@
 
 namespace keelson::raft {
 
-void Outbox::put(Lane lane, FrameKind kind, Bytes body) {
-  bytes_ += 1 + body.size();
-  queue(lane).push_back({kind, std::move(body)});
+void Outbox::put(Lane lane, FrameKind kind, Bytes body, std::size_t room) {
+  CHECK(room <= body.size());
+  bytes_ += 1 + body.size() - room;
+  queue(lane).push_back({kind, std::move(body), room});
 }
 
 void Outbox::put_beat(GroupId group, const Message& message) {
@@ -29,9 +30,14 @@ void Outbox::clear() {
 }
 
 void Outbox::take_first(Queue& queue, Bytes& out, FrameSeal* seal) {
-  const Waiting& first = queue.front();
-  append_frame(out, first.kind, {}, first.body, seal);
-  bytes_ -= 1 + first.body.size();
+  auto& [kind, body, room] = queue.front();
+  bytes_ -= 1 + body.size() - room;
+  if (out.empty() && room == frame_head_size(seal != nullptr)) {
+    out = std::move(body);
+    finish_frame(out, 0, kind, seal);
+  } else {
+    append_frame(out, kind, {}, BytesView(body).substr(room), seal);
+  }
   queue.pop_front();
 }
 

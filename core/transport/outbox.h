@@ -18,7 +18,9 @@ class Outbox {
  public:
   enum class Lane : std::uint8_t { control, log, snapshot };
 
-  void put(Lane lane, FrameKind kind, Bytes body);
+  // The first `room` bytes are free, and not part of the body. If they are frame_head_size(), a
+  // frame that is first in its write is not copied.
+  void put(Lane lane, FrameKind kind, Bytes body, std::size_t room = 0);
   // Shares a frame with the others that wait. REQUIRES: is_heartbeat(message).
   void put_beat(GroupId group, const Message& message);
 
@@ -37,6 +39,7 @@ class Outbox {
   struct Waiting {
     FrameKind kind;
     Bytes body;
+    std::size_t room = 0;
   };
   using Queue = std::deque<Waiting>;
 

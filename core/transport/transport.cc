@@ -43,9 +43,15 @@ Bytes numbered(std::uint64_t request_id, BytesView bytes) {
 }  // namespace
 
 Result<GroupMessage> parse_raft_body(BytesView body) {
-  if (body.size() < 8) return Error{ErrorCode::corrupt, "raft frame without a group"};
-  TRY(Message message, decode(body.substr(8)));
-  return GroupMessage{GroupId(read_u64(body)), std::move(message)};
+  Result<GroupMessage> parsed(std::in_place);
+  if (body.size() < 8) {
+    parsed = Error{ErrorCode::corrupt, "raft frame without a group"};
+  } else if (auto decoded = decode(body.substr(8), parsed->message); !decoded) {
+    parsed = std::move(decoded).error();
+  } else {
+    parsed->group = GroupId(read_u64(body));
+  }
+  return parsed;
 }
 
 struct Transport::Peer {
@@ -64,6 +70,7 @@ struct Transport::Peer {
   Connection* connection = nullptr;
   Incarnation incarnation;     // That the peer speaks for in this session.
   std::uint32_t version = 0;   // Agreed for it.
+  bool is_sealed = false;      // The session's frames have seals.
   std::uint64_t session_number = 0;  // Counts connections used.
   Outbox outgoing;  // Not yet handed to the connection.
   WaitQueue outgoing_changed;
@@ -200,13 +207,29 @@ void Transport::forget_peer(NodeId id) {
 
 // --- sending ---
 
+Transport::Peer* Transport::find_receiver(NodeId id) {
+  Peer* const peer = find(id);
+  if (peer == nullptr || peer->connection == nullptr) return nullptr;
+  if (peer->outgoing.bytes() < options_.outgoing_bytes_max) return peer;
+  SOMETIMES(env_.marks, "transport: message dropped, queue full");
+  return nullptr;
+}
+
+void Transport::send_entries(NodeId to, GroupId group, AppendEntries message,
+                             const EntryViews& entries) {
+  Peer* const peer = find_receiver(to);
+  if (peer == nullptr) return;
+  const std::size_t room = frame_head_size(peer->is_sealed);
+  Bytes frame(room + sizeof group.value, '\0');
+  FixedInts(group.value).view().copy(&frame[room], sizeof group.value);
+  encode(message, entries, frame);
+  peer->outgoing.put(Outbox::Lane::log, FrameKind::raft, std::move(frame), room);
+  peer->outgoing_changed.notify_one();
+}
+
 void Transport::send(NodeId to, GroupId group, const Message& message) {
-  Peer* const peer = find(to);
-  if (peer == nullptr || peer->connection == nullptr) return;
-  if (peer->outgoing.bytes() >= options_.outgoing_bytes_max) {
-    SOMETIMES(env_.marks, "transport: message dropped, queue full");
-    return;
-  }
+  Peer* const peer = find_receiver(to);
+  if (peer == nullptr) return;
   if (peer->version >= kVersionOfHeartbeatFrames && is_heartbeat(message)) {
     peer->outgoing.put_beat(group, message);
   } else {
@@ -440,6 +463,7 @@ void Transport::run_session(Peer& peer, Session session) {
   {
     peer.incarnation = session.incarnation;
     peer.version = session.version;
+    peer.is_sealed = session.sending != nullptr;
     const InUse in_use(*this, peer, *session.connection);
     handler_.on_connected(peer.id);
     TaskGroup writer(env_.scheduler);
@@ -495,7 +519,7 @@ void Transport::read_loop(Peer& peer, Session& session) {
 Result<void> Transport::dispatch(Peer& peer, const Frame& frame) {
   switch (frame.kind) {
     case FrameKind::raft: {
-      TRY(const GroupMessage received, parse_raft_body(frame.body));
+      TRY(const GroupMessage& received, parse_raft_body(frame.body));
       handler_.on_message(peer.id, peer.incarnation, received.group, received.message);
       return {};
     }

@@ -86,6 +86,8 @@ class Transport : public MessageSender {
   const std::map<NodeId, ClusterIdentity>& clusters_heard() const { return clusters_heard_; }
 
   void send(NodeId to, GroupId group, const Message& message) override;
+  void send_entries(NodeId to, GroupId group, AppendEntries message,
+                    const EntryViews& entries) override;
   void set_peer(NodeId id, const Address& address) override;
   void forget_peer(NodeId id) override;
   // Gives a peer a second address, which is dialled when the first is missing or fails. An empty
@@ -128,6 +130,8 @@ class Transport : public MessageSender {
   Result<void> check_dialling_peer(NodeId id) const;
   Result<void> check_cluster(const Session& session, ClusterIdentity ours);
   void start_dialling(Peer& peer);
+  // Returns null if a message to the peer is to be dropped.
+  Peer* find_receiver(NodeId id);
   // Nothing when it was never heard of.
   Peer* find(NodeId id) const;
   Peer& find_or_add(NodeId id);

@@ -34,6 +34,16 @@ TEST(MessagesTest, AnAppendHasTheBytesThatProtobufGivesIt) {
   }
 }
 
+TEST(MessagesTest, ViewsOfEntriesGiveTheSameBytesAsTheEntries) {
+  const AppendEntries whole = append_of_two();
+  AppendEntries head = whole;
+  head.entries.clear();
+  Bytes bytes;
+  encode(head, views_of(whole.entries), bytes);
+  EXPECT_EQ(to_hex(bytes), to_hex(encoded(whole)));
+  EXPECT_EQ(copies_of(views_of(whole.entries)), whole.entries);
+}
+
 Configuration three_members() {
   return {.index = LogIndex(9),
           .members = {{NodeId(1), {Incarnation(11), "a:1", true, false}},

@@ -35,6 +35,23 @@ std::string take(Outbox& outbox) {
   return letters;
 }
 
+TEST(OutboxTest, RoomBeforeABodyChangesNoByteOfItsFrame) {
+  for (const bool is_sealed : {false, true}) {
+    for (const std::size_t room : {std::size_t{0}, frame_head_size(false), frame_head_size(true)}) {
+      FrameSeal seal("key"), same_seal("key");
+      Outbox outbox;
+      Bytes taken, expected;
+      for (const Bytes body : {"first", "second"}) {
+        outbox.put(Lane::log, FrameKind::raft, Bytes(room, '?') + body, room);
+        append_frame(expected, FrameKind::raft, {}, body, is_sealed ? &same_seal : nullptr);
+      }
+      outbox.take(taken, is_sealed ? &seal : nullptr);
+      EXPECT_EQ(to_hex(taken), to_hex(expected)) << room;
+      EXPECT_TRUE(outbox.empty());
+    }
+  }
+}
+
 TEST(OutboxTest, WhatIsControlGoesFirstWhateverWaits) {
   Outbox outbox;
   put(outbox, Lane::snapshot, 10, 's');
