@@ -31,35 +31,40 @@ bool is_unreserved(char c) {
 
 }  // namespace
 
-void HttpHeaders::add(std::string name, std::string value) {
-  if (fields_.empty()) fields_.reserve(kFieldsExpected);
-  fields_.push_back({std::move(name), std::move(value)});
+void HttpHeaders::add(std::string_view name, std::string value) {
+  // emplace_back() converts this in the field's place, which saves moving two strings.
+  struct NewField {
+    std::string_view name;
+    std::string& value;
+    explicit operator Field() const { return {std::string(name), std::move(value)}; }
+  };
+  if (fields_.capacity() == 0) fields_.reserve(kFieldsExpected);
+  sizes_ |= size_bit(name);
+  fields_.emplace_back(NewField{name, value});
 }
 
-void HttpHeaders::set(std::string name, std::string value) {
-  std::erase_if(fields_, [&](const Field& field) { return equal_without_case(field.name, name); });
-  add(std::move(name), std::move(value));
+void HttpHeaders::set(std::string_view name, std::string value) {
+  const std::string kept(name);  // `name` may be that of a field that is removed.
+  std::erase_if(fields_, [&](const Field& field) { return equal_without_case(field.name, kept); });
+  add(kept, std::move(value));
 }
 
-const std::string* HttpHeaders::find(std::string_view name) const {
+const std::string* HttpHeaders::search(std::string_view name) const {
   for (const Field& field : fields_) {
     if (equal_without_case(field.name, name)) return &field.value;
   }
   return nullptr;
 }
 
-std::string_view HttpHeaders::get(std::string_view name) const {
-  const std::string* const value = find(name);
-  return value != nullptr ? std::string_view(*value) : std::string_view();
-}
-
 std::size_t HttpHeaders::count(std::string_view name) const {
+  if (!may_have(name)) return 0;
   return static_cast<std::size_t>(
       std::count_if(fields_.begin(), fields_.end(),
                     [&](const Field& field) { return equal_without_case(field.name, name); }));
 }
 
 bool HttpHeaders::has_token(std::string_view name, std::string_view token) const {
+  if (!may_have(name)) return false;
   for (const Field& field : fields_) {
     if (!equal_without_case(field.name, name)) continue;
     std::string_view rest = field.value;
@@ -77,8 +82,8 @@ void HttpRequest::set_target(std::string_view whole) {
   std::string_view rest = target;
   authority.clear();
   // RFC 9112 §3.2.2: a server must accept the absolute form, whose path is that of the origin form.
-  const std::size_t scheme_end = rest.find("://");
-  if (!rest.starts_with('/') && scheme_end != std::string_view::npos &&
+  const std::size_t scheme_end = rest.starts_with('/') ? std::string_view::npos : rest.find("://");
+  if (scheme_end != std::string_view::npos &&
       rest.substr(0, scheme_end).find_first_of("/?") == std::string_view::npos) {
     rest.remove_prefix(scheme_end + 3);
     const std::size_t end = std::min(rest.find_first_of("/?#"), rest.size());
@@ -88,8 +93,10 @@ void HttpRequest::set_target(std::string_view whole) {
   // A fragment has no business in a request; what is behind it names nothing.
   rest = rest.substr(0, rest.find('#'));
   const std::size_t question = rest.find('?');
-  raw_path = rest.substr(0, question);
-  query = question == std::string_view::npos ? std::string_view() : rest.substr(question + 1);
+  raw_path.clear();
+  raw_path += rest.substr(0, question);
+  query.clear();
+  if (question != std::string_view::npos) query += rest.substr(question + 1);
   if (raw_path.empty()) raw_path = "/";
 }
 
@@ -203,10 +210,12 @@ std::optional<std::vector<QueryParameter>> parse_query(std::string_view query, b
   return parameters;
 }
 
-bool equal_without_case(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(), [](char x, char y) {
-           return x == y || lower(x) == lower(y);
-         });
+bool equal_without_case(const char* a, const char* b, std::size_t size) {
+  if (size == 0) return true;
+  if (lower(*a) != lower(*b)) return false;
+  // Most clients spell a name as we do.
+  return std::string_view(a, size) == std::string_view(b, size) ||
+         std::equal(a, a + size, b, [](char x, char y) { return x == y || lower(x) == lower(y); });
 }
 
 std::string to_lower(std::string_view text) {

@@ -2,6 +2,7 @@
 // goes over the wire is http_parser.h and http_server.h.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +17,12 @@
 
 namespace keelson::api {
 
+// These compare ASCII letters without regard to case. Most names differ in size, so that is inline.
+bool equal_without_case(const char* a, const char* b, std::size_t size);
+inline bool equal_without_case(std::string_view a, std::string_view b) {
+  return a.size() == b.size() && equal_without_case(a.data(), b.data(), a.size());
+}
+
 // Header fields in the order they came. Names compare without regard to case; one name may occur
 // more than once.
 class HttpHeaders {
@@ -26,27 +33,43 @@ class HttpHeaders {
   };
 
   HttpHeaders() = default;
-  HttpHeaders(std::initializer_list<Field> fields) : fields_(fields) {}
+  HttpHeaders(std::initializer_list<Field> fields) : fields_(fields) {
+    for (const Field& field : fields_) sizes_ |= size_bit(field.name);
+  }
 
-  void add(std::string name, std::string value);
+  void add(std::string_view name, std::string value);
   // Removes every field of that name first.
-  void set(std::string name, std::string value);
+  void set(std::string_view name, std::string value);
 
   // The first value of that name, or nullptr.
-  const std::string* find(std::string_view name) const;
+  const std::string* find(std::string_view name) const {
+    return may_have(name) ? search(name) : nullptr;
+  }
   // The first value of that name, or nothing at all: "".
-  std::string_view get(std::string_view name) const;
+  std::string_view get(std::string_view name) const {
+    const std::string* const value = find(name);
+    return value != nullptr ? std::string_view(*value) : std::string_view();
+  }
   std::size_t count(std::string_view name) const;
   // Whether the comma-separated lists under that name contain `token`, without regard to case.
   bool has_token(std::string_view name, std::string_view token) const;
 
-  void clear() { fields_.clear(); }
+  void clear() {
+    fields_.clear();
+    sizes_ = 0;
+  }
   std::size_t size() const { return fields_.size(); }
   auto begin() const { return fields_.begin(); }
   auto end() const { return fields_.end(); }
 
  private:
+  static std::uint64_t size_bit(std::string_view name) { return 1ULL << name.size() % 64; }
+  bool may_have(std::string_view name) const { return (sizes_ & size_bit(name)) != 0; }
+  const std::string* search(std::string_view name) const;
+
   std::vector<Field> fields_;
+  // This has a bit for the size of each name. A request is asked for some 20 headers that it lacks.
+  std::uint64_t sizes_ = 0;
 };
 
 // A body that is too large to be held, piece by piece.
@@ -112,6 +135,9 @@ struct HttpRequest {
   bool is_secure = false;
   std::string tls_version;  // "1.2" or "1.3". Empty unless the client's TLS ends at this node.
   Instant arrived;  // When the last octet had been read; of the head, where the body is streamed.
+
+  // Compares the method. This costs less than `method == "GET"`, which calls strlen().
+  bool is(std::string_view wanted_method) const { return method == wanted_method; }
 
   // Returns "https://" or "http://": the start of URLs that lead this client back here.
   std::string scheme() const { return is_secure ? "https://" : "http://"; }
@@ -200,7 +226,6 @@ struct QueryParameter {
 std::optional<std::vector<QueryParameter>> parse_query(std::string_view query, bool plus_is_space);
 
 // ASCII only.
-bool equal_without_case(std::string_view a, std::string_view b);
 std::string to_lower(std::string_view text);
 // Without spaces and tabs at both ends.
 std::string_view trim(std::string_view text);

@@ -7,6 +7,7 @@
 #include <array>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
+#include <charconv>
 #include <cstring>
 #include <iterator>
 #include <string_view>
@@ -61,7 +62,7 @@ class HttpRequestParser::Grammar : public http::basic_parser<true> {
 
   void on_request_impl(http::verb, beast::string_view method, beast::string_view target,
                        int version, error_code&) override {
-    owner_.request_.method = view(method);
+    owner_.request_.method += view(method);
     owner_.request_.set_target(view(target));
     owner_.request_.minor_version = version % 10;
     if (target.size() > owner_.limits_.target_bytes) owner_.fail(414, "the target is too long");
@@ -73,7 +74,7 @@ class HttpRequestParser::Grammar : public http::basic_parser<true> {
                      error_code&) override {
     // Fields behind a chunked body must not pass for fields of the head.
     if (owner_.head_checked_) return;
-    owner_.request_.headers.add(std::string(view(name)), std::string(view(value)));
+    owner_.request_.headers.add(view(name), std::string(view(value)));
     if (owner_.request_.headers.size() > owner_.limits_.fields) {
       owner_.fail(431, "too many header fields");
     }
@@ -178,13 +179,16 @@ namespace {
 
 // Of what a host and a port may consist (RFC 3986 §3.2); nothing at all is one, too.
 bool is_host(std::string_view text) {
-  constexpr std::string_view kOthers = "-_~%!$&'()*+,;=[]";
-  return std::all_of(text.begin(), text.end(), [kOthers](char letter) {
-    const bool is_word = (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') ||
-                         (letter >= '0' && letter <= '9');
-    return is_word || letter == '.' || letter == ':' ||
-           kOthers.find(letter) != std::string_view::npos;
-  });
+  static constexpr auto kIsAllowed = [] {
+    std::array<bool, 256> is_allowed = {};
+    for (const unsigned char letter : std::string_view(
+             "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.:-_~%!$&'()*+,;=[]")) {
+      is_allowed[letter] = true;
+    }
+    return is_allowed;
+  }();
+  return std::all_of(text.begin(), text.end(),
+                     [](unsigned char letter) { return kIsAllowed[letter]; });
 }
 
 }  // namespace
@@ -275,7 +279,7 @@ class HttpResponseParser::Grammar : public http::basic_parser<false> {
   }
   void on_field_impl(http::field, beast::string_view name, beast::string_view value,
                      error_code&) override {
-    response_.headers.add(std::string(view(name)), std::string(view(value)));
+    response_.headers.add(view(name), std::string(view(value)));
   }
   void on_header_impl(error_code&) override {}
   void on_body_init_impl(const boost::optional<std::uint64_t>&, error_code&) override {}
@@ -353,59 +357,116 @@ bool may_have_control(std::string_view text) {
 
 constexpr std::size_t kFieldFrameBytes = 4;  // ": " and the line end.
 
-// A value that came from a client (stored metadata, response-* overrides) must not end its line.
-char* put_field(char* next, std::string_view name, std::string_view value) {
-  next = std::copy(name.begin(), name.end(), next);
-  *next++ = ':';
-  *next++ = ' ';
-  char* const end = std::copy(value.begin(), value.end(), next);
-  if (may_have_control(value)) {
-    const auto is_control = [](unsigned char c) { return (c < 0x20 && c != '\t') || c == 0x7f; };
-    std::replace_if(next, end, is_control, ' ');
-  }
-  end[0] = '\r';
-  end[1] = '\n';
-  return end + 2;
+std::size_t size_of_fields(const HttpHeaders& headers) {
+  std::size_t size = 0;
+  for (const auto& [name, value] : headers) size += name.size() + value.size() + kFieldFrameBytes;
+  return size;
 }
 
-// An empty `date` is left out.
-void append_fields(std::string& out, std::string_view date, const HttpHeaders& headers) {
-  constexpr std::string_view kDate = "Date";
-  std::size_t size = date.empty() ? 0 : kDate.size() + date.size() + kFieldFrameBytes;
-  for (const auto& [name, value] : headers) size += name.size() + value.size() + kFieldFrameBytes;
-  out.resize(out.size() + size);
-  char* next = &out[out.size() - size];
-  if (!date.empty()) next = put_field(next, kDate, date);
-  for (const auto& [name, value] : headers) next = put_field(next, name, value);
+// Writes a head into room that is made once: each append to a string costs more than its copy.
+class HeadWriter {
+ public:
+  HeadWriter(std::string& out, std::size_t bytes_max) : out_(out) {
+    out.resize(out.size() + bytes_max);
+    next_ = &out[out.size() - bytes_max];
+  }
+  ~HeadWriter() {
+    const auto size = static_cast<std::size_t>(next_ - out_.data());
+    CHECK(size <= out_.size());
+    out_.erase(size);
+  }
+  HeadWriter(const HeadWriter&) = delete;
+  HeadWriter& operator=(const HeadWriter&) = delete;
+
+  void text(std::string_view text) { next_ = std::copy(text.begin(), text.end(), next_); }
+  void number(std::uint64_t number) {
+    next_ = std::to_chars(next_, out_.data() + out_.size(), number).ptr;
+  }
+
+  // A value that came from a client (stored metadata, response-* overrides) must not end its line.
+  void field(std::string_view name, std::string_view value) {
+    text(name);
+    text(": ");
+    text(value);
+    if (may_have_control(value)) {
+      const auto is_control = [](unsigned char c) { return (c < 0x20 && c != '\t') || c == 0x7f; };
+      std::replace_if(next_ - value.size(), next_, is_control, ' ');
+    }
+    text("\r\n");
+  }
+  void status_line(int status, std::string_view reason) {
+    if (status == 200) return text("HTTP/1.1 200 OK\r\n");
+    text("HTTP/1.1 ");
+    number(static_cast<std::uint64_t>(status));
+    text(" ");
+    text(reason);
+    text("\r\n");
+  }
+  void content_length(std::uint64_t size) {
+    text("Content-Length: ");
+    number(size);
+    text("\r\n");
+  }
+
+ private:
+  std::string& out_;
+  char* next_;
+};
+
+// This is enough for the fixed words and the numbers of any head.
+constexpr std::size_t kFixedHeadBytesMax = 128;
+
+bool may_have_body(int status) {
+  return status >= 200 && status != 204 && status != 304;
+}
+
+void append_head(const HttpResponse& response, const HttpFraming& framing, std::string& out) {
+  const std::string_view reason = reason_phrase(response.status);
+  const auto size = response.source ? response.source->size() : response.body.size();
+  HeadWriter head(out, kFixedHeadBytesMax + reason.size() + framing.date.size() +
+                           size_of_fields(response.headers));
+  head.status_line(response.status, reason);
+  if (!framing.date.empty()) {
+    head.text("Date: ");
+    head.text(framing.date);
+    head.text("\r\n");
+  }
+  for (const auto& [name, value] : response.headers) head.field(name, value);
+  if (may_have_body(response.status) && size) {
+    head.content_length(*size);
+  } else if (may_have_body(response.status) && framing.chunks) {
+    head.text("Transfer-Encoding: chunked\r\n");
+  }
+  if (framing.close) {
+    head.text("Connection: close\r\n");
+  } else if (framing.say_keep_alive) {
+    head.text("Connection: keep-alive\r\n");
+  }
+  head.text("\r\n");
+}
+
+void append_head(const HttpRequest& request, std::string& out) {
+  HeadWriter head(out, kFixedHeadBytesMax + request.method.size() + request.target.size() +
+                           size_of_fields(request.headers));
+  head.text(request.method);
+  head.text(" ");
+  head.text(request.target);
+  head.text(" HTTP/1.");
+  head.number(static_cast<std::uint64_t>(request.minor_version));
+  head.text("\r\n");
+  for (const auto& [name, value] : request.headers) head.field(name, value);
+  if (!request.body.empty() || request.is("PUT") || request.is("POST")) {
+    head.content_length(request.body.size());
+  }
+  head.text("\r\n");
 }
 
 }  // namespace
 
 void serialize(const HttpResponse& response, const HttpFraming& framing, std::string& out) {
-  const bool may_have_body =
-      response.status >= 200 && response.status != 204 && response.status != 304;
-  out.reserve(out.size() + 512 + (framing.head_request ? 0 : response.body.size()));
-  out += "HTTP/1.1 ";
-  out += std::to_string(response.status);
-  out += ' ';
-  out += reason_phrase(response.status);
-  out += "\r\n";
-  append_fields(out, framing.date, response.headers);
-  const auto size = response.source ? response.source->size() : response.body.size();
-  if (may_have_body && size) {
-    out += "Content-Length: ";
-    out += std::to_string(*size);
-    out += "\r\n";
-  } else if (may_have_body && framing.chunks) {
-    out += "Transfer-Encoding: chunked\r\n";
-  }
-  if (framing.close) {
-    out += "Connection: close\r\n";
-  } else if (framing.say_keep_alive) {
-    out += "Connection: keep-alive\r\n";
-  }
-  out += "\r\n";
-  if (may_have_body && !framing.head_request) out += response.body;
+  append_head(response, framing, out);
+  const bool has_body = may_have_body(response.status) && !framing.head_request;
+  if (has_body && !response.body.empty()) out += response.body;
 }
 
 void append_chunk(BytesView piece, std::string& out) {
@@ -415,19 +476,7 @@ void append_chunk(BytesView piece, std::string& out) {
 }
 
 void serialize(const HttpRequest& request, std::string& out) {
-  out += request.method;
-  out += ' ';
-  out += request.target;
-  out += " HTTP/1.";
-  out += std::to_string(request.minor_version);
-  out += "\r\n";
-  append_fields(out, {}, request.headers);
-  if (!request.body.empty() || request.method == "PUT" || request.method == "POST") {
-    out += "Content-Length: ";
-    out += std::to_string(request.body.size());
-    out += "\r\n";
-  }
-  out += "\r\n";
+  append_head(request, out);
   out += request.body;
 }
 

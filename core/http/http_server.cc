@@ -343,7 +343,7 @@ bool HttpServer::answer(Session& session, const HttpResponse& response, bool clo
   const HttpRequest& request = session.parser().request();
   session.out.clear();
   serialize(response,
-            {.head_request = request.method == "HEAD",
+            {.head_request = request.is("HEAD"),
              .chunks = request.minor_version > 0,
              .close = close,
              .say_keep_alive = request.minor_version == 0,
@@ -352,7 +352,7 @@ bool HttpServer::answer(Session& session, const HttpResponse& response, bool clo
   const bool has_body = response.status != 204 && response.status != 304;
   bool is_whole =
       session.connection->write(session.out, Deadline::in(clock_, options_.write_time)).has_value();
-  if (is_whole && response.source && has_body && request.method != "HEAD") {
+  if (is_whole && response.source && has_body && !request.is("HEAD")) {
     is_whole = stream(session, *response.source);
   }
   if (!is_whole) session.connection->reset();  // Part of it may be out: nothing else may follow.

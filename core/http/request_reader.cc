@@ -61,8 +61,8 @@ Result<Bytes> RequestBody::next(Deadline deadline) {
     if (parser.done()) say_continue();
     if (!parser.done() && reader_.has_unread()) reader_.parse();
     if (parser.error()) return fail(ErrorCode::invalid_argument, parser.error()->message);
-    Bytes piece = parser.take_body();
-    if (!piece.empty() || parser.done()) return piece;
+    if (!parser.request().body.empty()) return parser.take_body();
+    if (parser.done()) return Result<Bytes>(std::in_place);
     TRY(await_more(deadline));
   }
 }
@@ -114,10 +114,8 @@ bool RequestBody::can_be_skipped() const {
 
 bool RequestBody::skip() {
   CHECK(can_be_skipped());
-  for (;;) {
-    const Result<Bytes> piece = next(Deadline::in(clock_, pace_.idle_time));
-    if (!piece) return false;
-    if (piece->empty()) break;
+  while (!reader_.parser().done()) {
+    if (!next(Deadline::in(clock_, pace_.idle_time))) return false;
   }
   reader_.trim_buffer();
   return true;

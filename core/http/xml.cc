@@ -1,6 +1,10 @@
 // Tested by tests/core/http/xml_test.cc.
 #include "core/http/xml.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
 #include <charconv>
 #include <pugixml.hpp>
 
@@ -15,18 +19,24 @@ constexpr int kDepthMax = 16;
 std::string to_text(pugi::xml_document& document) {
   struct Writer : pugi::xml_writer {
     void write(const void* data, std::size_t size) override {
-      for (const char c : std::string_view(static_cast<const char*>(data), size)) {
-        if (c == '\r') {
-          out += "&#13;";  // XML 1.0 §2.11: a reader makes a line's end of it otherwise.
-        } else {
-          out += c;
-        }
+      std::string_view rest(static_cast<const char*>(data), size);
+      // XML 1.0 §2.11: a reader makes a line's end of a carriage return that is not escaped.
+      for (auto at = rest.find('\r'); at != rest.npos; at = rest.find('\r')) {
+        out.append(rest.substr(0, at)).append("&#13;");
+        rest.remove_prefix(at + 1);
       }
+      out += rest;
     }
     std::string out;
   } writer;
   document.save(writer, "", pugi::format_raw, pugi::encoding_utf8);
   return std::move(writer.out);
+}
+
+bool needs_no_escape(std::string_view text) {
+  return !text.empty() && std::ranges::all_of(text, [](unsigned char c) {
+    return c > '>' || (c >= ' ' && c != '&' && c != '<' && c != '>');
+  });
 }
 
 std::string_view without_prefix(std::string_view name) {
@@ -147,6 +157,14 @@ Result<XmlElement> parse_xml(std::string_view text) {
 
 std::string s3_error_xml(std::string_view code, std::string_view message, std::string_view resource,
                          std::string_view request_id, std::string_view region) {
+  // Errors such as NoSuchKey are frequent, and a document costs half as much as their request.
+  const std::array texts{code, message, resource, request_id};
+  if (region.empty() && std::ranges::all_of(texts, needs_no_escape)) {
+    return fmt::format(
+        R"(<?xml version="1.0" encoding="UTF-8"?><Error><Code>{}</Code><Message>{}</Message>)"
+        "<Resource>{}</Resource><RequestId>{}</RequestId></Error>",
+        code, message, resource, request_id);
+  }
   XmlWriter xml("Error");
   xml.add("Code", code);
   xml.add("Message", message);

@@ -59,8 +59,9 @@ void Hlc::observe(Timestamp timestamp) {
 }
 
 void Hlc::raise_ceiling(Timestamp ceiling) {
+  if (ceiling <= ceiling_) return;
   advance();
-  ceiling_ = std::max(ceiling_, ceiling);
+  ceiling_ = ceiling;
 }
 
 }  // namespace keelson::kv

@@ -2,6 +2,7 @@
 #include "core/node/key_heat.h"
 
 #include <algorithm>
+#include <boost/container/small_vector.hpp>
 #include <utility>
 
 namespace keelson {
@@ -18,7 +19,11 @@ Heat KeyHeat::OwnerHeat::in_minute(std::int64_t minute) const {
 }
 
 void KeyHeat::add(OwnerHeat& owner, const Heat& heat) {
-  const std::int64_t now = minute();
+  if (const std::int64_t now = minute(); now != owner.latest) begin_minute(owner, now);
+  owner.minutes[static_cast<std::size_t>(owner.latest % kMinutes)] += heat;
+}
+
+void KeyHeat::begin_minute(OwnerHeat& owner, std::int64_t now) {
   // The places of the minutes in which nothing was asked of it have those of an hour before. A
   // clock that was set back begins anew.
   if (now < owner.latest - 1) owner.latest = now - kMinutes;
@@ -26,7 +31,6 @@ void KeyHeat::add(OwnerHeat& owner, const Heat& heat) {
     owner.minutes[static_cast<std::size_t>(idle % kMinutes)] = {};
   }
   owner.latest = std::max(owner.latest, now);
-  owner.minutes[static_cast<std::size_t>(owner.latest % kMinutes)] += heat;
 }
 
 std::uint64_t KeyHeat::count(BytesView key, const Heat& heat) {
@@ -34,13 +38,17 @@ std::uint64_t KeyHeat::count(BytesView key, const Heat& heat) {
   const KeyOwner owner = owner_of(key);
   if (owner.kind == KeyOwner::Kind::none) return 0;
   const std::uint64_t number = hash64(owner.id, static_cast<std::uint64_t>(owner.kind));
-  auto known = owners_.find(number);
-  if (known == owners_.end()) {
-    if (owners_.size() >= kOwnersMax) forget_the_cold();
-    known = owners_.emplace(number, OwnerHeat{.kind = owner.kind, .id = Bytes(owner.id)}).first;
-  }
-  add(known->second, heat);
+  const auto known = owners_.find(number);
+  add(known != owners_.end() ? known->second : add_owner(number, owner), heat);
   return number;
+}
+
+KeyHeat::OwnerHeat& KeyHeat::add_owner(std::uint64_t number, const KeyOwner& owner) {
+  if (owners_.size() >= kOwnersMax) forget_the_cold();
+  OwnerHeat& added = owners_[number];
+  added.kind = owner.kind;
+  added.id = owner.id;
+  return added;
 }
 
 void KeyHeat::add_bytes(std::uint64_t owner, std::uint64_t bytes) {
@@ -104,8 +112,7 @@ Result<kv::BatchOutcome> KeyHeat::execute(kv::Batch batch, Deadline deadline) {
 
 Result<std::vector<std::optional<kv::VersionedValue>>> KeyHeat::get(std::vector<Bytes> keys,
                                                                     Deadline deadline) {
-  std::vector<std::uint64_t> owners;
-  owners.reserve(keys.size());
+  boost::container::small_vector<std::uint64_t, 4> owners;
   for (const Bytes& key : keys) owners.push_back(count(key, {.reads = 1}));
   auto found = store_.get(std::move(keys), deadline);
   for (std::size_t i = 0; found && i < owners.size(); ++i) {

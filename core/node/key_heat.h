@@ -75,6 +75,8 @@ class KeyHeat : public kv::Store {
   // What identifies the owner of the key.
   std::uint64_t count(BytesView key, const Heat& heat);
   void add(OwnerHeat& owner, const Heat& heat);
+  static void begin_minute(OwnerHeat& owner, std::int64_t now);
+  OwnerHeat& add_owner(std::uint64_t number, const KeyOwner& owner);
   void add_bytes(std::uint64_t owner, std::uint64_t bytes);
   void forget_the_cold();
   void sample(BytesView key);

@@ -64,16 +64,13 @@ std::vector<std::string> forgiving_segments(std::string_view raw_path) {
   return segments;
 }
 
-// Each request asks, and nearly none has it.
+// Each request asks, and nearly none has it. So the search is for the last letter, in both
+// cases, which memchr() does quickly.
 bool contains_without_case(std::string_view text, std::string_view lower_case) {
-  const auto is_same = [](char a, char b) {
-    return a == b || (a >= 'A' && a <= 'Z' && a - 'A' + 'a' == b);
-  };
-  for (; text.size() >= lower_case.size(); text.remove_prefix(1)) {
-    if (!is_same(text.front(), lower_case.front())) continue;
-    if (std::equal(lower_case.begin(), lower_case.end(), text.begin(),
-                   [&](char b, char a) { return is_same(a, b); })) {
-      return true;
+  const std::size_t last = lower_case.size() - 1;
+  for (const char letter : {lower_case[last], static_cast<char>(lower_case[last] - 'a' + 'A')}) {
+    for (auto at = text.find(letter, last); at != text.npos; at = text.find(letter, at + 1)) {
+      if (equal_without_case(text.substr(at - last, lower_case.size()), lower_case)) return true;
     }
   }
   return false;

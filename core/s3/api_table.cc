@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
+#include <utility>
 
 #include "core/base/check.h"
 
@@ -279,6 +280,41 @@ constexpr HeaderRow kHeaderRows[] = {
     {"x-amz-checksum-md5", kNoOperation, kUnsupported, Misplaced::refuse_write},
 };
 
+// The compiler builds two indexes, because every request is looked up in both tables.
+
+constexpr std::size_t kMethodRowsMax = 16;
+// These are the runs of rows with one level and method, those of objects first.
+constexpr auto kMethodRows = [] {
+  std::array<std::span<const OperationRow>, kMethodRowsMax> runs = {};
+  std::size_t count = 0;
+  for (std::size_t end = std::size(kOperationRows), first = end; first-- > 0;) {
+    const OperationRow& row = kOperationRows[first];
+    if (first > 0 && kOperationRows[first - 1].level == row.level &&
+        kOperationRows[first - 1].method == row.method) {
+      continue;
+    }
+    for (std::size_t i = 0; i < count; ++i) {
+      CHECK(runs.at(i).front().level != row.level || runs.at(i).front().method != row.method);
+    }
+    runs.at(count++) = std::span(kOperationRows).subspan(first, end - first);
+    end = first;
+  }
+  return runs;
+}();
+
+constexpr std::size_t kHeaderNameBytesMax = 63;
+// This links the rows whose names have the same size.
+constexpr auto kHeadersBySize = [] {
+  struct {
+    std::array<const HeaderRow*, kHeaderNameBytesMax + 1> first = {};
+    std::array<const HeaderRow*, std::size(kHeaderRows)> next = {};
+  } lists;
+  for (std::size_t i = lists.next.size(); i-- > 0;) {
+    lists.next.at(i) = std::exchange(lists.first.at(kHeaderRows[i].name.size()), &kHeaderRows[i]);
+  }
+  return lists;
+}();
+
 }  // namespace
 
 bool OperationRow::takes_parameter(std::string_view parameter) const {
@@ -292,9 +328,14 @@ bool OperationRow::takes_parameter(std::string_view parameter) const {
 }
 
 std::span<const OperationRow> operation_rows() {
-  static_assert(std::is_sorted(std::begin(kOperationRows), std::end(kOperationRows),
-                               [](const auto& a, const auto& b) { return a.level < b.level; }));
   return kOperationRows;
+}
+
+std::span<const OperationRow> operation_rows(ResourceLevel level, std::string_view method) {
+  for (const std::span<const OperationRow> rows : kMethodRows) {
+    if (!rows.empty() && rows.front().level == level && rows.front().method == method) return rows;
+  }
+  return {};
 }
 
 const OperationRow& row_of(const Request& request) {
@@ -319,8 +360,12 @@ const OperationRow& row_of(const Request& request) {
 }
 
 const HeaderRow* find_header_row(std::string_view name) {
-  const auto* const found = std::ranges::find(kHeaderRows, name, &HeaderRow::name);
-  return found == std::end(kHeaderRows) ? nullptr : found;
+  if (name.size() > kHeaderNameBytesMax) return nullptr;
+  for (const HeaderRow* row = kHeadersBySize.first[name.size()]; row != nullptr;
+       row = kHeadersBySize.next[static_cast<std::size_t>(row - kHeaderRows)]) {
+    if (equal_without_case(row->name, name)) return row;
+  }
+  return nullptr;
 }
 
 }  // namespace keelson::api::s3

@@ -51,10 +51,13 @@ struct HeaderRow {
 // Rows with a selector come before the row without one for the same method and level.
 std::span<const OperationRow> operation_rows();
 
+// Returns the rows of one method on one level of resources; there may be none.
+std::span<const OperationRow> operation_rows(ResourceLevel level, std::string_view method);
+
 // Returns the row of a parsed request. REQUIRES: the request is not one of S3 Control.
 const OperationRow& row_of(const Request& request);
 
-// Returns nullptr for an unknown header. REQUIRES: `name` is in lower case.
+// Returns nullptr for an unknown header. The case of `name` does not matter.
 const HeaderRow* find_header_row(std::string_view name);
 
 }  // namespace keelson::api::s3

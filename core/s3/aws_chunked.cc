@@ -11,8 +11,6 @@ namespace keelson::api::s3 {
 namespace {
 
 constexpr std::string_view kSignature = ";chunk-signature=";
-constexpr std::string_view kEmptySha256 =
-    "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 constexpr std::size_t kLineBytesMax = 4096;
 constexpr std::size_t kTrailerBytesMax = 16 * 1024;
 

@@ -16,6 +16,9 @@
 
 namespace keelson::api::s3 {
 
+inline constexpr std::string_view kEmptySha256 =
+    "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+
 enum class ChunkError {
   malformed,          // Not in the encoding, or it ends too early.
   malformed_trailer,  // The trailing fields are not.

@@ -139,16 +139,13 @@ void StoredBody::move_to(kv::Batch& batch) {
 
 namespace {
 
-Outcome<StoredBody> store_with(BlobWriter& writer, const Context& context, const Call& call,
-                               const BlobOwner& owner, OctetSource& source) {
-  const std::size_t chunk_bytes = context.options.chunk_bytes;
-  StoredBody body;
+// `first` and then `piece` are the bytes that were read already. An empty `piece` is the end.
+Outcome<void> write_chunks(BlobWriter& writer, std::size_t chunk_bytes, const Call& call,
+                           OctetSource& source, BytesView first, Bytes piece, StoredBody& body) {
   Bytes chunk;
-  while (true) {
-    TRY(const Bytes& piece, source.next(call.deadline()));
-    if (piece.empty()) break;
-    body.size += piece.size();
-    for (BytesView rest = piece; !rest.empty();) {
+  const auto add = [&](BytesView rest) -> Outcome<void> {
+    body.size += rest.size();
+    while (!rest.empty()) {
       // More has come: what is full is not the last.
       if (chunk.size() == chunk_bytes) TRY(writer.write(std::exchange(chunk, {})));
       const std::size_t count = std::min(rest.size(), chunk_bytes - chunk.size());
@@ -157,22 +154,53 @@ Outcome<StoredBody> store_with(BlobWriter& writer, const Context& context, const
       chunk.append(rest.substr(0, count));
       rest.remove_prefix(count);
     }
+    return {};
+  };
+  TRY(add(first));
+  while (!piece.empty()) {
+    TRY(add(piece));
+    TRY(piece, source.next(call.deadline()));
   }
-  if (body.size <= context.options.inline_bytes_max && owner.upload.empty()) {
-    body.octets = std::move(chunk);
-  } else {
-    TRY(writer.finish(std::move(chunk), body));
+  return writer.finish(std::move(chunk), body);
+}
+
+// Most bodies stay in their record and need no writer, so this is not inlined.
+[[gnu::noinline]] Outcome<void> store_blob(const Context& context, const Call& call,
+                                           const BlobOwner& owner, OctetSource& source, Bytes piece,
+                                           StoredBody& body) {
+  BlobWriter writer(context, call, owner);
+  auto written = write_chunks(writer, context.options.chunk_bytes, call, source,
+                              std::exchange(body.octets, {}), std::move(piece), body);
+  if (!written) writer.give_up();
+  return written;
+}
+
+Outcome<void> store_into(const Context& context, const Call& call, const BlobOwner& owner,
+                         OctetSource& source, StoredBody& body) {
+  while (true) {
+    TRY(Bytes&& piece, source.next(call.deadline()));
+    if (body.octets.size() + piece.size() > context.options.inline_bytes_max ||
+        !owner.upload.empty()) {
+      return store_blob(context, call, owner, source, std::move(piece), body);
+    }
+    if (piece.empty()) break;
+    if (body.octets.empty()) {
+      body.octets = std::move(piece);
+    } else {
+      body.octets += piece;
+    }
   }
-  return body;
+  body.size = body.octets.size();
+  return {};
 }
 
 }  // namespace
 
 Outcome<StoredBody> store_body(const Context& context, const Call& call, const BlobOwner& owner,
                                OctetSource& source) {
-  BlobWriter writer(context, call, owner);
-  auto body = store_with(writer, context, call, owner, source);
-  if (!body) writer.give_up();
+  Outcome<StoredBody> body(std::in_place);
+  auto stored = store_into(context, call, owner, source, *body);
+  if (!stored) body = std::move(stored).error();
   return body;
 }
 

@@ -155,34 +155,37 @@ Outcome<void> Body::expect_checksum(const ChecksumChoice& choice) {
 }
 
 Outcome<Bytes> Body::next(Deadline) {
-  if (refusal_) return *refusal_;
-  if (has_ended_) return Bytes();
-  auto octets = read();
-  if (!octets) refusal_ = octets.error();
+  Outcome<Bytes> octets(std::in_place);
+  if (!refusal_ && !has_ended_) {
+    if (auto done = read(*octets); !done) refusal_ = std::move(done).error();
+  }
+  if (refusal_) octets = *refusal_;
   return octets;
 }
 
-Outcome<Bytes> Body::read() {
+// Leaves `octets` empty only at the end.
+Outcome<void> Body::read(Bytes& octets) {
   while (true) {
     Result<Bytes> piece = source_.next(Deadline::never());
     if (!piece) return refusal_of(piece.error());
     const bool is_end = piece->empty();
-    TRY(Bytes octets, decode(*std::move(piece)));
-    TRY(count(octets));
-    if (!octets.empty()) return octets;
+    if (decoder_) {
+      TRY(decode(*piece, octets));
+    } else {
+      octets = *std::move(piece);
+    }
+    if (!octets.empty()) return count(octets);
     if (!is_end) continue;
     TRY(compare());
     has_ended_ = true;
-    return octets;
+    return {};
   }
 }
 
-Outcome<Bytes> Body::decode(Bytes piece) {
-  if (!decoder_) return piece;
-  Bytes octets;
+Outcome<void> Body::decode(BytesView piece, Bytes& octets) {
   const auto failure = piece.empty() ? decoder_->finish() : decoder_->put(piece, octets);
   if (failure) return refusal_of(*failure);
-  return octets;
+  return {};
 }
 
 // Suspends where the digests are for the workers.
@@ -192,8 +195,13 @@ Outcome<void> Body::count(Bytes& octets) {
   if (read_bytes_ > rules_.bytes_max) return Refusal{error::entity_too_large};
   if (rules_.workers == nullptr || octets.size() < rules_.worker_bytes_least) {
     digests_.put(octets);
-    return {};
+  } else {
+    digest_beside_loop(octets);
   }
+  return {};
+}
+
+void Body::digest_beside_loop(Bytes& octets) {
   struct Digesting {
     Digests digests;
     Bytes octets;
@@ -203,7 +211,6 @@ Outcome<void> Body::count(Bytes& octets) {
       *rules_.workers, Digesting{.digests = std::move(digests_), .octets = std::move(octets)});
   digests_ = std::move(done.digests);
   octets = std::move(done.octets);
-  return {};
 }
 
 // Fields that were not announced are not passed over: they might be digests that nobody checks.

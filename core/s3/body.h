@@ -56,9 +56,10 @@ class Body : public CheckedSource {
   Outcome<void> take_announced_trailer(const HttpHeaders& head);
   Outcome<void> take_algorithm(const HttpHeaders& head) const;
 
-  Outcome<Bytes> read();
-  Outcome<Bytes> decode(Bytes piece);
+  Outcome<void> read(Bytes& octets);
+  Outcome<void> decode(BytesView piece, Bytes& octets);
   Outcome<void> count(Bytes& octets);
+  void digest_beside_loop(Bytes& octets);
   Outcome<void> take_trailer();
   Outcome<void> compare();
 

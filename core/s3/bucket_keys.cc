@@ -52,21 +52,10 @@ std::optional<std::uint64_t> read_place(BytesView octets) {
   return kPlaceMax - newest_first;
 }
 
-// The bucket's spread and these parts. Each request builds several keys, so this allocates once.
-Bytes spread_key(std::string_view bucket, std::initializer_list<BytesView> parts) {
-  const Bytes spread = kv::spread(bucket);
-  std::size_t size = spread.size();
-  for (const BytesView part : parts) size += part.size();
-  Bytes key(size, '\0');
-  char* next = std::copy(spread.begin(), spread.end(), key.data());
-  for (const BytesView part : parts) next = std::copy(part.begin(), part.end(), next);
-  return key;
-}
-
 // spread kind bucket "/" rest
 Bytes key_with(std::string_view kind, std::string_view bucket, BytesView rest) {
   CHECK(bucket.find('/') == std::string_view::npos);
-  return spread_key(bucket, {kind, bucket, "/", rest});
+  return kv::spread_key(bucket, kind, bucket, BytesView("/"), rest);
 }
 
 Bytes key_of(std::string_view kind, std::string_view bucket) {
@@ -106,7 +95,7 @@ std::string bucket_of_entry(BytesView key) {
 }
 
 Bytes bucket_record_key(std::string_view bucket) {
-  return spread_key(bucket, {kBucket, bucket});
+  return kv::spread_key(bucket, kBucket, bucket);
 }
 
 Bytes policy_record_key(std::string_view bucket) {
@@ -213,15 +202,15 @@ kv::KeyRange all_part_records(std::string_view bucket) {
 }
 
 Bytes versioning_record_key(std::string_view bucket) {
-  return spread_key(bucket, {kVersioning, bucket});
+  return kv::spread_key(bucket, kVersioning, bucket);
 }
 
 Bytes lifecycle_record_key(std::string_view bucket) {
-  return spread_key(bucket, {kLifecycle, bucket});
+  return kv::spread_key(bucket, kLifecycle, bucket);
 }
 
 Bytes expiry_record_key(std::string_view bucket) {
-  return spread_key(bucket, {kExpiry, bucket});
+  return kv::spread_key(bucket, kExpiry, bucket);
 }
 
 Bytes place_key_prefix(std::string_view bucket) {

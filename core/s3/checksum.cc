@@ -43,6 +43,8 @@ std::string_view checksum_header(DigestKind kind) { return named(kind).header; }
 std::string_view checksum_algorithm(DigestKind kind) { return named(kind).algorithm; }
 
 std::optional<DigestKind> checksum_of_header(std::string_view name) {
+  constexpr std::string_view kPrefix = "x-amz-checksum-";
+  if (!equal_without_case(name.substr(0, kPrefix.size()), kPrefix)) return std::nullopt;
   for (const Named& one : kChecksums) {
     if (equal_without_case(one.header, name)) return one.kind;
   }

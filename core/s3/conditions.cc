@@ -26,14 +26,18 @@ bool etag_list_contains(std::string_view list, std::string_view etag, bool takes
 int judge_read_conditions(const HttpHeaders& headers, std::string_view etag,
                           std::int64_t modified_ms, const ConditionNames& names) {
   const std::int64_t modified_second = modified_ms / 1000;
+  const auto date_in = [&](std::string_view name) {
+    const std::string* const text = headers.find(name);
+    return text == nullptr ? std::nullopt : parse_http_date(*text);
+  };
   if (const std::string* const list = headers.find(names.match)) {
     if (!etag_list_contains(*list, etag, /*takes_weak=*/false)) return 412;
-  } else if (const auto date = parse_http_date(headers.get(names.unmodified_since))) {
+  } else if (const auto date = date_in(names.unmodified_since)) {
     if (modified_second > *date / 1000) return 412;
   }
   if (const std::string* const list = headers.find(names.none_match)) {
     if (etag_list_contains(*list, etag, /*takes_weak=*/true)) return 304;
-  } else if (const auto date = parse_http_date(headers.get(names.modified_since))) {
+  } else if (const auto date = date_in(names.modified_since)) {
     if (modified_second <= *date / 1000) return 304;
   }
   return 200;

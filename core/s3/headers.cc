@@ -11,13 +11,12 @@ namespace keelson::api::s3 {
 
 namespace {
 
-// An unknown header with one of these prefixes sets a property or states a condition. A write must
-// not drop it. Other unknown headers are ignored, as S3 does.
+// An unknown header with one of these prefixes, or with "if-", sets a property or states a
+// condition. A write must not drop it. Other unknown headers are ignored, as S3 does.
 constexpr std::string_view kMeaningfulPrefixes[] = {
-    "if-",           "x-amz-annotation", "x-amz-bucket-", "x-amz-checksum-",
-    "x-amz-copy-",   "x-amz-expected-",  "x-amz-grant-",  "x-amz-if-",
-    "x-amz-object-", "x-amz-rename-",    "x-amz-source-", "x-amz-server-side-encryption",
-    "x-amz-write-"};
+    "x-amz-annotation", "x-amz-bucket-", "x-amz-checksum-", "x-amz-copy-",
+    "x-amz-expected-",  "x-amz-grant-",  "x-amz-if-",       "x-amz-object-",
+    "x-amz-rename-",    "x-amz-source-", "x-amz-write-",    "x-amz-server-side-encryption"};
 
 constexpr ErrorType kInvalidOwner{"InvalidBucketOwnerAWSAccountID", 400,
                                   "The expected bucket owner must be an AWS account ID."};
@@ -76,18 +75,26 @@ Outcome<void> check_value(std::string_view name, std::string_view value) {
   return {};
 }
 
-Outcome<void> check_header(const std::string& name, std::string_view value,
+bool has_meaning(std::string_view sent_name, std::string_view value) {
+  if (equal_without_case(sent_name, "expect")) {
+    return !equal_without_case(value, "100-continue") && !value.empty();
+  }
+  const auto begins_with = [&](std::string_view prefix) {
+    return equal_without_case(sent_name.substr(0, prefix.size()), prefix);
+  };
+  return begins_with("if-") ||
+         (begins_with("x-amz-") && std::ranges::any_of(kMeaningfulPrefixes, begins_with));
+}
+
+Outcome<void> check_header(std::string_view sent_name, std::string_view value,
                            const OperationRow& row) {
   const Operation operation = *row.operation;
-  const HeaderRow* const known = find_header_row(name);
+  const HeaderRow* const known = find_header_row(sent_name);
   if (known == nullptr) {
-    const bool has_meaning =
-        (name == "expect" && !equal_without_case(value, "100-continue") && !value.empty()) ||
-        std::ranges::any_of(kMeaningfulPrefixes,
-                            [&](std::string_view prefix) { return name.starts_with(prefix); });
-    if (has_meaning && is_write(operation)) return not_supported("header", name);
-    return {};
+    if (!has_meaning(sent_name, value) || !is_write(operation)) return {};
+    return not_supported("header", to_lower(sent_name));
   }
+  const std::string_view name = known->name;
   if (known->is_taken_by(row)) {
     if (!known->is_supported) return not_supported("header", name);
     return check_value(name, value);
@@ -97,7 +104,8 @@ Outcome<void> check_header(const std::string& name, std::string_view value,
   }
   const bool downloads = operation == Operation::get_object || operation == Operation::head_object;
   if (known->misplaced == Misplaced::invalid_read && downloads) {
-    return Refusal{error::invalid_argument, name + " is not supported for this operation."};
+    return Refusal{error::invalid_argument,
+                   std::string(name) + " is not supported for this operation."};
   }
   return {};
 }
@@ -111,7 +119,7 @@ Refusal not_supported(std::string_view kind, std::string_view name) {
 }
 
 Outcome<void> check_headers(const HttpHeaders& headers, const OperationRow& row) {
-  for (const auto& [name, value] : headers) TRY(check_header(to_lower(name), value, row));
+  for (const auto& [name, value] : headers) TRY(check_header(name, value, row));
   return {};
 }
 

@@ -82,6 +82,9 @@ Outcome<void> require_locks(const Context& context, const Call& call) {
 
 Outcome<std::optional<ObjectLock>> asked_lock(const HttpHeaders& headers) {
   const std::string* const until = headers.find(kLockUntil);
+  if (until == nullptr && headers.get(kLockMode).empty() && headers.get(kLockHold).empty()) {
+    return std::optional<ObjectLock>();
+  }
   ObjectLock lock{.mode = std::string(headers.get(kLockMode)),
                   .hold = std::string(headers.get(kLockHold))};
   if (lock.mode.empty() != (until == nullptr)) {

@@ -117,9 +117,9 @@ void add_checksums_of(const Selection& selection, const ObjectRecord& record,
 
 void add_body_headers(const Call& call, const ObjectRecord& record, const Selection& selection,
                       HttpResponse& response) {
-  response.headers.set("Accept-Ranges", "bytes");
+  response.headers.add("Accept-Ranges", "bytes");
   if (response.headers.find("Content-Type") == nullptr) {
-    response.headers.set("Content-Type", "binary/octet-stream");
+    response.headers.add("Content-Type", "binary/octet-stream");
   }
   const bool wants_checksums =
       equal_without_case(call.http.headers.get("x-amz-checksum-mode"), "ENABLED");
@@ -132,7 +132,7 @@ void add_body_headers(const Call& call, const ObjectRecord& record, const Select
   }
   for (const QueryParameter& parameter : call.request.parameters) {
     const std::string_view header = overridden_header(parameter.name);
-    if (!header.empty()) response.headers.set(std::string(header), parameter.value);
+    if (!header.empty()) response.headers.set(header, parameter.value);
   }
   if (!selection.is_partial || selection.range.count == 0) return;
   const auto& [first, count] = selection.range;
@@ -151,15 +151,13 @@ Outcome<HttpHeaders> kept_headers(const HttpHeaders& sent) {
     constexpr std::string_view kMetadata = "x-amz-meta-";
     const std::string_view sent_name = name;
     const bool is_metadata = equal_without_case(sent_name.substr(0, kMetadata.size()), kMetadata);
-    const auto is_named = [&](std::string_view kept_name) {
-      return kept_name.size() == sent_name.size() && equal_without_case(sent_name, kept_name);
-    };
+    const auto is_named = [&](std::string_view one) { return equal_without_case(sent_name, one); };
     if (!is_metadata && std::ranges::none_of(kKeptHeaders, is_named)) continue;
-    std::string lower = to_lower(name);
+    const std::string lower = to_lower(name);
     if (is_metadata) metadata_bytes += name.size() - kMetadata.size() + value.size();
     if (lower == "x-amz-storage-class" && value == "STANDARD") continue;
     std::string kept_value = lower == "content-encoding" ? without_aws_chunked(value) : value;
-    if (is_metadata || !kept_value.empty()) kept.add(std::move(lower), std::move(kept_value));
+    if (is_metadata || !kept_value.empty()) kept.add(lower, std::move(kept_value));
   }
   if (metadata_bytes > kMetadataBytesMax) return Refusal{error::metadata_too_large};
   return kept;
@@ -223,9 +221,10 @@ struct NewVersion {
 }  // namespace
 
 Outcome<WriteCondition> write_condition(const Context& context, const Call& call) {
-  const Bytes key = object_record_key(call.request.bucket, call.request.key);
   const std::string* const wanted = call.http.headers.find("If-Match");
   const std::string* const unwanted = call.http.headers.find("If-None-Match");
+  if (wanted == nullptr && unwanted == nullptr) return Outcome<WriteCondition>(std::in_place);
+  const Bytes key = object_record_key(call.request.bucket, call.request.key);
   if (wanted != nullptr && unwanted != nullptr) return Refusal{error::not_implemented};
   if (unwanted != nullptr) {
     if (trim(*unwanted) != "*") {
@@ -238,7 +237,6 @@ Outcome<WriteCondition> write_condition(const Context& context, const Call& call
     }
     return WriteCondition{is_absent(key)};
   }
-  if (wanted == nullptr) return WriteCondition{};
   if (trim(*wanted) == "*") return WriteCondition{exists(key)};
   // The log knows versions, not ETags: look which version has the ETag now, and let the log decide
   // whether it still is the one.
@@ -317,8 +315,8 @@ Answer Objects::put(const Call& call, CheckedSource& source) {
     TRY(check_lock_early(context_, call, record.lock));
   }
   TRY(StoredBody&& body, store_body(context_, call, {.bucket = bucket, .key = key}, source));
-  record.head = {
-      .modified_ms = context_.clock.wall_ms(), .size = body.size, .etag = to_hex(source.md5())};
+  record.head.size = body.size;
+  record.head.etag = to_hex(source.md5());
   set_checksums(record, source.checksums());
   TRY(const bool is_lost, commit_body(context_, call, condition, record, std::move(body)));
   if (is_lost) return was_collected();
@@ -340,14 +338,14 @@ Answer Objects::get(const Call& call) {
       .status = judge_read_conditions(call.http.headers, etag, record.head.modified_ms),
       .headers = record.headers};
   if (response.status == 412) return Refusal{error::precondition_failed};
-  response.headers.set("ETag", std::move(etag));
+  response.headers.add("ETag", std::move(etag));
   add_version(found, response.headers);
   add_lock(record.lock, response.headers);
   if (found.bucket_has_rules && !call.request.parameter("versionId")) {
     add_expiration(context_, call.deadline(), call.request.bucket, call.request.key, record,
                    response.headers);
   }
-  response.headers.set("Last-Modified", http_date(record.head.modified_ms));
+  response.headers.add("Last-Modified", http_date(record.head.modified_ms));
   if (response.status == 304) return response;
   TRY(const Selection selection, select(call, record));
   add_body_headers(call, record, selection, response);

@@ -15,7 +15,7 @@ constexpr auto wire_form(protobuf::Of<HttpHeaders::Field>) {
                     protobuf::field(2, &HttpHeaders::Field::value));
 }
 bool add_element(HttpHeaders& headers, HttpHeaders::Field&& header) {
-  headers.add(std::move(header.name), std::move(header.value));
+  headers.add(header.name, std::move(header.value));
   return true;
 }
 
@@ -67,12 +67,28 @@ constexpr auto wire_form(Of<BucketEntry>) {
   return std::tuple(field(1, &BucketEntry::created_ms), field(2, &BucketEntry::is_deleted),
                     field(3, &BucketEntry::has_versions), field(4, &BucketEntry::has_rules));
 }
-constexpr auto wire_form(Of<ObjectHead>) {
+// `get` leads from a record to its head, and `storage_class` describes field 6.
+constexpr auto head_form(auto get, auto storage_class) {
+  const auto of_head = [get](int number, auto member) {
+    return field(number, [=](auto& record) -> auto& { return get(record).*member; });
+  };
   using Head = ObjectHead;
-  return std::tuple(field(1, &Head::modified_ms), field(2, &Head::size), field(3, &Head::etag),
-                    field(4, &Head::checksum_algorithm), field(5, &Head::checksum_type),
-                    field(6, &Head::storage_class), field(7, &Head::write), field(8, &Head::place),
-                    field(9, &Head::is_marker));
+  return std::tuple(of_head(1, &Head::modified_ms), of_head(2, &Head::size),
+                    of_head(3, &Head::etag), of_head(4, &Head::checksum_algorithm),
+                    of_head(5, &Head::checksum_type), storage_class, of_head(7, &Head::write),
+                    of_head(8, &Head::place), of_head(9, &Head::is_marker));
+}
+constexpr auto wire_form(Of<ObjectHead>) {
+  return head_form(std::identity(), field(6, &ObjectHead::storage_class));
+}
+// This is written as ObjectRecord::whole_head() is, without a copy of the head.
+struct WholeHead {
+  const ObjectHead& head;
+  BytesView storage_class;
+};
+constexpr auto wire_form(Of<WholeHead>) {
+  return head_form([](const WholeHead& whole) -> const ObjectHead& { return whole.head; },
+                   field(6, &WholeHead::storage_class));
 }
 constexpr auto wire_form(Of<Piece>) {
   return std::tuple(field(1, &Piece::blob), field(2, &Piece::size), field(3, &Piece::chunk_bytes),
@@ -200,12 +216,9 @@ Result<T> decode_with_version(BytesView bytes, const char* what) {
 // The two parts of an object's record, each behind its size.
 template <typename T>
 void append_part(Bytes& out, const T& part) {
-  protobuf::FieldWriter counter;
-  protobuf::write_fields(counter, part);
-  CHECK(counter.size() <= INT_MAX);
-  append_u32(out, static_cast<std::uint32_t>(counter.size()));
-  protobuf::FieldWriter writer(out);
-  protobuf::write_fields(writer, part);
+  const std::size_t size = protobuf::size_of_fields(part);
+  append_u32(out, static_cast<std::uint32_t>(size));
+  if (size > 0) protobuf::append_record(out, part, size);
 }
 
 template <typename T>
@@ -220,7 +233,7 @@ Result<void> take_part(BytesView& rest, T& part) {
 Result<void> take_head(BytesView& rest, ObjectHead& head) {
   TRY(take_version(rest, "object"));
   TRY(take_part(rest, head));
-  if (head.storage_class.empty()) head.storage_class = "STANDARD";
+  if (head.storage_class.empty()) head.storage_class += "STANDARD";
   return {};
 }
 
@@ -309,7 +322,7 @@ Bytes ObjectRecord::encode() const {
   Bytes bytes;
   bytes.reserve(kUsualPartsBytes + body.size());
   bytes += version;
-  append_part(bytes, whole_head());
+  append_part(bytes, WholeHead{head, headers.get("x-amz-storage-class")});
   CHECK(bytes.size() <= ObjectHead::kBytesMax);
   append_part(bytes, *this);
   bytes += body;
@@ -325,7 +338,7 @@ Result<ObjectRecord> ObjectRecord::decode(BytesView bytes) {
 Result<void> ObjectRecord::decode(BytesView bytes, ObjectRecord& record) {
   TRY(take_head(bytes, record.head));
   TRY(take_part(bytes, record));
-  record.body = bytes;
+  record.body = Bytes(bytes);
   return {};
 }
 

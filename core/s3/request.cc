@@ -20,17 +20,16 @@ constexpr std::size_t kKeyBytesMax = 1024;
 bool is_utf8(std::string_view text) {
   for (std::size_t i = 0; i < text.size();) {
     const auto lead = static_cast<unsigned char>(text[i]);
-    const std::size_t size = lead < 0x80   ? 1
-                             : lead < 0xC2 ? 0
-                             : lead < 0xE0 ? 2
-                             : lead < 0xF0 ? 3
-                             : lead < 0xF5 ? 4
-                                           : 0;
-    if (size == 0 || i + size > text.size()) return false;
+    if (lead < 0x80) {
+      ++i;
+      continue;
+    }
+    const std::size_t size = lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4;
+    if (lead < 0xC2 || lead >= 0xF5 || i + size > text.size()) return false;
     for (std::size_t j = 1; j < size; ++j) {
       if ((static_cast<unsigned char>(text[i + j]) & 0xC0) != 0x80) return false;
     }
-    const auto second = size > 1 ? static_cast<unsigned char>(text[i + 1]) : 0x80;
+    const auto second = static_cast<unsigned char>(text[i + 1]);
     if ((lead == 0xE0 && second < 0xA0) || (lead == 0xED && second > 0x9F) ||
         (lead == 0xF0 && second < 0x90) || (lead == 0xF4 && second > 0x8F)) {
       return false;
@@ -41,9 +40,10 @@ bool is_utf8(std::string_view text) {
 }
 
 // The bucket that the host names, or nothing.
-std::optional<std::string> bucket_of_host(std::string_view host,
+std::optional<std::string> bucket_of_host(const HttpRequest& http,
                                           const std::vector<std::string>& domains) {
   if (domains.empty()) return std::nullopt;
+  const std::string_view host = http.headers.get("Host");
   const std::string name = to_lower(host.substr(0, host.rfind(':')));
   for (const std::string& domain : domains) {
     const std::string suffix = "." + to_lower(domain);
@@ -64,13 +64,10 @@ ResourceLevel level_of(const Request& request) {
 // Returns the supported operation that fits best, if there is one for the method and the resource.
 // check_supported() refuses the request if its parameters select another.
 std::optional<Operation> find_operation(std::string_view method, const Request& request) {
-  const ResourceLevel level = level_of(request);
-  const auto rows = operation_rows();
-  const auto first = std::partition_point(
-      rows.begin(), rows.end(), [&](const OperationRow& row) { return row.level < level; });
-  for (const OperationRow& row : std::span(first, rows.end())) {
-    if (row.level != level || !row.operation || row.method != method) continue;
+  for (const OperationRow& row : operation_rows(level_of(request), method)) {
+    if (!row.operation) continue;
     if (row.selector.empty()) return row.operation;
+    if (request.parameters.empty()) continue;
     const std::string* const given = request.parameter(row.selector);
     if (given != nullptr && (row.selector != "list-type" || *given == "2")) return row.operation;
   }
@@ -146,29 +143,32 @@ Outcome<void> check_key(std::string_view key) {
 }
 
 bool host_is_bucket(const HttpRequest& http, const std::vector<std::string>& domains) {
-  return bucket_of_host(http.headers.get("Host"), domains).has_value();
-}
-
-Outcome<Request> parse_resource(const HttpRequest& http, const std::vector<std::string>& domains) {
-  Request request;
-  const auto path = http.path();
-  if (!path || !path->starts_with('/')) return Refusal{error::invalid_uri};
-  const std::string_view resource = std::string_view(*path).substr(1);
-  if (auto bucket = bucket_of_host(http.headers.get("Host"), domains)) {
-    request.bucket = *std::move(bucket);
-    request.key = resource;
-    return request;
-  }
-  const std::size_t slash = std::min(resource.find('/'), resource.size());
-  request.bucket = resource.substr(0, slash);
-  request.key = resource.substr(std::min(slash + 1, resource.size()));
-  if (request.bucket.empty() && !request.key.empty()) {
-    return Refusal{error::invalid_bucket_name};
-  }
-  return request;
+  return bucket_of_host(http, domains).has_value();
 }
 
 namespace {
+
+Outcome<void> read_resource(const HttpRequest& http, const std::vector<std::string>& domains,
+                            Request& request) {
+  std::string_view path = http.raw_path;
+  std::optional<std::string> decoded;
+  if (path.find('%') != std::string_view::npos || path.find('\0') != std::string_view::npos) {
+    decoded = http.path();
+    path = decoded ? *decoded : std::string_view();
+  }
+  if (!path.starts_with('/')) return Refusal{error::invalid_uri};
+  const std::string_view resource = path.substr(1);
+  if (auto bucket = bucket_of_host(http, domains)) {
+    request.bucket = *std::move(bucket);
+    request.key = resource;
+    return {};
+  }
+  const std::size_t slash = std::min(resource.find('/'), resource.size());
+  request.bucket += resource.substr(0, slash);
+  request.key = std::string(resource.substr(std::min(slash + 1, resource.size())));
+  if (request.bucket.empty() && !request.key.empty()) return Refusal{error::invalid_bucket_name};
+  return {};
+}
 
 // A request of S3 Control: its bucket is in an ARN.
 Outcome<Request> parse_tagging(const std::string& method, std::string_view arn,
@@ -192,25 +192,39 @@ bool is_of_control(Operation operation) {
          operation == Operation::untag_resource;
 }
 
-}  // namespace
-
-Outcome<Request> parse_s3_request(const HttpRequest& http, std::vector<QueryParameter> parameters,
-                                  const std::vector<std::string>& domains) {
+Outcome<void> read_request(const HttpRequest& http, const std::vector<std::string>& domains,
+                           Request& request) {
   if (const auto arn = tagged_resource(http)) {
-    return parse_tagging(http.method, *arn, std::move(parameters));
+    TRY(request, parse_tagging(http.method, *arn, std::move(request.parameters)));
+    return {};
   }
   // S3 Control is signed like S3, and its paths look like keys in a bucket "v20180820".
   if (http.raw_path.starts_with("/v20180820/") &&
       http.headers.find("x-amz-account-id") != nullptr) {
     return not_supported("S3 Control path", http.raw_path);
   }
-  TRY(Request&& request, parse_resource(http, domains));
-  request.parameters = std::move(parameters);
+  TRY(read_resource(http, domains, request));
   TRY(check_key(request.key));
   const std::optional<Operation> operation = find_operation(http.method, request);
   if (!operation) return not_allowed(request);
   request.operation = with_source(*operation, http.headers);
-  return std::move(request);
+  return {};
+}
+
+}  // namespace
+
+Outcome<Request> parse_resource(const HttpRequest& http, const std::vector<std::string>& domains) {
+  Request request;
+  TRY(read_resource(http, domains, request));
+  return request;
+}
+
+Outcome<Request> parse_s3_request(const HttpRequest& http, std::vector<QueryParameter> parameters,
+                                  const std::vector<std::string>& domains) {
+  Outcome<Request> request(std::in_place);  // A request is costly to move.
+  request->parameters = std::move(parameters);
+  if (auto read = read_request(http, domains, *request); !read) request = std::move(read).error();
+  return request;
 }
 
 namespace {

@@ -18,9 +18,9 @@ class RewindableBody : public BodySource {
 
   std::optional<std::uint64_t> size() const override { return source_.size(); }
   Result<Bytes> next(Deadline deadline) override {
-    if (std::exchange(is_rewound_, false)) return kept_;
-    TRY(Bytes piece, source_.next(deadline));
-    kept_ += piece;
+    const bool is_again = std::exchange(is_rewound_, false);
+    Result<Bytes> piece = is_again ? Result<Bytes>(kept_) : source_.next(deadline);
+    if (!is_again && piece && !piece->empty()) kept_ += *piece;
     return piece;
   }
 

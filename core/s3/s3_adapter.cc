@@ -97,11 +97,22 @@ Outcome<void> check_unsigned(const Request& request) {
   return {};
 }
 
+// Returns true if the request has no body and claims nothing that Body would have to check. Nearly
+// every read is such a request, and needs no digests.
+bool is_plainly_empty(const Call& call, const Authentication& by) {
+  const HttpRequest& http = call.http;
+  return http.body_source == nullptr && http.body.empty() &&
+         (by.payload == PayloadKind::unsigned_payload || by.payload_sha256 == kEmptySha256) &&
+         !has_checksum_of_body(call.request.operation) &&
+         http.headers.find("Content-MD5") == nullptr &&
+         http.headers.find("Content-Encoding") == nullptr;
+}
+
 // `service` is the one that the request names. curl labels every posted body as a form, so a form
 // with a query may be S3's "POST /?delete" to a bucket's host.
 bool asks_for_session(const HttpRequest& http, std::string_view service, const Options& options) {
   if (!service.empty() && service != "s3") return service == "sts";
-  if (http.raw_path != "/") return false;
+  if (http.raw_path != std::string_view("/")) return false;
   if (http.query.empty()) return access::is_for_sts(http);
   if (host_is_bucket(http, options.domains)) return false;
   return access::is_for_sts(http) || (service.empty() && has_sts_action(http.query));
@@ -144,7 +155,7 @@ S3Adapter::Operations::Operations(const Context& context, Cors& cors)
       copies_(context) {}
 
 bool S3Adapter::streams_body(const HttpRequest& head) const {
-  return head.method == "PUT" || head.method == "POST";
+  return head.is("PUT") || head.is("POST");
 }
 
 std::size_t S3Adapter::body_limit(const HttpRequest& head) const {
@@ -155,14 +166,14 @@ std::size_t S3Adapter::body_limit(const HttpRequest& head) const {
 }
 
 HttpResponse S3Adapter::handle(const HttpRequest& request, Deadline deadline) {
-  const std::string id = ids_.next_short();
+  std::string id = ids_.next_short();
   // The CORS rules are read first, because a request that fails may have used up the deadline.
   const HttpHeaders for_pages = cors_.headers_of_answer(request, deadline);
   auto result = dispatch(request, id, deadline);
   HttpResponse response = result ? *std::move(result) : answer(request, id, result.error());
   if (!result) add_bucket_region(context_, request, deadline, response);
   for (const auto& [name, value] : for_pages) response.headers.add(name, value);
-  response.headers.add("x-amz-request-id", id);
+  response.headers.add("x-amz-request-id", std::move(id));
   return response;
 }
 
@@ -215,8 +226,9 @@ Answer S3Adapter::route(const HttpRequest& sent, const HttpRequest& http,
     return post_object(context_, Call{http, request, id, clock_, deadline},
                        callers_ ? &*callers_ : nullptr);
   }
-  TRY(const access::SignedRequest& signed_request, authenticate(sent, request, deadline));
-  const auto& [authentication, who] = signed_request;
+  access::SignedRequest signer;
+  TRY(authenticate(sent, request, deadline, signer));
+  const auto& [authentication, who] = signer;
   TRY(check_supported(http, request));
   TRY(check_encryption(options_, http.headers, request));
   const Call call{http, request, id, clock_, deadline, {}, &who};
@@ -245,7 +257,7 @@ Answer S3Adapter::perform(Call call, const Authentication& authentication, BodyS
   const Operation operation = call.request.operation;
   const bool is_upload = has_object_body(operation);
   Bytes small;
-  if (!is_upload) {
+  if (!is_upload && !is_plainly_empty(call, authentication)) {
     TRY(small, read_small_body(call, authentication, source));
   }
   call.body = small;
@@ -392,39 +404,50 @@ Answer S3Adapter::Operations::carry_out(const Call& call) {
   return Refusal{error::internal_error};
 }
 
-Outcome<access::SignedRequest> S3Adapter::authenticate(const HttpRequest& http,
-                                                       const Request& request, Deadline deadline) {
+Outcome<void> S3Adapter::authenticate(const HttpRequest& http, const Request& request,
+                                      Deadline deadline, access::SignedRequest& signer) {
   const std::string_view payload = http.headers.get("x-amz-content-sha256");
-  if (payload_kind(payload) == PayloadKind::unknown && payload.starts_with("STREAMING-")) {
+  const PayloadKind kind = payload_kind(payload);
+  if (kind == PayloadKind::unknown && payload.starts_with("STREAMING-")) {
     return Refusal{error::not_implemented, "This x-amz-content-sha256 is not implemented."};
   }
   if (callers_) {
-    auto identified = callers_->identify(http, deadline);
-    if (request.operation == Operation::get_bucket_location &&
-        std::holds_alternative<AuthFailure>(identified)) {
-      auto again = location_callers_->identify(http, deadline);
-      if (!std::holds_alternative<AuthFailure>(again)) identified = std::move(again);
-    }
-    const auto* const failure = std::get_if<AuthFailure>(&identified);
-    if (failure == nullptr) return std::get<access::SignedRequest>(std::move(identified));
-    if (failure->error != AuthError::missing) {
-      Refusal refusal = refusal_of(*failure, http.headers.find("Authorization") == nullptr);
-      // By which clients sign anew: from the body, or from the header where there is no body.
-      if (failure->error == AuthError::wrong_region) {
-        refusal.region = options_.region;
-        refusal.headers.add("x-amz-bucket-region", options_.region);
-      }
-      return refusal;
-    }
+    TRY(const bool is_signed, identify(http, request, deadline, signer));
+    if (is_signed) return {};
     TRY(check_unsigned(request));
+  } else {
+    signer.who.caller.kind = access::Caller::Kind::root;
   }
   // Whoever did not sign: damaged bodies are still kept out.
-  Authentication open = unauthenticated(http);
-  if (open.payload == PayloadKind::unknown) {
+  if (kind == PayloadKind::unknown) {
     return Refusal{error::invalid_argument, "x-amz-content-sha256 is not understood."};
   }
-  return access::SignedRequest{std::move(open),
-                               callers_ ? access::Identity() : access::Identity::root()};
+  if (!payload.empty()) signer.authentication = unauthenticated(http);
+  return {};
+}
+
+[[gnu::noinline]] Outcome<bool> S3Adapter::identify(const HttpRequest& http, const Request& request,
+                                                    Deadline deadline,
+                                                    access::SignedRequest& signer) {
+  auto identified = callers_->identify(http, deadline);
+  if (request.operation == Operation::get_bucket_location &&
+      std::holds_alternative<AuthFailure>(identified)) {
+    auto again = location_callers_->identify(http, deadline);
+    if (!std::holds_alternative<AuthFailure>(again)) identified = std::move(again);
+  }
+  const auto* const failure = std::get_if<AuthFailure>(&identified);
+  if (failure == nullptr) {
+    signer = std::get<access::SignedRequest>(std::move(identified));
+    return true;
+  }
+  if (failure->error == AuthError::missing) return false;
+  Refusal refusal = refusal_of(*failure, http.headers.find("Authorization") == nullptr);
+  // By which clients sign anew: from the body, or from the header where there is no body.
+  if (failure->error == AuthError::wrong_region) {
+    refusal.region = options_.region;
+    refusal.headers.add("x-amz-bucket-region", options_.region);
+  }
+  return refusal;
 }
 
 HttpResponse S3Adapter::answer(const HttpRequest& http, const std::string& id,

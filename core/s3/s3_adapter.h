@@ -65,8 +65,12 @@ class S3Adapter : public HttpHandler {
   Answer route(const HttpRequest& sent, const HttpRequest& http,
                std::vector<QueryParameter> parameters, const std::string& id, Deadline deadline);
   // Who asks. Without credentials that is root.
-  Outcome<access::SignedRequest> authenticate(const HttpRequest& http, const Request& request,
-                                              Deadline deadline);
+  // Fills in `signer`, which is costly to move. REQUIRES: it is new.
+  Outcome<void> authenticate(const HttpRequest& http, const Request& request, Deadline deadline,
+                             access::SignedRequest& signer);
+  // Returns false if the request has no signature.
+  Outcome<bool> identify(const HttpRequest& http, const Request& request, Deadline deadline,
+                         access::SignedRequest& signer);
   // Whether root's request may go to the undenied store, without a judgement.
   bool may_be_undenied(const Request& request, const BodySource& body) const;
   // Reads the bucket's rules, and performs the call if they allow it.

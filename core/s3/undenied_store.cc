@@ -1,6 +1,7 @@
 // Tested by tests/core/s3/judge_test.cc.
 #include "core/s3/undenied_store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/s3/bucket_keys.h"
@@ -48,19 +49,37 @@ Result<kv::BatchOutcome> UndeniedStore::execute(kv::Batch batch, Deadline deadli
   return outcome;
 }
 
-Result<std::vector<std::optional<kv::VersionedValue>>> UndeniedStore::get(std::vector<Bytes> keys,
-                                                                          Deadline deadline) {
+std::uint64_t UndeniedStore::unmarked_version(const std::vector<Bytes>& keys) const {
+  const std::uint64_t* const version = keys.empty() ? nullptr : unmarked_versions_.find(keys[0]);
+  const auto is_record = [](const Bytes& key) { return !bucket_of_record(key).empty(); };
+  return version == nullptr || std::any_of(keys.begin() + 1, keys.end(), is_record) ? 0 : *version;
+}
+
+Result<UndeniedStore::Values> UndeniedStore::get(std::vector<Bytes> keys, Deadline deadline) {
+  if (const std::uint64_t version = unmarked_version(keys); version != 0) {
+    auto found = store_.get(keys, deadline);
+    if (!found || (found->front() && found->front()->version == version)) return found;
+    unmarked_versions_.erase(keys.front());
+  }
+  return get_with_marks(std::move(keys), deadline);
+}
+
+[[gnu::noinline]] Result<UndeniedStore::Values> UndeniedStore::get_with_marks(
+    std::vector<Bytes> keys, Deadline deadline) {
   const std::size_t count = keys.size();
-  std::vector<std::string> buckets;
+  std::vector<std::pair<std::size_t, std::string>> buckets;  // Each has its record's position.
   for (std::size_t i = 0; i < count; ++i) {
     std::string bucket = bucket_of_record(keys[i]);
     if (bucket.empty()) continue;
     keys.push_back(denial_mark_key(bucket));
-    buckets.push_back(std::move(bucket));
+    buckets.emplace_back(i, std::move(bucket));
   }
   TRY(auto found, store_.get(std::move(keys), deadline));
   for (std::size_t i = 0; i < buckets.size(); ++i) {
-    if (found[count + i]) return denied(buckets[i]);
+    const auto& [position, bucket] = buckets[i];
+    if (found[count + i]) return denied(bucket);
+    if (!found[position]) continue;
+    unmarked_versions_.set(bucket_record_key(bucket), found[position]->version);
   }
   found.resize(count);
   return found;

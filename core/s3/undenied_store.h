@@ -2,7 +2,8 @@
 // Few buckets have such a policy, so requests are not made to wait for a look at it: each access to
 // a bucket's record, in a read or as the condition of a write, looks at the mark of such a policy,
 // too. Where there is one, the access fails and changes nothing, and the adapter judges the
-// request.
+// request. Setting the mark gives the record a new version, so a version that was once read without
+// the mark needs no second look.
 #pragma once
 
 #include <string>
@@ -39,10 +40,16 @@ class UndeniedStore : public kv::Store {
   void remember(const std::string& bucket, bool has_denials);
 
  private:
+  using Values = std::vector<std::optional<kv::VersionedValue>>;
+
   Error denied(const std::string& bucket);
+  // Returns 0 unless the keys begin with the only record among them, and it was read unmarked.
+  std::uint64_t unmarked_version(const std::vector<Bytes>& keys) const;
+  Result<Values> get_with_marks(std::vector<Bytes> keys, Deadline deadline);
 
   kv::Store& store_;
   BoundedMap<std::string, bool> seen_;
+  BoundedMap<Bytes, std::uint64_t> unmarked_versions_;  // The key is that of a bucket's record.
 };
 
 }  // namespace keelson::api::s3

@@ -92,14 +92,11 @@ Refusal is_a_marker(const ObjectHead& head) {
 Outcome<bool> find_once(const Context& context, Deadline deadline, const std::string& bucket,
                         const std::string& key, const std::optional<VersionId>& id,
                         FoundVersion& version) {
-  const auto row = [&](std::size_t i) {
-    return i == 1 ? object_record_key(bucket, key) : version_record_key(bucket, key, id->write);
-  };
   std::vector<Bytes> keys;
-  keys.reserve(4);  // UndeniedStore adds one.
+  keys.reserve(4);  // UndeniedStore may add one.
   keys.push_back(bucket_record_key(bucket));
-  keys.push_back(row(1));
-  if (id) keys.push_back(row(2));
+  keys.push_back(object_record_key(bucket, key));
+  if (id) keys.push_back(version_record_key(bucket, key, id->write));
   TRY(const auto& found, context.store.get(std::move(keys), deadline));
   if (!found[0]) return Refusal{error::no_such_bucket};
   version.bucket_has_versions = BucketRecord::has_versions_in(found[0]->value);
@@ -113,7 +110,7 @@ Outcome<bool> find_once(const Context& context, Deadline deadline, const std::st
     if (id && head.write != id->write) continue;
     if (head.is_marker) return is_a_marker(head);
     version.row_version = found[i]->version;
-    version.row = row(i);
+    version.is_current = i == 1;
     return true;
   }
   const bool is_plain = !version.bucket_has_versions && (!id || id->write.empty());
@@ -156,6 +153,9 @@ Outcome<FoundVersion> change_version(const Context& context, const Call& call,
                                      const VersionChange& change) {
   for (int attempt = 0; attempt < kKeyAttemptsMax; ++attempt) {
     TRY(FoundVersion found, find_version(context, call));
+    const auto& [bucket, key, operation, parameters] = call.request;
+    found.row = found.is_current ? object_record_key(bucket, key)
+                                 : version_record_key(bucket, key, found.record.head.write);
     TRY(change(found.record));
     if (attempt > 0) TRY(context.store.read_settings(call.request.bucket, call.deadline()));
     const WriteSettings& settings = context.store.known_settings(call.request.bucket);

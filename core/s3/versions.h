@@ -54,9 +54,10 @@ Outcome<std::optional<VersionId>> asked_version(const Request& request);
 struct FoundVersion {
   ObjectRecord record;
   std::uint64_t row_version = 0;  // Of the row, for conditions.
-  Bytes row = {};
+  Bytes row = {};                 // Only change_version() sets the key of the row.
   bool bucket_has_versions = false;
   bool bucket_has_rules = false;
+  bool is_current = false;  // It is in the row of the current object.
 };
 
 // Finds a version, or the current object if none is named. Errors: NoSuchBucket, InvalidBucketName,

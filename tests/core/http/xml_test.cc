@@ -5,6 +5,18 @@
 namespace keelson::api {
 namespace {
 
+TEST(Xml, AnErrorIsTheSameDocumentWhateverItsTextNeeds) {
+  for (int byte = 1; byte < 256; ++byte) {
+    const std::string resource = std::string("/b/") + static_cast<char>(byte);
+    XmlWriter xml("Error");
+    xml.add("Code", "NoSuchKey");
+    xml.add("Message", "It's not there.");
+    xml.add("Resource", resource);
+    xml.add("RequestId", "7");
+    EXPECT_EQ(s3_error_xml("NoSuchKey", "It's not there.", resource, "7", ""), xml.finish());
+  }
+}
+
 TEST(Xml, ADocumentIsReadWithoutPrefixesAndComments) {
   const auto root = parse_xml(
       "<?xml version=\"1.0\"?><a:Delete xmlns:a='b'><!-- c --><Object><Key>a&amp;b&#x3c;&#33;</Key>"

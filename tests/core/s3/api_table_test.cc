@@ -113,6 +113,22 @@ void expect_in_table(const ModelOperation& operation) {
   }
 }
 
+TEST(S3ApiTableTest, EveryRowIsAmongThoseOfItsLevelAndMethod) {
+  for (const OperationRow& row : operation_rows()) {
+    const auto rows = operation_rows(row.level, row.method);
+    EXPECT_TRUE(&row >= rows.data() && &row < rows.data() + rows.size()) << row.name;
+  }
+  EXPECT_TRUE(operation_rows(ResourceLevel::object, "PATCH").empty());
+}
+
+TEST(S3ApiTableTest, AHeaderIsFoundInAnyCase) {
+  ASSERT_NE(find_header_row("X-Amz-ACL"), nullptr);
+  EXPECT_EQ(find_header_row("X-Amz-ACL")->name, "x-amz-acl");
+  EXPECT_EQ(find_header_row("x-amz-acm"), nullptr);
+  EXPECT_EQ(find_header_row(""), nullptr);
+  EXPECT_EQ(find_header_row(std::string(1000, 'x')), nullptr);
+}
+
 TEST(S3ApiTableTest, EveryOperationParameterAndHeaderOfTheModelsIsInTheTable) {
   for (const char* const package : {"botocore", "awscli/botocore"}) {
     const std::vector<ModelOperation> operations = read_model(package);

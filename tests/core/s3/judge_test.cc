@@ -157,6 +157,26 @@ TEST_F(S3JudgeTest, ANodeThatKnowsAPlainBucketFollowsEachChangeOfIt) {
   EXPECT_EQ(put_there("/again").status, 200);
 }
 
+TEST_F(S3JudgeTest, ANodeThatHasReadFromABucketFollowsEachChangeOfIt) {
+  const auto other = make(nullptr, {});
+  const auto get_there = [&] { return error_of(ask(*other, make_request("GET", "/bucket/key"))); };
+  const auto expect_twice = [&](const std::string& answer, const char* after) {
+    EXPECT_EQ(get_there(), answer) << after;
+    EXPECT_EQ(get_there(), answer) << after << ", again";
+  };
+  expect_twice("200 ", "the start");
+  ask("PUT", "/bucket?tagging", {},
+      "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>");
+  expect_twice("200 ", "new tags");
+  set_policy("'Effect':'Deny','Principal':'*','Action':'*','Resource':'arn:aws:s3:::bucket/*'");
+  expect_twice("403 AccessDenied", "a Deny");
+  ask("DELETE", "/bucket?policy");
+  expect_twice("200 ", "the Deny's removal");
+  ask("DELETE", "/bucket/key");
+  ask("DELETE", "/bucket");
+  expect_twice("404 NoSuchBucket", "the bucket's removal");
+}
+
 TEST_F(S3JudgeTest, AnObjectThatChangesAllTheTimeCanBeRead) {
   set_policy(everyone_reads_);
   store_.before_get = [&] { ++store_.values.at(object_record_key("bucket", "key")).version; };

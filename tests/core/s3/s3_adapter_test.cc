@@ -73,6 +73,21 @@ TEST_F(S3AdapterTest, TheBodyOfCreateBucketIsUnderstood) {
   EXPECT_EQ(ask("PUT", "/other", {}, xml("us-east-1")).status, 200);
 }
 
+TEST_F(S3AdapterTest, TheClaimsOfARequestWithoutABodyAreCheckedToo) {
+  ASSERT_EQ(put("x").status, 200);
+  const std::tuple<std::string, std::string, std::string> rows[] = {
+      {"x-amz-content-sha256", to_hex(sha256("")), "200 "},
+      {"x-amz-content-sha256", "UNSIGNED-PAYLOAD", "200 "},
+      {"x-amz-content-sha256", to_hex(sha256("y")), "400 XAmzContentSHA256Mismatch"},
+      {"x-amz-content-sha256", "STREAMING-UNSIGNED-PAYLOAD-TRAILER", "411 MissingContentLength"},
+      {"Content-MD5", base64_encode(md5("")), "200 "},
+      {"Content-MD5", base64_encode(md5("y")), "400 BadDigest"},
+      {"Content-Encoding", "aws-chunked", "400 InvalidRequest"}};
+  for (const auto& [name, value, answer] : rows) {
+    EXPECT_EQ(error_of(ask("GET", "/bucket/key", {{name, value}})), answer) << value;
+  }
+}
+
 TEST_F(S3AdapterTest, DigestsAreCheckedBeforeAnythingIsStored) {
   const std::string good = base64_encode(md5("x"));
   EXPECT_EQ(error_of(put("y", {{"Content-MD5", good}})), "400 BadDigest");
