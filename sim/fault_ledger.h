@@ -7,6 +7,8 @@
 #include <map>
 #include <string_view>
 #include <utility>
+#include <vector>
+#include <utility>
 
 namespace keelson::sim {
 
@@ -28,14 +30,16 @@ class FaultLedger {
   const std::map<std::string_view, Count>& counts() const { return counts_; }
 
  private:
-  // A slow link counts the same kind for every message.
+  // A slow link counts a few kinds for every message, so a literal is found by its address.
   Count& count_of(std::string_view kind) {
-    if (last_ == nullptr || last_->first != kind) last_ = &*counts_.try_emplace(kind).first;
-    return last_->second;
+    for (const auto& [literal, count] : literals_) {
+      if (literal.data() == kind.data() && literal.size() == kind.size()) return *count;
+    }
+    return *literals_.emplace_back(kind, &counts_[kind]).second;
   }
 
   std::map<std::string_view, Count> counts_;
-  std::pair<const std::string_view, Count>* last_ = nullptr;
+  std::vector<std::pair<std::string_view, Count*>> literals_;
 };
 
 }  // namespace keelson::sim

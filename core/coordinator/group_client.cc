@@ -22,6 +22,8 @@ constexpr std::size_t kCommandOverheadMax = 64 << 10;
 constexpr int kNodesAskedAtOnce = 8;
 // A node that is asked who leads gets this many retry intervals to answer.
 constexpr int kIntervalsForHint = 10;
+// A member that knows no leader looks again after this many: it may have left the group meanwhile.
+constexpr int kIntervalsForElection = 10;
 
 Effect effect_of(const Work& work) {
   if (const auto* const batch = std::get_if<Batch>(&work)) {
@@ -50,7 +52,13 @@ bool GroupClient::wait_for_leader(GroupId group, Deadline deadline) {
     return true;
   }
   // Whatever ends the wait, the next attempt looks again.
-  (void)raft_.wait_for_leader_change(group, Deadline::in(env_.clock, options_.retry_interval));
+  Deadline until = Deadline::in(env_.clock, options_.retry_interval);
+  if (!is_outside(group) && !raft_.core(group).leader()) {
+    // No attempt can succeed before an election, and its end wakes this fiber.
+    const auto later = Deadline::in(env_.clock, kIntervalsForElection * options_.retry_interval);
+    until = std::max(until, std::min(later, Deadline{deadline.at - options_.retry_interval}));
+  }
+  (void)raft_.wait_for_leader_change(group, until);
   return true;
 }
 

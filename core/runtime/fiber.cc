@@ -123,21 +123,12 @@ boost::context::fiber Fiber::run(boost::context::fiber&& resumer) {
   return std::move(resumer_);
 }
 
-void Fiber::switch_to(bool to_unwind) {
+void Fiber::switch_to() {
   Fiber* const previous = current_fiber;
   current_fiber = this;
   void* fake_stack = nullptr;
   leave_stack(&fake_stack, bottom_of(stack_), stack_.size);
-  if (!to_unwind) {
-    context_ = std::move(context_).resume();
-  } else {
-    context_ = std::move(context_).resume_with(
-        [this](boost::context::fiber&& resumer) -> boost::context::fiber {
-          arrive_on_stack(nullptr, &resumer_stack_bottom_, &resumer_stack_size_);
-          resumer_ = std::move(resumer);
-          throw FiberKilled{};
-        });
-  }
+  context_ = std::move(context_).resume();
   arrive_on_stack(fake_stack, nullptr, nullptr);
   current_fiber = previous;
 }
@@ -148,6 +139,7 @@ void Fiber::prefetch_stack() const {
   constexpr std::size_t kLimit = 16 * 1024;
   const char* const top = static_cast<const char*>(stack_.sp);
   const std::size_t depth = std::min({deepest_suspend_ + kSavedRegisters, kLimit, stack_.size});
+#pragma GCC unroll 16
   for (const char* line = top - depth; line < top; line += kCacheLine) {
     __builtin_prefetch(line, /*for writing*/ 0, /*second-level cache*/ 2);
   }
@@ -156,16 +148,14 @@ void Fiber::prefetch_stack() const {
 void Fiber::resume() {
   CHECK(state_ == State::fresh || state_ == State::suspended);
   state_ = State::running;
-  switch_to(false);
+  switch_to();
 }
 
 void Fiber::kill() {
   if (state_ == State::ended) return;
   CHECK(state_ == State::fresh || state_ == State::suspended);
-  const bool has_frames = state_ == State::suspended;
   state_ = State::killed;
-  // A fresh fiber has nothing to unwind: run() sees the state and returns at once.
-  switch_to(has_frames);
+  switch_to();  // suspend() sees the state and throws; in a fresh fiber, run() returns at once.
   CHECK(state_ == State::ended);
 }
 
@@ -181,6 +171,7 @@ void Fiber::suspend() {
   leave_stack(&fake_stack, self->resumer_stack_bottom_, self->resumer_stack_size_);
   self->resumer_ = std::move(self->resumer_).resume();
   arrive_on_stack(fake_stack, &self->resumer_stack_bottom_, &self->resumer_stack_size_);
+  if (self->state_ == State::killed) throw FiberKilled{};
 }
 
 void Fiber::go_on_unwinding() {

@@ -77,7 +77,7 @@ class Fiber {
   enum class State { fresh, suspended, running, killed, ended };
 
   boost::context::fiber run(boost::context::fiber&& resumer);
-  void switch_to(bool to_unwind);
+  void switch_to();
 
   // Asks the processor to cache the part of the stack that the fiber is likely to use next.
   void prefetch_stack() const;

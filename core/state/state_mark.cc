@@ -124,10 +124,10 @@ Result<std::unique_ptr<MarkFile>> MarkFile::open(Disk& disk, const std::string& 
 }
 
 Result<bool> MarkFile::read_slot(std::uint64_t slot, Deadline deadline) {
-  Bytes bytes(kSlotBytes, '\0');
+  const auto bytes = std::make_unique_for_overwrite<char[]>(kSlotBytes);
   TRY(const std::size_t count,
-      file_->pread(std::span(bytes.data(), bytes.size()), slot * kSlotBytes, deadline));
-  auto found = decode(BytesView(bytes).substr(0, count));
+      file_->pread(std::span(bytes.get(), kSlotBytes), slot * kSlotBytes, deadline));
+  auto found = decode(BytesView(bytes.get(), count));
   if (!found || found->sequence % 2 != slot) return false;
   if (found->sequence >= sequence_) {
     sequence_ = found->sequence;

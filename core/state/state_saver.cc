@@ -112,9 +112,9 @@ Result<void> StateSaver::write_saving(const GrowingWriter& writing) {
       // Of more tokens than fit, only the newest have a place.
       const std::size_t count =
           std::min<std::size_t>(rows.tokens.size(), options_.tokens_remembered);
-      for (auto token = rows.tokens.end() - count; token != rows.tokens.end(); ++token) {
-        TRY(writer_.put_token(store, token->number, token->token, token->outcome));
-        pause_if_ahead(++rows_written);
+      for (auto token = rows.tokens.end() - count; token != rows.tokens.end();) {
+        TRY(std::size_t written, writer_.put_some_tokens(store, token, rows.tokens.end()));
+        for (; written > 0; --written, ++token) pause_if_ahead(++rows_written);
       }
     }
     TRY(writer_.sweep(rows_with_room(env_.disk, 256)));

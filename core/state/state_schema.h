@@ -61,6 +61,11 @@ inline constexpr char kWalkReferences[] =
 inline constexpr char kAnyReference[] = "SELECT 1 FROM kv WHERE typeof(value)='text' LIMIT 1";
 
 inline constexpr char kPutToken[] = "INSERT OR REPLACE INTO tokens VALUES(?1,?2,?3,?4,?5)";
+// Running a statement costs more than its small row does, so tokens are put several at once.
+inline constexpr std::size_t kTokensAtOnce = 8;
+inline constexpr char kPutTokens[] =
+    "INSERT OR REPLACE INTO tokens VALUES(?,?,?,?,?),(?,?,?,?,?),(?,?,?,?,?),(?,?,?,?,?),"
+    "(?,?,?,?,?),(?,?,?,?,?),(?,?,?,?,?),(?,?,?,?,?)";
 inline constexpr char kFindToken[] =
     "SELECT token, outcome FROM tokens WHERE store=?1 AND slot=?2";
 // Oldest first: from the slot of the next token on, then up to there.

@@ -170,6 +170,10 @@ void StateStore::watch(ChangedKeys* changed) { parts_->applied.changed = changed
 
 raft::StateLabel StateStore::label(GroupId group) const { return parts_->group(group).label; }
 
+raft::LogIndex StateStore::applied_index(GroupId group) const {
+  return parts_->group(group).label.index;
+}
+
 std::uint64_t StateStore::digest(GroupId group) const { return parts_->group(group).digest; }
 
 std::uint64_t StateStore::tokens_remembered(GroupId group) const {

@@ -120,6 +120,8 @@ class StateStore final : public raft::StateMachine {
   // --- raft::StateMachine ---
 
   raft::StateLabel label(GroupId group) const override;
+  // Returns the index of the label, without a copy of its configuration.
+  raft::LogIndex applied_index(GroupId group) const;
 
   // The result of a batch is an encoded BatchResult, that of any other command a CommandResult
   // (core/kv/command.h), that of another entry is empty. After an error that is not no_space the

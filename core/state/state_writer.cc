@@ -102,6 +102,25 @@ Result<void> StateWriter::put_token(std::uint64_t store, std::uint64_t number, B
   return put_token_.bind(4, token).bind(5, outcome).run();
 }
 
+Result<std::size_t> StateWriter::put_some_tokens(std::uint64_t store, TokenPlace first,
+                                                 TokenPlace end) {
+  CHECK(database_->is_in_transaction() && first < end);
+  if (static_cast<std::size_t>(end - first) < sql::kTokensAtOnce) {
+    TRY(put_token(store, first->number, first->token, first->outcome));
+    return std::size_t{1};
+  }
+  if (!put_tokens_) {
+    TRY(put_tokens_, database_->prepare(sql::kPutTokens));
+  }
+  for (int at = 0; at < 5 * static_cast<int>(sql::kTokensAtOnce); at += 5) {
+    const auto& [number, token, outcome] = *first++;
+    put_tokens_->bind(at + 1, store).bind(at + 2, number % tokens_limit_).bind(at + 3, number);
+    put_tokens_->bind(at + 4, token).bind(at + 5, outcome);
+  }
+  TRY(put_tokens_->run());
+  return sql::kTokensAtOnce;
+}
+
 Result<void> StateWriter::put_group(GroupId id, const GroupRow& row) {
   CHECK(database_->is_in_transaction() && row.store > 0);
   uncommitted_[id] = row;

@@ -52,6 +52,9 @@ class StateWriter {
   // Replaces the oldest token when there are too many.
   Result<void> put_token(std::uint64_t store, std::uint64_t number, BytesView token,
                          BytesView outcome);
+  // Puts the first of these tokens, at least one, and returns how many.
+  using TokenPlace = std::deque<UnsavedRows::Token>::const_iterator;
+  Result<std::size_t> put_some_tokens(std::uint64_t store, TokenPlace first, TokenPlace end);
   Result<void> put_group(GroupId id, const GroupRow& row);
   // The store is garbage from now on.
   Result<void> discard(std::uint64_t store);
@@ -80,6 +83,7 @@ class StateWriter {
   const std::uint64_t tokens_limit_;
   std::unique_ptr<SqliteDatabase> database_;  // The statements end before it.
   SqliteStatement put_, remove_, put_token_, put_group_;
+  std::optional<SqliteStatement> put_tokens_;  // It is long, so it is prepared when it is needed.
   std::vector<std::uint64_t> garbage_;
   std::uint64_t next_store_ = 1;
   std::map<GroupId, GroupRow> committed_;

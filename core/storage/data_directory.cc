@@ -132,10 +132,9 @@ Result<std::optional<Identity>> read_identity(Disk& disk, Deadline deadline) {
   auto file = disk.open(kPath, OpenMode::existing, deadline);
   if (!file && file.error().code == ErrorCode::not_found) return identity;
   if (!file) return std::move(file).error();
-  Bytes text(kFileBytesMax, '\0');
-  TRY(const std::size_t read, (*file)->pread(std::span(text.data(), text.size()), 0, deadline));
-  text.resize(read);
-  TRY(identity, decode(text));
+  const auto text = std::make_unique_for_overwrite<char[]>(kFileBytesMax);
+  TRY(const std::size_t read, (*file)->pread(std::span(text.get(), kFileBytesMax), 0, deadline));
+  TRY(identity, decode(BytesView(text.get(), read)));
   return identity;
 }
 

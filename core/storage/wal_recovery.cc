@@ -34,12 +34,12 @@ Result<std::vector<std::uint32_t>> list_segments(Disk& disk, Deadline deadline) 
   return segments;
 }
 
-Result<Bytes> read_all(File& file, Deadline deadline) {
+// A string would fill all of a segment with zeros first, so the content goes into `buffer`.
+Result<BytesView> read_all(File& file, std::unique_ptr<char[]>& buffer, Deadline deadline) {
   TRY(const std::uint64_t size, file.size());
-  Bytes content(size, '\0');
-  TRY(const std::size_t read, file.pread(std::span(content.data(), content.size()), 0, deadline));
-  content.resize(read);
-  return content;
+  buffer = std::make_unique_for_overwrite<char[]>(size);
+  TRY(const std::size_t read, file.pread(std::span(buffer.get(), size), 0, deadline));
+  return BytesView(buffer.get(), read);
 }
 
 // Whether a whole batch begins at any octet from `from` on. Looks closer only where the fields of a
@@ -85,7 +85,8 @@ class LogReader {
   Result<void> read_segment(std::uint32_t segment, bool is_first, bool is_last) {
     const std::string path = wal_format::segment_path(segment);
     TRY(auto file, env_.disk.open(path, OpenMode::existing, deadline_));
-    TRY(const Bytes content, read_all(*file, deadline_));
+    std::unique_ptr<char[]> buffer;
+    TRY(const BytesView content, read_all(*file, buffer, deadline_));
     TRY(const auto header, wal_format::decode_segment_header(content));
     if (!header) {
       // Nothing follows a header before it is durable: only what is no longer than a header can be
@@ -104,7 +105,7 @@ class LogReader {
     log_.next_sequence = header->first_sequence;
     TRY(read_batches(content));
     log_.filled_to = content.size();
-    is_torn_ = !is_zero(BytesView(content).substr(log_.position));
+    is_torn_ = !is_zero(content.substr(log_.position));
     if (is_torn_) TRY(check_torn(content, is_last));
     last_written_ = content.substr(last_position_, log_.position - last_position_);
     return {};

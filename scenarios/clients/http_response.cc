@@ -187,8 +187,9 @@ bool HttpResponseParser::parse_field(std::string_view line) {
       !is_field_text(line.substr(colon + 1))) {
     return fail(fmt::format("a header line is malformed: {:?}", line.substr(0, 64)));
   }
-  response_.headers.push_back(
-      {std::string(line.substr(0, colon)), std::string(trim(line.substr(colon + 1)))});
+  HttpField& field = response_.headers.emplace_back();
+  field.name += line.substr(0, colon);
+  field.value = std::string(trim(line.substr(colon + 1)));
   return true;
 }
 

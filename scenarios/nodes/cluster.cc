@@ -28,7 +28,7 @@ class Cluster::Observer : public raft::RaftObserver {
   void on_state_changed(GroupId group) override {
     if (node_ == nullptr) return;
     kv::StateStore& state = node_->state();
-    told_.on_state(machine_, group, state.label(group).index, state.digest(group));
+    told_.on_state(machine_, group, state.applied_index(group), state.digest(group));
   }
 
  private:

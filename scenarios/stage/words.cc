@@ -29,9 +29,9 @@ std::string say(sim::Duration span) {
 std::string concat(std::initializer_list<std::string_view> parts) {
   std::size_t size = 0;
   for (const std::string_view part : parts) size += part.size();
-  std::string text;
-  text.reserve(size);
-  for (const std::string_view part : parts) text += part;
+  std::string text(size, '\0');
+  char* next = text.data();
+  for (const std::string_view part : parts) next += part.copy(next, part.size());
   return text;
 }
 
