@@ -103,6 +103,21 @@ function(keelson_options name)
   endforeach()
 endfunction()
 
+# keelson_optimise_more(NAME...): for the libraries that every request or simulated event passes through. In a unity
+# file GCC soon uses up its budget for inlining, and then calls even string_view::substr(). These flags save about a
+# tenth of the instructions, and make the libraries slower to compile.
+function(keelson_optimise_more)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT KEELSON_SANITIZE)
+    foreach(name ${ARGN})
+      target_compile_options(keelson_${name} PRIVATE -fno-plt --param=early-inlining-insns=24
+                             --param=inline-unit-growth=100 --param=max-inline-insns-auto=40
+                             --param=max-inline-insns-single=200)
+      # GCC 12 gives these two warnings wrongly for inlined code of std::string and std::variant.
+      target_compile_options(keelson_${name} PRIVATE -Wno-restrict -Wno-maybe-uninitialized)
+    endforeach()
+  endif()
+endfunction()
+
 # keelson_alone(FILE...): files of the calling folder that are not compiled together with others: a name
 # in their anonymous namespace means something else in a neighbour's, or tests/hermetic knows them by name.
 function(keelson_alone)
@@ -137,6 +152,8 @@ endfunction()
 foreach(folder core admin sim net scenarios tools)
   add_subdirectory(${folder})
 endforeach()
+keelson_optimise_more(base runtime storage raft transport kv state coordinator http probe aws s3 node net
+                      sim stage clients oracles workloads)
 if(KEELSON_TESTS)
   add_subdirectory(bench)
   add_subdirectory(tests)
