@@ -28,7 +28,7 @@ ALLOWED_C = [
     (r"strto(l|ll|ul|ull|d|ld)|__isoc23_strto\w+|snprintf|vsnprintf|__v?snprintf_chk|__errno_location",
      "numbers as text, in the C locale that no node changes"),
     (r"__stack_chk_fail|__cxa_\w+|__gxx_personality_v0|_Unwind_\w+|__dynamic_cast|__dso_handle|_GLOBAL_OFFSET_TABLE_|"
-     r"__tls_get_addr|_ITM_\w+|__gmon_start__|abort|__(u|)(div|mod)ti3|__popcountdi2", "what compilers emit"),
+     r"__tls_get_addr|_ITM_\w+|__gmon_start__|abort|__u?(div|mod)ti3|__u?divmodti4|__popcountdi2", "what compilers emit"),
     (r"__libc_single_threaded", "whether std::shared_ptr may count without atomics"),
     (r"__(asan|ubsan|lsan|sanitizer)_\w+", "the sanitizers' build"),
     (r"__assert_fail", "assert() in libraries we include"),
