@@ -22,7 +22,8 @@ Int read_little_endian(BytesView bytes) {
 }  // namespace
 
 std::uint64_t hash64(BytesView bytes, std::uint64_t seed) {
-  if (bytes.size() > XXH3_MIDSIZE_MAX) return hash64_of_long(bytes, seed);
+  constexpr std::size_t kShortBytesMax = 240;  // XXH3 uses no vectors up to this size.
+  if (bytes.size() > kShortBytesMax) return hash64_of_long(bytes, seed);
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
 }
 

@@ -374,7 +374,8 @@ Bytes encode_record(const T& record) {
 // `what` is for the error. Errors: corrupt.
 template <typename T>
 Result<void> decode_record(BytesView bytes, const char* what, T& record) {
-  if (read_fields(bytes, record)) [[likely]] return {};
+  if (read_fields(bytes, record)) [[likely]]
+    return {};
   return Error{ErrorCode::corrupt,
                std::string(what) + ": " + std::to_string(bytes.size()) + " bytes that are not one"};
 }

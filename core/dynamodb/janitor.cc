@@ -36,7 +36,9 @@ bool is_expired(const Item& item, const std::string& attribute, std::int64_t now
 
 Janitor::Janitor(const Context& context, const kv::Leadership& leadership,
                  std::function<bool()> may_have_tables)
-    : context_(context), leadership_(leadership), may_have_tables_(std::move(may_have_tables)),
+    : context_(context),
+      leadership_(leadership),
+      may_have_tables_(std::move(may_have_tables)),
       fibers_(context.scheduler) {}
 
 void Janitor::start() {

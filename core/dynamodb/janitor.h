@@ -29,8 +29,9 @@ class Janitor {
   // What `context` refers to, and `leadership`, outlive this object.
   // `may_have_tables` returns false if this node knows by itself that catalogue_keys() is empty.
   // The janitor then skips its round, whose reads would each need a quorum.
-  Janitor(const Context& context, const kv::Leadership& leadership,
-          std::function<bool()> may_have_tables = [] { return true; });
+  Janitor(
+      const Context& context, const kv::Leadership& leadership,
+      std::function<bool()> may_have_tables = [] { return true; });
 
   void start();
   void stop() { fibers_.stop(); }

@@ -63,7 +63,7 @@ class PartiqlSum {
 
   Outcome<void> take_operand() {
     if (reader_.begins_value()) {
-      TRY(AttributeValue&& value, reader_.take_value());
+      TRY(auto&& value, reader_.take_value());
       steps_.push_back({.kind = ValueStep::Kind::value, .value = std::move(value)});
       return {};
     }

@@ -157,7 +157,7 @@ HttpHeaders of_source(const HttpHeaders& source, const HttpHeaders& asked) {
     if (name != kClass) headers.add(name, value);
   }
   if (const std::string* const chosen = asked.find(kClass)) {
-    headers.add(std::string(kClass), *chosen);
+    headers.add(kClass, *chosen);
   }
   return headers;
 }

@@ -62,7 +62,7 @@ void set_checksums(ObjectRecord& record, Fields checksums) {
 void add_checksums(const Fields& checksums, HttpHeaders& headers) {
   for (const auto& [name, value] : checksums) {
     headers.set(name, value);
-    headers.set(std::string(kTypeHeader), std::string(checksum_type(type_of(value))));
+    headers.set(kTypeHeader, std::string(checksum_type(type_of(value))));
   }
 }
 
