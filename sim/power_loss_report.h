@@ -22,7 +22,7 @@ class PowerLossReport {
   struct Seen {
     const void* image = nullptr;        // Only compared: the power loss may free it.
     std::optional<FileBytes> unsynced;  // The content of a file that has something to lose.
-    std::vector<std::string> names;     // Of a directory.
+    std::vector<std::string> names;     // Only a directory has these.
   };
 
   void record(const std::string& path, const DirectoryImage& directory);

@@ -92,7 +92,7 @@ class FieldAppender : public FieldSink<FieldAppender> {
 // Appends each field at once, and counts.
 class FieldWriter : public FieldSink<FieldWriter> {
  public:
-  // Appends nothing, and counts the octets.
+  // This writer appends nothing, and only counts.
   FieldWriter() = default;
   explicit FieldWriter(Bytes& out) : out_(&out) {}
 

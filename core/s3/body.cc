@@ -155,26 +155,26 @@ Outcome<void> Body::expect_checksum(const ChecksumChoice& choice) {
 }
 
 Outcome<Bytes> Body::next(Deadline) {
-  Outcome<Bytes> octets(std::in_place);
+  Outcome<Bytes> bytes(std::in_place);
   if (!refusal_ && !has_ended_) {
-    if (auto done = read(*octets); !done) refusal_ = std::move(done).error();
+    if (auto done = read(*bytes); !done) refusal_ = std::move(done).error();
   }
-  if (refusal_) octets = *refusal_;
-  return octets;
+  if (refusal_) bytes = *refusal_;
+  return bytes;
 }
 
-// Leaves `octets` empty only at the end.
-Outcome<void> Body::read(Bytes& octets) {
+// Leaves `bytes` empty only at the end.
+Outcome<void> Body::read(Bytes& bytes) {
   while (true) {
     Result<Bytes> piece = source_.next(Deadline::never());
     if (!piece) return refusal_of(piece.error());
     const bool is_end = piece->empty();
     if (decoder_) {
-      TRY(decode(*piece, octets));
+      TRY(decode(*piece, bytes));
     } else {
-      octets = *std::move(piece);
+      bytes = *std::move(piece);
     }
-    if (!octets.empty()) return count(octets);
+    if (!bytes.empty()) return count(bytes);
     if (!is_end) continue;
     TRY(compare());
     has_ended_ = true;
@@ -182,35 +182,35 @@ Outcome<void> Body::read(Bytes& octets) {
   }
 }
 
-Outcome<void> Body::decode(BytesView piece, Bytes& octets) {
-  const auto failure = piece.empty() ? decoder_->finish() : decoder_->put(piece, octets);
+Outcome<void> Body::decode(BytesView piece, Bytes& bytes) {
+  const auto failure = piece.empty() ? decoder_->finish() : decoder_->put(piece, bytes);
   if (failure) return refusal_of(*failure);
   return {};
 }
 
 // Suspends where the digests are for the workers.
-Outcome<void> Body::count(Bytes& octets) {
-  read_bytes_ += octets.size();
+Outcome<void> Body::count(Bytes& bytes) {
+  read_bytes_ += bytes.size();
   if (size_ && read_bytes_ > *size_) return Refusal{error::incomplete_body};
   if (read_bytes_ > rules_.bytes_max) return Refusal{error::entity_too_large};
-  if (rules_.workers == nullptr || octets.size() < rules_.worker_bytes_least) {
-    digests_.put(octets);
+  if (rules_.workers == nullptr || bytes.size() < rules_.worker_bytes_least) {
+    digests_.put(bytes);
   } else {
-    digest_beside_loop(octets);
+    digest_beside_loop(bytes);
   }
   return {};
 }
 
-void Body::digest_beside_loop(Bytes& octets) {
+void Body::digest_beside_loop(Bytes& bytes) {
   struct Digesting {
     Digests digests;
-    Bytes octets;
-    void run() { digests.put(octets); }
+    Bytes bytes;
+    void run() { digests.put(bytes); }
   };
   Digesting done = run_beside_loop(
-      *rules_.workers, Digesting{.digests = std::move(digests_), .octets = std::move(octets)});
+      *rules_.workers, Digesting{.digests = std::move(digests_), .bytes = std::move(bytes)});
   digests_ = std::move(done.digests);
-  octets = std::move(done.octets);
+  bytes = std::move(done.bytes);
 }
 
 // Fields that were not announced are not passed over: they might be digests that nobody checks.

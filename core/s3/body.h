@@ -56,10 +56,10 @@ class Body : public CheckedSource {
   Outcome<void> take_announced_trailer(const HttpHeaders& head);
   Outcome<void> take_algorithm(const HttpHeaders& head) const;
 
-  Outcome<void> read(Bytes& octets);
-  Outcome<void> decode(BytesView piece, Bytes& octets);
-  Outcome<void> count(Bytes& octets);
-  void digest_beside_loop(Bytes& octets);
+  Outcome<void> read(Bytes& bytes);
+  Outcome<void> decode(BytesView piece, Bytes& bytes);
+  Outcome<void> count(Bytes& bytes);
+  void digest_beside_loop(Bytes& bytes);
   Outcome<void> take_trailer();
   Outcome<void> compare();
 

@@ -66,7 +66,7 @@ class RevisionRules {
   std::set<std::pair<std::string, std::string>> attempts_;
   std::map<std::int64_t, Told> changes_;   // By revision.
   std::multimap<std::int64_t, Gap> gaps_;  // By the revision of the event after the gap.
-  std::map<std::string, std::set<std::int64_t>> revisions_;  // Of the known changes, by key.
+  std::map<std::string, std::set<std::int64_t>> revisions_;  // Each key has its known changes.
   std::int64_t newest_ = 0;
   std::optional<Anomaly> broken_;
 };

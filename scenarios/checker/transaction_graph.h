@@ -30,8 +30,8 @@ struct Edge {
   Relation relation = Relation::link;
   Order order = Order::none;
   std::uint32_t key = kNil;
-  std::uint32_t from_value = kNil;  // What `from` wrote or read.
-  std::uint32_t to_value = kNil;    // What `to` wrote.
+  std::uint32_t from_value = kNil;  // `from` wrote or read this.
+  std::uint32_t to_value = kNil;    // `to` wrote this.
 };
 
 class TransactionGraph {

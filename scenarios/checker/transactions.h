@@ -47,7 +47,7 @@ struct Transaction {
 // A value of one key.
 struct Version {
   std::uint32_t writer = kNil;
-  std::uint32_t previous = kNil;  // What the same transaction wrote to the key just before.
+  std::uint32_t previous = kNil;  // The same transaction wrote this to the key just before.
   bool is_final = true;           // The transaction wrote nothing to the key afterwards.
   bool is_seen = false;
 };

@@ -15,7 +15,7 @@ namespace keelson::images {
 
 using Words = std::vector<std::string>;
 
-// What is not set is left to the image, or else to the engine's defaults.
+// A missing value is left to the image, or else to the engine's defaults.
 struct HealthSettings {
   Words test = {};  // "NONE", or "CMD" or "CMD-SHELL" and what to run.
   std::optional<Duration> interval = {};

@@ -38,7 +38,7 @@ struct HealthCheck {
   Duration first_delay = {};  // Before the storm, the first try waits this long after a start.
 };
 
-// What a service waits for before its first start. Restarts do not wait.
+// A service waits for this before its first start. Restarts do not wait.
 struct Dependency {
   enum class Condition : std::uint8_t {
     started,
@@ -50,7 +50,7 @@ struct Dependency {
   Condition condition = Condition::healthy;
 };
 
-// What happens when a service exits by itself. Unless this is `always`, exit code 0 means that the
+// This applies when a service exits by itself. Unless it is `always`, exit code 0 means that the
 // service has completed, and it never runs again.
 enum class Restart : std::uint8_t {
   always,
@@ -87,7 +87,7 @@ struct Host {
   // Absolute paths of the directories that `wiped_disk` resets. Empty: the whole disk.
   std::vector<std::string> data = {};
   bool has_faults = true;  // False: the storm treats the machine like a client's.
-  // What extensions will run here. The machine sees the files of this computer that these name.
+  // Extensions will run these here. The machine sees the files of this computer that they name.
   std::vector<packaged::Program> commands = {};
 };
 

@@ -19,7 +19,7 @@ struct Mount {
   // No disk fault reaches them, and a power loss takes nothing. Without a name, the file system is
   // the machine's own and is new at every start.
   std::string shared_name = {};
-  FileTree content = {};  // What it begins with. Its root may be a regular file.
+  FileTree content = {};  // It begins with this. Its root may be a regular file.
   bool is_read_only = false;
 };
 

@@ -43,7 +43,7 @@ struct RaceResult {
   Race race;
   std::set<std::string> allowed;  // The outcomes of the serial orders.
   std::string outcome;
-  std::set<std::string> failed_sites;  // Whose conditions have stopped a batch.
+  std::set<std::string> failed_sites;  // Their conditions have stopped a batch.
 };
 
 // Runs all races of the family. Adds the sites of all conditions that were used to `used_sites`.

@@ -85,7 +85,7 @@ struct Event {
   std::uint32_t machine = 0;  // 0: the world itself.
   EventKind kind;
   std::uint32_t text = 0;
-  std::uint32_t program = 0;  // Of output: its name, a text. Empty for a machine's only program.
+  std::uint32_t program = 0;  // This text names who printed. It is empty for a lone program.
 };
 
 struct Operation {

@@ -1,4 +1,4 @@
-// What a run of a scenario file depends on besides its choices: images, programs and their files.
+// Besides its choices, a run of a scenario file depends on images, programs and their files.
 #pragma once
 
 #include <string>

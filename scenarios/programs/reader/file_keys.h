@@ -11,7 +11,7 @@ namespace keelson::programs {
 // Sets the `files` and `modes` of `settings`. Relative paths of this computer start at `beside`.
 void read_files(const Keys& keys, const std::filesystem::path& beside, packaged::Program& settings);
 
-// Whether it is absolute and plain, like /etc/my.conf.
+// Returns true if the path is absolute and plain, like /etc/my.conf.
 bool is_machine_path(const std::string& path);
 
 }  // namespace keelson::programs

@@ -16,8 +16,8 @@ namespace keelson::programs {
 // The fields that the workloads need from any reply. The gateway leaves out what is zero.
 struct EtcdReply {
   std::string trouble = {};   // Empty if the request succeeded.
-  std::int64_t revision = 0;  // Of the store.
-  // What get() found, or the changes that a watch delivers.
+  std::int64_t revision = 0;  // This is the store's revision.
+  // These are the keys that get() found, or the changes that a watch delivers.
   std::vector<checker::Change> changes = {};
   bool has_deleted = false;
   std::int64_t lease = 0;

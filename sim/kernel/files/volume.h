@@ -25,7 +25,7 @@ struct MountPoint {
   bool is_read_only = false;
 };
 
-// What all volumes of a machine share. A MountedVolume has a context of its own.
+// All volumes of a machine share this. A MountedVolume has a context of its own.
 struct VolumeContext {
   // These three are about the machine that is using the volume right now.
   VolumeContext& machine();

@@ -1,5 +1,5 @@
 "use strict";
-// What programs print: a row for each program below its machine, and repeated lines folded.
+// This shows output: a row for each program below its machine, and repeated lines folded.
 
 const PROGRAM_ROW = 16;
 
