@@ -1,7 +1,6 @@
 // Tested by tests/sim/kernel/program_test.cc.
 #include "sim/kernel/core/injection.h"
 
-#include <elf.h>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -19,11 +18,10 @@
 #include "core/base/check.h"
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/tracing/address_space.h"
+#include "sim/kernel/tracing/call_listener.h"
 #include "sim/kernel/tracing/cpuid.h"
 #include "sim/kernel/tracing/time_instructions.h"
 #include "sim/tripwire/tripwire.h"
-
-extern "C" const char _binary_vdso_so_start[];
 
 namespace keelson::packaged {
 
@@ -33,14 +31,6 @@ using namespace std::string_view_literals;
 
 constexpr std::string_view kTrap = "\x0f\x0b"sv;  // ud2
 constexpr std::string_view kCpuid = "\x0f\xa2"sv;
-
-// Returns the address of the shared object's syscall instruction.
-std::uint64_t system_call_address() {
-  Elf64_Ehdr header = {};
-  std::memcpy(&header, _binary_vdso_so_start, sizeof header);
-  CHECK(header.e_entry != 0 && header.e_entry < kPageBytes);
-  return kVdsoAddress + header.e_entry;
-}
 
 void give_time(Thread& thread, user_regs_struct& registers, bool names_processor) {
   Clocks& clocks = thread.kernel.clocks;
@@ -164,7 +154,7 @@ bool emulate_instruction(Thread& thread) {
 }
 
 long call_in_program(Thread& thread, long number, const std::array<std::uint64_t, 6>& arguments) {
-  return thread.tracee().call(system_call_address(), number, arguments);
+  return thread.tracee().call(traced_instruction(), number, arguments);
 }
 
 long open_in_program(Thread& thread, int descriptor, int flags) {

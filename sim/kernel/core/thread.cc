@@ -126,7 +126,7 @@ Tracee::Stop Thread::run_turn() {
   const Tracee::Stop stop = tracee_->run(busy_waits_.looks());
   if (stop == Tracee::Stop::call) {
     clocks.spend(Clocks::kTimeOfCall);
-    if (reads_clock(static_cast<long>(tracee_->registers().orig_rax))) read_clock(clocks.page());
+    if (reads_clock(tracee_->call_number())) read_clock(clocks.page());
   }
   clock_reads = clocks.page().reads;
   processor_time += clocks.now() - began;
@@ -135,10 +135,7 @@ Tracee::Stop Thread::run_turn() {
 }
 
 void Thread::answer_call() {
-  const user_regs_struct registers = tracee_->registers();
-  const Arguments call = {.number = static_cast<int>(registers.orig_rax),
-                          .values = {registers.rdi, registers.rsi, registers.rdx, registers.r10,
-                                     registers.r8, registers.r9}};
+  const Arguments call = {.number = tracee_->call_number(), .values = tracee_->call_arguments()};
   if (!only_passes_time(call.number)) end_clock_reads();
   kernel.clocks.end_turn();
   process.wait_until_it_may_run();

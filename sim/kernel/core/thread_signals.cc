@@ -80,6 +80,7 @@ siginfo_t Thread::take(int signal) {
 }
 
 void Thread::send(int signal) {
+  tracee_->stop_for_ptrace();
   CHECK(syscall(SYS_tgkill, process.real_id, tracee_->id(), signal) == 0);
 }
 
@@ -129,7 +130,7 @@ void Thread::on_real_signal() {
   siginfo_t about = {};
   CHECK(ptrace(PTRACE_GETSIGINFO, tracee_->id(), nullptr, &about) == 0);
   const int signal = about.si_signo;
-  // The terminal of the simulator sends signals to all of its processes.
+  // Somebody outside the simulation has sent it.
   if (!means_crash(signal)) return;
   if (process.disposition(signal).handler > Disposition::kIgnore) return deliver(about);
   if (DebugHooks* const debugger = DebugHooks::present()) debugger->on_crash(*this, signal);

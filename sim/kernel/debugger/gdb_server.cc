@@ -50,6 +50,7 @@ std::uint64_t take_number(std::string_view& text) {
 class Registers {
  public:
   explicit Registers(const Tracee& tracee) : id_(tracee.id()) {
+    tracee.stop_for_ptrace();
     CHECK(ptrace(PTRACE_GETREGS, id_, nullptr, &general_) == 0);
     CHECK(ptrace(PTRACE_GETFPREGS, id_, nullptr, &floats_) == 0);
   }

@@ -5,6 +5,9 @@
 #include <sys/epoll.h>
 #include <sys/sysmacros.h>
 
+#include <algorithm>
+#include <utility>
+
 #include "core/base/check.h"
 #include "sim/kernel/core/kernel.h"
 
@@ -23,9 +26,30 @@ void Output::end_line() {
   if (!line_.empty()) take("\n");
 }
 
-Outcome Output::write(Thread&, BytesView bytes) {
+Outcome Output::write(Thread& thread, BytesView bytes) {
   take(bytes);
+  slow_down_flood(thread, bytes);
   return static_cast<Outcome>(bytes.size());
+}
+
+// A loop that retries at once, and prints its error each time, waits for something. Computing is
+// free here, so a second of it would take a million calls. Like polling, it gets slower.
+void Output::slow_down_flood(Thread& thread, BytesView bytes) {
+  using namespace std::chrono_literals;
+  constexpr Duration kTimeOfRepeat = 20us, kLongestBacklog = 100'000 * kTimeOfRepeat,
+                     kPause = 100us;
+  const std::uint64_t hash = hash64(bytes);
+  if (std::exchange(recent_writes_[hash % recent_writes_.size()], hash) != hash) return;
+  const Instant now = kernel_.clocks.now();
+  if (now > drained_at_) backlog_ -= std::min(backlog_, now - std::exchange(drained_at_, now));
+  if (backlog_ < kLongestBacklog) {
+    backlog_ += kTimeOfRepeat;
+    return;
+  }
+  drained_at_ = now + kPause;
+  thread.processor_time += kPause;
+  thread.process.processor_time += kPause;
+  kernel_.env.scheduler.sleep_until(drained_at_);
 }
 
 void Output::take(BytesView bytes) {

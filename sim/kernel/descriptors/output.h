@@ -1,6 +1,8 @@
 // Output: standard output and standard error of a program. Each line goes to its machine's log.
 #pragma once
 
+#include <array>
+#include <cstdint>
 #include <string>
 
 #include "core/base/bytes.h"
@@ -23,11 +25,15 @@ class Output : public Description {
 
  private:
   void take(BytesView bytes);
+  void slow_down_flood(Thread& thread, BytesView bytes);
 
   const Program& program_;
   const std::unique_ptr<Observer> observer_;
   const int descriptor_;
   Bytes line_;
+  std::array<std::uint64_t, 256> recent_writes_ = {};  // Their hashes.
+  Duration backlog_{0};                                // Repeated writes add to it.
+  Instant drained_at_ = {};
 };
 
 }  // namespace keelson::packaged

@@ -84,7 +84,7 @@ Outcome clone_thread(Thread& thread, const CloneOrders& orders) {
       SYS_clone, {real_flags, orders.stack, 0, 0, orders.thread_storage, 0}, created);
   if (result < 0) return result;
   CHECK(created > 0);
-  auto tracee = std::make_unique<Tracee>(created);
+  auto tracee = std::make_unique<Tracee>(created, thread.tracee());
   Process& owner = is_thread ? process : kernel.add_process(process.job);
   const int id = is_thread ? kernel.next_id() : owner.id;
   if (!is_thread) owner.inherit(process, orders.flags);

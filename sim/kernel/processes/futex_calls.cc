@@ -6,6 +6,7 @@
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/core/time_values.h"
 #include "sim/kernel/processes/call_lists.h"
+#include "sim/kernel/tracing/call_listener.h"
 #include "sim/kernel/tracing/memory.h"
 
 namespace keelson::packaged {
@@ -41,7 +42,6 @@ Outcome wait_at_futex(Thread& thread, const Arguments& call, Futexes::Key key) {
 // The thread handles its signal and makes the call again, with or without SA_RESTART. The C library
 // would take EINTR for the lock.
 Outcome restart_after_signal(Thread& thread) {
-  constexpr std::uint64_t kCallInstructionBytes = 2;
   thread.tracee().answer(SYS_futex);
   user_regs_struct registers = thread.tracee().registers();
   registers.rip -= kCallInstructionBytes;

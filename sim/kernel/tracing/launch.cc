@@ -2,15 +2,13 @@
 #include <elf.h>
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <linux/audit.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
 #include <sched.h>
 #include <sys/mman.h>
 #include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -24,7 +22,9 @@
 
 #include "core/base/check.h"
 #include "sim/kernel/tracing/address_space.h"
+#include "sim/kernel/tracing/call_listener.h"
 #include "sim/kernel/tracing/tracee.h"
+#include "sim/kernel/tracing/watch.h"
 
 namespace keelson::packaged {
 
@@ -60,7 +60,8 @@ struct EmptyProgram {
 struct Orders {
   int program_file;
   int clock_file;
-  int may_go;  // The end of a pipe from which the process reads when it is traced.
+  int socket;  // The process can read from it when it is traced, and sends its listener back.
+  bool listens;
   volatile int error = 0;
   volatile bool is_randomised = false;
 };
@@ -90,6 +91,7 @@ void take_on_fixed_state() {
   const rlimit files = {.rlim_cur = kClockFile + 24, .rlim_max = kClockFile + 24};
   setrlimit(RLIMIT_NOFILE, &files);
   umask(0);
+  setpgid(0, 0);  // The terminal's signals would interrupt its calls.
 }
 
 // Runs in the new process, on memory that it shares with the simulator, which waits.
@@ -97,27 +99,21 @@ int begin(void* given) {
   Orders& orders = *static_cast<Orders*>(given);
   prctl(PR_SET_PDEATHSIG, SIGKILL);  // It is not traced yet.
   char nothing = 0;
-  while (::read(orders.may_go, &nothing, 1) < 0 && errno == EINTR) continue;
-  // Besides this file it has none: all that it opens is simulated.
-  constexpr int kProgramFile = kClockFile + 1;
-  const int program = fcntl(orders.program_file, F_DUPFD, kProgramFile + 1);
+  while (::read(orders.socket, &nothing, 1) < 0 && errno == EINTR) continue;
+  // Besides the clock file it keeps none: all that it opens is simulated.
+  constexpr int kProgramFile = kClockFile + 1, kSocket = kClockFile + 2;
+  const int program = fcntl(orders.program_file, F_DUPFD, kSocket + 1);
+  const int socket = fcntl(orders.socket, F_DUPFD, kSocket + 1);
   if (dup2(orders.clock_file, kClockFile) < 0 || fcntl(kClockFile, F_SETFD, 0) < 0 ||
-      dup3(program, kProgramFile, O_CLOEXEC) < 0) {
+      dup3(program, kProgramFile, O_CLOEXEC) < 0 || dup3(socket, kSocket, O_CLOEXEC) < 0) {
     orders.error = errno;
     _exit(1);
   }
   syscall(SYS_close_range, 0, kClockFile - 1, 0);
-  syscall(SYS_close_range, kProgramFile + 1, ~0U, 0);
+  syscall(SYS_close_range, kSocket + 1, ~0U, 0);
   take_on_fixed_state();
   orders.is_randomised = personality(ADDR_NO_RANDOMIZE) < 0;
-  // A 32-bit call has other numbers: its unlink() would pass for mprotect(), and be executed.
-  sock_filter each_call[] = {{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, arch)},
-                             {BPF_JMP | BPF_JEQ | BPF_K, 1, 0, AUDIT_ARCH_X86_64},
-                             {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | ENOSYS},
-                             {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_TRACE}};
-  const sock_fprog filter = {.len = std::size(each_call), .filter = each_call};
-  prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-  if (syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, 0, &filter) != 0) {
+  if (!filter_calls(orders.listens, kSocket)) {
     orders.error = errno;
     _exit(1);
   }
@@ -137,49 +133,59 @@ struct Started {
   bool has_fixed_addresses = false;
 };
 
+void discard(Tracee& tracee) {
+  kill(tracee.id(), SIGKILL);
+  tracee.wait_for_end();
+}
+
+// Lets a new process run until it is the empty program.
+Result<void> run_to_empty_program(Tracee& tracee, const Orders& orders, int socket) {
+  std::shared_ptr<CallListener> listener;
+  tracee.wait_for_begin();
+  while (!tracee.has_ended()) {
+    if (tracee.run() != Tracee::Stop::call) continue;
+    const long number = tracee.call_number();
+    // Nothing else may be made for real: it could be the program's.
+    CHECK(number == SYS_sendmmsg || number == SYS_execveat || number == SYS_exit_group);
+    if (number == SYS_execveat) {
+      if (tracee.execute_exec() != 0) continue;
+      tracee.listen_with(std::move(listener));
+      return {};
+    }
+    if (tracee.execute() == 1) {
+      TRY(listener, CallListener::take_from(socket));
+    }
+  }
+  return refused(orders.error != 0 ? orders.error : ESRCH);
+}
+
 Result<Started> start_process(int program_file, int clock_file) {
-  int may_go[2];
-  if (pipe2(may_go, O_CLOEXEC) != 0) return refused(errno);
-  Orders orders = {.program_file = program_file, .clock_file = clock_file, .may_go = may_go[0]};
+  int sockets[2];
+  if (syscall(SYS_socketpair, AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets) != 0) {
+    return refused(errno);
+  }
+  Orders orders = {.program_file = program_file,
+                   .clock_file = clock_file,
+                   .socket = sockets[0],
+                   .listens = CallListener::has_room_for_another()};
   // With the simulator's memory instead of a copy: that would cost more the larger it is.
-  const auto stack = std::make_unique<char[]>(kStackBytes);
+  const auto stack = std::make_unique_for_overwrite<char[]>(kStackBytes);
   const pid_t id = clone(begin, stack.get() + kStackBytes, CLONE_VM | SIGCHLD, &orders);
   constexpr long kOptions = PTRACE_O_EXITKILL | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK |
                             PTRACE_O_TRACEVFORK | PTRACE_O_TRACEEXEC | PTRACE_O_TRACESECCOMP |
                             PTRACE_O_TRACESYSGOOD;
   const bool is_traced = id > 0 && ptrace(PTRACE_SEIZE, id, nullptr, kOptions) == 0;
   const int error = errno;
-  if (!is_traced && id > 0) kill(id, SIGKILL);
-  if (is_traced) CHECK(write(may_go[1], "", 1) == 1);
-  close(may_go[0]);
-  close(may_go[1]);
-  if (id <= 0) return refused(error);
+  if (is_traced) CHECK(write(sockets[1], "", 1) == 1);
   auto tracee = std::make_unique<Tracee>(id);
-  if (!is_traced) {
-    tracee->wait_for_end();
-    return refused(error);
-  }
-  tracee->wait_for_begin();
-  while (!tracee->has_ended()) {
-    if (tracee->run() != Tracee::Stop::call) continue;
-    const std::uint64_t number = tracee->registers().orig_rax;
-    // Nothing else may be made for real: it could be the program's.
-    CHECK(number == SYS_execveat || number == SYS_exit_group);
-    if (number == SYS_exit_group) {
-      tracee->execute();
-    } else if (tracee->execute_exec() == 0) {
-      const bool is_fixed = lay_out_memory(*tracee, orders.is_randomised);
-      return Started{.tracee = std::move(tracee), .has_fixed_addresses = is_fixed};
-    }
-  }
-  tracee->wait_for_end();
-  CHECK(orders.error != 0);
-  return refused(orders.error);
-}
-
-void discard(Tracee& tracee) {
-  kill(tracee.id(), SIGKILL);
-  tracee.wait_for_end();
+  const Result<void> begun =
+      is_traced ? run_to_empty_program(*tracee, orders, sockets[1]) : refused(error);
+  if (!begun && id > 0 && !tracee->has_ended()) discard(*tracee);
+  close(sockets[0]);
+  close(sockets[1]);
+  if (!begun) return begun.error();
+  const bool is_fixed = lay_out_memory(*tracee, orders.is_randomised);
+  return Started{.tracee = std::move(tracee), .has_fixed_addresses = is_fixed};
 }
 
 // A host that has failed kMaxLaunches times in a row will not do better.
@@ -209,6 +215,7 @@ Result<std::unique_ptr<Tracee>> launch(int clock_file) {
 }
 
 bool launches_with_fixed_addresses() {
+  const WatchTimer timer;
   const int clock_file = memfd_create("clocks", MFD_CLOEXEC);
   const auto started = start_with_fixed_addresses(clock_file);
   close(clock_file);

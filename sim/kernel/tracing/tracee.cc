@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "sim/kernel/tracing/call_listener.h"
 #include "sim/kernel/tracing/cpuid.h"
 #include "sim/kernel/tracing/watch.h"
 #include "sim/tripwire/tripwire.h"
@@ -23,6 +24,7 @@ namespace keelson::packaged {
 namespace {
 
 constexpr int kSystemCallStop = SIGTRAP | 0x80;  // What PTRACE_O_TRACESYSGOOD makes of it.
+constexpr int kSeccompStop = PTRACE_EVENT_SECCOMP << 16 | W_STOPCODE(SIGTRAP);
 constexpr std::uint64_t kNoCall = ~std::uint64_t{0};
 // ERESTARTSYS and ERESTARTNOINTR of the kernel, which programs never see.
 constexpr long kRestart = -512;
@@ -51,12 +53,26 @@ bool is_stopped_by(int status, int signal) {
   return WIFSTOPPED(status) && WSTOPSIG(status) == signal && event_of(status) == 0;
 }
 
+// A switch between two threads is slow if they differ in the instructions that trap.
+void trap_like(const user_regs_struct& registers) {
+  sim::forbid_rdtsc_while_armed();
+  set_own_cpuid_trap(registers.fs_base != 0);  // A thread's own trap comes with its FS register.
+}
+
 }  // namespace
 
+Tracee::Tracee(pid_t id, const Tracee& parent) : id_(id), listener_(parent.listener_) {
+  load_registers();
+}
+
+Tracee::~Tracee() {
+  if (listened_call_) listener_->waiting.erase(*listened_call_);
+}
+
 void Tracee::resume(int request) {
-  CHECK(!has_ended_);
-  sim::forbid_rdtsc_while_armed();
-  set_own_cpuid_trap(registers_.fs_base != 0);  // A thread's own trap comes with its FS register.
+  CHECK(!has_ended_ && !listened_call_);
+  trap_like(registers_);
+  blocked_signals_.reset();
   const int signal = std::exchange(given_signal_, 0);
   const long done = ptrace(static_cast<__ptrace_request>(request), id_, nullptr, signal);
   // A process that is being killed by the real kernel cannot be resumed, and its end comes next.
@@ -74,11 +90,16 @@ int Tracee::resume_and_wait(int request) {
 }
 
 int Tracee::wait_for_stop() {
+  return take_status(0);
+}
+
+int Tracee::take_status(int flags) {
   int status = 0;
   pid_t found = 0;
   do {
-    found = waitpid(id_, &status, __WALL);
+    found = waitpid(id_, &status, __WALL | flags);
   } while (found < 0 && errno == EINTR);
+  if (found == 0) return 0;
   has_ended_ = found < 0 || WIFEXITED(status) || WIFSIGNALED(status);
   if (found > 0 && WIFSIGNALED(status)) end_signal_ = WTERMSIG(status);
   return status;
@@ -96,7 +117,18 @@ void Tracee::load_registers() {
   CHECK(ptrace(PTRACE_GETREGS, id_, nullptr, &registers_) == 0);
 }
 
+const user_regs_struct& Tracee::registers() const {
+  stop_for_ptrace();
+  return registers_;
+}
+
+std::array<std::uint64_t, 6> Tracee::call_arguments() const {
+  const user_regs_struct& all = registers_;
+  return {all.rdi, all.rsi, all.rdx, all.r10, all.r8, all.r9};
+}
+
 void Tracee::set_registers(const user_regs_struct& registers) {
+  CHECK(!listened_call_);  // They come from registers().
   registers_ = registers;
   CHECK(ptrace(PTRACE_SETREGS, id_, nullptr, &registers_) == 0 || errno == ESRCH);
 }
@@ -107,22 +139,18 @@ void Tracee::wait_for_begin() {
 
 Tracee::Stop Tracee::run(int looks) {
   if (has_ended_) return Stop::ended;
-  is_at_call_ = false;
   while (true) {
-    int status = std::exchange(kept_status_, 0);
-    if (status == 0) {
-      const Watch watch(id_, looks);
-      resume(PTRACE_CONT);
-      status = wait_for_stop();
-    }
+    const int status = kept_status_ != 0 ? std::exchange(kept_status_, 0) : run_under_watch(looks);
     if (has_ended_) return Stop::ended;
-    if (event_of(status) == PTRACE_EVENT_SECCOMP) {
-      load_registers();
-      is_at_call_ = true;
+    is_at_call_ = status == 0 || event_of(status) == PTRACE_EVENT_SECCOMP;
+    if (is_at_call_) {
+      if (status != 0) load_registers();
       return Stop::call;
     }
     if (event_of(status) == PTRACE_EVENT_STOP) {
       load_registers();
+      // The watch has met the thread on its way to the listener. It makes the call again.
+      if (registers_.orig_rax != kNoCall && static_cast<long>(registers_.rax) == kRestart) continue;
       return Stop::silent;
     }
     if (event_of(status) != 0 || WSTOPSIG(status) == kSystemCallStop) continue;
@@ -132,6 +160,101 @@ Tracee::Stop Tracee::run(int looks) {
     if (stop_signal_ == SIGTRAP && clear_leaked_trap_flag()) continue;
     return Stop::signal;
   }
+}
+
+int Tracee::run_under_watch(int looks) {
+  const bool is_running = leave_listener();
+  if (!is_running && listener_ != nullptr && has_listened_call_to_execute()) finish_call();
+  if (has_ended_) return 0;
+  is_at_call_ = false;
+  Watch watch(id_, looks);
+  if (!is_running) resume(PTRACE_CONT);
+  const int status = wait_for_call_or_stop();
+  // An interruption that is under way could swallow the answer.
+  if (watch.end()) stop_for_ptrace();
+  return status;
+}
+
+// --- the listener ---
+
+int Tracee::wait_for_call_or_stop() {
+  if (listener_ == nullptr) return wait_for_stop();
+  while (true) {
+    const std::optional<CallListener::Call> call = listener_->receive();
+    if (!call) {
+      if (const int status = take_status(WNOHANG); status != 0 || has_ended_) return status;
+      continue;
+    }
+    // Each waiting thread repeats its call when the host thaws. It will be moved to a ptrace stop.
+    if (call->thread != id_) continue;
+    registers_ = with_arguments(registers_, call->arguments);
+    registers_.orig_rax = call->number;
+    registers_.rax = static_cast<std::uint64_t>(-ENOSYS);
+    registers_.rip = call->next_instruction;
+    listened_call_ = call->id;
+    listener_->waiting[call->id] = this;
+    return 0;
+  }
+}
+
+bool Tracee::leave_listener() {
+  if (!listened_call_) return false;
+  // The real kernel looks through all waiting calls for each call.
+  constexpr std::size_t kMostWaiting = 48;
+  auto& waiting = listener_->waiting;
+  if (waiting.size() > kMostWaiting) waiting.begin()->second->stop_for_ptrace();
+  if (!listened_call_) return false;
+  trap_like(registers_);
+  const bool is_answered = registers_.orig_rax == kNoCall;
+  if (!is_answered) blocked_signals_.reset();
+  if (is_answered ? listener_->answer(*listened_call_, static_cast<long>(registers_.rax))
+                  : listener_->let_go(*listened_call_)) {
+    waiting.erase(*std::exchange(listened_call_, std::nullopt));
+    return true;
+  }
+  stop_for_ptrace();
+  return false;
+}
+
+// Callers cannot tell the two kinds of stop apart, so this changes nothing that they see.
+void Tracee::stop_for_ptrace() const {
+  if (listened_call_ && !has_ended_) const_cast<Tracee*>(this)->move_to_ptrace_stop();
+}
+
+// The interruption ends the call. The thread begins a traced one, and gets its registers back.
+void Tracee::move_to_ptrace_stop() {
+  CHECK(listened_call_.has_value());
+  listener_->waiting.erase(*std::exchange(listened_call_, std::nullopt));
+  const user_regs_struct known = registers_;
+  const std::optional<std::uint64_t> blocked = blocked_signals_;
+  CHECK(ptrace(PTRACE_INTERRUPT, id_, nullptr, nullptr) == 0 || errno == ESRCH);
+  wait_for_stop();
+  if (has_ended_) return;
+  load_registers();
+  user_regs_struct all = registers_;
+  all.rip = known.rip;
+  all.rax = known.rax;
+  all.orig_rax = known.orig_rax;
+  enter_call(traced_instruction());
+  set_registers(all);
+  blocked_signals_ = blocked;
+}
+
+void Tracee::enter_call(std::uint64_t instruction) {
+  user_regs_struct registers = registers_;
+  registers.rip = instruction;
+  registers.rax = SYS_arch_prctl;  // Any call that is always traced would do.
+  registers.orig_rax = kNoCall;
+  set_registers(registers);
+  // The trap of a single step may come first.
+  for (int status = 0; !has_ended_ && event_of(status) != PTRACE_EVENT_SECCOMP;) {
+    status = resume_and_wait(PTRACE_CONT);
+    CHECK(!is_stopped_by(status, SIGSEGV));
+  }
+}
+
+bool Tracee::has_listened_call_to_execute() const {
+  return is_at_call_ && call_number() >= 0 && !is_always_traced(registers_.orig_rax);
 }
 
 // A single step sets the processor's trap flag. If the step is a pushf, the program keeps the flag
@@ -158,6 +281,7 @@ bool Tracee::is_at_breakpoint() const {
 bool Tracee::set_breakpoints(const std::vector<std::uint64_t>& addresses) {
   CHECK(addresses.size() <= kMaxBreakpoints);
   if (addresses == breakpoints_) return true;
+  stop_for_ptrace();
   const auto set = [this](std::size_t number, std::uint64_t value) {
     const std::size_t offset = offsetof(user, u_debugreg) + number * sizeof(std::uint64_t);
     return ptrace(PTRACE_POKEUSER, id_, offset, value) == 0;
@@ -182,21 +306,26 @@ std::uint64_t Tracee::fault_address() const {
 }
 
 std::uint64_t Tracee::blocked_signals() const {
+  if (blocked_signals_) return *blocked_signals_;
+  stop_for_ptrace();
   std::uint64_t mask = 0;
   // The first thread of a process may have ended before the others.
   if (ptrace(PTRACE_GETSIGMASK, id_, sizeof mask, &mask) != 0) CHECK(errno == ESRCH);
+  blocked_signals_ = mask;
   return mask;
 }
 
 void Tracee::block_signals(std::uint64_t mask) const {
+  stop_for_ptrace();
+  blocked_signals_.reset();
   CHECK(ptrace(PTRACE_SETSIGMASK, id_, sizeof mask, &mask) == 0);
 }
 
 void Tracee::answer(long result) {
-  CHECK(!has_ended_);
   registers_.rax = static_cast<std::uint64_t>(result);
   registers_.orig_rax = kNoCall;
-  // Nearly every call ends here, and setting two registers is faster than setting all.
+  if (listened_call_ || has_ended_) return;
+  // Setting two registers is faster than setting all.
   set_register(id_, offsetof(user_regs_struct, rax), registers_.rax);
   set_register(id_, offsetof(user_regs_struct, orig_rax), kNoCall);
 }
@@ -218,9 +347,16 @@ int Tracee::execute_to_stop() {
 
 void Tracee::finish_call() {
   CHECK(is_at_call_);
+  const std::uint64_t next = registers().rip;
+  if (has_ended_) return;
+  // The real kernel asks the filter again, and passes the call only at the traced instruction.
+  const std::uint64_t traced = traced_instruction() + kCallInstructionBytes;
+  const bool is_moved = listener_ != nullptr && has_listened_call_to_execute() && next != traced;
+  if (is_moved) set_register(id_, offsetof(user_regs_struct, rip), traced);
   const int status = execute_to_stop();
   is_at_call_ = false;
   CHECK(has_ended_ || is_stopped_by(status, kSystemCallStop));
+  if (is_moved) set_register(id_, offsetof(user_regs_struct, rip), registers_.rip = next);
 }
 
 long Tracee::execute() {
@@ -275,7 +411,7 @@ long Tracee::execute_exec() {
 
 void Tracee::interrupt(bool may_restart) {
   CHECK(is_at_call_);
-  user_regs_struct registers = registers_;
+  user_regs_struct registers = this->registers();
   const std::uint64_t number = registers.orig_rax;
   registers.orig_rax = kNoCall;
   set_registers(registers);
@@ -288,22 +424,13 @@ void Tracee::interrupt(bool may_restart) {
 
 long Tracee::call(std::uint64_t instruction, long number,
                   const std::array<std::uint64_t, 6>& arguments) {
-  const user_regs_struct before = registers_;
-  user_regs_struct registers = before;
-  if (is_at_call_) {
-    registers.orig_rax = static_cast<std::uint64_t>(number);
-  } else {
-    registers.rip = instruction;
-    registers.rax = static_cast<std::uint64_t>(number);
-    registers.orig_rax = kNoCall;
-  }
-  set_registers(with_arguments(registers, arguments));
-  if (!is_at_call_) {
-    const int status = resume_and_wait(PTRACE_CONT);
-    if (has_ended_) return -ESRCH;
-    CHECK(event_of(status) == PTRACE_EVENT_SECCOMP);
-    is_at_call_ = true;
-  }
+  const user_regs_struct before = registers();
+  if (!std::exchange(is_at_call_, true)) enter_call(instruction);
+  if (has_ended_) return -ESRCH;
+  user_regs_struct changed = with_arguments(before, arguments);
+  changed.orig_rax = static_cast<std::uint64_t>(number);
+  changed.rip = traced_instruction() + kCallInstructionBytes;
+  set_registers(changed);
   const long result = execute();
   if (!has_ended_) set_registers(before);
   return result;
@@ -325,6 +452,7 @@ bool Tracee::write(std::uint64_t address, BytesView octets) const {
 
 void Tracee::change_code(std::uint64_t address, BytesView octets) const {
   constexpr std::uint64_t kWord = sizeof(long);  // Whole aligned words never reach another page.
+  stop_for_ptrace();
   for (std::size_t done = 0; done < octets.size();) {
     const std::uint64_t begin = (address + done) / kWord * kWord;
     const std::uint64_t offset = address + done - begin;
@@ -343,15 +471,29 @@ bool Tracee::step() {
 }
 
 std::uint64_t Tracee::step(std::uint64_t instructions) {
+  stop_for_ptrace();
   std::uint64_t done = 0;
-  while (done < instructions && step_once()) ++done;
+  while (done < instructions && !has_ended_ && step_once()) ++done;
   if (!has_ended_) load_registers();
   return done;
 }
 
 bool Tracee::step_once() {
+  // The end of a call counts as a step.
+  if (has_listened_call_to_execute()) {
+    finish_call();
+    return !has_ended_;
+  }
   is_at_call_ = false;
-  const int status = resume_and_wait(PTRACE_SINGLESTEP);
+  int status = 0;
+  do {
+    resume(PTRACE_SINGLESTEP);
+    status = wait_for_call_or_stop();
+  } while (!has_ended_ && event_of(status) == PTRACE_EVENT_STOP);
+  if (listened_call_) {
+    stop_for_ptrace();
+    status = kSeccompStop;
+  }
   if (has_ended_) return false;
   siginfo_t about = {};
   const bool is_trap =

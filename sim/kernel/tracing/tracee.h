@@ -3,6 +3,9 @@
 // It stops at the beginning of every system call (seccomp), and for the signals that it gets. The
 // simulator then answers the call, lets the real kernel execute it, or has the thread make other
 // calls first. A thread that waits in a simulated call stays where it stopped.
+//
+// Most calls come through a listener (call_listener.h). The thread moves into a ptrace stop at the
+// same place when somebody needs more than the call's arguments.
 #pragma once
 
 #include <sys/types.h>
@@ -11,8 +14,10 @@
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -21,6 +26,8 @@
 namespace keelson::packaged {
 
 constexpr std::size_t kPageBytes = 4096;
+
+class CallListener;
 
 class Tracee {
  public:
@@ -34,11 +41,15 @@ class Tracee {
 
   // Takes over a thread that has just been made, and is traced.
   explicit Tracee(pid_t id) : id_(id) {}
+  // Takes over a thread that `parent` has made with execute_clone().
+  Tracee(pid_t id, const Tracee& parent);
+  ~Tracee();
   Tracee(const Tracee&) = delete;
   Tracee& operator=(const Tracee&) = delete;
 
   // Waits for the first stop of a thread that was running when it became traced. run() tells it.
   void wait_for_begin();
+  void listen_with(std::shared_ptr<CallListener> listener) { listener_ = std::move(listener); }
   // Runs it until it stops. `looks` is how often it was silent since its last call.
   Stop run(int looks = 0);
   // It gets this signal when it runs. REQUIRES: it has stopped for a signal.
@@ -47,7 +58,9 @@ class Tracee {
 
   // --- where it has stopped ---
 
-  const user_regs_struct& registers() const { return registers_; }
+  // Call this before ptrace() or a real signal reaches the thread from outside this class.
+  void stop_for_ptrace() const;
+  const user_regs_struct& registers() const;
   void set_registers(const user_regs_struct& registers);
   int stop_signal() const { return stop_signal_; }
   // Where and why, for a signal that an instruction caused.
@@ -57,6 +70,10 @@ class Tracee {
   void block_signals(std::uint64_t mask) const;
 
   // --- at a call ---
+
+  // These cost less than registers().
+  long call_number() const { return static_cast<int>(registers_.orig_rax); }
+  std::array<std::uint64_t, 6> call_arguments() const;
 
   // The call returns this, and the real kernel never sees it.
   void answer(long result);
@@ -111,6 +128,18 @@ class Tracee {
   void resume(int request);
   int resume_and_wait(int request);
   int wait_for_stop();
+  // Returns 0 if `flags` has WNOHANG and the thread has not stopped.
+  int take_status(int flags);
+  // Returns 0 if the thread has made a call, and waits at the listener.
+  int wait_for_call_or_stop();
+  int run_under_watch(int looks);
+  // Lets a thread that waits at the listener go on. False: it is in a ptrace stop.
+  bool leave_listener();
+  void move_to_ptrace_stop();
+  // Runs the syscall instruction at this address up to the beginning of a call.
+  void enter_call(std::uint64_t instruction);
+  // True if the real kernel is to execute the present call, and the listener could get it again.
+  bool has_listened_call_to_execute() const;
   int execute_to_stop();
   // Runs on to the end of the call at whose beginning it is.
   void finish_call();
@@ -120,6 +149,10 @@ class Tracee {
   void load_registers();
 
   const pid_t id_;
+  std::shared_ptr<CallListener> listener_;  // Null: each call is a ptrace stop.
+  // This is set while the thread waits at the listener. Only the call's registers are then known.
+  std::optional<std::uint64_t> listened_call_;
+  mutable std::optional<std::uint64_t> blocked_signals_;  // An answered call cannot change them.
   user_regs_struct registers_ = {};
   std::vector<std::uint64_t> breakpoints_;
   int stop_signal_ = 0;

@@ -10,6 +10,7 @@
 #include <ctime>
 
 #include "core/base/check.h"
+#include "sim/kernel/tracing/call_listener.h"
 #include "sim/kernel/tracing/cpuid.h"
 
 namespace keelson::packaged {
@@ -25,6 +26,7 @@ struct State {
   volatile pid_t thread = 0;            // 0: the simulator itself runs.
   volatile std::sig_atomic_t turn = 0;  // Counts the times that a thread was let run.
   volatile int patience = 0;            // The timer rings so often before it is interrupted.
+  volatile bool has_interrupted = false;
   std::sig_atomic_t turn_seen = 0;
   int rings = 0;   // How often the timer rang in that turn.
   int timers = 0;  // How many WatchTimers there are.
@@ -35,11 +37,13 @@ constinit State state;
 void on_ring(int) {
   const pid_t thread = state.thread;
   if (thread == 0) return;
+  CallListener::wake();  // Another thread of the simulator may have taken a SIGCHLD.
   if (state.turn_seen != state.turn) {
     state.turn_seen = state.turn;
     state.rings = 0;
   } else if (++state.rings >= state.patience) {
     state.rings = 0;
+    state.has_interrupted = true;
     syscall(SYS_ptrace, PTRACE_INTERRUPT, thread, nullptr, nullptr);
   }
 }
@@ -74,7 +78,13 @@ Watch::Watch(pid_t thread, int looks) {
   CHECK(state.timers > 0);
   state.turn = state.turn + 1;
   state.patience = kRingsBeforeLook << std::min(looks, kMostDoublings);
+  state.has_interrupted = false;
   state.thread = thread;
+}
+
+bool Watch::end() {
+  state.thread = 0;
+  return state.has_interrupted;
 }
 
 Watch::~Watch() {

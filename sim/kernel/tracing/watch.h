@@ -24,6 +24,9 @@ class Watch {
   ~Watch();
   Watch(const Watch&) = delete;
   Watch& operator=(const Watch&) = delete;
+
+  // Ends the watch early. Returns true if it has interrupted the thread.
+  bool end();
 };
 
 }  // namespace keelson::packaged
