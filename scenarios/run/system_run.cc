@@ -101,6 +101,7 @@ class SystemRun : public Deployment {
   // Each phase returns false if the run has failed.
   bool boot() {
     connect_aimed_faults();
+    supervision_.shortest_sleep = tactics_.shortest_calm_sleep;
     supervision_.explains_exit = [this](const Supervisor& node) {
       return storm_ && storm_->explains_exit_on(node);
     };
@@ -194,14 +195,26 @@ class SystemRun : public Deployment {
       }
       if (!context_.run_until(std::min(planned_until, now + kBetweenLooks))) return false;
       clients_.check();
+      set_preemption_rate();
     }
     return !context_.report.failed();
+  }
+
+  // Single steps take much real time, so the rate falls as they add up, unless the file names them.
+  void set_preemption_rate() {
+    constexpr std::uint64_t kPreemptionsToHalfRate = 50;
+    const auto& counts = context_.world.ledger().counts();
+    const auto found = counts.find("thread.preempt");
+    const bool falls = found != counts.end() && !system_.has_named_fault(kPreemption);
+    const std::uint64_t divisor = kPreemptionsToHalfRate + (falls ? found->second.injected : 0);
+    supervision_.preemptions_per_million = static_cast<std::uint32_t>(
+        (first_preemption_rate_ * kPreemptionsToHalfRate + divisor - 1) / divisor);
   }
 
   bool recover() {
     supervision_.phase = Phase::healed;
     supervision_.preemptions_per_million = 0;
-    supervision_.shortest_sleep = {};
+    supervision_.shortest_sleep = tactics_.shortest_calm_sleep;
     leader_watch_->stop();
     if (storm_) storm_->heal();
     // The time for recovery begins when the operator's command and all shutdowns have ended.
@@ -288,8 +301,8 @@ class SystemRun : public Deployment {
     if (!system_.has_fault(kPreemption) || tactics_.skips_preemption) return;
     // The least is not 0, so that a shrunk run can have a single preemption.
     constexpr std::uint32_t kPerMillion[] = {1'000, 200, 5'000, 25'000};
-    supervision_.preemptions_per_million =
-        sim::pick(context_.choices.stream("plan/preemption"), kPerMillion);
+    first_preemption_rate_ = sim::pick(context_.choices.stream("plan/preemption"), kPerMillion);
+    set_preemption_rate();
   }
 
   void hold_storm() {
@@ -371,6 +384,7 @@ class SystemRun : public Deployment {
   std::unique_ptr<LeaderWatch> leader_watch_;
   std::optional<SystemStorm> storm_;
   sim::TrueTime held_until_;
+  std::uint64_t first_preemption_rate_ = 0;
   bool is_storm_cut_short_ = false;
 };
 

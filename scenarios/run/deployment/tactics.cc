@@ -27,9 +27,12 @@ Tactics draw_tactics(sim::Choices& choices, const System& system) {
     tactics.skips_preemption = stream("no_preemption").chance(750'000);
   }
   // Long sleeps slow a program down, which the file must allow.
-  if (system.has_fault("slow_machine") && stream("sleep").chance(750'000)) {
+  if (system.has_fault("slow_machine") && stream("sleep").chance(875'000)) {
     tactics.shortest_sleep = std::chrono::milliseconds(1);
   }
+  // Linux itself adds 50 us of timer slack, and the time to wake up.
+  if (stream("slack").chance(875'000)) tactics.shortest_calm_sleep = std::chrono::microseconds(100);
+  tactics.shortest_sleep = std::max(tactics.shortest_sleep, tactics.shortest_calm_sleep);
   return tactics;
 }
 

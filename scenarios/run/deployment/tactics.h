@@ -18,6 +18,7 @@ struct Tactics {
   bool parks_briefly = false;         // Instead, threads stop often and for a moment.
   bool skips_preemption = false;      // Single steps take much real time.
   Duration shortest_sleep = {};       // So do threads that poll.
+  Duration shortest_calm_sleep = {};  // The same before and after the storm.
 };
 
 Tactics draw_tactics(sim::Choices& choices, const System& system);

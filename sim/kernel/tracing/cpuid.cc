@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <map>
+#include <utility>
 
 namespace keelson::packaged {
 
@@ -40,21 +42,7 @@ void on_own_fault(int signal, siginfo_t* about, void*) {
   if (about->si_code <= SI_USER) raise(signal);
 }
 
-}  // namespace
-
-void set_own_cpuid_trap(bool is_wanted) {
-  if (is_wanted == own_trap.is_set || !own_trap.is_possible) return;
-  if (!is_wanted) return lift_own_trap();
-  struct sigaction action = {};
-  action.sa_sigaction = on_own_fault;
-  action.sa_flags = SA_SIGINFO | SA_ONSTACK;
-  sigaction(SIGSEGV, &action, &own_trap.former_action);
-  own_trap.is_set = true;
-  own_trap.is_possible = syscall(SYS_arch_prctl, ARCH_SET_CPUID, 0) == 0;
-  if (!own_trap.is_possible) lift_own_trap();
-}
-
-CpuidAnswer cpuid_of_any_core(std::uint32_t leaf, std::uint32_t subleaf) {
+CpuidAnswer ask_processor(std::uint32_t leaf, std::uint32_t subleaf) {
   set_own_cpuid_trap(false);
   CpuidAnswer answer;
   // Intel answers an unknown leaf like its highest one, which may hold the core's number.
@@ -82,6 +70,30 @@ CpuidAnswer cpuid_of_any_core(std::uint32_t leaf, std::uint32_t subleaf) {
       break;
   }
   return answer;
+}
+
+}  // namespace
+
+void set_own_cpuid_trap(bool is_wanted) {
+  if (is_wanted == own_trap.is_set || !own_trap.is_possible) return;
+  if (!is_wanted) return lift_own_trap();
+  struct sigaction action = {};
+  action.sa_sigaction = on_own_fault;
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK;
+  sigaction(SIGSEGV, &action, &own_trap.former_action);
+  own_trap.is_set = true;
+  own_trap.is_possible = syscall(SYS_arch_prctl, ARCH_SET_CPUID, 0) == 0;
+  if (!own_trap.is_possible) lift_own_trap();
+}
+
+// In a virtual machine the instruction is slow, and so is lifting its trap.
+CpuidAnswer cpuid_of_any_core(std::uint32_t leaf, std::uint32_t subleaf) {
+  constexpr std::size_t kMostKept = 4096;
+  static std::map<std::pair<std::uint32_t, std::uint32_t>, CpuidAnswer> kept;
+  if (kept.size() == kMostKept) kept.clear();
+  const auto [place, is_new] = kept.try_emplace({leaf, subleaf});
+  if (is_new) place->second = ask_processor(leaf, subleaf);
+  return place->second;
 }
 
 }  // namespace keelson::packaged
