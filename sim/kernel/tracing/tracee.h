@@ -125,28 +125,35 @@ class Tracee {
   void wait_for_end();
 
  private:
+  void trap_like_thread() const;
   void resume(int request);
   int resume_and_wait(int request);
   int wait_for_stop();
   // Returns 0 if `flags` has WNOHANG and the thread has not stopped.
   int take_status(int flags);
-  // Returns 0 if the thread has made a call, and waits at the listener.
-  int wait_for_call_or_stop();
   int run_under_watch(int looks);
-  // Lets a thread that waits at the listener go on. False: it is in a ptrace stop.
-  bool leave_listener();
-  void move_to_ptrace_stop();
-  // Runs the syscall instruction at this address up to the beginning of a call.
-  void enter_call(std::uint64_t instruction);
-  // True if the real kernel is to execute the present call, and the listener could get it again.
-  bool has_listened_call_to_execute() const;
-  int execute_to_stop();
-  // Runs on to the end of the call at whose beginning it is.
-  void finish_call();
   bool step_once();  // Does not load the registers.
   bool clear_leaked_trap_flag();
   bool is_at_breakpoint() const;
   void load_registers();
+
+  // --- tracee_calls.cc ---
+
+  int execute_to_stop();
+  // Runs on to the end of the call at whose beginning it is.
+  void finish_call();
+  // Runs the syscall instruction at this address up to the beginning of a call.
+  void enter_call(std::uint64_t instruction);
+
+  // --- tracee_listener.cc ---
+
+  // Returns 0 if the thread has made a call, and waits at the listener.
+  int wait_for_call_or_stop();
+  // Lets a thread that waits at the listener go on. False: it is in a ptrace stop.
+  bool leave_listener();
+  void move_to_ptrace_stop();
+  // True if the real kernel is to execute the present call, and the listener could get it again.
+  bool has_listened_call_to_execute() const;
 
   const pid_t id_;
   std::shared_ptr<CallListener> listener_;  // Null: each call is a ptrace stop.

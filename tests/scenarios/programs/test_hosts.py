@@ -19,7 +19,7 @@ IDLE_MACHINE = '[[machine]]\nname = "n1"\nprogram = "/bin/sleep"\narguments = ["
 @pytest.fixture(scope="module")
 def built(tmp_path_factory):
     folder = tmp_path_factory.mktemp("hosts")
-    for name in ("host_facts", "with_random_addresses"):
+    for name in ("host_facts", "with_random_addresses", "without_listener"):
         commands.run("cc", "-pthread", "-o", folder / name, HERE / f"{name}.c")
     (folder / "my.toml").write_text(
         f'{IDLE_MACHINE}[[client]]\nname = "c"\nprogram = "{folder}/host_facts"\nevery = "1m"\n{NO_STORM}')
@@ -51,6 +51,53 @@ def test_the_host_does_not_change_a_run(sim, built, host):
 def test_a_hard_limit_that_is_in_the_way_is_named(sim, limit, code, setting):
     sim.passes(f'{IDLE_MACHINE}[[client]]\nname = "c"\nprogram = "/bin/true"\n{NO_STORM}')
     assert setting in commands.run("prlimit", limit, sim.program, "run", "my.toml", cwd=sim.folder, expect=code).stderr
+
+
+# It makes calls that are answered, executed and interrupted, with more threads than may wait at a listener.
+BUSY_SERVICE = """
+import mmap, os, select, signal, threading, time
+def doze():
+    while True: time.sleep(0.05)
+for _ in range(60): threading.Thread(target=doze, daemon=True).start()
+signal.signal(signal.SIGALRM, lambda *_: os.write(1, b"alarm\\n"))
+signal.setitimer(signal.ITIMER_REAL, 0.007, 0.007)
+while True:
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGALRM])
+    select.select([], [], [], 0.01)
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGALRM])
+    with open("/bin/true", "rb") as file: mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ), mmap.mmap(-1, 1 << 20)
+    os.waitpid(os.fork() or os._exit(0), 0)
+    time.sleep(0.03)
+"""
+BUSY_SYSTEM = (f"[[machine]]\nname = 'n1'\nprogram = '/usr/bin/python3'\narguments = ['-c', '''{BUSY_SERVICE}''']\n"
+               f'{IDLE_CLIENT}[storm]\nlength = "%s"\nfaults = ["preemption", "pause", "kill"]\nlongest_fault = "100ms"\n')
+
+
+def test_a_run_is_the_same_whether_or_not_the_host_allows_a_listener(sim, built):
+    usual = sim.passes(BUSY_SYSTEM % "1s", "--seeds", "6")
+    assert usual["evidence"]["faults"]["preemption"] > 0
+    done = commands.run(built / "without_listener", sim.program, "run", "my.toml", "--seeds", "6", "--json",
+                        cwd=sim.folder)
+    assert json.loads(done.stdout)["digest"] == usual["digest"]
+
+
+def test_the_simulator_listens_for_calls(sim):
+    (sim.folder / "my.toml").write_text(BUSY_SYSTEM % "10m")
+
+    def has_listener(process):
+        try:
+            return any("seccomp notify" in os.readlink(path) for one in [process, *descendants(process)]
+                       for path in pathlib.Path(f"/proc/{one}/fd").iterdir())
+        except OSError:
+            return False
+
+    if "Seccomp:\t0" not in pathlib.Path("/proc/self/status").read_text():
+        pytest.skip("this host has a seccomp filter, which may hold the only listener")
+    with subprocess.Popen([sim.program, "run", "my.toml"], cwd=sim.folder, stdout=subprocess.DEVNULL) as parent:
+        try:
+            wait_until(lambda: has_listener(parent.pid))
+        finally:
+            parent.kill()
 
 
 def descendants(process):

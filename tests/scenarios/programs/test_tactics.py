@@ -123,3 +123,4 @@ def test_short_sleeps_take_longer_in_some_storms_if_machines_may_be_slow(sim):
         return float(line[1:line.index("s]")])
     assert done_at("slow_machine", "plan/tactics/sleep 0 1") - done_at("slow_machine") > 0.09
     assert done_at("slow_disk", "plan/tactics/sleep 0 1") == done_at("slow_disk")
+    assert 0.007 < done_at("slow_disk", "plan/tactics/slack 0 1") - done_at("slow_disk") < 0.01
