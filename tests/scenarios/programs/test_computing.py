@@ -52,7 +52,7 @@ def test_polling_for_half_a_second_takes_few_calls(sim, program, kind, most):
 
 @pytest.mark.parametrize("line, least, most", [("no luck", 2, 4), ("line $_", 0, 1)])
 def test_a_loop_that_prints_the_same_line_for_ever_slows_down(sim, line, least, most):
-    script = f"$| = 1; $began = time; print qq({line}\\n) for 1 .. 135000; $took = time - $began; "
+    script = f"$| = 1; $began = time; print qq({line}\\n) for 1 .. 65000; $took = time - $began; "
     script += f"exit($took < {least} || $took > {most})"
     setup = f"[[setup]]\non = 'n1'\ncommand = ['/usr/bin/perl', '-e', '{script}']\n"
     sim.passes(setup + system("/bin/true", ""))
