@@ -31,9 +31,14 @@ std::string pattern_of_path(std::string_view path) {
   return pattern;
 }
 
+// No disk is behind these files, so their calls cannot fail like a disk's, and keep no state.
+bool is_kernel_file(std::string_view path) {
+  return path.starts_with("/dev/") || path.starts_with("/proc/") || path.starts_with("/sys/");
+}
+
 std::optional<Site> site_at_path(Thread& thread, const Arguments& call, std::size_t argument) {
   const std::optional<std::string> path = read_text(thread.tracee(), call[argument]);
-  if (!path || path->starts_with("/dev/")) return std::nullopt;
+  if (!path || is_kernel_file(*path)) return std::nullopt;
   return Site{.name = fmt::format("{} {}", name_of_call(call.number), pattern_of_path(*path)),
               .is_on_disk = true};
 }
@@ -42,7 +47,7 @@ std::optional<Site> site_at_file(Thread& thread, const Arguments& call) {
   const auto file = thread.process.descriptors.find(call.as_int(0));
   if (!file || file->can_be_polled()) return std::nullopt;
   const std::string path = file->name();
-  if (!path.starts_with('/') || path.starts_with("/dev/")) return std::nullopt;
+  if (!path.starts_with('/') || is_kernel_file(path)) return std::nullopt;
   return Site{.name = fmt::format("{} {}", name_of_call(call.number), pattern_of_path(path)),
               .is_on_disk = true};
 }

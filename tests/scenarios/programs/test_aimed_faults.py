@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.scenarios.programs.scenario_runs import simulator  # noqa: F401
+from tests.scenarios.programs.scenario_runs import shell, simulator  # noqa: F401
 from tests.support import commands
 
 # The two files differ only between two system calls. A machine that starts then notices it.
@@ -36,6 +36,14 @@ SEEDS = ("--seeds", "20", "--until-failure", "--jobs", "1")
                                             ("park", "late"), ("error", "failed: Input/output error")])
 def test_each_kind_strikes_between_two_calls(sim, fault, symptom):
     assert symptom in sim.failure(TWO_RENAMES.format(fault=f"aimed_{fault}", symptom=symptom), *SEEDS)["message"]
+
+
+@pytest.mark.parametrize("path", ["/dev/null", "/dev/shm/file", "/proc/self/oom_score_adj"])
+def test_files_without_a_disk_get_no_errors(sim, path):
+    loop = f"echo 0 > {path} || echo failed; echo 0 > /srv/file; sleep 0.5"
+    text = f'[[machine]]\nname = "n1"\nready = ["/bin/true"]\n{shell(f"while true; do {loop}; done")}'
+    text += '[storm]\nfaults = ["aimed_error"]\n[promises]\nnever_printed = ["failed"]\n'
+    assert sim.passes(text, "--seeds", "4")["evidence"]["faults"]["aimed_error"] > 0
 
 
 def test_random_moments_miss_that(sim):
