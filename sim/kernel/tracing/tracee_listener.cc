@@ -7,6 +7,7 @@
 #include "sim/kernel/tracing/call_listener.h"
 #include "sim/kernel/tracing/stops.h"
 #include "sim/kernel/tracing/tracee.h"
+#include "sim/kernel/tracing/watch.h"
 
 namespace keelson::packaged {
 
@@ -63,7 +64,10 @@ void Tracee::move_to_ptrace_stop() {
   const user_regs_struct known = registers_;
   const std::optional<std::uint64_t> blocked = blocked_signals_;
   CHECK(ptrace(PTRACE_INTERRUPT, id_, nullptr, nullptr) == 0 || errno == ESRCH);
-  wait_for_stop();
+  {
+    const Watch watch(id_, 0);  // The process may have been killed meanwhile.
+    wait_for_stop();
+  }
   if (has_ended_) return;
   load_registers();
   user_regs_struct all = registers_;

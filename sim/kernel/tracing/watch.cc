@@ -1,13 +1,21 @@
 // Tested by tests/sim/kernel/program_test.cc.
 #include "sim/kernel/tracing/watch.h"
 
+#include <dirent.h>
+#include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <charconv>
 #include <csignal>
 #include <ctime>
+#include <string_view>
 
 #include "core/base/check.h"
 #include "sim/kernel/tracing/call_listener.h"
@@ -34,6 +42,35 @@ struct State {
 };
 constinit State state;
 
+// True if this is the first thread of a process that the real kernel has killed.
+bool is_dead_leader(pid_t thread) {
+  char byte = 0;
+  const iovec here = {.iov_base = &byte, .iov_len = 1};
+  const iovec nowhere = {.iov_base = nullptr, .iov_len = 1};
+  const bool has_memory = process_vm_readv(thread, &here, 1, &nowhere, 1, 0) >= 0 || errno != ESRCH;
+  return !has_memory && syscall(SYS_tgkill, thread, thread, 0) == 0;
+}
+
+// The real kernel reports the end of a first thread only after the tracer has collected the others.
+// This runs in a signal handler, so it does not allocate.
+void collect_other_threads(pid_t leader) {
+  char path[32] = {};
+  fmt::format_to_n(path, sizeof path - 1, "/proc/{}/task", leader);
+  const long folder = syscall(SYS_openat, AT_FDCWD, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0) return;
+  alignas(dirent64) char entries[2048];
+  const long size = syscall(SYS_getdents64, folder, entries, sizeof entries);
+  for (long at = 0; at < size;) {
+    const auto* const entry = reinterpret_cast<const dirent64*>(entries + at);
+    const std::string_view name = entry->d_name;
+    pid_t thread = 0;
+    std::from_chars(name.begin(), name.end(), thread);
+    if (thread > 0 && thread != leader) waitpid(thread, nullptr, __WALL | WNOHANG);
+    at += entry->d_reclen;
+  }
+  syscall(SYS_close, folder);
+}
+
 void on_ring(int) {
   const pid_t thread = state.thread;
   if (thread == 0) return;
@@ -44,7 +81,10 @@ void on_ring(int) {
   } else if (++state.rings >= state.patience) {
     state.rings = 0;
     state.has_interrupted = true;
+    const int error = errno;
     syscall(SYS_ptrace, PTRACE_INTERRUPT, thread, nullptr, nullptr);
+    if (is_dead_leader(thread)) collect_other_threads(thread);
+    errno = error;
   }
 }
 

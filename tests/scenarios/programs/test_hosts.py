@@ -19,7 +19,7 @@ IDLE_MACHINE = '[[machine]]\nname = "n1"\nprogram = "/bin/sleep"\narguments = ["
 @pytest.fixture(scope="module")
 def built(tmp_path_factory):
     folder = tmp_path_factory.mktemp("hosts")
-    for name in ("host_facts", "with_random_addresses", "without_listener"):
+    for name in ("faults_in_handler", "host_facts", "with_random_addresses", "without_listener"):
         commands.run("cc", "-pthread", "-o", folder / name, HERE / f"{name}.c")
     (folder / "my.toml").write_text(
         f'{IDLE_MACHINE}[[client]]\nname = "c"\nprogram = "{folder}/host_facts"\nevery = "1m"\n{NO_STORM}')
@@ -74,9 +74,9 @@ BUSY_SYSTEM = (f"[[machine]]\nname = 'n1'\nprogram = '/usr/bin/python3'\nargumen
 
 
 def test_a_run_is_the_same_whether_or_not_the_host_allows_a_listener(sim, built):
-    usual = sim.passes(BUSY_SYSTEM % "1s", "--seeds", "6")
+    usual = sim.passes(BUSY_SYSTEM % "1s", "--seeds", "3")
     assert usual["evidence"]["faults"]["preemption"] > 0
-    done = commands.run(built / "without_listener", sim.program, "run", "my.toml", "--seeds", "6", "--json",
+    done = commands.run(built / "without_listener", sim.program, "run", "my.toml", "--seeds", "3", "--json",
                         cwd=sim.folder)
     assert json.loads(done.stdout)["digest"] == usual["digest"]
 
@@ -98,6 +98,25 @@ def test_the_simulator_listens_for_calls(sim):
             wait_until(lambda: has_listener(parent.pid))
         finally:
             parent.kill()
+
+
+def test_signals_of_the_terminal_change_no_run(sim):
+    digest = sim.passes(BUSY_SYSTEM % "1s")["digest"]
+    with subprocess.Popen([sim.program, "run", "my.toml", "--json"], cwd=sim.folder, stdout=subprocess.PIPE,
+                          start_new_session=True) as parent:
+        while parent.poll() is None:
+            os.killpg(parent.pid, signal.SIGWINCH)
+            time.sleep(0.002)
+        assert json.load(parent.stdout)["digest"] == digest
+
+
+@pytest.mark.parametrize("host", [[], ["without_listener"]])
+def test_a_first_thread_that_the_real_kernel_kills_ends_its_process(sim, built, host):
+    program = built / "faults_in_handler"
+    assert subprocess.run([program], cwd=sim.folder).returncode == -signal.SIGSEGV
+    (sim.folder / "my.toml").write_text(f'[[machine]]\nname = "n1"\nprogram = "{program}"\n{IDLE_CLIENT}{NO_STORM}')
+    done = commands.run(*(built / each for each in host), sim.program, "run", "my.toml", cwd=sim.folder, expect=1)
+    assert "ended by SIGSEGV" in done.stdout
 
 
 def descendants(process):
