@@ -57,6 +57,8 @@ ALLOWED = [
     Allowed("mutable_static", "sim/kernel/core/busy_waits.cc", "latest", "only a void attempt reads it, which sets it"),
     Allowed("banned_name", "sim/kernel/core/busy_waits.cc", "clock_gettime", "busy_waits.h says why no run depends on it"),
     Allowed("mutable_static", "sim/kernel/tracing/cpuid.cc", "own_trap", "what a signal's handler can reach"),
+    Allowed("mutable_static", "sim/kernel/tracing/cpuid.cc", "kept", "answers of the processor, which never change"),
+    Allowed("mutable_static", "sim/kernel/tracing/call_listener.cc", "reception", "what a signal's handler can reach"),
     Allowed("mutable_static", "sim/kernel/tracing/watch.cc", "state", "what a signal's handler can reach"),
     Allowed("mutable_static", "sim/kernel/core/debug_hooks.cc", "present_hooks",
             "who stops a run stands outside of the scenario that starts its programs"),

@@ -171,7 +171,7 @@ const MemorySizes& MemoryUse::roughly() {
 }
 
 const MemorySizes& MemoryUse::measure_within(Burst& burst, std::uint64_t notable_change) {
-  constexpr int kMostDoublings = 3;
+  constexpr int kFirstDoublings = 2, kMostDoublings = 3;
   constexpr Duration kLongestPause = 1s * (1 << kMostDoublings);
   CHECK(notable_change > 0);
   if (changes_ - burst.changes >= notable_change) burst = {.ends_at = {}, .changes = changes_};
@@ -181,7 +181,7 @@ const MemorySizes& MemoryUse::measure_within(Burst& burst, std::uint64_t notable
   if (std::max(before, after) - std::min(before, after) >= notable_change) {
     burst = {.ends_at = {}, .changes = changes_};
   } else {
-    const int doublings = burst.steady_measurements;
+    const int doublings = std::max(burst.steady_measurements, kFirstDoublings);
     burst.steady_measurements = std::min(doublings + 1, kMostDoublings);
     burst.ends_at = std::max(burst.ends_at, now) + 1s * (1 << doublings);
   }
@@ -189,10 +189,10 @@ const MemorySizes& MemoryUse::measure_within(Burst& burst, std::uint64_t notable
 }
 
 void MemoryUse::before_exit(MemoryUse& parent) {
-  constexpr std::uint64_t kMeasuredChildren = 16;
+  constexpr std::uint64_t kMeasuredChildren = 4, kMuchMapped = 64 << 20;
   CHECK(&parent != this);
   const bool is_early = ++parent.exited_children_ <= kMeasuredChildren;
-  if (is_early || parent.asks_about_children || changes_ >= kLargeRelease) (void)present();
+  if (is_early || parent.asks_about_children || changes_ >= kMuchMapped) (void)present();
 }
 
 void MemoryUse::before_growth(std::uint64_t bytes) {

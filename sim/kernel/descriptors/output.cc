@@ -36,8 +36,7 @@ Outcome Output::write(Thread& thread, BytesView bytes) {
 // free here, so a second of it would take a million calls. Like polling, it gets slower.
 void Output::slow_down_flood(Thread& thread, BytesView bytes) {
   using namespace std::chrono_literals;
-  constexpr Duration kTimeOfRepeat = 20us, kLongestBacklog = 30'000 * kTimeOfRepeat,
-                     kPause = 100us;
+  constexpr Duration kTimeOfRepeat = 20us, kLongestBacklog = 30'000 * kTimeOfRepeat, kPause = 100us;
   const std::uint64_t hash = hash64(bytes);
   if (std::exchange(recent_writes_[hash % recent_writes_.size()], hash) != hash) return;
   const Instant now = kernel_.clocks.now();

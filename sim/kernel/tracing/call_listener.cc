@@ -13,7 +13,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cerrno>
 #include <csignal>
 #include <cstddef>
@@ -30,8 +29,9 @@ namespace {
 
 // sendmmsg() is here because it hands the listener over, before anybody listens.
 constexpr std::uint32_t kTracedCalls[] = {
-    SYS_clone,      SYS_fork,       SYS_vfork,        SYS_execve,        SYS_execveat, SYS_exit,
-    SYS_exit_group, SYS_arch_prctl, SYS_rt_sigreturn, SYS_rt_sigsuspend, SYS_sendmmsg};
+    SYS_clone,    SYS_fork,       SYS_vfork,      SYS_execve,       SYS_execveat,
+    SYS_exit,     SYS_exit_group, SYS_arch_prctl, SYS_rt_sigreturn, SYS_rt_sigsuspend,
+    SYS_sendmmsg, SYS_brk,        SYS_munmap,     SYS_mremap};
 
 constexpr int kMostListeners = 128;
 
@@ -198,7 +198,7 @@ CallListener::CallListener(int descriptor) : descriptor_(descriptor) {
   sigset_t child;
   sigemptyset(&child);
   sigaddset(&child, SIGCHLD);
-  CHECK(pthread_sigmask(SIG_UNBLOCK, &child, nullptr) == 0);
+  CHECK(sigprocmask(SIG_UNBLOCK, &child, nullptr) == 0);
 }
 
 CallListener::~CallListener() {
@@ -214,12 +214,16 @@ void CallListener::wake() {
   reception.call.flags = 1;
 }
 
+void CallListener::forget_wake() {
+  reception.is_woken = 0;
+}
+
 std::optional<CallListener::Call> CallListener::receive() const {
   seccomp_notif& got = reception.call;
   got = {};
-  std::atomic_signal_fence(std::memory_order_seq_cst);
+  __asm__ volatile("" ::: "memory");  // The buffer is cleared before the flag is read.
   if (reception.is_woken != 0 || ioctl(descriptor_, SECCOMP_IOCTL_NOTIF_RECV, &got) != 0) {
-    reception.is_woken = 0;
+    forget_wake();
     return std::nullopt;
   }
   Call call = {.id = got.id,

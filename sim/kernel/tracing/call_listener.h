@@ -54,6 +54,8 @@ class CallListener {
   std::optional<Call> receive() const;
   // Makes the present or the next receive() return. A signal handler may call this.
   static void wake();
+  // Call it when the thread that ran has stopped. It saves the next receive() a false start.
+  static void forget_wake();
 
   // These return false if the thread no longer waits, because something has interrupted it.
   bool answer(std::uint64_t id, long result) const;

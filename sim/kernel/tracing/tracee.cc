@@ -68,6 +68,7 @@ int Tracee::take_status(int flags) {
     found = waitpid(id_, &status, __WALL | flags);
   } while (found < 0 && errno == EINTR);
   if (found == 0) return 0;
+  CallListener::forget_wake();
   has_ended_ = found < 0 || WIFEXITED(status) || WIFSIGNALED(status);
   if (found > 0 && WIFSIGNALED(status)) end_signal_ = WTERMSIG(status);
   return status;

@@ -70,7 +70,8 @@ while True:
     time.sleep(0.03)
 """
 BUSY_SYSTEM = (f"[[machine]]\nname = 'n1'\nprogram = '/usr/bin/python3'\narguments = ['-c', '''{BUSY_SERVICE}''']\n"
-               f'{IDLE_CLIENT}[storm]\nlength = "%s"\nfaults = ["preemption", "pause", "kill"]\nlongest_fault = "100ms"\n')
+               f'{IDLE_CLIENT}[storm]\nlength = "%s"\nlongest_fault = "100ms"\n'
+               'faults = ["preemption", "pause", "kill"]\n')
 
 
 def test_a_run_is_the_same_whether_or_not_the_host_allows_a_listener(sim, built):
