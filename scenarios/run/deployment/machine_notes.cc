@@ -33,6 +33,12 @@ bool is_failure_about(const scenarios::Report& report, std::string_view machine)
   return has_name(message.substr(0, message.find('\n')), machine);
 }
 
+// Any machine that has lost its data can cause these, whichever one gave the wrong answer.
+bool is_wrong_answer(const scenarios::Report& report) {
+  const std::optional<scenarios::Failure>& failure = report.failure();
+  return failure && (failure->oracle == "history" || failure->oracle == "linearizable");
+}
+
 }  // namespace
 
 void note_damaged_disk(scenarios::Report& report, const std::string& machine) {
@@ -41,7 +47,7 @@ void note_damaged_disk(scenarios::Report& report, const std::string& machine) {
     const bool damages = fault == "rot" || fault == "misdirected_write" || fault == "wiped_disk";
     if (damages && count > 0) struck.push_back(fault);
   }
-  if (struck.empty() || !is_failure_about(report, machine)) return;
+  if (struck.empty() || !(is_failure_about(report, machine) || is_wrong_answer(report))) return;
   report.add_to_failure(
       fmt::format("\n  the storm had damaged the disk of {} ({}); if the system needs an operator "
                   "for that, name the fault in 'without' of [storm]",

@@ -10,7 +10,7 @@ namespace keelson::programs {
 
 // These add to the run's failure if its first line names the machine.
 
-// REQUIRES: the report's evidence is complete.
+// This one also adds to a wrong history. REQUIRES: the report's evidence is complete.
 void note_damaged_disk(scenarios::Report& report, const std::string& machine);
 void note_unfinished_stop(scenarios::Report& report, const std::string& machine);
 

@@ -121,6 +121,15 @@ def test_a_failure_says_that_its_machine_has_a_damaged_disk(sim, fault, is_named
     assert (note in message) == is_named and ("damaged" in message) == is_named, message
 
 
+def test_a_wrong_history_says_that_a_machine_has_a_damaged_disk(sim):
+    record = """printf '{"type": "%s", "f": "%s", "value": %s}\\n'"""
+    lost = (f"if [ $KEELSON_PHASE = storm ]; then {record} invoke add 1 ok add 1; {SLEEP}; "
+            f"else {record} invoke read null ok read []; fi > $KEELSON_HISTORY")
+    workload = f'[[workload]]\nname = "w"\nmodel = "set"\n{shell(lost)}'
+    message = sim.failure(COPIES + shell(f"echo 1 >/srv/data; sync; {SLEEP}") + workload + WIPES)["message"]
+    assert "lost element" in message and "the storm had damaged the disk of n" in message, message
+
+
 def test_a_failure_says_that_its_machine_has_not_finished_a_stop(sim):
     keys = shell("trap 'rm /run/up' TERM; : >/run/up; while :; do sleep 0.1; done") + 'ready = "test -e /run/up"\n'
     storm = '[storm]\nlength = "2s"\nfaults = ["stop"]\n[promises]\nanswer_within = "2s"\n'
