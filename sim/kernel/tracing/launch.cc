@@ -145,7 +145,7 @@ Result<void> run_to_empty_program(Tracee& tracee, const Orders& orders, int sock
   while (!tracee.has_ended()) {
     if (tracee.run() != Tracee::Stop::call) continue;
     const long number = tracee.call_number();
-    // Nothing else may be made for real: it could be the program's.
+    // Any other call could be the program's, and must not reach the real kernel.
     CHECK(number == SYS_sendmmsg || number == SYS_execveat || number == SYS_exit_group);
     if (number == SYS_execveat) {
       if (tracee.execute_exec() != 0) continue;

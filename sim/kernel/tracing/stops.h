@@ -11,7 +11,7 @@
 
 namespace keelson::packaged::stops {
 
-inline constexpr int kSystemCallStop = SIGTRAP | 0x80;  // What PTRACE_O_TRACESYSGOOD makes of it.
+inline constexpr int kSystemCallStop = SIGTRAP | 0x80;  // PTRACE_O_TRACESYSGOOD adds the high bit.
 inline constexpr int kSeccompStop = PTRACE_EVENT_SECCOMP << 16 | W_STOPCODE(SIGTRAP);
 inline constexpr std::uint64_t kNoCall = ~std::uint64_t{0};
 // ERESTARTSYS and ERESTARTNOINTR of the kernel, which programs never see.
