@@ -87,11 +87,17 @@ find_library(TCMALLOC NAMES libtcmalloc_minimal.a tcmalloc_minimal REQUIRED)
 
 include(tools/package/install.cmake)
 
-# keelson_library(NAME DEPENDENCY...): one static library of the .cc files in the calling folder.
+# keelson_library(NAME DEPENDENCY... [PARTS FOLDER...]): one static library of the .cc files in the calling folder, and
+# in the subfolders that are its parts.
 function(keelson_library name)
+  cmake_parse_arguments(PARSE_ARGV 1 library "" "" PARTS)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
+  foreach(part ${library_PARTS})
+    file(GLOB part_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/*.cc)
+    list(APPEND sources ${part_sources})
+  endforeach()
   add_library(${name} STATIC ${sources})
-  target_link_libraries(${name} PUBLIC ${ARGN})
+  target_link_libraries(${name} PUBLIC ${library_UNPARSED_ARGUMENTS})
   keelson_options(${name})
   keelson_install_library(${name})
 endfunction()

@@ -1,5 +1,5 @@
 add_subdirectory(backup)
-keelson_library(keelson_admin keelson_backup keelson_node)
+keelson_library(keelson_admin keelson_backup keelson_node PARTS requests login audit data cluster operations)
 if(PROJECT_IS_TOP_LEVEL)
   add_subdirectory(web)
 endif()

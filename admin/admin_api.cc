@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "admin/cluster_json.h"
-#include "admin/event_stream.h"
+#include "admin/cluster/cluster_json.h"
+#include "admin/operations/event_stream.h"
 #include "core/http/date.h"
 
 namespace keelson::admin {

@@ -1,43 +1,44 @@
-// AdminApi: the JSON API, below /admin/api/v1/. Here a caller is known (admin/authenticator.h), and
-// a request given to whoever answers it:
+// AdminApi: the JSON API, below /admin/api/v1/. Here a caller is known
+// (admin/login/authenticator.h), and a request given to whoever answers it:
 //
-//   auth/login, auth/logout     admin/sessions.h
-//   overview                    admin/overview.h: is it well?
+//   auth/login, auth/logout     admin/login/sessions.h
+//   overview                    admin/operations/overview.h: is it well?
 //   cluster                     this node's view of all groups
-//   cluster/...                 admin/operator_api.h: what operators change
-//   dynamo/tables...            admin/tables_api.h
-//   s3/buckets...               admin/buckets_api.h
-//   sqs/queues...               admin/queues_api.h
-//   growth...                   admin/growth_api.h: automatic placement
-//   recovery                    admin/recovery_api.h: groups that have lost their majority
-//   users...                    admin/users_api.h: who may do what on the other listeners
-//   audit                       admin/audit_api.h
-//   keyviz/...                  admin/heat_api.h: what is busy
-//   events                      admin/event_stream.h
+//   cluster/...                 admin/operations/operator_api.h: what operators change
+//   dynamo/tables...            admin/data/tables_api.h
+//   s3/buckets...               admin/data/buckets_api.h
+//   sqs/queues...               admin/data/queues_api.h
+//   growth...                   admin/operations/growth_api.h: automatic placement
+//   recovery                    admin/operations/recovery_api.h: groups without their majority
+//   users...                    admin/login/users_api.h: who may do what on the other listeners
+//   audit                       admin/audit/audit_api.h
+//   keyviz/...                  admin/operations/heat_api.h: what is busy
+//   events                      admin/operations/event_stream.h
 //
-// What is about data goes to the node that answers it first: admin/data_forwarding.h.
+// What is about data goes to the node that answers it first: admin/data/data_forwarding.h.
 //
 // Every answer to somebody who is known says "X-Admin-Role: full" or "read_only", so that a page
 // can leave out what would be refused; every answer to what may change something has the
 // X-Request-Id that its records in the audit have. The node that is asked adds one of them here,
-// and the leader that carries a forwarded request out adds the other (admin/leader_requests.h).
+// and the leader that carries a forwarded request out adds the other
+// (admin/cluster/leader_requests.h).
 #pragma once
 
 #include <optional>
 #include <string_view>
 
-#include "admin/audit_api.h"
-#include "admin/buckets_api.h"
-#include "admin/data_forwarding.h"
-#include "admin/growth_api.h"
-#include "admin/heat_api.h"
-#include "admin/operator_api.h"
-#include "admin/overview.h"
-#include "admin/queues_api.h"
-#include "admin/recovery_api.h"
+#include "admin/audit/audit_api.h"
+#include "admin/data/buckets_api.h"
+#include "admin/data/data_forwarding.h"
+#include "admin/data/queues_api.h"
+#include "admin/data/tables_api.h"
+#include "admin/login/users_api.h"
+#include "admin/operations/growth_api.h"
+#include "admin/operations/heat_api.h"
+#include "admin/operations/operator_api.h"
+#include "admin/operations/overview.h"
+#include "admin/operations/recovery_api.h"
 #include "admin/static_bundle.h"
-#include "admin/tables_api.h"
-#include "admin/users_api.h"
 
 namespace keelson::admin {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "admin/answers.h"
+#include "admin/requests/answers.h"
 
 namespace keelson::admin {
 

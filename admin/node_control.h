@@ -2,8 +2,8 @@
 #pragma once
 
 #include "admin/backup/backup_parts.h"
-#include "admin/cluster_control.h"
-#include "admin/cluster_view.h"
+#include "admin/cluster/cluster_control.h"
+#include "admin/cluster/cluster_view.h"
 #include "core/node/node.h"
 #include "core/node/siblings.h"
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/s3/conditions.h"
+#include "core/s3/wire/conditions.h"
 
 namespace keelson::admin {
 

@@ -16,7 +16,7 @@
 #include "bench/processors.h"
 #include "bench/production_limits.h"
 #include "core/placement/placement.h"
-#include "core/s3/bucket_keys.h"
+#include "core/s3/store/bucket_keys.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/protocols/s3/s3_client.h"
 #include "scenarios/stage/scenario.h"

@@ -15,9 +15,9 @@
 #include "scenarios/run/deployment/prepared.h"
 #include "scenarios/system/toml/system_file.h"
 #include "sim/choices.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/kernel/program.h"
 #include "sim/machine.h"
-#include "sim/sim_disk.h"
 #include "sim/tripwire/tripwire.h"
 #include "sim/world.h"
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "scenarios/node/cluster/cluster.h"
-#include "sim/sim_disk.h"
-#include "sim/sim_network.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::bench {
 

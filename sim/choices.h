@@ -3,9 +3,9 @@
 //
 // A seed fills each stream from a generator of its own, so that a draw in one stream never disturbs
 // another and an old seed keeps its meaning when code elsewhere draws more. 0 is always the benign
-// choice, so that shrinking towards 0 is simplification. A .repro file (sim/repro.h) fixes the
-// draws that differ from 0 and answers 0 to all others. The end of a replayed run may be drawn anew
-// from a seed, to ask what would have become of it.
+// choice, so that shrinking towards 0 is simplification. A .repro file (sim/shrinking/repro.h)
+// fixes the draws that differ from 0 and answers 0 to all others. The end of a replayed run may be
+// drawn anew from a seed, to ask what would have become of it.
 #pragma once
 
 #include <cstdint>

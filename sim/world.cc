@@ -7,7 +7,7 @@
 #include "core/runtime/fiber.h"
 #include "sim/choices.h"
 #include "sim/machine.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::sim {
 

@@ -15,20 +15,9 @@ add_library(keelson_command_line STATIC command_line.cc files.cc)
 target_link_libraries(keelson_command_line PUBLIC keelson_base fmt::fmt)
 keelson_options(keelson_command_line)
 keelson_install_library(keelson_command_line)
+target_compile_options(keelson_command_line PRIVATE -O1)  # Nothing in it runs often.
 add_subdirectory(show)
-
-# What runs scenarios, of Keelson or of another project: simulate/program.h.
-file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/simulate/*.cc)
-list(FILTER sources EXCLUDE REGEX "/(main|explore_command|keys_command|packaged_debugger|refused_command|replay_recording|resemble_command|scenario_files)\\.cc$")
-list(FILTER sources EXCLUDE REGEX "/(doctor_command|init_command|scenario_text)\\.cc$")
-add_library(keelson_main STATIC ${sources})
-target_link_libraries(keelson_main PUBLIC keelson_scenario keelson_tripwire
-                                   PRIVATE keelson_show keelson_command_line boost_json pugixml ${CMAKE_DL_LIBS})
-keelson_options(keelson_main)
-keelson_install_library(keelson_main)
-# Flags and reports, and nothing that runs often.
-target_compile_options(keelson_main PRIVATE -O1)
-target_compile_options(keelson_command_line PRIVATE -O1)
+add_subdirectory(simulate)
 
 if(NOT PROJECT_IS_TOP_LEVEL)
   return()
@@ -53,17 +42,7 @@ keelson_tool(keelson server keelson_server keelson_command_line keelson_admin ke
              keelson_tls_chance keelson_aws_faults keelson_build_id boost_json)
 keelson_tool(keelsonctl ctl keelson_ctl keelson_command_line keelson_admin keelson_net boost_json)
 keelson_alone(load/s3_session.cc)
-add_executable(keelson-sim simulate/main.cc simulate/explore_command.cc simulate/replay_recording.cc
-               simulate/resemble_command.cc)
-target_link_libraries(keelson-sim PRIVATE keelson_main keelson_scenarios keelson_explored_cluster keelson_server
-                      keelson_aws_promises)
-if(KEELSON_LINUX_PROGRAMS)
-  target_sources(keelson-sim PRIVATE simulate/keys_command.cc simulate/packaged_debugger.cc simulate/refused_command.cc
-                 simulate/scenario_files.cc simulate/doctor_command.cc simulate/init_command.cc simulate/scenario_text.cc)
-  target_link_libraries(keelson-sim PRIVATE keelson_posix keelson_compose keelson_aws_extension)
-endif()
-keelson_program(keelson-sim)
-target_compile_options(keelson-sim PRIVATE -O1)
+add_subdirectory(simulate/keelson_sim)
 # Other systems in the simulator (scenarios/guests), where their libraries are.
 if(TARGET c_raft_guest)
   add_executable(c-raft-sim guests/c_raft.cc)

@@ -1,5 +1,5 @@
 // The time that a majority of the nodes' clocks has reached. One wrong clock cannot move it, so
-// sessions, object locks and lifecycle rules go by it. core/s3/log_time.h writes its row.
+// sessions, object locks and lifecycle rules go by it. core/s3/store/log_time.h writes its row.
 #pragma once
 
 #include <algorithm>

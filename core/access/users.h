@@ -1,4 +1,4 @@
-// Users: their rows in the store, as operators make and change them (admin/users_api.h).
+// Users: their rows in the store, as operators make and change them (admin/login/users_api.h).
 #pragma once
 
 #include <functional>

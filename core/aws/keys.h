@@ -1,7 +1,7 @@
 // What the keys of S3, DynamoDB and SQS have in common: each begins with two octets that spread
 // buckets, tables and queues over the shards (core/kv/spread.h), and numbers in keys sort as they
-// should. The keys themselves are in core/s3/bucket_keys.h, core/dynamodb/table_keys.h and
-// core/sqs/queue_keys.h, where each kind is written and read.
+// should. The keys themselves are in core/s3/store/bucket_keys.h, core/dynamodb/store/table_keys.h
+// and core/sqs/store/queue_keys.h, where each kind is written and read.
 #pragma once
 
 #include <concepts>

@@ -2,7 +2,7 @@
 // and signing as a client does. The signature covers method, path, query, the client's
 // SignedHeaders, and a hash of the payload. What differs between services is sigv4_rules.h: what S3
 // clients say of the payload is verified by the head alone, before the body is read, and that the
-// body is what they said is core/s3/body.h.
+// body is what they said is core/s3/wire/body.h.
 #pragma once
 
 #include <map>
@@ -56,7 +56,7 @@ enum class PayloadKind {
 
 PayloadKind payload_kind(std::string_view declared);
 
-// Who signed, and what is needed to verify the body that follows (core/s3/body.h).
+// Who signed, and what is needed to verify the body that follows (core/s3/wire/body.h).
 struct Authentication {
   std::string access_key;  // Empty on an open listener.
   bool presigned = false;
@@ -91,7 +91,7 @@ class SigV4Verifier {
   std::variant<Authentication, AuthFailure> verify(const HttpRequest& request,
                                                    const std::string* secret = nullptr);
 
-  // Of a form that uploads an object (core/s3/form_post.h): its fields as they came.
+  // Of a form that uploads an object (core/s3/objects/form_post.h): its fields as they came.
   struct SignedPolicy {
     std::string algorithm;
     std::string credential;

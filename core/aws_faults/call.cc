@@ -9,9 +9,9 @@
 #include "core/base/number.h"
 #include "core/http/json.h"
 #include "core/http/xml.h"
-#include "core/s3/api_table.h"
-#include "core/s3/resource_tags.h"
-#include "core/sqs/protocols.h"
+#include "core/s3/buckets/resource_tags.h"
+#include "core/s3/wire/api_table.h"
+#include "core/sqs/wire/protocols.h"
 
 namespace keelson::aws_faults {
 

@@ -6,9 +6,9 @@
 #include <optional>
 
 #include "core/base/check.h"
-#include "core/dynamodb/attribute_json.h"
-#include "core/dynamodb/evaluate.h"
-#include "core/dynamodb/request_expressions.h"
+#include "core/dynamodb/expressions/evaluate.h"
+#include "core/dynamodb/expressions/request_expressions.h"
+#include "core/dynamodb/values/attribute_json.h"
 
 namespace keelson::aws_faults {
 

@@ -6,7 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/digest/checksums.h"
-#include "core/sqs/protocols.h"
+#include "core/sqs/wire/protocols.h"
 
 namespace keelson::aws_faults {
 

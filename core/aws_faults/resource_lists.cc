@@ -7,8 +7,8 @@
 
 #include "core/aws_faults/replies.h"
 #include "core/digest/checksums.h"
-#include "core/s3/page.h"
-#include "core/s3/xml.h"
+#include "core/s3/wire/page.h"
+#include "core/s3/wire/xml.h"
 #include "core/sns/topic.h"
 
 namespace keelson::aws_faults {

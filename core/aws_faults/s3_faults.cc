@@ -9,8 +9,8 @@
 #include "core/base/check.h"
 #include "core/digest/checksums.h"
 #include "core/http/xml.h"
-#include "core/s3/page.h"
-#include "core/s3/xml.h"
+#include "core/s3/wire/page.h"
+#include "core/s3/wire/xml.h"
 
 namespace keelson::aws_faults {
 

@@ -1,7 +1,8 @@
 // CHECK: an invariant of the program, on in every build. A failed CHECK is a bug, never an input.
 //
 // The failure handler prints the expression and the place and ends the process. A simulated run
-// installs its own handler (tools/simulate/worker.cc), which adds the line that repeats the run.
+// installs its own handler (tools/simulate/workers/worker.cc), which adds the line that repeats the
+// run.
 #pragma once
 
 #include <string_view>

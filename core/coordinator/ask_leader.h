@@ -1,6 +1,7 @@
 // ask_leader(): how every request reaches the leader of a group, a client's to the store
-// (group_client.h) and an operator's to the admin API (admin/leader_requests.h). It asks whoever
-// leads as far as this node knows, and after each attempt decides whether another may follow:
+// (group_client.h) and an operator's to the admin API (admin/cluster/leader_requests.h). It asks
+// whoever leads as far as this node knows, and after each attempt decides whether another may
+// follow:
 //
 //   the attempt                        a read, or a write   a write that acts
 //                                      that acts once       each time it is sent

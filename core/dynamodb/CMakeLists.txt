@@ -1,2 +1,2 @@
-keelson_library(keelson_dynamodb keelson_access keelson_aws keelson_kv)
-keelson_alone(index_repair.cc stream_repair.cc table_repair.cc)
+keelson_library(keelson_dynamodb keelson_access keelson_aws keelson_kv PARTS values expressions store operations partiql jobs)
+keelson_alone(jobs/index_repair.cc jobs/stream_repair.cc jobs/table_repair.cc)

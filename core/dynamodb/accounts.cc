@@ -5,7 +5,7 @@
 #include <string>
 
 #include "core/aws/account.h"
-#include "core/dynamodb/partiql_statement.h"
+#include "core/dynamodb/partiql/partiql_statement.h"
 
 namespace keelson::api::dynamodb {
 

@@ -2,7 +2,7 @@
 // adapter asks before it starts an operation, so a refused batch or transaction has done nothing.
 #pragma once
 
-#include "core/dynamodb/members.h"
+#include "core/dynamodb/values/members.h"
 
 namespace keelson::api::dynamodb {
 

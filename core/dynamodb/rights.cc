@@ -6,10 +6,10 @@
 #include <string>
 #include <utility>
 
-#include "core/dynamodb/partiql_statement.h"
-#include "core/dynamodb/streams.h"
-#include "core/dynamodb/table_definition.h"
-#include "core/dynamodb/tables.h"
+#include "core/dynamodb/operations/streams.h"
+#include "core/dynamodb/operations/tables.h"
+#include "core/dynamodb/partiql/partiql_statement.h"
+#include "core/dynamodb/store/table_definition.h"
 
 namespace keelson::api::dynamodb {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "core/access/gate.h"
-#include "core/dynamodb/members.h"
+#include "core/dynamodb/values/members.h"
 
 namespace keelson::api::dynamodb {
 

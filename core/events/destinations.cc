@@ -3,7 +3,7 @@
 
 #include "core/aws/account.h"
 #include "core/sns/topic.h"
-#include "core/sqs/feeds.h"
+#include "core/sqs/store/feeds.h"
 
 namespace keelson::api::events {
 

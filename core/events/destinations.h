@@ -1,8 +1,8 @@
 // Destinations: checks the queues and topics that notification rules name.
 #pragma once
 
-#include "core/s3/notifications.h"
-#include "core/sqs/call.h"
+#include "core/s3/buckets/notifications.h"
+#include "core/sqs/store/call.h"
 
 namespace keelson::api::events {
 

@@ -5,7 +5,7 @@
 
 #include "core/http/date.h"
 #include "core/http/json.h"
-#include "core/s3/xml.h"
+#include "core/s3/wire/xml.h"
 
 namespace keelson::api::events {
 

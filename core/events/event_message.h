@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/s3/outbox.h"
+#include "core/s3/store/outbox.h"
 
 namespace keelson::api::events {
 

@@ -6,11 +6,11 @@
 #include <variant>
 
 #include "core/events/event_message.h"
-#include "core/s3/bucket_region.h"
+#include "core/s3/buckets/bucket_region.h"
 #include "core/sns/fan_out.h"
-#include "core/sqs/delivery.h"
-#include "core/sqs/feeds.h"
-#include "core/sqs/receivers.h"
+#include "core/sqs/receiving/receivers.h"
+#include "core/sqs/store/delivery.h"
+#include "core/sqs/store/feeds.h"
 
 namespace keelson::api::events {
 

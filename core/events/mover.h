@@ -1,4 +1,4 @@
-// Mover: turns the rows of the buckets' outboxes (core/s3/outbox.h) into messages.
+// Mover: turns the rows of the buckets' outboxes (core/s3/store/outbox.h) into messages.
 //
 // One transaction removes rows, on condition that they are still there, and writes their messages.
 // So each event becomes one message, even if a node crashes or two nodes move at once.
@@ -15,8 +15,8 @@
 #include "core/aws/job_health.h"
 #include "core/http/metrics.h"
 #include "core/runtime/task_group.h"
-#include "core/s3/outbox.h"
-#include "core/sqs/call.h"
+#include "core/s3/store/outbox.h"
+#include "core/sqs/store/call.h"
 
 namespace keelson::api::events {
 

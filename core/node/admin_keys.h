@@ -1,6 +1,6 @@
 // AdminKeys: the people who may log in to the admin listener, what signs their sessions
-// (admin/sessions.h), and the certificate that the listener shows. Part of the configuration; an
-// operator may renew it while the node runs.
+// (admin/login/sessions.h), and the certificate that the listener shows. Part of the configuration;
+// an operator may renew it while the node runs.
 #pragma once
 
 #include <functional>

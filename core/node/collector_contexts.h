@@ -2,10 +2,10 @@
 // makes them wait for a repair (repair_job.h).
 #pragma once
 
-#include "core/dynamodb/call.h"
+#include "core/dynamodb/store/call.h"
 #include "core/node/repair_job.h"
-#include "core/s3/call.h"
-#include "core/sqs/call.h"
+#include "core/s3/store/call.h"
+#include "core/sqs/store/call.h"
 
 namespace keelson {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "core/base/packed.h"
-#include "core/s3/outbox.h"
-#include "core/sqs/queue_keys.h"
+#include "core/s3/store/outbox.h"
+#include "core/sqs/store/queue_keys.h"
 
 namespace keelson {
 

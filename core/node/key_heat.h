@@ -1,7 +1,7 @@
 // KeyHeat: how much is read and written of each bucket, table and queue, minute by minute, and
 // which objects and items most of all. It stands between the adapters of a node and the store,
 // counts what clients ask for, and changes nothing. Each node counts what it was asked itself;
-// admin/heat_api.h adds the nodes up.
+// admin/operations/heat_api.h adds the nodes up.
 //
 // Its memory is bounded: 256 owners with an hour each are about 400 KiB. When there are more, the
 // half that was asked for least is forgotten. Of the keys one in 8 is looked at, at distances that

@@ -1,9 +1,9 @@
 // Tested by tests/core/node/key_heat_test.cc.
 #include "core/node/key_owner.h"
 
-#include "core/dynamodb/table_keys.h"
-#include "core/s3/bucket_keys.h"
-#include "core/sqs/queue_keys.h"
+#include "core/dynamodb/store/table_keys.h"
+#include "core/s3/store/bucket_keys.h"
+#include "core/sqs/store/queue_keys.h"
 
 namespace keelson {
 

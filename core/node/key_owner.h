@@ -1,5 +1,6 @@
 // KeyOwner: which bucket, table or queue a key of the store belongs to. The adapters read their own
-// keys: core/s3/bucket_keys.h, core/dynamodb/table_keys.h and core/sqs/queue_keys.h.
+// keys: core/s3/store/bucket_keys.h, core/dynamodb/store/table_keys.h and
+// core/sqs/store/queue_keys.h.
 #pragma once
 
 #include "core/base/bytes.h"
@@ -18,7 +19,7 @@ struct KeyOwner {
 KeyOwner owner_of(BytesView key);
 
 // What people know of an object's record or an item's row: the object's key, or the values of the
-// item's key, for take_key_value() of core/dynamodb/table_keys.h. Empty for all other keys.
+// item's key, for take_key_value() of core/dynamodb/store/table_keys.h. Empty for all other keys.
 BytesView known_part(BytesView key);
 
 }  // namespace keelson

@@ -11,10 +11,10 @@
 
 #include "core/aws/credentials.h"
 #include "core/coordinator/coordinator_options.h"
-#include "core/dynamodb/options.h"
+#include "core/dynamodb/store/options.h"
 #include "core/node/admin_keys.h"
 #include "core/raft/raft_node.h"
-#include "core/s3/options.h"
+#include "core/s3/store/options.h"
 #include "core/state/state_store.h"
 #include "core/storage/wal.h"
 #include "core/transport/transport.h"

@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "core/access/user_repair.h"
-#include "core/dynamodb/table_repair.h"
+#include "core/dynamodb/jobs/table_repair.h"
 #include "core/raft/epoch.h"
-#include "core/s3/bucket_repair.h"
+#include "core/s3/jobs/bucket_repair.h"
 #include "core/sns/topic_repair.h"
-#include "core/sqs/queue_repair.h"
+#include "core/sqs/jobs/queue_repair.h"
 
 namespace keelson {
 

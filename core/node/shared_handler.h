@@ -4,7 +4,7 @@
 
 #include "core/aws/service_of_request.h"
 #include "core/http/http.h"
-#include "core/s3/request.h"
+#include "core/s3/wire/request.h"
 
 namespace keelson {
 

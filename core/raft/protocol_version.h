@@ -6,9 +6,9 @@
 //   3   joint configurations, and TimeoutNow: what a peer of an older one could not read.
 //   4   commands that change the shard map and move shards (core/kv/shard_map.h).
 //   5   frames between nodes that share a secret are sealed by GMAC (core/transport/frame.h); the
-//       blobs of S3 may have several owners (core/s3/sharing.h).
+//       blobs of S3 may have several owners (core/s3/store/sharing.h).
 //   6   buckets of S3 may have settings that every node must heed: versions, locks, rules, policies
-//       (core/s3/versions.h).
+//       (core/s3/store/versions.h).
 //   7   tables may have streams, buckets may send events, and queues may have policies; each group
 //       has its own ceiling, shards are copied while they are served, and a planner places groups.
 //   8   a body that is too large for one frame travels in parts (core/transport/parts.h).

@@ -1,6 +1,6 @@
 // The disk, as a node is allowed to see it, and what survives a loss of power.
 //
-// Production: net/posix_disk.h. Simulation: sim/sim_disk.h. What both promise is
+// Production: net/posix_disk.h. Simulation: sim/disk/sim_disk.h. What both promise is
 // tests/conformance/disk_properties.cc.
 //
 // A write is seen by later reads at once and is durable only after a sync() of its file that began

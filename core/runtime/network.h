@@ -1,7 +1,7 @@
 // The network, as a node is allowed to see it: ordered byte streams that may break.
 //
-// Production: net/socket_network.h (TCP). Simulation: sim/sim_network.h. What both promise is
-// tests/conformance/network_properties.cc.
+// Production: net/socket_network.h (TCP). Simulation: sim/network/sim_network.h. What both promise
+// is tests/conformance/network_properties.cc.
 #pragma once
 
 #include <functional>

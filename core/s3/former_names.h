@@ -2,17 +2,17 @@
 // The headers that tools/package/install.cmake makes under their former names include this one.
 #pragma once
 
-#include "core/s3/attributes.h"
-#include "core/s3/body.h"
-#include "core/s3/deletes.h"
-#include "core/s3/form.h"
-#include "core/s3/form_post.h"
-#include "core/s3/janitor.h"
-#include "core/s3/long_answer.h"
-#include "core/s3/page.h"
+#include "core/s3/jobs/janitor.h"
+#include "core/s3/objects/attributes.h"
+#include "core/s3/objects/deletes.h"
+#include "core/s3/objects/form_post.h"
+#include "core/s3/objects/long_answer.h"
 #include "core/s3/s3_adapter.h"
-#include "core/s3/sharing.h"
-#include "core/s3/xml.h"
+#include "core/s3/store/sharing.h"
+#include "core/s3/wire/body.h"
+#include "core/s3/wire/form.h"
+#include "core/s3/wire/page.h"
+#include "core/s3/wire/xml.h"
 
 namespace keelson::api {
 

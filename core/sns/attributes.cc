@@ -7,9 +7,9 @@
 #include "core/aws/characters.h"
 #include "core/http/http.h"
 #include "core/http/json.h"
-#include "core/sqs/documents.h"
-#include "core/sqs/queue_policy.h"
-#include "core/sqs/values.h"
+#include "core/sqs/store/queue_policy.h"
+#include "core/sqs/wire/documents.h"
+#include "core/sqs/wire/values.h"
 
 namespace keelson::api::sns {
 

@@ -6,7 +6,7 @@
 #include "core/digest/checksums.h"
 #include "core/http/date.h"
 #include "core/sns/attributes.h"
-#include "core/sqs/documents.h"
+#include "core/sqs/wire/documents.h"
 
 namespace keelson::api::sns {
 

@@ -5,9 +5,9 @@
 
 #include "core/base/packed.h"
 #include "core/http/json.h"
-#include "core/sqs/delivery.h"
-#include "core/sqs/queue_keys.h"
-#include "core/sqs/rights.h"
+#include "core/sqs/store/delivery.h"
+#include "core/sqs/store/queue_keys.h"
+#include "core/sqs/store/rights.h"
 
 namespace keelson::api::sns {
 

@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "core/sns/refusals.h"
-#include "core/sqs/message.h"
+#include "core/sqs/store/message.h"
 
 namespace keelson::api::sns {
 

@@ -10,8 +10,8 @@
 #include "core/http/http.h"
 #include "core/http/json.h"
 #include "core/sns/attributes.h"
-#include "core/sqs/documents.h"
-#include "core/sqs/sends.h"
+#include "core/sqs/operations/sends.h"
+#include "core/sqs/wire/documents.h"
 
 namespace keelson::api::sns {
 

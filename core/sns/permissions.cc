@@ -7,7 +7,7 @@
 #include "core/http/json.h"
 #include "core/sns/actions.h"
 #include "core/sns/attributes.h"
-#include "core/sqs/documents.h"
+#include "core/sqs/wire/documents.h"
 
 namespace keelson::api::sns {
 

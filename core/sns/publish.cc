@@ -15,10 +15,10 @@
 #include "core/sns/attributes.h"
 #include "core/sns/fan_out.h"
 #include "core/sns/notification.h"
-#include "core/sqs/delivery.h"
-#include "core/sqs/queue_keys.h"
-#include "core/sqs/sends.h"
-#include "core/sqs/values.h"
+#include "core/sqs/operations/sends.h"
+#include "core/sqs/store/delivery.h"
+#include "core/sqs/store/queue_keys.h"
+#include "core/sqs/wire/values.h"
 
 namespace keelson::api::sns {
 

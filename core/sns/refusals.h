@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "core/sqs/refusal.h"
+#include "core/sqs/wire/refusal.h"
 
 namespace keelson::api::sns {
 

@@ -2,7 +2,7 @@
 // parses and authenticates the requests.
 #pragma once
 
-#include "core/sqs/topic_service.h"
+#include "core/sqs/operations/topic_service.h"
 
 namespace keelson::api::sns {
 

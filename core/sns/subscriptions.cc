@@ -7,8 +7,8 @@
 #include "core/digest/checksums.h"
 #include "core/sns/actions.h"
 #include "core/sns/attributes.h"
-#include "core/sqs/delivery.h"
-#include "core/sqs/feeds.h"
+#include "core/sqs/store/delivery.h"
+#include "core/sqs/store/feeds.h"
 
 namespace keelson::api::sns {
 

@@ -9,9 +9,9 @@
 #include "core/base/packed.h"
 #include "core/digest/checksums.h"
 #include "core/http/json.h"
-#include "core/sqs/documents.h"
-#include "core/sqs/queue_keys.h"
-#include "core/sqs/rights.h"
+#include "core/sqs/store/queue_keys.h"
+#include "core/sqs/store/rights.h"
+#include "core/sqs/wire/documents.h"
 
 namespace keelson::api::sns {
 

@@ -16,7 +16,7 @@
 
 #include "core/kv/key_range.h"
 #include "core/sns/filter_policy.h"
-#include "core/sqs/call.h"
+#include "core/sqs/store/call.h"
 
 namespace keelson::api::sns {
 
@@ -33,7 +33,7 @@ struct Subscription {
   FilterScope scope = FilterScope::attributes;
   std::string redrive_policy = {};
   std::string delivery_policy = {};
-  std::string user = {};  // The owner of the feed (core/sqs/feeds.h); empty for root.
+  std::string user = {};  // The owner of the feed (core/sqs/store/feeds.h); empty for root.
 
   // Returns the queue that the redrive policy names, or "".
   std::string dead_letter_queue() const;

@@ -4,8 +4,8 @@
 #include "core/digest/checksums.h"
 #include "core/sns/actions.h"
 #include "core/sns/attributes.h"
-#include "core/sqs/rights.h"
-#include "core/sqs/values.h"
+#include "core/sqs/store/rights.h"
+#include "core/sqs/wire/values.h"
 
 namespace keelson::api::sns {
 

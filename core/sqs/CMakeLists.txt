@@ -1,2 +1,2 @@
-keelson_library(keelson_sqs keelson_access keelson_aws keelson_kv)
-keelson_alone(message_repair.cc queue_repair.cc)
+keelson_library(keelson_sqs keelson_access keelson_aws keelson_kv PARTS wire store receiving operations jobs)
+keelson_alone(jobs/message_repair.cc jobs/queue_repair.cc)

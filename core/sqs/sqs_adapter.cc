@@ -11,11 +11,11 @@
 #include "core/aws/service_of_request.h"
 #include "core/http/json.h"
 #include "core/http/xml.h"
-#include "core/sqs/accounts.h"
-#include "core/sqs/actions.h"
-#include "core/sqs/protocols.h"
-#include "core/sqs/receives.h"
-#include "core/sqs/rights.h"
+#include "core/sqs/operations/actions.h"
+#include "core/sqs/operations/receives.h"
+#include "core/sqs/store/rights.h"
+#include "core/sqs/wire/accounts.h"
+#include "core/sqs/wire/protocols.h"
 
 namespace keelson::api {
 

@@ -17,11 +17,11 @@
 #include "core/aws/request_id.h"
 #include "core/aws/sigv4.h"
 #include "core/http/http.h"
-#include "core/sqs/call.h"
-#include "core/sqs/catalogue_watch.h"
-#include "core/sqs/queue_metrics.h"
-#include "core/sqs/receivers.h"
-#include "core/sqs/topic_service.h"
+#include "core/sqs/operations/topic_service.h"
+#include "core/sqs/receiving/receivers.h"
+#include "core/sqs/store/call.h"
+#include "core/sqs/store/catalogue_watch.h"
+#include "core/sqs/store/queue_metrics.h"
 
 namespace keelson::api {
 

@@ -1,2 +1,2 @@
-keelson_library(keelson_checker keelson_base fmt::fmt boost_json)
-keelson_alone(history_reader.cc)
+keelson_library(keelson_checker keelson_base fmt::fmt boost_json PARTS reading linearizability transactions messages)
+keelson_alone(linearizability/history_reader.cc)

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "scenarios/checker/linearizability.h"
+#include "scenarios/checker/linearizability/linearizability.h"
 
 namespace keelson::checker {
 

@@ -9,8 +9,8 @@
 #include <map>
 
 #include "core/base/text.h"
-#include "scenarios/checker/isolation.h"
-#include "scenarios/checker/linearizability_checker.h"
+#include "scenarios/checker/linearizability/linearizability_checker.h"
+#include "scenarios/checker/transactions/isolation.h"
 
 namespace keelson::checker {
 

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "scenarios/checker/check_options.h"
-#include "scenarios/checker/event_reader.h"
+#include "scenarios/checker/reading/event_reader.h"
 
 namespace keelson::checker {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/checker/event_reader.h"
-#include "scenarios/checker/value_numbers.h"
+#include "scenarios/checker/reading/event_reader.h"
+#include "scenarios/checker/reading/value_numbers.h"
 
 namespace keelson::checker {
 

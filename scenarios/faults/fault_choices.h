@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "sim/shrink.h"
+#include "sim/shrinking/shrink.h"
 
 namespace keelson::scenarios {
 

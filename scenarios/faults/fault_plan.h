@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "sim/choices.h"
-#include "sim/links.h"
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/network/links.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "sim/sim_disk.h"
-#include "sim/sim_network.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 

@@ -18,7 +18,7 @@
 #include "scenarios/faults/disturbances.h"
 #include "scenarios/faults/fault_budget.h"
 #include "scenarios/faults/fault_plan.h"
-#include "sim/disk_harm.h"
+#include "sim/disk/disk_harm.h"
 #include "sim/machine.h"
 #include "sim/world.h"
 

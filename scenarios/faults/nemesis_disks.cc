@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "scenarios/faults/nemesis.h"
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/world.h"
 
 namespace keelson::scenarios {

@@ -15,13 +15,13 @@
 #include "scenarios/run/deployment/file_system_note.h"
 #include "scenarios/run/deployment/liveness.h"
 #include "scenarios/run/deployment/machine_notes.h"
-#include "scenarios/run/deployment/printed.h"
-#include "scenarios/run/deployment/run_evidence.h"
+#include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/run/deployment/setup.h"
-#include "scenarios/run/deployment/system_storm.h"
+#include "scenarios/run/deployment/storm/run_evidence.h"
+#include "scenarios/run/deployment/storm/system_storm.h"
 #include "scenarios/run/harness/antithesis.h"
 #include "scenarios/stage/clean_stop.h"
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 
 namespace keelson::programs {
 

@@ -15,7 +15,7 @@
 #include "core/runtime/env.h"
 #include "scenarios/stage/words.h"
 #include "sim/machine.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 

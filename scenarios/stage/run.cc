@@ -5,10 +5,10 @@
 #include <algorithm>
 
 #include "core/base/bytes.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/hindsight.h"
 #include "sim/machine.h"
-#include "sim/sim_disk.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 

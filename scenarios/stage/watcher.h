@@ -3,7 +3,7 @@
 #pragma once
 
 #include "scenarios/stage/narrator.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 

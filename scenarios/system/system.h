@@ -19,7 +19,7 @@
 #include "scenarios/system/fault_script.h"
 #include "scenarios/system/s3_keys.h"
 #include "scenarios/system/storm_faults.h"
-#include "sim/file_system_type.h"
+#include "sim/disk/file_system_type.h"
 #include "sim/kernel/program.h"
 
 namespace keelson::programs {

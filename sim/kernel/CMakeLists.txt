@@ -1,5 +1,5 @@
 # One library. Each folder is compiled by itself, so a change recompiles little.
-keelson_library(keelson_packaged keelson_posix keelson_sim keelson_tripwire)
+keelson_library(keelson_packaged keelson_sim keelson_tripwire ${CMAKE_DL_LIBS})
 file(GLOB start_sources CONFIGURE_DEPENDS start/*.cc)
 target_sources(keelson_packaged PRIVATE ${start_sources})
 foreach(folder calls core debugger descriptors files network processes time tracing)

@@ -31,9 +31,9 @@
 #include "core/base/bytes.h"
 #include "core/runtime/env.h"
 #include "core/runtime/sync.h"
+#include "sim/exit.h"
 #include "sim/kernel/observer.h"
 #include "sim/kernel/resources.h"
-#include "sim/posix/program.h"
 
 namespace keelson::sim {
 class Machine;

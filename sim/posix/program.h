@@ -19,17 +19,12 @@
 
 #include "core/base/result.h"
 #include "core/runtime/env.h"
+#include "sim/exit.h"
 #include "sim/heap.h"
 
 namespace keelson::posix {
 
 class Image;
-
-// How a process ended by itself.
-struct Exit {
-  int status = 0;        // As a shell has it: 134 after abort().
-  std::string why = {};  // Of one that did not end in good order; else empty.
-};
 
 // What a process finds on its machine, besides its disk.
 struct Surroundings {

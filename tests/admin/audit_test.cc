@@ -1,8 +1,8 @@
-#include "admin/audit_api.h"
+#include "admin/audit/audit_api.h"
 
 #include <boost/json.hpp>
 
-#include "admin/base64url.h"
+#include "admin/requests/base64url.h"
 #include "tests/admin/listener_under_test.h"
 
 namespace keelson::admin {

@@ -1,9 +1,9 @@
-#include "admin/buckets_api.h"
+#include "admin/data/buckets_api.h"
 
 #include <boost/json.hpp>
 
-#include "admin/base64url.h"
-#include "admin/s3_calls.h"
+#include "admin/data/s3_calls.h"
+#include "admin/requests/base64url.h"
 #include "tests/admin/listener_under_test.h"
 
 namespace keelson::admin {

@@ -1,9 +1,9 @@
 // Two nodes over one store: n2 is asked, n3 leads.
-#include "admin/data_forwarding.h"
+#include "admin/data/data_forwarding.h"
 
 #include <boost/json.hpp>
 
-#include "admin/base64url.h"
+#include "admin/requests/base64url.h"
 #include "tests/admin/listener_under_test.h"
 
 namespace keelson::admin {

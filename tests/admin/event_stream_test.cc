@@ -1,4 +1,4 @@
-#include "admin/event_stream.h"
+#include "admin/operations/event_stream.h"
 
 #include <boost/json.hpp>
 

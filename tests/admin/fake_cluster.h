@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "admin/cluster_control.h"
-#include "admin/cluster_view.h"
+#include "admin/cluster/cluster_control.h"
+#include "admin/cluster/cluster_view.h"
 #include "core/base/event_log.h"
 
 namespace keelson::admin {

@@ -1,12 +1,12 @@
 // What all nodes have counted, added up and under its names.
-#include "admin/heat_api.h"
+#include "admin/operations/heat_api.h"
 
 #include <boost/json.hpp>
 
-#include "admin/base64url.h"
-#include "core/s3/records.h"
-#include "core/sqs/queue_keys.h"
-#include "core/sqs/queue_store.h"
+#include "admin/requests/base64url.h"
+#include "core/s3/store/records.h"
+#include "core/sqs/store/queue_keys.h"
+#include "core/sqs/store/queue_store.h"
 #include "tests/admin/listener_under_test.h"
 
 namespace keelson::admin {

@@ -1,4 +1,4 @@
-#include "admin/key_text.h"
+#include "admin/requests/key_text.h"
 
 #include <gtest/gtest.h>
 

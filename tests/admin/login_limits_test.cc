@@ -1,4 +1,4 @@
-#include "admin/login_limits.h"
+#include "admin/login/login_limits.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "admin/operator_api.h"
+#include "admin/operations/operator_api.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "admin/operator_request.h"
+#include "admin/cluster/operator_request.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "admin/overview.h"
+#include "admin/operations/overview.h"
 
 #include <boost/json.hpp>
 

@@ -1,8 +1,8 @@
-#include "admin/queues_api.h"
+#include "admin/data/queues_api.h"
 
 #include <boost/json.hpp>
 
-#include "core/sqs/janitor.h"
+#include "core/sqs/jobs/janitor.h"
 #include "core/sqs/sqs_adapter.h"
 #include "tests/admin/listener_under_test.h"
 #include "tests/core/sqs/sqs_fixture.h"

@@ -1,8 +1,8 @@
-#include "admin/session_token.h"
+#include "admin/login/session_token.h"
 
 #include <gtest/gtest.h>
 
-#include "admin/base64url.h"
+#include "admin/requests/base64url.h"
 #include "core/digest/digest.h"
 
 namespace keelson::admin {

@@ -1,5 +1,5 @@
 // Logging in and out over HTTP, and what a session may do.
-#include "admin/sessions.h"
+#include "admin/login/sessions.h"
 
 #include <boost/json.hpp>
 

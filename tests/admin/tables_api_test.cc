@@ -1,11 +1,11 @@
-#include "admin/tables_api.h"
+#include "admin/data/tables_api.h"
 
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
 
-#include "admin/base64url.h"
-#include "core/dynamodb/table_keys.h"
+#include "admin/requests/base64url.h"
+#include "core/dynamodb/store/table_keys.h"
 #include "tests/admin/listener_under_test.h"
 
 namespace keelson::admin {

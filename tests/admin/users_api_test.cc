@@ -1,4 +1,4 @@
-#include "admin/users_api.h"
+#include "admin/login/users_api.h"
 
 #include <boost/json.hpp>
 

@@ -39,9 +39,9 @@ std::map<std::string, std::string> sites_in_the_source() {
   std::map<std::string, std::string> sites;
   for (const char* const folder : {"admin", "core/access", "core/dynamodb", "core/events",
                                    "core/s3", "core/sns", "core/sqs"}) {
-    for (const auto& entry : fs::directory_iterator(fs::path(SOURCE_FOLDER) / folder)) {
+    for (const auto& entry : fs::recursive_directory_iterator(fs::path(SOURCE_FOLDER) / folder)) {
       if (entry.path().extension() != ".cc") continue;
-      const std::string file = (folder / entry.path().filename()).string();
+      const std::string file = entry.path().lexically_relative(SOURCE_FOLDER).string();
       std::size_t number = 0;
       for (const std::string& line : lines_of(file)) {
         ++number;

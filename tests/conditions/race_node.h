@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "core/dynamodb/dynamodb_adapter.h"
-#include "core/dynamodb/janitor.h"
+#include "core/dynamodb/jobs/janitor.h"
 #include "core/events/destinations.h"
-#include "core/s3/expirer.h"
-#include "core/s3/janitor.h"
+#include "core/s3/jobs/expirer.h"
+#include "core/s3/jobs/janitor.h"
 #include "core/s3/s3_adapter.h"
 #include "core/sns/sns_service.h"
-#include "core/sqs/janitor.h"
+#include "core/sqs/jobs/janitor.h"
 #include "scenarios/node/cluster/condition_trial.h"
 #include "tests/core/sqs/sqs_fixture.h"
 

@@ -4,13 +4,13 @@
 #include <map>
 #include <stdexcept>
 
-#include "admin/write_tokens.h"
+#include "admin/data/write_tokens.h"
 #include "core/access/majority_time.h"
 #include "core/access/sts.h"
 #include "core/access/users.h"
 #include "core/base/number.h"
 #include "core/events/mover.h"
-#include "core/s3/log_time.h"
+#include "core/s3/store/log_time.h"
 #include "tests/conditions/race_node.h"
 #include "tests/conditions/recovery_steps.h"
 

@@ -2,9 +2,9 @@
 // bytes arrive late, in pieces and after a loss, reads are short, syncs take long, and ready fibers
 // run in any order. It breaks nothing, so every property must hold.
 #include "sim/choices.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
-#include "sim/sim_disk.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 #include "sim/world.h"
 #include "tests/conformance/conformance.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
-#include "core/s3/aws_chunked.h"
+#include "core/s3/wire/aws_chunked.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace keelson::api {

@@ -4,11 +4,11 @@
 #include <boost/json.hpp>
 
 #include "core/base/check.h"
-#include "core/dynamodb/attribute_json.h"
-#include "core/dynamodb/evaluate.h"
-#include "core/dynamodb/expression_parser.h"
-#include "core/dynamodb/item_record.h"
-#include "core/dynamodb/partiql_parser.h"
+#include "core/dynamodb/expressions/evaluate.h"
+#include "core/dynamodb/expressions/expression_parser.h"
+#include "core/dynamodb/partiql/partiql_parser.h"
+#include "core/dynamodb/values/attribute_json.h"
+#include "core/dynamodb/values/item_record.h"
 #include "core/http/json.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -2,11 +2,11 @@
 // a list of ETags.
 #include "core/base/check.h"
 #include "core/http/date.h"
-#include "core/s3/checksum.h"
-#include "core/s3/conditions.h"
-#include "core/s3/query.h"
-#include "core/s3/records.h"
-#include "core/s3/request.h"
+#include "core/s3/store/records.h"
+#include "core/s3/wire/checksum.h"
+#include "core/s3/wire/conditions.h"
+#include "core/s3/wire/query.h"
+#include "core/s3/wire/request.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace keelson::api::s3 {

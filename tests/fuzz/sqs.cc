@@ -5,9 +5,9 @@
 #include "core/base/check.h"
 #include "core/http/json.h"
 #include "core/http/xml.h"
-#include "core/sqs/message.h"
-#include "core/sqs/protocols.h"
-#include "core/sqs/receipt.h"
+#include "core/sqs/store/message.h"
+#include "core/sqs/store/receipt.h"
+#include "core/sqs/wire/protocols.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace keelson::api::sqs {

@@ -29,9 +29,9 @@ ALLOWED = [
     Allowed("banned_name", "scenarios/system/toml/test_keys.cc", "getenv",
             "a tested command inherits the caller's PATH and the like; they are read before any run"),
     Allowed("mutable_static", "sim/kernel/tracing/launch.cc", "has_given_up_fixed_addresses", "it describes the host"),
-    Allowed("banned_name", "sim/ext4.cc", "first_lost", "the map is only looked up, so its order does not matter"),
+    Allowed("banned_name", "sim/disk/ext4.cc", "first_lost", "the map is only looked up, so its order does not matter"),
     Allowed("banned_name", "tests/sim/kernel/ext4/disk_steps.cc", "sleep(", "the step lets written data grow old"),
-    Allowed("wording", "scenarios/run/deployment/run_evidence.cc", "operations judged", "a counter of releases' JSON"),
+    Allowed("wording", "scenarios/run/deployment/storm/run_evidence.cc", "operations judged", "a counter of releases' JSON"),
     Allowed("banned_name", "core/http/metrics.cc", "double",
             "Prometheus' library takes numbers with a fraction; only its rendering sees them"),
     Allowed("banned_name", "sim/posix/calls_of_threads.cc", "",
@@ -97,17 +97,17 @@ ALLOWED = [
 # one changes the digests or reports of existing seeds.
 WORDS_IN_RUNS = {
     "admin/run_node.cc": ["in good order"],
-    "admin/write_tokens.cc": ["nobody"],
+    "admin/data/write_tokens.cc": ["nobody"],
     "core/coordinator/group_commit.cc": ["somebody"],
     "core/coordinator/resolver.cc": ["somebody"],
     "core/coordinator/shard_mover.cc": ["somebody"],
     "core/node/founding.cc": ["founded"],
     "core/placement/directory.cc": ["the lead"],
     "core/raft/operations.cc": ["nobody"],
-    "core/sqs/queue_receiver.cc": ["Nobody", "somebody"],
+    "core/sqs/receiving/queue_receiver.cc": ["Nobody", "somebody"],
     "scenarios/node/storms/admin_storms.cc": ["nobody"],
-    "scenarios/checker/message_rules.cc": ["nobody"],
-    "scenarios/checker/queue_rules.cc": ["nobody"],
+    "scenarios/checker/messages/message_rules.cc": ["nobody"],
+    "scenarios/checker/linearizability/queue_rules.cc": ["nobody"],
     "scenarios/node/storms/deleted_space.cc": ["octets"],
     "scenarios/node/storms/disk_storms.cc": ["harmed"],
     "scenarios/node/explore/facts.cc": ["nobody"],
@@ -128,7 +128,7 @@ WORDS_IN_RUNS = {
     "scenarios/node/workloads/s3_versions_workload.cc": ["octets"],
     "sim/posix/refusals.cc": ["is not there"],
     "sim/posix/system_calls.cc": ["is not there"],
-    "sim/sim_connection.cc": ["nobody"],
+    "sim/network/sim_connection.cc": ["nobody"],
 }
 ALLOWED += [Allowed("wording", path, word, "part of simulated runs") for path, words in WORDS_IN_RUNS.items() for word in words]
 ALLOWED += [Allowed("wording", "scenarios/protocols/base/store_history.cc", "judged", "a key of the released JSON")]

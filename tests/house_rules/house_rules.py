@@ -12,7 +12,7 @@ import os
 import pathlib
 import re
 import sys
-from collections import namedtuple
+from collections import Counter, namedtuple
 
 from allowed import ALLOWED
 from cpp_source import comments, statements, types_of, without_comments_and_literals, without_preprocessor
@@ -43,7 +43,7 @@ KERNEL = ["sim/kernel"] + [f"sim/kernel/{layer}" for layer in ("tracing", "core"
 ANY_SYSTEM = ["sim", "scenarios/stage", "scenarios/faults", "scenarios/checker"]
 # The tester of other people's programs knows nothing of the node.
 TESTER = RUNTIME + ANY_SYSTEM + ["sim/kernel", "sim/kernel/files/root_folder.h", "sim/kernel/tracing/abilities.h",
-                                 "sim/posix", "scenarios/system", "core/aws_faults/fault.h"]
+                                 "scenarios/system", "core/aws_faults/fault.h"]
 PROTOCOLS = [f"scenarios/protocols/{folder.name}"
              for folder in sorted((pathlib.Path(__file__).resolve().parents[2] / "scenarios" / "protocols").iterdir())
              if folder.is_dir() and folder.name != "base"]
@@ -78,7 +78,7 @@ MAY_INCLUDE = {
     "sim": RUNTIME,
     "sim/explore": BASE,
     "sim/posix": RUNTIME + ["sim", "sim/tripwire"],
-    **{folder: RUNTIME + ["sim", "sim/posix", "sim/tripwire", "sim/kernel/vdso", "sim/kernel/sdk", *KERNEL[:layer]]
+    **{folder: RUNTIME + ["sim", "sim/tripwire", "sim/kernel/vdso", "sim/kernel/sdk", *KERNEL[:layer]]
        for layer, folder in enumerate(KERNEL)},
     "sim/kernel/sdk": [],
     "sim/kernel/vdso": [],
@@ -119,6 +119,9 @@ MAY_INCLUDE = {
     "scenarios/node/storms": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads",
                                        "scenarios/node/all_protocols"],
 }
+# These folders are one module each. Their subfolders without a rule above are their parts, and share their rule.
+WITH_PARTS = ["admin", "core/dynamodb", "core/s3", "core/sqs", "scenarios/checker", "scenarios/run/deployment", "sim",
+              "sim/kernel/files", "tools/simulate"]
 # These may include anything but what is above them.
 ABOVE = {"tools": ["bench", "tests"], "bench": ["tests"], "tests": []}
 
@@ -175,6 +178,7 @@ BANNED = [
 
 LINE_MAX = 100
 FILE_LINES_MAX = 600
+FOLDER_FILES_MAX = 60
 FUNCTION_LINES_MAX = 80
 CHECKS_PER_1000_LINES = 20
 KERNEL_CHECKS_PER_1000_LINES = 12
@@ -245,10 +249,17 @@ def is_in(path, folders):
     return any(path.startswith(folder + "/") for folder in folders)
 
 
+def folder_of(path):
+    """The folder that a file is in, or the one above if that folder is a part of it."""
+    folder = os.path.dirname(path)
+    is_part = folder not in MAY_INCLUDE and os.path.dirname(folder) in WITH_PARTS
+    return os.path.dirname(folder) if is_part else folder
+
+
 def module_of(path):
     """The folder that a file is in; for those of ABOVE the topmost one."""
     top, _, _ = path.partition("/")
-    return top if top in ABOVE else os.path.dirname(path)
+    return top if top in ABOVE else folder_of(path)
 
 
 # --- Includes ---
@@ -276,8 +287,8 @@ def include_cycle(tree):
     edges = {}
     for path, _ in tree.cpp([folder for folder in CODE_FOLDERS if folder != "tests"]):
         for line, target, in_angles in tree.includes(path):
-            if not in_angles and os.path.dirname(target) != os.path.dirname(path):
-                edges.setdefault(os.path.dirname(path), {}).setdefault(os.path.dirname(target), (path, line))
+            if not in_angles and folder_of(target) != folder_of(path):
+                edges.setdefault(folder_of(path), {}).setdefault(folder_of(target), (path, line))
     try:
         graphlib.TopologicalSorter(edges).prepare()
     except graphlib.CycleError as error:
@@ -516,13 +527,19 @@ def top_level(tree):
             yield entry, 0, "not one of the entries the root may have"
 
 
+def folder_size(tree):
+    for folder, count in Counter(os.path.dirname(path) for path, _ in tree.cpp()).items():
+        if count > FOLDER_FILES_MAX:
+            yield folder, 0, f"{count} source files; give it subfolders by subject"
+
+
 def readme(tree):
     folders = set()
     for path in tree.files:
         parts = path.split("/")
         if parts[0] in CODE_FOLDERS and len(parts) > 1:
             folders.add(parts[0])
-            if parts[0] in ("core", "admin") and len(parts) > 2:
+            if parts[0] in ("core", "admin") and len(parts) > 2 and folder_of(path) != "admin":
                 folders.add("/".join(parts[:2]))
     for folder in sorted(folders):
         if folder + "/README.md" not in tree.files:
@@ -546,7 +563,7 @@ def wording(tree):
 RULES = [
     include_direction, include_cycle, include_form, heavy_header, wrapped_library, outside_header,
     banned_name, mutable_static, one_definition, two_draws, macros, header_shape, todo, named_path,
-    sizes, function_size, check_density, top_level, readme, machine_path, wording,
+    sizes, function_size, check_density, top_level, folder_size, readme, machine_path, wording,
 ]
 
 

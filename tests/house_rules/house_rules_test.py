@@ -39,7 +39,7 @@ OFFENDERS = [
     ("include_direction", "core/extra/a.cc", "int f();\n", 1),
     ("include_direction", "sim/kernel/core/a.cc", '#include "sim/kernel/files/inode.h"\n', 1),
     ("include_direction", "scenarios/run/a.cc", '#include "scenarios/node/cluster/cluster.h"\n', 1),
-    ("include_cycle", "tools/show/a.cc", '#include "tools/simulate/job.h"\n', 1),
+    ("include_cycle", "tools/show/a.cc", '#include "tools/simulate/workers/job.h"\n', 1),
     ("include_form", "core/raft/a.cc", '#include "types.h"\n', 1),
     ("include_form", "core/raft/a.cc", "#include <core/raft/types.h>\n", 1),
     ("include_form", "core/raft/a.cc", '#include "core/raft/raft.cc"\n', 1),
@@ -157,7 +157,7 @@ def tree_of(path, text):
         "core/runtime/clock.h": HEADER, "core/http/http.h": HEADER, "core/node/node.h": HEADER,
         "admin/admin_router.h": HEADER, "sim/world.h": HEADER + "namespace keelson::sim {\nclass World {};\n}\n", "net/reactor.h": HEADER,
         "scenarios/stage/scenario.h": HEADER, "tests/core/clock.h": HEADER, "CMakeLists.txt": "",
-        "tools/simulate/job.h": HEADER + '#include "tools/show/story.h"\n', "tools/show/story.h": HEADER,
+        "tools/simulate/workers/job.h": HEADER + '#include "tools/show/story.h"\n', "tools/show/story.h": HEADER,
         "LICENSE": None, ".gitignore": "",
     }
     for folder in ["core", "core/extra", "tests", "tools", "scenarios", *MAY_INCLUDE]:
@@ -192,8 +192,13 @@ class HouseRules(unittest.TestCase):
                 self.assertEqual([(p, line) for p, line, _ in include_direction(planted)], [(path, 1)])
 
     def test_every_rule_has_an_offender(self):
-        planted = {offender[0] for offender in OFFENDERS} | {"banned_name"}
+        planted = {offender[0] for offender in OFFENDERS} | {"banned_name", "folder_size"}
         self.assertEqual(planted, {rule.__name__ for rule in RULES})
+
+    def test_a_folder_with_too_many_files_is_caught(self):
+        for count, rules in (60, []), (61, ["folder_size"]):
+            tree = Tree({**tree_of("core/README.md", "").files, **{f"sim/disk/a{n}.cc": "" for n in range(count)}})
+            self.assertEqual([b.rule for b in breaches(tree, allowed=[])], rules)
 
     def test_every_banned_name_is_caught_wherever_it_is_banned(self):
         self.assertEqual(set(BANNED_CODE), {banned.name for banned in BANNED})

@@ -60,7 +60,7 @@ class Library(unittest.TestCase):
         self.assertEqual(output_of(os.path.join(self.installed, "storm")), f"held {digest}\n")
 
     def test_every_released_header_is_still_installed(self):
-        with open(os.path.join(ROOT, "tools", "package", "public_headers.txt"), encoding="ascii") as file:
+        with open(os.path.join(ROOT, "tools", "package", "released_headers.txt"), encoding="ascii") as file:
             released = [line.strip() for line in file if not line.startswith("#")]
         self.assertEqual([path for path in released if not os.path.isfile(os.path.join(self.headers, path))], [])
         moved = [path for path in released if not os.path.isfile(os.path.join(ROOT, path))]

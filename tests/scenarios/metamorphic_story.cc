@@ -9,9 +9,9 @@
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/protocols/s3/s3_client.h"
 #include "scenarios/stage/scenario.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
-#include "sim/sim_disk.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "sim/choices.h"
-#include "sim/disk_image.h"
+#include "sim/disk/disk_image.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {

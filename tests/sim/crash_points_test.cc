@@ -1,6 +1,6 @@
 // Crash points, on a tiny protocol of two files: a value is replaced by writing a file beside it,
 // syncing it and renaming it over the old one. START HERE to check a protocol of your own.
-#include "sim/crash_points.h"
+#include "sim/crashes/crash_points.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -16,8 +16,8 @@
 #include "core/runtime/env.h"
 #include "core/runtime/task_group.h"
 #include "sim/choices.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
-#include "sim/sim_disk.h"
 #include "sim/world.h"
 
 namespace keelson::sim {

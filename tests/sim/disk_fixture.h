@@ -10,8 +10,8 @@
 #include "core/base/check.h"
 #include "core/runtime/env.h"
 #include "sim/choices.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
-#include "sim/sim_disk.h"
 #include "sim/world.h"
 
 namespace keelson::sim {

@@ -1,5 +1,5 @@
 // A file's image against a naive model that copies everything.
-#include "sim/disk_image.h"
+#include "sim/disk/disk_image.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "sim/choices.h"
-#include "sim/disk_tree.h"
+#include "sim/disk/disk_tree.h"
 
 namespace keelson::sim {
 namespace {

@@ -1,5 +1,5 @@
 // What a simulated disk promises, what it may lose, and how it fails.
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 
 #include <gtest/gtest.h>
 
@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "core/runtime/env.h"
-#include "sim/attached_disk.h"
 #include "sim/choices.h"
+#include "sim/disk/attached_disk.h"
 #include "sim/machine.h"
 #include "sim/world.h"
 #include "tests/sim/disk_fixture.h"

@@ -1,5 +1,5 @@
 // A file's blocks against a string.
-#include "sim/file_bytes.h"
+#include "sim/disk/file_bytes.h"
 
 #include <gtest/gtest.h>
 

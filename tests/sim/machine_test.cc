@@ -8,7 +8,7 @@
 #include "core/runtime/env.h"
 #include "core/runtime/task_group.h"
 #include "sim/choices.h"
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/world.h"
 
 namespace keelson::sim {

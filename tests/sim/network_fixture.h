@@ -12,7 +12,7 @@
 #include "core/runtime/task_group.h"
 #include "sim/choices.h"
 #include "sim/machine.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 #include "sim/world.h"
 
 namespace keelson::sim {

@@ -1,5 +1,5 @@
 // How streams behave in a healthy network, and how they end. Faults: network_faults_test.cc.
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 #include "tests/sim/network_fixture.h"
 

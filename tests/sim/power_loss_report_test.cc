@@ -1,4 +1,4 @@
-#include "sim/power_loss_report.h"
+#include "sim/disk/power_loss_report.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

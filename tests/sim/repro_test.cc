@@ -1,4 +1,4 @@
-#include "sim/repro.h"
+#include "sim/shrinking/repro.h"
 
 #include <gtest/gtest.h>
 

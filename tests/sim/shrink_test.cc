@@ -1,4 +1,4 @@
-#include "sim/shrink.h"
+#include "sim/shrinking/shrink.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>

@@ -13,7 +13,7 @@
 #include "core/runtime/fiber.h"
 #include "sim/choices.h"
 #include "sim/machine.h"
-#include "sim/repro.h"
+#include "sim/shrinking/repro.h"
 #include "sim/tripwire/tripwire.h"
 
 namespace keelson::sim {

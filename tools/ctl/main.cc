@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <functional>
 
-#include "admin/operator_request.h"
+#include "admin/cluster/operator_request.h"
 #include "core/base/text.h"
 #include "core/base/version.h"
 #include "tools/command_line.h"

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "admin/json_members.h"
+#include "admin/requests/json_members.h"
 #include "tools/ctl/operator.h"
 
 namespace keelson::ctl {

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "admin/key_text.h"
+#include "admin/requests/key_text.h"
 #include "core/http/json.h"
-#include "core/s3/records.h"
+#include "core/s3/store/records.h"
 
 namespace keelson::ctl {
 

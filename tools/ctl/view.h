@@ -38,7 +38,7 @@ struct ClusterView {
   std::vector<GroupView> groups;
 };
 
-// Keys as in admin/key_text.h.
+// Keys as in admin/requests/key_text.h.
 struct ShardView {
   std::string from;
   std::string to;  // Empty: no end.
@@ -87,7 +87,8 @@ std::string text_field(const std::string& body, const char* name);
 std::uint64_t number_field(const std::string& body, const char* name);  // Or 0.
 
 // What an operator may call a key: percent-encoded, or "s3://BUCKET/OBJECT" (and "s3://BUCKET/" for
-// where the bucket's objects begin); as text of admin/key_text.h. Errors: invalid_argument.
+// where the bucket's objects begin); as text of admin/requests/key_text.h. Errors:
+// invalid_argument.
 Result<std::string> parse_key(const std::string& text);
 
 // Where a shard begins and ends, in a line for the operator who will type it again.

@@ -1,5 +1,8 @@
-# Installs the headers of public_headers.txt, and those that they include. install.cmake sets SOURCE, GENERATED and HEADERS.
+# Installs the headers of public_headers.txt and released_headers.txt, and those that they include.
+# install.cmake sets SOURCE, GENERATED and HEADERS.
 file(STRINGS ${SOURCE}/tools/package/public_headers.txt wanted REGEX "^[^#]")
+file(STRINGS ${SOURCE}/tools/package/released_headers.txt released REGEX "^[^#]")
+list(APPEND wanted ${released})
 while(wanted)
   list(POP_BACK wanted header)
   if(DEFINED "seen_${header}" OR header MATCHES "\\.pb\\.h$")

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "tools/simulate/faults_flag.h"
-#include "tools/simulate/summary.h"
+#include "tools/simulate/reports/summary.h"
+#include "tools/simulate/runs/faults_flag.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {

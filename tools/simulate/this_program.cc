@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "scenarios/stage/scenario_name.h"
-#include "tools/simulate/command_scenario.h"
+#include "tools/simulate/runs/command_scenario.h"
 
 namespace keelson::simulate {
 

@@ -10,7 +10,7 @@
 
 #include "core/base/result.h"
 #include "scenarios/stage/scenario.h"
-#include "tools/simulate/process_debugger.h"
+#include "tools/simulate/workers/process_debugger.h"
 
 namespace keelson::simulate {
 

@@ -12,7 +12,7 @@
 
 #include "scenarios/guests/c_raft/library.h"
 #include "scenarios/stage/scenario.h"
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 
 namespace keelson::c_raft {
 

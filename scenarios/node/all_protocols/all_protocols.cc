@@ -12,7 +12,7 @@
 #include <algorithm>
 
 #include "core/kv/spread.h"
-#include "core/s3/bucket_keys.h"
+#include "core/s3/store/bucket_keys.h"
 #include "scenarios/faults/nemesis.h"
 #include "scenarios/node/all_protocols/disaster.h"
 #include "scenarios/node/all_protocols/routines.h"

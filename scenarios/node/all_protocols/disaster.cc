@@ -9,7 +9,7 @@
 #include "core/base/number.h"
 #include "scenarios/node/all_protocols/routine.h"
 #include "scenarios/node/workloads/operator_calls.h"
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {
 

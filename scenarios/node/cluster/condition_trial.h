@@ -14,7 +14,7 @@ class ConditionTrial {
  public:
   using Execute = std::function<Result<kv::BatchOutcome>(kv::Batch)>;
 
-  // Sites are named like "core/s3/expirer.cc:192". If `dropped` is empty, nothing is dropped.
+  // Sites are named like "core/s3/jobs/expirer.cc:192". If `dropped` is empty, nothing is dropped.
   explicit ConditionTrial(std::string dropped) : dropped_(std::move(dropped)) {}
 
   Result<kv::BatchOutcome> run(kv::Batch batch, const Execute& execute);

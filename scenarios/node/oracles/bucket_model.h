@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/checker/model.h"
+#include "scenarios/checker/linearizability/model.h"
 #include "scenarios/stage/history.h"
 
 namespace keelson::scenarios {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "scenarios/checker/cycle_search.h"
+#include "scenarios/checker/transactions/cycle_search.h"
 
 namespace keelson::scenarios {
 

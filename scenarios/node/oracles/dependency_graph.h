@@ -3,7 +3,7 @@
 // and optimistic implementations for distributed transactions" (1999), names the first three kinds.
 //
 // It is for oracles that find their dependencies themselves. The search is that of
-// scenarios/checker/cycle_search.h.
+// scenarios/checker/transactions/cycle_search.h.
 #pragma once
 
 #include <cstddef>

@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
-#include "core/dynamodb/item_record.h"
-#include "core/dynamodb/table_keys.h"
+#include "core/dynamodb/store/table_keys.h"
+#include "core/dynamodb/values/item_record.h"
 #include "core/kv/group_machine.h"
 #include "scenarios/node/oracles/map_rows.h"
 

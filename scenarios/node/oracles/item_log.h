@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/dynamodb/table.h"
+#include "core/dynamodb/store/table.h"
 #include "core/kv/hlc.h"
 #include "core/raft/types.h"
 

@@ -19,7 +19,7 @@
 
 #include "core/raft/types.h"
 #include "scenarios/node/oracles/raft_checks.h"
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {
 

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "scenarios/checker/dependencies.h"
-#include "scenarios/checker/read_anomalies.h"
+#include "scenarios/checker/transactions/dependencies.h"
+#include "scenarios/checker/transactions/read_anomalies.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::scenarios {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "scenarios/checker/check_history.h"
+#include "scenarios/checker/linearizability/check_history.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::scenarios {

@@ -1,10 +1,11 @@
-// The check of a history of S3 objects: each is a value or none (scenarios/checker/object_model.h).
+// The check of a history of S3 objects: each is a value or none
+// (scenarios/checker/linearizability/object_model.h).
 #pragma once
 
 #include <cstdint>
 #include <string>
 
-#include "scenarios/checker/linearizability.h"
+#include "scenarios/checker/linearizability/linearizability.h"
 #include "scenarios/stage/history.h"
 
 namespace keelson::scenarios {

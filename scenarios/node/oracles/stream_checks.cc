@@ -9,7 +9,7 @@
 #include <set>
 
 #include "core/base/number.h"
-#include "core/dynamodb/attribute_json.h"
+#include "core/dynamodb/values/attribute_json.h"
 
 namespace keelson::scenarios {
 

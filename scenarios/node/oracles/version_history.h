@@ -1,5 +1,5 @@
 // What clients were told of the versions in a bucket, and whether it can all be true: the promises
-// of core/s3/versions.h. Moments are numbers that grow with each call and each answer.
+// of core/s3/store/versions.h. Moments are numbers that grow with each call and each answer.
 //
 // Bodies have an ETag of their own, so that a version whose id nobody was told is known by it.
 // Copies have that of their source, and are judged only where their ids are known.

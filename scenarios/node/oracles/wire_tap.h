@@ -16,7 +16,7 @@
 #include "scenarios/node/oracles/peer_stream.h"
 #include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/oracles/raft_checks.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 

@@ -11,8 +11,8 @@
 #include "scenarios/node/storms/storm.h"
 #include "scenarios/node/storms/storm_ending.h"
 #include "scenarios/protocols/s3/s3_client.h"
-#include "sim/sim_disk.h"
-#include "sim/sim_network.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 

@@ -1,7 +1,7 @@
 #include "scenarios/node/storms/event_storm.h"
 
 #include "core/raft/protocol_version.h"
-#include "core/s3/outbox.h"
+#include "core/s3/store/outbox.h"
 #include "scenarios/node/storms/staged_storm.h"
 #include "scenarios/node/workloads/s3_events_workload.h"
 

@@ -10,7 +10,7 @@
 
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/protocols/s3/s3_client.h"
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {
 

@@ -9,13 +9,13 @@
 #include <boost/json.hpp>
 
 #include "admin/backup/backup_format.h"
-#include "admin/json_members.h"
+#include "admin/requests/json_members.h"
 #include "core/kv/spread.h"
 #include "scenarios/node/oracles/probe_protocol.h"
 #include "scenarios/node/oracles/recovery_checks.h"
 #include "scenarios/node/workloads/operator_calls.h"
-#include "sim/sim_disk.h"
-#include "sim/sim_network.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 

@@ -4,7 +4,7 @@
 
 #include "scenarios/node/storms/storm.h"
 #include "scenarios/node/storms/storm_ending.h"
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {
 

@@ -12,7 +12,7 @@
 #include "scenarios/node/storms/storm.h"
 #include "scenarios/protocols/http/http_client.h"
 #include "scenarios/stage/words.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 

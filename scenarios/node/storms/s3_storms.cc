@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/s3/records.h"
+#include "core/s3/store/records.h"
 #include "scenarios/node/clients/s3_signing.h"
 #include "scenarios/node/storms/s3_upgrade.h"
 #include "scenarios/node/storms/staged_storm.h"

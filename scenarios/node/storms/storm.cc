@@ -4,12 +4,12 @@
 
 #include <algorithm>
 
-#include "core/s3/records.h"
+#include "core/s3/store/records.h"
 #include "scenarios/node/clients/s3_signing.h"
 #include "scenarios/node/cluster/condition_trial.h"
 #include "scenarios/node/workloads/spread_groups.h"
 #include "scenarios/stage/words.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 

@@ -4,7 +4,7 @@
 
 #include <boost/json.hpp>
 
-#include "admin/base64url.h"
+#include "admin/requests/base64url.h"
 #include "core/http/json.h"
 #include "scenarios/node/oracles/store_models.h"
 #include "scenarios/stage/words.h"

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "core/http/xml.h"
-#include "core/s3/records.h"
+#include "core/s3/store/records.h"
 
 namespace keelson::scenarios {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/runtime/env.h"
-#include "scenarios/checker/linearizability.h"
+#include "scenarios/checker/linearizability/linearizability.h"
 #include "scenarios/node/clients/s3_session.h"
 #include "scenarios/node/oracles/bucket_model.h"
 #include "scenarios/node/workloads/staged_workload.h"

@@ -7,7 +7,7 @@
 
 #include "core/digest/checksums.h"
 #include "core/http/json.h"
-#include "scenarios/checker/message_rules.h"
+#include "scenarios/checker/messages/message_rules.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::scenarios {

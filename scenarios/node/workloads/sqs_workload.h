@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/checker/message_history.h"
+#include "scenarios/checker/messages/message_history.h"
 #include "scenarios/node/clients/sqs_client.h"
 #include "scenarios/node/oracles/log_clock.h"
 #include "scenarios/node/workloads/staged_workload.h"

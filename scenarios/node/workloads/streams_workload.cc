@@ -6,7 +6,7 @@
 #include <boost/json.hpp>
 
 #include "core/base/number.h"
-#include "core/dynamodb/table_keys.h"
+#include "core/dynamodb/store/table_keys.h"
 
 namespace keelson::scenarios {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "scenarios/checker/history.h"
+#include "scenarios/checker/linearizability/history.h"
 
 namespace keelson::programs {
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "scenarios/checker/check_options.h"
-#include "scenarios/checker/history.h"
-#include "scenarios/checker/json_values.h"
+#include "scenarios/checker/linearizability/history.h"
+#include "scenarios/checker/reading/json_values.h"
 #include "scenarios/protocols/base/generated_workload.h"
 #include "scenarios/protocols/base/timed_operations.h"
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "scenarios/checker/history.h"
+#include "scenarios/checker/linearizability/history.h"
 
 namespace keelson::programs {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/runtime/env.h"
-#include "scenarios/checker/history.h"
+#include "scenarios/checker/linearizability/history.h"
 #include "scenarios/system/system.h"
 
 namespace keelson::programs {

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
-#include "scenarios/checker/smallest.h"
+#include "scenarios/checker/linearizability/smallest.h"
 #include "scenarios/protocols/base/operation_label.h"
 #include "scenarios/protocols/base/stale_read.h"
 #include "scenarios/stage/client_trace.h"

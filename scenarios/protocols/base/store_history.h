@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/checker/check_history.h"
+#include "scenarios/checker/linearizability/check_history.h"
 #include "scenarios/protocols/base/store.h"
 #include "scenarios/stage/contradiction.h"
 #include "scenarios/stage/scenario.h"

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "core/base/number.h"
-#include "scenarios/checker/json_values.h"
+#include "scenarios/checker/reading/json_values.h"
 
 namespace keelson::programs {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "scenarios/checker/check_options.h"
-#include "scenarios/checker/history.h"
+#include "scenarios/checker/linearizability/history.h"
 #include "scenarios/stage/contradiction.h"
 
 namespace keelson::programs {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/checker/history.h"
+#include "scenarios/checker/linearizability/history.h"
 #include "scenarios/protocols/base/wire.h"
 #include "scenarios/system/system.h"
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "scenarios/run/deployment/printed.h"
+#include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/system/system.h"
 
 namespace keelson::programs {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/disk_image.h"
+#include "sim/disk/disk_image.h"
 
 namespace keelson::programs {
 

@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
-#include "sim/sim_disk.h"
 
 namespace keelson::programs {
 

@@ -7,11 +7,11 @@
 #include <algorithm>
 #include <optional>
 
-#include "scenarios/run/deployment/last_lines.h"
+#include "scenarios/run/deployment/output/last_lines.h"
 #include "sim/choices.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/kernel/program.h"
 #include "sim/machine.h"
-#include "sim/sim_disk.h"
 #include "sim/world.h"
 
 namespace keelson::programs {

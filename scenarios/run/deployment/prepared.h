@@ -7,7 +7,7 @@
 
 #include "core/base/result.h"
 #include "scenarios/system/system.h"
-#include "sim/disk_image.h"
+#include "sim/disk/disk_image.h"
 
 namespace keelson::programs {
 

@@ -4,9 +4,9 @@
 #include <memory>
 #include <utility>
 
+#include "sim/disk/sim_disk.h"
 #include "sim/kernel/channel.h"
 #include "sim/kernel/inspection.h"
-#include "sim/sim_disk.h"
 
 namespace keelson::programs {
 

@@ -12,7 +12,7 @@
 #include <string>
 
 #include "scenarios/system/system.h"
-#include "sim/disk_image.h"
+#include "sim/disk/disk_image.h"
 #include "sim/machine.h"
 
 namespace keelson::programs {

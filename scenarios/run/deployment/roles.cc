@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "scenarios/system/replicas.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::programs {
 

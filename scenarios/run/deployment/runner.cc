@@ -9,7 +9,7 @@
 
 #include "scenarios/run/deployment/crash.h"
 #include "scenarios/run/deployment/deployment.h"
-#include "scenarios/run/deployment/printed.h"
+#include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/stage/printed_text.h"
 #include "sim/kernel/container.h"
 #include "sim/kernel/tracing/abilities.h"

@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "scenarios/run/deployment/last_lines.h"
+#include "scenarios/run/deployment/output/last_lines.h"
 
 namespace keelson::programs {
 

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "scenarios/run/deployment/exits.h"
-#include "scenarios/run/deployment/last_lines.h"
+#include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/run/deployment/provisions.h"
 #include "scenarios/run/deployment/runner.h"
-#include "sim/disk_image.h"
+#include "sim/disk/disk_image.h"
 #include "sim/machine.h"
 
 namespace keelson::programs {

@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "scenarios/run/deployment/last_lines.h"
+#include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/run/harness/power_loss.h"
 #include "scenarios/stage/printed_text.h"

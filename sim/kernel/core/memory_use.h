@@ -12,7 +12,7 @@
 #include <map>
 
 #include "core/runtime/clock.h"
-#include "sim/range_set.h"
+#include "sim/disk/range_set.h"
 
 namespace keelson::packaged {
 

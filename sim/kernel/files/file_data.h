@@ -12,7 +12,7 @@
 #include <span>
 #include <string>
 
-#include "sim/file_bytes.h"
+#include "sim/disk/file_bytes.h"
 #include "sim/kernel/files/range_set.h"
 #include "sim/kernel/tracing/outcome.h"
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/disk_image.h"
+#include "sim/disk/disk_image.h"
 #include "sim/kernel/core/credentials.h"
 #include "sim/kernel/core/description.h"
 #include "sim/kernel/files/locks.h"

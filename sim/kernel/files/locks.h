@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "sim/disk_harm.h"
+#include "sim/disk/disk_harm.h"
 
 namespace keelson::packaged {
 

@@ -13,7 +13,7 @@
 #include "sim/kernel/files/channel_files.h"
 #include "sim/kernel/files/mounted_volume.h"
 #include "sim/kernel/files/names.h"
-#include "sim/kernel/files/proc.h"
+#include "sim/kernel/files/proc/proc.h"
 #include "sim/kernel/files/provided_files.h"
 #include "sim/kernel/files/special_files.h"
 #include "sim/kernel/files/terminal.h"

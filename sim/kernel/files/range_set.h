@@ -1,7 +1,7 @@
-// The kernel's name for sim/range_set.h.
+// The kernel's name for sim/disk/range_set.h.
 #pragma once
 
-#include "sim/range_set.h"
+#include "sim/disk/range_set.h"
 
 namespace keelson::packaged {
 

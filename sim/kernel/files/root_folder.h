@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/file_attributes.h"
+#include "sim/disk/file_attributes.h"
 #include "sim/kernel/file_tree.h"
 #include "sim/kernel/files/visible_paths.h"
 #include "sim/kernel/tracing/outcome.h"

@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "sim/disk/kernel_disk.h"
 #include "sim/kernel/files/inode.h"
 #include "sim/kernel/files/root_folder.h"
-#include "sim/kernel_disk.h"
 
 namespace keelson::packaged {
 

@@ -6,8 +6,8 @@
 #include <deque>
 #include <map>
 
-#include "sim/datagrams.h"
 #include "sim/kernel/network/inet_socket.h"
+#include "sim/network/datagrams.h"
 
 namespace keelson::packaged {
 

@@ -1,8 +1,8 @@
 // NetworkStack: the interfaces of a machine, and the addresses that its sockets are bound to.
 //
 // Traffic within the machine never leaves the kernel and arrives at once. TCP to other machines
-// takes the streams of sim/sim_network.h, and UDP and ICMP take sim/datagrams.h, so all faults act
-// on them.
+// takes the streams of sim/network/sim_network.h, and UDP and ICMP take sim/network/datagrams.h, so
+// all faults act on them.
 #pragma once
 
 #include <cstdint>

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
-#include "sim/sim_connection.h"
+#include "sim/network/sim_connection.h"
 
 namespace keelson::packaged {
 

@@ -14,7 +14,7 @@
 #include "sim/kernel/network/name_server.h"
 #include "sim/kernel/network/network_stack.h"
 #include "sim/machine.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 #include "sim/world.h"
 
 namespace keelson::packaged {

@@ -5,8 +5,8 @@
 #include <optional>
 #include <set>
 
-#include "sim/datagrams.h"
 #include "sim/kernel/network/inet_socket.h"
+#include "sim/network/datagrams.h"
 
 namespace keelson::packaged {
 

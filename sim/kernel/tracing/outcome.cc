@@ -1,15 +1,15 @@
 #include "sim/kernel/tracing/outcome.h"
 
-#include "sim/posix/description.h"
+#include "sim/errno_of.h"
 
 namespace keelson::packaged {
 
 Outcome outcome_of(const Error& error) {
-  return posix::outcome_of(error);
+  return -sim::errno_of(error);
 }
 
 Outcome outcome_of(const Result<void>& done) {
-  return posix::outcome_of(done);
+  return done ? 0 : outcome_of(done.error());
 }
 
 }  // namespace keelson::packaged

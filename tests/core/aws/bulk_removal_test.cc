@@ -3,9 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include "core/dynamodb/janitor.h"
-#include "core/s3/janitor.h"
-#include "core/sqs/janitor.h"
+#include "core/dynamodb/jobs/janitor.h"
+#include "core/s3/jobs/janitor.h"
+#include "core/sqs/jobs/janitor.h"
 #include "tests/core/dynamodb/dynamodb_fixture.h"
 #include "tests/core/s3/s3_fixture.h"
 #include "tests/core/sqs/sqs_fixture.h"

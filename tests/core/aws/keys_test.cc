@@ -3,9 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include "core/dynamodb/table_keys.h"
-#include "core/s3/bucket_keys.h"
-#include "core/sqs/queue_keys.h"
+#include "core/dynamodb/store/table_keys.h"
+#include "core/s3/store/bucket_keys.h"
+#include "core/sqs/store/queue_keys.h"
 
 namespace keelson::api {
 namespace {

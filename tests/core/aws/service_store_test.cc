@@ -3,9 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include "core/dynamodb/table_store.h"
-#include "core/s3/bucket_store.h"
-#include "core/sqs/queue_store.h"
+#include "core/dynamodb/store/table_store.h"
+#include "core/s3/store/bucket_store.h"
+#include "core/sqs/store/queue_store.h"
 #include "tests/core/aws/adapter_fixture.h"
 
 namespace keelson::api {

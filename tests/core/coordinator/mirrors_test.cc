@@ -1,7 +1,7 @@
 // A bucket whose objects lie in another group than its record.
 #include <gtest/gtest.h>
 
-#include "core/s3/bucket_keys.h"
+#include "core/s3/store/bucket_keys.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {

@@ -1,7 +1,7 @@
 // Groups go on while the default group is down (core/coordinator/timestamps.h).
 #include <gtest/gtest.h>
 
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {

@@ -1,10 +1,10 @@
-#include "core/dynamodb/attribute_json.h"
+#include "core/dynamodb/values/attribute_json.h"
 
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
 
-#include "core/dynamodb/item_record.h"
+#include "core/dynamodb/values/item_record.h"
 #include "core/http/json.h"
 
 namespace keelson::api::dynamodb {

@@ -1,4 +1,4 @@
-#include "core/dynamodb/backward_scan.h"
+#include "core/dynamodb/store/backward_scan.h"
 
 #include "tests/core/dynamodb/dynamodb_fixture.h"
 

@@ -1,4 +1,4 @@
-#include "core/dynamodb/decimal.h"
+#include "core/dynamodb/values/decimal.h"
 
 #include <gtest/gtest.h>
 

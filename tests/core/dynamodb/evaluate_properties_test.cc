@@ -8,9 +8,9 @@
 #include <set>
 #include <variant>
 
-#include "core/dynamodb/attribute_json.h"
-#include "core/dynamodb/evaluate.h"
-#include "core/dynamodb/request_expressions.h"
+#include "core/dynamodb/expressions/evaluate.h"
+#include "core/dynamodb/expressions/request_expressions.h"
+#include "core/dynamodb/values/attribute_json.h"
 #include "core/http/json.h"
 
 namespace keelson::api::dynamodb {

@@ -1,12 +1,12 @@
 // What expressions make of items, rule by rule.
-#include "core/dynamodb/evaluate.h"
+#include "core/dynamodb/expressions/evaluate.h"
 
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
 
-#include "core/dynamodb/attribute_json.h"
-#include "core/dynamodb/request_expressions.h"
+#include "core/dynamodb/expressions/request_expressions.h"
+#include "core/dynamodb/values/attribute_json.h"
 #include "core/http/json.h"
 
 namespace keelson::api::dynamodb {

@@ -4,8 +4,8 @@
 
 #include <boost/json.hpp>
 
-#include "core/dynamodb/evaluate.h"
-#include "core/dynamodb/request_expressions.h"
+#include "core/dynamodb/expressions/evaluate.h"
+#include "core/dynamodb/expressions/request_expressions.h"
 #include "core/http/json.h"
 #include "core/runtime/fiber.h"
 

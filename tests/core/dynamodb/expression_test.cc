@@ -1,11 +1,11 @@
 // Texts of expressions, to what they say or what is wrong with them.
-#include "core/dynamodb/expression.h"
+#include "core/dynamodb/expressions/expression.h"
 
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
 
-#include "core/dynamodb/request_expressions.h"
+#include "core/dynamodb/expressions/request_expressions.h"
 #include "core/http/json.h"
 
 namespace keelson::api::dynamodb {

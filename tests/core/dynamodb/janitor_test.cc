@@ -1,4 +1,4 @@
-#include "core/dynamodb/janitor.h"
+#include "core/dynamodb/jobs/janitor.h"
 
 #include "tests/core/dynamodb/dynamodb_fixture.h"
 

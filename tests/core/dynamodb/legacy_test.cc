@@ -1,4 +1,4 @@
-#include "core/dynamodb/legacy.h"
+#include "core/dynamodb/expressions/legacy.h"
 
 #include "tests/core/dynamodb/dynamodb_fixture.h"
 

@@ -1,6 +1,6 @@
-#include "core/dynamodb/partiql.h"
+#include "core/dynamodb/partiql/partiql.h"
 
-#include "core/dynamodb/partiql_parser.h"
+#include "core/dynamodb/partiql/partiql_parser.h"
 #include "tests/core/dynamodb/dynamodb_fixture.h"
 
 namespace keelson::api::dynamodb {

@@ -1,9 +1,9 @@
 // Tables after a part of the store has gone back in time.
 #include <boost/json.hpp>
 
-#include "core/dynamodb/stream_shard.h"
-#include "core/dynamodb/table_keys.h"
-#include "core/dynamodb/table_repair.h"
+#include "core/dynamodb/jobs/table_repair.h"
+#include "core/dynamodb/store/stream_shard.h"
+#include "core/dynamodb/store/table_keys.h"
 #include "tests/core/aws/repair_fixture.h"
 #include "tests/core/dynamodb/dynamodb_fixture.h"
 

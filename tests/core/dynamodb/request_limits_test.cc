@@ -1,4 +1,4 @@
-#include "core/dynamodb/request_limits.h"
+#include "core/dynamodb/values/request_limits.h"
 
 #include <boost/json.hpp>
 

@@ -1,4 +1,4 @@
-#include "core/dynamodb/stream_shard.h"
+#include "core/dynamodb/store/stream_shard.h"
 
 #include <functional>
 

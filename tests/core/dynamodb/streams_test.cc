@@ -3,8 +3,8 @@
 #include <boost/json.hpp>
 #include <string>
 
-#include "core/dynamodb/janitor.h"
-#include "core/dynamodb/table_keys.h"
+#include "core/dynamodb/jobs/janitor.h"
+#include "core/dynamodb/store/table_keys.h"
 #include "tests/core/dynamodb/dynamodb_fixture.h"
 
 namespace keelson::api::dynamodb {

@@ -1,4 +1,4 @@
-#include "core/dynamodb/table_keys.h"
+#include "core/dynamodb/store/table_keys.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/dynamodb/transactions.h"
+#include "core/dynamodb/operations/transactions.h"
 
 #include <boost/json.hpp>
 

@@ -1,4 +1,4 @@
-#include "core/dynamodb/unused_features.h"
+#include "core/dynamodb/operations/unused_features.h"
 
 #include "tests/core/dynamodb/dynamodb_fixture.h"
 

@@ -2,7 +2,7 @@
 
 #include "core/access/majority_time.h"
 #include "core/digest/checksums.h"
-#include "core/s3/expirer.h"
+#include "core/s3/jobs/expirer.h"
 #include "tests/core/events/events_fixture.h"
 
 namespace keelson::api::events {

@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "core/kv/spread.h"
-#include "core/s3/janitor.h"
+#include "core/s3/jobs/janitor.h"
 #include "tests/core/events/events_fixture.h"
 
 namespace keelson::api::events {

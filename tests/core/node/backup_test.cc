@@ -10,7 +10,7 @@
 #include "core/coordinator/transaction.h"
 #include "core/kv/spread.h"
 #include "scenarios/protocols/http/http_client.h"
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {

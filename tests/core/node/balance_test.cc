@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "core/kv/spread.h"
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {

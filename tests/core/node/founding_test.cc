@@ -12,7 +12,7 @@
 #include "scenarios/node/cluster/cluster.h"
 #include "sim/choices.h"
 #include "sim/machine.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 #include "sim/world.h"
 
 namespace keelson {

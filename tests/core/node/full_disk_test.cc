@@ -1,7 +1,7 @@
 // Every disk of a cluster is nearly full at once: nobody could take the lead from anybody.
 #include <gtest/gtest.h>
 
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {

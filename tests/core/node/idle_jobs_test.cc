@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "core/coordinator/rare_rows.h"
-#include "core/dynamodb/table_keys.h"
+#include "core/dynamodb/store/table_keys.h"
 #include "core/kv/group_machine.h"
 #include "scenarios/node/clients/dynamodb_client.h"
 #include "tests/core/node/world_of_nodes.h"

@@ -6,8 +6,8 @@
 #include "core/node/readiness.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "sim/choices.h"
-#include "sim/sim_disk.h"
-#include "sim/sim_network.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson {
 namespace {

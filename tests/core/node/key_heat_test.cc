@@ -5,9 +5,9 @@
 
 #include <string>
 
-#include "core/dynamodb/table_keys.h"
-#include "core/s3/bucket_keys.h"
-#include "core/sqs/queue_keys.h"
+#include "core/dynamodb/store/table_keys.h"
+#include "core/s3/store/bucket_keys.h"
+#include "core/sqs/store/queue_keys.h"
 #include "tests/core/http/fakes.h"
 #include "tests/core/runtime/manual_clock.h"
 

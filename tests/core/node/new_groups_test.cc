@@ -4,7 +4,7 @@
 #include "core/kv/spread.h"
 #include "core/node/siblings.h"
 #include "core/placement/placement.h"
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {

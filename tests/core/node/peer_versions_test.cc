@@ -2,7 +2,7 @@
 
 #include "core/node/peer_versions.h"
 #include "core/raft/protocol_version.h"
-#include "core/sqs/call.h"
+#include "core/sqs/store/call.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 
 #include "core/placement/placement.h"
-#include "core/s3/outbox.h"
-#include "core/sqs/queue_keys.h"
+#include "core/s3/store/outbox.h"
+#include "core/sqs/store/queue_keys.h"
 #include "scenarios/protocols/http/http_client.h"
 #include "tests/core/node/world_of_nodes.h"
 

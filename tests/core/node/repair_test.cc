@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "core/access/records.h"
-#include "core/dynamodb/left_behind.h"
-#include "core/dynamodb/table_keys.h"
+#include "core/dynamodb/store/left_behind.h"
+#include "core/dynamodb/store/table_keys.h"
 #include "core/recovery/recovery.h"
 #include "core/sns/fan_out.h"
 #include "tests/core/node/world_of_nodes.h"

@@ -8,7 +8,7 @@
 #include "core/node/node.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "sim/choices.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 #include "sim/world.h"
 
 namespace keelson {

@@ -1,6 +1,6 @@
 // Checks the table of operations against the service models that Debian's botocore and AWS CLI
 // ship.
-#include "core/s3/api_table.h"
+#include "core/s3/wire/api_table.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include <sstream>
 
 #include "core/http/json.h"
-#include "core/s3/query.h"
+#include "core/s3/wire/query.h"
 #include "tests/core/http/fakes.h"
 
 namespace keelson::api::s3 {

@@ -1,6 +1,6 @@
 // The signatures here are those of the examples in the S3 API reference: "Transferring Payload in
 // Multiple Chunks" and "Including Trailing Headers".
-#include "core/s3/aws_chunked.h"
+#include "core/s3/wire/aws_chunked.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Bodies in chunks, with chunks of a few octets.
-#include "core/s3/blobs.h"
+#include "core/s3/store/blobs.h"
 
 #include "core/digest/checksums.h"
 #include "core/kv/spread.h"

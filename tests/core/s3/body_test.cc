@@ -1,4 +1,4 @@
-#include "core/s3/body.h"
+#include "core/s3/wire/body.h"
 
 #include <gtest/gtest.h>
 

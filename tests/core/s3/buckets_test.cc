@@ -1,4 +1,4 @@
-#include "core/s3/buckets.h"
+#include "core/s3/buckets/buckets.h"
 
 #include <gtest/gtest.h>
 

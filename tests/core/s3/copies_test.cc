@@ -1,9 +1,9 @@
 // Copies of objects and of parts, with chunks of a few octets.
-#include "core/s3/copies.h"
+#include "core/s3/objects/copies.h"
 
 #include "core/digest/checksums.h"
 #include "core/http/xml.h"
-#include "core/s3/long_answer.h"
+#include "core/s3/objects/long_answer.h"
 #include "tests/core/s3/s3_fixture.h"
 
 namespace keelson::api::s3 {

@@ -1,4 +1,4 @@
-#include "core/s3/cors.h"
+#include "core/s3/buckets/cors.h"
 
 #include "tests/core/s3/s3_fixture.h"
 

@@ -1,4 +1,4 @@
-#include "core/s3/crc_combine.h"
+#include "core/s3/wire/crc_combine.h"
 
 #include <gtest/gtest.h>
 

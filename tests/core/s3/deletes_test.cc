@@ -1,4 +1,4 @@
-#include "core/s3/deletes.h"
+#include "core/s3/objects/deletes.h"
 
 #include <gtest/gtest.h>
 

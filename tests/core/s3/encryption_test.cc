@@ -1,4 +1,4 @@
-#include "core/s3/encryption.h"
+#include "core/s3/buckets/encryption.h"
 
 #include "tests/core/s3/s3_fixture.h"
 

@@ -1,4 +1,4 @@
-#include "core/s3/form_post.h"
+#include "core/s3/objects/form_post.h"
 
 #include "core/digest/checksums.h"
 #include "tests/core/s3/s3_fixture.h"

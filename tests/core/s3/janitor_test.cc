@@ -1,5 +1,5 @@
 // What the janitor takes, and what it leaves.
-#include "core/s3/janitor.h"
+#include "core/s3/jobs/janitor.h"
 
 #include "core/digest/checksums.h"
 #include "core/http/xml.h"

@@ -1,4 +1,4 @@
-#include "core/s3/judge.h"
+#include "core/s3/access/judge.h"
 
 #include "tests/core/s3/s3_fixture.h"
 

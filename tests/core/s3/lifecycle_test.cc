@@ -1,10 +1,10 @@
-#include "core/s3/lifecycle.h"
+#include "core/s3/buckets/lifecycle.h"
 
 #include <gtest/gtest.h>
 
 #include "core/http/date.h"
 #include "core/kv/spread.h"
-#include "core/s3/expirer.h"
+#include "core/s3/jobs/expirer.h"
 #include "tests/core/s3/s3_fixture.h"
 
 namespace keelson::api::s3 {

@@ -1,4 +1,4 @@
-#include "core/s3/listing.h"
+#include "core/s3/objects/listing.h"
 
 #include <gtest/gtest.h>
 

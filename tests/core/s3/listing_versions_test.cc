@@ -1,8 +1,8 @@
-#include "core/s3/listing_versions.h"
+#include "core/s3/objects/listing_versions.h"
 
 #include <gtest/gtest.h>
 
-#include "core/s3/versions.h"
+#include "core/s3/store/versions.h"
 #include "tests/core/s3/s3_fixture.h"
 
 namespace keelson::api::s3 {

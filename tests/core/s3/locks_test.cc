@@ -1,10 +1,10 @@
-#include "core/s3/locks.h"
+#include "core/s3/objects/locks.h"
 
 #include <gtest/gtest.h>
 
 #include "core/http/date.h"
 #include "core/kv/spread.h"
-#include "core/s3/log_time.h"
+#include "core/s3/store/log_time.h"
 #include "tests/core/s3/s3_fixture.h"
 
 namespace keelson::api::s3 {

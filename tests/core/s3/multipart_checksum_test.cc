@@ -1,6 +1,6 @@
 // Checksums of objects that were uploaded in parts, with parts of a few octets.
 #include "core/digest/checksums.h"
-#include "core/s3/object_checksum.h"
+#include "core/s3/store/object_checksum.h"
 #include "tests/core/s3/s3_fixture.h"
 
 namespace keelson::api::s3 {

@@ -1,5 +1,5 @@
 // Uploads in parts, with parts of a few octets.
-#include "core/s3/multipart.h"
+#include "core/s3/objects/multipart.h"
 
 #include <functional>
 

@@ -1,5 +1,5 @@
 // What an object says of itself; more of objects is in s3_adapter_test.cc.
-#include "core/s3/objects.h"
+#include "core/s3/objects/objects.h"
 
 #include "core/digest/checksums.h"
 #include "tests/core/s3/s3_fixture.h"

@@ -1,6 +1,6 @@
 // Presigned URLs whose query has what else are headers.
 #include "core/digest/checksums.h"
-#include "core/s3/request.h"
+#include "core/s3/wire/request.h"
 #include "tests/core/s3/s3_fixture.h"
 
 namespace keelson::api::s3 {

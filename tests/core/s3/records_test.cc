@@ -1,4 +1,4 @@
-#include "core/s3/records.h"
+#include "core/s3/store/records.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Requests that must be refused and leave the store as it was, and odd ones that must work.
 #include "core/kv/spread.h"
-#include "core/s3/log_time.h"
+#include "core/s3/store/log_time.h"
 #include "tests/core/s3/s3_fixture.h"
 
 namespace keelson::api::s3 {

@@ -1,9 +1,9 @@
 // Buckets after a part of the store has gone back in time.
 #include "core/digest/checksums.h"
 #include "core/http/xml.h"
-#include "core/s3/bucket_repair.h"
-#include "core/s3/janitor.h"
-#include "core/s3/sharing.h"
+#include "core/s3/jobs/bucket_repair.h"
+#include "core/s3/jobs/janitor.h"
+#include "core/s3/store/sharing.h"
 #include "tests/core/aws/repair_fixture.h"
 #include "tests/core/s3/s3_fixture.h"
 

@@ -1,9 +1,9 @@
-#include "core/s3/request.h"
+#include "core/s3/wire/request.h"
 
 #include <gtest/gtest.h>
 
-#include "core/s3/conditions.h"
-#include "core/s3/query.h"
+#include "core/s3/wire/conditions.h"
+#include "core/s3/wire/query.h"
 #include "tests/core/http/fakes.h"
 
 namespace keelson::api::s3 {

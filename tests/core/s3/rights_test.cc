@@ -1,4 +1,4 @@
-#include "core/s3/rights.h"
+#include "core/s3/access/rights.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/s3/s3_adapter.h"
-#include "core/s3/xml.h"
+#include "core/s3/wire/xml.h"
 #include "tests/core/aws/adapter_fixture.h"
 
 namespace keelson::api::s3 {

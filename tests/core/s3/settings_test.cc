@@ -1,4 +1,4 @@
-#include "core/s3/settings.h"
+#include "core/s3/buckets/settings.h"
 
 #include "tests/core/s3/s3_fixture.h"
 

@@ -1,10 +1,10 @@
 // Copies that refer to the octets of their source, with chunks of a few octets; what the janitor
 // leaves of them.
-#include "core/s3/sharing.h"
+#include "core/s3/store/sharing.h"
 
 #include "core/digest/checksums.h"
 #include "core/http/xml.h"
-#include "core/s3/janitor.h"
+#include "core/s3/jobs/janitor.h"
 #include "tests/core/s3/s3_fixture.h"
 
 namespace keelson::api::s3 {

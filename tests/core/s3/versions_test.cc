@@ -1,4 +1,4 @@
-#include "core/s3/versions.h"
+#include "core/s3/store/versions.h"
 
 #include <gtest/gtest.h>
 

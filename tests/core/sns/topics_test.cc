@@ -4,7 +4,7 @@
 #include "core/kv/spread.h"
 #include "core/sns/sns_service.h"
 #include "core/sns/topic.h"
-#include "core/sqs/janitor.h"
+#include "core/sqs/jobs/janitor.h"
 #include "tests/core/sqs/sqs_fixture.h"
 
 namespace keelson::api::sns {

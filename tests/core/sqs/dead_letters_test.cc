@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "core/kv/spread.h"
-#include "core/sqs/janitor.h"
+#include "core/sqs/jobs/janitor.h"
 #include "tests/core/sqs/sqs_fixture.h"
 
 namespace keelson::api::sqs {

@@ -1,8 +1,8 @@
-#include "core/sqs/message.h"
+#include "core/sqs/store/message.h"
 
 #include <gtest/gtest.h>
 
-#include "core/sqs/receipt.h"
+#include "core/sqs/store/receipt.h"
 
 namespace keelson::api::sqs {
 namespace {

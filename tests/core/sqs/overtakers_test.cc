@@ -1,5 +1,5 @@
 // A tenant's backlog on a standard queue, and the others.
-#include "core/sqs/overtakers.h"
+#include "core/sqs/receiving/overtakers.h"
 
 #include "tests/core/sqs/sqs_fixture.h"
 

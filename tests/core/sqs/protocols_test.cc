@@ -1,5 +1,5 @@
 // The two protocols, and what they have in common.
-#include "core/sqs/protocols.h"
+#include "core/sqs/wire/protocols.h"
 
 #include <boost/json.hpp>
 

@@ -1,4 +1,4 @@
-#include "core/sqs/queue_keys.h"
+#include "core/sqs/store/queue_keys.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/sqs/queue_policy.h"
+#include "core/sqs/store/queue_policy.h"
 
 #include <gmock/gmock.h>
 

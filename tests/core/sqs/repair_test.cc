@@ -1,6 +1,6 @@
 // Queues after a part of the store has gone back in time.
-#include "core/sqs/janitor.h"
-#include "core/sqs/queue_repair.h"
+#include "core/sqs/jobs/janitor.h"
+#include "core/sqs/jobs/queue_repair.h"
 #include "tests/core/aws/repair_fixture.h"
 #include "tests/core/sqs/sqs_fixture.h"
 

@@ -2,7 +2,7 @@
 
 #include "core/access/users.h"
 #include "core/http/json.h"
-#include "core/sqs/feeds.h"
+#include "core/sqs/store/feeds.h"
 #include "tests/core/sqs/sqs_fixture.h"
 
 namespace keelson::api::sqs {

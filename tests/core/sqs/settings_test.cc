@@ -1,8 +1,8 @@
 // Members and attributes of the service's model, and what becomes of each: carried out, accepted as
 // it has no effect here, refused by name, or ignored as the service does not know it.
-#include "core/sqs/settings.h"
+#include "core/sqs/wire/settings.h"
 
-#include "core/sqs/values.h"
+#include "core/sqs/wire/values.h"
 #include "tests/core/sqs/sqs_fixture.h"
 
 namespace keelson::api::sqs {

@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "core/sqs/queue_keys.h"
 #include "core/sqs/sqs_adapter.h"
+#include "core/sqs/store/queue_keys.h"
 #include "tests/core/aws/adapter_fixture.h"
 
 namespace keelson::api::sqs {

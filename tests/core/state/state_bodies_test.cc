@@ -8,7 +8,7 @@
 
 #include "core/storage/wal.h"
 #include "core/storage/wal_format.h"
-#include "sim/crash_points.h"
+#include "sim/crashes/crash_points.h"
 #include "tests/core/state/state_files.h"
 #include "tests/core/state/state_fixture.h"
 

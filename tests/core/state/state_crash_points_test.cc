@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <map>
 
-#include "sim/crash_points.h"
+#include "sim/crashes/crash_points.h"
 #include "tests/core/state/state_fixture.h"
 
 namespace keelson::kv {

@@ -1,7 +1,7 @@
 // Power is lost at every operation of a scripted life of the write-ahead log, with every image that
 // the disk may then hold: what a node finds must be what the last sync has promised, or that and
 // the one batch that was under way.
-#include "sim/crash_points.h"
+#include "sim/crashes/crash_points.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // A disk in memory for tests of storage: the most forgetful one that core/runtime/disk.h allows. Of
-// what is pending (sim/disk_image.h) a loss of power takes everything. Suspends only when it is
-// given a latency.
+// what is pending (sim/disk/disk_image.h) a loss of power takes everything. Suspends only when it
+// is given a latency.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/runtime/scheduler.h"
-#include "sim/tree_disk.h"
+#include "sim/disk/tree_disk.h"
 
 namespace keelson {
 

@@ -6,7 +6,7 @@
 
 #include "sim/choices.h"
 #include "sim/machine.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 #include "sim/world.h"
 #include "tests/core/transport/transport_fixture.h"
 

@@ -1,8 +1,8 @@
-#include "scenarios/checker/history_reader.h"
+#include "scenarios/checker/linearizability/history_reader.h"
 
 #include <gtest/gtest.h>
 
-#include "scenarios/checker/check_history.h"
+#include "scenarios/checker/linearizability/check_history.h"
 
 namespace keelson::checker {
 namespace {

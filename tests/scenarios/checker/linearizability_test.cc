@@ -1,14 +1,14 @@
-#include "scenarios/checker/linearizability.h"
+#include "scenarios/checker/linearizability/linearizability.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
 #include <algorithm>
 
-#include "scenarios/checker/check_history.h"
+#include "scenarios/checker/linearizability/check_history.h"
+#include "tests/properties/promise.h"
 #include "tests/scenarios/checker/generated_histories.h"
 #include "tests/scenarios/checker/naive_checker.h"
-#include "tests/properties/promise.h"
 
 namespace keelson::checker {
 namespace {

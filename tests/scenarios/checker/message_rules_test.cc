@@ -1,11 +1,11 @@
-#include "scenarios/checker/message_rules.h"
+#include "scenarios/checker/messages/message_rules.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "scenarios/checker/message_reader.h"
+#include "scenarios/checker/messages/message_reader.h"
 
 namespace keelson::checker {
 namespace {

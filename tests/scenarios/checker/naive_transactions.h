@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "scenarios/checker/history.h"
+#include "scenarios/checker/linearizability/history.h"
 
 namespace keelson::checker {
 

@@ -1,4 +1,4 @@
-#include "scenarios/checker/smallest.h"
+#include "scenarios/checker/linearizability/smallest.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <iterator>
 
+#include "tests/properties/promise.h"
 #include "tests/scenarios/checker/generated_histories.h"
 #include "tests/scenarios/checker/naive_checker.h"
-#include "tests/properties/promise.h"
 
 namespace keelson::checker {
 namespace {

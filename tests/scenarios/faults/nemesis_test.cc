@@ -8,7 +8,7 @@
 #include "core/runtime/env.h"
 #include "core/runtime/task_group.h"
 #include "scenarios/stage/scenario.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 namespace {

@@ -9,7 +9,7 @@
 #include "scenarios/protocols/s3/s3_client.h"
 #include "scenarios/stage/scenario.h"
 #include "sim/machine.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 namespace {

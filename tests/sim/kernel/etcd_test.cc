@@ -6,7 +6,7 @@
 
 #include "core/runtime/env.h"
 #include "sim/kernel/program.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 #include "tests/sim/kernel/storm.h"
 
 namespace keelson::packaged {

@@ -2,7 +2,7 @@
 // is compared with the real file system in ext4/test_real_outcomes.py.
 #include <set>
 
-#include "sim/sim_disk.h"
+#include "sim/disk/sim_disk.h"
 #include "tests/sim/kernel/packaged_fixture.h"
 
 namespace keelson::packaged {

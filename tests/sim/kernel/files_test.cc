@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "sim/disk/sim_disk.h"
 #include "sim/kernel/files/visible_paths.h"
-#include "sim/sim_disk.h"
 #include "tests/net/temporary_directory.h"
 #include "tests/sim/kernel/packaged_fixture.h"
 

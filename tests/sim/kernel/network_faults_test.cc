@@ -1,7 +1,7 @@
 // Sockets between two simulated machines, on a healthy network and under faults. What one machine
 // can show is in both/socket_checks.py.
 #include "core/runtime/scheduler.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 #include "tests/sim/kernel/packaged_fixture.h"
 
 namespace keelson::packaged {

@@ -5,8 +5,8 @@
 #include <charconv>
 
 #include "core/runtime/env.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/kernel/program.h"
-#include "sim/sim_disk.h"
 #include "tests/sim/kernel/storm.h"
 
 namespace keelson::packaged {

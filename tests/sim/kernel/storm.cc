@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <array>
 
-#include "sim/sim_disk.h"
-#include "sim/sim_network.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/network/sim_network.h"
 #include "sim/trace.h"
 
 namespace keelson::packaged {

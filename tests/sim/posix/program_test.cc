@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "sim/choices.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
 #include "sim/posix/addresses.h"
-#include "sim/sim_disk.h"
 #include "sim/tripwire/tripwire.h"
 #include "sim/world.h"
 

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "admin/key_text.h"
-#include "core/s3/records.h"
+#include "admin/requests/key_text.h"
+#include "core/s3/store/records.h"
 
 namespace keelson::ctl {
 namespace {

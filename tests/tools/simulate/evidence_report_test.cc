@@ -1,12 +1,12 @@
-#include "tools/simulate/evidence_report.h"
+#include "tools/simulate/reports/evidence_report.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <functional>
 
-#include "tools/simulate/gate_report.h"
-#include "tools/simulate/summary_text.h"
+#include "tools/simulate/gate/gate_report.h"
+#include "tools/simulate/reports/summary_text.h"
 
 namespace keelson::simulate {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/simulate/gate_report.h"
+#include "tools/simulate/gate/gate_report.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

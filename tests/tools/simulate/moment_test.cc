@@ -1,4 +1,4 @@
-#include "tools/simulate/moment.h"
+#include "tools/simulate/workers/moment.h"
 
 #include <gtest/gtest.h>
 

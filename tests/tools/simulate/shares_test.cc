@@ -1,4 +1,4 @@
-#include "tools/simulate/shares.h"
+#include "tools/simulate/gate/shares.h"
 
 #include <gtest/gtest.h>
 

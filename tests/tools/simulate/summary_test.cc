@@ -1,4 +1,4 @@
-#include "tools/simulate/summary.h"
+#include "tools/simulate/reports/summary.h"
 
 #include <gtest/gtest.h>
 

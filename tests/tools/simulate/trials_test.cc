@@ -1,4 +1,4 @@
-#include "tools/simulate/trials.h"
+#include "tools/simulate/runs/trials.h"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "scenarios/checker/linearizability.h"
+#include "scenarios/checker/linearizability/linearizability.h"
 
 namespace keelson::scenarios {
 namespace {

@@ -13,7 +13,7 @@
 #include "scenarios/node/oracles/wire_tap.h"
 #include "scenarios/protocols/s3/s3_client.h"
 #include "scenarios/stage/scenario.h"
-#include "sim/sim_network.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 namespace {

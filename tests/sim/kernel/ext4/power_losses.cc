@@ -23,9 +23,9 @@
 
 #include "core/base/check.h"
 #include "sim/choices.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/kernel/program.h"
 #include "sim/machine.h"
-#include "sim/sim_disk.h"
 #include "sim/world.h"
 
 namespace keelson::packaged {

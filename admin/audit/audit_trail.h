@@ -1,0 +1,52 @@
+// AuditTrail: who has changed what through the admin listener. Each record is one line of the log,
+// "audit: ...", and the latest are kept in memory for GET /admin/api/v1/audit.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <string>
+
+#include "admin/requests/caller.h"
+#include "core/base/event_log.h"
+#include "core/http/http.h"
+#include "core/runtime/clock.h"
+
+namespace keelson::admin {
+
+struct AuditRecord {
+  std::int64_t at_ms = 0;  // Since 1970-01-01 UTC, when it ended.
+  std::string who = {};
+  std::string role = {};  // "full" or "read_only"; "none" for whoever could not log in.
+  std::string method = {};
+  std::string path = {};  // As sent; of a forwarded request what it is about.
+  int status = 0;
+  std::string from = {};  // The client's address; empty if another node kept it to itself.
+  Duration took{};
+  std::string forwarded_from = {};  // "n2", or empty.
+  std::string request_id = {};      // The same in the records that several nodes have of it.
+  std::string target = {};          // See audit_target.h.
+};
+
+class AuditTrail {
+ public:
+  static constexpr std::size_t kKept = 10'000;
+
+  // The references outlive this object.
+  AuditTrail(const Clock& clock, EventLog& log) : clock_(clock), log_(log) {}
+
+  void add(AuditRecord record);
+
+  // A request that came over HTTP, and began then.
+  void add(const api::HttpRequest& request, const Caller& caller, int status, Instant begun);
+
+  // The oldest first.
+  const std::deque<AuditRecord>& records() const { return records_; }
+  const Clock& clock() const { return clock_; }
+
+ private:
+  const Clock& clock_;
+  EventLog& log_;
+  std::deque<AuditRecord> records_;
+};
+
+}  // namespace keelson::admin

@@ -1,0 +1,91 @@
+// Tested by tests/admin/sessions_test.cc and tests/admin/admin_router_test.cc.
+#include "admin/login/authenticator.h"
+
+#include <algorithm>
+
+#include "core/digest/digest.h"
+
+namespace keelson::admin {
+
+namespace {
+
+constexpr std::string_view kBearer = "Bearer ";
+constexpr std::string_view kSession = "Session ";
+
+bool has_scheme(std::string_view authorization, std::string_view scheme) {
+  return authorization.size() > scheme.size() &&
+         api::equal_without_case(authorization.substr(0, scheme.size()), scheme);
+}
+
+// "127.0.0.1:8080", "localhost", "[::1]:8080": the machine that a browser's page cannot pretend to
+// come from.
+bool names_this_machine(std::string_view host) {
+  if (host.starts_with('[')) return host == "[::1]" || host.starts_with("[::1]:");
+  host = host.substr(0, host.find(':'));
+  const bool is_number = host.find_first_not_of("0123456789.") == std::string_view::npos;
+  return api::equal_without_case(host, "localhost") || (is_number && host.starts_with("127."));
+}
+
+// A proxy on this machine connects from loopback and passes on any Host that its client names.
+bool came_through_proxy(const api::HttpRequest& request) {
+  constexpr std::string_view kHeaders[] = {
+      "Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP"};
+  return std::ranges::any_of(
+      kHeaders, [&](std::string_view name) { return request.headers.find(name) != nullptr; });
+}
+
+api::HttpResponse unauthenticated(std::string_view message) {
+  api::HttpResponse response = api::json_error(401, "unauthenticated", message);
+  response.headers.add("WWW-Authenticate", "Bearer");
+  return response;
+}
+
+}  // namespace
+
+bool Authenticator::is_token(std::string_view authorization) const {
+  // Digests, so that not even the length of the token is told.
+  return !access_.token.empty() && has_scheme(authorization, kBearer) &&
+         equal_in_constant_time(sha256(authorization.substr(kBearer.size())),
+                                sha256(access_.token));
+}
+
+Result<Caller, api::HttpResponse> Authenticator::admit(const api::HttpRequest& request,
+                                                       Deadline deadline) const {
+  if (is_open()) {
+    if (access_.is_loopback && came_through_proxy(request)) {
+      return api::json_error(403, "forbidden",
+                             "a request through a proxy must authenticate: start the node with "
+                             "--admin-token-file or --admin-credentials");
+    }
+    if (!access_.is_loopback || names_this_machine(request.headers.get("Host"))) {
+      return Caller{.name = "loopback", .role = AdminRole::full};
+    }
+    return api::json_error(403, "forbidden", "without a token, Host must be this machine itself");
+  }
+  const std::string_view authorization = request.headers.get("Authorization");
+  if (is_token(authorization)) {
+    return Caller{
+        .name = "token", .role = AdminRole::full, .authorization = std::string(authorization)};
+  }
+  // A cookie comes along by itself: who says in so many words who they are is judged by that.
+  if (authorization.empty() && Sessions::has_cookie(request)) {
+    return sessions_.admit(request, deadline);
+  }
+  return unauthenticated(access_.token.empty() ? "log in first"
+                                               : "send the admin token: Authorization: Bearer ...");
+}
+
+Result<Caller, api::HttpResponse> Authenticator::recognise(std::string_view authorization,
+                                                           bool is_write, Deadline deadline) const {
+  if (is_open()) return Caller{.name = "loopback", .role = AdminRole::full};
+  if (is_token(authorization)) {
+    return Caller{
+        .name = "token", .role = AdminRole::full, .authorization = std::string(authorization)};
+  }
+  if (has_scheme(authorization, kSession)) {
+    return sessions_.recognise(authorization.substr(kSession.size()), is_write, deadline);
+  }
+  return unauthenticated("the leader has another admin token");
+}
+
+}  // namespace keelson::admin

@@ -1,0 +1,377 @@
+// The rules by which the overview calls something wrong, and the words for it. Tested by
+// tests/admin/overview_test.cc.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+#include "admin/operations/overview.h"
+#include "core/http/date.h"
+
+namespace keelson::admin {
+
+namespace {
+
+constexpr const char* kAdviceWithoutMajority =
+    "Start what has stopped, or restore the network. If it is lost for good, run `keelsonctl "
+    "recover`.";
+
+std::string in_gigabytes(std::uint64_t bytes) {
+  const std::uint64_t tenths = bytes / 100'000'000;
+  return fmt::format("{}.{} GB", tenths / 10, tenths % 10);
+}
+
+void judge_disk(const NodeReport& node, std::vector<Reason>& reasons) {
+  if (!node.is_disk_full && !node.is_disk_low) return;
+  const std::string name = to_string(node.id);
+  const std::string free =
+      node.disk_free ? in_gigabytes(*node.disk_free) + " are free" : "its free space is unknown";
+  reasons.push_back({.code = node.is_disk_full ? "disk_full" : "disk_low",
+                     .text = node.is_disk_full
+                                 ? fmt::format("The disk of {} is full ({}): it takes no writes. "
+                                               "Delete something, or give it space.",
+                                               name, free)
+                                 : fmt::format("The disk of {} will be full soon: {}.", name, free),
+                     .node = node.id});
+}
+
+void judge_certificates(const NodeReport& node, std::int64_t now_ms, std::vector<Reason>& reasons) {
+  constexpr std::int64_t kDayMs = 86'400'000;
+  for (const auto& [shown_to, end_ms] : node.certificate_ends) {
+    const std::int64_t left_ms = end_ms - now_ms;
+    if (left_ms > Overview::kRenewalDays * kDayMs) continue;
+    const std::string name = to_string(node.id);
+    const std::string which =
+        shown_to == "admin"
+            ? fmt::format("The TLS certificate of {}'s admin listener", name)
+            : fmt::format("The TLS certificate that {} shows its {}", name, shown_to);
+    const std::string when = left_ms <= 0 ? "has ended"
+                             : left_ms < 2 * kDayMs
+                                 ? "ends within two days"
+                                 : fmt::format("ends in {} days", left_ms / kDayMs);
+    reasons.push_back({.code = "certificate",
+                       .text = fmt::format("{} {} ({}). Put a new one in its place and send the "
+                                           "node SIGHUP.",
+                                           which, when, api::iso_date(end_ms).substr(0, 10)),
+                       .node = node.id});
+  }
+}
+
+// Many groups often wait for the same thing, and `keelsonctl growth` lists them all.
+void judge_planner(const NodeReport& node, std::vector<Reason>& reasons) {
+  const std::vector<std::string>& stalls = node.planner_stalls;
+  if (stalls.empty()) return;
+  const std::string more =
+      stalls.size() > 1 ? fmt::format(" (and {} more)", stalls.size() - 1) : "";
+  reasons.push_back({.code = "placement",
+                     .text = fmt::format("The planner is stalled: {}{}. See `keelsonctl growth`.",
+                                         stalls.front(), more)});
+}
+
+// One unavailable group stalls many jobs at once.
+void judge_jobs(const NodeReport& node, std::vector<Reason>& reasons) {
+  const std::vector<std::string>& stalls = node.job_stalls;
+  if (stalls.empty()) return;
+  const std::string jobs = stalls.size() > 1 ? fmt::format("{} background jobs are", stalls.size())
+                                             : "A background job is";
+  reasons.push_back(
+      {.code = "job",
+       .text = fmt::format("{} stalled on {}. {}", jobs, to_string(node.id), stalls.front()),
+       .node = node.id});
+}
+
+const NodeReport::Group* leader_report(const NodeReports& reports, GroupId group) {
+  for (const auto& [node, report] : reports) {
+    if (!report) continue;
+    const auto said = report->groups.find(group);
+    if (said != report->groups.end() && said->second.is_leader) return &said->second;
+  }
+  return nullptr;
+}
+
+std::set<NodeId> draining_nodes(const NodeReports& reports) {
+  std::set<NodeId> nodes;
+  for (const auto& [node, report] : reports) {
+    if (report && report->is_draining) nodes.insert(node);
+  }
+  return nodes;
+}
+
+// Why the group would not survive the loss of one more node; empty if it would.
+std::string why_no_node_can_be_lost(const GroupStatus& group, const std::set<NodeId>& draining) {
+  if (group.is_joint) return "its members are being changed";
+  const std::vector<NodeId> voters = voters_of(group);
+  if (voters.empty()) return {};  // The group is lost, which another reason says.
+  const auto drains = [&](NodeId node) { return draining.contains(node); };
+  const auto leaving =
+      static_cast<std::size_t>(std::count_if(voters.begin(), voters.end(), drains));
+  const std::size_t majority = voters.size() / 2 + 1;
+  if (voters.size() >= majority + leaving + 1) return {};
+  if (leaving > 0) {
+    return to_string(*std::find_if(voters.begin(), voters.end(), drains)) + " is shutting down";
+  }
+  for (const MemberStatus& member : group.members) {
+    if (std::find(voters.begin(), voters.end(), member.id) == voters.end()) {
+      return to_string(member.id) +
+             " has no vote: it is still being given its data, or was added without one";
+    }
+  }
+  return fmt::format("only {} of its nodes vote, and three are needed", voters.size());
+}
+
+// True if the node has lost its disk, or has yet to get the group. Old releases tell no groups.
+bool lacks_replica(const NodeReport& report, GroupId group) {
+  const auto said = report.groups.find(group);
+  if (said == report.groups.end()) return !report.groups.empty();
+  return said->second.voters.empty() && said->second.commit_index == raft::LogIndex();
+}
+
+// The voters of the group that do not answer or have no replica, if the others are no majority. For
+// writes also those whose disk is full.
+std::vector<NodeId> missing_for_majority(const GroupStatus& group, const NodeReports& reports,
+                                         bool for_writes) {
+  const std::vector<NodeId> voters = voters_of(group);
+  std::vector<NodeId> missing;
+  std::copy_if(voters.begin(), voters.end(), std::back_inserter(missing), [&](NodeId voter) {
+    const auto found = reports.find(voter);
+    if (found == reports.end()) return false;
+    const std::optional<NodeReport>& report = found->second;
+    if (!report || lacks_replica(*report, group.group_id)) return true;
+    return for_writes && report->is_disk_full;
+  });
+  if (voters.size() - missing.size() > voters.size() / 2) missing.clear();
+  return missing;
+}
+
+void take_voters(const NodeReport::Group& said, GroupStatus& group) {
+  std::map<NodeId, const char*> roles;
+  for (const MemberStatus& member : group.members) roles[member.id] = "learner";
+  for (const NodeId voter : said.voters) roles[voter] = "voter";
+  group.members.clear();
+  for (const auto& [id, role] : roles) group.members.push_back({id, role, {}});
+  group.is_joint = said.is_joint;
+}
+
+// "n1, n2": of nodes or groups.
+template <typename Id>
+std::string list_of(const std::vector<Id>& ids) {
+  std::string names;
+  for (const Id id : ids) names += (names.empty() ? "" : ", ") + to_string(id);
+  return names;
+}
+
+}  // namespace
+
+std::vector<NodeId> voters_of(const GroupStatus& group) {
+  std::vector<NodeId> voters;
+  for (const MemberStatus& member : group.members) {
+    if (member.role == "voter") voters.push_back(member.id);
+  }
+  return voters;
+}
+
+// The newest entry of each group that anybody knows to be committed.
+GroupIndexes latest_commits(const NodeReports& reports) {
+  GroupIndexes latest;
+  for (const auto& [node, report] : reports) {
+    if (!report) continue;
+    for (const auto& [group, said] : report->groups) {
+      latest[group] = std::max(latest[group], said.commit_index);
+    }
+  }
+  return latest;
+}
+
+std::vector<GroupStatus> groups_as_reported(const ClusterStatus& own, const NodeReports& reports) {
+  std::map<GroupId, GroupStatus> groups;
+  for (const GroupStatus& group : own.groups) groups.emplace(group.group_id, group);
+  std::map<GroupId, const NodeReport::Group*> best;
+  for (const auto& [node, report] : reports) {
+    if (!report) continue;
+    for (const auto& [id, said] : report->groups) {
+      if (said.voters.empty()) continue;
+      const NodeReport::Group*& known = best[id];
+      if (known == nullptr || std::tie(said.is_leader, said.commit_index) >
+                                  std::tie(known->is_leader, known->commit_index)) {
+        known = &said;
+      }
+    }
+  }
+  for (const auto& [id, said] : best) {
+    GroupStatus& group = groups[id];
+    group.group_id = id;
+    take_voters(*said, group);
+  }
+  std::vector<GroupStatus> all;
+  for (auto& [id, group] : groups) all.push_back(std::move(group));
+  return all;
+}
+
+void Overview::judge_leaders(const NodeReports& reports, std::vector<Reason>& reasons) {
+  for (const GroupStatus& group : groups_as_reported(view_.status(), reports)) {
+    const GroupId id = group.group_id;
+    Instant& seen = leader_seen_.emplace(id, clock_.now()).first->second;
+    // Without a replica, this node only remembers who led when it last heard of the group.
+    const bool is_led =
+        leader_report(reports, id) != nullptr || (group.leader_id && !group.is_elsewhere);
+    if (is_led) seen = clock_.now();
+    if (!is_led && group.members.empty()) {
+      reasons.push_back({.code = "no_leader",
+                         .text = fmt::format("Reads and writes fail in {}: no node that answers "
+                                             "has its data. {}",
+                                             to_string(id), kAdviceWithoutMajority),
+                         .group = id});
+      continue;
+    }
+    const bool has_majority = missing_for_majority(group, reports, false).empty();
+    if (!has_majority || clock_.now() < seen + kElection) continue;
+    reasons.push_back({.code = "no_leader",
+                       .text = fmt::format("{} has no leader: its data can be neither read nor "
+                                           "written until a majority of its voters is back.",
+                                           to_string(id)),
+                       .group = id});
+  }
+}
+
+// Without a majority there is no election to wait for.
+void Overview::judge_majorities(const NodeReports& reports, std::vector<Reason>& reasons) const {
+  struct Lost {
+    std::vector<NodeId> missing;
+    bool only_writes = false;
+    auto operator<=>(const Lost&) const = default;
+  };
+  std::map<Lost, std::vector<GroupId>> groups_of_loss;
+  for (const GroupStatus& group : groups_as_reported(view_.status(), reports)) {
+    Lost lost{.missing = missing_for_majority(group, reports, false)};
+    if (lost.missing.empty()) {
+      lost = {.missing = missing_for_majority(group, reports, true), .only_writes = true};
+    }
+    if (!lost.missing.empty()) groups_of_loss[lost].push_back(group.group_id);
+  }
+  for (const auto& [lost, groups] : groups_of_loss) {
+    const char* const advice = lost.only_writes
+                                   ? "Give full disks space, and start what has stopped."
+                                   : kAdviceWithoutMajority;
+    Reason reason{.code = lost.only_writes ? "no_writes" : "no_leader",
+                  .text = fmt::format("{} fail in {}: there is no majority without {}. {}",
+                                      lost.only_writes ? "Writes" : "Reads and writes",
+                                      list_of(groups), list_of(lost.missing), advice)};
+    if (groups.size() == 1) reason.group = groups.front();
+    reasons.push_back(std::move(reason));
+  }
+}
+
+// Several nodes may have refused the same one. Who is no member is nobody's concern.
+void Overview::judge_foreign(const NodeReports& reports, std::vector<Reason>& reasons) const {
+  std::map<NodeId, std::string> foreign;
+  for (const auto& [node, report] : reports) {
+    if (report) foreign.insert(report->foreign_peers.begin(), report->foreign_peers.end());
+  }
+  const ClusterStatus status = view_.status();
+  for (const auto& [node, identity] : foreign) {
+    if (!reports.contains(node)) continue;
+    reasons.push_back({.code = "foreign",
+                       .text = fmt::format(
+                           "{} is refused: its data directory is of another cluster that is "
+                           "called {}, too ({}, and this one is {}). Give it its own directory, "
+                           "or an empty one.",
+                           to_string(node), status.cluster_id, identity, to_string(status.cluster)),
+                       .node = node});
+  }
+}
+
+void Overview::judge_reach(const NodeReports& reports, std::vector<Reason>& reasons) {
+  for (const auto& [node, report] : reports) {
+    if (!report) {
+      reasons.push_back({.code = "unreachable",
+                         .text = fmt::format("{} does not answer.", to_string(node)),
+                         .node = node});
+      continue;
+    }
+    for (const auto& [other, ms] : report->sees) {
+      const auto of_other = reports.find(other);
+      // A node that answers nobody has been named already.
+      if (ms || of_other == reports.end() || !of_other->second) continue;
+      reasons.push_back({.code = "unreachable",
+                         .text = fmt::format("{} does not reach {}, although both are up.",
+                                             to_string(node), to_string(other)),
+                         .node = node});
+    }
+  }
+}
+
+void Overview::judge_lag(const NodeReports& reports, std::vector<Reason>& reasons) const {
+  const Commits* const earlier = earlier_commits();
+  const GroupIndexes& due = earlier != nullptr ? earlier->indexes : caught_up_to_;
+  const GroupIndexes latest = latest_commits(reports);
+  const bool is_any_silent =
+      std::any_of(reports.begin(), reports.end(), [](const auto& each) { return !each.second; });
+  for (const auto& [node, report] : reports) {
+    if (!report) continue;
+    for (const auto& [group, said] : report->groups) {
+      const auto was = due.find(group);
+      if (was == due.end() || said.applied_index >= was->second) continue;
+      // A follower cannot learn of further commits while its leader is silent.
+      const bool has_applied_all = said.applied_index >= said.commit_index;
+      if (has_applied_all && is_any_silent && leader_report(reports, group) == nullptr) continue;
+      reasons.push_back(
+          {.code = "lagging",
+           .text = fmt::format("{} lags in {}: it is {} entries behind.", to_string(node),
+                               to_string(group), latest.at(group).value - said.applied_index.value),
+           .node = node,
+           .group = group});
+    }
+  }
+}
+
+// Nodes that do not answer, lag or have a full disk are named by other reasons.
+void Overview::judge_redundancy(const NodeReports& reports, std::vector<Reason>& reasons) const {
+  if (reports.size() == 1) return;  // A cluster of one node was never meant to survive it.
+  std::map<std::string, std::vector<GroupId>> groups_of_cause;
+  for (const GroupStatus& group : groups_as_reported(view_.status(), reports)) {
+    const std::string cause = why_no_node_can_be_lost(group, draining_nodes(reports));
+    if (!cause.empty()) groups_of_cause[cause].push_back(group.group_id);
+  }
+  for (const auto& [cause, groups] : groups_of_cause) {
+    Reason reason{.code = "redundancy",
+                  .text = fmt::format("Do not stop another node, or {} may stop: {}.",
+                                      list_of(groups), cause)};
+    if (groups.size() == 1) reason.group = groups.front();
+    reasons.push_back(std::move(reason));
+  }
+}
+
+std::vector<Reason> Overview::judge(const NodeReports& reports) {
+  std::vector<Reason> reasons;
+  judge_leaders(reports, reasons);
+  judge_majorities(reports, reasons);
+  judge_foreign(reports, reasons);
+  judge_reach(reports, reasons);
+  judge_redundancy(reports, reasons);
+  judge_lag(reports, reasons);
+  for (const auto& [node, report] : reports) {
+    if (report) judge_disk(*report, reasons);
+    if (report) judge_planner(*report, reasons);
+    if (report) judge_jobs(*report, reasons);
+    if (report) judge_certificates(*report, clock_.wall_ms(), reasons);
+    const auto apart = clock_errors_.find(node);
+    if (apart == clock_errors_.end() || apart->second < kClockMs) continue;
+    reasons.push_back(
+        {.code = "clock",
+         .text = fmt::format("The clock of {} is {} ms off that of {}.", to_string(node),
+                             apart->second, to_string(view_.status().node_id)),
+         .node = node});
+  }
+  static constexpr std::string_view kWorstFirst[] = {
+      "no_leader", "no_writes", "foreign", "disk_full", "unreachable", "redundancy",
+      "lagging",   "placement", "job",     "disk_low",  "clock",       "certificate"};
+  const auto rank = [](const Reason& reason) {
+    return std::find(std::begin(kWorstFirst), std::end(kWorstFirst), reason.code);
+  };
+  std::stable_sort(reasons.begin(), reasons.end(),
+                   [&](const Reason& a, const Reason& b) { return rank(a) < rank(b); });
+  return reasons;
+}
+
+}  // namespace keelson::admin

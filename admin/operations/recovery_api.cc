@@ -1,0 +1,157 @@
+// Tested by the scenario lost_majority and tests/real/operations/test_recovery.py.
+#include "admin/operations/recovery_api.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "admin/cluster/operator_request.h"
+#include "admin/operations/affected.h"
+#include "admin/requests/json_body.h"
+
+namespace keelson::admin {
+
+namespace json = boost::json;
+
+namespace {
+
+json::array open_transactions(const recovery::Survey& survey) {
+  std::set<GroupId> involved;
+  for (const GroupId group : survey.groups()) {
+    if (survey.is_lost(group) || survey.epoch_of(group) != raft::Epoch()) involved.insert(group);
+  }
+  std::set<std::string> ids;
+  for (const GroupId group : survey.groups()) {
+    const recovery::Replica* const leader = survey.leader(group);
+    const recovery::Replica* const best = leader != nullptr ? leader : survey.best_replica(group);
+    if (best == nullptr) continue;
+    for (const kv::Lock& lock : best->locks) {
+      if (involved.contains(group) || involved.contains(lock.primary)) {
+        ids.insert(to_hex(lock.transaction));
+      }
+    }
+  }
+  json::array list(ids.begin(), ids.end());
+  return list;
+}
+
+json::object lost_group_json(GroupId group, const recovery::Survey& survey,
+                             const kv::ShardMap& map) {
+  json::object lost{{"id", to_string(group)},
+                    {"has_keys", std::ranges::count(map.shards(), group, &kv::Shard::group) > 0},
+                    {"replica", nullptr}};
+  json::array voters;
+  if (const recovery::Replica* const best = survey.best_replica(group)) {
+    for (const NodeId id : best->configuration.nodes()) {
+      if (best->configuration.is_voter(id)) voters.emplace_back(to_string(id));
+    }
+    lost["replica"] = json::object{{"node", to_string(best->node)},
+                                   {"term", best->last_term.value},
+                                   {"index", best->last_index.value}};
+  }
+  lost["voters"] = std::move(voters);
+  return lost;
+}
+
+json::object repair_json(recovery::Recovery& recovery, const recovery::Survey& survey,
+                         Deadline deadline) {
+  constexpr const char* kStates[] = {"none", "due", "done"};
+  constexpr Duration kPatience = std::chrono::seconds(1);
+  json::object repair{{"state", "unknown"}, {"findings", json::array()}};
+  if (survey.leader(GroupId(0)) == nullptr || survey.is_lost(GroupId(0))) return repair;
+  const auto report =
+      recovery.repairs().report(std::min(deadline, Deadline::in(recovery.clock(), kPatience)));
+  if (!report) return repair;
+  repair["state"] = kStates[static_cast<std::size_t>(report->state)];
+  for (const recovery::Finding& finding : report->findings) {
+    repair["findings"].as_array().push_back(json::object{{"kind", finding.kind},
+                                                         {"name", finding.name},
+                                                         {"what", finding.what},
+                                                         {"item", finding.item},
+                                                         {"text", finding.text},
+                                                         {"is_loss", finding.is_loss}});
+  }
+  return repair;
+}
+
+Result<json::object> describe_losses(recovery::Recovery& recovery, Deadline deadline) {
+  const recovery::Survey survey = recovery.survey(deadline);
+  json::array answered;
+  json::array silent;
+  json::array without_leader;
+  std::set<GroupId> lost;
+  for (const auto& [node, report] : survey.reports()) answered.emplace_back(to_string(node));
+  for (const NodeId node : survey.silent()) silent.emplace_back(to_string(node));
+  for (const GroupId group : survey.groups()) {
+    if (survey.is_lost(group)) lost.insert(group);
+    if (survey.leader(group) == nullptr) without_leader.emplace_back(to_string(group));
+  }
+  json::object body{{"answered", std::move(answered)},
+                    {"silent", std::move(silent)},
+                    {"without_leader", std::move(without_leader)},
+                    {"transactions", open_transactions(survey)},
+                    {"lost", json::array()},
+                    {"affected", nullptr},
+                    {"repair", repair_json(recovery, survey, deadline)}};
+  if (lost.empty()) return body;
+  TRY(recovery::check_is_complete(survey));
+  TRY(const kv::ShardMap map, recovery.shard_map(survey, deadline));
+  for (const GroupId id : lost) body["lost"].as_array().push_back(lost_group_json(id, survey, map));
+  TRY(body["affected"], affected_by(lost, recovery, survey, map, deadline));
+  return body;
+}
+
+// Reads a list of groups or of nodes. A field that is missing is an empty list.
+template <typename Id>
+OrRefusal<std::set<Id>> ids_in(const JsonBody& body, std::string_view name,
+                               std::optional<Id> (*parse)(std::string_view)) {
+  const std::string form = "must be a list of names such as " + to_string(Id(1));
+  std::set<Id> ids;
+  const json::value* const list = body.find(name);
+  if (list == nullptr) return ids;
+  if (!list->is_array()) return bad_field(name, form);
+  for (const json::value& text : list->as_array()) {
+    const std::optional<Id> id = parse(text.is_string() ? text.as_string().c_str() : "");
+    if (!id) return bad_field(name, form);
+    ids.insert(*id);
+  }
+  return ids;
+}
+
+api::HttpResponse request_repair(recovery::Recovery& recovery, const JsonBody& body,
+                                 Deadline deadline) {
+  TRY(const bool is_wanted, body.flag("repair"));
+  if (!is_wanted || body.find("accept_data_loss") != nullptr || body.find("lost") != nullptr) {
+    return bad_field("repair", "must be true, and the only field");
+  }
+  const auto requested = recovery.repairs().request(deadline);
+  return requested ? no_content() : explain_error(requested.error());
+}
+
+}  // namespace
+
+api::HttpResponse serve_recovery(recovery::Recovery& recovery, const api::HttpRequest& request,
+                                 const Caller& caller, Deadline deadline) {
+  TRY(expect_method(request, {"GET", "HEAD", "POST"}));
+  TRY(expect_allowed(request, caller));
+  if (is_read(request)) {
+    const auto losses = describe_losses(recovery, deadline);
+    return losses ? json_answer(200, *losses) : explain_error(losses.error());
+  }
+  TRY(const JsonBody body, JsonBody::of(request, {"accept_data_loss", "lost", "repair"}));
+  if (body.find("repair") != nullptr) return request_repair(recovery, body, deadline);
+  TRY(const std::set<GroupId> groups, ids_in(body, "accept_data_loss", parse_group_id));
+  TRY(const std::set<NodeId> machines, ids_in(body, "lost", parse_node_id));
+  if (groups.empty()) return bad_field("accept_data_loss", "must name the groups to recover");
+  const auto recovered = recovery.recover(groups, machines, deadline);
+  if (!recovered) return explain_error(recovered.error());
+  json::array list;
+  for (const auto& [group, node, index] : *recovered) {
+    list.push_back(
+        json::object{{"id", to_string(group)}, {"node", to_string(node)}, {"index", index.value}});
+  }
+  return json_answer(200,
+                     json::object{{"recovered", std::move(list)},
+                                  {"transactions", open_transactions(recovery.survey(deadline))}});
+}
+
+}  // namespace keelson::admin

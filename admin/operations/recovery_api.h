@@ -1,0 +1,27 @@
+// The admin API of core/recovery, at /admin/api/v1/recovery. The node that is asked does the work.
+//
+//   GET   {answered:[node], silent:[node], without_leader:[group], transactions:[id],
+//          lost:[{id, has_keys, voters:[node], replica: {node, term, index} | null}],
+//          affected: see admin/operations/affected.h, or null if no group is lost,
+//          repair: {state: "none" | "due" | "done" | "unknown",
+//                   findings:[{kind, name, what, item, text, is_loss}]}}
+//   POST  {repair: true} asks for a repair pass, needs the role "full", and answers 204
+//   POST  {accept_data_loss:[group], lost?:[machine]} needs the role "full", and answers
+//         {recovered:[{id, node, index}], transactions:[id]}. The index is 0 for an empty group.
+//
+// `transactions` are the unfinished ones that involve a lost or recovered group. 409 means that
+// nothing has changed. After 503, send the request again.
+#pragma once
+
+#include "admin/requests/answers.h"
+
+namespace keelson::recovery {
+class Recovery;
+}
+
+namespace keelson::admin {
+
+api::HttpResponse serve_recovery(recovery::Recovery& recovery, const api::HttpRequest& request,
+                                 const Caller& caller, Deadline deadline);
+
+}  // namespace keelson::admin

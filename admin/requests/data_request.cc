@@ -1,0 +1,44 @@
+// Tested by tests/admin/buckets_api_test.cc and tests/admin/tables_api_test.cc.
+#include "admin/requests/data_request.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+
+namespace keelson::admin {
+
+std::vector<std::string> segments_of(std::string_view path) {
+  std::vector<std::string> segments;
+  while (true) {
+    const std::size_t end = std::min(path.find('/'), path.size());
+    segments.emplace_back(path.substr(0, end));
+    if (end == path.size()) return segments;
+    path.remove_prefix(end + 1);
+  }
+}
+
+std::string query_value(const api::HttpRequest& request, std::string_view name) {
+  const auto parameters = api::parse_query(request.query, /*plus_is_space=*/true);
+  if (!parameters) return {};
+  for (const api::QueryParameter& parameter : *parameters) {
+    if (parameter.name == name) return parameter.value;
+  }
+  return {};
+}
+
+OrRefusal<PageRequest> PageRequest::of(const api::HttpRequest& request,
+                                       std::size_t limit_by_default, std::size_t limit_max) {
+  PageRequest page{.prefix = query_value(request, "prefix"),
+                   .limit = limit_by_default,
+                   .next_token = query_value(request, "next_token")};
+  const std::string limit = query_value(request, "limit");
+  if (limit.empty()) return page;
+  const char* const end = limit.data() + limit.size();
+  const auto [rest, error] = std::from_chars(limit.data(), end, page.limit);
+  if (error != std::errc() || rest != end || page.limit == 0 || page.limit > limit_max) {
+    return invalid_request(fmt::format("limit: must be a number from 1 to {}", limit_max));
+  }
+  return page;
+}
+
+}  // namespace keelson::admin

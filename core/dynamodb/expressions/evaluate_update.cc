@@ -1,0 +1,250 @@
+// Updates and projections of evaluate.h. Tested by tests/core/dynamodb/evaluate_test.cc and
+// evaluate_properties_test.cc.
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/dynamodb/expressions/evaluate.h"
+
+namespace keelson::api::dynamodb {
+
+namespace {
+
+Refusal wrong_type() {
+  return validation("An operand in the update expression has an incorrect data type");
+}
+
+Refusal invalid_path() {
+  return validation("The document path provided in the update expression is invalid for update");
+}
+
+Outcome<AttributeValue> sum_of(const AttributeValue& a, const AttributeValue& b, bool is_plus) {
+  if (a.type != AttributeType::number || b.type != AttributeType::number) return wrong_type();
+  auto result = add(a.number(), is_plus ? b.number() : b.number().negated());
+  if (!result) return validation(result.error().message);
+  return AttributeValue::number(*std::move(result));
+}
+
+Refusal too_large() {
+  return validation("Item size to update has exceeded the maximum allowed size");
+}
+
+Outcome<AttributeValue> appended(AttributeValue whole, AttributeValue tail) {
+  if (whole.type != AttributeType::list || tail.type != AttributeType::list) return wrong_type();
+  if (size_of(whole) + size_of(tail) > kItemBytesMax) return too_large();
+  for (AttributeValue& element : tail.elements()) whole.elements().push_back(std::move(element));
+  return whole;
+}
+
+Outcome<AttributeValue> value_at(const Item& before, const DocumentPath& path) {
+  if (const AttributeValue* const value = find(before, path)) return *value;
+  return validation(
+      "The provided expression refers to an attribute that does not exist in the item");
+}
+
+// if_not_exists() may never need its second value. So an error is kept in the place of a value, and
+// returned only if that value is used.
+Outcome<AttributeValue> evaluate(const std::vector<ValueStep>& steps, const Item& before) {
+  std::vector<Outcome<AttributeValue>> values;
+  for (const ValueStep& step : steps) {
+    if (step.kind == ValueStep::Kind::value) {
+      values.emplace_back(step.value);
+    } else if (step.kind == ValueStep::Kind::path) {
+      values.push_back(value_at(before, step.path));
+    } else if (step.kind == ValueStep::Kind::if_not_exists) {
+      CHECK(!values.empty());
+      if (const AttributeValue* const value = find(before, step.path)) values.back() = *value;
+    } else {
+      CHECK(values.size() >= 2);
+      Outcome<AttributeValue> second = std::move(values.back());
+      values.pop_back();
+      Outcome<AttributeValue>& first = values.back();
+      if (!first) continue;
+      if (!second) {
+        first = std::move(second);
+      } else if (step.kind == ValueStep::Kind::list_append) {
+        first = appended(*std::move(first), *std::move(second));
+      } else {
+        first = sum_of(*first, *second, step.kind == ValueStep::Kind::plus);
+      }
+    }
+  }
+  CHECK(values.size() == 1);
+  return std::move(values[0]);
+}
+
+// ADD: the sum of numbers, the union of sets.
+Outcome<AttributeValue> added(const AttributeValue* before, const AttributeValue& value) {
+  if (before == nullptr) return value;
+  if (before->type != value.type) return wrong_type();
+  if (value.type == AttributeType::number) {
+    auto sum = add(before->number(), value.number());
+    if (!sum) return validation(sum.error().message);
+    return AttributeValue::number(*std::move(sum));
+  }
+  AttributeValue all = *before;
+  if (value.type == AttributeType::number_set) {
+    all.number_set().insert(value.number_set().begin(), value.number_set().end());
+  } else {
+    all.octet_set().insert(value.octet_set().begin(), value.octet_set().end());
+  }
+  return all;
+}
+
+// DELETE: the difference of sets; nothing if it is empty.
+Outcome<std::optional<AttributeValue>> without(const AttributeValue& before,
+                                               const AttributeValue& value) {
+  if (before.type != value.type) return wrong_type();
+  AttributeValue rest = before;
+  bool is_empty = false;
+  if (value.type == AttributeType::number_set) {
+    for (const Decimal& element : value.number_set()) rest.number_set().erase(element);
+    is_empty = rest.number_set().empty();
+  } else {
+    for (const Bytes& element : value.octet_set()) rest.octet_set().erase(element);
+    is_empty = rest.octet_set().empty();
+  }
+  return is_empty ? std::nullopt : std::optional(std::move(rest));
+}
+
+// The document that has the last step of the path in it; nullptr if it is an attribute of the item.
+Outcome<const AttributeValue*> parent_in(const Item& item, const DocumentPath& path) {
+  if (path.steps.size() == 1) return nullptr;
+  DocumentPath to_parent = path;
+  to_parent.steps.pop_back();
+  const AttributeValue* const parent = find(item, to_parent);
+  if (parent == nullptr) return invalid_path();
+  const bool is_index = std::holds_alternative<std::size_t>(path.steps.back());
+  if (parent->type != (is_index ? AttributeType::list : AttributeType::map)) return invalid_path();
+  return parent;
+}
+
+Outcome<AttributeValue*> parent_of(Item& item, const DocumentPath& path) {
+  TRY(const AttributeValue* const parent, parent_in(item, path));
+  return const_cast<AttributeValue*>(parent);
+}
+
+Outcome<void> assign(Item& item, const DocumentPath& path, AttributeValue value) {
+  TRY(AttributeValue* const parent, parent_of(item, path));
+  if (const std::size_t* const index = std::get_if<std::size_t>(&path.steps.back())) {
+    AttributeValue::List& list = parent->elements();
+    if (*index < list.size()) {
+      list[*index] = std::move(value);
+    } else {
+      list.push_back(std::move(value));
+    }
+    return {};
+  }
+  AttributeMap& fields = parent == nullptr ? item : parent->fields();
+  fields.insert_or_assign(std::get<std::string>(path.steps.back()), std::move(value));
+  return {};
+}
+
+Outcome<void> remove(Item& item, const DocumentPath& path) {
+  TRY(AttributeValue* const parent, parent_of(item, path));
+  if (const std::size_t* const index = std::get_if<std::size_t>(&path.steps.back())) {
+    AttributeValue::List& list = parent->elements();
+    if (*index < list.size()) list.erase(list.begin() + static_cast<std::ptrdiff_t>(*index));
+    return {};
+  }
+  AttributeMap& fields = parent == nullptr ? item : parent->fields();
+  fields.erase(std::get<std::string>(path.steps.back()));
+  return {};
+}
+
+// What the update comes to for the item it was evaluated with.
+struct Changes {
+  std::vector<Update::Change> assigned;
+  std::vector<DocumentPath> removed;
+  std::size_t bytes = 0;  // The size of all assigned values.
+
+  // A short expression can copy a large attribute a thousand times, or nest one in itself each time
+  // it is sent: neither may take memory or stack.
+  Outcome<void> assign(const DocumentPath& path, AttributeValue value) {
+    bytes += size_of(value);
+    if (bytes > kItemBytesMax) return too_large();
+    if (path.steps.size() - 1 + levels_of(value) > kLevelsMax) return nested_too_deeply();
+    assigned.push_back({path, std::move(value)});
+    return {};
+  }
+};
+
+Outcome<Changes> evaluate(const Update& update, const Item& before) {
+  Changes changes{.assigned = {}, .removed = update.remove};
+  for (const Update::Assignment& assignment : update.set) {
+    TRY(AttributeValue && value, evaluate(assignment.value, before));
+    TRY(changes.assign(assignment.path, std::move(value)));
+  }
+  for (const Update::Change& change : update.add) {
+    TRY(AttributeValue && value, added(find(before, change.path), change.value));
+    TRY(changes.assign(change.path, std::move(value)));
+  }
+  for (const Update::Change& change : update.delete_) {
+    const AttributeValue* const old = find(before, change.path);
+    if (old == nullptr) {
+      TRY(parent_in(before, change.path));
+      continue;
+    }
+    TRY(auto rest, without(*old, change.value));
+    if (rest) {
+      TRY(changes.assign(change.path, *std::move(rest)));
+    } else {
+      changes.removed.push_back(change.path);
+    }
+  }
+  return changes;
+}
+
+// What `paths` ask for of a value, each from its step number `depth` on.
+AttributeValue project_value(const AttributeValue& value,
+                             const std::vector<const DocumentPath*>& paths, std::size_t depth) {
+  std::map<PathStep, std::vector<const DocumentPath*>> by_step;
+  for (const DocumentPath* const path : paths) {
+    if (path->steps.size() == depth) return value;
+    by_step[path->steps[depth]].push_back(path);
+  }
+  AttributeValue part =
+      value.type == AttributeType::list ? AttributeValue::list({}) : AttributeValue::map({});
+  for (const auto& [step, of_step] : by_step) {
+    if (const std::size_t* const index = std::get_if<std::size_t>(&step)) {
+      part.elements().push_back(project_value(value.elements()[*index], of_step, depth + 1));
+    } else {
+      const std::string& name = std::get<std::string>(step);
+      part.fields().emplace(name, project_value(*find(value.fields(), name), of_step, depth + 1));
+    }
+  }
+  return part;
+}
+
+}  // namespace
+
+// Indexes are those of the old item: so elements are appended in order, before any is removed, and
+// those are removed from the last to the first.
+Outcome<Item> apply_update(const Update& update, const Item& before) {
+  TRY(Changes changes, evaluate(update, before));
+  std::sort(changes.assigned.begin(), changes.assigned.end(),
+            [](const auto& a, const auto& b) { return a.path.steps < b.path.steps; });
+  std::sort(changes.removed.begin(), changes.removed.end(),
+            [](const auto& a, const auto& b) { return b.steps < a.steps; });
+  Item after = before;
+  for (Update::Change& change : changes.assigned) {
+    TRY(assign(after, change.path, std::move(change.value)));
+  }
+  for (const DocumentPath& path : changes.removed) TRY(remove(after, path));
+  return after;
+}
+
+Item project(const Item& item, const std::vector<DocumentPath>& paths) {
+  std::map<std::string, std::vector<const DocumentPath*>> by_attribute;
+  for (const DocumentPath& path : paths) {
+    if (find(item, path) != nullptr) by_attribute[path.attribute()].push_back(&path);
+  }
+  Item part;
+  for (const auto& [name, of_attribute] : by_attribute) {
+    part.emplace(name, project_value(*find(item, name), of_attribute, 1));
+  }
+  return part;
+}
+
+}  // namespace keelson::api::dynamodb

@@ -1,0 +1,79 @@
+// ExpressionReader: what conditions, updates and projections have in common for their parsers: the
+// tokens one after the other, paths, values, and errors that name the place.
+//
+// A syntax error is told before anything else that is wrong, wherever it is. So the other faults
+// are only noted when they are met, and finish() tells the first of them.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/dynamodb/expressions/expression.h"
+#include "core/dynamodb/expressions/expression_lexer.h"
+#include "core/dynamodb/expressions/placeholders.h"
+#include "core/dynamodb/values/refusal.h"
+
+namespace keelson::api::dynamodb {
+
+class ExpressionReader {
+ public:
+  // The references and texts outlive this object.
+  ExpressionReader(std::string_view expression, std::string_view member, Placeholders& placeholders)
+      : expression_(expression), member_(member), placeholders_(placeholders) {}
+
+  // To be called first. Errors: it is empty or too long.
+  Outcome<void> begin();
+  // To be called last. Errors: there is more, something was noted, or there are too many operators.
+  Outcome<void> finish() const;
+
+  const Token& peek(std::size_t ahead = 0) const {
+    return tokens_[std::min(next_ + ahead, tokens_.size() - 1)];
+  }
+  // The number of the next token.
+  std::size_t position() const { return next_; }
+  bool is_at_end() const { return peek().kind == Token::Kind::end; }
+  bool is_sign(std::string_view sign) const;
+  // Without regard to case.
+  bool is_keyword(std::string_view keyword) const;
+  // Whether a function is called here.
+  bool is_call() const { return peek().kind == Token::Kind::word && peek(1).text == "("; }
+
+  std::string_view take();
+  bool take_sign(std::string_view sign);
+  bool take_keyword(std::string_view keyword);
+  Outcome<void> demand_sign(std::string_view sign);
+
+  Outcome<DocumentPath> take_path();
+  Outcome<AttributeValue> take_value();
+
+  // Faults in the order in which they are told; of equal ones the first is.
+  enum class Fault { parentheses, reserved_word, other };
+  void note(Fault fault, std::string_view why);
+  void note_parentheses();
+  // Counts an operator towards the limit of an expression (expression.h).
+  void count_operator() { ++operators_; }
+
+  Refusal unexpected() const;  // The token that is next.
+  Refusal invalid(std::string_view why) const;
+
+ private:
+  Outcome<std::string> take_name();
+
+  struct Noted {
+    Fault fault;
+    std::string why;
+  };
+
+  const std::string_view expression_;
+  const std::string_view member_;
+  Placeholders& placeholders_;
+  std::vector<Token> tokens_;
+  std::size_t next_ = 0;
+  std::size_t operators_ = 0;
+  std::optional<Noted> noted_;
+};
+
+}  // namespace keelson::api::dynamodb

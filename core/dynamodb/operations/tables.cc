@@ -1,0 +1,343 @@
+// Tested by tests/core/dynamodb/tables_test.cc.
+#include "core/dynamodb/operations/tables.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <set>
+#include <utility>
+
+#include "core/dynamodb/store/left_behind.h"
+#include "core/dynamodb/store/stream_catalogue.h"
+#include "core/dynamodb/store/table_definition.h"
+#include "core/dynamodb/store/table_keys.h"
+
+namespace keelson::api::dynamodb {
+
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::int64_t kTablesListedMax = 100;
+
+Refusal in_use(std::string message) {
+  return {ErrorType::resource_in_use, std::move(message)};
+}
+
+Refusal being_changed(const Table& table) {
+  return in_use("Attempt to change a resource which is still in use: Table is being updated: " +
+                table.name);
+}
+
+std::string describe(const Context& context, const Table& table, const TableSize& size,
+                     std::string_view status, std::string_view member) {
+  json::object answer;
+  answer.emplace(json::string_view(member.data(), member.size()),
+                 describe_table(table, context.options.region, status, size));
+  return json::serialize(answer);
+}
+
+// Takes the types of the new index's keys from the request. Definitions of other attributes are
+// ignored, as DynamoDB does: clients send those of all keys again, and may be wrong about them.
+Outcome<void> define_keys(const Members& request, const Index& index, Table& table) {
+  TRY(const auto defined, parse_attribute_definitions(request));
+  for (const std::string& name : index.key.names()) {
+    const auto definition = defined.find(name);
+    if (definition == defined.end()) continue;
+    const auto [known, is_new] = table.attributes.insert(*definition);
+    if (is_new || known->second == definition->second) continue;
+    return invalid_values(
+        "Attributes cannot be redefined. Please check that your attribute has the same type as "
+        "previously defined. Attribute: " +
+        name);
+  }
+  return {};
+}
+
+Outcome<void> add_index(const Members& request, const Members& action, Table& table) {
+  TRY(const std::string name, action.required_text("IndexName"));
+  if (table.find_index(name) != nullptr) {
+    return validation("Attempting to create an index which already exists: " + name);
+  }
+  const auto count = std::count_if(table.indexes.begin(), table.indexes.end(),
+                                   [](const Index& index) { return index.is_global; });
+  if (static_cast<std::size_t>(count) >= kGlobalIndexesMax) {
+    return Refusal{ErrorType::limit_exceeded,
+                   "Subscriber limit exceeded: GlobalSecondaryIndex count exceeds the per-table "
+                   "limit of " +
+                       std::to_string(kGlobalIndexesMax)};
+  }
+  TRY(Index index, parse_index(action, true, table));
+  TRY(define_keys(request, index, table));
+  index.id = table.next_index_id++;
+  index.is_backfilling = true;
+  table.indexes.push_back(std::move(index));
+  return check_definitions(table);
+}
+
+// What is defined only for keys of indexes that are gone is defined no more.
+void drop_unused_definitions(Table& table) {
+  std::erase_if(table.attributes, [&](const auto& attribute) {
+    const std::string& name = attribute.first;
+    return !table.key.has(name) &&
+           std::none_of(table.indexes.begin(), table.indexes.end(),
+                        [&](const Index& index) { return index.key.has(name); });
+  });
+}
+
+Outcome<Index*> global_index_of(const Members& action, Table& table) {
+  TRY(const std::string name, action.required_text("IndexName"));
+  const auto found =
+      std::find_if(table.indexes.begin(), table.indexes.end(),
+                   [&](const Index& index) { return index.is_global && index.name == name; });
+  if (found != table.indexes.end()) return &*found;
+  return Refusal{ErrorType::resource_not_found,
+                 "Requested resource not found: Index " + name + " for table " + table.name};
+}
+
+Outcome<void> update_index(const Members& update, Table& table) {
+  TRY(Index* const index, global_index_of(update, table));
+  TRY(parse_capacity_settings(update, index->capacity));
+  const bool has_others = update.has("OnDemandThroughput") || update.has("WarmThroughput");
+  if (has_others && !update.has("ProvisionedThroughput")) return {};
+  TRY(index->throughput, parse_throughput(update, table.is_on_demand, index->name));
+  return {};
+}
+
+// One element of GlobalSecondaryIndexUpdates.
+Outcome<void> change_index(const Members& request, const Members& element, Table& table,
+                           std::vector<kv::Mutation>& more) {
+  TRY(const auto creation, element.object("Create"));
+  TRY(const auto deletion, element.object("Delete"));
+  TRY(const auto update, element.object("Update"));
+  const int actions = creation.has_value() + deletion.has_value() + update.has_value();
+  if (actions != 1) {
+    return invalid_values(
+        actions == 0
+            ? "One of GlobalSecondaryIndexUpdate.Update, GlobalSecondaryIndexUpdate.Create, "
+              "GlobalSecondaryIndexUpdate.Delete must not be null"
+            : "Only one global secondary index action is allowed per "
+              "GlobalSecondaryIndexUpdate object");
+  }
+  if (creation) return add_index(request, *creation, table);
+  if (update) return update_index(*update, table);
+  TRY(Index* const index, global_index_of(*deletion, table));
+  more.push_back(leave_index_behind(table, *index));
+  table.indexes.erase(table.indexes.begin() + (index - table.indexes.data()));
+  drop_unused_definitions(table);
+  return {};
+}
+
+Outcome<void> change_indexes(const Members& request, Table& table,
+                             std::vector<kv::Mutation>& more) {
+  TRY(const auto elements, request.objects("GlobalSecondaryIndexUpdates"));
+  const auto count = std::count_if(elements.begin(), elements.end(), [](const Members& element) {
+    return element.has("Create") || element.has("Delete");
+  });
+  if (count > 1) {
+    return Refusal{ErrorType::limit_exceeded,
+                   "Subscriber limit exceeded: Only 1 online index can be created or deleted "
+                   "simultaneously per table"};
+  }
+  std::set<std::string> changed;
+  for (const Members& element : elements) {
+    for (const std::string_view action : {"Create", "Delete", "Update"}) {
+      TRY(const auto members, element.object(action));
+      if (!members) continue;
+      TRY(const std::string name, members->required_text("IndexName"));
+      if (changed.insert(name).second) continue;
+      return invalid_values(
+          "Only one global secondary index update per index is allowed simultaneously. Index: " +
+          name);
+    }
+    TRY(change_index(request, element, table, more));
+  }
+  return {};
+}
+
+// True if the request has any member that UpdateTable knows. An empty list does not count.
+bool has_change(const Members& request) {
+  constexpr std::string_view kChanges[] = {
+      "BillingMode",
+      "DeletionProtectionEnabled",
+      "DisassociationProtectionEnabled",
+      "GlobalSecondaryIndexUpdates",
+      "GlobalTableSettingsReplicationMode",
+      "GlobalTableWitnessUpdates",
+      "MultiRegionConsistency",
+      "OnDemandThroughput",
+      "ProvisionedThroughput",
+      "ReplicaUpdates",
+      "SSESpecification",
+      "StreamSpecification",
+      "TableClass",
+      "VectorIndexUpdates",
+      "WarmThroughput",
+  };
+  return std::any_of(std::begin(kChanges), std::end(kChanges), [&](std::string_view name) {
+    const json::value* const change = request.find(name);
+    return change != nullptr && !(change->is_array() && change->get_array().empty());
+  });
+}
+
+Outcome<void> change_settings(const Members& request, Table& table) {
+  if (!has_change(request)) {
+    return validation(
+        "At least one of ProvisionedThroughput, BillingMode, UpdateStreamEnabled, "
+        "GlobalSecondaryIndexUpdates, SSESpecification, ReplicaUpdates, DeletionProtectionEnabled, "
+        "OnDemandThroughput, WarmThroughput or TableClass is required");
+  }
+  TRY(const std::string billing,
+      request.choice("BillingMode", {"PROVISIONED", "PAY_PER_REQUEST"},
+                     table.is_on_demand ? "PAY_PER_REQUEST" : "PROVISIONED"));
+  const bool was_on_demand = std::exchange(table.is_on_demand, billing == "PAY_PER_REQUEST");
+  const bool is_switched = was_on_demand != table.is_on_demand;
+  if (request.has("ProvisionedThroughput") || is_switched) {
+    TRY(table.throughput, parse_throughput(request, table.is_on_demand));
+  }
+  if (is_switched) {
+    table.capacity.on_demand = {};
+    for (Index& index : table.indexes) {
+      index.capacity.on_demand = {};
+      if (index.is_global) index.throughput = table.throughput;
+    }
+  }
+  TRY(parse_capacity_settings(request, table.capacity));
+  TRY(parse_encryption(request, table.encryption));
+  TRY(table.is_protected, request.flag("DeletionProtectionEnabled", table.is_protected));
+  TRY(table.table_class,
+      request.choice("TableClass", {"STANDARD", "STANDARD_INFREQUENT_ACCESS"}, table.table_class));
+  return {};
+}
+
+// A partition of DynamoDB serves 3,000 read units or 1,000 write units. A table that asks for no
+// more has one partition there, and programs rely on its stream having one shard.
+bool fits_one_partition(const Table& table) {
+  const auto [reads, writes] = table.throughput;
+  return !table.is_on_demand && reads <= 3000 && writes <= 1000 && reads + 3 * writes <= 3000;
+}
+
+}  // namespace
+
+Outcome<std::string> table_name_of(const Members& request, std::string_view member) {
+  TRY(const std::string name, request.required_text(member));
+  return parse_table_name(name);
+}
+
+void write_table(const Table& table, std::vector<kv::Mutation>& mutations) {
+  const Bytes record = table.encode();
+  mutations.push_back({table_record_key(table.name), record});
+  for (std::uint32_t partition = 0; partition < table.partitions; ++partition) {
+    mutations.push_back({mark_key(table, partition), Bytes()});
+    mutations.push_back({record_copy_key(table, partition), record});
+  }
+}
+
+void abandon_partitions(const Table& table, std::vector<kv::Mutation>& mutations) {
+  mutations.push_back(leave_table_behind(table));
+  for (std::uint32_t partition = 0; partition < table.partitions; ++partition) {
+    mutations.push_back({mark_key(table, partition), std::nullopt});
+    mutations.push_back({record_copy_key(table, partition), std::nullopt});
+  }
+}
+
+Outcome<bool> replace_table(const Context& context, const Table& table,
+                            std::vector<kv::Mutation> more, Deadline deadline) {
+  const Bytes key = table_record_key(table.name);
+  kv::Batch batch{.conditions = {version_is(key, table.version)}, .mutations = std::move(more)};
+  write_table(table, batch.mutations);
+  context.store.forget(table.name);
+  TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), deadline));
+  return outcome.applied;
+}
+
+Answer create_table(const Context& context, const Call& call) {
+  TRY(Table table, parse_table(call.request));
+  TRY(table.tags, parse_tags(call.request));
+  // Its first 8 octets alone tell the table's keys from those of others.
+  table.id = context.store.new_identifier();
+  table.id.replace(0, 8, digest_of_name(table.id));
+  table.created_ms = context.clock.wall_ms();
+  table.partitions = fits_one_partition(table) ? 1 : kPartitions;
+  const Bytes key = table_record_key(table.name);
+  kv::Batch batch{.conditions = {is_absent(key)}};
+  TRY(apply_stream_specification(context, call, table, batch.mutations));
+  if (table.stream) {
+    batch.conditions.push_back(is_absent(stream_key(table.name, stream_name_of(table).label)));
+  }
+  write_table(table, batch.mutations);
+  context.store.forget(table.name);
+  TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline));
+  if (!outcome.applied) return in_use("Table already exists: " + table.name);
+  return json::serialize(json::object{
+      {"TableDescription", describe_table(table, context.options.region, "CREATING", {})}});
+}
+
+Answer describe_table(const Context& context, const Call& call) {
+  TRY(const std::string name, table_name_of(call.request));
+  TRY(const Table table, context.store.read(name, call.deadline));
+  TRY(const TableSize size, read_size(context, table, call.deadline));
+  return describe(context, table, size, "ACTIVE", "Table");
+}
+
+Answer list_tables(const Context& context, const Call& call) {
+  TRY(const auto start, call.request.text("ExclusiveStartTableName"));
+  TRY(const auto limit, call.request.integer("Limit"));
+  kv::KeyRange range = table_records();
+  if (start) range.from = table_record_key(*start) + '\0';
+  const auto wanted = static_cast<std::size_t>(limit.value_or(kTablesListedMax));
+  json::array names;
+  while (names.size() < wanted && range.from < range.to) {
+    TRY(kv::ScanReply reply, context.store.scan({.from = range.from,
+                                                 .to = range.to,
+                                                 .rows_limit = wanted - names.size(),
+                                                 .value_octets = 0},
+                                                call.deadline));
+    for (const kv::ScannedRow& row : reply.rows) names.emplace_back(name_of_table_record(row.key));
+    range.from = std::move(reply.covered_to);
+  }
+  json::object answer;
+  if (range.from < range.to && !names.empty()) answer["LastEvaluatedTableName"] = names.back();
+  answer["TableNames"] = std::move(names);
+  return json::serialize(answer);
+}
+
+Answer update_table(const Context& context, const Call& call) {
+  TRY(const std::string name, table_name_of(call.request));
+  while (true) {
+    TRY(Table table, context.store.read(name, call.deadline));
+    std::vector<kv::Mutation> more;
+    if (table.is_backfilling()) return being_changed(table);
+    TRY(change_settings(call.request, table));
+    TRY(change_indexes(call.request, table, more));
+    TRY(apply_stream_specification(context, call, table, more));
+    // Before the table changes: a read that failed afterwards would say that nothing was done.
+    TRY(const TableSize size, read_size(context, table, call.deadline));
+    TRY(const bool is_done, replace_table(context, table, std::move(more), call.deadline));
+    if (is_done) return describe(context, table, size, "UPDATING", "TableDescription");
+  }
+}
+
+Answer delete_table(const Context& context, const Call& call) {
+  TRY(const std::string name, table_name_of(call.request));
+  while (true) {
+    TRY(Table table, context.store.read(name, call.deadline));
+    if (table.is_backfilling()) return being_changed(table);
+    if (table.is_protected) {
+      return validation(
+          "Resource cannot be deleted as it is currently protected against deletion. "
+          "Disable deletion protection first.");
+    }
+    const Bytes key = table_record_key(name);
+    kv::Batch batch{.conditions = {version_is(key, table.version)},
+                    .mutations = {{key, std::nullopt}}};
+    if (table.has_stream()) batch.mutations.push_back(close_stream(table));
+    abandon_partitions(table, batch.mutations);
+    context.store.forget(name);
+    TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline));
+    if (!outcome.applied) continue;
+    return json::serialize(json::object{
+        {"TableDescription", describe_table(table, context.options.region, "DELETING", {})}});
+  }
+}
+
+}  // namespace keelson::api::dynamodb

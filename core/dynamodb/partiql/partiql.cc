@@ -1,0 +1,237 @@
+// Tested by tests/core/dynamodb/partiql_test.cc.
+#include "core/dynamodb/partiql/partiql.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "core/dynamodb/operations/transactions.h"
+#include "core/dynamodb/partiql/partiql_keys.h"
+#include "core/dynamodb/partiql/partiql_statement.h"
+#include "core/dynamodb/store/capacity.h"
+#include "core/dynamodb/values/attribute_json.h"
+#include "core/http/json.h"
+
+namespace keelson::api::dynamodb {
+
+namespace {
+
+namespace json = boost::json;
+
+// "ConditionalCheckFailed" of "…#ConditionalCheckFailedException", as the errors in a batch have
+// it.
+std::string code_in_batch(ErrorType type) {
+  if (type == ErrorType::validation) return "ValidationError";
+  std::string name = wire_name_of(type);
+  name.erase(0, name.find('#') + 1);
+  if (name.ends_with("Exception")) name.erase(name.size() - 9);
+  return name;
+}
+
+Outcome<std::vector<Members>> parse_statements(const Members& request, std::string_view member) {
+  TRY(std::vector<Members> statements, request.objects(member));
+  if (!statements.empty()) return statements;
+  return broken_constraint("null", member, "Member must not be null");
+}
+
+json::object error_in_batch(const Refusal& refusal) {
+  json::object error{{"Code", code_in_batch(refusal.type)}, {"Message", refusal.message}};
+  if (refusal.members.empty()) return error;
+  const auto members = parse_json("{" + refusal.members.substr(1) + "}", kAnswerLevelsMax);
+  CHECK(members.has_value());
+  for (const auto& [name, value] : members->get_object()) error[name] = value;
+  return error;
+}
+
+// Checks the statements of a batch that were parsed. Errors: some read and others write; two write
+// the same item.
+Outcome<void> check_batch(const std::vector<Outcome<TableStatement>>& batch) {
+  std::size_t reads = 0, writes = 0;
+  std::set<std::string> written;
+  for (const auto& one : batch) {
+    if (!one) continue;
+    ++(one->statement.is_read() ? reads : writes);
+    if (!one->action) continue;
+    const auto key = key_of_item(one->table, one->action->item);
+    if (key && !written.insert(one->table.name + " " + json::serialize(to_json(*key))).second) {
+      return validation("Provided list of item keys contains duplicates");
+    }
+  }
+  if (reads == 0 || writes == 0) return {};
+  return validation("Read and write requests together in the same batch is not supported.");
+}
+
+// Adds one ConsumedCapacity to others. Numbers are added as decimals: there may be halves.
+void add_capacity(json::value& sum, const json::value& more) {
+  if (sum.is_null()) {
+    sum = more;
+  } else if (sum.is_object()) {
+    for (const auto& [name, value] : more.get_object()) {
+      add_capacity(sum.get_object()[name], value);
+    }
+  } else if (sum.is_number()) {
+    const auto total =
+        add(*Decimal::parse(json::serialize(sum)), *Decimal::parse(json::serialize(more)));
+    CHECK(total.has_value());
+    sum = *parse_json(total->to_string());
+  }
+}
+
+// A SELECT in a batch reads one item.
+Outcome<void> check_in_batch(const TableStatement& statement) {
+  if (!statement.statement.is_read()) return {};
+  const bool has_key = find_key(statement.table, statement.statement.where).has_value();
+  if (has_key && statement.statement.index.empty()) return {};
+  return validation(
+      "Select statements within BatchExecuteStatement must specify the primary key in the where "
+      "clause.");
+}
+
+// `call` has the members of the one statement, `batch` those of the whole request.
+Outcome<json::object> execute_in_batch(const Context& context, const Call& call,
+                                       const Members& batch, TableStatement statement) {
+  json::object request;
+  copy_members(call.request, {"ConsistentRead"}, request);
+  copy_members(batch, {"ReturnConsumedCapacity"}, request);
+  const json::value whole = std::move(request);
+  TRY(const Members members, Members::of(whole, "The statement"));
+  return execute(context,
+                 {.request = members,
+                  .deadline = call.deadline,
+                  .host = call.host,
+                  .token = call.token,
+                  .sending = call.sending},
+                 std::move(statement));
+}
+
+// --- transactions ---
+
+Outcome<TableStatement> parse_in_transaction(const Context& context, const Members& request,
+                                             Deadline deadline) {
+  TRY(TableStatement parsed, parse_statement(context, request, deadline));
+  const PartiqlStatement& statement = parsed.statement;
+  if (statement.return_values != "NONE") {
+    return validation("RETURNING clause is not supported in ExecuteTransaction.");
+  }
+  if (!statement.index.empty()) {
+    return validation("Reads on indices are not supported within transactions.");
+  }
+  if (!statement.is_read()) return parsed;
+  const auto demanded = find_key(parsed.table, statement.where);
+  if (demanded && demanded->is_alone) return parsed;
+  return validation(
+      "Select statements within ExecuteTransaction must specify the primary key in the where "
+      "clause.");
+}
+
+Outcome<std::vector<TableStatement>> parse_transaction(const Context& context, const Call& call) {
+  TRY(const auto statements, parse_statements(call.request, "TransactStatements"));
+  std::vector<TableStatement> all;
+  for (const Members& statement : statements) {
+    auto parsed = parse_in_transaction(context, statement, call.deadline);
+    if (!parsed && parsed.error().type == ErrorType::validation) {
+      return validation("Validation failed in TransactStatements[" + std::to_string(all.size()) +
+                        "]: " + parsed.error().message);
+    }
+    TRY(TableStatement valid, std::move(parsed));
+    all.push_back(std::move(valid));
+  }
+  return all;
+}
+
+Answer read_in_transaction(const Context& context, const Call& call,
+                           const std::vector<TableStatement>& statements) {
+  WantedTogether wanted;
+  for (const auto& [statement, table, action] : statements) {
+    TRY(DemandedKey demanded, find_key(table, statement.where));
+    wanted.items.push_back({table.name, std::move(demanded.key)});
+    wanted.projections.push_back(attributes_of(statement.projection));
+  }
+  TRY(const std::string told, read_together(context, call, wanted));
+  TRY(json::object answer, parse_answer(told));
+  json::array& responses = answer.at("Responses").as_array();
+  for (std::size_t i = 0; i < statements.size(); ++i) {
+    json::value* const item = responses[i].as_object().if_contains("Item");
+    if (item == nullptr) continue;
+    TRY(*item, columns_of(*item, statements[i].statement.projection));
+  }
+  return json::serialize(answer);
+}
+
+}  // namespace
+
+Answer execute_statement(const Context& context, const Call& call) {
+  TRY(TableStatement parsed, parse_statement(context, call.request, call.deadline));
+  TRY(const json::object answer, execute(context, call, std::move(parsed)));
+  return json::serialize(answer);
+}
+
+Answer batch_execute_statement(const Context& context, const Call& call) {
+  TRY(const auto statements, parse_statements(call.request, "Statements"));
+  TRY(const CapacityDetail detail, parse_capacity_detail(call.request));
+  std::vector<Outcome<TableStatement>> batch;
+  for (const Members& statement : statements) {
+    batch.push_back(parse_statement(context, statement, call.deadline));
+  }
+  TRY(check_batch(batch));
+  json::array responses;
+  std::map<std::string, json::value> capacities;
+  for (std::size_t i = 0; i < statements.size(); ++i) {
+    auto& statement = batch[i];
+    const auto checked = statement ? check_in_batch(*statement) : Outcome<void>(statement.error());
+    if (!checked) {
+      responses.push_back(json::object{{"Error", error_in_batch(checked.error())}});
+      continue;
+    }
+    Call one{.request = statements[i],
+             .deadline = call.deadline,
+             .host = call.host,
+             .sending = call.sending};
+    if (!call.token.empty()) one.token = call.token + static_cast<char>(i);
+    const std::string table = statement->table.name;
+    const auto done = execute_in_batch(context, one, call.request, *std::move(statement));
+    json::object response;
+    if (!done) {
+      response["Error"] = error_in_batch(done.error());
+    } else {
+      const json::array& items = done->at("Items").as_array();
+      if (!items.empty()) response["Item"] = items[0];
+      if (const json::value* const capacity = done->if_contains("ConsumedCapacity")) {
+        add_capacity(capacities[table], *capacity);
+      }
+    }
+    response["TableName"] = table;
+    responses.push_back(std::move(response));
+  }
+  json::object answer{{"Responses", std::move(responses)}};
+  if (detail != CapacityDetail::none) {
+    json::array& all = answer["ConsumedCapacity"].emplace_array();
+    for (auto& [table, capacity] : capacities) all.push_back(std::move(capacity));
+  }
+  return json::serialize(answer);
+}
+
+Answer execute_transaction(const Context& context, const Call& call) {
+  TRY(const std::vector<TableStatement> statements, parse_transaction(context, call));
+  const auto is_read = [](const TableStatement& one) { return one.statement.is_read(); };
+  const auto reads = std::count_if(statements.begin(), statements.end(), is_read);
+  if (static_cast<std::size_t>(reads) == statements.size()) {
+    return read_in_transaction(context, call, statements);
+  }
+  if (reads != 0) {
+    return validation(
+        "ExecuteTransaction API does not support both read and write operations in the same "
+        "request.");
+  }
+  std::vector<ItemAction> actions;
+  for (const TableStatement& one : statements) actions.push_back(*one.action);
+  TRY(const std::string told,
+      write_together(context, call, std::move(actions), "TransactStatements"));
+  TRY(json::object answer, parse_answer(told));
+  answer["Responses"].emplace_array();
+  return json::serialize(answer);
+}
+
+}  // namespace keelson::api::dynamodb

@@ -1,0 +1,47 @@
+// What every operation is given, and what it gives.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "core/dynamodb/store/options.h"
+#include "core/dynamodb/store/table_store.h"
+#include "core/dynamodb/values/members.h"
+#include "core/dynamodb/values/refusal.h"
+#include "core/runtime/clock.h"
+#include "core/runtime/scheduler.h"
+
+namespace keelson::api::dynamodb {
+
+// The facts about the cluster that streams depend on.
+struct ClusterFacts {
+  std::string id = {};
+  // Returns false if a member might change items without writing their records.
+  std::function<bool()> all_nodes_write_streams = [] { return true; };
+};
+
+// What operations share.
+struct Context {
+  const Clock& clock;
+  Scheduler& scheduler;
+  TableStore& store;
+  const Options& options;
+  const ClusterFacts& cluster;
+};
+
+struct Call {
+  const Members& request;
+  Deadline deadline;
+  std::string_view host = {};  // Whom the client believes to speak to.
+  // What an SDK repeats when it sends the same request again, with the request's body: 16 octets,
+  // or none.
+  Bytes token = {};
+  // How often an SDK has sent it, this time included.
+  std::uint32_t sending = 1;
+};
+
+// The body of the answer, in JSON.
+using Answer = Outcome<std::string>;
+
+}  // namespace keelson::api::dynamodb

@@ -1,0 +1,54 @@
+// Tested by tests/core/dynamodb/items_test.cc.
+#include "core/dynamodb/store/item_reader.h"
+
+#include <utility>
+
+#include "core/dynamodb/store/stale_table.h"
+#include "core/dynamodb/store/table_keys.h"
+#include "core/dynamodb/values/item_record.h"
+
+namespace keelson::api::dynamodb {
+
+namespace {
+
+// Each item's key behind the mark of its partition.
+Outcome<std::vector<Bytes>> keys_of(const Context& context, const std::vector<WantedItem>& wanted,
+                                    std::vector<FoundItem>& items, Deadline deadline) {
+  std::vector<Bytes> keys;
+  for (const WantedItem& one : wanted) {
+    TRY(Table table, context.store.find(one.table, deadline));
+    TRY(check_key(table, one.key));
+    const RowSpace rows{table};
+    const std::uint32_t place = rows.place_of(*find(one.key, table.key.partition));
+    keys.push_back(mark_key(table, rows.partition_of(place)));
+    keys.push_back(rows.row_key(one.key));
+    items.push_back({.table = std::move(table)});
+  }
+  return keys;
+}
+
+}  // namespace
+
+Outcome<std::vector<FoundItem>> read_items(const Context& context,
+                                           const std::vector<WantedItem>& wanted,
+                                           Deadline deadline) {
+  while (true) {
+    std::vector<FoundItem> items;
+    TRY(std::vector<Bytes> keys, keys_of(context, wanted, items, deadline));
+    TRY(const auto found, context.store.get(std::move(keys), deadline));
+    bool is_current = true;
+    for (std::size_t i = 0; i < items.size() && is_current; ++i) {
+      if (!TableStore::is_current(items[i].table, found[2 * i])) {
+        TRY(replace_stale(context.store, items[i].table, deadline));
+        is_current = false;
+      } else if (found[2 * i + 1]) {
+        auto item = decode_item(found[2 * i + 1]->value);
+        if (!item) return internal_error(item.error().message);
+        items[i].item = *std::move(item);
+      }
+    }
+    if (is_current) return items;
+  }
+}
+
+}  // namespace keelson::api::dynamodb

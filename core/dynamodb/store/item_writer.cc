@@ -1,0 +1,423 @@
+// Tested by tests/core/dynamodb/items_test.cc and transactions_test.cc.
+#include "core/dynamodb/store/item_writer.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "core/dynamodb/expressions/evaluate.h"
+#include "core/dynamodb/store/index_entries.h"
+#include "core/dynamodb/store/stale_table.h"
+#include "core/dynamodb/store/stream_shard.h"
+#include "core/dynamodb/store/table_keys.h"
+#include "core/dynamodb/values/attribute_json.h"
+#include "core/dynamodb/values/item_record.h"
+
+namespace keelson::api::dynamodb {
+
+namespace {
+
+constexpr std::uint32_t kStop = UINT32_MAX;  // In the place of a fingerprint's size.
+constexpr Duration kPauseMax = std::chrono::milliseconds(20);
+
+// Where the item of an action lies, and what was found there.
+struct Place {
+  std::uint32_t partition = 0;
+  Bytes key;
+  std::optional<kv::VersionedValue> found = {};
+  std::optional<Refusal> refusal = {};  // The item has no place: its key is none of the table's.
+};
+
+Refusal condition_failed(const ItemAction& action, const Item& before) {
+  Refusal refusal{ErrorType::conditional_check_failed, "The conditional request failed"};
+  if (action.returns_item_on_failure && !before.empty()) {
+    refusal.members = member_of_refusal("Item", before);
+  }
+  return refusal;
+}
+
+// Whether all key attributes are there and have the types that they are defined with.
+bool has_key_types(const Table& table, const Item& item) {
+  const std::vector<std::string> names = table.key.names();
+  return std::all_of(names.begin(), names.end(), [&](const std::string& name) {
+    const AttributeValue* const value = find(item, name);
+    return value != nullptr && value->type == table.attributes.find(name)->second;
+  });
+}
+
+Outcome<Item> key_of_action(const ItemAction& action, const Table& table) {
+  if (action.kind == ItemAction::Kind::put) return key_of_item(table, action.item);
+  TRY(check_key(table, action.item));
+  return action.item;
+}
+
+// The item as the update leaves it. A new one begins with its key, which the update may read; an
+// update that only removes makes none.
+Outcome<Item> updated_item(const ItemAction& action, const Table& table, const Item& before) {
+  for (const DocumentPath& path : action.update.paths()) {
+    if (!table.key.has(path.attribute())) continue;
+    return invalid_values("Cannot update attribute " + path.attribute() +
+                          ". This attribute is part of the key");
+  }
+  if (before.empty() && action.update.only_removes()) return Item();
+  TRY(Item after, apply_update(action.update, before.empty() ? action.item : before));
+  TRY(check_index_keys(table, after));
+  if (size_of(after) <= kItemBytesMax) return after;
+  return validation("Item size to update has exceeded the maximum allowed size");
+}
+
+// What the action makes of the item.
+Outcome<Item> carry_out(const ItemAction& action, const Table& table, const Item& before) {
+  if ((action.condition && !holds(*action.condition, before)) ||
+      (action.expected && *action.expected != before)) {
+    return condition_failed(action, before);
+  }
+  if (action.must_be_new && !before.empty()) {
+    return Refusal{ErrorType::duplicate_item, "Duplicate primary key exists in table"};
+  }
+  switch (action.kind) {
+    case ItemAction::Kind::put:
+      TRY(check_index_keys(table, action.item));
+      return action.item;
+    case ItemAction::Kind::update:
+      return updated_item(action, table, before);
+    case ItemAction::Kind::remove:
+      return Item();
+    case ItemAction::Kind::check:
+      break;
+  }
+  return before;
+}
+
+class ItemWriter {
+ public:
+  ItemWriter(const Context& context, const WriteRequest& request, Deadline deadline)
+      : context_(context), request_(request), deadline_(deadline), turn_(context.store.turns()) {}
+
+  Outcome<WriteOutcome> write() {
+    for (int attempt = 0;; ++attempt) {
+      TRY(locate());
+      TRY(check_distinct("Transaction request cannot include multiple operations on one item"));
+      if (attempt == 0 && !is_plain()) {
+        if (!turn_.take(keys(), deadline_)) return too_late();
+      }
+      TRY(auto outcome, is_plain() ? write_plainly(attempt) : write_what_was_read());
+      if (outcome) return *std::move(outcome);
+      TRY(pause(attempt));
+    }
+  }
+
+  // Finds the table and the place of every item. Errors: what is wrong with the whole request; a
+  // key of another type than the table's is a matter of its action alone.
+  Outcome<void> locate() {
+    items_.clear();
+    places_.clear();
+    for (const ItemAction& action : request_.actions) {
+      TRY(Table table, context_.store.find(action.table, deadline_));
+      if (action.kind == ItemAction::Kind::put && size_of(action.item) > kItemBytesMax) {
+        return validation("Item size has exceeded the maximum allowed size");
+      }
+      auto key = key_of_action(action, table);
+      if (!key && has_key_types(table, action.item)) return std::move(key).error();
+      Place place;
+      if (key) {
+        const RowSpace rows{table};
+        place.partition = rows.partition_of(rows.place_of(*find(*key, table.key.partition)));
+        place.key = rows.row_key(*key);
+      } else {
+        place.refusal = key.error();
+      }
+      places_.push_back(std::move(place));
+      items_.push_back({.table = std::move(table), .key = key ? *std::move(key) : Item()});
+    }
+    receipt_key_ = request_.receipt_key;
+    if (receipt_key_.empty() && !request_.token.empty()) {
+      receipt_key_ = receipt_key(items_[0].table, places_[0].partition, request_.token);
+    }
+    return {};
+  }
+
+  // Validates each action by itself. A refusal is final only if this node's copy of the table
+  // definitions is current.
+  Outcome<void> check() {
+    while (true) {
+      TRY(locate());
+      Outcome<void> result = check_located();
+      TRY(const bool is_current, confirm_tables());
+      if (is_current) return result;
+    }
+  }
+
+  Outcome<void> check_distinct(const char* message) const {
+    std::set<BytesView> keys;
+    for (const Place& place : places_) {
+      if (place.refusal || keys.insert(place.key).second) continue;
+      return validation(message);
+    }
+    return {};
+  }
+
+ private:
+  Outcome<void> check_located() const {
+    for (std::size_t i = 0; i < places_.size(); ++i) {
+      if (places_[i].refusal) return *places_[i].refusal;
+      if (request_.actions[i].kind != ItemAction::Kind::put) continue;
+      TRY(check_index_keys(items_[i].table, request_.actions[i].item));
+    }
+    return check_distinct("Provided list of item keys contains duplicates");
+  }
+
+  // False if one of the tables has changed since this node read it.
+  Outcome<bool> confirm_tables() {
+    std::map<Bytes, const Table*> by_mark;
+    for (std::size_t i = 0; i < items_.size(); ++i) {
+      by_mark.emplace(mark_key(items_[i].table, places_[i].partition), &items_[i].table);
+    }
+    std::vector<Bytes> marks;
+    for (const auto& [mark, table] : by_mark) marks.push_back(mark);
+    TRY(const auto found, context_.store.get(std::move(marks), deadline_));
+    std::size_t next = 0;
+    for (const auto& [mark, table] : by_mark) {
+      if (TableStore::is_current(*table, found[next++])) continue;
+      TRY(replace_stale(context_.store, *table, deadline_));
+      return false;
+    }
+    return true;
+  }
+
+  // Nothing has to be known of what it overwrites.
+  bool is_plain() const {
+    // Every view type needs the old item: it tells INSERT from MODIFY, and a change from none.
+    if (items_[0].table.has_stream()) return false;
+    const ItemAction& action = request_.actions[0];
+    return request_.actions.size() == 1 && !places_[0].refusal && !request_.needs_items &&
+           !action.condition && !action.must_be_new && !action.expected &&
+           items_[0].table.indexes.empty() && action.kind != ItemAction::Kind::update &&
+           action.kind != ItemAction::Kind::check;
+  }
+
+  // Nothing if the table had changed.
+  Outcome<std::optional<WriteOutcome>> write_plainly(int attempt) {
+    kv::Batch batch{.token = request_.token};
+    // The outcome of the token that was refused is remembered, too.
+    if (!batch.token.empty()) batch.token += static_cast<char>(attempt);
+    WrittenItem& item = items_[0];
+    batch.conditions.push_back(
+        version_is(mark_key(item.table, places_[0].partition), item.table.version));
+    if (request_.actions[0].kind == ItemAction::Kind::put) {
+      batch.mutations.push_back({places_[0].key, encode_item(request_.actions[0].item)});
+    } else {
+      batch.mutations.push_back({places_[0].key, std::nullopt});
+    }
+    TRY(const kv::BatchOutcome outcome, context_.store.execute(std::move(batch), deadline_));
+    if (outcome.applied) {
+      return std::optional(WriteOutcome{.answer = request_.answer(items_)});
+    }
+    context_.store.forget(item.table.name);
+    return std::optional<WriteOutcome>();
+  }
+
+  // Nothing if something changed between reading and writing.
+  Outcome<std::optional<WriteOutcome>> write_what_was_read() {
+    TRY(const bool is_current, read());
+    if (!is_current) return std::optional<WriteOutcome>();
+    if (has_receipt()) return repeat();
+    if (is_stopped()) {
+      return Refusal{ErrorType::throttling, "It was sent again meanwhile. Nothing was done"};
+    }
+    WriteOutcome result;
+    result.reasons.resize(items_.size());
+    bool is_refused = false;
+    for (std::size_t i = 0; i < items_.size(); ++i) {
+      auto after = places_[i].refusal
+                       ? Outcome<Item>(*places_[i].refusal)
+                       : carry_out(request_.actions[i], items_[i].table, items_[i].before);
+      if (after) {
+        items_[i].after = *std::move(after);
+      } else {
+        result.reasons[i] = std::move(after).error();
+        is_refused = true;
+      }
+    }
+    if (is_refused) {
+      TRY(const bool is_final, stop_earlier_sendings());
+      return is_final ? std::optional(std::move(result)) : std::nullopt;
+    }
+    result.reasons.clear();
+    result.answer = request_.answer(items_);
+    TRY(const kv::BatchOutcome outcome,
+        context_.store.execute(make_batch(result.answer), deadline_));
+    if (!outcome.applied) return std::optional<WriteOutcome>();
+    return std::optional(std::move(result));
+  }
+
+  // False if the receipt has changed: an earlier sending may have done it.
+  Outcome<bool> stop_earlier_sendings() {
+    if (request_.sending <= 1 || request_.invocation.empty() || receipt_key_.empty()) return true;
+    kv::Batch batch;
+    batch.conditions.push_back(is_unchanged(receipt_key_, receipt_));
+    batch.mutations.push_back({receipt_key_, make_stop()});
+    TRY(const kv::BatchOutcome outcome, context_.store.execute(std::move(batch), deadline_));
+    return outcome.applied;
+  }
+
+  // stop = time (u64, ms) kStop (u32) sending (u32) invocation
+  Bytes make_stop() const {
+    Bytes stop;
+    append_u64(stop, static_cast<std::uint64_t>(context_.clock.wall_ms()));
+    append_u32(stop, kStop);
+    append_u32(stop, request_.sending);
+    return stop + request_.invocation;
+  }
+
+  bool is_known() const { return receipt_ && !is_over(receipt_->value, context_.clock.wall_ms()); }
+  bool has_receipt() const {
+    return is_known() && read_u32(BytesView(receipt_->value).substr(8)) != kStop;
+  }
+  // Whether a later sending of the same call was refused.
+  bool is_stopped() const {
+    if (!is_known() || has_receipt()) return false;
+    const BytesView stop = receipt_->value;
+    return stop.substr(16) == request_.invocation && request_.sending <= read_u32(stop.substr(12));
+  }
+
+  // Items, the marks of their partitions and the receipt, at one moment. False if a table that this
+  // node knew has changed.
+  Outcome<bool> read() {
+    std::vector<Bytes> keys;
+    for (std::size_t i = 0; i < items_.size(); ++i) {
+      const Bytes mark = mark_key(items_[i].table, places_[i].partition);
+      keys.push_back(mark);
+      keys.push_back(places_[i].refusal ? mark : places_[i].key);
+    }
+    if (!receipt_key_.empty()) keys.push_back(receipt_key_);
+    TRY(auto found, context_.store.get(std::move(keys), deadline_));
+    bool is_current = true;
+    for (std::size_t i = 0; i < items_.size(); ++i) {
+      if (!TableStore::is_current(items_[i].table, found[2 * i])) {
+        context_.store.forget(items_[i].table.name);
+        is_current = false;
+      }
+      if (places_[i].refusal) continue;
+      places_[i].found = std::move(found[2 * i + 1]);
+      if (!places_[i].found) continue;
+      auto item = decode_item(places_[i].found->value);
+      if (!item) return internal_error(item.error().message);
+      items_[i].before = *std::move(item);
+    }
+    receipt_ = receipt_key_.empty() ? std::nullopt : std::move(found.back());
+    return is_current;
+  }
+
+  kv::Batch make_batch(const std::string& answer) const {
+    kv::Batch batch;
+    for (std::size_t i = 0; i < items_.size(); ++i) {
+      const WrittenItem& item = items_[i];
+      batch.conditions.push_back(
+          version_is(mark_key(item.table, places_[i].partition), item.table.version));
+      batch.conditions.push_back(is_unchanged(places_[i].key, places_[i].found));
+      if (request_.actions[i].kind == ItemAction::Kind::check) continue;
+      if (!item.after.empty()) {
+        batch.mutations.push_back({places_[i].key, encode_item(item.after)});
+      } else if (places_[i].found) {
+        batch.mutations.push_back({places_[i].key, std::nullopt});
+      }
+      for (const EntryChange& change : entry_changes(item.table, item.before, item.after)) {
+        change.append_to(item.table, batch.mutations);
+      }
+    }
+    if (!receipt_key_.empty()) {
+      batch.conditions.push_back(is_unchanged(receipt_key_, receipt_));
+      batch.mutations.push_back({receipt_key_, make_receipt(answer)});
+    }
+    append_stream_records(batch.mutations);
+    return batch;
+  }
+
+  void append_stream_records(std::vector<kv::Mutation>& mutations) const {
+    Bytes id;
+    for (std::size_t i = 0; i < items_.size(); ++i) {
+      const auto& [table, key, before, after] = items_[i];
+      if (!table.has_stream() || before == after) continue;
+      if (id.empty()) id = new_change_id(context_.store);
+      EncodedChange change =
+          encode_change(table.stream->view, key, before, after, request_.actions[i].is_expiry);
+      StreamShard(context_.store, table, places_[i].partition)
+          .append_change(id, i, std::move(change), mutations);
+    }
+  }
+
+  // receipt = time (u64, ms) fingerprint size (u32) fingerprint answer
+  Bytes make_receipt(const std::string& answer) const {
+    Bytes receipt;
+    append_u64(receipt, static_cast<std::uint64_t>(context_.clock.wall_ms()));
+    append_u32(receipt, static_cast<std::uint32_t>(request_.fingerprint.size()));
+    return receipt + request_.fingerprint + answer;
+  }
+
+  Outcome<std::optional<WriteOutcome>> repeat() const {
+    const BytesView receipt = receipt_->value;
+    const std::size_t size = read_u32(receipt.substr(8));
+    if (receipt.substr(12, size) != request_.fingerprint) {
+      return Refusal{ErrorType::idempotent_parameter_mismatch,
+                     "The request uses the same client token as a previous, but non-identical "
+                     "request. Do not reuse a client token with different requests, unless the "
+                     "requests are identical"};
+    }
+    return std::optional(
+        WriteOutcome{.answer = std::string(receipt.substr(12 + size)), .is_repeated = true});
+  }
+
+  static Refusal too_late() {
+    return {ErrorType::throttling, "Others were faster all the time. Nothing was done; try again"};
+  }
+
+  std::set<Bytes> keys() const {
+    std::set<Bytes> keys;
+    for (const Place& place : places_) {
+      if (!place.refusal) keys.insert(place.key);
+    }
+    return keys;
+  }
+
+  // Whoever has lost often waits longer, so that somebody wins.
+  Outcome<void> pause(int attempt) {
+    const Duration span = std::min(kPauseMax, Duration(std::chrono::microseconds(200)) * attempt);
+    if (context_.clock.now() + span >= deadline_.at) {
+      return too_late();
+    }
+    if (attempt > 0) context_.scheduler.sleep_for(span);
+    return {};
+  }
+
+  const Context& context_;
+  const WriteRequest& request_;
+  const Deadline deadline_;
+  ItemTurns::Turn turn_;
+
+  // By action; made anew for each attempt.
+  std::vector<WrittenItem> items_;
+  std::vector<Place> places_;
+  Bytes receipt_key_;
+  std::optional<kv::VersionedValue> receipt_;
+};
+
+}  // namespace
+
+bool is_over(BytesView receipt, std::int64_t now_ms) {
+  return receipt.size() < 12 || static_cast<std::int64_t>(read_u64(receipt)) + kReceiptMs < now_ms;
+}
+
+Outcome<WriteOutcome> write_items(const Context& context, const WriteRequest& request,
+                                  Deadline deadline) {
+  return ItemWriter(context, request, deadline).write();
+}
+
+Outcome<void> check_actions(const Context& context, const std::vector<ItemAction>& actions,
+                            Deadline deadline) {
+  const WriteRequest request{.actions = actions};
+  return ItemWriter(context, request, deadline).check();
+}
+
+}  // namespace keelson::api::dynamodb

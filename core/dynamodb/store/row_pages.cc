@@ -1,0 +1,108 @@
+// Tested by tests/core/dynamodb/query_test.cc.
+#include "core/dynamodb/store/row_pages.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/dynamodb/store/backward_scan.h"
+#include "core/dynamodb/values/item_record.h"
+
+namespace keelson::api::dynamodb {
+
+namespace {
+
+constexpr std::size_t kRowsAtOnce = 256;
+constexpr std::size_t kFetchedBytes = 1 << 20;
+// Looking for fewer would take more steps.
+constexpr std::size_t kLastRowsMin = 16;
+
+class PageReader {
+ public:
+  PageReader(const Context& context, const RowRequest& request, Deadline deadline)
+      : context_(context), request_(request), deadline_(deadline) {}
+
+  Outcome<RowPage> read() {
+    for (const kv::KeyRange& range : request_.ranges) {
+      TRY(request_.is_forward ? read_forwards(range) : read_backwards(range));
+      if (page_.is_cut) break;
+    }
+    return std::move(page_);
+  }
+
+ private:
+  std::size_t rows_wanted() const {
+    return std::min(kRowsAtOnce, request_.rows_max - page_.rows.size());
+  }
+
+  Outcome<void> read_forwards(const kv::KeyRange& range) {
+    Bytes from = range.from;
+    while (from < range.to && !page_.is_cut) {
+      TRY(kv::ScanReply reply, context_.store.scan({.from = from,
+                                                    .to = range.to,
+                                                    .rows_limit = rows_wanted(),
+                                                    .value_octets = kScannedOctets},
+                                                   deadline_));
+      TRY(add(std::move(reply.rows)));
+      from = std::move(reply.covered_to);
+    }
+    return {};
+  }
+
+  Outcome<void> read_backwards(const kv::KeyRange& range) {
+    kv::KeyRange left = range;
+    while (left.from < left.to && !page_.is_cut) {
+      TRY(LastRows last, scan_last(context_, left, std::max(kLastRowsMin, rows_wanted()),
+                                   kScannedOctets, deadline_));
+      std::reverse(last.rows.begin(), last.rows.end());
+      TRY(add(std::move(last.rows)));
+      left.to = std::move(last.from);
+    }
+    return {};
+  }
+
+  Outcome<void> add(std::vector<kv::ScannedRow> rows) {
+    for (std::size_t i = 0; i < rows.size() && !page_.is_cut; ++i) {
+      if (rows[i].value.value.size() == kScannedOctets) TRY(fetch_from(i, rows));
+      if (rows[i].value.value.empty()) continue;  // It was deleted before it could be fetched.
+      auto item = decode_item(rows[i].value.value);
+      if (!item) return internal_error(item.error().message);
+      page_.bytes += size_of(*item);
+      page_.rows.push_back(*std::move(item));
+      page_.is_cut = page_.rows.size() == request_.rows_max || page_.bytes >= request_.bytes_max;
+    }
+    return {};
+  }
+
+  // The whole of the long rows from the i-th on, as many as may be needed.
+  Outcome<void> fetch_from(std::size_t i, std::vector<kv::ScannedRow>& rows) {
+    std::vector<std::size_t> fetched;
+    std::vector<Bytes> keys;
+    std::size_t bytes = 0;
+    for (; i < rows.size() && bytes < kFetchedBytes; ++i) {
+      const auto size = size_of_record(rows[i].value.value);
+      if (!size) return internal_error(size.error().message);
+      bytes += *size;
+      if (rows[i].value.value.size() != kScannedOctets) continue;
+      fetched.push_back(i);
+      keys.push_back(rows[i].key);
+    }
+    TRY(auto values, context_.store.get(std::move(keys), deadline_));
+    for (std::size_t n = 0; n < fetched.size(); ++n) {
+      rows[fetched[n]].value = values[n] ? *std::move(values[n]) : kv::VersionedValue();
+    }
+    return {};
+  }
+
+  const Context& context_;
+  const RowRequest& request_;
+  const Deadline deadline_;
+  RowPage page_;
+};
+
+}  // namespace
+
+Outcome<RowPage> read_rows(const Context& context, const RowRequest& request, Deadline deadline) {
+  return PageReader(context, request, deadline).read();
+}
+
+}  // namespace keelson::api::dynamodb

@@ -1,0 +1,37 @@
+// Reads rows of a table or an index in their order, as many as a page of an answer takes.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "core/dynamodb/store/call.h"
+#include "core/dynamodb/store/table_keys.h"
+#include "core/kv/key_range.h"
+
+namespace keelson::api::dynamodb {
+
+// The ranges to read, in this order, and one of the partitions that they are in.
+struct RowPlaces {
+  std::vector<kv::KeyRange> ranges = {};
+  std::uint32_t partition = 0;
+  bool is_forward = true;  // Else each range from its end to its beginning.
+};
+
+struct RowRequest {
+  std::vector<kv::KeyRange> ranges;  // In the order in which they are to be read.
+  bool is_forward = true;            // Else each from its end to its beginning.
+  std::size_t rows_max = SIZE_MAX;
+  std::size_t bytes_max = 1 << 20;  // The row that reaches it is the last.
+};
+
+struct RowPage {
+  std::vector<Item> rows;
+  std::size_t bytes = 0;  // Of all rows, as DynamoDB counts them.
+  bool is_cut = false;    // By one of the limits: there may be more.
+};
+
+Outcome<RowPage> read_rows(const Context& context, const RowRequest& request, Deadline deadline);
+
+}  // namespace keelson::api::dynamodb

@@ -1,0 +1,234 @@
+// Tested by tests/core/dynamodb/stream_shard_test.cc and the scenario `streams`.
+#include "core/dynamodb/store/stream_shard.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "core/aws/bulk_removal.h"
+#include "core/aws/keys.h"
+#include "core/dynamodb/store/table_keys.h"
+
+namespace keelson::api::dynamodb {
+
+namespace {
+
+constexpr std::size_t kNonceOctets = 7;
+constexpr std::size_t kSequenceOctets = 12;
+constexpr std::uint32_t kPositions = 100;  // A transaction has at most this many actions.
+constexpr std::size_t kChangesPerBatch = 1000;
+constexpr std::size_t kRecordPageBytes = 1 << 20;
+
+void append_sequence(Bytes& out, SequenceNumber number) {
+  append_number(out, number.version);
+  append_number(out, number.position);
+}
+
+SequenceNumber read_sequence(BytesView octets) {
+  return {read_number<std::uint64_t>(octets), read_number<std::uint32_t>(octets.substr(8))};
+}
+
+// Leaders on different nodes may give two transactions the same version. The second transaction
+// then takes its positions from the next hundred.
+SequenceNumber number_after(SequenceNumber last, std::uint64_t version, std::uint32_t position) {
+  while (version == last.version && position <= last.position) position += kPositions;
+  return {version, position};
+}
+
+Outcome<StreamShard::Bounds> decode_bounds(const std::optional<kv::VersionedValue>& row) {
+  if (!row) return resource_not_found("Stream");
+  const BytesView value = row->value;
+  if (value.size() != 2 * kSequenceOctets) return internal_error("A shard's bounds are damaged");
+  return StreamShard::Bounds{read_sequence(value), read_sequence(value.substr(kSequenceOctets)),
+                             row->version};
+}
+
+}  // namespace
+
+Refusal trimmed_data() {
+  return {ErrorType::trimmed_data_access,
+          "The operation attempted to read past the oldest stream record in a shard. Records are "
+          "kept for 24 hours."};
+}
+
+Bytes new_change_id(TableStore& store) {
+  Bytes id;
+  append_number(id, store.now().value);
+  return id + digest_of_name(store.new_identifier()).substr(0, kNonceOctets);
+}
+
+StreamShard::StreamShard(TableStore& store, const Table& table, std::uint32_t partition)
+    : store_(store), prefix_(stream_prefix(table, partition)), first_{table.stream->begin} {}
+
+kv::Mutation StreamShard::removal() const {
+  return {prefix_ + kBoundsRow, std::nullopt};
+}
+
+void StreamShard::append_change(BytesView batch_id, std::size_t position, EncodedChange change,
+                                std::vector<kv::Mutation>& mutations) const {
+  CHECK(position < kPositions);
+  const Bytes id = Bytes(batch_id) + static_cast<char>(position);
+  Bytes size;
+  append_u32(size, change.size);
+  mutations.push_back({prefix_ + kChangeRow + id, std::move(change.record)});
+  mutations.push_back({prefix_ + kUnnumberedRow + id, std::move(size)});
+}
+
+// --- numbering ---
+
+Outcome<void> StreamShard::number_changes(Deadline deadline) {
+  TRY(Bounds bounds, read_bounds(deadline));
+  const std::uint64_t began = store_.now().value;
+  // The goal is fixed once, so busy writers and competing readers cannot prolong the call.
+  std::optional<std::uint64_t> goal;
+  for (std::uint64_t until = began;;) {
+    TRY(const Unnumbered found, scan_unnumbered(until, deadline));
+    if (!goal && found.complete_to >= began) goal = found.newest;
+    TRY(const bool is_written, give_numbers(found.ready, bounds, deadline));
+    if (goal && is_written && bounds.last.version >= *goal) return {};
+    TRY(bounds, read_bounds(deadline));
+    if (goal && bounds.last.version >= *goal) return {};
+    until = std::max(until, found.newest);
+  }
+}
+
+Outcome<StreamShard::Unnumbered> StreamShard::scan_unnumbered(std::uint64_t until,
+                                                              Deadline deadline) {
+  const Bytes from = prefix_ + kUnnumberedRow;
+  Bytes to = from;
+  append_number(to, until + 1);
+  // A scan that is cut short may find only rows that were committed after the time where it ends.
+  for (std::size_t limit = kChangesPerBatch;; limit *= 2) {
+    TRY(kv::ScanReply reply, store_.scan({.from = from, .to = to, .rows_limit = limit}, deadline));
+    Unnumbered found{.ready = {}, .complete_to = until};
+    const bool is_cut = reply.covered_to != to;
+    if (is_cut) {
+      Bytes time = reply.covered_to.substr(from.size());
+      time.resize(sizeof until);
+      found.complete_to = std::max<std::uint64_t>(read_number<std::uint64_t>(time), 1) - 1;
+    }
+    for (kv::ScannedRow& row : reply.rows) {
+      found.newest = std::max(found.newest, row.value.version);
+      if (row.value.version <= found.complete_to) found.ready.push_back(std::move(row));
+    }
+    std::sort(found.ready.begin(), found.ready.end(), [](const auto& a, const auto& b) {
+      return std::tie(a.value.version, a.key) < std::tie(b.value.version, b.key);
+    });
+    if (!is_cut || !found.ready.empty()) return found;
+  }
+}
+
+// Numbers the first rows, and advances `bounds`. Returns false if another reader was faster. A
+// batch ends only between two versions.
+Outcome<bool> StreamShard::give_numbers(const std::vector<kv::ScannedRow>& rows, Bounds& bounds,
+                                        Deadline deadline) {
+  if (rows.empty()) return true;
+  std::vector<kv::Mutation> mutations;
+  for (const kv::ScannedRow& row : rows) {
+    const std::uint64_t version = row.value.version;
+    if (mutations.size() >= 2 * kChangesPerBatch && version != bounds.last.version) break;
+    const Bytes id = row.key.substr(prefix_.size() + 1);
+    bounds.last = number_after(bounds.last, version, static_cast<unsigned char>(id.back()));
+    mutations.push_back({numbered_key(bounds.last), row.value.value + id});
+    mutations.push_back({row.key, std::nullopt});
+  }
+  return commit(std::move(mutations), bounds, deadline);
+}
+
+// --- reading and trimming ---
+
+// The second key has no row. Reading it brings the time of the group that has the newest 'o' rows,
+// in case the store was split between the two keys.
+Outcome<StreamShard::Bounds> StreamShard::read_bounds(Deadline deadline) {
+  TRY(const auto found,
+      store_.get({prefix_ + kBoundsRow, prefix_ + kUnnumberedRow + '\xff'}, deadline));
+  return decode_bounds(found[0]);
+}
+
+Outcome<StreamShard::Page> StreamShard::read(std::optional<SequenceNumber> after, std::size_t limit,
+                                             Deadline deadline) {
+  for (SequenceNumber start = after.value_or(first_);;) {
+    TRY(std::vector<StreamRecord> records,
+        scan_numbered({start.version, start.position + 1}, {UINT64_MAX}, limit, kRecordPageBytes,
+                      deadline));
+    std::vector<Bytes> keys{prefix_ + kBoundsRow};
+    for (const StreamRecord& record : records) keys.push_back(prefix_ + kChangeRow + record.id);
+    // The bounds are read after the scan, so they show any trimming that has shortened it.
+    TRY(auto found, store_.get(std::move(keys), deadline));
+    TRY(const Bounds bounds, decode_bounds(found[0]));
+    if (bounds.trimmed > start) {
+      if (after) return trimmed_data();
+      start = bounds.trimmed;
+      if (records.empty() || records.front().number <= start) continue;
+    }
+    for (std::size_t i = 0; i < records.size(); ++i) {
+      if (!found[i + 1]) return internal_error("A stream record is missing");
+      records[i].record = std::move(found[i + 1]->value);
+    }
+    const SequenceNumber end = records.empty() ? start : records.back().number;
+    return Page{std::move(records), end};
+  }
+}
+
+Outcome<void> StreamShard::trim(kv::Timestamp before, Deadline deadline) {
+  while (first_.version < before.value) {
+    TRY(Bounds bounds, read_bounds(deadline));
+    TRY(const std::vector<StreamRecord> records,
+        scan_numbered(first_, {before.value}, kChangesPerBatch, kRemovedBytesMax, deadline));
+    if (records.empty()) break;
+    std::vector<kv::Mutation> mutations;
+    for (const StreamRecord& record : records) {
+      mutations.push_back({numbered_key(record.number), std::nullopt});
+      mutations.push_back({prefix_ + kChangeRow + record.id, std::nullopt});
+    }
+    bounds.trimmed = records.back().number;
+    TRY(commit(std::move(mutations), bounds, deadline));
+  }
+  return {};
+}
+
+// Returns the numbers and ids of the first records from `from` to before `to`.
+Outcome<std::vector<StreamRecord>> StreamShard::scan_numbered(SequenceNumber from,
+                                                              SequenceNumber to, std::size_t limit,
+                                                              std::size_t bytes_max,
+                                                              Deadline deadline) {
+  std::vector<StreamRecord> records;
+  if (from >= to) return records;
+  TRY(const kv::ScanReply reply,
+      store_.scan({.from = numbered_key(from), .to = numbered_key(to), .rows_limit = limit},
+                  deadline));
+  std::size_t bytes = 0;
+  for (const kv::ScannedRow& row : reply.rows) {
+    bytes += read_u32(row.value.value);
+    if (bytes > bytes_max && !records.empty()) break;
+    records.push_back({.number = read_sequence(BytesView(row.key).substr(prefix_.size() + 1)),
+                       .id = row.value.value.substr(4)});
+  }
+  return records;
+}
+
+// Returns false if the bounds have changed since they were read. The batch removes a row for each
+// small one that it writes, so a full disk accepts it (core/kv/frees_space.h).
+Outcome<bool> StreamShard::commit(std::vector<kv::Mutation> mutations, const Bounds& bounds,
+                                  Deadline deadline) {
+  kv::Batch batch{.mutations = std::move(mutations)};
+  batch.conditions.push_back(version_is(prefix_ + kBoundsRow, bounds.row_version));
+  batch.mutations.push_back(write_bounds(bounds));
+  TRY(const kv::BatchOutcome outcome, store_.execute_unseen(std::move(batch), deadline));
+  return outcome.applied;
+}
+
+kv::Mutation StreamShard::write_bounds(const Bounds& bounds) const {
+  Bytes value;
+  append_sequence(value, bounds.last);
+  append_sequence(value, bounds.trimmed);
+  return {prefix_ + kBoundsRow, std::move(value)};
+}
+
+Bytes StreamShard::numbered_key(SequenceNumber number) const {
+  Bytes key = prefix_ + kNumberedRow;
+  append_sequence(key, number);
+  return key;
+}
+
+}  // namespace keelson::api::dynamodb

@@ -1,0 +1,39 @@
+// The store as the operations of DynamoDB see it: its errors are DynamoDB's, and it knows tables.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "core/aws/service_store.h"
+#include "core/dynamodb/store/item_turns.h"
+#include "core/dynamodb/store/table.h"
+#include "core/dynamodb/values/refusal.h"
+
+namespace keelson::api::dynamodb {
+
+using api::is_absent;
+using api::is_unchanged;
+using api::version_is;
+
+class TableStore : public RecordStore<Table, Refusal> {
+ public:
+  // The references outlive this object.
+  TableStore(Scheduler& scheduler, kv::Store& store, RandomSource& random);
+
+  // Operations on tables read(), and refuse a missing one by its name. Operations on items find(),
+  // and refuse without the name.
+  Outcome<Table> find(const std::string& name, Deadline deadline);
+  static bool is_current(const Table& table, const std::optional<kv::VersionedValue>& mark) {
+    return mark && mark->version == table.version;
+  }
+
+  // Returns the time of the log: see kv::Store::now().
+  kv::Timestamp now() { return kv_store().now(); }
+
+  ItemTurns& turns() { return turns_; }
+
+ private:
+  ItemTurns turns_;
+};
+
+}  // namespace keelson::api::dynamodb

@@ -1,0 +1,126 @@
+// Tested by tests/core/s3/judge_test.cc.
+#include "core/s3/access/bucket_policy.h"
+
+#include <chrono>
+
+#include "core/access/policy_check.h"
+#include "core/kv/spread.h"
+#include "core/s3/buckets/settings.h"
+#include "core/s3/store/records.h"
+#include "core/s3/wire/xml.h"
+
+namespace keelson::api::s3 {
+
+namespace {
+
+constexpr int kPolicyAttemptsMax = 100;
+
+// Errors: PolicyTooLarge, MalformedPolicy.
+Outcome<access::Policy> parse_sent_policy(const Call& call) {
+  if (call.body.size() > access::kPolicyBytesMax) return Refusal{error::policy_too_large};
+  auto policy = access::Policy::parse(call.body, access::Policy::Kind::of_resource);
+  if (!policy) return Refusal{error::malformed_policy, policy.error().message};
+  const auto checked = access::check_new_policy(call.body, *policy,
+                                                access::PolicyOwner::bucket(call.request.bucket));
+  if (!checked) return Refusal{error::malformed_policy, checked.error().message};
+  return *std::move(policy);
+}
+
+// The document, or nothing.
+Outcome<PolicyRecord> find_policy(const Context& context, const Call& call) {
+  const std::string& bucket = call.request.bucket;
+  if (!is_valid_bucket_name(bucket)) return Refusal{error::invalid_bucket_name};
+  TRY(const auto found,
+      context.store.get({bucket_record_key(bucket), policy_record_key(bucket)}, call.deadline()));
+  if (!found[0]) return Refusal{error::no_such_bucket};
+  if (!found[1]) return Refusal{error::no_such_bucket_policy};
+  return decode_record<PolicyRecord>(found[1]->value);
+}
+
+}  // namespace
+
+Outcome<access::Policy> parse_stored_policy(BytesView row) {
+  TRY(const PolicyRecord record, decode_record<PolicyRecord>(row));
+  auto policy = access::Policy::parse(record.document, access::Policy::Kind::of_resource);
+  if (!policy) return Refusal{error::internal_error, policy.error().message};
+  return *std::move(policy);
+}
+
+Outcome<void> check_new_nodes(const Context& context) {
+  const BlobSharing* const cluster = context.options.sharing;
+  if (cluster == nullptr) return {};
+  const Deadline deadline = Deadline::in(context.clock, std::chrono::seconds(5));
+  // Once all nodes were seen to be new, one that is down does not matter.
+  const Bytes mark = kv::spread("s3") + Bytes("s3/all-nodes-new");
+  TRY(const auto seen, context.store.get({mark}, deadline));
+  if (cluster->are_settings_heeded_by_all_nodes()) {
+    if (seen[0]) return {};
+    kv::Batch batch{.conditions = {is_absent(mark)}, .mutations = {{mark, Bytes()}}};
+    TRY(context.store.execute(std::move(batch), deadline));
+    return {};
+  }
+  if (seen[0] && !cluster->is_a_node_older()) return {};
+  return Refusal{error::service_unavailable,
+                 "A node of an earlier release, which would not heed this, is in the cluster, or a "
+                 "node has not been reached since the upgrade. Nothing was changed; try again when "
+                 "all nodes are upgraded and up."};
+}
+
+Answer get_bucket_policy(const Context& context, const Call& call) {
+  TRY(PolicyRecord record, find_policy(context, call));
+  return HttpResponse{.headers = {{"Content-Type", "application/json"}},
+                      .body = std::move(record.document)};
+}
+
+Answer get_bucket_policy_status(const Context& context, const Call& call) {
+  TRY(const PolicyRecord record, find_policy(context, call));
+  TRY(const access::Policy policy, parse_stored_policy(record.encode()));
+  XmlWriter xml("PolicyStatus", kS3Namespace);
+  xml.add("IsPublic", policy.is_public() ? "true" : "false");
+  return xml_answer(xml);
+}
+
+Answer put_bucket_policy(const Context& context, const Call& call) {
+  TRY(const access::Policy policy, parse_sent_policy(call));
+  TRY(check_new_nodes(context));
+  const std::string& bucket = call.request.bucket;
+  for (int attempt = 0; attempt < kPolicyAttemptsMax; ++attempt) {
+    TRY(const FoundBucket found, context.store.find_bucket(bucket, call.deadline()));
+    if (policy.is_public() && has_access_block(found.record, "BlockPublicPolicy")) {
+      return Refusal{
+          error::access_denied,
+          "The bucket's public access block (BlockPublicPolicy) forbids public policies."};
+    }
+    kv::Batch batch;
+    batch.conditions.push_back(version_is(bucket_record_key(bucket), found.version));
+    batch.mutations.push_back(
+        {policy_record_key(bucket), PolicyRecord{.document = Bytes(call.body)}.encode()});
+    batch.mutations.push_back(
+        {denial_mark_key(bucket), policy.has_denials() ? std::optional(Bytes()) : std::nullopt});
+    // A new version of the record stops writes that rely on there being no Deny.
+    if (policy.has_denials()) {
+      batch.mutations.push_back({bucket_record_key(bucket), found.record.encode()});
+    }
+    TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline()));
+    if (outcome.applied) return HttpResponse{.status = 204};
+  }
+  return Refusal{error::operation_aborted};
+}
+
+void remove_policy(const std::string& bucket, kv::Batch& batch) {
+  batch.mutations.push_back({policy_record_key(bucket), std::nullopt});
+  batch.mutations.push_back({denial_mark_key(bucket), std::nullopt});
+}
+
+Answer delete_bucket_policy(const Context& context, const Call& call) {
+  const std::string& bucket = call.request.bucket;
+  if (!is_valid_bucket_name(bucket)) return Refusal{error::invalid_bucket_name};
+  kv::Batch batch;
+  batch.conditions.push_back(bucket_exists(bucket));
+  remove_policy(bucket, batch);
+  TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline()));
+  if (!outcome.applied) return Refusal{error::no_such_bucket};
+  return HttpResponse{.status = 204};
+}
+
+}  // namespace keelson::api::s3

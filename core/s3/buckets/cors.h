@@ -1,0 +1,40 @@
+// Which pages of other sites a browser lets read and write a bucket (Cross-Origin Resource
+// Sharing): the bucket's rules, what a browser asks before it asks (preflight), and what every
+// answer says.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/s3/store/call.h"
+
+namespace keelson::api::s3 {
+
+class Cors {
+ public:
+  // What `context` refers to outlives this object.
+  explicit Cors(const Context& context) : context_(context) {}
+
+  // All suspend, on the store only. Errors of the store apart: NoSuchBucket, InvalidBucketName; of
+  // get, NoSuchCORSConfiguration; of put, MalformedXML, InvalidRequest; of changes,
+  // OperationAborted.
+  Answer get(const Call& call);
+  Answer put(const Call& call);
+  Answer remove(const Call& call);
+
+  // OPTIONS, by anybody. Errors: AccessForbidden, if no rule allows what is asked for; BadRequest.
+  Answer preflight(const Call& call);
+  // The CORS headers for the answer to this request. Refusals need them too, or the browser hides
+  // them from the page. Empty if the request has no Origin or no rule allows it. Suspends to read
+  // the rules; if the store cannot be read, the last rules that this node saw are used.
+  HttpHeaders headers_of_answer(const HttpRequest& http, Deadline deadline);
+  // The same, by the last rules that this node saw. Never suspends.
+  HttpHeaders remembered_headers(const HttpRequest& http) const;
+
+ private:
+  Context context_;
+  // The last rules that were read, by bucket.
+  BoundedMap<std::string, std::vector<CorsRule>> remembered_{1000};
+};
+
+}  // namespace keelson::api::s3

@@ -1,0 +1,298 @@
+// Tested by tests/core/s3/lifecycle_test.cc.
+#include "core/s3/jobs/expirer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/s3/access/bucket_policy.h"
+#include "core/s3/store/log_time.h"
+#include "core/s3/store/versions.h"
+
+namespace keelson::api::s3 {
+
+namespace {
+
+constexpr std::size_t kExpiryRowsAtOnce = 1000;
+// Removals that run together share a sync of the log. More of them would slow clients down.
+constexpr std::size_t kRemovalsAtOnce = 8;
+constexpr const char* kLifecycleJob = "The expiry by lifecycle rules";
+
+// Calls visit(row) -> Outcome<void> for each row, on `at_once` fibers. Stops at the first error.
+template <typename Visit>
+Outcome<void> visit_rows(Scheduler& scheduler, const std::vector<kv::ScannedRow>& rows,
+                         std::size_t at_once, const Visit& visit) {
+  Outcome<void> result;
+  std::size_t next = 0;
+  TaskGroup fibers(scheduler);
+  for (std::size_t i = 0; i < std::min(at_once, rows.size()); ++i) {
+    fibers.spawn("s3 expiry", [&] {
+      while (result && next < rows.size()) {
+        if (auto visited = visit(rows[next++]); !visited) result = std::move(visited);
+      }
+    });
+  }
+  (void)fibers.join(Deadline::never());  // Each step has a deadline of its own.
+  return result;
+}
+
+}  // namespace
+
+struct Expirer::Bucket {
+  std::string name;
+  LifecycleRules rules;
+  std::uint64_t rules_version = 0;
+  std::int64_t now_ms = 0;  // By the time of the log.
+  ExpiryRecord progress;
+};
+
+Expirer::Expirer(const Context& context, const kv::Leadership& leadership, JanitorOptions options)
+    : context_(context),
+      leadership_(leadership),
+      options_(options),
+      health_(context.clock),
+      fibers_(context.scheduler) {}
+
+void Expirer::start() {
+  fibers_.spawn("s3 lifecycle", [this] {
+    repeat_job(context_.scheduler, leadership_, health_, kLifecycleJob, options_.interval, [this] {
+      // Notes that all nodes are new, while they are up: rules can be set when one is down, then.
+      (void)check_new_nodes(context_);
+      return expire();
+    });
+  });
+}
+
+Outcome<void> Expirer::expire() {
+  kv::KeyRange range = bucket_entries();
+  JobPass<Refusal> pass(leadership_, health_, kLifecycleJob);
+  while (range.from != range.to) {
+    TRY(kv::ScanReply reply,
+        context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kExpiryRowsAtOnce},
+                            deadline()));
+    for (const kv::ScannedRow& row : reply.rows) {
+      TRY(const BucketEntry entry, decode_record<BucketEntry>(row.value.value));
+      if (!entry.has_rules) continue;
+      const std::string bucket = bucket_of_entry(row.key);
+      TRY(pass.add("bucket " + bucket, expire_bucket(bucket)));
+    }
+    range.from = std::move(reply.covered_to);
+  }
+  return pass.result();
+}
+
+// Each midnight, and whenever the rules have changed, everything is looked at once.
+Outcome<void> Expirer::expire_bucket(const std::string& name) {
+  TRY(const std::int64_t now_ms, log_time(context_, deadline()));
+  TRY(const auto found,
+      context_.store.get({lifecycle_record_key(name), expiry_record_key(name)}, deadline()));
+  if (!found[0]) return {};
+  Bucket bucket{.name = name,
+                .rules = {},
+                .rules_version = found[0]->version,
+                .now_ms = now_ms,
+                .progress = {.rules_version = found[0]->version,
+                             .day = static_cast<std::uint64_t>(now_ms / kDayMs)}};
+  if (found[1]) {
+    TRY(ExpiryRecord before, decode_record<ExpiryRecord>(found[1]->value));
+    // A pass goes on over midnight, or a long one would never reach the last keys.
+    const bool is_over =
+        before.stage == ExpiryRecord::Stage::done && before.day != bucket.progress.day;
+    if (before.rules_version == bucket.rules_version && !is_over)
+      bucket.progress = std::move(before);
+  }
+  using Stage = ExpiryRecord::Stage;
+  if (bucket.progress.stage == Stage::done) return {};
+  TRY(const LifecycleRecord record, decode_record<LifecycleRecord>(found[0]->value));
+  TRY(bucket.rules, rules_of(record));
+  const auto finish_stage = [&](Stage next) {
+    bucket.progress.stage = next;
+    bucket.progress.from.clear();
+  };
+  if (bucket.progress.stage == Stage::objects) {
+    TRY(expire_objects(bucket));
+    finish_stage(Stage::versions);
+  }
+  if (bucket.progress.stage == Stage::versions) {
+    TRY(expire_versions(bucket));
+    finish_stage(Stage::uploads);
+  }
+  TRY(expire_uploads(bucket));
+  finish_stage(Stage::done);
+  return save(bucket);
+}
+
+// Fails if the rules are others by now: they are judged anew the next time.
+Outcome<void> Expirer::save(Bucket& bucket) {
+  kv::Batch batch;
+  batch.conditions.push_back(version_is(lifecycle_record_key(bucket.name), bucket.rules_version));
+  batch.mutations.push_back({expiry_record_key(bucket.name), bucket.progress.encode()});
+  TRY(const kv::BatchOutcome outcome, context_.store.execute(std::move(batch), deadline()));
+  return outcome.applied ? Outcome<void>() : Refusal{error::operation_aborted};
+}
+
+template <typename Visit>
+Outcome<void> Expirer::go_on(Bucket& bucket, const kv::KeyRange& range, std::size_t value_octets,
+                             const Visit& visit) {
+  Bytes from = std::max(range.from, bucket.progress.from);
+  while (from != range.to) {
+    TRY(kv::ScanReply reply, context_.store.scan({.from = std::move(from),
+                                                  .to = range.to,
+                                                  .rows_limit = kExpiryRowsAtOnce,
+                                                  .value_octets = value_octets},
+                                                 deadline()));
+    bucket.progress.from = reply.covered_to;
+    // A version is judged by the versions before it, so those go one by one.
+    const bool is_ordered = bucket.progress.stage == ExpiryRecord::Stage::versions;
+    TRY(visit_rows(context_.scheduler, reply.rows, is_ordered ? 1 : kRemovalsAtOnce, visit));
+    from = std::move(reply.covered_to);
+    if (from != range.to) TRY(save(bucket));
+  }
+  return {};
+}
+
+// On condition that the rules are as they were judged, and what `as_judged` says. Locked versions
+// stay until another day.
+Outcome<bool> Expirer::remove(Bucket& bucket, const std::string& key,
+                              const std::optional<VersionId>& id,
+                              std::vector<kv::Condition> as_judged) {
+  RemovalOptions options{.conditions = std::move(as_judged)};
+  options.conditions.push_back(version_is(lifecycle_record_key(bucket.name), bucket.rules_version));
+  const auto removed = remove_object(context_, deadline(), bucket.name, key, id, options);
+  if (removed) return removed->condition_held;
+  const bool is_locked = removed.error().error.code == error::access_denied.code;
+  return is_locked ? Outcome<bool>(false) : removed.error();
+}
+
+// --- current objects ---
+
+Outcome<void> Expirer::expire_objects(Bucket& bucket) {
+  const std::size_t root = object_record_prefix(bucket.name).size();
+  return go_on(
+      bucket, object_records(bucket.name), ObjectHead::kBytesMax,
+      [&](const kv::ScannedRow& row) -> Outcome<void> {
+        const std::string key = row.key.substr(root);
+        // What the head tells is enough for most: tags are in the rest of the record.
+        TRY(const ObjectHead head, decode_record<ObjectHead>(row.value.value));
+        const auto may_be_due = [&](const LifecycleRule& rule) {
+          const bool is_over =
+              (rule.date_ms && *rule.date_ms <= bucket.now_ms) ||
+              (rule.days > 0 && midnight_after(head.modified_ms, rule.days) <= bucket.now_ms);
+          return is_over && rule.may_match(key, head.size);
+        };
+        if (std::none_of(bucket.rules.begin(), bucket.rules.end(), may_be_due)) return {};
+        return expire_object(bucket, key);
+      });
+}
+
+Outcome<void> Expirer::expire_object(Bucket& bucket, const std::string& key) {
+  const Bytes row = object_record_key(bucket.name, key);
+  TRY(const auto found, context_.store.get({row}, deadline()));
+  if (!found[0]) return {};
+  TRY(const ObjectRecord object, decode_record<ObjectRecord>(found[0]->value));
+  const auto expiry = expiry_of(bucket.rules, key, object);
+  if (!expiry || expiry->at_ms > bucket.now_ms) return {};
+  TRY(remove(bucket, key, {}, {version_is(row, found[0]->version)}));
+  return {};
+}
+
+// --- old versions and delete markers ---
+
+// The versions of one key, the newest first.
+struct Expirer::KeyInProgress {
+  std::string key = {};
+  std::optional<ObjectHead> newer = {};   // The one before.
+  std::optional<ObjectHead> marker = {};  // On top.
+  // For each of the newest versions that stay, the condition that it is still there.
+  std::vector<kv::Condition> staying = {};
+};
+
+Outcome<void> Expirer::expire_versions(Bucket& bucket) {
+  KeyInProgress now;
+  const auto judge = [&](const kv::ScannedRow& row) -> Outcome<void> {
+    auto name = place_of_key(bucket.name, row.key);
+    if (!name) return Refusal{error::internal_error, name.error().message};
+    TRY(ObjectHead head, decode_record<ObjectHead>(row.value.value));
+    bool is_removed = false;
+    if (name->object != now.key || now.staying.empty()) {
+      TRY(expire_marker(bucket, now));
+      now = {.key = std::move(name->object)};
+      if (head.is_marker) now.marker = head;
+    } else {
+      TRY(is_removed, expire_version(bucket, now, head));
+    }
+    if (!is_removed && now.staying.size() <= kNewerVersionsMax) {
+      now.staying.push_back(version_is(row.key, row.value.version));
+    }
+    // A new leader begins with the first version of this key.
+    bucket.progress.from = places_of(bucket.name, now.key).from;
+    now.newer = std::move(head);
+    return {};
+  };
+  TRY(go_on(bucket, all_places(bucket.name), ObjectHead::kBytesMax, judge));
+  return expire_marker(bucket, now);
+}
+
+Outcome<bool> Expirer::expire_version(Bucket& bucket, const KeyInProgress& now,
+                                      const ObjectHead& head) {
+  const std::size_t newer = now.staying.size() - 1;  // Old ones that are newer than this.
+  const auto is_over = [&](const LifecycleRule& rule) {
+    return rule.noncurrent_days > 0 && newer >= rule.newer_versions_kept &&
+           midnight_after(now.newer->modified_ms, rule.noncurrent_days) <= bucket.now_ms &&
+           rule.may_match(now.key, head.size);
+  };
+  if (std::none_of(bucket.rules.begin(), bucket.rules.end(), is_over)) return false;
+  const Bytes row = version_record_key(bucket.name, now.key, head.write);
+  TRY(const auto found, context_.store.get({row}, deadline()));
+  if (!found[0]) return true;
+  TRY(const ObjectRecord object, decode_record<ObjectRecord>(found[0]->value));
+  const auto due = std::ranges::find_if(bucket.rules, [&](const LifecycleRule& rule) {
+    return is_over(rule) && rule.matches(now.key, object);
+  });
+  // The version "null" may have been written anew since the scan.
+  if (due == bucket.rules.end() || object.head.place != head.place) return false;
+  // If a client removes the current version or one that the rule keeps, this one moves up.
+  std::vector as_judged(now.staying.begin(), now.staying.begin() + 1 + due->newer_versions_kept);
+  as_judged.push_back(version_is(row, found[0]->version));
+  return remove(bucket, now.key, VersionId::of(head), std::move(as_judged));
+}
+
+// A delete marker with nothing under it: either it is asked for, or it is as old as objects get.
+Outcome<void> Expirer::expire_marker(Bucket& bucket, const KeyInProgress& now) {
+  if (!now.marker || now.staying.size() > 1) return {};
+  const auto is_due = [&](const LifecycleRule& rule) {
+    const bool is_old =
+        (rule.date_ms && *rule.date_ms <= bucket.now_ms) ||
+        (rule.days > 0 && midnight_after(now.marker->modified_ms, rule.days) <= bucket.now_ms);
+    return (rule.removes_lone_markers || is_old) && rule.tags.empty() && rule.may_match(now.key, 0);
+  };
+  if (std::none_of(bucket.rules.begin(), bucket.rules.end(), is_due)) return {};
+  TRY(remove(bucket, now.key, VersionId::of(*now.marker),
+             {now.staying.front(), is_absent(object_record_key(bucket.name, now.key))}));
+  return {};
+}
+
+// --- uploads ---
+
+Outcome<void> Expirer::expire_uploads(Bucket& bucket) {
+  return go_on(bucket, upload_records(bucket.name), SIZE_MAX,
+               [&](const kv::ScannedRow& row) -> Outcome<void> {
+                 const auto name = upload_of_record(bucket.name, row.key);
+                 if (!name) return Refusal{error::internal_error, name.error().message};
+                 TRY(const UploadRecord upload, decode_record<UploadRecord>(row.value.value));
+                 const auto is_due = [&](const LifecycleRule& rule) {
+                   return rule.is_enabled && rule.upload_days > 0 &&
+                          name->object.starts_with(rule.prefix) &&
+                          midnight_after(upload.created_ms, rule.upload_days) <= bucket.now_ms;
+                 };
+                 if (std::none_of(bucket.rules.begin(), bucket.rules.end(), is_due)) return {};
+                 kv::Batch batch;
+                 batch.conditions.push_back(
+                     version_is(lifecycle_record_key(bucket.name), bucket.rules_version));
+                 batch.conditions.push_back(version_is(row.key, row.value.version));
+                 batch.mutations.push_back({row.key, std::nullopt});
+                 TRY(context_.store.execute(std::move(batch), deadline()));
+                 return {};
+               });
+}
+
+}  // namespace keelson::api::s3

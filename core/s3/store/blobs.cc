@@ -1,0 +1,270 @@
+// Tested by tests/core/s3/blobs_test.cc.
+#include "core/s3/store/blobs.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/runtime/task_group.h"
+
+namespace keelson::api::s3 {
+
+namespace {
+
+// Writes a blob's chunks, one at a time, while the next is being read.
+class BlobWriter {
+ public:
+  BlobWriter(const Context& context, const Call& call, const BlobOwner& owner)
+      : context_(context),
+        call_(call),
+        owner_(owner),
+        id_(context.store.new_identifier()),
+        writing_(context.scheduler) {}
+
+  const Bytes& id() const { return id_; }
+
+  // Begins to write a chunk that is not the last, when the one before is there.
+  Outcome<void> write(Bytes chunk) {
+    TRY(wait());
+    kv::Batch batch;
+    // Of the first: the bucket; of all others: nobody has collected what is there.
+    batch.conditions.push_back(chunks_ == 0 ? bucket_exists(owner_.bucket) : untouched());
+    add_chunk(std::move(chunk), BlobRecord::State::unfinished, batch.mutations);
+    writing_.spawn("write a chunk", [this, batch = std::move(batch)]() mutable {
+      result_ = context_.store.execute_unseen(std::move(batch), call_.deadline());
+    });
+    return {};
+  }
+
+  // What is to be committed with the last chunk.
+  Outcome<void> finish(Bytes chunk, StoredBody& body) {
+    TRY(wait());
+    if (chunks_ > 0) {
+      body.unfinished = untouched();
+      body.conditions.push_back(untouched());
+    }
+    add_chunk(std::move(chunk), BlobRecord::State::used, body.mutations);
+    body.pieces = {{.blob = id_,
+                    .size = body.size,
+                    .chunk_bytes = static_cast<std::uint32_t>(context_.options.chunk_bytes)}};
+    body.write = id_;
+    return {};
+  }
+
+  // The client has gone away, or what it sent is wrong.
+  void give_up() {
+    if (chunks_ == 0) return;
+    (void)wait();
+    s3::give_up(context_, call_, untouched());
+  }
+
+ private:
+  // Until no chunk is being written.
+  Outcome<void> wait() {
+    (void)writing_.join(Deadline::never());  // The write has a deadline of its own.
+    if (!result_) return {};
+    const Outcome<kv::BatchOutcome> result = *std::move(result_);
+    result_.reset();
+    if (!result) return result.error();
+    if (result->applied) {
+      version_ = result->version;
+      return {};
+    }
+    if (chunks_ == 1) return Refusal{error::no_such_bucket};
+    return was_collected();
+  }
+
+  kv::Condition untouched() const {
+    return version_is(blob_record_key(owner_.bucket, id_), version_);
+  }
+
+  void add_chunk(Bytes chunk, BlobRecord::State state, std::vector<kv::Mutation>& mutations) {
+    mutations.push_back({chunk_key(owner_.bucket, id_, chunks_++), std::move(chunk)});
+    const BlobRecord record{.touched_ms = context_.clock.wall_ms(),
+                            .chunks = chunks_,
+                            .state = state,
+                            .owners = {{{}, owner_.key, owner_.upload, owner_.part}}};
+    mutations.push_back({blob_record_key(owner_.bucket, id_), record.encode()});
+  }
+
+  const Context& context_;
+  const Call& call_;
+  const BlobOwner& owner_;
+  const Bytes id_;
+  std::uint32_t chunks_ = 0;
+  std::uint64_t version_ = 0;  // Of the record.
+  std::optional<Outcome<kv::BatchOutcome>> result_;
+  TaskGroup writing_;  // Last: its fiber ends before what it uses.
+};
+
+}  // namespace
+
+std::vector<kv::Mutation> replace_to_free_space(std::string_view bucket, BytesView id,
+                                                const BlobRecord& record) {
+  return {{blob_record_key(bucket, id), record.encode()},
+          {chunk_key(bucket, id, record.chunks), std::nullopt}};
+}
+
+// The number of chunks is in the record, hence the look at it.
+void give_up(const Context& context, const Call& call,
+             const std::optional<kv::Condition>& unfinished) {
+  if (!unfinished) return;
+  // The client waits for its answer meanwhile.
+  const Deadline deadline =
+      std::min(call.deadline(), Deadline::in(context.clock, std::chrono::seconds(1)));
+  const auto found = context.store.get({unfinished->key}, deadline);
+  if (!found || !(*found)[0] || (*found)[0]->version != unfinished->version) return;
+  auto record = BlobRecord::decode((*found)[0]->value);
+  if (!record || record->state != BlobRecord::State::unfinished) return;
+  record->state = BlobRecord::State::condemned;
+  record->touched_ms = 0;  // It has no readers.
+  kv::Batch batch{.conditions = {*unfinished},
+                  .mutations = replace_to_free_space(call.request.bucket,
+                                                     blob_of_record(unfinished->key), *record)};
+  // If this fails, the janitor removes the blob after the grace period for uploads.
+  (void)context.store.execute_unseen(std::move(batch), deadline);
+}
+
+Refusal was_collected() {
+  return {error::slow_down,
+          "This took so long that what had come was collected.",
+          {{"x-keelson-outcome", "not_applied"}}};
+}
+
+void StoredBody::move_to(kv::Batch& batch) {
+  std::move(conditions.begin(), conditions.end(), std::back_inserter(batch.conditions));
+  std::move(mutations.begin(), mutations.end(), std::back_inserter(batch.mutations));
+}
+
+namespace {
+
+// `first` and then `piece` are the bytes that were read already. An empty `piece` is the end.
+Outcome<void> write_chunks(BlobWriter& writer, std::size_t chunk_bytes, const Call& call,
+                           OctetSource& source, BytesView first, Bytes piece, StoredBody& body) {
+  Bytes chunk;
+  const auto add = [&](BytesView rest) -> Outcome<void> {
+    body.size += rest.size();
+    while (!rest.empty()) {
+      // More has come: what is full is not the last.
+      if (chunk.size() == chunk_bytes) TRY(writer.write(std::exchange(chunk, {})));
+      const std::size_t count = std::min(rest.size(), chunk_bytes - chunk.size());
+      // What does not end with one piece is likely to fill the chunk.
+      if (!chunk.empty() && chunk.capacity() < chunk.size() + count) chunk.reserve(chunk_bytes);
+      chunk.append(rest.substr(0, count));
+      rest.remove_prefix(count);
+    }
+    return {};
+  };
+  TRY(add(first));
+  while (!piece.empty()) {
+    TRY(add(piece));
+    TRY(piece, source.next(call.deadline()));
+  }
+  return writer.finish(std::move(chunk), body);
+}
+
+// Most bodies stay in their record and need no writer, so this is not inlined.
+[[gnu::noinline]] Outcome<void> store_blob(const Context& context, const Call& call,
+                                           const BlobOwner& owner, OctetSource& source, Bytes piece,
+                                           StoredBody& body) {
+  BlobWriter writer(context, call, owner);
+  auto written = write_chunks(writer, context.options.chunk_bytes, call, source,
+                              std::exchange(body.octets, {}), std::move(piece), body);
+  if (!written) writer.give_up();
+  return written;
+}
+
+Outcome<void> store_into(const Context& context, const Call& call, const BlobOwner& owner,
+                         OctetSource& source, StoredBody& body) {
+  while (true) {
+    TRY(Bytes&& piece, source.next(call.deadline()));
+    if (body.octets.size() + piece.size() > context.options.inline_bytes_max ||
+        !owner.upload.empty()) {
+      return store_blob(context, call, owner, source, std::move(piece), body);
+    }
+    if (piece.empty()) break;
+    if (body.octets.empty()) {
+      body.octets = std::move(piece);
+    } else {
+      body.octets += piece;
+    }
+  }
+  body.size = body.octets.size();
+  return {};
+}
+
+}  // namespace
+
+Outcome<StoredBody> store_body(const Context& context, const Call& call, const BlobOwner& owner,
+                               OctetSource& source) {
+  Outcome<StoredBody> body(std::in_place);
+  auto stored = store_into(context, call, owner, source, *body);
+  if (!stored) body = std::move(stored).error();
+  return body;
+}
+
+BlobSource::BlobSource(const Context& context, std::string bucket, std::vector<Piece> pieces,
+                       ByteRange range)
+    : context_(context),
+      bucket_(std::move(bucket)),
+      pieces_(std::move(pieces)),
+      range_(range),
+      kept_at_(context.clock.now()) {
+  std::uint64_t size = 0;
+  for (const Piece& piece : pieces_) size += piece.size;
+  CHECK(range_.first + range_.count <= size);
+}
+
+Result<Bytes> BlobSource::next(Deadline deadline) {
+  if (sent_ == range_.count) return Bytes();
+  const std::uint64_t at = range_.first + sent_;
+  while (at >= piece_begin_ + pieces_[piece_].size) {
+    piece_begin_ += pieces_[piece_].size;
+    ++piece_;
+    CHECK(piece_ < pieces_.size());
+  }
+  if (context_.clock.now() - kept_at_ >= kReaderGrace / 4) keep_what_is_left(deadline);
+  const Piece& piece = pieces_[piece_];
+  const std::uint64_t within = at - piece_begin_;
+  const std::uint64_t in_blob = piece.first + within;
+  const auto number = static_cast<std::uint32_t>(in_blob / piece.chunk_bytes);
+  const std::string& bucket = piece.bucket.empty() ? bucket_ : piece.bucket;
+  const auto found = context_.store.get({chunk_key(bucket, piece.blob, number)}, deadline);
+  if (!found) return Error{ErrorCode::unavailable, found.error().message};
+  if (!(*found)[0]) return Error{ErrorCode::not_found, "a chunk of an object that is no more"};
+  const Bytes& chunk = (*found)[0]->value;
+  const std::size_t skipped = in_blob % piece.chunk_bytes;
+  CHECK(skipped < chunk.size());
+  const std::uint64_t wanted = std::min(range_.count - sent_, piece.size - within);
+  Bytes octets = chunk.substr(skipped, static_cast<std::size_t>(wanted));
+  sent_ += octets.size();
+  return octets;
+}
+
+// Tells the janitor, in the records of the blobs that were condemned, that they are still read.
+// On a full disk that is refused: deleting does not wait for readers then.
+void BlobSource::keep_what_is_left(Deadline deadline) {
+  constexpr std::size_t kBlobsMax = 1000;
+  kept_at_ = context_.clock.now();
+  std::set<Bytes> keys;
+  for (std::size_t i = piece_; i < pieces_.size() && keys.size() < kBlobsMax; ++i) {
+    const std::string& bucket = pieces_[i].bucket.empty() ? bucket_ : pieces_[i].bucket;
+    keys.insert(blob_record_key(bucket, pieces_[i].blob));
+  }
+  const std::vector<Bytes> asked(keys.begin(), keys.end());
+  const auto found = context_.store.get(asked, deadline);
+  if (!found) return;
+  kv::Batch batch;
+  for (std::size_t i = 0; i < asked.size(); ++i) {
+    if (!(*found)[i]) continue;
+    auto record = BlobRecord::decode((*found)[i]->value);
+    if (!record || record->state != BlobRecord::State::condemned) continue;
+    record->touched_ms = context_.clock.wall_ms();
+    batch.conditions.push_back(version_is(asked[i], (*found)[i]->version));
+    batch.mutations.push_back({asked[i], record->encode()});
+  }
+  if (!batch.mutations.empty()) (void)context_.store.execute_unseen(std::move(batch), deadline);
+}
+
+}  // namespace keelson::api::s3

@@ -1,0 +1,107 @@
+// Tested by tests/core/sqs/message_test.cc.
+#include "core/sqs/store/message.h"
+
+#include <fmt/format.h>
+
+#include "core/base/check.h"
+#include "core/base/packed.h"
+#include "core/digest/checksums.h"
+
+namespace keelson::api::sqs {
+
+auto members_of(Any<MessageAttribute> auto& attribute) {
+  return members(attribute.type, attribute.value);
+}
+
+namespace {
+
+auto fields_of(auto& state) {
+  return members(state.receives, state.sent_ms, state.first_received_ms, state.hidden_ms,
+                 state.receipt, state.octets);
+}
+
+constexpr char kRecordForm = 1;
+// What a message has whose last receive does not count.
+constexpr std::uint64_t kNobodysReceipt = 1;
+
+std::size_t size_of(const MessageAttributes& attributes) {
+  std::size_t size = 0;
+  for (const auto& [name, attribute] : attributes) {
+    size += name.size() + attribute.type.size() + attribute.value.size();
+  }
+  return size;
+}
+
+}  // namespace
+
+Bytes Message::encode() const {
+  return packed(kRecordForm, id, sender, group, deduplication_id, source, sent_ms,
+                std::uint64_t{which_of_batch}, attributes, system_attributes, body);
+}
+
+Result<Message> Message::decode(BytesView record) {
+  char form = 0;
+  std::uint64_t which = 0;
+  Message read;
+  const bool is_whole =
+      unpack(record, form, read.id, read.sender, read.group, read.deduplication_id, read.source,
+             read.sent_ms, which, read.attributes, read.system_attributes, read.body);
+  read.which_of_batch = static_cast<std::uint32_t>(which);
+  if (is_whole && form == kRecordForm && read.id.size() == 16) return read;
+  return Error{ErrorCode::corrupt, "a message that cannot be read"};
+}
+
+std::size_t Message::size() const {
+  return body.size() + size_of(attributes);
+}
+
+Bytes MessageState::encode() const {
+  return packed(kRecordForm, fields_of(*this));
+}
+
+Result<MessageState> MessageState::decode(BytesView record, std::uint64_t version) {
+  char form = 0;
+  MessageState state;
+  if (!unpack(record, form, fields_of(state)) || form != kRecordForm) {
+    return Error{ErrorCode::corrupt, "the state of a message that cannot be read"};
+  }
+  const std::int64_t written_ms = kv::ms_of(kv::Timestamp(version));
+  if (state.sent_ms == 0) state.sent_ms = written_ms;
+  if (state.receives > 0 && state.first_received_ms == 0) state.first_received_ms = written_ms;
+  if (state.receives > 0 && state.receipt == 0) state.receipt = version;
+  return state;
+}
+
+MessageState MessageState::received(std::int64_t visibility_ms) const {
+  MessageState next = *this;
+  ++next.receives;
+  next.hidden_ms = visibility_ms;
+  next.receipt = 0;
+  return next;
+}
+
+MessageState MessageState::put_back() const {
+  MessageState next = *this;
+  --next.receives;
+  next.hidden_ms = 0;
+  next.receipt = kNobodysReceipt;
+  if (next.receives == 0) next.first_received_ms = 0;
+  return next;
+}
+
+std::string to_uuid(BytesView id) {
+  CHECK(id.size() == 16);
+  std::string uuid = to_hex(id);
+  for (const std::size_t at : {8, 13, 18, 23}) uuid.insert(at, 1, '-');
+  return uuid;
+}
+
+std::string sequence_number(const Message& message, std::uint64_t version) {
+  return fmt::format("{:020}", (version << 4) + message.which_of_batch);
+}
+
+std::string md5_of_body(BytesView body) {
+  return to_hex(md5(body));
+}
+
+}  // namespace keelson::api::sqs

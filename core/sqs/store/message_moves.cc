@@ -1,0 +1,154 @@
+// Tested by tests/core/sqs/dead_letters_test.cc.
+#include "core/sqs/store/message_moves.h"
+
+#include <algorithm>
+
+#include "core/base/check.h"
+#include "core/sqs/store/delivery.h"
+#include "core/sqs/store/queue_keys.h"
+
+namespace keelson::api::sqs {
+
+namespace {
+
+// Of what is written at once, a large message or several small ones.
+constexpr std::size_t kMovedOctetsMax = 2 << 20;
+constexpr int kMoveAttempts = 3;
+
+void remove_from(const Queue& queue, const MovedMessage& moved, kv::Batch& batch) {
+  batch.conditions.push_back(version_is(moved.row_key, moved.version));
+  batch.mutations.push_back({moved.row_key, std::nullopt});
+  batch.mutations.push_back({message_key(queue, moved.place), std::nullopt});
+  if (queue.is_fifo()) {
+    const Bytes group = moved.place.substr(0, kGroupOctets);
+    batch.mutations.push_back({due_key(queue, kv::Timestamp(), group), Bytes()});
+  } else if (moved.state.receives > 0) {
+    if (moved.state.receipt != moved.version) {
+      batch.mutations.push_back({changed_visibility_key(queue, moved.place), std::nullopt});
+    }
+    batch.mutations.push_back({latest_receive_key(queue, moved.place), std::nullopt});
+  }
+}
+
+// Adds messages to a queue, in their order.
+class Arrival {
+ public:
+  Arrival(const Context& context, const Queue& queue, kv::Batch& batch)
+      : queue_(queue),
+        store_(context.store),
+        batch_(batch),
+        now_(context.store.now()),
+        number_(queue.is_fifo() ? context.store.next_number() : kv::Timestamp()) {}
+
+  void add(Message message, MessageState state) {
+    state.hidden_ms = 0;
+    state.receipt = 0;
+    if (!queue_.is_fifo()) {
+      message.sent_ms = state.sent_ms;
+      const Bytes place = timed_place(store_.next_number(), message.id, message.group);
+      write(message, place, state);
+      batch_.mutations.push_back({due_key(queue_, now_, place), state.encode()});
+      return;
+    }
+    message.sent_ms = state.sent_ms = 0;  // It is as old as its move.
+    message.which_of_batch = static_cast<std::uint32_t>(count_++);
+    message.deduplication_id = to_uuid(message.id);
+    add_ordered_message(queue_, message, state, number_, batch_);
+  }
+
+ private:
+  void write(const Message& message, const Bytes& place, MessageState& state) {
+    Bytes record = message.encode();
+    state.octets = static_cast<std::uint32_t>(record.size());
+    batch_.mutations.push_back({message_key(queue_, place), std::move(record)});
+  }
+
+  const Queue& queue_;
+  QueueStore& store_;
+  kv::Batch& batch_;
+  const kv::Timestamp now_;
+  const kv::Timestamp number_;
+  std::size_t count_ = 0;
+};
+
+// The first ones, as many as may be written at once.
+std::vector<MovedMessage> first_that_fit(const std::vector<MovedMessage>& messages) {
+  std::vector<MovedMessage> fitting;
+  std::size_t octets = 0;
+  for (const MovedMessage& one : messages) {
+    octets += one.state.octets;
+    if (!fitting.empty() && octets > kMovedOctetsMax) break;
+    fitting.push_back(one);
+  }
+  return fitting;
+}
+
+}  // namespace
+
+OverRules::OverRules(const Queue& queue, std::int64_t now_ms, bool keeps_dead_letters)
+    : sent_until_ms_(now_ms - 1000 * queue.number("MessageRetentionPeriod")) {
+  const auto policy = queue.redrive_policy();
+  if (policy && !keeps_dead_letters) receives_max_ = policy->receive_count_max;
+}
+
+Outcome<std::optional<std::size_t>> move_messages(const Context& context, const Queue& from,
+                                                  const Queue& to,
+                                                  const std::vector<MovedMessage>& messages,
+                                                  bool begins_anew, Deadline deadline) {
+  CHECK(from.is_fifo() == to.is_fifo() && messages.size() <= kMovedAtOnceMax);
+  const std::vector<MovedMessage> moved = first_that_fit(messages);
+  std::vector<Bytes> keys;
+  for (const MovedMessage& one : moved) keys.push_back(message_key(from, one.place));
+  TRY(const auto rows, context.store.get(std::move(keys), deadline));
+  for (int attempt = 0; attempt < kMoveAttempts; ++attempt) {
+    kv::Batch batch{.conditions = {is_current(from), is_current(to)}};
+    for (const MovedMessage& one : moved) remove_from(from, one, batch);
+    const std::size_t conditions_of_messages = batch.conditions.size();
+    Arrival arrival(context, to, batch);
+    for (std::size_t i = 0; i < moved.size(); ++i) {
+      if (!rows[i]) continue;  // Somebody was faster, as the conditions will say.
+      auto message = Message::decode(rows[i]->value);
+      if (!message) return internal_failure(message.error().message);
+      message->source = begins_anew ? "" : from.name;
+      MessageState state = moved[i].state;
+      if (begins_anew) state = {.sent_ms = 0, .octets = state.octets};
+      arrival.add(*std::move(message), state);
+    }
+    TRY(const auto outcome, context.store.execute(std::move(batch), deadline));
+    if (outcome.applied) return std::optional(moved.size());
+    if (outcome.failed_condition < 2) return std::optional<std::size_t>();
+    if (outcome.failed_condition < conditions_of_messages) return std::optional<std::size_t>(0);
+    // Somebody has sent to the same group: the next number is higher.
+  }
+  return std::optional<std::size_t>(0);
+}
+
+Outcome<SettingAside> set_aside(const Context& context, const Queue& queue,
+                                std::vector<MovedMessage> messages, Deadline deadline) {
+  const OverRules rules(queue, context.store.now_ms());
+  const auto dead = std::stable_partition(
+      messages.begin(), messages.end(),
+      [&](const MovedMessage& one) { return !rules.is_dead_letter(one.state); });
+  const std::vector<MovedMessage> dead_letters(dead, messages.end());
+  messages.erase(dead, messages.end());
+  if (!messages.empty()) {
+    kv::Batch batch{.conditions = {is_current(queue)}};
+    for (const MovedMessage& one : messages) remove_from(queue, one, batch);
+    TRY(const auto outcome, context.store.execute(std::move(batch), deadline));
+    if (!outcome.applied && outcome.failed_condition == 0) return SettingAside::queue_has_changed;
+  }
+  if (dead_letters.empty()) return SettingAside::done;
+  const std::string name = queue.redrive_policy()->dead_letter_queue;
+  const auto target = context.store.read(name, deadline);
+  if (!target && target.error().type != ErrorType::queue_does_not_exist) return target.error();
+  if (!target || target->is_fifo() != queue.is_fifo() || target->name == queue.name) {
+    return SettingAside::there_is_nowhere_to_go;
+  }
+  TRY(const auto moved, move_messages(context, queue, *target, dead_letters,
+                                      /*begins_anew=*/false, deadline));
+  if (moved) return SettingAside::done;
+  // Which of the two has changed is seen by the next look.
+  return SettingAside::queue_has_changed;
+}
+
+}  // namespace keelson::api::sqs

@@ -1,0 +1,57 @@
+// Messages that leave a queue other than by a receipt: they have expired, were received too often
+// and go to the dead-letter queue, or are moved by a task.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "core/sqs/store/call.h"
+#include "core/sqs/store/message.h"
+
+namespace keelson::api::sqs {
+
+// A message as it was found.
+struct MovedMessage {
+  Bytes row_key;  // Of its MessageState.
+  Bytes place;
+  MessageState state;
+  std::uint64_t version = 0;  // Of that row.
+};
+
+inline constexpr std::size_t kMovedAtOnceMax = 10;
+
+// Which messages a receive must not hand out.
+class OverRules {
+ public:
+  OverRules(const Queue& queue, std::int64_t now_ms, bool keeps_dead_letters = false);
+
+  bool has_expired(const MessageState& state) const { return state.sent_ms <= sent_until_ms_; }
+  bool is_dead_letter(const MessageState& state) const {
+    return state.receives >= receives_max_ && !has_expired(state);
+  }
+  bool is_over(const MessageState& state) const {
+    return has_expired(state) || is_dead_letter(state);
+  }
+
+ private:
+  std::int64_t sent_until_ms_;
+  std::int64_t receives_max_ = INT64_MAX;
+};
+
+enum class SettingAside { done, queue_has_changed, there_is_nowhere_to_go };
+
+// Removes those that have expired, and moves dead letters to their queue. Whoever was faster with a
+// message has his way. REQUIRES: OverRules::is_over() of each; at most kMovedAtOnceMax.
+Outcome<SettingAside> set_aside(const Context& context, const Queue& queue,
+                                std::vector<MovedMessage> messages, Deadline deadline);
+
+// Moves them in one batch: they are in one of the queues at any time. `begins_anew`: as if they had
+// just been sent, not as dead letters. How many were moved; nothing if one of the queues has
+// changed. REQUIRES: both are of the same type; at most kMovedAtOnceMax.
+Outcome<std::optional<std::size_t>> move_messages(const Context& context, const Queue& from,
+                                                  const Queue& to,
+                                                  const std::vector<MovedMessage>& messages,
+                                                  bool begins_anew, Deadline deadline);
+
+}  // namespace keelson::api::sqs

@@ -1,0 +1,137 @@
+// Tested by tests/core/sqs/queue_policy_test.cc.
+#include "core/sqs/store/queue_policy.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "core/http/json.h"
+#include "core/sqs/operations/actions.h"
+#include "core/sqs/wire/documents.h"
+
+namespace keelson::api::sqs {
+
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::size_t kLabelOctetsMax = 80;
+
+// A list, as a single value may stand alone.
+json::array list_of(const json::value* value) {
+  if (value == nullptr) return {};
+  return value->is_array() ? value->get_array() : json::array{*value};
+}
+
+json::object policy_of(const Queue& queue) {
+  const auto parsed = parse_json(queue.attribute("Policy"));
+  if (parsed && parsed->is_object()) return parsed->get_object();
+  return json::object{{"Version", "2012-10-17"}, {"Id", queue.name + "/policy"}};
+}
+
+Refusal invalid_label(std::string_view label, std::string_view reason) {
+  return invalid_parameter("Value " + std::string(label) +
+                           " for parameter Label is invalid. Reason: " + std::string(reason));
+}
+
+Outcome<void> check_permission(const std::string& label, const std::vector<std::string>& accounts,
+                               const std::vector<std::string>& actions) {
+  if (label.empty() || label.size() > kLabelOctetsMax) {
+    return invalid_label(label, "It must have 1 to 80 characters.");
+  }
+  if (accounts.empty()) return missing_parameter("AWSAccountId");
+  if (actions.empty()) return missing_parameter("ActionName");
+  for (const std::string& account : accounts) {
+    if (!account.empty() && account.find_first_not_of("0123456789") == account.npos) continue;
+    return invalid_parameter("Value [" + account +
+                             "] for parameter PrincipalId is invalid. Reason: Unable to verify.");
+  }
+  for (const std::string& action : actions) {
+    if (action == "*" || find_action(action) != nullptr) continue;
+    return invalid_parameter("Value SQS:" + action +
+                             " for parameter ActionName is invalid. Reason: There is no such "
+                             "action.");
+  }
+  return {};
+}
+
+}  // namespace
+
+Outcome<access::Policy> parse_policy(std::string_view document) {
+  auto parsed = parse_json(document);
+  if (!parsed || !parsed->is_object()) {
+    return invalid_attribute_value("Policy", "It must be a JSON object.");
+  }
+  if (json::value* const given = parsed->get_object().if_contains("Statement")) {
+    json::array statements = list_of(given);
+    if (statements.empty()) return access::Policy();
+    for (json::value& value : statements) {
+      json::object* const statement = value.if_object();
+      if (statement == nullptr || statement->contains("NotResource")) continue;
+      statement->emplace("Resource", "*");  // This keeps a Resource that is there.
+    }
+    *given = std::move(statements);
+  }
+  auto policy = access::Policy::parse(json::serialize(*parsed), access::Policy::Kind::of_resource);
+  if (!policy) return invalid_attribute_value("Policy", policy.error().message + ".");
+  return *std::move(policy);
+}
+
+Outcome<void> check_policy(std::string_view document, const access::PolicyOwner& owner) {
+  TRY(const access::Policy policy, parse_policy(document));
+  const auto checked = access::check_new_policy(document, policy, owner);
+  if (!checked) return invalid_attribute_value("Policy", checked.error().message + ".");
+  return {};
+}
+
+Outcome<void> enforce_policy(const Context& context, Queue& queue) {
+  queue.enforces_policy = queue.attributes.contains("Policy");
+  if (!queue.enforces_policy) return {};
+  TRY(check_policy(queue.enforced_policy(), access::PolicyOwner::queue(queue.name)));
+  return check_upgraded(context, "queue policies");
+}
+
+Outcome<void> add_permission(const Context& context, Queue& queue, const std::string& label,
+                             const std::vector<std::string>& accounts,
+                             const std::vector<std::string>& actions) {
+  TRY(check_permission(label, accounts, actions));
+  json::object policy = policy_of(queue);
+  json::array statements = list_of(member_of(policy, "Statement"));
+  json::array principals, named;
+  for (const std::string& account : accounts) {
+    principals.emplace_back("arn:aws:iam::" + account + ":root");
+  }
+  for (const std::string& action : actions) named.emplace_back("SQS:" + action);
+  for (const json::value& statement : statements) {
+    if (statement.is_object() && text_member(statement.get_object(), "Sid") == label) {
+      return invalid_label(label, "Already exists.");
+    }
+  }
+  statements.push_back(json::object{{"Sid", label},
+                                    {"Effect", "Allow"},
+                                    {"Principal", json::object{{"AWS", std::move(principals)}}},
+                                    {"Action", std::move(named)},
+                                    {"Resource", arn_of(context, queue.name)}});
+  policy["Statement"] = std::move(statements);
+  const bool stays_inactive = queue.attributes.contains("Policy") && !queue.enforces_policy;
+  TRY(set_attributes(queue, {{"Policy", json::serialize(policy)}}));
+  // The statements that were there are not checked again.
+  if (stays_inactive || queue.enforces_policy) return {};
+  return enforce_policy(context, queue);
+}
+
+Outcome<void> remove_permission(Queue& queue, const std::string& label) {
+  json::object policy = policy_of(queue);
+  json::array left;
+  const json::array statements = list_of(member_of(policy, "Statement"));
+  for (const json::value& statement : statements) {
+    if (!statement.is_object() || text_member(statement.get_object(), "Sid") != label) {
+      left.push_back(statement);
+    }
+  }
+  if (left.size() == statements.size()) return invalid_label(label, "can't find label.");
+  const bool is_last = left.empty();
+  policy["Statement"] = std::move(left);
+  return set_attributes(queue, {{"Policy", is_last ? "" : json::serialize(policy)}});
+}
+
+}  // namespace keelson::api::sqs

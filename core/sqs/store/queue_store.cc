@@ -1,0 +1,53 @@
+// Tested by tests/core/sqs/queues_test.cc.
+#include "core/sqs/store/queue_store.h"
+
+#include <array>
+
+#include "core/sqs/store/queue_keys.h"
+#include "core/sqs/store/queue_policy.h"
+
+namespace keelson::api::sqs {
+
+QueueStore::QueueStore(kv::Store& store, RandomSource& random)
+    : RecordStore(store, random, queue_record_key,
+                  [](std::string_view) { return queue_does_not_exist(); }) {}
+
+bool QueueStore::hears_of(const Queue& queue) const {
+  return kv_store().hears_of(mark_key(queue));
+}
+
+// A shard may end inside the catalogue. The janitor's sweep covers one between these keys.
+bool QueueStore::hears_of_catalogue() const {
+  return std::ranges::all_of(
+      std::array{left_behind_keys().from, move_task_keys().to, topic_catalogue_key({})},
+      [this](const Bytes& key) { return kv_store().hears_of(key); });
+}
+
+Outcome<kv::ScanReply> QueueStore::scan_some(kv::ScanRequest request, Deadline deadline) {
+  while (true) {
+    TRY(kv::ScanReply reply, scan(request, deadline));
+    if (!reply.rows.empty() || reply.covered_to == request.to) return reply;
+    request.from = std::move(reply.covered_to);
+  }
+}
+
+Outcome<const access::Policy*> QueueStore::parsed_policy(std::string_view document) {
+  const access::Policy* const known = policies_.find(document);
+  if (known != nullptr || document.empty()) return known;
+  TRY(access::Policy policy, parse_policy(document));
+  policies_.set(std::string(document), std::move(policy));
+  return policies_.find(document);
+}
+
+kv::Condition is_current(const Queue& queue, SourceLine site) {
+  return version_is(mark_key(queue), queue.version, site);
+}
+
+std::vector<kv::Mutation> write_queue(const Queue& queue) {
+  const Bytes record = queue.encode();
+  return {{queue_record_key(queue.name), record},
+          {mark_key(queue), Bytes()},
+          {record_copy_key(queue), record}};
+}
+
+}  // namespace keelson::api::sqs

@@ -1,0 +1,62 @@
+// The store as the actions of SQS see it: its errors are those of SQS, and it knows queues.
+#pragma once
+
+#include <algorithm>
+#include <vector>
+
+#include "core/access/decision.h"
+#include "core/aws/service_store.h"
+#include "core/sqs/store/queue.h"
+
+namespace keelson::api::sqs {
+
+using api::is_absent;
+using api::version_is;
+
+class QueueStore : public RecordStore<Queue, Refusal> {
+ public:
+  // The references outlive this object.
+  QueueStore(kv::Store& store, RandomSource& random);
+
+  kv::Timestamp now() { return kv_store().now(); }
+  bool hears_of(const Queue& queue) const;
+  // True if this node applies the writes to the rows that wake the janitor.
+  bool hears_of_catalogue() const;
+  std::int64_t now_ms() { return kv::ms_of(now()); }
+  // After now(), and after the last one: for what two senders of this node put in an order.
+  kv::Timestamp next_number() { return last_number_ = std::max(now(), last_number_).next(); }
+
+  // Like scan(), but returns no rows only if the whole range is empty.
+  Outcome<kv::ScanReply> scan_some(kv::ScanRequest request, Deadline deadline);
+
+  // Parses a stored policy, or takes it from a cache. Returns null for "". The pointer is valid
+  // until the next call.
+  Outcome<const access::Policy*> parsed_policy(std::string_view document);
+
+  // The users whose permissions deliveries have used lately (feeds.h), by name.
+  struct FeedOwner {
+    access::Identity who;
+    Instant until;
+  };
+  BoundedMap<std::string, FeedOwner>& feed_owners() { return feed_owners_; }
+
+ private:
+  BoundedMap<std::string, FeedOwner> feed_owners_{1000};
+  BoundedMap<std::string, access::Policy> policies_{1000};  // By document.
+  kv::Timestamp last_number_;
+};
+
+// Turns the error of a queue that does not exist into an empty result.
+inline Outcome<std::optional<Queue>> if_exists(Outcome<Queue> found) {
+  if (found) return std::optional(*std::move(found));
+  if (found.error().type == ErrorType::queue_does_not_exist) return std::optional<Queue>();
+  return found.error();
+}
+
+// The queue is still as it was read.
+kv::Condition is_current(const Queue& queue, SourceLine site = SourceLine::here());
+
+// Returns the queue's record, its mark and the copy of the record.
+std::vector<kv::Mutation> write_queue(const Queue& queue);
+
+}  // namespace keelson::api::sqs

@@ -1,0 +1,86 @@
+// EventReader: turns the records of a history into events. It pairs each completion with its
+// invocation, and hides the differences between Keelson's format and Jepsen's.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+#include "scenarios/checker/check_options.h"
+#include "scenarios/checker/linearizability/history.h"
+#include "scenarios/checker/reading/json_values.h"
+
+namespace keelson::checker {
+
+// An invocation or a completion. The references are valid only while the event is being handled.
+struct Event {
+  const std::string& process;
+  const std::string& op;
+  const std::string& key;              // Empty if the history has no keys.
+  const boost::json::value& argument;  // The value of the invocation.
+  const boost::json::value& value;     // The value of this record; null if it has none.
+  const boost::json::value& record;    // Null if the history ended before the operation did.
+  bool is_jepsen = false;
+  Outcome outcome = Outcome::unknown;  // Only for a completion.
+  // Positions number the events from 1. Unlike lines, no two are equal.
+  std::size_t position = 0;
+  std::size_t line = 0;
+  std::size_t invoked_position = 0;
+  std::size_t invoked_line = 0;
+  // False if the history has only the completion, so that the operation may have begun at any time.
+  bool has_invocation = true;
+  // If the operation was invoked in the final phase: the position at which that began. Otherwise 0.
+  std::size_t final_phase = 0;
+  // Operations with the same text here ask the same replica. It is empty if that is not known.
+  std::string_view replica = {};
+};
+
+class EventSink {
+ public:
+  virtual ~EventSink() = default;
+
+  // Errors: invalid_argument: the operation or its value does not fit the model.
+  virtual Result<void> invoke(const Event& event) = 0;
+  // Called once for each invocation. It must not fail if the outcome is unknown and there is no
+  // record.
+  virtual Result<void> complete(const Event& event) = 0;
+};
+
+class EventReader {
+ public:
+  // `sink` outlives this object.
+  EventReader(const CheckOptions& options, EventSink& sink);
+  ~EventReader();
+
+  // `client` is as in HistoryChecker::add_line(). Errors: invalid_argument.
+  Result<void> take(const boost::json::value& record, std::size_t line, std::string_view client);
+  // Completes the open operations of a client, or of all, with an unknown outcome.
+  void end_client(std::string_view client);
+  void end_all();
+  // See HistoryChecker::begin_final_phase().
+  void begin_final_phase(std::string_view client);
+
+  std::size_t operations() const;
+  std::size_t ok_operations() const;
+  // Returns what makes the history doubtful, one sentence each.
+  std::vector<std::string> warnings() const;
+
+ private:
+  class State;
+  std::unique_ptr<State> state_;
+};
+
+// Gives all events of a text to `reader`, and ends it. See read_records() for the text and errors.
+Result<void> read_events(std::string_view text, const std::string& file, EventReader& reader);
+
+inline Error bad_record(std::string what) {
+  return {ErrorCode::invalid_argument, std::move(what)};
+}
+
+// The error for an operation that the model lacks. `known` lists those that it has.
+Error unknown_operation(const Event& event, std::string_view known);
+
+}  // namespace keelson::checker

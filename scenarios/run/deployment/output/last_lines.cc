@@ -1,0 +1,49 @@
+// Tested by tests/scenarios/programs/test_deployment.py.
+#include "scenarios/run/deployment/output/last_lines.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "core/base/text.h"
+
+namespace keelson::programs {
+
+namespace {
+
+constexpr std::size_t kShownLines = 20;
+constexpr std::size_t kKeptOutputBytes = std::size_t{32} << 10;
+
+std::vector<std::string_view> lines_with_text(std::string_view text) {
+  std::vector<std::string_view> lines;
+  for (std::size_t begin = 0; begin < text.size();) {
+    const std::size_t end = std::min(text.find('\n', begin), text.size());
+    const std::string_view line = text.substr(begin, end - begin);
+    if (!without_margins(line).empty()) lines.push_back(line);
+    begin = end + 1;
+  }
+  return lines;
+}
+
+}  // namespace
+
+void LastLines::add(std::string_view output) {
+  output_ += output;
+  if (output_.size() > 2 * kKeptOutputBytes) output_.erase(0, output_.size() - kKeptOutputBytes);
+}
+
+std::string LastLines::show(const std::string& program) const {
+  std::vector<std::string_view> lines = lines_with_text(output_);
+  if (lines.empty()) return "";
+  if (lines.size() > kShownLines) lines.erase(lines.begin(), lines.end() - kShownLines);
+  return fmt::format("\n  last lines of {}:\n    {}", program, fmt::join(lines, "\n    "));
+}
+
+std::string LastLines::last() const {
+  const std::vector<std::string_view> lines = lines_with_text(output_);
+  return lines.empty() ? "" : std::string(lines.back());
+}
+
+}  // namespace keelson::programs

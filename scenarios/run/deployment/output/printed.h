@@ -1,0 +1,77 @@
+// Printed: what programs write to standard output, standard error and log files, line by line. Some
+// texts must not be there.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "scenarios/run/deployment/output/sanitizer_report.h"
+#include "scenarios/stage/scenario.h"
+#include "scenarios/system/system.h"
+#include "sim/disk/sim_disk.h"
+
+namespace keelson::programs {
+
+// A program's standard output and standard error.
+class Printed {
+ public:
+  // The arguments outlive this object.
+  Printed(scenarios::RunContext& context, const System& system, const std::string& host)
+      : context_(context), system_(system), host_(host) {}
+
+  // `source` tells apart what is written at the same time, as lines are put together: 1 is standard
+  // output.
+  void take(const std::string& source, BytesView octets);
+  // The last line, also an unfinished one.
+  std::string end();
+  // Returns the lines that were printed in the last `span`, up to a few hundred.
+  std::string within(Duration span) const;
+  // Drops the finished lines, so that they are not taken for the reason of a later failure.
+  void forget() { recent_.clear(); }
+  // Returns the time of the last report of a sanitizer.
+  std::optional<sim::TrueTime> sanitizer_reported_at() const { return sanitizer_reported_at_; }
+
+ private:
+  void judge(const std::string& line);
+  void fail_by(const std::optional<SanitizerReport>& report);
+
+  scenarios::RunContext& context_;
+  const System& system_;
+  const std::string& host_;
+  struct Line {
+    std::string text;
+    sim::TrueTime at;  // When its last byte was written.
+  };
+  std::map<std::string, Line> lines_;                  // Unfinished ones, by source.
+  std::deque<Line> recent_;                            // Finished ones that are not empty.
+  std::map<std::string, SanitizerReader> sanitizers_;  // By source.
+  std::optional<sim::TrueTime> sanitizer_reported_at_;
+};
+
+// The log files of a machine, as they are written.
+class LogFiles : public sim::DiskTap {
+ public:
+  // As of Printed.
+  LogFiles(scenarios::RunContext& context, const System& system, const std::string& host)
+      : system_(system), printed_(context, system, host) {}
+
+  // How many syncs of files there were.
+  std::uint64_t syncs() const { return syncs_; }
+
+  void on_write(const sim::Machine&, const std::string& path, std::uint64_t,
+                BytesView bytes) override;
+  void on_truncate(const sim::Machine&, const std::string&, std::uint64_t) override {}
+  void on_synced(const sim::Machine&, const std::string&) override { ++syncs_; }
+  void on_power_loss(const sim::Machine&) override {}
+
+ private:
+  const System& system_;
+  Printed printed_;
+  std::uint64_t syncs_ = 0;
+};
+
+}  // namespace keelson::programs

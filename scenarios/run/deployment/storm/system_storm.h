@@ -1,0 +1,90 @@
+// SystemStorm: all faults that strike a described system during one run.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "scenarios/faults/nemesis.h"
+#include "scenarios/run/deployment/storm/aimed_faults.h"
+#include "scenarios/run/deployment/storm/follow_ups.h"
+#include "scenarios/run/deployment/storm/hearing_order.h"
+#include "scenarios/run/deployment/storm/named_faults.h"
+#include "scenarios/run/deployment/storm/operator_faults.h"
+#include "scenarios/run/deployment/storm/script_player.h"
+#include "scenarios/run/deployment/storm/script_writer.h"
+#include "scenarios/run/deployment/storm/tactics.h"
+#include "scenarios/run/deployment/storm/targeting.h"
+
+namespace keelson::programs {
+
+class SystemStorm {
+ public:
+  struct Targets {
+    std::vector<Supervisor*> nodes;      // Faults strike these. REQUIRES: there is one.
+    std::vector<sim::Machine*> clients;  // All other machines.
+    // Returns how many syncs of files the node has made.
+    std::function<std::uint64_t(const Supervisor& node)> syncs;
+    // Fills the node's empty disk as it was before the run.
+    std::function<void(const Supervisor& node)> install;
+    std::shared_ptr<Roles> roles = {};  // For `nodes`. Null: no leader is known.
+    Tactics tactics = {};
+  };
+
+  // Begins the storm. `deployment` outlives this object.
+  SystemStorm(Deployment& deployment, Targets targets);
+
+  // Makes the storm go on for `span` from now. REQUIRES: its planned time is over.
+  void prolong(Duration span);
+  void hold(Duration span);
+  // Ends the storm, and undoes all faults.
+  void heal();
+  // True while an operator's command runs.
+  bool is_busy() const { return operator_faults_.is_busy(); }
+  AimedFaults& aimed_faults() { return aimed_faults_; }
+  // Returns how often each fault was begun, by its name. It may have had no effect.
+  scenarios::Evidence::Counts tried_faults() const;
+  // Returns the faults so far as the lines of a script.
+  const std::vector<std::string>& script() const { return script_writer_.lines(); }
+
+  // True if a fault has destroyed durable data of the node. It may then need an operator.
+  bool has_damaged(const Supervisor& node);
+  // True if a program of the node has had a reason to give up: a disk error, damage, or an action.
+  bool explains_exit_on(const Supervisor& node);
+
+ private:
+  scenarios::NemesisTargets nemesis_targets();
+  scenarios::FaultPlan draw_plan();
+  scenarios::FaultAction adjusted(scenarios::FaultAction action) const;
+  scenarios::FaultAction aimed(const scenarios::FaultAction& action, const std::string& stream);
+  void strike_follow_up(scenarios::FaultKind kind, sim::ChoiceStream& stream);
+  void before_begin(const scenarios::FaultAction& action);
+  void add_named_faults();
+  void strike_named(scenarios::FaultKind kind, sim::ChoiceStream& stream);
+  void refill_disk(const Supervisor& node);
+  std::optional<std::size_t> position_of(const Supervisor& node) const;
+
+  const System& system_;
+  sim::World& world_;
+  const sim::TrueTime began_;
+  const Targets targets_;
+  const scenarios::FaultBudget::Groups replica_groups_;
+  const std::vector<std::size_t>
+      replicated_;  // The nodes whose data has enough copies to lose one.
+  const scenarios::FaultProfile profile_;
+  const std::shared_ptr<Roles> roles_;
+  Targeting targeting_;
+  HearingOrder hearing_order_;
+  ScriptWriter script_writer_;
+  scenarios::Nemesis nemesis_;
+  OperatorFaults operator_faults_;
+  AimedFaults aimed_faults_;
+  NamedFaults named_faults_;
+  FollowUps follow_ups_;
+  ScriptPlayer script_player_;
+  sim::DiskContent before_wipe_;
+};
+
+}  // namespace keelson::programs

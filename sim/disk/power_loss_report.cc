@@ -1,0 +1,75 @@
+// Tested by tests/sim/power_loss_report_test.cc.
+#include "sim/disk/power_loss_report.h"
+
+#include <fmt/format.h>
+
+#include "core/base/check.h"
+
+namespace keelson::sim {
+
+namespace {
+
+const void* identity_of(const Entry& entry) {
+  CHECK((entry.file == nullptr) != (entry.directory == nullptr));
+  if (entry.file != nullptr) return entry.file.get();
+  return entry.directory.get();
+}
+
+std::string describe_lost_writes(const std::string& path, const FileBytes& before,
+                                 const FileBytes& after) {
+  if (before.size() == after.size()) return path + " lost writes";
+  return fmt::format("{} lost writes: it has {} bytes instead of {}", path, after.size(),
+                     before.size());
+}
+
+}  // namespace
+
+PowerLossReport::PowerLossReport(const DirectoryImage& root) {
+  record("", root);
+}
+
+void PowerLossReport::record(const std::string& path, const DirectoryImage& directory) {
+  before_[path].names = directory.names();
+  for (const auto& [name, entry] : directory.visible()) {
+    const std::string inner = fmt::format("{}/{}", path, name);
+    Seen& seen = before_[inner];
+    seen.image = identity_of(entry);
+    if (entry.directory != nullptr) {
+      record(inner, *entry.directory);
+    } else if (entry.file->has_unsynced()) {
+      seen.unsynced = entry.file->visible();
+    }
+  }
+}
+
+std::vector<std::string> PowerLossReport::differences(const DirectoryImage& root) const {
+  std::vector<std::string> sentences;
+  compare("", root, sentences);
+  return sentences;
+}
+
+void PowerLossReport::compare(const std::string& path, const DirectoryImage& directory,
+                              std::vector<std::string>& sentences) const {
+  CHECK(before_.contains(path));
+  for (const std::string& name : before_.at(path).names) {
+    if (directory.find(name) == nullptr) {
+      sentences.push_back(fmt::format("{}/{} lost its name", path, name));
+    }
+  }
+  for (const auto& [name, entry] : directory.visible()) {
+    const std::string inner = fmt::format("{}/{}", path, name);
+    const auto seen = before_.find(inner);
+    if (seen == before_.end()) {
+      sentences.push_back(inner + " is back");
+    } else if (seen->second.image != identity_of(entry)) {
+      sentences.push_back(inner + " is the older file of that name again");
+    } else if (entry.directory != nullptr) {
+      compare(inner, *entry.directory, sentences);
+    } else if (const auto& content = seen->second.unsynced) {
+      if (*content == entry.file->visible()) continue;
+      sentences.push_back(describe_lost_writes(inner, *content, entry.file->visible()));
+    }
+  }
+}
+
+}  // namespace keelson::sim

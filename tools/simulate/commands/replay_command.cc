@@ -1,0 +1,233 @@
+// Tested by tests/tools/keelson_sim_test.py and tests/sim/kernel/debugger_test.py.
+#include "tools/simulate/commands/replay_command.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <fstream>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "sim/tripwire/tripwire.h"
+#include "tools/files.h"
+#include "tools/simulate/command.h"
+#include "tools/simulate/reports/summary_text.h"
+#include "tools/simulate/reports/wording.h"
+#include "tools/simulate/runs/faults_flag.h"
+#include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/subprocess.h"
+#include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/event_trace.h"
+#include "tools/simulate/workers/moment.h"
+#include "tools/simulate/workers/worker.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+bool is_under_gdb() {
+  std::ifstream status("/proc/self/status");
+  for (std::string line; std::getline(status, line);) {
+    if (line.starts_with("TracerPid:")) return line.find_first_of("123456789") != std::string::npos;
+  }
+  return false;
+}
+
+// This command, as its process was given it.
+std::vector<std::string> own_arguments() {
+  std::ifstream file("/proc/self/cmdline");
+  std::vector<std::string> arguments;
+  for (std::string each; std::getline(file, each, '\0');) arguments.push_back(each);
+  return arguments;
+}
+
+// Starts gdb in the place of this process, and this command under it. Returns if it is not there.
+void become_gdb() {
+  std::vector<std::string> arguments = own_arguments();
+  const char* const before[] = {"gdb", "-q", "-ex", "run", "--args"};
+  arguments.insert(arguments.begin(), std::begin(before), std::end(before));
+  std::vector<char*> pointers;
+  for (std::string& argument : arguments) pointers.push_back(argument.data());
+  pointers.push_back(nullptr);
+  execvp("gdb", pointers.data());
+}
+
+// Stops the run once, when its moment has come.
+class Stop {
+ public:
+  Stop(Moment moment, std::string machine, std::unique_ptr<ProcessDebugger> debugger)
+      : moment_(moment), machine_(std::move(machine)), debugger_(std::move(debugger)) {}
+
+  void look_at(const sim::TraceEvent& event) {
+    if (has_stopped_ || !moment_.has_come(event.number, event.at)) return;
+    has_stopped_ = true;
+    const sim::TripwireLifted lifted;  // The run stands still, and sees nothing of this.
+    fmt::print("stopped at {}.{:09}s, event {}: {} {}: {}\n", event.at.ns / 1'000'000'000,
+               event.at.ns % 1'000'000'000, event.number, event.machine_name, event.component,
+               event.detail);
+    std::fflush(stdout);
+    if (debugger_ && debugger_->stop(machine_)) return;
+    if (is_under_gdb()) {
+      std::raise(SIGTRAP);
+      return;
+    }
+    fmt::print("No packaged program runs. To look into the simulator itself, add --gdb.\n");
+    std::fflush(stdout);
+    std::_Exit(0);
+  }
+  // Its moment is still to come.
+  bool is_due() const { return !has_stopped_ && moment_.event != UINT64_MAX; }
+
+ private:
+  const Moment moment_;
+  const std::string machine_;
+  const std::unique_ptr<ProcessDebugger> debugger_;
+  bool has_stopped_ = false;
+};
+
+Result<std::unique_ptr<Stop>> prepare_stop(const ReplayCommand& command,
+                                           const std::string& scenario) {
+  sim::Duration back = {};
+  if (!command.back.empty()) {
+    const auto given = parse_span(command.back);
+    if (!given) {
+      return Error{ErrorCode::invalid_argument,
+                   "--back: '" + command.back + "' is not a time such as 10ms or 2s"};
+    }
+    back = *given;
+  }
+  std::string failure;
+  const auto trace = [&] {
+    std::vector<std::string> arguments = {"events", command.what};
+    if (command.seed) {
+      arguments.insert(arguments.end(), {"--seed", std::to_string(*command.seed)});
+    }
+    EventTrace events = parse_event_trace(output_of(kThisProgram, arguments).value_or(""));
+    failure = events.failure;
+    return events;
+  };
+  TRY(const Moment moment, find_moment(command.stop_at, back, trace));
+  const bool is_interactive = isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
+  const MakeProcessDebugger make = this_program().debug_processes;
+  std::unique_ptr<ProcessDebugger> debugger;
+  if (make != nullptr && is_scenario_file(scenario)) {
+    debugger = make(command.gdb || is_interactive);
+    // A crash is no event: the signal itself is the moment.
+    const bool is_crash = failure.find("ended by SIG") != std::string::npos;
+    if (command.stop_at == "failure" && command.back.empty() && is_crash) {
+      debugger->stop_at_crash();
+      constexpr Moment kNever = {.event = UINT64_MAX, .time = {}};
+      return std::make_unique<Stop>(kNever, command.machine, std::move(debugger));
+    }
+  } else if (command.gdb && !is_under_gdb()) {
+    become_gdb();
+    return Error{ErrorCode::invalid_argument, "gdb cannot be started: is it installed?"};
+  }
+  return std::make_unique<Stop>(moment, command.machine, std::move(debugger));
+}
+
+// A .repro file may have been shrunk or edited, so its seed gives another run.
+std::string repeat_of(const ReplayCommand& command, const Outcome& outcome) {
+  if (command.seed) return repeat_line(outcome);
+  return fmt::format("{} replay {}{}", shell_word(this_program().called_as),
+                     shell_word(command.what), this_program().images_flag);
+}
+
+// Earlier releases recorded fingerprints without the reason that may follow a colon.
+bool is_as_recorded(const Outcome& outcome, const std::string& fingerprint) {
+  return outcome.failure && (outcome.failure->fingerprint == fingerprint ||
+                             outcome.failure->fingerprint.starts_with(fingerprint + ": "));
+}
+
+int run_again(const ReplayCommand& command, const Job& job, const std::string& fingerprint,
+              Stop* stop) {
+  std::ofstream trace;
+  sim::Trace::Listener write;
+  if (!command.trace_file.empty()) {
+    const auto usable = check_flags({{"--trace", files::check_writable(command.trace_file)}});
+    if (!usable) return usage(usable.error().message);
+    trace.open(command.trace_file);
+    write = sim::print_to(trace);
+  }
+  scenarios::RunOptions options;
+  options.detail = sim::Trace::Detail::all;
+  if (write || stop != nullptr) {
+    options.listener = [&](const sim::TraceEvent& event) {
+      if (write) write(event);
+      if (stop != nullptr) stop->look_at(event);
+    };
+  }
+  // People take their time to look around.
+  constexpr std::int64_t kDayMs = 86'400'000;
+  const RunTimes times =
+      stop != nullptr ? RunTimes{.run_ms = kDayMs, .event_ms = kDayMs} : RunTimes{};
+  const auto report = [&](const Outcome& outcome) {
+    trace.flush();
+    Summary summary;
+    summary.scenario = outcome.scenario;
+    summary.add(outcome);
+    if (outcome.failure) fmt::print("{}", failure_as_text(outcome, repeat_of(command, outcome)));
+    fmt::print("{}", conclusion_as_text(summary, command.verbose));
+    std::fflush(stdout);
+    return summary.exit_code();
+  };
+  sim::Choices choices = choices_of(job);
+  const Outcome outcome =
+      run_seed(*find_scenario(job.scenario), job.seed, choices, options, report, times);
+  const ExitCode code = report(outcome);
+  if (job.fixed) {
+    fmt::print("choices asked for: {} of {} in the file\n", choices.matched(),
+               choices.fixed_count());
+  }
+  if (!fingerprint.empty()) {
+    const bool is_same = is_as_recorded(outcome, fingerprint);
+    fmt::print("{}\n", is_same ? "the same failure as recorded"
+                               : "NOT the failure that was recorded: " + fingerprint);
+  }
+  if (stop != nullptr && stop->is_due()) {
+    fmt::print("it ended before --stop-at {}\n", command.stop_at);
+  }
+  return static_cast<int>(code);
+}
+
+}  // namespace
+
+void ReplayCommand::add_to(cli::Command& command) {
+  command.add("file RUN", what, "A .repro file, a recording, or a scenario with --seed").required();
+  command.add("--seed N", seed, "Seed of the scenario").by_default("none");
+  add_faults_flag(command);
+  command.add("--trace FILE", trace_file, "Write the run's trace").by_default("none");
+  command.add_switch("--verbose", verbose, "Also print the counters of faults and paths");
+  const cli::Option stop =
+      command.add("--stop-at MOMENT", stop_at, "Stop at a time (3.2s), an event number, or failure")
+          .by_default("run to the end");
+  command.add("--back TIME", back, "Stop this much earlier, such as 10ms or 2s")
+      .by_default("0s")
+      .needs(stop);
+  command.add("--machine NAME", machine, "Machine whose program to debug")
+      .by_default("chosen automatically")
+      .needs(stop);
+  command.add_switch("--gdb", gdb, "Start gdb at the stop, even without a terminal").needs(stop);
+}
+
+int replay(const ReplayCommand& command) {
+  std::string fingerprint;
+  if (!command.seed && !is_scenario_file(command.what)) {
+    const auto repro = read_repro(command.what);
+    if (!repro) return usage(repro.error().message);
+    fingerprint = repro->fingerprint;
+  }
+  auto job = find_run(command.what, command.seed);
+  if (!job) return usage(job.error().message);
+  job->wants_choices = false;
+  if (command.stop_at.empty()) return run_again(command, *job, fingerprint, nullptr);
+  const auto stop = prepare_stop(command, job->scenario);
+  if (!stop) return usage(stop.error().message);
+  return run_again(command, *job, fingerprint, stop->get());
+}
+
+}  // namespace keelson::simulate

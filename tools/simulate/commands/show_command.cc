@@ -1,0 +1,156 @@
+// `keelson-sim show`: one run, as a diagram or in words, for a person.
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+
+#include "scenarios/stage/printed_text.h"
+#include "tools/files.h"
+#include "tools/show/diagram.h"
+#include "tools/show/explanation.h"
+#include "tools/show/failure_steps.h"
+#include "tools/show/perfetto.h"
+#include "tools/show/story.h"
+#include "tools/show/timeline_builder.h"
+#include "tools/simulate/command.h"
+#include "tools/simulate/reports/places.h"
+#include "tools/simulate/reports/summary.h"
+#include "tools/simulate/reports/wording.h"
+#include "tools/simulate/runs/command_scenario.h"
+#include "tools/simulate/runs/faults_flag.h"
+#include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/worker.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+// As many lines as a person reads on a terminal.
+constexpr std::size_t kStoryLines = 40;
+constexpr const char* kStandardOutput = "/dev/stdout";
+
+struct ShowCommand {
+  std::string what;  // The name of a scenario if a seed is given, else a .repro file.
+  std::optional<std::uint64_t> seed;
+  std::string out_file;
+  std::string format = "html";  // Or "text", which goes to the standard output, or "perfetto".
+  std::string cause_file;       // What keelson-sim cause has written; empty: none.
+};
+
+std::string file_of(const ShowCommand& command, const scenarios::Scenario& scenario,
+                    std::uint64_t seed) {
+  if (!command.out_file.empty()) return command.out_file;
+  if (command.format == "text") return kStandardOutput;
+  return file_stem(scenario.name, seed) + (command.format == "html" ? ".html" : ".json");
+}
+
+std::string written(const show::Timeline& timeline, const std::string& format,
+                    const std::vector<show::CausePoint>& cause) {
+  if (format == "html") return show::to_page(timeline, cause);
+  if (format == "text") {
+    const std::vector<show::ExplainedFault> faults = show::explain_faults(timeline);
+    const std::string head =
+        show::to_text(faults) + show::to_text(show::steps_to_failure(timeline, faults));
+    return head + (head.empty() ? "" : "  the run:\n") + show::to_story(timeline, kStoryLines);
+  }
+  return show::to_perfetto(timeline);
+}
+
+// The trace gives the place of a preemption as "at PROGRAM+0x1234". A tested command's own file
+// can tell the function. Each look-up reads that file, so only the last preemptions get one.
+void name_preempted_functions(show::Timeline& timeline, const CommandScenario& command) {
+  constexpr std::size_t kMaxNamed = 8;
+  const std::filesystem::path program = std::filesystem::path(command.folder) / command.words[0];
+  const std::string before_offset = fmt::format(", at {}+", program.filename().string());
+  std::size_t named = 0;
+  for (std::size_t i = timeline.events.size(); i-- > 0 && named < kMaxNamed;) {
+    std::string text = timeline.texts.all()[timeline.events[i].text];
+    const std::size_t at = text.find(before_offset);
+    if (!show::is_preemption(timeline, timeline.events[i]) || at == std::string::npos) continue;
+    ++named;
+    const std::string function =
+        function_in(program, std::strtoull(text.c_str() + at + before_offset.size(), nullptr, 16));
+    if (function.empty()) continue;
+    text.insert(text.find(", "), " in " + scenarios::printable_text(function));
+    timeline.events[i].text = timeline.texts.add(text);
+  }
+}
+
+// Exits 0 also when the run failed: showing it is what was asked for.
+int show(const ShowCommand& command) {
+  auto job = find_run(command.what, command.seed);
+  if (!job) return usage(job.error().message);
+  job->wants_choices = false;
+  const scenarios::Scenario& scenario = *find_scenario(job->scenario);
+  std::vector<show::CausePoint> cause;
+  if (!command.cause_file.empty()) {
+    auto text = files::read(command.cause_file);
+    if (!text) return usage(text.error().message);
+    auto parsed = show::parse_cause(*text);
+    if (!parsed) return usage(command.cause_file + ": " + parsed.error().message);
+    cause = *std::move(parsed);
+  }
+  const std::string path = file_of(command, scenario, job->seed);
+  const auto usable = check_flags({{"--out", files::check_writable(command.out_file)}});
+  if (!usable) return usage(usable.error().message);
+  std::ofstream file(path);
+  if (!file) return usage("cannot write " + path);
+
+  show::TimelineBuilder builder;
+  scenarios::RunOptions options;
+  builder.attach(options);
+  const auto finish = [&](const Outcome& outcome) {
+    show::Timeline timeline = builder.take();
+    timeline.scenario = scenarios::printable_text(outcome.scenario);
+    if (const auto tested = command_in(job->scenario)) name_preempted_functions(timeline, *tested);
+    timeline.seed = outcome.seed;
+    timeline.repeat =
+        command.seed ? fmt::format("{} run {}", program_name(),
+                                   words_of_run(job->scenario, *command.seed))
+                     : fmt::format("{} replay {}{}", program_name(), shell_word(command.what),
+                                   this_program().images_flag);
+    timeline.repeat = scenarios::printable_text(timeline.repeat);
+    timeline.digest = outcome.digest;
+    if (outcome.failure) {
+      // A failed CHECK says nothing about time: it ends the run where it is.
+      const bool has_time = outcome.failure->at_ns != 0;
+      timeline.violation = {.oracle = outcome.failure->oracle,
+                             .message = outcome.failure->message,
+                             .at = has_time ? outcome.failure->at_ns : timeline.end,
+                             .verdict = verdict_of(*outcome.failure)};
+    }
+    file << written(timeline, command.format, cause);
+    file.close();
+    if (path == kStandardOutput) return;
+    fmt::print("{}: {} messages, {} operations, {} events; digest {:016x}\n", path,
+               timeline.messages.size(), timeline.operations.size(), timeline.events.size(),
+               timeline.digest);
+    if (outcome.failure) fmt::print("{}: {}\n", outcome.failure->oracle, outcome.failure->message);
+    std::fflush(stdout);
+  };
+  sim::Choices choices = choices_of(*job);
+  finish(run_seed(scenario, job->seed, choices, options, finish));
+  return file ? 0 : usage("cannot write " + path);
+}
+
+}  // namespace
+
+void add_show(cli::Command& app, Command& chosen) {
+  const auto options = std::make_shared<ShowCommand>();
+  cli::Command command = app.add_command("show", "Show a run as a diagram or a text timeline");
+  command.add("what RUN", options->what, "A .repro file, or a scenario with --seed").required();
+  command.add("--seed N", options->seed, "Seed of the scenario").by_default("none");
+  add_faults_flag(command);
+  command.add("--out FILE", options->out_file, "File to write")
+      .by_default("named after the run, or standard output for text");
+  command.add("--format FORMAT", options->format, "Output format")
+      .one_of({"html", "text", "perfetto"});
+  command.add("--cause FILE", options->cause_file, "Output of `cause --json` to add to the diagram")
+      .by_default("none");
+  command.on_chosen([&chosen, options] { chosen = [options] { return show(*options); }; });
+}
+
+}  // namespace keelson::simulate

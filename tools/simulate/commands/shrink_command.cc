@@ -1,0 +1,150 @@
+// `keelson-sim shrink`: a failure with as few choices as can be found.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <boost/json.hpp>
+#include <chrono>
+#include <memory>
+#include <optional>
+
+#include "tools/files.h"
+#include "tools/simulate/command.h"
+#include "tools/simulate/reports/summary.h"
+#include "tools/simulate/reports/wording.h"
+#include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/runs/trials.h"
+#include "tools/simulate/subprocess.h"
+#include "tools/simulate/this_program.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+// As many choices as a person reads on a terminal.
+constexpr std::size_t kShown = 40;
+
+struct ShrinkOptions : StudyOptions {
+  std::string out_file = {};
+};
+
+std::string default_out_file(const ShrinkOptions& options) {
+  if (options.seed) return file_stem(options.what, *options.seed) + ".shrunk.repro";
+  const std::string suffix = ".repro";
+  const bool ends_so = options.what.ends_with(suffix);
+  return options.what.substr(0, options.what.size() - (ends_so ? suffix.size() : 0)) +
+         ".shrunk.repro";
+}
+
+void print_choices(const std::vector<sim::DrawnChoice>& choices) {
+  if (choices.size() > kShown) return;
+  for (const auto& [stream, choice, at] : choices) {
+    fmt::print("  [{:>3}.{:06}s] {} {} {}\n", at.ns / 1'000'000'000, at.ns / 1'000 % 1'000'000,
+               stream, choice.nth, choice.value);
+  }
+}
+
+// The lines of a file's own script strike without a choice, so choices alone would miss them.
+std::size_t faults_of(const Outcome& outcome) {
+  return outcome.script.empty() ? count_faults(outcome.choices) : outcome.script.size();
+}
+
+void print_json(const Shrunk& shrunk, std::int64_t took_ms, const std::string& out_file) {
+  const boost::json::object object{{"scenario", shrunk.outcome.scenario},
+                                   {"seed", shrunk.outcome.seed},
+                                   {"oracle", shrunk.outcome.failure->oracle},
+                                   {"fingerprint", shrunk.outcome.failure->fingerprint},
+                                   {"choices_before", shrunk.failing.choices.size()},
+                                   {"choices", shrunk.outcome.choices.size()},
+                                   {"faults_before", faults_of(shrunk.failing)},
+                                   {"faults", faults_of(shrunk.outcome)},
+                                   {"script", boost::json::value_from(shrunk.outcome.script)},
+                                   {"seconds", seconds_number(took_ms * 1'000'000)},
+                                   {"runs", shrunk.runs},
+                                   {"file", out_file}};
+  fmt::print("{}\n", printable_json(object));
+}
+
+// What happens in the run that is left: few choices do not say by themselves what they mean.
+void print_story(const std::string& out_file, const std::string& program) {
+  const auto story = output_of(program, {"show", out_file, "--format", "text"});
+  if (story) fmt::print("what happens:\n{}", *story);
+}
+
+// A JSON string is a string of TOML, too.
+void print_script(const Outcome& left) {
+  if (left.script.empty()) return;
+  fmt::print("to try these faults with many seeds, add to [storm]:\n  script = [\n");
+  for (const std::string& line : left.script) {
+    fmt::print("    {},\n", boost::json::serialize(boost::json::string(line)));
+  }
+  fmt::print("  ]\n");
+  std::vector<std::string> conditions;
+  for (const auto& [fault, count] : left.evidence.faults) {
+    if (count > 0 && (fault.starts_with("bad_") || fault == "preemption")) {
+      conditions.push_back(fault);
+    }
+  }
+  if (!conditions.empty()) fmt::print("  with = [\"{}\"]\n", fmt::join(conditions, "\", \""));
+}
+
+void print_progress(std::size_t faults, std::uint64_t runs) {
+  fmt::print("  {} fault{} after {} run{}\n", faults, faults == 1 ? "" : "s", runs,
+             runs == 1 ? "" : "s");
+  std::fflush(stdout);
+}
+
+void print_text(const Shrunk& shrunk, std::int64_t took_ms, const std::string& out_file,
+                const std::string& program) {
+  const Outcome& left = shrunk.outcome;
+  fmt::print("{} choices are left after {}.{:03} s and {} runs: {}\n", left.choices.size(),
+             took_ms / 1000, took_ms % 1000, shrunk.runs, left.failure->message);
+  print_choices(left.choices);
+  print_story(out_file, program);
+  print_script(left);
+  fmt::print("  repeat: {} replay {}{}\n", shell_word(this_program().called_as),
+             shell_word(out_file), this_program().images_flag);
+}
+
+int shrink_run(const ShrinkOptions& options) {
+  auto job = find_run(options.what, options.seed);
+  if (!job) return usage(job.error().message);
+  const auto start = std::chrono::steady_clock::now();
+  const std::string out_file =
+      options.out_file.empty() ? default_out_file(options) : options.out_file;
+  const auto usable = check_flags({{"--program", files::check_executable(options.program)},
+                                   {"--out", files::check_writable(out_file)}});
+  if (!usable) return usage(usable.error().message);
+  WorkerPool pool(options.workers, options.program);
+  TrialOptions limits{.budget_ms = std::chrono::milliseconds(options.budget).count()};
+  if (!options.json) limits.on_fewer_faults = print_progress;
+  const auto shrunk = shrink_job(pool, *job, limits, out_file, [&](const Outcome& failing) {
+    if (options.json) return;
+    fmt::print("{} choices break '{}': {}\n", failing.choices.size(), failing.failure->oracle,
+               failing.failure->message);
+    std::fflush(stdout);
+  });
+  if (!shrunk) return usage(shrunk.error().message);
+  const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(
+      std::chrono::steady_clock::now() - start);
+  if (options.json) {
+    print_json(*shrunk, took.count(), out_file);
+  } else {
+    print_text(*shrunk, took.count(), out_file, options.program);
+  }
+  return static_cast<int>(ExitCode::held);
+}
+
+}  // namespace
+
+void add_shrink(cli::Command& app, Command& chosen) {
+  const auto options = std::make_shared<ShrinkOptions>();
+  cli::Command command =
+      app.add_command("shrink", "Reduce a failing run to as few random choices as possible");
+  add_study_flags(command, *options);
+  command.add("--out FILE", options->out_file, "The .repro file to write")
+      .by_default("RUN.shrunk.repro");
+  command.add_switch("--json", options->json, "Print the result as one JSON object");
+  command.on_chosen([&chosen, options] { chosen = [options] { return shrink_run(*options); }; });
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,129 @@
+// The flags of `keelson-sim gate` and `keelson-sim merge`.
+#include <fmt/format.h>
+
+#include <memory>
+#include <sstream>
+
+#include "tools/files.h"
+#include "tools/simulate/command.h"
+#include "tools/simulate/gate/gate.h"
+#include "tools/simulate/gate/gate_report.h"
+#include "tools/simulate/runs/faults_flag.h"
+#include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/this_program.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+struct GateFlags {
+  GateOptions options;
+  std::chrono::seconds time{0};
+  std::string shard;
+  std::chrono::seconds shrink{20};
+  std::chrono::seconds limit{600};
+};
+
+int gate(GateFlags flags) {
+  GateOptions& options = flags.options;
+  options.time_ms = std::chrono::milliseconds(flags.time).count();
+  options.shrink_ms = std::chrono::milliseconds(flags.shrink).count();
+  options.times = times_within(flags.limit);
+  if (options.time_ms == 0 && options.seeds == 0) options.time_ms = 60'000;
+  if (!flags.shard.empty()) {
+    char slash = 0;
+    std::istringstream in(flags.shard);
+    if (!(in >> options.shard >> slash >> options.shards) || slash != '/' ||
+        options.shard >= options.shards) {
+      return usage("--shard: '" + flags.shard + "' is not I/N with I < N");
+    }
+  }
+  if (has_faults_flag() && options.scenarios.empty()) return usage("--faults needs --scenario");
+  for (std::string& name : options.scenarios) {
+    const auto limited = with_faults_flag(name);
+    if (!limited) return usage(limited.error().message);
+    name = *limited;
+    if (const auto scenario = look_up_scenario(name); !scenario) {
+      return usage(scenario.error().message);
+    }
+  }
+  if (options.out_directory.empty()) return usage("--out: the name of the directory is empty");
+  const auto usable = check_flags({{"--out", files::prepare_directory(options.out_directory)},
+                                   {"--junit", files::check_writable(options.junit_file)},
+                                   {"--shares", files::check_writable(options.shares_file)}});
+  if (!usable) return usage(usable.error().message);
+  return run_gate(options);
+}
+
+struct MergeFlags {
+  std::vector<std::string> files;
+  std::string junit_file;
+  bool json = false;
+};
+
+int merge(const MergeFlags& flags) {
+  GateReport whole;
+  for (const std::string& path : flags.files) {
+    const auto text = files::read(path);
+    if (!text) return usage(text.error().message);
+    const auto report = gate_report_from_json(*text);
+    if (!report) return usage(path + ": " + report.error().message);
+    const Result<void> merged = merge_into(whole, *report);
+    if (!merged) return usage(path + ": " + merged.error().message);
+  }
+  if (!flags.junit_file.empty()) {
+    const auto written = files::write(flags.junit_file, to_junit(whole));
+    if (!written) return usage("--junit: " + written.error().message);
+  }
+  fmt::print("{}", flags.json ? to_json(whole) + "\n" : to_text(whole));
+  return static_cast<int>(exit_code(whole));
+}
+
+}  // namespace
+
+void add_gate(cli::Command& app, Command& chosen) {
+  const auto flags = std::make_shared<GateFlags>();
+  GateOptions& options = flags->options;
+  options.base = "keelson";
+  cli::Command command = app.add_command("gate", "Run stored failures and new seeds, for CI");
+  add_time(command, "--time", flags->time, "How long to run new seeds")
+      .by_default("60s without --seeds");
+  command.add("--seeds N", options.seeds, "Number of seeds to run in each shard")
+      .by_default("as many as fit in --time");
+  command.add("--scenario NAME", options.scenarios, "Run only this scenario; may be repeated")
+      .by_default("all");
+  command.add("--base TEXT", options.base, "New seeds are derived from this, such as a commit id");
+  command.add("--shard I/N", flags->shard, "Run every Nth seed, starting at index I")
+      .by_default("0/1");
+  command.add("--jobs N", options.workers, "Number of worker processes").range(2, 64);
+  command.add("--regressions DIR", options.regressions, "Directory of stored failures")
+      .by_default(options.regressions + ", if it exists");
+  command
+      .add("--shares FILE", options.shares_file,
+           "Keep past results in this file, and give more time to scenarios that found failures")
+      .by_default("equal time for all");
+  add_time(command, "--shrink", flags->shrink,
+           "Time limit for shrinking each kind of failure, or 0 not to shrink", 0);
+  add_limit(command, flags->limit);
+  add_faults_flag(command);
+  command.add("--junit FILE", options.junit_file, "Write a JUnit XML report").by_default("none");
+  command.add("--out DIR", options.out_directory, "Directory for the files of failures");
+  command.add_switch("--json", options.json, "Print the result as one JSON object");
+  command.on_chosen([&chosen, command, flags] {
+    for (const cli::Flag& flag : command.flags()) {
+      if (flag.name == "--regressions" && flag.value) flags->options.are_regressions_named = true;
+    }
+    chosen = [flags] { return gate(*flags); };
+  });
+}
+
+void add_merge(cli::Command& app, Command& chosen) {
+  const auto flags = std::make_shared<MergeFlags>();
+  cli::Command command = app.add_command("merge", "Combine the reports of a gate's shards");
+  command.add("files FILE", flags->files, "The outputs of `gate --shard I/N --json`").required();
+  command.add("--junit FILE", flags->junit_file, "Write a JUnit XML report").by_default("none");
+  command.add_switch("--json", flags->json, "Print the result as one JSON object");
+  command.on_chosen([&chosen, flags] { chosen = [flags] { return merge(*flags); }; });
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,412 @@
+// Tested by tests/tools/simulate/gate_report_test.cc and tests/tools/keelson_sim_test.py.
+#include "tools/simulate/gate/gate_report.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <pugixml.hpp>
+#include <set>
+#include <sstream>
+
+#include "scenarios/stage/printed_text.h"
+#include "tools/simulate/reports/assertion_report.h"
+#include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/summary_text.h"
+#include "tools/simulate/reports/wording.h"
+#include "tools/simulate/this_program.h"
+
+namespace keelson::simulate {
+
+namespace json = boost::json;
+
+namespace {
+
+// Fewer seeds of a scenario than this say little about which paths it can take.
+constexpr std::uint64_t kSeedsToJudgeReached = 200;
+
+void add(Summary& sum, const Summary& each) {
+  sum.seeds += each.seeds;
+  sum.failure_count += each.failure_count;
+  sum.failures.insert(sum.failures.end(), each.failures.begin(), each.failures.end());
+  sum.divergences.insert(sum.divergences.end(), each.divergences.begin(), each.divergences.end());
+  sum.virtual_ns += each.virtual_ns;
+  sum.wall_ns = std::max(sum.wall_ns, each.wall_ns);
+  sum.events += each.events;
+  sum.digest_sum += each.digest_sum;
+  sum.last_digest = each.last_digest;
+  for (const auto& [kind, count] : each.faults) {
+    sum.faults[kind].injected += count.injected;
+    sum.faults[kind].effective += count.effective;
+  }
+  for (const auto& [name, count] : each.reached) sum.reached[name] += count;
+  for (const auto& [name, count] : each.counts) sum.counts[name] += count;
+  sum.evidence.add(each.evidence);
+}
+
+std::string verdict(const Regression& regression) {
+  if (regression.failure) {
+    return fmt::format("BROKEN by '{}': {}", regression.failure->oracle,
+                       regression.failure->message);
+  }
+  if (!regression.is_deterministic) return "NOT DETERMINISTIC";
+  if (regression.is_stale()) return "STALE: " + regression.staleness();
+  return regression.is_accepted ? "met an accepted failure" : "held";
+}
+
+bool is_well(const Regression& regression) {
+  return !regression.failure && regression.is_deterministic && !regression.is_stale();
+}
+
+// The seeds of one scenario, or of all, have held only if the whole gate has.
+std::string bound(const Summary& each, const GateReport& report, ExitCode whole) {
+  if (each.failure_count > 0) return "BROKEN in " + counted(each.failure_count, "seed");
+  if (!each.divergences.empty()) return "NOT DETERMINISTIC";
+  if (whole == ExitCode::vacuous) return "no failure, but the gate is VACUOUS";
+  if (whole != ExitCode::held) return "no failure in these seeds, but the gate has failed";
+  if (report.is_shard()) return "no failure in this shard; `merge` gives the verdict";
+  if (each.seeds <= 3) return "held; too few runs to estimate a failure rate";
+  return fmt::format("held; with 95 % confidence fewer than {:.2g} of such runs fail (3/{})",
+                     3.0 / static_cast<double>(each.seeds), each.seeds);
+}
+
+// One failure of each sort, with the line that repeats it.
+std::string say_failures(const Summary& all) {
+  std::string text;
+  for (const Outcome* const each : all.kinds_of_failures()) {
+    text += fmt::format("BROKEN '{}' in {}: {}\n  repeat: {}\n", each->failure->oracle,
+                        each->scenario, each->failure->message, repeat_line(*each));
+  }
+  return text;
+}
+
+std::string say_faults(const Summary& all) {
+  FaultCount sum;
+  std::size_t kinds = 0;
+  std::string idle;
+  for (const auto& [kind, count] : all.faults) {
+    if (kind == "clock.origin") continue;  // Every clock has one, also without a storm.
+    ++kinds;
+    sum.injected += count.injected;
+    sum.effective += count.effective;
+    if (count.injected > 0 && count.effective == 0) idle += " " + kind;
+  }
+  return fmt::format("faults: {} injected, of {} kinds, with {} effects; kinds without any:{}\n",
+                     sum.injected, kinds, sum.effective, idle.empty() ? " none" : idle);
+}
+
+std::string say_paths(const Summary& all) {
+  std::size_t taken = 0;
+  std::string missed;
+  for (const auto& [path, count] : all.reached) {
+    if (count > 0) ++taken;
+    else missed += "\n  " + path;
+  }
+  return fmt::format("paths: {} of {} taken; not taken:{}\n", taken, all.reached.size(),
+                     missed.empty() ? " none" : missed);
+}
+
+// What is still to be seen when all that is above has scrolled away.
+std::string conclusion(const Summary& all, const std::string& outcome, bool with_counters) {
+  const double wall = seconds_number(all.wall_ns);
+  const auto seeds = static_cast<double>(all.seeds);
+  std::string text = with_counters ? "\n" + say_faults(all) + say_paths(all) : "\n";
+  text += fmt::format("{} seeds, each run twice, in {:.1f} s: {:.1f} a second; {}\n", all.seeds,
+                      wall, wall > 0 ? seeds / wall : 0, outcome);
+  for (const std::string& each : all.vacuities) text += "VACUOUS: " + each + "\n";
+  return text + say_failures(all);
+}
+
+json::object to_object(const Regression& regression) {
+  json::object object{{"file", regression.file},
+                      {"scenario", regression.scenario},
+                      {"listed", regression.listed},
+                      {"matched", regression.matched},
+                      {"deterministic", regression.is_deterministic},
+                      {"missed_faults", json::value_from(regression.missed_faults)},
+                      {"accepted", regression.is_accepted},
+                      {"verdict", verdict(regression)}};
+  if (!regression.failure) return object;
+  object["failure"] = json::object{{"oracle", regression.failure->oracle},
+                                   {"message", regression.failure->message},
+                                   {"fingerprint", regression.failure->fingerprint}};
+  return object;
+}
+
+Regression regression_from(const json::object& object) {
+  Regression regression{.file = std::string(object.at("file").as_string()),
+                        .scenario = std::string(object.at("scenario").as_string()),
+                        .listed = object.at("listed").to_number<std::uint64_t>(),
+                        .matched = object.at("matched").to_number<std::uint64_t>(),
+                        .is_deterministic = object.at("deterministic").as_bool()};
+  if (const json::value* const missed = object.if_contains("missed_faults")) {
+    regression.missed_faults = json::value_to<std::vector<std::string>>(*missed);
+    regression.is_accepted = object.at("accepted").as_bool();
+  }
+  if (const json::value* const failure = object.if_contains("failure")) {
+    regression.failure = Outcome::Failure{
+        .oracle = std::string(failure->at("oracle").as_string()),
+        .message = std::string(failure->at("message").as_string()),
+        .fingerprint = std::string(failure->at("fingerprint").as_string())};
+  }
+  return regression;
+}
+
+json::object to_object(const Shard& shard) {
+  return {{"base", shard.base},
+          {"shard", shard.index},
+          {"shards", shard.count},
+          {"scenarios", json::value_from(shard.scenarios)}};
+}
+
+Shard shard_from(const json::object& object) {
+  Shard shard{.base = std::string(object.at("base").as_string()),
+              .index = object.at("shard").to_number<std::uint64_t>(),
+              .count = object.at("shards").to_number<std::uint64_t>()};
+  if (const json::value* const scenarios = object.if_contains("scenarios")) {
+    shard.scenarios = json::value_to<std::vector<std::string>>(*scenarios);
+  }
+  return shard;
+}
+
+// Boost.JSON throws if a member is missing or has another type.
+Result<GateReport> report_from(const json::object& object) {
+  GateReport report;
+  for (const json::value& each : object.at("scenarios").as_array()) {
+    TRY(Summary summary, summary_from_json(json::serialize(each)));
+    report.scenarios.push_back(std::move(summary));
+  }
+  for (const json::value& each : object.at("regressions").as_array()) {
+    report.regressions.push_back(regression_from(each.as_object()));
+  }
+  report.artifacts = json::value_to<std::vector<std::string>>(object.at("artifacts"));
+  report.canary = std::string(object.at("canary").as_string());
+  if (const json::value* const own = object.if_contains("seeds_of")) {
+    report.shards.push_back(shard_from(own->as_object()));
+  } else if (const json::value* const merged = object.if_contains("merged")) {
+    for (const json::value& each : merged->as_array()) {
+      report.shards.push_back(shard_from(each.as_object()));
+    }
+    report.is_merged = true;
+  }
+  return report;
+}
+
+pugi::xml_node add_case(pugi::xml_node suite, const std::string& group, const std::string& name) {
+  pugi::xml_node test = suite.append_child("testcase");
+  test.append_attribute("classname") = group.c_str();
+  test.append_attribute("name") = scenarios::printable_text(name).c_str();
+  return test;
+}
+
+void add_failure(pugi::xml_node test, const std::string& message, const std::string& text) {
+  pugi::xml_node failure = test.append_child("failure");
+  failure.append_attribute("message") = scenarios::printable_text(message).c_str();
+  failure.text() = scenarios::printable_text(text).c_str();
+}
+
+// A path is judged where a scenario had seeds enough; of the others, where all that demand it had
+// so many together and it was taken nowhere.
+void judge_reached(const GateReport& report, Summary& all) {
+  std::map<std::string, std::uint64_t> seeds_in_vain;  // By path.
+  for (const Summary& each : report.scenarios) {
+    for (const auto& [name, count] : each.reached) {
+      if (count > 0) continue;
+      if (each.seeds >= kSeedsToJudgeReached) {
+        all.vacuities.push_back(fmt::format("{}: never reached: {}", each.scenario, name));
+      } else if (all.reached.at(name) == 0) {
+        seeds_in_vain[name] += each.seeds;
+      }
+    }
+  }
+  for (const auto& [name, seeds] : seeds_in_vain) {
+    if (seeds < kSeedsToJudgeReached) continue;
+    all.vacuities.push_back(fmt::format("never reached in any scenario: {}", name));
+  }
+}
+
+// Each scenario file needs evidence of its own. Built-in scenarios share a gate with so many others
+// that each may get only a calm seed.
+void add_missing_evidence(const GateReport& report, std::vector<std::string>& vacuities) {
+  Summary built_in;
+  for (const Summary& each : report.scenarios) {
+    if (!each.evidence.is_counted) {
+      add(built_in, each);
+      continue;
+    }
+    for (const std::string& missing : missing_evidence(each)) {
+      vacuities.push_back(each.scenario + ": " + missing);
+    }
+  }
+  if (built_in.seeds == 0) return;
+  for (std::string& missing : missing_evidence(built_in)) vacuities.push_back(std::move(missing));
+}
+
+void add_missing_work(const GateReport& report, std::vector<std::string>& vacuities) {
+  for (const std::string& missing : missing_shards(report.shards)) vacuities.push_back(missing);
+  std::set<std::string> without_seeds;
+  for (const Shard& shard : report.shards) {
+    without_seeds.insert(shard.scenarios.begin(), shard.scenarios.end());
+  }
+  for (const Summary& each : report.scenarios) without_seeds.erase(each.scenario);
+  for (const std::string& name : without_seeds) {
+    vacuities.push_back(name + ": no seed was run; raise --seeds or --time");
+  }
+}
+
+}  // namespace
+
+Summary judge(const GateReport& report) {
+  Summary all;
+  all.scenario = "gate";
+  for (const Summary& each : report.scenarios) add(all, each);
+  if (report.is_shard()) return all;
+  add_missing_work(report, all.vacuities);
+  add_missing_evidence(report, all.vacuities);
+  // Faults are judged over all scenarios: one alone may draw a rare one in vain.
+  all.judge_vacuity(false);
+  judge_reached(report, all);
+  for (const Summary& each : report.scenarios) add_vacuous_assertions(each, all.vacuities);
+  if (report.canary.empty()) {
+    all.vacuities.push_back(
+        "the canary did not fail, or did not shrink: this gate cannot detect failures");
+  }
+  for (const Regression& each : report.regressions) {
+    if (!each.is_stale()) continue;
+    all.vacuities.push_back(fmt::format("{}: {}; store the failure again, or remove the file",
+                                        each.file, each.staleness()));
+  }
+  return all;
+}
+
+ExitCode exit_code(const GateReport& report) {
+  const auto broken = [](const Regression& each) { return each.failure.has_value(); };
+  const auto parted = [](const Regression& each) { return !each.is_deterministic; };
+  const Summary all = judge(report);
+  const auto& regressions = report.regressions;
+  if (std::any_of(regressions.begin(), regressions.end(), broken)) return ExitCode::broken;
+  if (all.failure_count > 0) return all.exit_code();
+  if (std::any_of(regressions.begin(), regressions.end(), parted)) {
+    return ExitCode::not_deterministic;
+  }
+  return all.exit_code();
+}
+
+std::string to_text(const GateReport& report) {
+  const Summary all = judge(report);
+  const ExitCode code = exit_code(report);
+  // Evidence belongs to a scenario, and is shown below.
+  Summary totals = all;
+  totals.evidence = {};
+  // The evidence of a scenario file counts its faults by the names that the file uses.
+  const bool with_counters = !std::ranges::all_of(
+      report.scenarios, [](const Summary& each) { return each.evidence.is_counted; });
+  std::string text = to_text(totals, with_counters);
+  for (const Summary& each : report.scenarios) {
+    text += fmt::format("{:20} {:>7} seeds, {:>9.0f} virtual seconds: {}\n", each.scenario,
+                        each.seeds, seconds_number(each.virtual_ns), bound(each, report, code));
+    if (each.evidence.is_counted) text += "  evidence: " + say_evidence(each) + "\n";
+    text += caveats_as_text(each);
+  }
+  if (!report.canary.empty()) text += fmt::format("{:20} {}\n", "canary", report.canary);
+  for (const Regression& each : report.regressions) {
+    text += fmt::format("regression {}: {}; {} % of its {} choices were asked for\n", each.file,
+                        verdict(each), each.match_percent(), each.listed);
+  }
+  for (const std::string& file : report.artifacts) text += fmt::format("written: {}\n", file);
+  return text + conclusion(all, bound(all, report, code), with_counters);
+}
+
+std::string to_json(const GateReport& report) {
+  json::object object = json::parse(to_json(judge(report))).as_object();
+  json::array scenarios;
+  for (const Summary& each : report.scenarios) scenarios.push_back(json::parse(to_json(each)));
+  json::array regressions;
+  for (const Regression& each : report.regressions) regressions.push_back(to_object(each));
+  object["scenarios"] = std::move(scenarios);
+  object["regressions"] = std::move(regressions);
+  object["artifacts"] = json::value_from(report.artifacts);
+  object["canary"] = report.canary;
+  json::array shards;
+  for (const Shard& each : report.shards) shards.push_back(to_object(each));
+  if (!shards.empty() && report.is_merged) object["merged"] = shards;
+  if (!shards.empty() && !report.is_merged) object["seeds_of"] = shards.front();
+  return printable_json(object);
+}
+
+Result<GateReport> gate_report_from_json(const std::string& text) {
+  boost::system::error_code failed;
+  const json::value value = json::parse(text, failed);
+  const Error no_report{ErrorCode::corrupt, "not the output of `gate --json`"};
+  if (failed || !value.is_object()) return no_report;
+  try {
+    return report_from(value.get_object());
+  } catch (const std::exception&) {
+    return no_report;
+  }
+}
+
+std::string to_junit(const GateReport& report) {
+  pugi::xml_document document;
+  pugi::xml_node suite = document.append_child("testsuite");
+  suite.append_attribute("name") = (program_name() + " gate").c_str();
+  suite.append_attribute("tests") =
+      static_cast<unsigned>(report.scenarios.size() + report.regressions.size() + 1);
+  for (const Summary& each : report.scenarios) {
+    pugi::xml_node test = add_case(suite, "gate", each.scenario);
+    test.append_attribute("time") = fmt::format("{:.3f}", seconds_number(each.wall_ns)).c_str();
+    const std::string caveats = scenarios::printable_text(caveats_as_text(each));
+    if (each.exit_code() == ExitCode::held) {
+      if (!caveats.empty()) test.append_child("system-out").text() = caveats.c_str();
+      continue;
+    }
+    add_failure(test,
+                each.failures.empty() ? "not deterministic or vacuous"
+                                      : each.failures.front().failure->message,
+                to_text(each));
+  }
+  for (const Regression& each : report.regressions) {
+    const pugi::xml_node test = add_case(suite, "regression", each.file);
+    if (!is_well(each)) add_failure(test, verdict(each), verdict(each));
+  }
+  const Summary all = judge(report);
+  const pugi::xml_node whole = add_case(suite, "gate", "the gate sees");
+  std::string vacuities;
+  for (const std::string& vacuity : all.vacuities) vacuities += vacuity + "\n";
+  if (!all.vacuities.empty()) add_failure(whole, all.vacuities.front(), vacuities);
+  std::ostringstream out;
+  document.save(out, "  ");
+  return out.str();
+}
+
+Result<void> merge_into(GateReport& report, const GateReport& shard) {
+  for (const Shard& each : shard.shards) {
+    TRY(check_is_new(each, report.shards));
+    report.shards.push_back(each);
+  }
+  report.is_merged = true;
+  for (const Summary& each : shard.scenarios) {
+    const auto known = std::find_if(
+        report.scenarios.begin(), report.scenarios.end(),
+        [&](const Summary& summary) { return summary.scenario == each.scenario; });
+    if (known == report.scenarios.end()) {
+      report.scenarios.push_back(each);
+    } else {
+      add(*known, each);
+    }
+  }
+  // Every shard runs all of them, but perhaps on another kind of machine. The worst result counts.
+  for (const Regression& each : shard.regressions) {
+    const auto known = std::ranges::find(report.regressions, each.file, &Regression::file);
+    if (known == report.regressions.end()) {
+      report.regressions.push_back(each);
+    } else if (!known->failure && (each.failure || is_well(*known))) {
+      *known = each;
+    }
+  }
+  if (report.canary.empty()) report.canary = shard.canary;
+  report.artifacts.insert(report.artifacts.end(), shard.artifacts.begin(), shard.artifacts.end());
+  return {};
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,41 @@
+// What a gate found, or several shards of one together: for people, for programs, for CI.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/base/result.h"
+#include "tools/simulate/gate/regressions.h"
+#include "tools/simulate/gate/shards.h"
+#include "tools/simulate/reports/summary.h"
+
+namespace keelson::simulate {
+
+struct GateReport {
+  std::vector<Summary> scenarios;
+  std::vector<Regression> regressions;
+  std::string canary;           // What was seen of it; empty: nothing, and the gate is blind.
+  // The seeds that it ran. It has one entry, unless reports were merged.
+  std::vector<Shard> shards = {};
+  bool is_merged = false;
+  std::vector<std::string> artifacts;  // Files that were written about failures.
+
+  // One of several shards is not checked for vacuity. The merged report is.
+  bool is_shard() const { return !is_merged && !shards.empty() && shards.front().count > 1; }
+};
+
+// The scenarios added up, with what is vacuous about the whole.
+Summary judge(const GateReport& report);
+ExitCode exit_code(const GateReport& report);
+
+std::string to_text(const GateReport& report);
+std::string to_json(const GateReport& report);
+// Errors: corrupt.
+Result<GateReport> gate_report_from_json(const std::string& text);
+// JUnit XML, a test case for each scenario and each regression.
+std::string to_junit(const GateReport& report);
+
+// Adds the report of another shard. Errors: invalid_argument: `report` has its seeds already.
+Result<void> merge_into(GateReport& report, const GateReport& shard);
+
+}  // namespace keelson::simulate

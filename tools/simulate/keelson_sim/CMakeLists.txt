@@ -1,0 +1,10 @@
+add_executable(keelson-sim main.cc explore_command.cc replay_recording.cc resemble_command.cc)
+target_link_libraries(keelson-sim PRIVATE keelson_main keelson_scenarios keelson_explored_cluster keelson_server
+                      keelson_aws_promises)
+if(KEELSON_LINUX_PROGRAMS)
+  target_sources(keelson-sim PRIVATE keys_command.cc packaged_debugger.cc refused_command.cc scenario_files.cc
+                 doctor_command.cc init_command.cc scenario_text.cc)
+  target_link_libraries(keelson-sim PRIVATE keelson_posix keelson_compose keelson_aws_extension)
+endif()
+keelson_program(keelson-sim)
+target_compile_options(keelson-sim PRIVATE -O1)

@@ -1,0 +1,44 @@
+// `keelson-sim keys`. Tested by tests/scenarios/programs/test_keys.py.
+#include "tools/simulate/keelson_sim/keys_command.h"
+
+#include <fmt/format.h>
+
+#include <memory>
+
+#include "scenarios/system/toml/key_reference.h"
+#include "tools/simulate/keelson_sim/scenario_files.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+struct KeysFlags {
+  bool as_schema = false;
+  std::string check;
+};
+
+int run_keys(const KeysFlags& flags) {
+  if (flags.check.empty()) {
+    fmt::print("{}", flags.as_schema ? programs::key_schema() : programs::key_reference());
+    return 0;
+  }
+  const Result<scenarios::Scenario> scenario = read_scenario_file(flags.check);
+  if (!scenario) return usage(scenario.error().message);
+  fmt::print("{} is valid\n", flags.check);
+  return 0;
+}
+
+}  // namespace
+
+void add_keys(cli::Command& app, Command& chosen) {
+  const auto flags = std::make_shared<KeysFlags>();
+  cli::Command command = app.add_command("keys", "Print all keys of a scenario file, in Markdown");
+  const cli::Option schema =
+      command.add_switch("--schema", flags->as_schema, "Print a JSON Schema for editors instead");
+  command.add("--check FILE", flags->check, "Read this file instead, and report its first mistake")
+      .by_default("none")
+      .excludes(schema);
+  command.on_chosen([&chosen, flags] { chosen = [flags] { return run_keys(*flags); }; });
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,42 @@
+// keelson-sim: Keelson's own scenarios. The README beside this has the contract.
+#include "core/base/version.h"
+#include "scenarios/aws/promises/aws_promises.h"
+#include "scenarios/node/storms/catalogue.h"
+#include "tools/simulate/command.h"
+#include "tools/simulate/keelson_sim/doctor_command.h"
+#include "tools/simulate/keelson_sim/init_command.h"
+#include "tools/simulate/keelson_sim/keys_command.h"
+#include "tools/simulate/keelson_sim/packaged_debugger.h"
+#include "tools/simulate/keelson_sim/replay_recording.h"
+#include "tools/simulate/keelson_sim/scenario_files.h"
+
+int main(int argc, char** argv) {
+  namespace simulate = keelson::simulate;
+  simulate::ProgramParts parts{.about = "Tests your programs under simulated faults",
+                               .version = "keelson-sim " KEELSON_VERSION,
+                               .scenarios = keelson::scenarios::all_scenarios(),
+                               .feels_conditions = true,
+                               .more_commands = {simulate::add_explore, simulate::add_resemble},
+                               .replay_other = simulate::replay_recording};
+  parts.scenarios.push_back(keelson::scenarios::aws_promises());
+#if defined(__x86_64__)
+  parts.about += R"(
+
+  keelson-sim run --seeds 100 -- COMMAND    Find a seed that makes a flaky test fail
+  keelson-sim run --seeds 10 FILE           Run storms over a scenario file or a Compose file
+)";
+  parts.first_commands = {simulate::add_init, simulate::add_doctor};
+  parts.more_commands.push_back(simulate::add_refused);
+  parts.more_commands.push_back(simulate::add_config);
+  parts.more_commands.push_back(simulate::add_keys);
+  parts.read_scenario = simulate::read_scenario_file;
+  parts.digest_inputs = simulate::digest_inputs_of_file;
+  parts.debug_processes = simulate::debug_packaged_programs;
+#else
+  parts.read_scenario = [](const std::string& path) {
+    return keelson::Result<keelson::scenarios::Scenario>(keelson::Error{
+        keelson::ErrorCode::unsupported, path + ": packaged programs run on x86-64 only"});
+  };
+#endif
+  return simulate::run_program(argc, argv, std::move(parts));
+}

@@ -1,0 +1,114 @@
+// Tested by tests/scenarios/compose.
+#include "tools/simulate/keelson_sim/scenario_files.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "scenarios/aws/extension/with_aws.h"
+#include "scenarios/run/scenario_file.h"
+#include "scenarios/system/compose/description.h"
+#include "scenarios/system/compose/project.h"
+#include "scenarios/system/images/real_files.h"
+#include "scenarios/system/toml/generated_file.h"
+#include "sim/kernel/tracing/abilities.h"
+#include "tools/simulate/command.h"
+#include "tools/simulate/keelson_sim/scenario_text.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+struct FileInputs {
+  std::function<InputDigests()> digest;
+  std::optional<InputDigests> digests = {};
+};
+
+// By the names of the scenarios that this process has read.
+std::map<std::string, FileInputs>& inputs_of_files() {
+  static std::map<std::string, FileInputs> inputs;
+  return inputs;
+}
+
+// The inputs of a command are its programs, and the files that its arguments name.
+InputDigests digest_command(const programs::Host& host) {
+  InputDigests digests;
+  const std::filesystem::path folder = host.program.working_directory;
+  const auto add = [&](const std::string& name) {
+    std::error_code ignored;
+    if (!std::filesystem::is_regular_file(folder / name, ignored)) return;
+    const Result<std::string> digest = images::digest_of_file(folder / name);
+    if (digest) digests["file " + name] = *digest;
+  };
+  for (const packaged::Program& program : host.commands) {
+    add(program.path);
+    for (const std::string& argument : program.arguments) add(argument);
+  }
+  return digests;
+}
+
+Result<compose::Description> describe_scenario(const std::string& name) {
+  const std::optional<CommandScenario> command = command_in(name);
+  if (!command) return compose::read_description(name, process_environment());
+  TRY(programs::System system, programs::read_generated_system(text_for_command(*command)));
+  auto digest = [host = system.machines.front()] { return digest_command(host); };
+  return compose::Description{std::move(system), std::move(digest)};
+}
+
+int print_normal_form(const std::vector<std::string>& files) {
+  const compose::Variables environment = process_environment();
+  const Result<std::vector<std::string>> all =
+      files.size() == 1 ? compose::with_override_files(files.front(), environment) : files;
+  if (!all) return usage(all.error().message);
+  const Result<compose::Project> project = compose::read_project(*all, environment);
+  if (!project) return usage(project.error().message);
+  fmt::print("{}\n", compose::to_json(project->document));
+  return 0;
+}
+
+// Without an ability that is needed, reading the scenario fails and says why.
+void warn_of_missing_abilities() {
+  static bool has_checked = false;
+  if (this_program().is_worker || std::exchange(has_checked, true)) return;
+  const std::vector<packaged::Ability> abilities = packaged::check_abilities();
+  if (packaged::are_enough(abilities)) fmt::print(stderr, "{}", packaged::missing(abilities));
+}
+
+}  // namespace
+
+compose::Variables process_environment() {
+  compose::Variables variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view text = *entry;
+    const std::size_t equals = text.find('=');
+    if (equals != text.npos) variables.emplace(text.substr(0, equals), text.substr(equals + 1));
+  }
+  return variables;
+}
+
+Result<scenarios::Scenario> read_scenario_file(const std::string& name) {
+  warn_of_missing_abilities();
+  return programs::read_scenario(name, [&](const std::string& path) -> Result<programs::System> {
+    TRY(compose::Description read, describe_scenario(path));
+    inputs_of_files()[name] = {std::move(read.digest_inputs)};
+    return programs::with_aws(std::move(read.system));
+  });
+}
+
+InputDigests digest_inputs_of_file(const std::string& name) {
+  FileInputs& inputs = inputs_of_files().at(name);
+  if (!inputs.digests) inputs.digests = inputs.digest();
+  return *inputs.digests;
+}
+
+void add_config(cli::Command& app, Command& chosen) {
+  const auto files = std::make_shared<std::vector<std::string>>();
+  cli::Command command = app.add_command("config", "Print a Compose file as it was read, in JSON");
+  command.add("files FILE", *files, "Compose files; later ones override earlier ones").required();
+  command.on_chosen([&chosen, files] { chosen = [files] { return print_normal_form(*files); }; });
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,181 @@
+// Tested by tests/tools/simulate/evidence_report_test.cc and tests/tools/test_verdicts.py.
+#include "tools/simulate/reports/evidence_report.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <functional>
+#include <utility>
+
+#include "tools/simulate/reports/wording.h"
+#include "tools/simulate/runs/command_scenario.h"
+
+namespace keelson::simulate {
+
+namespace json = boost::json;
+
+namespace {
+
+using scenarios::Evidence;
+
+// A file that allows at most this many faults has picked them, and expects each to strike.
+constexpr std::size_t kMaxPickedFaults = 10;
+// With fewer seeds, a fault may be missing by chance.
+constexpr std::uint64_t kSeedsToMissAFault = 10;
+constexpr std::size_t kFaultsNamed = 3;
+
+constexpr const char* kAddClient =
+    "add a [[client]] or a [[workload]], in a Compose file under x-keelson";
+
+std::uint64_t sum_of(const Evidence::Counts& counts) {
+  std::uint64_t sum = 0;
+  for (const auto& [name, count] : counts) sum += count;
+  return sum;
+}
+
+std::vector<std::string> quoted_names(const Evidence::Counts& counts, bool are_zero) {
+  std::vector<std::string> names;
+  for (const auto& [name, count] : counts) {
+    if ((count == 0) == are_zero) names.push_back("'" + name + "'");
+  }
+  return names;
+}
+
+// Every clock starts at a moment of its own, which is no fault.
+std::uint64_t effects_in_ledger(const Summary& summary) {
+  std::uint64_t effects = 0;
+  for (const auto& [kind, count] : summary.faults) {
+    if (kind != "clock.origin") effects += count.effective;
+  }
+  return effects;
+}
+
+std::string why_no_fault(const Summary& summary) {
+  const Evidence& evidence = summary.evidence;
+  if (command_in(summary.scenario)) return "no fault struck; run more seeds, as with --seeds 100";
+  if (evidence.faults.empty()) {
+    return "no fault struck, because the storm allows none; name some in 'faults' of [storm]";
+  }
+  const bool are_picked = evidence.faults.size() <= kMaxPickedFaults;
+  return fmt::format(
+      "no fault struck{}; run more seeds, or allow faults in [storm] that this system can feel "
+      "(those of the network need two machines that talk to each other)",
+      are_picked ? ": " + listed(quoted_names(evidence.faults, true)) + " never had an effect"
+                 : "");
+}
+
+std::string say_struck_faults(const Evidence::Counts& faults) {
+  std::vector<std::pair<std::string, std::uint64_t>> struck(faults.begin(), faults.end());
+  std::erase_if(struck, [](const auto& each) { return each.second == 0; });
+  std::ranges::stable_sort(struck, std::greater(), [](const auto& each) { return each.second; });
+  std::string kinds;
+  for (std::size_t i = 0; i < std::min(struck.size(), kFaultsNamed); ++i) {
+    kinds += fmt::format("{}{} {}", i == 0 ? "" : ", ", struck[i].second, struck[i].first);
+  }
+  if (struck.size() > kFaultsNamed) {
+    kinds += ", and " + counted(struck.size() - kFaultsNamed, "more kind");
+  }
+  return counted(sum_of(faults), "fault") + (kinds.empty() ? "" : " (" + kinds + ")");
+}
+
+}  // namespace
+
+std::vector<std::string> missing_evidence(const Summary& summary) {
+  std::vector<std::string> missing;
+  const Evidence& evidence = summary.evidence;
+  if (summary.failure_count > 0) return missing;
+  if (!evidence.is_counted) {
+    if (effects_in_ledger(summary) == 0) {
+      missing.emplace_back("no fault struck; run more seeds, or add faults to the scenario");
+    }
+    return missing;
+  }
+  if (evidence.operations == 0 && evidence.health_checks == 0) {
+    missing.push_back(fmt::format("no client or health check used the system; {}", kAddClient));
+  }
+  if (sum_of(evidence.faults) == 0) missing.push_back(why_no_fault(summary));
+  if (evidence.promises.empty()) {
+    missing.emplace_back(
+        "no promise was checked, because an accepted failure ended every run; run more seeds, or "
+        "fix that failure");
+  }
+  return missing;
+}
+
+std::vector<std::string> warnings_of(const Summary& summary) {
+  std::vector<std::string> warnings;
+  const Evidence& evidence = summary.evidence;
+  for (const auto& [sentence, runs] : evidence.warnings) {
+    warnings.push_back(summary.seeds == 1
+                           ? sentence
+                           : fmt::format("{} ({} of {} seeds)", sentence, runs, summary.seeds));
+  }
+  if (summary.failure_count > 0) return warnings;
+  if (evidence.operations == 0 && evidence.health_checks > 0) {
+    warnings.push_back(fmt::format(
+        "only health checks used the system, so lost data or wrong answers would go unnoticed; {}",
+        kAddClient));
+  }
+  const std::vector<std::string> idle = quoted_names(evidence.faults, true);
+  if (!idle.empty() && idle.size() < evidence.faults.size() &&
+      evidence.faults.size() <= kMaxPickedFaults && summary.seeds >= kSeedsToMissAFault) {
+    const bool is_serial = command_in(summary.scenario) && listed(idle) == "'preemption'";
+    warnings.push_back(is_serial ? "nothing was preempted, so no race was tested: the command may "
+                                   "have only one thread"
+                                 : listed(idle) + " never had an effect");
+  }
+  for (const auto& [entry, runs] : evidence.accepted) {
+    if (runs > 0) continue;
+    warnings.push_back(
+        fmt::format("no failure matched the accepted {}; remove it if the bug is fixed", entry));
+  }
+  return warnings;
+}
+
+std::string say_evidence(const Summary& summary) {
+  const Evidence& evidence = summary.evidence;
+  if (!evidence.is_counted) return counted(effects_in_ledger(summary), "effect") + " of faults";
+  if (command_in(summary.scenario)) return say_struck_faults(evidence.faults);
+  std::vector<std::string> parts = {counted(evidence.operations, "operation")};
+  if (evidence.health_checks > 0) parts.push_back(counted(evidence.health_checks, "health check"));
+  parts.push_back(say_struck_faults(evidence.faults));
+  const std::vector<std::string> promises = quoted_names(evidence.promises, false);
+  parts.push_back(promises.empty() ? "no checked promise"
+                                   : fmt::format("the promise{} {}", promises.size() > 1 ? "s" : "",
+                                                 listed(promises)));
+  return listed(parts);
+}
+
+std::string caveats_as_text(const Summary& summary) {
+  std::string text;
+  for (const auto& [entry, runs] : summary.evidence.accepted) {
+    if (runs > 0) text += fmt::format("  accepted in {}: {}\n", counted(runs, "seed"), entry);
+  }
+  for (const std::string& warning : warnings_of(summary)) text += "  warning: " + warning + "\n";
+  return text;
+}
+
+json::value evidence_as_json(const Evidence& evidence) {
+  if (!evidence.is_counted) return nullptr;
+  return json::object{{"operations", evidence.operations},
+                      {"health_checks", evidence.health_checks},
+                      {"faults", json::value_from(evidence.faults)},
+                      {"promises", json::value_from(evidence.promises)},
+                      {"accepted", json::value_from(evidence.accepted)},
+                      {"warnings", json::value_from(evidence.warnings)}};
+}
+
+Evidence evidence_in(const json::object& owner) {
+  const json::value* const value = owner.if_contains("evidence");
+  if (value == nullptr || value->is_null()) return {};
+  return {.is_counted = true,
+          .operations = value->at("operations").to_number<std::uint64_t>(),
+          .health_checks = value->at("health_checks").to_number<std::uint64_t>(),
+          .faults = json::value_to<Evidence::Counts>(value->at("faults")),
+          .promises = json::value_to<Evidence::Counts>(value->at("promises")),
+          .accepted = json::value_to<Evidence::Counts>(value->at("accepted")),
+          .warnings = json::value_to<Evidence::Counts>(value->at("warnings"))};
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,29 @@
+// Says what a verdict rests on, and what it lacks.
+#pragma once
+
+#include <boost/json/fwd.hpp>
+#include <string>
+#include <vector>
+
+#include "tools/simulate/reports/summary.h"
+
+namespace keelson::simulate {
+
+// Returns a sentence for each kind of evidence that the runs lack, with what to add. Empty if a
+// promise was broken, which is evidence enough.
+std::vector<std::string> missing_evidence(const Summary& summary);
+
+// Returns a sentence for each thing that limits the verdict without making the runs vacuous.
+std::vector<std::string> warnings_of(const Summary& summary);
+
+// Returns "120 operations, 9 faults (6 crash, 3 pause), and checks of 'program' and 'history'".
+std::string say_evidence(const Summary& summary);
+
+// Returns indented lines with the accepted failures and the warnings.
+std::string caveats_as_text(const Summary& summary);
+
+boost::json::value evidence_as_json(const scenarios::Evidence& evidence);
+// Reads the member "evidence" of `owner`, which earlier releases do not write.
+scenarios::Evidence evidence_in(const boost::json::object& owner);
+
+}  // namespace keelson::simulate

@@ -1,0 +1,224 @@
+#include "tools/simulate/reports/summary.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <boost/locale/encoding_utf.hpp>
+#include <iterator>
+#include <set>
+#include <string_view>
+
+#include "core/base/bytes.h"
+#include "scenarios/stage/report.h"
+#include "tools/simulate/reports/assertion_report.h"
+#include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/wording.h"
+#include "tools/simulate/runs/command_scenario.h"
+#include "tools/simulate/this_program.h"
+
+namespace keelson::simulate {
+
+namespace json = boost::json;
+
+namespace {
+
+// A fault that was injected seldom may well have come to nothing each time.
+constexpr std::uint64_t kInjectedToJudge = 20;
+
+// Every world has these, whatever a scenario wants to go wrong. A system that looks at no clock, or
+// sends little, is not hurt by them: that tells something of the simulator only where the systems
+// are known to be.
+bool comes_unasked(std::string_view kind) {
+  constexpr std::string_view kConditions[] = {"clock.drift",    "clock.offset",  "clock.origin",
+                                              "net.bandwidth",  "net.delay_tail", "net.loss",
+                                              "net.segment",    "disk.slow"};
+  return std::find(std::begin(kConditions), std::end(kConditions), kind) != std::end(kConditions);
+}
+
+// A frequent failure must not push a rare one out of the report.
+void drop_last_repetition(std::vector<Outcome>& failures) {
+  std::set<std::string_view> seen;
+  auto last = failures.end();
+  for (auto each = failures.begin(); each != failures.end(); ++each) {
+    if (!seen.insert(each->failure->fingerprint).second) last = each;
+  }
+  if (last != failures.end()) failures.erase(last);
+}
+
+}  // namespace
+
+std::string seconds_text(std::int64_t ns) {
+  return fmt::format("{}.{:03}", ns / 1'000'000'000, ns / 1'000'000 % 1000);
+}
+
+double seconds_number(std::int64_t ns) { return static_cast<double>(ns) / 1e9; }
+
+void Summary::add(const Outcome& outcome) {
+  ++seeds;
+  if (outcome.failure) {
+    ++failure_count;
+    // Sorted by seed, so the report does not depend on which worker finishes first.
+    const auto is_later = [&](const Outcome& kept) { return kept.seed > outcome.seed; };
+    failures.insert(std::find_if(failures.begin(), failures.end(), is_later), outcome);
+    if (failures.size() > kFailuresKept) drop_last_repetition(failures);
+  }
+  virtual_ns += outcome.virtual_ns;
+  events += outcome.events;
+  // A sum of mixed digests: the order in which workers finish does not matter.
+  Bytes mixed;
+  append_u64(mixed, outcome.seed);
+  append_u64(mixed, outcome.digest);
+  digest_sum += hash64(mixed);
+  last_digest = outcome.digest;
+  for (const auto& [kind, count] : outcome.faults) {
+    // The end of a run that broke its promise may have come before an effect could.
+    if (outcome.failure && count.effective == 0) continue;
+    faults[kind].injected += count.injected;
+    faults[kind].effective += count.effective;
+  }
+  for (const auto& [name, count] : outcome.reached) reached[name] += count;
+  for (const auto& [name, count] : outcome.counts) counts[name] += count;
+  evidence.add(outcome.evidence);
+}
+
+std::vector<const Outcome*> Summary::kinds_of_failures() const {
+  std::set<std::string> seen;
+  std::vector<const Outcome*> kinds;
+  for (const Outcome& each : failures) {
+    if (seen.insert(each.scenario + each.failure->fingerprint).second) kinds.push_back(&each);
+  }
+  return kinds;
+}
+
+void Summary::judge_vacuity(bool judge_reached) {
+  const bool feels_conditions =
+      this_program().feels_conditions && !is_scenario_file(scenario);
+  for (const auto& [kind, count] : faults) {
+    if (comes_unasked(kind) && !feels_conditions) continue;
+    if (count.injected >= kInjectedToJudge && count.effective == 0) {
+      vacuities.push_back(
+          fmt::format("{}: {} was injected {} times and never had an effect", scenario, kind,
+                      count.injected));
+    }
+  }
+  if (!judge_reached) return;
+  for (const auto& [name, count] : reached) {
+    if (count == 0) vacuities.push_back(fmt::format("{}: never reached: {}", scenario, name));
+  }
+  add_vacuous_assertions(*this, vacuities);
+}
+
+std::uint64_t Summary::digest() const { return seeds == 1 ? last_digest : digest_sum; }
+
+ExitCode exit_code_of(const Outcome::Failure& failure) {
+  return failure.oracle == scenarios::kSimulatorFault ? ExitCode::simulator_fault
+                                                      : ExitCode::broken;
+}
+
+ExitCode Summary::exit_code() const {
+  // A broken promise comes first, even if the run was also vacuous.
+  for (const Outcome& each : failures) {
+    if (exit_code_of(*each.failure) == ExitCode::broken) return ExitCode::broken;
+  }
+  if (failure_count > 0) return failures.empty() ? ExitCode::broken : ExitCode::simulator_fault;
+  if (!divergences.empty()) return ExitCode::not_deterministic;
+  if (!vacuities.empty()) return ExitCode::vacuous;
+  return ExitCode::held;
+}
+
+std::string verdict_of(const Outcome::Failure& failure) {
+  const std::string what = exit_code_of(failure) == ExitCode::broken
+                               ? fmt::format("broke '{}'", failure.oracle)
+                               : "met a bug or a limit of the simulator";
+  return fmt::format("{} at {} s: {}", what, seconds_text(failure.at_ns), failure.message);
+}
+
+std::string repeat_line(const Outcome& outcome) {
+  return fmt::format("{} run {}", shell_word(this_program().called_as),
+                     words_of_run(outcome.scenario, outcome.seed));
+}
+
+std::string to_json(const Summary& summary) {
+  json::array failures;
+  for (const Outcome& outcome : summary.failures) {
+    failures.push_back(json::object{{"scenario", outcome.scenario},
+                                    {"seed", outcome.seed},
+                                    {"oracle", outcome.failure->oracle},
+                                    {"message", outcome.failure->message},
+                                    {"fingerprint", outcome.failure->fingerprint},
+                                    {"at_seconds", seconds_number(outcome.failure->at_ns)},
+                                    {"repeat", repeat_line(outcome)}});
+  }
+  json::object faults;
+  for (const auto& [kind, count] : summary.faults) {
+    faults[kind] = json::object{{"injected", count.injected}, {"effective", count.effective}};
+  }
+  const json::object object{{"scenario", summary.scenario},
+                            {"seeds", summary.seeds},
+                            {"failure_count", summary.failure_count},
+                            {"failures", std::move(failures)},
+                            {"divergences", json::value_from(summary.divergences)},
+                            {"vacuities", json::value_from(summary.vacuities)},
+                            {"virtual_seconds", seconds_number(summary.virtual_ns)},
+                            {"wall_seconds", seconds_number(summary.wall_ns)},
+                            {"events", summary.events},
+                            {"digest_sum", summary.digest_sum},
+                            {"digest", fmt::format("{:016x}", summary.digest())},
+                            {"faults", std::move(faults)},
+                            {"reached", json::value_from(summary.reached)},
+                            {"assertions", assertions_as_json(summary)},
+                            {"counts", json::value_from(summary.counts)},
+                            {"evidence", evidence_as_json(summary.evidence)},
+                            {"missing_evidence", json::value_from(missing_evidence(summary))},
+                            {"warnings", json::value_from(warnings_of(summary))}};
+  return printable_json(object);
+}
+
+std::string printable_json(const json::value& value) {
+  const std::string text = json::serialize(value);
+  return boost::locale::conv::utf_to_utf<char>(text.data(), text.data() + text.size());
+}
+
+Result<Summary> summary_from_json(const std::string& text) {
+  boost::system::error_code failed;
+  const json::value value = json::parse(text, failed);
+  const json::object* const object = value.if_object();
+  if (failed || object == nullptr || !object->contains("digest_sum")) {
+    return Error{ErrorCode::corrupt, "not a summary of keelson-sim"};
+  }
+  const auto number = [](const json::value& each) { return each.to_number<std::uint64_t>(); };
+  const auto nanoseconds = [](const json::value& each) {
+    return static_cast<std::int64_t>(each.to_number<double>() * 1e9 + 0.5);
+  };
+  Summary summary;
+  summary.scenario = std::string(object->at("scenario").as_string());
+  summary.seeds = number(object->at("seeds"));
+  summary.failure_count = number(object->at("failure_count"));
+  for (const json::value& each : object->at("failures").as_array()) {
+    Outcome outcome{.scenario = std::string(each.at("scenario").as_string()),
+                    .seed = number(each.at("seed"))};
+    outcome.failure = Outcome::Failure{
+        .oracle = std::string(each.at("oracle").as_string()),
+        .message = std::string(each.at("message").as_string()),
+        .fingerprint = std::string(each.at("fingerprint").as_string()),
+        .at_ns = nanoseconds(each.at("at_seconds"))};
+    summary.failures.push_back(std::move(outcome));
+  }
+  summary.divergences = json::value_to<std::vector<std::string>>(object->at("divergences"));
+  summary.virtual_ns = nanoseconds(object->at("virtual_seconds"));
+  summary.wall_ns = nanoseconds(object->at("wall_seconds"));
+  summary.events = number(object->at("events"));
+  summary.digest_sum = number(object->at("digest_sum"));
+  for (const auto& [kind, count] : object->at("faults").as_object()) {
+    summary.faults[kind] = {.injected = number(count.at("injected")),
+                            .effective = number(count.at("effective"))};
+  }
+  using Counts = std::map<std::string, std::uint64_t>;
+  summary.reached = json::value_to<Counts>(object->at("reached"));
+  summary.counts = json::value_to<Counts>(object->at("counts"));
+  summary.evidence = evidence_in(*object);
+  return summary;
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,81 @@
+// Summary: many outcomes added up, and how to tell programs about them.
+#pragma once
+
+#include <boost/json/fwd.hpp>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "tools/simulate/workers/outcome.h"
+
+namespace keelson::simulate {
+
+// The exit codes of keelson-sim. Of several that apply the first of this order counts: usage,
+// broken, simulator_fault, not_deterministic, vacuous.
+enum class ExitCode {
+  held = 0,
+  broken = 1,
+  usage = 2,
+  not_deterministic = 3,
+  vacuous = 4,
+  simulator_fault = 5,  // A bug or a limit of the simulator has ended a run.
+};
+
+// Returns `broken` or `simulator_fault`.
+ExitCode exit_code_of(const Outcome::Failure& failure);
+
+struct Summary {
+  std::string scenario;  // One, or "gate".
+  std::uint64_t seeds = 0;
+  // Has the lowest seed of each fingerprint, and other low ones up to `kFailuresKept`, in order.
+  std::vector<Outcome> failures;
+  std::uint64_t failure_count = 0;
+  std::vector<std::string> divergences;  // One sentence each: a seed with two digests.
+  std::int64_t virtual_ns = 0;
+  std::int64_t wall_ns = 0;          // Of the campaign, not the sum of the runs.
+  std::uint64_t events = 0;
+  std::uint64_t digest_sum = 0;      // Of what each seed and its digest were mixed to.
+  std::uint64_t last_digest = 0;
+  std::map<std::string, FaultCount> faults;
+  std::map<std::string, std::uint64_t> reached;
+  std::map<std::string, std::uint64_t> counts;
+  std::vector<std::string> vacuities;    // One sentence each.
+  scenarios::Evidence evidence;
+
+  struct ReproFile {
+    std::uint64_t seed = 0;
+    std::string path;
+  };
+  std::map<std::string, ReproFile> repro_files;  // Those that were written, by fingerprint.
+
+  static constexpr std::size_t kFailuresKept = 100;
+
+  void add(const Outcome& outcome);
+  // Finds faults without effect, of those that the scenarios draw, and, if `judge_reached`, paths
+  // never taken. Call it once, at the end.
+  void judge_vacuity(bool judge_reached);
+  // Returns the first of `failures` with each fingerprint.
+  std::vector<const Outcome*> kinds_of_failures() const;
+  ExitCode exit_code() const;
+  // Of one seed its own; of many the same whatever the order in which they were run.
+  std::uint64_t digest() const;
+};
+
+double seconds_number(std::int64_t ns);
+// Returns "1.250".
+std::string seconds_text(std::int64_t ns);
+
+// Returns "broke 'token' at 0.222 s: ...". The text of `run` and the page share it.
+std::string verdict_of(const Outcome::Failure& failure);
+
+// The line to paste that repeats a run.
+std::string repeat_line(const Outcome& outcome);
+
+// The object that --json prints: the contract is in the README.
+std::string to_json(const Summary& summary);
+// Serializes without the bytes that are not UTF-8, which a path on the command line may have.
+std::string printable_json(const boost::json::value& value);
+// Reads what to_json says of one scenario, but for what was vacuous. Errors: corrupt.
+Result<Summary> summary_from_json(const std::string& text);
+
+}  // namespace keelson::simulate

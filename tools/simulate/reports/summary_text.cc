@@ -1,0 +1,136 @@
+// Tested by tests/tools/test_verdicts.py.
+#include "tools/simulate/reports/summary_text.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "tools/simulate/reports/assertion_report.h"
+#include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/wording.h"
+#include "tools/simulate/runs/command_scenario.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+std::string say_broken(const Summary& summary) {
+  std::set<std::string> promises;
+  for (const Outcome& each : summary.failures) {
+    if (exit_code_of(*each.failure) != ExitCode::broken) continue;
+    promises.insert("'" + each.failure->oracle + "'");
+  }
+  const std::size_t kinds = summary.kinds_of_failures().size();
+  return fmt::format("Broken: {} of {} failed{}, and broke {}.", summary.failure_count,
+                     counted(summary.seeds, "seed"),
+                     kinds > 1 ? fmt::format(" in {} different ways", kinds) : "",
+                     listed({promises.begin(), promises.end()}));
+}
+
+std::string say_verdict(const Summary& summary) {
+  const std::string seeds = counted(summary.seeds, "seed");
+  const ExitCode code = summary.exit_code();
+  if (code == ExitCode::broken) return say_broken(summary);
+  if (code == ExitCode::simulator_fault) {
+    return fmt::format("No verdict: a bug or a limit of the simulator ended {} of {}.",
+                       summary.failure_count, seeds);
+  }
+  if (code == ExitCode::not_deterministic) {
+    return fmt::format("Not deterministic: {} of {} gave two different runs.",
+                       summary.divergences.size(), seeds);
+  }
+  const auto was_met = [](const auto& entry) { return entry.second > 0; };
+  const char* const except = std::ranges::any_of(summary.evidence.accepted, was_met)
+                                 ? " apart from accepted failures"
+                                 : "";
+  if (code == ExitCode::vacuous || !missing_evidence(summary).empty()) {
+    return fmt::format("Vacuous: no promise was broken in {}{}, but too little was tested.", seeds,
+                       except);
+  }
+  const std::optional<CommandScenario> command = command_in(summary.scenario);
+  const char* const held = !command                 ? "no promise was broken"
+                           : command->check.empty() ? "the command passed"
+                                                    : "the check passed";
+  return fmt::format("Held: {} in {}{}, with {}.", held, seeds, except, say_evidence(summary));
+}
+
+}  // namespace
+
+std::string failure_as_text(const Outcome& outcome, const std::string& repeat) {
+  return fmt::format("seed {} {}\n  repeat: {}\n", outcome.seed, verdict_of(*outcome.failure),
+                     repeat);
+}
+
+std::string findings_as_text(const Summary& summary) {
+  std::string text = fmt::format("{}: {}, {} virtual seconds in {} s, {} events, digest {:016x}\n",
+                                 summary.scenario, counted(summary.seeds, "seed"),
+                                 seconds_text(summary.virtual_ns), seconds_text(summary.wall_ns),
+                                 summary.events, summary.digest());
+  text += assertions_as_text(summary) + caveats_as_text(summary);
+  for (const std::string& each : summary.divergences) text += "  not deterministic: " + each + "\n";
+  for (const std::string& each : summary.vacuities) text += "  vacuous: " + each + "\n";
+  return text;
+}
+
+std::string counters_as_text(const Summary& summary) {
+  std::string text = summary.evidence.faults.empty() ? "" : "  faults that struck:\n";
+  for (const auto& [name, count] : summary.evidence.faults) {
+    text += fmt::format("    {:28} {:>10}\n", name, count);
+  }
+  text += "  faults (injected / effective):\n";
+  for (const auto& [kind, count] : summary.faults) {
+    text += fmt::format("    {:28} {:>10} {:>10}\n", kind, count.injected, count.effective);
+  }
+  text += "  reached:\n";
+  for (const auto& [name, count] : summary.reached) {
+    text += fmt::format("    {:54} {:>10}\n", name, count);
+  }
+  return text;
+}
+
+std::string conclusion_as_text(const Summary& summary, bool with_counters) {
+  std::string text = findings_as_text(summary);
+  for (const std::string& each : missing_evidence(summary)) text += "  vacuous: " + each + "\n";
+  if (with_counters) text += counters_as_text(summary);
+  for (const auto& [fingerprint, file] : summary.repro_files) {
+    text += fmt::format("  written: {}\n", file.path);
+  }
+  return text + say_verdict(summary) + "\n";
+}
+
+std::string to_text(const Summary& summary, bool with_counters) {
+  std::string text;
+  for (const Outcome& each : summary.failures) text += failure_as_text(each, repeat_line(each));
+  if (summary.failure_count > summary.failures.size()) {
+    text += fmt::format("... and {} more\n", summary.failure_count - summary.failures.size());
+  }
+  return text + findings_as_text(summary) + (with_counters ? counters_as_text(summary) : "");
+}
+
+void FailurePrinter::take(const Outcome& outcome) {
+  waiting_[outcome.seed] = {
+      .scenario = outcome.scenario, .seed = outcome.seed, .failure = outcome.failure};
+  while (const auto next = waiting_.extract(next_seed_)) {
+    if (next.mapped().failure) print(next.mapped());
+    ++next_seed_;
+  }
+}
+
+// A kind of failure that was shown before gets only the first line of its message.
+void FailurePrinter::print(const Outcome& outcome) {
+  Outcome shown = outcome;
+  if (!fingerprints_.insert(outcome.failure->fingerprint).second) {
+    if (printed_ >= Summary::kFailuresKept) return;
+    shown.failure->message =
+        outcome.failure->message.substr(0, outcome.failure->message.find('\n'));
+  }
+  ++printed_;
+  if (isatty(STDERR_FILENO) == 1) std::fputs("\r\033[K", stderr);  // The line of progress.
+  fmt::print("{}", failure_as_text(shown, repeat_line(shown)));
+  std::fflush(stdout);
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,45 @@
+// Tells people about runs: each failure, then what the runs add up to, then the verdict.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "tools/simulate/reports/summary.h"
+
+namespace keelson::simulate {
+
+// Returns the failure, and below it the command `repeat`. REQUIRES: the run failed.
+std::string failure_as_text(const Outcome& outcome, const std::string& repeat);
+
+// Returns the totals and what is wrong with the runs, apart from their failures.
+std::string findings_as_text(const Summary& summary);
+
+// Returns the simulator's own counters: faults by their mechanism, and paths that were reached.
+std::string counters_as_text(const Summary& summary);
+
+// Returns what `run` and `replay` print after the failures. It ends with one sentence of verdict.
+std::string conclusion_as_text(const Summary& summary, bool with_counters);
+
+// Returns the failures, the findings and the counters, for the reports of a gate.
+std::string to_text(const Summary& summary, bool with_counters = true);
+
+// Prints failures while a campaign runs. They come in the order of their seeds, so the text does
+// not depend on which worker finishes first.
+class FailurePrinter {
+ public:
+  explicit FailurePrinter(std::uint64_t first_seed) : next_seed_(first_seed) {}
+
+  // REQUIRES: the campaign runs consecutive seeds.
+  void take(const Outcome& outcome);
+
+ private:
+  void print(const Outcome& outcome);
+
+  std::uint64_t next_seed_;
+  std::map<std::uint64_t, Outcome> waiting_;  // By seed.
+  std::set<std::string> fingerprints_;
+  std::size_t printed_ = 0;
+};
+
+}  // namespace keelson::simulate

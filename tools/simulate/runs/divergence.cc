@@ -1,0 +1,53 @@
+// Tested by tests/tools/simulate/event_trace_test.cc and tests/sim/kernel/planted_bugs_test.py.
+#include "tools/simulate/runs/divergence.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "tools/simulate/subprocess.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+using Events = std::vector<EventTrace::Event>;
+
+// The first system call after the runs have parted; else whatever came first.
+std::string first_call(const Events& events) {
+  const auto is_call = [](const EventTrace::Event& event) {
+    return event.text.find(" call: ") != std::string::npos;
+  };
+  const auto found = std::find_if(events.begin(), events.end(), is_call);
+  const auto shown = found != events.end() ? found : events.begin();
+  if (shown == events.end()) return "ended";
+  return fmt::format("[{:>3}.{:06}s] {}", shown->at_ns / 1'000'000'000,
+                     shown->at_ns / 1'000 % 1'000'000, shown->text);
+}
+
+}  // namespace
+
+std::string describe_divergence(const EventTrace& one, const EventTrace& other) {
+  constexpr std::size_t kLookedAt = 50;
+  const auto parting = where_they_part(one, other, kLookedAt);
+  if (!parting) return "";
+  return fmt::format("\n    they differ at event {}\n      one run   {}\n      the other {}",
+                     parting->event, first_call(parting->after_in_a),
+                     first_call(parting->after_in_b));
+}
+
+std::string describe_divergence(const std::string& scenario, std::uint64_t seed) {
+  constexpr int kPairs = 3;
+  const auto run = [&] {
+    const auto text = output_of(kThisProgram, {"events", scenario, "--seed", std::to_string(seed)});
+    return parse_event_trace(text.value_or(""));
+  };
+  for (int i = 0; i < kPairs; ++i) {
+    std::string lines = describe_divergence(run(), run());
+    if (!lines.empty()) return lines;
+  }
+  return fmt::format("\n    {} more pairs of runs were alike", kPairs);
+}
+
+}  // namespace keelson::simulate

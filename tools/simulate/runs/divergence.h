@@ -1,0 +1,18 @@
+// Where two runs of one seed part, for a report that they did.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "tools/simulate/workers/event_trace.h"
+
+namespace keelson::simulate {
+
+// Runs the seed again, in pairs, until two runs differ. Returns lines that name the first system
+// call that does, or the first event if there is none.
+std::string describe_divergence(const std::string& scenario, std::uint64_t seed);
+
+// The lines for these two runs; empty if they are the same.
+std::string describe_divergence(const EventTrace& one, const EventTrace& other);
+
+}  // namespace keelson::simulate

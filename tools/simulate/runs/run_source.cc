@@ -1,0 +1,65 @@
+#include "tools/simulate/runs/run_source.h"
+
+#include <utility>
+
+#include "core/base/check.h"
+#include "tools/files.h"
+#include "tools/simulate/runs/faults_flag.h"
+#include "tools/simulate/runs/repro_location.h"
+#include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/inputs.h"
+
+namespace keelson::simulate {
+
+Result<sim::Repro> read_repro(const std::string& path) {
+  TRY(const std::string text, files::read(path));
+  auto repro = sim::parse_repro(text);
+  if (!repro) return Error{ErrorCode::invalid_argument, path + ": " + repro.error().message};
+  repro->scenario = locate_scenario(*repro, path);
+  if (const auto scenario = look_up_scenario(repro->scenario); !scenario) {
+    return Error{ErrorCode::invalid_argument, path + ": " + scenario.error().message};
+  }
+  return repro;
+}
+
+Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed) {
+  if (seed || is_scenario_file(what)) {
+    TRY(const std::string name, with_faults_flag(what));
+    const auto scenario = look_up_scenario(name);
+    if (!scenario) return scenario.error();
+    if (!seed) return Error{ErrorCode::invalid_argument, what + " is a scenario: add --seed N"};
+    return Job{.scenario = name, .seed = *seed, .wants_choices = true};
+  }
+  if (find_scenario(what) != nullptr) {
+    return Error{ErrorCode::invalid_argument, what + " is a scenario: add --seed N"};
+  }
+  TRY(auto repro, read_repro(what));
+  TRY(const std::string limited, with_faults_flag(repro.scenario));
+  if (limited != repro.scenario) {
+    return Error{ErrorCode::invalid_argument, what + " was recorded without --faults"};
+  }
+  warn_of_other_inputs(what, repro);
+  return Job{.scenario = repro.scenario,
+             .seed = repro.seed,
+             .fixed = std::move(repro.choices),
+             .wants_choices = true};
+}
+
+Outcome run_one(WorkerPool& pool, Job job) {
+  pool.begin(0, std::move(job));
+  std::optional<Outcome> done;
+  while (!done) {
+    (void)pool.wait(1000, [&](std::size_t, Outcome outcome) { done = std::move(outcome); });
+  }
+  return *std::move(done);
+}
+
+scenarios::RunLimits limits_beyond(const Outcome& failing) {
+  CHECK(failing.failure.has_value());
+  // It may fail later than the original, as benign choices can be slower ones: an early failure by
+  // several times.
+  return {.events = 2 * failing.events + 10'000,
+          .time = {failing.failure->at_ns / 4 * 5 + 2'000'000'000}};
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,162 @@
+#include "tools/simulate/workers/crashes.h"
+
+#include <assert.h>
+#include <fmt/format.h>
+#include <ucontext.h>
+#include <unistd.h>
+
+#include <array>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <string_view>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/runtime/fiber.h"
+#include "sim/tripwire/tripwire.h"
+#include "tools/simulate/reports/places.h"
+
+#if defined(__SANITIZE_ADDRESS__)
+#define KEELSON_HAS_OWN_REPORTS 1
+#elif defined(__has_feature)
+#if __has_feature(address_sanitizer)
+#define KEELSON_HAS_OWN_REPORTS 1
+#endif
+#endif
+
+namespace keelson::simulate {
+
+namespace {
+
+constexpr std::array kSignals = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
+// A fiber's stack may be what has run out.
+constexpr std::size_t kStackBytes = 512 << 10;
+constexpr unsigned kSecondsToReport = 5;
+
+std::function<void(const Crash&)>& reporter() {
+  static std::function<void(const Crash&)> report;
+  return report;
+}
+
+std::string_view name_of_signal(int number) {
+  switch (number) {
+    case SIGABRT:
+      return "SIGABRT";
+    case SIGSEGV:
+      return "SIGSEGV";
+    case SIGBUS:
+      return "SIGBUS";
+    case SIGFPE:
+      return "SIGFPE";
+    case SIGILL:
+      return "SIGILL";
+    default:
+      return "a signal";
+  }
+}
+
+[[noreturn]] void report_and_end(const Crash& crash) {
+  const sim::TripwireLifted lifted;
+  for (const int number : kSignals) std::signal(number, SIG_DFL);
+  std::signal(SIGALRM, SIG_DFL);
+  alarm(kSecondsToReport);
+  reporter()(crash);
+  std::fflush(stdout);
+  std::_Exit(1);
+}
+
+// A stack ends with a guard page, so a fault near the stack pointer is an overflow.
+bool is_out_of_stack(int number, const siginfo_t& about, const void* context) {
+  constexpr std::uintptr_t kLocalsMost = std::uintptr_t{64} << 20;
+  constexpr std::uintptr_t kRedZone = 4096;
+  const auto& registers = static_cast<const ucontext_t*>(context)->uc_mcontext;
+#if defined(__aarch64__)
+  const auto stack = static_cast<std::uintptr_t>(registers.sp);
+#else
+  const auto stack = static_cast<std::uintptr_t>(registers.gregs[REG_RSP]);
+#endif
+  const auto touched = reinterpret_cast<std::uintptr_t>(about.si_addr);
+  // The kernel reports a protected page and an installed guard with different codes.
+  const bool is_guard = about.si_code == SEGV_ACCERR || about.si_code == SEGV_MAPERR;
+  return number == SIGSEGV && is_guard && touched + kRedZone >= stack &&
+         touched < stack + kLocalsMost;
+}
+
+void on_signal(int number, siginfo_t* about, void* context) {
+  const sim::TripwireLifted lifted;
+  if (const char* const call = sim::tripped_by()) {
+    report_and_end(
+        {.oracle = "tripwire",
+         .kind = call,
+         .message = fmt::format("{} was called while a simulated world was running", call)});
+  }
+  const std::string place = number == SIGABRT ? "abort()" : place_of(interrupted_at(context));
+  if (is_out_of_stack(number, *about, context)) {
+    const Fiber* const fiber = Fiber::current();
+    report_and_end({.oracle = "crash",
+                    .kind = fmt::format("out of stack in {}", place),
+                    .message = fmt::format("fiber '{}' went beyond its stack in {}",
+                                           fiber == nullptr ? "" : fiber->name(),
+                                           function_at(interrupted_at(context)))});
+  }
+  report_and_end({.oracle = "crash",
+                  .kind = fmt::format("{} in {}", name_of_signal(number), place),
+                  .message = fmt::format("{} in {}", name_of_signal(number), place)});
+}
+
+void set_handlers(bool on) {
+  static std::array<char, kStackBytes> stack;
+  stack_t own = {};
+  own.ss_sp = stack.data();
+  own.ss_size = stack.size();
+  CHECK(sigaltstack(&own, nullptr) == 0);
+  struct sigaction action = {};
+  action.sa_sigaction = on_signal;
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESETHAND;
+  for (const int number : kSignals) {
+    if (on) {
+      CHECK(sigaction(number, &action, nullptr) == 0);
+    } else {
+      std::signal(number, SIG_DFL);
+    }
+  }
+}
+
+}  // namespace
+
+void end_run_by(const Crash& crash) {
+  CHECK(reporter() != nullptr);
+  report_and_end(crash);
+}
+
+CrashReports::CrashReports(std::function<void(const Crash&)> report) {
+  reporter() = std::move(report);
+#ifndef KEELSON_HAS_OWN_REPORTS
+  set_handlers(true);
+#endif
+}
+
+CrashReports::~CrashReports() {
+#ifndef KEELSON_HAS_OWN_REPORTS
+  set_handlers(false);
+#endif
+  reporter() = nullptr;
+}
+
+}  // namespace keelson::simulate
+
+// In place of the C library's: what was asserted, and where, is the best that can be said of a
+// crash.
+extern "C" void __assert_fail(const char* assertion, const char* file, unsigned int line,
+                              const char* function) noexcept {
+  using keelson::simulate::reporter;
+  const std::string what =
+      fmt::format("{}:{}: {}: Assertion `{}' failed.", file, line, function, assertion);
+  if (reporter()) {
+    keelson::simulate::report_and_end(
+        {.oracle = "assert", .kind = fmt::format("{}: {}", file, assertion), .message = what});
+  }
+  std::fprintf(stderr, "%s\n", what.c_str());
+  std::abort();
+}

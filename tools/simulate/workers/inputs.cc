@@ -1,0 +1,86 @@
+// Tested by tests/scenarios/compose/test_failures.py.
+#include "tools/simulate/workers/inputs.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "core/base/bytes.h"
+#include "core/base/check.h"
+#include "scenarios/stage/scenario_name.h"
+#include "tools/files.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+constexpr const char* kScenarioFile = "scenario file";
+
+// A program beside the scenario file has another path in another checkout, but the same digest.
+bool has_only_moved(const std::string& digest, const InputDigests& here,
+                    const InputDigests& there) {
+  return std::ranges::any_of(there, [&](const auto& input) {
+    return input.second == digest && !here.contains(input.first);
+  });
+}
+
+}  // namespace
+
+InputDigests inputs_of(const std::string& scenario) {
+  if (this_program().digest_inputs == nullptr || !is_scenario_file(scenario)) return {};
+  InputDigests inputs;
+  for (const auto& [name, digest] : this_program().digest_inputs(scenario)) {
+    std::string one_line = name;
+    std::replace(one_line.begin(), one_line.end(), '\n', ' ');
+    inputs[one_line] = digest;
+  }
+  if (const auto text = files::read(std::string(scenarios::file_of_scenario(scenario)))) {
+    inputs[kScenarioFile] = fmt::format("{:016x}", hash64(*text));
+  }
+  return inputs;
+}
+
+void warn_of_other_inputs(const std::string& file, const sim::Repro& repro) {
+  if (repro.inputs.empty()) return;  // An earlier release wrote the file, or a person did.
+  const InputDigests present = inputs_of(repro.scenario);
+  std::string lines;
+  for (const auto& [name, digest] : repro.inputs) {
+    const auto now = present.find(name);
+    if (now == present.end()) {
+      if (has_only_moved(digest, repro.inputs, present)) continue;
+      lines += fmt::format("  {}: no longer used\n", name);
+    } else if (now->second != digest && name == kScenarioFile) {
+      lines += fmt::format("  the scenario file {} has changed\n", repro.scenario);
+    } else if (now->second != digest) {
+      lines += fmt::format("  {}: was {}, is {}\n", name, digest, now->second);
+    }
+  }
+  for (const auto& [name, digest] : present) {
+    // Earlier releases did not record the scenario file.
+    if (repro.inputs.contains(name) || name == kScenarioFile) continue;
+    if (has_only_moved(digest, present, repro.inputs)) continue;
+    lines += fmt::format("  {}: new\n", name);
+  }
+  if (lines.empty()) return;
+  fmt::print(stderr, "{}: warning: {} was recorded with other inputs, so this run may differ:\n{}",
+             program_name(), file, lines);
+}
+
+void add_images_flag(cli::Command& program, std::string& folder) {
+  program.add("--images DIR", folder, "Folder or archive with the images of a Compose file")
+      .by_default("KEELSON_IMAGES, or `images` beside the file");
+  program.share_flags_with_commands();
+}
+
+Result<void> use_images(const std::string& folder) {
+  if (folder.empty()) return {};
+  if (access(folder.c_str(), R_OK) != 0) {
+    return Error{ErrorCode::invalid_argument, fmt::format("--images: cannot read '{}'", folder)};
+  }
+  CHECK(setenv("KEELSON_IMAGES", folder.c_str(), 1) == 0);
+  return {};
+}
+
+}  // namespace keelson::simulate

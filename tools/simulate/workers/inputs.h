@@ -1,0 +1,23 @@
+// Besides its choices, a run of a scenario file depends on images, programs and their files.
+#pragma once
+
+#include <string>
+
+#include "sim/shrinking/repro.h"
+#include "tools/command_line.h"
+#include "tools/simulate/this_program.h"
+
+namespace keelson::simulate {
+
+// Empty for a scenario that is part of this program. REQUIRES: the scenario has been looked up.
+InputDigests inputs_of(const std::string& scenario);
+
+// Prints a warning if the run was recorded with other inputs than its scenario has now.
+void warn_of_other_inputs(const std::string& file, const sim::Repro& repro);
+
+// Declares --images for the program and for the subcommands that are declared later.
+void add_images_flag(cli::Command& program, std::string& folder);
+// Hands the folder to the readers of scenario files, in this process and in its workers.
+Result<void> use_images(const std::string& folder);
+
+}  // namespace keelson::simulate

@@ -1,0 +1,90 @@
+// Tested by tests/tools/simulate/moment_test.cc.
+#include "tools/simulate/workers/moment.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+
+namespace keelson::simulate {
+
+namespace {
+
+struct Unit {
+  std::string_view name;
+  int digits;  // Of a nanosecond behind the point.
+};
+constexpr Unit kUnits[] = {{"ns", 0}, {"us", 3}, {"ms", 6}, {"s", 9}};
+constexpr std::string_view kDigits = "0123456789";
+
+bool is_number(std::string_view text) {
+  return !text.empty() && text.find_first_not_of(kDigits) == std::string_view::npos;
+}
+
+// What tells of the harness itself comes after the failure.
+bool is_of_the_run(const EventTrace::Event& event) {
+  return !event.text.empty() && event.text.find(" machine: ") == std::string::npos &&
+         !event.text.starts_with("world ");
+}
+
+}  // namespace
+
+std::optional<sim::Duration> parse_span(std::string_view text) {
+  const std::size_t end = text.find_first_not_of("0123456789.");
+  if (end == std::string_view::npos || end == 0) return std::nullopt;
+  for (const Unit& unit : kUnits) {
+    if (text.substr(end) != unit.name) continue;
+    const std::size_t point = std::min(text.find('.'), end);
+    std::string digits(text.substr(0, point));
+    std::string_view fraction =
+        text.substr(std::min(point + 1, end), end - std::min(point + 1, end));
+    // What is finer than a nanosecond says nothing.
+    for (int i = 0; i < unit.digits; ++i) {
+      digits += fraction.empty() ? '0' : fraction.front();
+      if (!fraction.empty()) fraction.remove_prefix(1);
+    }
+    std::int64_t ns = 0;
+    const char* const last = digits.data() + digits.size();
+    const auto parsed = std::from_chars(digits.data(), last, ns);
+    if (parsed.ec != std::errc() || parsed.ptr != last) return std::nullopt;
+    return sim::Duration(ns);
+  }
+  return std::nullopt;
+}
+
+Result<Moment> find_moment(const std::string& text, sim::Duration back,
+                           const std::function<EventTrace()>& make_trace) {
+  const auto earlier = [back](sim::Duration time) {
+    return sim::TrueTime{(time > back ? time - back : sim::Duration::zero()).count()};
+  };
+  if (const auto time = parse_span(text)) return Moment{.time = earlier(*time)};
+  if (text != "failure" && !is_number(text)) {
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("--stop-at: '{}' is not a time (3.2s, 750ms), an event number "
+                             "or 'failure'",
+                             text)};
+  }
+  const EventTrace trace = make_trace();
+  std::size_t position = 0;
+  if (text == "failure") {
+    if (trace.failure.empty()) {
+      return Error{ErrorCode::invalid_argument, "--stop-at failure: this run does not fail"};
+    }
+    position = trace.events.size();
+    while (position > 0 && !is_of_the_run(trace.events[position - 1])) --position;
+  } else {
+    const char* const last = text.data() + text.size();
+    if (std::from_chars(text.data(), last, position).ec != std::errc() || position == 0 ||
+        position > trace.events.size()) {
+      return Error{
+          ErrorCode::invalid_argument,
+          fmt::format("--stop-at {}: the run has the events 1 to {}", text, trace.events.size())};
+    }
+  }
+  if (back == sim::Duration::zero()) return Moment{.event = position, .time = {}};
+  // Many events tell no time: it is that of the last one that does.
+  while (position > 0 && trace.events[position - 1].text.empty()) --position;
+  return Moment{.time =
+                    earlier(sim::Duration(position == 0 ? 0 : trace.events[position - 1].at_ns))};
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,223 @@
+// Tested by tests/tools/simulate/watchdog_test.cc.
+#include "tools/simulate/workers/watchdog.h"
+
+#include <execinfo.h>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/resource.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <csignal>
+#include <ctime>
+#include <string>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/runtime/fiber.h"
+#include "sim/machine.h"
+#include "sim/tripwire/tripwire.h"
+#include "tools/simulate/reports/places.h"
+#include "tools/simulate/workers/crashes.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+constexpr std::int64_t kLooksAtAnEvent = 4;
+constexpr std::int64_t kPatienceForTheSystem = 3;
+
+// There is one state for the process, as there is one handler for its signal. Time is counted in
+// ticks that stop while the process is stopped, so a machine that slept causes no false report.
+struct State {
+  std::atomic<sim::World*> world = nullptr;
+  std::int64_t looks_at_event = 0, looks_at_run = 0;  // The most that there may be.
+  std::int64_t of_processor = 0, of_wall = 0;         // At the present event.
+  std::int64_t of_run = 0;
+  std::int64_t of_programs_before_us = 0;
+  std::int64_t worked_us = 0;  // By the processor, up to the last look by the wall clock.
+  std::uint64_t event = 0;
+  std::int64_t tick_ms = 0;
+  std::uint64_t seed = 0;
+  std::int64_t wall_ms = 0, progress_every_ms = 0;  // 0: no progress is shown.
+  bool is_terminal = false;
+};
+constinit State state;
+
+std::int64_t worked_us(int who = RUSAGE_SELF) {
+  rusage used = {};
+  CHECK(getrusage(who, &used) == 0);
+  return (used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1'000'000 + used.ru_utime.tv_usec +
+         used.ru_stime.tv_usec;
+}
+
+std::int64_t worked_by_process_us(pid_t process) {
+  clockid_t clock = 0;
+  timespec time = {};
+  if (clock_getcpuclockid(process, &clock) != 0 || clock_gettime(clock, &time) != 0) return 0;
+  return time.tv_sec * 1'000'000 + time.tv_nsec / 1000;
+}
+
+// All simulated processes are children of this thread. Runs in a signal handler, so it does not
+// allocate.
+std::int64_t worked_by_programs_us() {
+  const sim::TripwireLifted lifted;
+  std::int64_t sum = worked_us(RUSAGE_CHILDREN);
+  const int children = open("/proc/thread-self/children", O_RDONLY | O_CLOEXEC);
+  if (children < 0) return sum;
+  pid_t child = 0;
+  char text[256];
+  for (ssize_t size = 0; (size = read(children, text, sizeof text)) > 0;) {
+    for (const char letter : std::string_view(text, static_cast<std::size_t>(size))) {
+      if (letter == ' ') {
+        sum += worked_by_process_us(std::exchange(child, 0));
+      } else {
+        child = child * 10 + (letter - '0');
+      }
+    }
+  }
+  close(children);
+  return sum;
+}
+
+// The timer of the processor counts only this process, which may wait for programs most of the
+// time.
+bool is_run_too_long() {
+  const std::int64_t programs_ms = (worked_by_programs_us() - state.of_programs_before_us) / 1000;
+  return state.of_run + programs_ms / state.tick_ms > state.looks_at_run;
+}
+
+// A process that waits does nothing but look; one that works on a busy machine works now and then.
+bool has_worked() {
+  constexpr std::int64_t kToLookUs = 200;
+  const std::int64_t now = worked_us();
+  return now - std::exchange(state.worked_us, now) > kToLookUs;
+}
+
+void set_timers(std::int64_t ms) {
+  const timeval span{.tv_sec = ms / 1000, .tv_usec = ms % 1000 * 1000};
+  const itimerval timer{.it_interval = span, .it_value = span};
+  CHECK(setitimer(ITIMER_PROF, &timer, nullptr) == 0);
+  CHECK(setitimer(ITIMER_REAL, &timer, nullptr) == 0);
+}
+
+// The innermost function, and who called it: a loop is often in one that only asks.
+std::string where(const void* context) {
+  constexpr int kFramesMax = 32;
+  constexpr std::size_t kFramesShown = 4;
+  void* frames[kFramesMax];
+  const int count = backtrace(frames, kFramesMax);
+  const std::uintptr_t place = interrupted_at(context);
+  std::string text = function_at(place);
+  // Before it lie the frames of this handler.
+  const auto begin = std::find(frames, frames + count, reinterpret_cast<void*>(place));  // NOLINT
+  const auto end = frames + count;
+  for (auto frame = begin == end ? end : begin + 1; frame != end; ++frame) {
+    if (frame - begin >= static_cast<std::ptrdiff_t>(kFramesShown)) break;
+    const std::string caller = function_at(reinterpret_cast<std::uintptr_t>(*frame) - 1);
+    if (caller.starts_with("keelson::Task") || caller.starts_with("keelson::Fiber")) break;
+    text += ", called by " + caller;
+  }
+  return text;
+}
+
+[[noreturn]] void report(sim::World* world, const void* context, std::string_view why) {
+  const sim::TripwireLifted lifted;
+  set_timers(0);
+  const Fiber* const fiber = Fiber::current();
+  const sim::Machine* const machine = world == nullptr ? nullptr : world->running();
+  const std::string who = fiber == nullptr
+                              ? "the scenario itself"
+                              : fmt::format("fiber '{}' of {}", fiber->name(),
+                                            machine == nullptr ? "no machine" : machine->name());
+  end_run_by({.oracle = "stuck",
+              .kind = who,
+              .message = fmt::format("{} {}: it is in {}", who, why, where(context))});
+}
+
+// Runs in a signal handler, so it does not allocate.
+void show_progress(sim::World& world) {
+  const sim::TripwireLifted lifted;
+  state.wall_ms += state.tick_ms;
+  if (state.progress_every_ms == 0 || state.wall_ms % state.progress_every_ms >= state.tick_ms) {
+    return;
+  }
+  char line[120];
+  const auto written =
+      fmt::format_to_n(line, sizeof line, "{}seed {} is at {} virtual seconds after {} s\n",
+                       state.is_terminal ? "\r\033[K" : "", state.seed,
+                       world.now().ns / 1'000'000'000, state.wall_ms / 1000);
+  [[maybe_unused]] const auto ignored = write(STDERR_FILENO, line, written.size);
+}
+
+void on_look(int signal, siginfo_t*, void* context) {
+  const int error = errno;
+  sim::World* const world = state.world;
+  const std::uint64_t event = world == nullptr ? 0 : world->events().taken();
+  if (event != state.event) state.of_processor = state.of_wall = 0;
+  state.event = event;
+  if (signal == SIGALRM && world != nullptr) show_progress(*world);
+  if (signal == SIGPROF) ++state.of_run;
+  if (is_run_too_long()) {
+    report(world, context,
+           fmt::format("runs after {} s in which the run has not ended",
+                       state.looks_at_run * state.tick_ms / 1000));
+  }
+  if (signal == SIGPROF) {
+    if (world != nullptr && ++state.of_processor > state.looks_at_event) {
+      report(world, context,
+             fmt::format("has not waited for {} ms", state.looks_at_event * state.tick_ms));
+    }
+  } else if (has_worked()) {
+    state.of_wall = 0;
+  } else if (world != nullptr && ++state.of_wall > kPatienceForTheSystem * state.looks_at_event) {
+    report(world, context, "waits for the operating system, and blocks all other fibers");
+  }
+  errno = error;
+}
+
+}  // namespace
+
+Watchdog::Watchdog(const RunTimes& times) {
+  CHECK(state.tick_ms == 0 && times.event_ms >= kLooksAtAnEvent);
+  state.tick_ms = times.event_ms / kLooksAtAnEvent;
+  state.looks_at_event = kLooksAtAnEvent;
+  state.looks_at_run = std::max<std::int64_t>(1, times.run_ms / state.tick_ms);
+  state.of_processor = state.of_wall = state.of_run = 0;
+  state.of_programs_before_us = worked_by_programs_us();
+  state.wall_ms = state.progress_every_ms = 0;
+  void* frame = nullptr;
+  backtrace(&frame, 1);  // Loads what it needs: not for the first time in a handler.
+  struct sigaction action = {};
+  action.sa_sigaction = on_look;
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTART;
+  // The two timers may fire together. If one interrupted the other, the report would name on_look.
+  sigemptyset(&action.sa_mask);
+  sigaddset(&action.sa_mask, SIGPROF);
+  sigaddset(&action.sa_mask, SIGALRM);
+  CHECK(sigaction(SIGPROF, &action, nullptr) == 0);
+  CHECK(sigaction(SIGALRM, &action, nullptr) == 0);
+  set_timers(state.tick_ms);
+}
+
+Watchdog::~Watchdog() {
+  set_timers(0);
+  std::signal(SIGPROF, SIG_IGN);  // One may be on its way.
+  std::signal(SIGALRM, SIG_DFL);
+  state.world = nullptr;
+  state.tick_ms = 0;
+}
+
+void Watchdog::show_progress_of(std::uint64_t seed) {
+  state.seed = seed;
+  state.is_terminal = isatty(STDERR_FILENO) == 1;
+  state.progress_every_ms = state.is_terminal ? 10'000 : 30'000;
+}
+
+void Watchdog::watch(sim::World* world) {
+  state.world = world;
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,209 @@
+#include "tools/simulate/workers/worker.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <iostream>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/version.h"
+#include "core/runtime/fiber.h"
+#include "scenarios/stage/printed_text.h"
+#include "sim/shrinking/repro.h"
+#include "sim/tripwire/tripwire.h"
+#include "tools/files.h"
+#include "tools/simulate/runs/repro_location.h"
+#include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/crashes.h"
+#include "tools/simulate/workers/free_memory.h"
+#include "tools/simulate/workers/inputs.h"
+#include "tools/simulate/workers/job.h"
+#include "tools/simulate/workers/struck_faults.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+// Programs may print any bytes, and those end up in messages and names. Every report takes its
+// texts from an outcome, so they are cleaned here, once.
+Outcome with_printable_texts(Outcome outcome) {
+  if (outcome.failure) {
+    outcome.failure->message = scenarios::printable_text(outcome.failure->message);
+    outcome.failure->fingerprint = scenarios::printable_text(outcome.failure->fingerprint);
+    std::ranges::replace(outcome.failure->fingerprint, '\n', ' ');
+  }
+  if (!outcome.evidence.is_counted) return outcome;  // The names below are literals of ours.
+  for (auto* const counts :
+       {&outcome.counts, &outcome.evidence.accepted, &outcome.evidence.warnings}) {
+    for (const auto& [name, count] : std::exchange(*counts, {})) {
+      (*counts)[scenarios::printable_text(name)] += count;
+    }
+  }
+  return outcome;
+}
+
+// What it takes to report a run that ends its process.
+struct RunInProgress {
+  const scenarios::Scenario& scenario;
+  std::uint64_t seed;
+  const sim::Choices& choices;
+  const std::function<void(const Outcome&)>& on_end;
+  const std::chrono::steady_clock::time_point start = std::chrono::steady_clock::now();
+  sim::World* world = nullptr;
+
+  std::int64_t wall_ns() const {
+    return std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::steady_clock::now() -
+                                                                start)
+        .count();
+  }
+
+  void report(const Crash& crash) const {
+    Outcome outcome{.scenario = std::string(scenario.name), .seed = seed, .failure = {}};
+    outcome.failure = Outcome::Failure{.oracle = crash.oracle,
+                                       .message = crash.message,
+                                       .fingerprint = crash.oracle + "/" + crash.kind,
+                                       .at_ns = choices.now().ns};
+    // The programs of a scenario file are processes of their own, so this crash is not theirs.
+    if (is_scenario_file(scenario.name) && crash.oracle != "stuck") {
+      outcome.failure->oracle = scenarios::kSimulatorFault;
+    }
+    outcome.virtual_ns = outcome.failure->at_ns;
+    outcome.wall_ns = wall_ns();
+    if (world != nullptr) {
+      outcome.events = world->events().taken();
+      // Where it was stuck depends on the real time.
+      if (crash.oracle != "stuck") outcome.digest = world->trace().digest();
+    }
+    outcome.is_last = true;
+    on_end(with_printable_texts(std::move(outcome)));
+  }
+};
+
+void report_failed_check(void* context, std::string_view expression, const char* file, int line) {
+  const sim::TripwireLifted lifted;
+  static_cast<const RunInProgress*>(context)->report(
+      {.oracle = "check",
+       .kind = fmt::format("{}: {}", file, expression),
+       .message = fmt::format("{}:{}: CHECK failed: {}", file, line, expression)});
+  // The run's fibers and objects are in an unknown state: nothing is unwound.
+  std::_Exit(1);
+}
+
+Outcome to_outcome(const scenarios::Scenario& scenario, std::uint64_t seed,
+                   const scenarios::RunResult& result) {
+  Outcome outcome{.scenario = std::string(scenario.name), .seed = seed, .failure = {}};
+  outcome.digest = result.digest;
+  outcome.virtual_ns = result.virtual_ns;
+  outcome.events = result.events;
+  for (const auto& [kind, count] : result.faults) {
+    outcome.faults[kind] = {.injected = count.injected, .effective = count.effective};
+  }
+  for (const std::string_view path : scenario.must_reach) outcome.reached[std::string(path)] = 0;
+  for (const auto& [path, count] : result.reached) outcome.reached[path] += count;
+  outcome.counts = result.counts;
+  outcome.evidence = result.evidence;
+  if (result.failure) {
+    outcome.failure = Outcome::Failure{.oracle = result.failure->oracle,
+                                       .message = result.failure->message,
+                                       .fingerprint = result.failure->fingerprint,
+                                       .at_ns = result.failure->at.ns};
+  }
+  return with_printable_texts(std::move(outcome));
+}
+
+// Tells who gave the job how it went, with all that the job asks for.
+struct AnswerTo {
+  const Job& job;
+  const sim::Choices& choices;
+  StruckFaults faults = {};
+
+  void give(Outcome outcome) const {
+    outcome.struck = faults.list(outcome.evidence);
+    outcome.script = faults.script();
+    if (!job.repro_path.empty()) write_repro(job.repro_path, outcome, choices);
+    if (job.wants_choices) outcome.choices = choices.history();
+    outcome.matched = choices.matched();
+    std::cout << to_json_line(outcome) << "\n" << std::flush;
+  }
+};
+
+}  // namespace
+
+Outcome run_seed(const scenarios::Scenario& scenario, std::uint64_t seed, sim::Choices& choices,
+                 scenarios::RunOptions options, const std::function<void(const Outcome&)>& on_end,
+                 const RunTimes& times) {
+  RunInProgress in_progress{
+      .scenario = scenario, .seed = seed, .choices = choices, .on_end = on_end};
+  set_check_handler(report_failed_check, &in_progress);
+  scenarios::RunResult result;
+  {
+    const CrashReports reports([&](const Crash& crash) { in_progress.report(crash); });
+    Watchdog watchdog(times);
+    watchdog.show_progress_of(seed);
+    options.on_world = [&, also = options.on_world](sim::World* world) {
+      if (also) also(world);
+      in_progress.world = world;
+      watchdog.watch(world);
+    };
+    const sim::TripwireArmed armed;
+    result = run_scenario(scenario, choices, options);
+  }
+  set_check_handler(nullptr, nullptr);
+  Outcome outcome = to_outcome(scenario, seed, result);
+  outcome.wall_ns = in_progress.wall_ns();
+  return outcome;
+}
+
+int run_worker() {
+  StackPool stacks;
+  for (std::string line; std::getline(std::cin, line);) {
+    const auto job = job_from_json(line);
+    CHECK(job.has_value());
+    const scenarios::Scenario* const scenario = find_scenario(job->scenario);
+    CHECK(scenario != nullptr);
+    // A run that crashes this process must not have to read the inputs for its .repro file.
+    if (!job->repro_path.empty()) (void)inputs_of(job->scenario);
+    sim::Choices choices = choices_of(*job);
+    AnswerTo answer{.job = *job, .choices = choices};
+    scenarios::RunOptions options{.stacks = &stacks, .listener = {}, .limits = job->limits};
+    if ((job->wants_faults || !job->repro_path.empty()) && is_scenario_file(job->scenario)) {
+      options.listener = [&answer](const sim::TraceEvent& event) { answer.faults.hear(event); };
+    }
+    answer.give(run_seed(*scenario, job->seed, choices, options,
+                         [&answer](const Outcome& outcome) { answer.give(outcome); },
+                         job->times));
+    give_back_free_memory();
+  }
+  return 0;
+}
+
+void write_repro(const std::string& path, const Outcome& outcome, const sim::Choices& choices) {
+  sim::Repro repro;
+  repro.scenario = outcome.scenario;
+  repro.build_id = build_id();
+  repro.seed = outcome.seed;
+  if (outcome.failure) {
+    repro.oracle = outcome.failure->oracle;
+    repro.fingerprint = outcome.failure->fingerprint;
+  }
+  repro.inputs = inputs_of(outcome.scenario);
+  repro.location = location_of(outcome.scenario, path);
+  repro.faults = outcome.struck;
+  repro.choices = choices.recorded();
+  const auto written = files::write(path, sim::to_text(repro));
+  if (!written) fmt::print(stderr, "{}\n", written.error().message);
+}
+
+std::string build_id() {
+#ifdef __clang__
+  return "keelson " KEELSON_VERSION " clang " __clang_version__;
+#else
+  return "keelson " KEELSON_VERSION " gcc " __VERSION__;
+#endif
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,30 @@
+// One run, and the worker side of WorkerPool, which does one after another.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "scenarios/stage/run.h"
+#include "scenarios/stage/scenario.h"
+#include "sim/choices.h"
+#include "tools/simulate/workers/outcome.h"
+#include "tools/simulate/workers/watchdog.h"
+
+namespace keelson::simulate {
+
+// Runs under the tripwire. A run that ends its process, by a failed CHECK, by a crash, or because
+// it takes too long, is first reported by `on_end`, with that as its failure.
+Outcome run_seed(const scenarios::Scenario& scenario, std::uint64_t seed, sim::Choices& choices,
+                 scenarios::RunOptions options, const std::function<void(const Outcome&)>& on_end,
+                 const RunTimes& times = {});
+
+// Reads jobs, a line each, and answers each with an outcome, until its input ends.
+int run_worker();
+
+// Writes the run's choices. REQUIRES: they were recorded, or are being replayed.
+void write_repro(const std::string& path, const Outcome& outcome, const sim::Choices& choices);
+
+// What a repro file says it was made by.
+std::string build_id();
+
+}  // namespace keelson::simulate
