@@ -1,5 +1,5 @@
 // A policy document, in the language that AWS's policies are written in. This folder alone knows
-// it. README.md has what of the language is supported.
+// it. docs/node/access.md says which parts of the language are supported.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Reads histories of JSON lines; the format is in README.md of this folder.
+// Reads histories of JSON lines; the format is in docs/testing/checker.md.
 #pragma once
 
 #include <memory>

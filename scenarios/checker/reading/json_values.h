@@ -1,5 +1,5 @@
 // JSON as histories have it: each value has one text, whatever way it was written, so two values
-// are equal if their texts are. README.md has the table.
+// are equal if their texts are. scenarios/checker/README.md has the table.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// keelson-sim: Keelson's own scenarios. The README beside this has the contract.
+// keelson-sim: Keelson's own scenarios. docs/testing/keelson-sim.md is the manual.
 #include "core/base/version.h"
 #include "scenarios/aws/promises/aws_promises.h"
 #include "scenarios/node/storms/catalogue.h"

@@ -71,7 +71,7 @@ std::string verdict_of(const Outcome::Failure& failure);
 // The line to paste that repeats a run.
 std::string repeat_line(const Outcome& outcome);
 
-// The object that --json prints: the contract is in the README.
+// The object that --json prints. docs/testing/keelson-sim.md lists its fields.
 std::string to_json(const Summary& summary);
 // Serializes without the bytes that are not UTF-8, which a path on the command line may have.
 std::string printable_json(const boost::json::value& value);
