@@ -15,7 +15,8 @@ import sys
 from collections import Counter, namedtuple
 
 from allowed import ALLOWED
-from cpp_source import comments, statements, types_of, without_comments_and_literals, without_preprocessor
+from cpp_source import comments, statements, types_of, without_preprocessor
+from source_tree import CODE_FOLDERS, Tree, is_in
 from wording import replaced_words
 
 Breach = namedtuple("Breach", "path line rule message")
@@ -24,7 +25,6 @@ TOP_LEVEL = {
     "CMakeLists.txt", "CMakePresets.json", "README.md", "LICENSE",
     "core", "sim", "net", "admin", "scenarios", "bench", "tests", "tools", "docs",
 }
-CODE_FOLDERS = ["core", "admin", "sim", "net", "scenarios", "bench", "tests", "tools"]
 DETERMINISTIC = ["core", "admin", "sim", "scenarios"]
 HERMETIC = ["core", "admin"]
 PRODUCT = ["core", "admin", "sim", "net", "scenarios"]
@@ -192,61 +192,6 @@ MACHINE_PATHS = re.compile(r"(?<![\w.~$}*-])/(?:" + MACHINES + ")/")
 
 # A path from the root of the tree, and no part of a URL, of a glob or of a path elsewhere.
 NAMED_PATH = re.compile(r"(?<![\w/.$}*%-])(?:" + "|".join([*CODE_FOLDERS, "docs"]) + r")/[\w-]+(?:[/.][\w-]+)*(?![\w/*{<>$-])")
-
-
-class Tree:
-    """The files of a checkout: path from the root -> text, None if it is not text."""
-
-    SKIPPED = {".git", "out", "__pycache__", "node_modules", ".cache", ".ccache"}
-
-    def __init__(self, files):
-        self.files = dict(sorted(files.items()))
-        self._code = {}
-
-    @classmethod
-    def of_folder(cls, root):
-        files = {}
-        for folder, subfolders, names in os.walk(root):
-            subfolders[:] = [s for s in subfolders if s not in cls.SKIPPED]
-            if folder == root:
-                subfolders[:] = [s for s in subfolders if not re.fullmatch(r"build(-.*)?", s)]
-            for name in set(names) - cls.SKIPPED:  # In a worktree, .git is a file.
-                full = os.path.join(folder, name)
-                try:
-                    with open(full, encoding="utf-8", newline="") as file:
-                        files[os.path.relpath(full, root)] = file.read()
-                except UnicodeDecodeError:
-                    files[os.path.relpath(full, root)] = None
-                except FileNotFoundError:
-                    pass  # A dangling link, or gone since the folder was listed.
-        return cls(files)
-
-    def text_files(self):
-        return [(path, text) for path, text in self.files.items() if text is not None]
-
-    def cpp(self, folders=CODE_FOLDERS, endings=(".h", ".cc")):
-        return [(p, t) for p, t in self.text_files() if p.endswith(endings) and is_in(p, folders)]
-
-    def code(self, path):
-        """The file without comments and the contents of literals; same lines."""
-        if path not in self._code:
-            self._code[path] = without_comments_and_literals(self.files[path])
-        return self._code[path]
-
-    def includes(self, path):
-        """(line, target, in angle brackets) of each #include."""
-        found = []
-        raw = self.files[path].split("\n")
-        for number, line in enumerate(self.code(path).split("\n"), 1):
-            if re.match(r"\s*#\s*include\b", line):
-                match = re.match(r'\s*#\s*include\s*(?:"([^"]*)"|<([^>]*)>)', raw[number - 1])
-                if match:
-                    found.append((number, match.group(1) or match.group(2), match.group(2) is not None))
-        return found
-
-
-def is_in(path, folders):
-    return any(path.startswith(folder + "/") for folder in folders)
 
 
 def folder_of(path):
