@@ -19,4 +19,15 @@ const char* name_of(ErrorCode code) {
   return "?";
 }
 
+void fail_without_value(const Error* error) {
+  const std::string text = std::string(name_of(error->code)) + ": " + error->message;
+  fail_without_value(&text);
+}
+
+void fail_without_value(const std::string* error) {
+  std::string text = "has_value()";
+  if (error != nullptr) text += ", but the Result holds the error '" + *error + "'";
+  check_failed(text.c_str(), __FILE__, __LINE__);
+}
+
 }  // namespace keelson

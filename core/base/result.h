@@ -36,6 +36,16 @@ struct [[nodiscard]] Error {
   std::string message;
 };
 
+// Somebody took the value of a failed Result. These fail like a CHECK, and name the error.
+[[noreturn, gnu::cold]] void fail_without_value(const Error* error);
+[[noreturn, gnu::cold]] void fail_without_value(const std::string* error);
+template <typename E>
+[[noreturn, gnu::cold]] void fail_without_value([[maybe_unused]] const E* error) {
+  const std::string* text = nullptr;
+  if constexpr (requires { text = &error->message; }) text = &error->message;
+  ::keelson::fail_without_value(text);
+}
+
 // A value, or why there is none. `E` is another type than Error where a protocol has errors of its
 // own.
 template <typename T, typename E = Error>
@@ -55,9 +65,9 @@ class [[nodiscard]] Result {
   explicit operator bool() const { return has_value(); }
 
   // REQUIRES: has_value().
-  T& operator*() & { CHECK(has_value()); return *std::get_if<0>(&state_); }
-  const T& operator*() const& { CHECK(has_value()); return *std::get_if<0>(&state_); }
-  T&& operator*() && { CHECK(has_value()); return std::move(*std::get_if<0>(&state_)); }
+  T& operator*() & { require_value(); return *std::get_if<0>(&state_); }
+  const T& operator*() const& { require_value(); return *std::get_if<0>(&state_); }
+  T&& operator*() && { require_value(); return std::move(*std::get_if<0>(&state_)); }
   T* operator->() { return &**this; }
   const T* operator->() const { return &**this; }
 
@@ -66,6 +76,10 @@ class [[nodiscard]] Result {
   E&& error() && { CHECK(!has_value()); return std::move(*std::get_if<1>(&state_)); }
 
  private:
+  void require_value() const {
+    if (!has_value()) [[unlikely]] ::keelson::fail_without_value(std::get_if<1>(&state_));
+  }
+
   std::variant<T, E> state_;
 };
 
@@ -83,7 +97,9 @@ class [[nodiscard]] Result<void, E> {
   explicit operator bool() const { return has_value(); }
 
   // REQUIRES: has_value().
-  void operator*() const { CHECK(has_value()); }
+  void operator*() const {
+    if (!has_value()) [[unlikely]] ::keelson::fail_without_value(&*error_);
+  }
 
   // REQUIRES: !has_value().
   const E& error() const& { CHECK(!has_value()); return *error_; }

@@ -1,9 +1,9 @@
 // Fiber: one stack of its own, run in turns with its resumer. The only user of Boost.Context.
 //
 // Node code never sees a Fiber: it spawns through TaskGroup and suspends through the calls that
-// take a Deadline. Killing a suspended fiber unwinds its stack by an exception, FiberKilled, hence
-// three rules: destructors do no I/O and never suspend; no catch (...); no noexcept on anything
-// that may suspend.
+// take a Deadline. Killing a suspended fiber unwinds its stack by an exception, FiberKilled. A
+// stack unwinds completely if it waits in no destructor, no noexcept function and no try block with
+// catch (...). The node's code keeps to that. docs/testing/library.md says what other code gets.
 #pragma once
 
 #include <boost/context/fiber.hpp>
@@ -64,8 +64,7 @@ class Fiber {
   // The fiber that is running on this thread, or nullptr.
   static Fiber* current();
 
-  // Returns to the resumer; comes back at the next resume(). REQUIRES: a fiber is running and is
-  // not being killed.
+  // Returns to the resumer; comes back at the next resume(). REQUIRES: a fiber is running.
   static void suspend();
 
   // See FiberKilled. REQUIRES: the running fiber is being killed.
@@ -74,6 +73,7 @@ class Fiber {
  private:
   friend class Scheduler;
   friend class TaskGroup;
+  friend class Unwinding;
   enum class State { fresh, suspended, running, killed, ended };
 
   boost::context::fiber run(boost::context::fiber&& resumer);
