@@ -58,12 +58,14 @@ def test_an_ordinary_user_with_only_busybox_finds_shrinks_and_draws_a_bug(releas
     for name in set(run("/bin/busybox", "--list").stdout.split()) - {"busybox"}:
         (tmp_path / "bin" / name).symlink_to("busybox")
     shutil.copy(release / ARCHIVE, home)
+    page = pathlib.Path(ROOT, "docs/testing/install.md").read_text().split("### Try it")[1]
+    find, shrink, show = re.findall(r"^    (keelson-sim .*)", page, re.MULTILINE)
     said = run_in_root(tmp_path, USER, "/bin:/user/keelson-sim/bin", f"""
         cd /user && tar xzf {ARCHIVE} && cd keelson-sim/examples/first
         keelson-sim doctor
-        keelson-sim run --seeds 1000 --until-failure --out . -- ./tickets_test || [ $? = 1 ]
-        keelson-sim shrink keelson-seed-*.repro --out least.repro
-        keelson-sim show least.repro --out page.html || [ $? = 1 ]""")
+        {find} || [ $? = 1 ]
+        {shrink}
+        {show} || [ $? = 1 ]""")
     assert "10 tickets were drawn" in said and re.search(r"^\d+ choices are left", said, re.MULTILINE)
     page = (home / "keelson-sim/examples/first/page.html").read_text()
     assert "10 tickets were drawn" in page and "preemption: thread" in page

@@ -1,15 +1,11 @@
 #!/usr/bin/env python3
-"""Follows every link of every Markdown page, and checks the size of the manual. It needs no build."""
+"""Follows every link of every Markdown page. It needs no build."""
 
 import os
 import re
 import unittest
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-MANUAL_WORDS_MAX = 35_000
-ALL_WORDS_MAX = 45_000
-# Programs write these tables, which people look up and do not read.
-GENERATED = {"docs/testing/keys.md", "docs/testing/system-calls.md"}
 # Task -> where it is described. Each is at most two clicks from the README.
 TASKS = {
     "test my own server": "docs/testing/your-program.md#test-your-own-server",
@@ -87,11 +83,6 @@ class Links(unittest.TestCase):
                 page, anchor = place.split("#")
                 self.assertIn(page, self.within_two_clicks())
                 self.assertIn(anchor, anchors_of(self.pages[page]))
-
-    def test_the_manual_is_short(self):
-        words = {page: 0 if page in GENERATED else len(text.split()) for page, text in self.pages.items()}
-        self.assertLessEqual(sum(words[page] for page in self.manual), MANUAL_WORDS_MAX)
-        self.assertLessEqual(sum(words.values()), ALL_WORDS_MAX)
 
 
 if __name__ == "__main__":

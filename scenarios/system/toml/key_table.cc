@@ -198,7 +198,7 @@ const KeyTable& machine_table() {
       "disk.", {&host_table(), &supervision_table()}, {
     count(),
     text_or_texts("data", "the whole disk", "The directories that `wiped_disk` resets."),
-    text_or_texts("mounts", "those of `data` below `/mnt`",
+    text_or_texts("mounts", "each `data` directory that is below `/mnt`",
                   "Directories that are [devices of their own](linux.md#files)."),
     text("replica_group", "machines that run the same thing",
          "Machines with the same text here hold copies of the same data. Faults destroy durable "
@@ -290,10 +290,15 @@ const KeyTable& action_table() {
 const KeyTable& storm_table() {
   static const KeyTable kTable{"storm", "[storm]",
       "[The storm](scenario-file.md#the-storm) lists the faults.", {}, {
-    span("length", "`\"10s\"`, or three times a longer `longest_fault` that you set",
-         "The time during which faults begin. Drivers of a harness can make it longer."),
+    span("length", "`\"10s\"`",
+         "The time during which faults begin. If you set `shortest_fault` or `longest_fault`, "
+         "the default is at least three times `longest_fault`. Drivers of a harness "
+         "can make the storm longer."),
     words("faults", fault_names(), "all but the clock jumps and `aimed_error`",
-          "The faults to use. Each strikes in nearly every run."),
+          "The faults to use. Each strikes in nearly every run. The default is smaller for "
+          "[Compose files](compose.md#volumes-and-faults), for files with "
+          "[setup commands](scenario-file.md#faults-that-destroy-data), and for a "
+          "[lone command](command.md)."),
     words("without", fault_names(), "none", "Faults to leave out."),
     plain("lose_names", KeyType::flag, "as the file system does",
          "With `true`, a power loss can undo each change of a name by itself, unless its directory "
@@ -303,7 +308,7 @@ const KeyTable& storm_table() {
     words("with", fault_names(), "none", "Faults to add. Each strikes in nearly every run."),
     text_or_texts("machines", "all", "Names or patterns of the machines that faults may strike. "
                   "The others are treated like clients."),
-    span("every", "about a third of `longest_fault`; more with under three machines",
+    span("every", "about a third of `longest_fault`, and longer for one or two machines",
          "The mean time between two random faults. Follow-ups and aimed faults come on top."),
     texts("script", "none", "[Faults in a fixed order](scripts.md), in place of the random ones."),
     span("shortest_fault", "no limit", "A fault lasts at least this long."),
@@ -338,7 +343,8 @@ const KeyTable& promises_table() {
     other("may_crash", "boolean or list of strings",
           "{ anyOf = [{ type = 'boolean' }, { type = 'array', items = { type = 'string' } }] }",
           nullptr, "`false`", "[These crashes](verdicts.md#known-failures) do not fail the run: "
-          "all, or those such as `\"postgres\"`, `\"SIGABRT\"` and `\"postgres:SIGABRT\"`."),
+          "all, or those such as `\"postgres\"`, `\"SIGABRT\"` and `\"postgres:SIGABRT\"`. "
+          "For a `[test]` without other machines, the default is `true`."),
     texts("never_printed", "none", "Strings that no line of a program's output may contain."),
     texts("files", "none", "Log files that `never_printed` also covers. A path that ends with `/` "
           "means all files below it."),

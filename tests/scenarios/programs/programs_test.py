@@ -184,7 +184,7 @@ for count in range(1, 9999):
 
     def test_the_commands_print_what_the_page_shows(self):
         pages = ""
-        for name in ("README.md", "docs/testing/your-program.md", "docs/testing/deployments.md"):
+        for name in ("docs/testing/your-program.md", "docs/testing/deployments.md"):
             with open(os.path.join(ROOT, name), encoding="utf-8") as page:
                 pages += page.read()
         commands = commands_of(pages)

@@ -1,0 +1,124 @@
+"""The manual's reference tables say what the code says."""
+
+import itertools
+import json
+import pathlib
+import re
+
+import pytest
+
+from tests.support import ROOT
+from tests.support.commands import run
+from tests.support.releases import RELEASES
+
+PERMISSIONS = "docs/node/permissions.md"
+ADMIN_API = "docs/node/admin-api.md"
+S3_RIGHTS = "core/s3/access/rights.cc"
+
+
+def read(pattern):
+    files = sorted(pathlib.Path(ROOT).glob(pattern))
+    assert files, pattern
+    return "".join(file.read_text() for file in files)
+
+
+def section(page, heading):
+    return read(page).split(f"# {heading}\n")[1].split("\n#")[0]
+
+
+def spans(text):
+    return re.findall(r"`([^`]+)`", text)
+
+
+def rows(text):
+    """Returns the code spans of each cell, for each row in the body of a table."""
+    lines = re.findall(r"^\| (.*)\|$(?!\n\|-)", text, re.MULTILINE)
+    assert lines
+    return [[spans(cell) for cell in line.split("|")] for line in lines]
+
+
+def first_column(text):
+    return {name for row in rows(text) for name in row[0]}
+
+
+def initializer(files, name):
+    """Returns the value of a C++ constant, with named strings written out and adjacent literals joined."""
+    code = read(files)
+    strings = dict(re.findall(r'string_view (k\w+) = ("[^"]*");', code))
+    value = re.search(name + r"(?:\[\])? =(.*?);\n", code, re.DOTALL)[1]
+    return re.sub(r'"\s+"', "", re.sub(r"\bk[A-Z]\w+", lambda word: strings.get(word[0], word[0]), value))
+
+
+def test_s3_operations():
+    code = re.findall(r'Operation::(\w+), "(\w+)"(?:, "(\w+)")?', initializer(S3_RIGHTS, "kOperationRights"))
+    page = {name: (*plain, "".join(versioned))
+            for names, plain, versioned in rows(section(PERMISSIONS, "S3 operations")) for name in names}
+    assert page == {name.title().replace("_", ""): (plain, versioned) for name, plain, versioned in code}
+
+
+@pytest.mark.parametrize("heading, table", [("S3 settings", "kSubjects"), ("S3 headers", "kHeaderRights")])
+def test_s3_settings_and_headers(heading, table):
+    page = {pair for row in rows(section(PERMISSIONS, heading)) for pair in itertools.product(row[0], row[-1])}
+    assert page == set(re.findall(r'\{"([^"]+)",[^"]+"(\w+)"', initializer(S3_RIGHTS, table)))
+
+
+def test_condition_keys():
+    page = {key.removesuffix("NAME").lower() for key in spans(section(PERMISSIONS, "Condition keys"))}
+    assert page == set(re.findall(r'\{"([^"]+)"', initializer("core/access/*.[ch]*", "kConditionKeys")))
+
+
+def test_actions():
+    code = re.findall(r'\{"(\w+)",[^"]+"([^"]+)"', initializer("core/access/actions.cc", "kActionRows"))
+    page = {(*service, name) for service, _, names in rows(section(PERMISSIONS, "Actions")) for name in names}
+    assert page == {(service, name) for service, names in code for name in names.split()}
+
+
+def test_bucket_names():
+    code = initializer("core/aws/unsigned_calls.cc", "kDeletedCollections").replace('"', "")
+    assert spans(section(PERMISSIONS, "Bucket names that need signed deletions")) == code.split()
+
+
+def test_admin_paths():
+    paths = first_column(read(ADMIN_API).split("## Health")[0])
+    literals = " ".join(re.findall(r'"([a-z0-9/]+)"', read("admin/*.cc") + read("admin/*/*.cc")))
+    segments = {segment for path in paths for segment in path.split("/") if "{" not in segment}
+    assert segments <= set(re.findall(r"\w+", literals))
+    assert set(re.findall(r'"([^"]+)"', initializer("admin/admin_api.cc", "kReads"))) <= paths
+    # Each class lists its routes at the top of its header, relative to its own path.
+    routes = re.findall(r"^//   (GET|PUT|POST|DELETE) +(?:/admin/api/v1/)?([a-z/][a-z0-9/{}]+)[ ?]",
+                        read("admin/*/*.h"), re.MULTILINE)
+    assert len(routes) > 50
+    for method, route in routes:
+        assert re.search(re.escape(route) + r"`[^|]*\|[^|]*" + method, read(ADMIN_API)), (method, route)
+
+
+@pytest.mark.parametrize("page, heading, header", [
+    (ADMIN_API, "Health", "admin/operations/overview.h"),
+    ("docs/testing/checker.md", "Queues like SQS", "scenarios/checker/messages/message_rules.h")])
+def test_names_that_a_header_lists(page, heading, header):
+    first_table = section(page, heading).split("|\n\n")[0] + "|"
+    assert first_column(first_table) == set(re.findall(r"^//   (\w+(?: \w+)?)  ", read(header), re.MULTILINE))
+
+
+def test_every_promise_that_can_be_accepted_has_a_meaning():
+    accepted = next(row[1] for row in rows(read("docs/testing/keys.md")) if row[0] == ["promise"])
+    assert set(accepted) <= first_column(section("docs/testing/verdicts.md", "The promises"))
+
+
+def test_presets():
+    presets = json.loads(read("CMakePresets.json"))["configurePresets"]
+    page = [name + folder for name, folder, _ in rows(section("docs/internals/contributing.md", "Presets"))]
+    assert page == [[preset["name"], preset["binaryDir"].split("/")[-1]] for preset in presets]
+
+
+def test_releases():
+    assert [row[1][0] for row in rows(read("docs/releases.md"))] == RELEASES
+    version = re.search(r'KEELSON_VERSION "(.*)"', read("core/base/version.h"))[1]
+    assert f"describes {version}" in read("docs/releases.md")
+
+
+@pytest.mark.parametrize("program, page", [("keelson-sim", "docs/testing/keelson-sim.md"),
+                                           ("keelsonctl", "docs/node/operate.md")])
+def test_subcommands(programs, program, page):
+    listed = re.findall(r"^  ([a-z][a-z-]+)  ", run(pathlib.Path(programs, program), "--help").stdout, re.MULTILINE)
+    assert set(listed) == {name.split()[0] for name in first_column(section(page, program)) if name[0] != "-"}
