@@ -87,6 +87,14 @@ find_library(TCMALLOC NAMES libtcmalloc_minimal.a tcmalloc_minimal REQUIRED)
 
 include(tools/package/install.cmake)
 
+# Sorts a list of paths by their last part, so that a file keeps its neighbours in a unity file when it moves.
+function(keelson_sort_by_name paths)
+  list(TRANSFORM ${paths} REPLACE "^.*/([^/]*)$" "\\1|\\0" OUTPUT_VARIABLE keyed)
+  list(SORT keyed)
+  list(TRANSFORM keyed REPLACE "^[^|]*\\|(.*)$" "\\1" OUTPUT_VARIABLE sorted)
+  set(${paths} ${sorted} PARENT_SCOPE)
+endfunction()
+
 # keelson_library(NAME DEPENDENCY... [PARTS FOLDER...]): one static library of the .cc files in the calling folder, and
 # in the subfolders that are its parts.
 function(keelson_library name)
@@ -96,6 +104,7 @@ function(keelson_library name)
     file(GLOB part_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/*.cc)
     list(APPEND sources ${part_sources})
   endforeach()
+  keelson_sort_by_name(sources)
   add_library(${name} STATIC ${sources})
   target_link_libraries(${name} PUBLIC ${library_UNPARSED_ARGUMENTS})
   keelson_options(${name})
