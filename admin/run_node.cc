@@ -117,7 +117,7 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
   // An excluded node must acknowledge nothing more.
   const Duration patience = node.reason_to_stop() ? Duration::zero() : config.drain_timeout;
   node.drain(Deadline::in(env.clock, patience), hooks.on_drained);
-  env.log.event("node", "stopped in good order");
+  env.log.event("node", "stopped cleanly");
   return end();
 }
 

@@ -71,8 +71,7 @@ Machine::Machine(World& world, std::string name, std::uint32_t index)
       index_(index),
       clock_(world.events(), world.ledger(), world.options().wall_epoch_ms,
              [this](std::string_view what) {
-               world_.trace().record(index_, Kind::clock, hash64(what),
-                                     [&] { return std::string(what); });
+               world_.trace().remark(index_, Kind::clock, what);
                timer_event_for_.reset();
                touch();
              }) {

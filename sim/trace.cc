@@ -44,13 +44,18 @@ void Trace::line(std::uint32_t machine, Kind kind, std::string_view component,
   if (is_told(kind)) tell(machine, kind, component, text);
 }
 
+void Trace::remark(std::uint32_t machine, Kind kind, std::string_view text) {
+  extend(machine, kind, 0);
+  if (is_told(kind)) tell(machine, kind, kind == Kind::note ? "world" : name_of(kind), text);
+}
+
 void Trace::set_listener(Listener listener, Detail detail) {
   listener_ = std::move(listener);
   detail_ = detail;
 }
 
 void Trace::tell(std::uint32_t machine, Kind kind, std::string_view component,
-                 std::string_view detail) {
+                 std::string_view detail, std::any fields) {
   CHECK(machine < machine_names_.size());
   listener_({.number = number_,
              .at = events_.now(),
@@ -58,7 +63,8 @@ void Trace::tell(std::uint32_t machine, Kind kind, std::string_view component,
              .machine_name = machine_names_[machine],
              .kind = kind,
              .component = component,
-             .detail = detail});
+             .detail = detail,
+             .fields = std::move(fields)});
 }
 
 std::string to_line(const TraceEvent& event) {

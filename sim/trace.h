@@ -5,12 +5,14 @@
 // event (log_digests) tell the first event at which they part.
 #pragma once
 
+#include <any>
 #include <cstdint>
 #include <functional>
 #include <iosfwd>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <vector>
 
 #include "sim/event_queue.h"
@@ -51,7 +53,15 @@ struct TraceEvent {
   std::string_view machine_name;
   Kind kind;
   std::string_view component;  // Of a log line: who speaks; else name_of(kind).
-  std::string_view detail;
+  std::string_view detail;     // A sentence for people. Programs read the fields.
+  std::any fields = {};
+
+  // Returns the fields if the event has this type, and otherwise null.
+  template <typename Fields>
+  const Fields* as() const {
+    const auto* const held = std::any_cast<const Fields*>(&fields);
+    return held == nullptr ? nullptr : *held;
+  }
 };
 
 class Trace {
@@ -66,17 +76,27 @@ class Trace {
   void record(std::uint32_t machine, Kind kind, std::uint64_t payload_hash) {
     extend(machine, kind, payload_hash);
   }
-  // The same, and tells the listener; `detail` (a callable that returns the text) runs only if
-  // there is one that wants it, and has no effect on the run.
+  // The same, and tells the listener; `detail` runs only if there is one that wants it, and has no
+  // effect on the run. It returns a text, or a struct of fields that has a function sentence_of().
   template <typename Text>
   void record(std::uint32_t machine, Kind kind, std::uint64_t payload_hash, Text&& detail) {
     extend(machine, kind, payload_hash);
-    if (is_told(kind)) [[unlikely]] tell(machine, kind, name_of(kind), detail());
+    if (is_told(kind)) [[unlikely]] tell_of(machine, kind, name_of(kind), detail());
   }
   // A line of text, which is its own payload. Always in the digest.
   void line(std::uint32_t machine, Kind kind, std::string_view component, std::string_view text);
   // A line of the harness.
   void note(std::string_view text) { line(0, Kind::note, "world", text); }
+  // An event of the harness with fields. Its sentence is not in the digest.
+  template <typename Fields>
+  void note(std::uint64_t payload_hash, const Fields& fields) {
+    extend(0, Kind::note, payload_hash);
+    if (is_told(Kind::note)) tell_of(0, Kind::note, "world", fields);
+  }
+  // A line for people, such as what a fault has done. The digest gets its time, machine and kind,
+  // but not its words: whatever follows from it is in the digest by itself.
+  void remark(std::uint32_t machine, Kind kind, std::string_view text);
+  void remark(std::string_view text) { remark(0, Kind::note, text); }
 
   void set_listener(Listener listener, Detail detail = Detail::rare);
   bool is_told(Kind kind) const;
@@ -93,7 +113,16 @@ class Trace {
 
  private:
   void extend(std::uint32_t machine, Kind kind, std::uint64_t payload_hash);
-  void tell(std::uint32_t machine, Kind kind, std::string_view component, std::string_view detail);
+  void tell(std::uint32_t machine, Kind kind, std::string_view component, std::string_view detail,
+            std::any fields = {});
+  template <typename Told>
+  void tell_of(std::uint32_t machine, Kind kind, std::string_view component, const Told& told) {
+    if constexpr (std::is_convertible_v<const Told&, std::string_view>) {
+      tell(machine, kind, component, told);
+    } else {
+      tell(machine, kind, component, sentence_of(told), &told);
+    }
+  }
 
   const EventQueue& events_;
   std::uint64_t digest_ = 0x6b65656c736f6e00;  // "keelson"

@@ -63,7 +63,7 @@ api::HttpResponse WriteTokens::once(const Write& write,
     if (known.size() > kBegunBytes) return replay(known.substr(kBegunBytes));
     if (clock_.now() + kBetweenLooks >= deadline.at) {
       return leader_unavailable(
-          "it was sent before, and nobody knows yet what came of that: "
+          "it was sent before, and its outcome is not known right now: "
           "look, before you send it with another token",
           true);
     }

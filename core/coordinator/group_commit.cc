@@ -103,7 +103,7 @@ CommitOutcome GroupCommit::decide(GroupId primary, const Prepared& prepared, Dea
             .why = "it was decided, and the decision is forgotten"};
   }
   if (decided->status != CommandResult::Status::done) {
-    return give_up("rolled back by somebody who met its locks");
+    return give_up("rolled back by a caller who met its locks");
   }
   CHECK(decided->at > prepared.last);
   std::vector<GroupId> others = groups();

@@ -120,7 +120,7 @@ Result<void> ShardMover::send_rows(const ShardMove& move) {
     if (!scanned) raft_.end_with_damaged_state(scanned.error());
     std::vector<Row> rows = *std::move(scanned);
     if (!was_fenced || !is_fenced(move)) {
-      return Error{ErrorCode::not_leader, "somebody else moves the shard"};
+      return Error{ErrorCode::not_leader, "another node moves this shard"};
     }
     const bool is_last = rows.size() < limit;
     std::size_t bytes = 0;

@@ -151,7 +151,7 @@ Founders Founding::accept(Founders founders, const Round& round) {
     return founders;
   }
   SOMETIMES(env_.marks, "node: came back without its disk");
-  std::string text = "the cluster was founded without this directory: waits to be admitted";
+  std::string text = "the cluster was bootstrapped without this directory: waits to be admitted";
   if (round.present.size() + 1 > round.known.size()) {
     // Either a majority has lost its disks, or this was to be a new cluster.
     text += fmt::format("; most peers have new directories, too. If they have lost their disks, "

@@ -20,7 +20,7 @@ std::string describe(const Task& task) {
   const char* form = is_vote ? "a vote in {0} goes from {1} to {2}" : "{0} leaves {1} for {2}";
   if (task.from == kNoNode) form = is_vote ? "{2} gets a vote in {0}" : "{0} gets a replica on {2}";
   if (task.to == kNoNode) form = is_vote ? "{1} gives up its part in {0}" : "{0} leaves {1}";
-  if (task.rule == Rule::lead) form = "the lead of {0} goes from {1} to {2}";
+  if (task.rule == Rule::lead) form = "{0}'s leader changes from {1} to {2}";
   if (task.rule == Rule::create) form = "{0} is created";
   if (task.rule == Rule::join) form = "{2} joins the cluster";
   if (task.moves_shard()) form = "{0} takes a shard of {3}";

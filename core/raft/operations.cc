@@ -240,7 +240,7 @@ Result<NodeId> RaftNode::transfer_leadership(GroupId id, std::optional<NodeId> t
   if (core.is_transferring()) return not_now(id, "a transfer is under way");
   const Term term = core.current_term();
   const auto chosen = core.transfer_leadership(target, env_.clock.now());
-  if (!chosen) return not_now(id, "there is nobody to lead");
+  if (!chosen) return not_now(id, "no other voter can lead");
   group.handover_target = chosen;
   env_.log.event("raft",
                  fmt::format("{}: hands over to {}", to_string(id), to_string(*chosen)));

@@ -1,4 +1,4 @@
-keelson_library(keelson_simulated_aws keelson_aws_faults keelson_node keelson_stage keelson_tripwire keelson_tls_chance OpenSSL::SSL)
+keelson_library(keelson_simulated_aws keelson_aws_faults keelson_node keelson_faults keelson_tripwire keelson_tls_chance OpenSSL::SSL)
 add_subdirectory(promises)
 if(KEELSON_LINUX_PROGRAMS)
   add_subdirectory(extension)

@@ -8,6 +8,7 @@
 
 #include "core/aws_faults/replies.h"
 #include "core/base/check.h"
+#include "scenarios/faults/fault_event.h"
 #include "scenarios/stage/client_trace.h"
 #include "scenarios/stage/printed_text.h"
 
@@ -58,8 +59,8 @@ void RequestLog::on_fault(std::uint64_t number, const aws_faults::Call& call,
                           aws_faults::Fault fault, const std::string& what) {
   const std::string name = reported_name(fault);
   const std::string text = on_one_line(call.label() + ": " + what);
-  // The note has the form of those of the nemesis, which reports and pages look for.
-  context_.world.trace().note(fmt::format("nemesis: {} {}", name, text));
+  record_fault(context_.world,
+               {.name = name, .request = on_one_line(call.label()), .remark = on_one_line(what)});
   context_.world.ledger().injected("aws");
   context_.world.ledger().effective("aws");
   ++context_.report.evidence().faults[name];
@@ -109,7 +110,7 @@ void RequestLog::on_late_write(std::uint64_t number, const aws_faults::Call& cal
     struck->text +=
         fmt::format(", which was at {}, with status {}", in_seconds(context_.world.now()), status);
   }
-  context_.world.trace().note(
+  context_.world.trace().remark(
       fmt::format("aws: the late {} is carried out now: {}", on_one_line(call.label()), status));
 }
 

@@ -20,7 +20,7 @@ Calendar::Calendar(sim::World& world, Report& report, std::size_t nodes)
 void Calendar::pass_days(std::int64_t days) {
   today_ += days;
   step_all(days * kMsPerDay);
-  world_.trace().note(fmt::format("it is day {}", today_));
+  world_.trace().remark(fmt::format("it is day {}", today_));
 }
 
 void Calendar::disturb(sim::ChoiceStream& chance) {

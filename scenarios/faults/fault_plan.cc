@@ -4,12 +4,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <numeric>
 #include <set>
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/faults/fault_sentences.h"
+#include "scenarios/faults/fault_table.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::scenarios {
@@ -17,26 +18,6 @@ namespace keelson::scenarios {
 namespace {
 
 using namespace std::chrono_literals;
-
-constexpr std::array<std::string_view, kFaultKinds> kNames = {
-    "partition", "isolate",           "cut_sends",   "cut_receives", "cut_one_way", "ring",
-    "bridge",    "swizzle",           "hold_and_release", "clog",    "reset_connections",
-    "cut_clients", "crash",           "crash_all",   "kill",         "stop",        "crash_loop",
-    "pause",     "slow_machine",      "slow_disk",   "stuck_disk",   "full_disk",
-    "read_error", "write_error",      "sync_error",  "rot",          "misdirected_write",
-    "misplaced_block", "wiped_disk", "step_wall_clock",  "freeze_clock"};
-
-// How many different nodes a kind speaks of; 0: of none or of all.
-std::size_t targets_needed(FaultKind kind) {
-  switch (kind) {
-    case FaultKind::ring:
-    case FaultKind::crash_all: return 0;
-    case FaultKind::cut_one_way:
-    case FaultKind::hold_and_release:
-    case FaultKind::clog: return 2;
-    default: return 1;
-  }
-}
 
 // Uniform in [least, most], in steps of a thousandth; `least` at 0.
 Duration between(sim::ChoiceStream& stream, Duration least, Duration most) {
@@ -143,28 +124,9 @@ std::optional<FaultAction> draw_slot(sim::Choices& choices, std::size_t slot, co
 
 }  // namespace
 
-std::string_view name_of(FaultKind kind) { return kNames[static_cast<std::size_t>(kind)]; }
+std::string_view name_of(FaultKind kind) { return row_of(kind).name; }
 
-std::size_t nodes_needed(FaultKind kind) {
-  switch (kind) {
-    case FaultKind::ring: return 4;
-    case FaultKind::bridge: return 3;
-    case FaultKind::partition:
-    case FaultKind::isolate:
-    case FaultKind::cut_sends:
-    case FaultKind::cut_receives:
-    case FaultKind::cut_one_way:
-    case FaultKind::swizzle:
-    case FaultKind::hold_and_release:
-    case FaultKind::clog:
-    case FaultKind::reset_connections: return 2;
-    case FaultKind::rot:
-    case FaultKind::misdirected_write:
-    case FaultKind::misplaced_block:
-    case FaultKind::wiped_disk: return 3;  // One of fewer is no minority.
-    default: return 1;
-  }
-}
+std::size_t nodes_needed(FaultKind kind) { return row_of(kind).nodes_needed; }
 
 FaultAction draw_fault_action(sim::ChoiceStream& stream, FaultKind kind, std::size_t nodes,
                               const FaultProfile& profile) {
@@ -174,33 +136,18 @@ FaultAction draw_fault_action(sim::ChoiceStream& stream, FaultKind kind, std::si
   action.targets = draw_order(stream, nodes);
   action.aims_at_leader = stream.chance(profile.leader_aim_per_thousand * 1000);
   action.others = 1 + stream.choose(std::max<std::size_t>(1, nodes / 2));
-  switch (kind) {
-    case FaultKind::clog: action.amount = between(stream, 5ms, 500ms); break;
-    case FaultKind::hold_and_release:
-      if (profile.hold_most > 0ms) action.duration = between(stream, 0ms, profile.hold_most);
-      break;
-    case FaultKind::slow_machine: action.amount = between(stream, 1ms, 60ms); break;
-    case FaultKind::slow_disk: action.amount = between(stream, 5ms, 400ms); break;
-    case FaultKind::crash_loop: action.amount = between(stream, 200us, 300ms); break;
-    case FaultKind::full_disk: action.bytes = stream.choose(64 << 10); break;
-    case FaultKind::read_error:
-    case FaultKind::write_error:
-    case FaultKind::sync_error:
-    case FaultKind::misdirected_write:
-      action.place = profile.written_places[stream.choose(profile.written_places.size())];
-      break;
-    case FaultKind::rot: action.place = profile.places[stream.choose(profile.places.size())]; break;
-    case FaultKind::step_wall_clock:
-      action.amount = between(stream, 10ms, 100s);
-      if (stream.choose(2) == 1) action.amount = -action.amount;
-      break;
-    default: break;
+  const FaultRow& row = row_of(kind);
+  if (row.most > 0ms) action.amount = between(stream, row.least, row.most);
+  if (row.has(FaultRow::jumps) && stream.choose(2) == 1) action.amount = -action.amount;
+  if (row.has(FaultRow::written_file | FaultRow::any_file)) {
+    const auto& places = row.has(FaultRow::any_file) ? profile.places : profile.written_places;
+    action.place = places[stream.choose(places.size())];
   }
-  if (targets_needed(kind) == 0) action.targets.clear();
-  if (targets_needed(kind) == 2) action.targets.resize(2);
-  const bool is_about_one = targets_needed(kind) == 1 && kind != FaultKind::partition &&
-                            kind != FaultKind::bridge && kind != FaultKind::swizzle;
-  if (is_about_one) action.targets.resize(1);
+  if (kind == FaultKind::full_disk) action.bytes = stream.choose(64 << 10);
+  if (kind == FaultKind::hold_and_release && profile.hold_most > 0ms) {
+    action.duration = between(stream, 0ms, profile.hold_most);
+  }
+  action.targets.resize(row.targets_among(nodes));
   if (action.targets.empty()) action.aims_at_leader = false;
   return action;
 }
@@ -271,7 +218,7 @@ bool is_valid(const FaultAction& action, std::size_t nodes) {
   return nodes >= nodes_needed(action.kind) && action.at >= Duration::zero() &&
          action.duration >= Duration::zero() &&
          different.size() == action.targets.size() &&
-         action.targets.size() >= targets_needed(action.kind) &&
+         action.targets.size() >= row_of(action.kind).targets_among(1) &&
          (different.empty() || *different.rbegin() < nodes) &&
          (!action.aims_at_leader || !action.targets.empty()) &&
          (action.kind != FaultKind::partition ||
@@ -279,21 +226,9 @@ bool is_valid(const FaultAction& action, std::size_t nodes) {
 }
 
 std::string describe(const FaultAction& action, const std::vector<std::string>& names) {
-  std::string text = fmt::format("{}: {}", say(sim::TrueTime{action.at.count()}),
-                                 name_of(action.kind));
-  const std::size_t shown =
-      action.kind == FaultKind::partition ? action.others : action.targets.size();
-  for (std::size_t i = 0; i < shown && i < action.targets.size(); ++i) {
-    const std::size_t target = action.targets[i];
-    text += target < names.size() ? " " + names[target] : fmt::format(" n{}", target + 1);
-    if (i == 0 && action.aims_at_leader) text += " (or whoever leads)";
-  }
-  if (is_about_files(action.kind)) {
-    text += " in " + (action.place.empty() ? "any file" : action.place);
-  }
-  if (action.kind == FaultKind::full_disk) text += fmt::format(" with {} bytes left", action.bytes);
-  if (action.amount != Duration::zero()) text += " by " + say(action.amount);
-  return text + " for " + say(action.duration);
+  FaultEvent fault = event_of(action, names);
+  if (action.aims_at_leader && !fault.machines.empty()) fault.machines[0] += " (or the leader)";
+  return fmt::format("{}: {}", say(sim::TrueTime{action.at.count()}), phrase_of(fault, say));
 }
 
 std::string describe(const FaultPlan& plan) {

@@ -24,7 +24,8 @@ namespace keelson::scenarios {
 using sim::Duration;
 
 // What the nemesis can do. What it does to the network it does between nodes; clients are cut off
-// only by cut_clients, as nobody could see a stale leader otherwise.
+// only by cut_clients, as nobody could see a stale leader otherwise. These are the names in C++ of
+// the first rows of fault_table.h.
 enum class FaultKind : std::uint8_t {
   // The network.
   partition,          // targets[0 .. others) from the rest, both ways.
@@ -66,7 +67,8 @@ enum class FaultKind : std::uint8_t {
 
 constexpr std::size_t kFaultKinds = static_cast<std::size_t>(FaultKind::freeze_clock) + 1;
 
-// Whether the kind chooses one of them.
+// True for the kinds that choose a file. This and the next are for constant expressions; other code
+// asks the table of faults.
 constexpr bool is_about_files(FaultKind kind) {
   return kind >= FaultKind::read_error && kind <= FaultKind::misdirected_write;
 }
@@ -98,7 +100,7 @@ struct FaultAction {
   bool operator==(const FaultAction&) const = default;
 };
 
-// "1.200s: isolate n2 (or whoever leads) for 800ms". Nodes have their `names`, by position, or are
+// "1.200s: isolate n2 (or the leader) for 800ms". Nodes have their `names`, by position, or are
 // n1, n2, ...
 std::string describe(const FaultAction& action, const std::vector<std::string>& names = {});
 

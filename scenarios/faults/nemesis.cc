@@ -1,15 +1,14 @@
-// The faults of disks are in nemesis_disks.cc.
+// What each fault does is in fault_effects.h. Damage to disks is in nemesis_disks.cc.
 // Tested by tests/scenarios/faults/nemesis_test.cc.
 #include "scenarios/faults/nemesis.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <numeric>
 #include <set>
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/faults/fault_event.h"
+#include "scenarios/faults/fault_table.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/network/sim_network.h"
 
@@ -152,7 +151,7 @@ void Nemesis::undo_all() {
   world_.network().set_conditions({});
   disturbances_.end_all(world_.now());
   for (std::size_t position = 0; position < states_.size(); ++position) mend(position);
-  world_.trace().note("nemesis: everything is healed");
+  record_healing(world_);
 }
 
 void Nemesis::heal_core(const std::vector<std::size_t>& core) {
@@ -171,7 +170,8 @@ void Nemesis::heal_core(const std::vector<std::size_t>& core) {
 
 void Nemesis::part(std::size_t one, std::size_t other) {
   CHECK(over_ && one != other);
-  world_.trace().note(fmt::format("nemesis: n{} and n{} are parted", one + 1, other + 1));
+  record_fault(world_,
+               {.name = FaultEvent::kParted, .machines = {node(one).name(), node(other).name()}});
   cut(node(one), node(other));
   cut(node(other), node(one));
 }
@@ -218,109 +218,29 @@ void Nemesis::begin(const FaultAction& action) {
   ++begun_[action.kind];
   std::vector<std::string> names;
   for (const sim::Machine* const machine : targets_.nodes) names.push_back(machine->name());
-  // The note has the time of the trace, and the target is settled by now.
-  FaultAction noted = action;
-  noted.at = Duration(world_.now().ns);
-  noted.aims_at_leader = false;
-  world_.trace().note("nemesis: " + describe(noted, names));
+  record_fault(world_, event_of(action, names));
   if (targets_.before_begin) targets_.before_begin(action);
-  End end = begin_on_links(action);
-  if (!end) end = begin_on_process(action);
-  if (!end) end = begin_on_disks(action);
-  if (!end) end = begin_on_parts(action);
-  later(action.duration, [this, action, end = std::move(end)] {
+  later(action.duration, [this, action, end = row_of(action.kind).begin(*this, action)] {
     if (targets_.before_end) targets_.before_end(action);
-    end();
+    if (end) end();
   });
 }
 
 // --- links ---
 
-Nemesis::End Nemesis::begin_on_links(const FaultAction& action) {
-  switch (action.kind) {
-    case FaultKind::swizzle: swizzle(action); return [] {};
-    case FaultKind::reset_connections: reset_connections(action); return [] {};
-    case FaultKind::cut_clients:
-      cut_clients(action.targets[0], true);
-      return [this, position = action.targets[0]] { cut_clients(position, false); };
-    case FaultKind::hold_and_release:
-    case FaultKind::clog: {
-      const sim::Machine& from = node(action.targets[0]);
-      const sim::Machine& to = node(action.targets[1]);
-      if (action.kind == FaultKind::clog) {
-        (void)first_on_link(LinkFault::clog, from, to);
-        world_.network().clog(from, to, action.amount);
-        return [this, &from, &to] {
-          if (last_on_link(LinkFault::clog, from, to)) world_.network().clog(from, to, 0ms);
-        };
-      }
-      (void)first_on_link(LinkFault::hold, from, to);
-      world_.network().hold(from, to);
-      return [this, &from, &to] {
-        if (last_on_link(LinkFault::hold, from, to)) world_.network().release(from, to);
-      };
+Nemesis::End Nemesis::cut_where(
+    const std::function<bool(std::size_t from, std::size_t to)>& separates) {
+  std::vector<std::pair<std::size_t, std::size_t>> links;
+  for (std::size_t from = 0; from < states_.size(); ++from) {
+    for (std::size_t to = 0; to < states_.size(); ++to) {
+      if (from != to && separates(from, to)) links.emplace_back(from, to);
     }
-    default: break;
   }
-  const auto own_links = links_cut_by(action);
-  if (own_links.empty()) return nullptr;
-  const auto links = between_machines(own_links);
+  links = between_machines(std::move(links));
   for (const auto& [from, to] : links) cut(node(from), node(to));
   return [this, links] {
     for (const auto& [from, to] : links) heal(node(from), node(to));
   };
-}
-
-std::vector<std::pair<std::size_t, std::size_t>> Nemesis::links_cut_by(
-    const FaultAction& action) const {
-  std::vector<std::pair<std::size_t, std::size_t>> links;
-  const std::size_t count = targets_.nodes.size();
-  // Two nodes are cut from each other where `separates` says so.
-  const auto cut_where = [&](auto separates) {
-    for (std::size_t from = 0; from < count; ++from) {
-      for (std::size_t to = 0; to < count; ++to) {
-        if (from != to && separates(from, to)) links.emplace_back(from, to);
-      }
-    }
-  };
-  const std::vector<std::size_t>& targets = action.targets;
-  const auto rank = [&](std::size_t position) {
-    return static_cast<std::size_t>(std::find(targets.begin(), targets.end(), position) -
-                                    targets.begin());
-  };
-  switch (action.kind) {
-    case FaultKind::partition:
-      cut_where([&](std::size_t from, std::size_t to) {
-        return (rank(from) < action.others) != (rank(to) < action.others);
-      });
-      break;
-    case FaultKind::isolate:
-      cut_where([&](std::size_t from, std::size_t to) {
-        return from == targets[0] || to == targets[0];
-      });
-      break;
-    case FaultKind::cut_sends:
-      cut_where([&](std::size_t from, std::size_t) { return from == targets[0]; });
-      break;
-    case FaultKind::cut_receives:
-      cut_where([&](std::size_t, std::size_t to) { return to == targets[0]; });
-      break;
-    case FaultKind::cut_one_way: links.emplace_back(targets[0], targets[1]); break;
-    case FaultKind::ring:
-      cut_where([&](std::size_t from, std::size_t to) {
-        const std::size_t step = (to + count - from) % count;
-        return step != 1 && step != count - 1;
-      });
-      break;
-    case FaultKind::bridge:
-      cut_where([&](std::size_t from, std::size_t to) {
-        if (from == targets[0] || to == targets[0]) return false;
-        return (rank(from) <= count / 2) != (rank(to) <= count / 2);
-      });
-      break;
-    default: break;
-  }
-  return links;
 }
 
 std::vector<std::size_t> Nemesis::with_siblings(std::size_t position) const {
@@ -346,65 +266,6 @@ std::vector<std::pair<std::size_t, std::size_t>> Nemesis::between_machines(
   return {all.begin(), all.end()};
 }
 
-// The links of one node go one by one in the first half, in the order of the targets, and come back
-// in the second, in the order of the nodes.
-void Nemesis::swizzle(const FaultAction& action) {
-  const std::size_t hub = action.targets[0];
-  std::vector<std::size_t> others;
-  for (const std::size_t position : action.targets) {
-    if (position != hub) others.push_back(position);
-  }
-  if (others.empty()) return;
-  const Duration step = action.duration / static_cast<std::int64_t>(2 * others.size());
-  Duration at = 0ms;
-  const auto both_ways = [this, hub](std::size_t other, bool is_cut) {
-    if (is_cut) {
-      cut(node(hub), node(other));
-      cut(node(other), node(hub));
-    } else {
-      heal(node(hub), node(other));
-      heal(node(other), node(hub));
-    }
-  };
-  for (const std::size_t other : others) {
-    later(at, [both_ways, other] { both_ways(other, true); });
-    at += step;
-  }
-  std::sort(others.begin(), others.end());
-  for (const std::size_t other : others) {
-    at += step;
-    later(at, [both_ways, other] { both_ways(other, false); });
-  }
-}
-
-void Nemesis::reset_connections(const FaultAction& action) {
-  const sim::Machine& victim = node(action.targets[0]);
-  constexpr std::uint32_t kAll = 1'000'000;
-  for (std::size_t other = 0; other < states_.size(); ++other) {
-    if (other == action.targets[0]) continue;
-    if (action.others % 2 == 1) {
-      world_.network().reset_connections(victim, node(other), kAll);
-    } else {
-      world_.network().reset_one_side(victim, node(other), kAll);
-    }
-  }
-}
-
-void Nemesis::cut_clients(std::size_t position, bool on) {
-  const sim::Machine& machine = node(position);
-  for (sim::Machine* const client : targets_.clients) {
-    if (on) {
-      disturbances_.begin_link(machine.name(), client->name(), world_.now());
-      cut(*client, machine);
-      cut(machine, *client);
-    } else {
-      disturbances_.end_link(machine.name(), client->name(), world_.now());
-      heal(*client, machine);
-      heal(machine, *client);
-    }
-  }
-}
-
 bool Nemesis::first_on_link(LinkFault fault, const sim::Machine& from, const sim::Machine& to) {
   return on_links_[{fault, from.index(), to.index()}]++ == 0;
 }
@@ -425,32 +286,11 @@ void Nemesis::heal(const sim::Machine& from, const sim::Machine& to) {
 
 // --- processes ---
 
-Nemesis::End Nemesis::begin_on_process(const FaultAction& action) {
-  std::vector<std::size_t> victims = action.targets;
-  switch (action.kind) {
-    case FaultKind::crash_all:
-      victims.resize(states_.size());
-      std::iota(victims.begin(), victims.end(), 0);
-      break;
-    case FaultKind::crash:
-    case FaultKind::kill:
-    case FaultKind::stop: victims = with_siblings(victims[0]); break;
-    case FaultKind::crash_loop:
-      crash_again(action, world_.now() + action.duration);
-      return [] {};
-    default: return nullptr;
-  }
+Nemesis::End Nemesis::take_down(const std::vector<std::size_t>& victims,
+                                const std::function<void(std::size_t node)>& end_process) {
   for (const std::size_t position : victims) {
     keep_down(position);
-    if (!node(position).is_running() || is_fragile(position)) continue;
-    if (action.kind == FaultKind::kill) {
-      node(position).kill();
-    } else if (action.kind != FaultKind::stop) {
-      node(position).crash();
-    } else {
-      if (targets_.before_stop) targets_.before_stop(position);
-      node(position).request_stop();
-    }
+    if (node(position).is_running() && !is_fragile(position)) end_process(position);
   }
   return [this, victims] {
     for (const std::size_t position : victims) let_up(position);
@@ -500,42 +340,21 @@ void Nemesis::node_ended(std::size_t position, sim::EndReason reason, const std:
 
 // --- machines' parts ---
 
-Nemesis::End Nemesis::begin_on_parts(const FaultAction& action) {
-  const std::size_t position = action.targets[0];
-  const FaultKind kind = action.kind;
-  sim::Machine& machine = node(position);
-  ++states_[position].under_way[kind];
-  const bool disturbs = kind == FaultKind::pause || kind == FaultKind::slow_machine ||
-                        kind == FaultKind::freeze_clock;
-  if (disturbs) disturbances_.begin(machine.name(), world_.now());
-  End undo = [] {};  // Once no other action wants the same.
-  switch (kind) {
-    case FaultKind::pause:
-      machine.pause();
-      undo = [&machine] { machine.resume(); };
-      break;
-    case FaultKind::slow_machine:
-      machine.set_slowness(action.amount);
-      undo = [&machine] { machine.set_slowness(0ms); };
-      break;
-    case FaultKind::freeze_clock: machine.clock().freeze(action.duration); break;
-    case FaultKind::step_wall_clock: machine.clock().step_wall(action.amount / 1ms); break;
-    case FaultKind::slow_disk:
-      machine.disk().slow_down(action.amount);
-      undo = [&machine] { machine.disk().slow_down(0ms); };
-      break;
-    case FaultKind::stuck_disk:
-      machine.disk().stick();
-      undo = [&machine] { machine.disk().unstick(); };
-      break;
-    default: break;  // A link fault that cuts nothing in a cluster so small.
-  }
-  return [this, position, kind, disturbs, &machine, undo = std::move(undo)] {
+Nemesis::End Nemesis::undo_with_last(const FaultAction& action, End undo) {
+  ++states_[action.targets[0]].under_way[action.kind];
+  return [this, position = action.targets[0], kind = action.kind, undo = std::move(undo)] {
     std::uint32_t& count = states_[position].under_way[kind];
     CHECK(count > 0);
-    --count;
-    if (disturbs) disturbances_.end(machine.name(), world_.now());
-    if (count == 0) undo();
+    if (--count == 0) undo();
+  };
+}
+
+Nemesis::End Nemesis::disturb(const FaultAction& action, End undo) {
+  const sim::Machine& machine = node(action.targets[0]);
+  disturbances_.begin(machine.name(), world_.now());
+  return [this, &machine, end = undo_with_last(action, std::move(undo))] {
+    disturbances_.end(machine.name(), world_.now());
+    end();
   };
 }
 

@@ -116,6 +116,8 @@ class Nemesis {
   bool may_fail(std::size_t node) const { return states_[node].may_fail; }
 
  private:
+  friend class FaultEffects;
+
   struct NodeState {
     std::map<FaultKind, std::uint32_t> under_way;  // Actions that keep it paused, slow, stuck.
     std::uint32_t kept_down = 0;                   // Actions that keep it from starting.
@@ -136,12 +138,16 @@ class Nemesis {
   void strike_leader(std::size_t leader);
   FaultAction settle_targets(FaultAction action) const;
   void begin(const FaultAction& action);
-  // Each begins the action, and returns what ends it; null if the action is not of its sort.
+  // These begin a fault for FaultEffects, and return what ends it.
   using End = std::function<void()>;
-  End begin_on_links(const FaultAction& action);
-  End begin_on_process(const FaultAction& action);
-  End begin_on_disks(const FaultAction& action);  // nemesis_disks.cc
-  End begin_on_parts(const FaultAction& action);
+  End cut_where(const std::function<bool(std::size_t from, std::size_t to)>& separates);
+  End take_down(const std::vector<std::size_t>& victims,
+                const std::function<void(std::size_t node)>& end_process);
+  // Actions of one kind may overlap on a node. Only the last one to end calls `undo`.
+  End undo_with_last(const FaultAction& action, End undo);
+  // The same, and the node counts as disturbed meanwhile.
+  End disturb(const FaultAction& action, End undo);
+
   void rot(const FaultAction& action);
   bool rot_in_log(std::size_t node, sim::HarmKind kind);
   void misdirect(const FaultAction& action);
@@ -151,14 +157,9 @@ class Nemesis {
   bool is_whole(std::size_t node);
   bool is_fragile(std::size_t node);
 
-  // Every directed link, between nodes, that the action cuts for all of its duration.
-  std::vector<std::pair<std::size_t, std::size_t>> links_cut_by(const FaultAction& action) const;
   std::vector<std::size_t> with_siblings(std::size_t position) const;
   std::vector<std::pair<std::size_t, std::size_t>> between_machines(
       std::vector<std::pair<std::size_t, std::size_t>> links) const;
-  void swizzle(const FaultAction& action);
-  void reset_connections(const FaultAction& action);
-  void cut_clients(std::size_t node, bool on);
   // A fault of a link is on while at least one action wants it.
   bool first_on_link(LinkFault fault, const sim::Machine& from, const sim::Machine& to);
   bool last_on_link(LinkFault fault, const sim::Machine& from, const sim::Machine& to);

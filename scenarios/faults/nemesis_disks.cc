@@ -1,9 +1,8 @@
-// What the nemesis does to disks: errors, no space, and harm within the fault budget.
+// How the nemesis damages disks, within the fault budget.
 // Tested by tests/scenarios/faults/nemesis_test.cc.
-#include <fmt/format.h>
-
 #include <algorithm>
 
+#include "scenarios/faults/fault_event.h"
 #include "scenarios/faults/nemesis.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/world.h"
@@ -12,7 +11,6 @@ namespace keelson::scenarios {
 
 namespace {
 
-using sim::DiskOperation;
 using sim::HarmKind;
 
 // Bits flip more often than sectors die.
@@ -25,38 +23,6 @@ HarmKind rot_of(const FaultAction& action) {
 }
 
 }  // namespace
-
-Nemesis::End Nemesis::begin_on_disks(const FaultAction& action) {
-  if (action.targets.empty()) return nullptr;
-  const std::size_t position = action.targets[0];
-  sim::SimDisk& disk = node(position).disk();
-  const auto fail = [&](DiskOperation operation) {
-    if (is_fragile(position)) return;  // A node that ends itself forgets as well.
-    states_[position].may_fail = true;
-    disk.fail_next(operation, 1, action.place);
-  };
-  switch (action.kind) {
-    case FaultKind::full_disk:
-      states_[position].may_fail = true;  // A node that starts needs a little space.
-      disk.leave_free(action.bytes);
-      return [&disk] { disk.set_capacity({}); };
-    case FaultKind::wiped_disk:
-      keep_down(position);
-      if (budget_.may_harm(position)) {
-        node(position).kill();
-        wipe(position);
-      }
-      return [this, position] { let_up(position); };
-    case FaultKind::read_error: fail(DiskOperation::read); break;
-    case FaultKind::write_error: fail(DiskOperation::write); break;
-    case FaultKind::sync_error: fail(DiskOperation::sync); break;
-    case FaultKind::rot: rot(action); break;
-    case FaultKind::misdirected_write: misdirect(action); break;
-    case FaultKind::misplaced_block: misplace_block(action); break;
-    default: return nullptr;
-  }
-  return [] {};
-}
 
 // Rot lies until somebody looks, which is mostly at the next start.
 void Nemesis::rot(const FaultAction& action) {
@@ -134,7 +100,7 @@ bool Nemesis::is_whole(std::size_t position) {
 }
 
 void Nemesis::lose_disk(std::size_t position) {
-  world_.trace().note(fmt::format("nemesis: {} loses its disk", node(position).name()));
+  record_fault(world_, {.name = FaultEvent::kLostDisk, .machines = {node(position).name()}});
   keep_down(position);
   node(position).kill();
   wipe(position);

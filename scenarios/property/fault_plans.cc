@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/faults/fault_table.h"
 #include "scenarios/property/ranges.h"
 
 namespace keelson::scenarios {
@@ -45,47 +46,6 @@ rc::Gen<Sketch> sketches(const PlanBounds& bounds, std::size_t kinds) {
       chance(bounds.leader_aim_percent), within<std::size_t>(0, 59), within<std::int64_t>(1, 1000));
 }
 
-// How many targets the plan names; the rest of the nodes is meant where it says none.
-std::size_t targets_named(FaultKind kind, std::size_t nodes) {
-  switch (kind) {
-    case FaultKind::ring:
-    case FaultKind::crash_all:
-      return 0;
-    case FaultKind::cut_one_way:
-    case FaultKind::hold_and_release:
-    case FaultKind::clog:
-      return 2;
-    case FaultKind::partition:
-    case FaultKind::bridge:
-    case FaultKind::swizzle:
-      return nodes;
-    default:
-      return 1;
-  }
-}
-
-Duration amount_most(FaultKind kind) {
-  switch (kind) {
-    case FaultKind::clog:
-      return 500ms;
-    case FaultKind::slow_machine:
-      return 50ms;
-    case FaultKind::slow_disk:
-      return 400ms;
-    case FaultKind::crash_loop:
-      return 300ms;
-    case FaultKind::step_wall_clock:
-      return 100s;
-    default:
-      return 0ms;
-  }
-}
-
-bool is_directed(FaultKind kind) {
-  return kind == FaultKind::cut_one_way || kind == FaultKind::hold_and_release ||
-         kind == FaultKind::clog;
-}
-
 // The order's numbers as a permutation of the nodes; zeros give n1, n2, ...
 std::vector<std::size_t> order_of(const Sketch& sketch, std::size_t nodes) {
   std::vector<std::size_t> left;
@@ -105,9 +65,12 @@ FaultAction action_of(const Sketch& sketch, FaultKind kind, std::size_t nodes,
   action.kind = kind;
   action.at = kStep * sketch.at;
   action.duration = std::min<Duration>(kStep * sketch.duration, bounds.span - action.at);
-  action.amount = amount_most(kind) / 1000 * sketch.amount;
+  const FaultRow& row = row_of(kind);
+  action.amount = row.most / 1000 * sketch.amount;
   if (kind == FaultKind::full_disk) action.bytes = 64 * static_cast<std::uint64_t>(sketch.amount);
-  if (is_about_files(kind)) action.place = bounds.places[sketch.others % bounds.places.size()];
+  if (row.has(FaultRow::written_file | FaultRow::any_file)) {
+    action.place = bounds.places[sketch.others % bounds.places.size()];
+  }
   action.targets = order_of(sketch, nodes);
   action.aims_at_leader = sketch.aims_at_leader;
   action.others = 1 + sketch.others % std::max<std::size_t>(1, nodes / 2);
@@ -116,10 +79,10 @@ FaultAction action_of(const Sketch& sketch, FaultKind kind, std::size_t nodes,
     std::iter_swap(action.targets.begin(), found);
     action.aims_at_leader = false;  // It would be about another node.
     action.others = 1;
-    const bool is_towards = is_directed(kind) && sketch.others % 2 == 1;
+    const bool is_towards = row.machines == FaultRow::Machines::two && sketch.others % 2 == 1;
     if (is_towards) std::swap(action.targets[0], action.targets[1]);
   }
-  action.targets.resize(targets_named(kind, nodes));
+  action.targets.resize(row.targets_among(nodes));
   if (action.targets.empty()) action.aims_at_leader = false;
   return action;
 }
@@ -204,38 +167,12 @@ rc::Gen<Conditions> conditions_of(const PlanBounds& bounds) {
 }  // namespace
 
 const std::vector<FaultKind>& kinds_by_simplicity() {
-  using enum FaultKind;
-  static const std::vector<FaultKind> kinds{crash,
-                                            kill,
-                                            stop,
-                                            pause,
-                                            isolate,
-                                            cut_clients,
-                                            partition,
-                                            cut_sends,
-                                            cut_receives,
-                                            cut_one_way,
-                                            reset_connections,
-                                            bridge,
-                                            ring,
-                                            swizzle,
-                                            clog,
-                                            hold_and_release,
-                                            crash_all,
-                                            crash_loop,
-                                            slow_machine,
-                                            slow_disk,
-                                            stuck_disk,
-                                            step_wall_clock,
-                                            freeze_clock,
-                                            full_disk,
-                                            read_error,
-                                            write_error,
-                                            sync_error,
-                                            rot,
-                                            misdirected_write,
-                                            misplaced_block,
-                                            wiped_disk};
+  static const std::vector<FaultKind> kinds = [] {
+    std::vector<FaultKind> all(kFaultKinds);
+    for (std::size_t row = 0; row < kFaultKinds; ++row) all[row] = static_cast<FaultKind>(row);
+    std::ranges::stable_sort(all, {}, [](FaultKind kind) { return row_of(kind).complexity; });
+    return all;
+  }();
   return kinds;
 }
 

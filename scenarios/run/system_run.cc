@@ -8,6 +8,7 @@
 #include <optional>
 #include <sstream>
 
+#include "scenarios/faults/fault_event.h"
 #include "scenarios/run/clients/clients.h"
 #include "scenarios/run/clients/leader_watch.h"
 #include "scenarios/run/deployment/accepted_failures.h"
@@ -67,7 +68,9 @@ class SystemRun : public Deployment {
   // `keelson-sim shrink` prints these lines.
   void note_script() {
     if (!storm_ || !context_.report.failed()) return;
-    for (const std::string& line : storm_->script()) context_.world.trace().note("script: " + line);
+    for (const std::string& line : storm_->script()) {
+      scenarios::record_script_line(context_.world, line);
+    }
   }
 
   RunContext& context() override { return context_; }
@@ -250,9 +253,8 @@ class SystemRun : public Deployment {
 
   // Naming the site of each call takes time, so it is done only on request.
   void connect_aimed_faults() {
-    const auto is_on = [this](const char* kind) { return system_.has_fault(kind); };
     const bool is_drawn = tactics_.aims_at_calls || tactics_.parks_briefly;
-    if (!is_drawn && std::ranges::none_of(kAimedFaults, is_on)) return;
+    if (!is_drawn && std::ranges::none_of(system_.faults, is_aimed_fault)) return;
     supervision_.on_site = [this](sim::Machine& node, const packaged::Site& site, bool is_after) {
       return storm_ && storm_->aimed_faults().visit(node, site, is_after);
     };

@@ -8,7 +8,7 @@ namespace keelson::scenarios {
 std::uint64_t trace_call(sim::Machine& client, std::string_view what, std::string_view node) {
   sim::Trace& trace = client.world().trace();
   trace.record(client.index(), sim::Kind::invoke, hash64(what, hash64(node)),
-               [&] { return fmt::format("{} at {}", what, node); });
+               [&] { return CallEvent{what, node}; });
   return trace.events_recorded();
 }
 
@@ -17,7 +17,7 @@ void trace_return(sim::Machine& client, std::uint64_t call, Outcome outcome,
   client.world().trace().record(
       client.index(), sim::Kind::respond,
       hash64(answer, call * 4 + static_cast<std::uint64_t>(outcome)),
-      [&] { return fmt::format("#{} {}: {}", call, name_of(outcome), answer); });
+      [&] { return ReturnEvent{call, outcome, answer}; });
 }
 
 void trace_return(sim::Machine& client, std::uint64_t call, const Error* failed) {
@@ -25,6 +25,14 @@ void trace_return(sim::Machine& client, std::uint64_t call, const Error* failed)
   const bool may_happen =
       failed->code == ErrorCode::timed_out || failed->code == ErrorCode::connection_lost;
   trace_return(client, call, may_happen ? Outcome::unknown : Outcome::fail, failed->message);
+}
+
+std::string sentence_of(const CallEvent& call) {
+  return fmt::format("{} at {}", call.what, call.node);
+}
+
+std::string sentence_of(const ReturnEvent& returned) {
+  return fmt::format("#{} {}: {}", returned.call, name_of(returned.outcome), returned.answer);
 }
 
 }  // namespace keelson::scenarios

@@ -20,4 +20,17 @@ void trace_return(sim::Machine& client, std::uint64_t call, Outcome outcome,
 // What an operator has asked for ends: it was done (nullptr), or not, or nobody knows.
 void trace_return(sim::Machine& client, std::uint64_t call, const Error* failed);
 
+// The fields of these two events.
+struct CallEvent {
+  std::string_view what;
+  std::string_view node;
+};
+struct ReturnEvent {
+  std::uint64_t call = 0;
+  Outcome outcome;
+  std::string_view answer;
+};
+std::string sentence_of(const CallEvent& call);
+std::string sentence_of(const ReturnEvent& returned);
+
 }  // namespace keelson::scenarios

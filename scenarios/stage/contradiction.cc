@@ -37,7 +37,9 @@ void fail_with_contradiction(RunContext& context, std::string_view promise, std:
   if (context.report.failed()) return;
   context.fail(promise, kind, std::move(message));
   if (!context.report.failed()) return;  // The scenario accepts this failure.
-  for (const ContradictingOperation& each : operations) context.world.trace().note(to_note(each));
+  for (const ContradictingOperation& each : operations) {
+    context.world.trace().note(static_cast<std::uint64_t>(each.called.ns), each);
+  }
 }
 
 std::string to_note(const ContradictingOperation& operation) {

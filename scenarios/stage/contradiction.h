@@ -32,7 +32,10 @@ void fail_with_contradiction(RunContext& context, std::string_view promise, std:
                              std::string message, const Contradiction& operations);
 
 std::string to_note(const ContradictingOperation& operation);
-// Returns nothing for any other note.
+inline std::string sentence_of(const ContradictingOperation& operation) {
+  return to_note(operation);
+}
+// Reads the line of a stored trace. Returns nothing for any other line.
 std::optional<ContradictingOperation> contradiction_in(std::string_view note);
 
 // Returns "n1 acknowledged `x = 17` at 2.300 s; at 2.500 s a read from n1 found nothing".

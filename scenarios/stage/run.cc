@@ -73,7 +73,8 @@ RunResult attempt_run(const Scenario& scenario, sim::Choices& choices, const Run
   stop_machines(world);
 
   if (report.failed()) {
-    world.trace().note(fmt::format("{}: {}", report.failure()->oracle, report.failure()->message));
+    const auto& failure = *report.failure();
+    world.trace().note(hash64(failure.oracle), failure.oracle + ": " + failure.message);
   }
   result.failure = report.failure();
   result.digest = world.trace().digest();

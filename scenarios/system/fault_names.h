@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "scenarios/faults/fault_plan.h"
+#include "scenarios/faults/fault_table.h"
 
 namespace keelson::programs {
 

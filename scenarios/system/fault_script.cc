@@ -17,29 +17,29 @@ namespace keelson::programs {
 namespace {
 
 using namespace std::chrono_literals;
+using scenarios::FaultRow;
 using ScriptWords = std::deque<std::string_view>;
 
 constexpr std::pair<std::string_view, sim::Duration> kScriptUnits[] = {
     {"us", 1us}, {"ms", 1ms}, {"s", 1s}, {"m", 1min}, {"h", 1h}, {"d", 24h}};
 constexpr sim::Duration kLongestScriptTime = 24h * 1000;
 
-// Each list has its names between blanks.
-constexpr std::string_view kWithoutMachine = " ring crash_all clock_jump_all ";
-constexpr std::string_view kWithTwoMachines = " cut_one_way hold_and_release clog ";
-constexpr std::string_view kWithManyMachines = " partition bridge swizzle ";
-constexpr std::string_view kWithDelay = " clog slow_machine slow_disk crash_loop ";
-constexpr std::string_view kWithJump =
-    " step_wall_clock clock_jump clock_jump_all clock_jump_at_boot ";
-constexpr std::string_view kWithoutLength =
-    " reset_connections read_error write_error sync_error misdirected_write step_wall_clock "
-    "clock_jump_all action aimed_error ";
-
-bool is_listed(std::string_view word, std::string_view list) {
-  return list.find(fmt::format(" {} ", word)) != std::string_view::npos;
+bool has_trait(const ScriptStep& step, unsigned traits) {
+  const FaultRow* const row = scenarios::find_fault(step.fault);
+  return row != nullptr && row->has(traits);
 }
 
-bool takes_amount(std::string_view fault) {
-  return is_listed(fault, kWithDelay) || is_listed(fault, kWithJump);
+bool has_agent(std::string_view fault, FaultRow::Agent agent) {
+  const FaultRow* const row = scenarios::find_fault(fault);
+  return row != nullptr && row->agent == agent;
+}
+
+bool takes_amount(const ScriptStep& step) {
+  return has_trait(step, FaultRow::delays | FaultRow::jumps);
+}
+
+bool is_script_keyword(std::string_view word) {
+  return word == "by" || word == "for" || word == "before" || word == "after";
 }
 
 Error bad_step(std::string why) {
@@ -118,7 +118,7 @@ Result<void> check_fault_name(const std::string& fault) {
 
 // `line` is the text that the words lie in.
 Result<void> parse_details(ScriptWords words, std::string_view line, ScriptStep& step) {
-  while (!words.empty() && !is_listed(words.front(), " by for before after ")) {
+  while (!words.empty() && !is_script_keyword(words.front())) {
     step.machines.emplace_back(take_word(words));
   }
   while (!words.empty()) {
@@ -145,17 +145,18 @@ std::string_view misfit_of_machines(const ScriptStep& step) {
   if (step.fault == kAction) {
     return step.action.empty() || count > 1 ? "takes a name, and at most one machine" : "";
   }
-  if (is_listed(step.fault, kWithoutMachine)) return count != 0 ? "takes no machine" : "";
-  if (is_listed(step.fault, kWithTwoMachines)) return count != 2 ? "takes two machines" : "";
+  const FaultRow::Machines machines = scenarios::fault_named(step.fault).machines;
+  if (machines == FaultRow::Machines::none) return count != 0 ? "takes no machine" : "";
+  if (machines == FaultRow::Machines::two) return count != 2 ? "takes two machines" : "";
   if (count == 0) return "needs a machine";
-  return count > 1 && !is_listed(step.fault, kWithManyMachines) ? "takes one machine" : "";
+  return count > 1 && machines == FaultRow::Machines::one ? "takes one machine" : "";
 }
 
 std::string_view misfit_of_details(const ScriptStep& step) {
-  if (step.length && is_listed(step.fault, kWithoutLength)) return "takes no 'for'";
+  if (step.length && has_trait(step, FaultRow::instant)) return "takes no 'for'";
   if (step.length && *step.length <= 0s) return "needs a positive time after 'for'";
-  if (step.amount && !takes_amount(step.fault)) return "takes no 'by'";
-  if (step.amount && *step.amount <= 0s && is_listed(step.fault, kWithDelay)) {
+  if (step.amount && !takes_amount(step)) return "takes no 'by'";
+  if (step.amount && *step.amount <= 0s && has_trait(step, FaultRow::delays)) {
     return "needs a positive time after 'by'";
   }
   if (!is_aimed_fault(step.fault)) return step.site.empty() ? "" : "takes no site";
@@ -186,8 +187,8 @@ std::string to_line(const ScriptStep& step) {
   line += ": " + step.fault;
   if (!step.action.empty()) line += " " + step.action;
   for (const std::string& machine : step.machines) line += " " + machine;
-  if (step.amount && takes_amount(step.fault)) line += " by " + script_time(*step.amount);
-  if (step.length && !is_listed(step.fault, kWithoutLength)) {
+  if (step.amount && takes_amount(step)) line += " by " + script_time(*step.amount);
+  if (step.length && !has_trait(step, FaultRow::instant)) {
     line += " for " + script_time(std::max<sim::Duration>(*step.length, 1us));
   }
   if (!step.site.empty()) line += (step.is_after ? " after " : " before ") + step.site;
@@ -216,11 +217,11 @@ std::optional<scenarios::FaultKind> nemesis_kind(std::string_view fault) {
 }
 
 bool is_aimed_fault(std::string_view fault) {
-  return std::ranges::count(kAimedFaults, fault) > 0;
+  return has_agent(fault, FaultRow::Agent::aimed);
 }
 
 bool is_condition(std::string_view fault) {
-  return is_listed(fault, " bad_network bad_disk bad_clocks preemption ");
+  return has_agent(fault, FaultRow::Agent::condition);
 }
 
 }  // namespace keelson::programs

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "scenarios/faults/fault_table.h"
 
 namespace keelson::programs {
 
@@ -16,7 +17,9 @@ bool System::has_named_fault(std::string_view name) const {
 }
 
 bool System::damages_durable_data() const {
-  return has_fault("rot") || has_fault("misdirected_write") || has_fault("wiped_disk");
+  return std::ranges::any_of(scenarios::fault_table(), [this](const scenarios::FaultRow& row) {
+    return row.has(scenarios::FaultRow::damages) && has_fault(row.name);
+  });
 }
 
 const Host& System::host(std::string_view name) const {

@@ -15,6 +15,7 @@
 #include "sim/disk/power_loss_report.h"
 #include "sim/machine.h"
 #include "sim/network/links.h"
+#include "sim/trace_events.h"
 #include "sim/world.h"
 
 namespace keelson::sim {
@@ -108,7 +109,8 @@ void SimDisk::power_loss() {
   std::string text = fmt::format("power loss: {} writes lost, {} torn, {} names lost",
                                  losses.lost_changes, losses.torn_writes, losses.lost_entries);
   // The files are named only for a listener, so they stay out of the digest.
-  world_.trace().record(machine_.index(), Kind::disk_fault, hash64(text, hash64("disk")), [&] {
+  const std::uint64_t lost = losses.lost_changes + losses.torn_writes + losses.lost_entries;
+  world_.trace().record(machine_.index(), Kind::disk_fault, lost, [&] {
     for (const std::string& sentence : report->differences(tree_.root())) text += "; " + sentence;
     return text;
   });
@@ -126,7 +128,7 @@ void SimDisk::wipe() {
   }
   if (ext4_) ext4_->forget_all();
   tree_.wipe();
-  note_fault("wiped");
+  world_.trace().record(machine_.index(), Kind::disk_fault, 0, [] { return WipeEvent{}; });
 }
 
 void SimDisk::fill(const DiskContent& content) {
@@ -137,7 +139,7 @@ void SimDisk::fill(const DiskContent& content) {
 // --- faults ---
 
 void SimDisk::note_fault(std::string_view text) {
-  world_.trace().line(machine_.index(), Kind::disk_fault, "disk", text);
+  world_.trace().remark(machine_.index(), Kind::disk_fault, text);
 }
 
 void SimDisk::slow_down(Duration extra) {
@@ -331,7 +333,7 @@ void SimDisk::end(std::size_t slot) {
 
   world_.trace().record(
       machine_.index(), Kind::disk_sync, hash64(operation.path, operation.covered_until), [&] {
-        return fmt::format("{}synced \"{}\"", operation.will_fail ? "not " : "", operation.path);
+        return SyncEvent{operation.path, operation.will_fail};
       });
   if (operation.will_fail) {
     end_failed_sync(operation);

@@ -261,7 +261,7 @@ Result<std::unique_ptr<Connection>> SimListener::accept(Deadline deadline) {
   CHECK(host_ != nullptr);
   while (queue_.empty()) {
     if (!queued_.wait(deadline) && queue_.empty()) {
-      return Error{ErrorCode::timed_out, "nobody connected"};
+      return Error{ErrorCode::timed_out, "no client connected"};
     }
   }
   Wire& wire = *queue_.front();

@@ -100,7 +100,7 @@ void SimNetwork::retry_between(const Host& a, const Host& b) {
 }
 
 void SimNetwork::note_fault(const std::string& text) {
-  world_.trace().line(0, Kind::net_fault, "net", text);
+  world_.trace().remark(0, Kind::net_fault, text);
 }
 
 // --- machines come and go ---

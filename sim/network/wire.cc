@@ -10,6 +10,7 @@
 #include "sim/network/links.h"
 #include "sim/network/sim_connection.h"
 #include "sim/network/sim_network.h"
+#include "sim/trace_events.h"
 #include "sim/world.h"
 
 namespace keelson::sim {
@@ -81,7 +82,7 @@ void Wire::break_end(std::size_t end) {
   // What is held is in the hands of the network, and arrives some day.
   if (!out_of(end).is_held()) out_of(end).lose_all_under_way();
   network_.world().trace().record(index_of(*self.host), Kind::net_reset, id_ * 2 + end, [&] {
-    return fmt::format("#{} breaks at {}", id_, self.host->name);
+    return ResetEvent{id_, self.host->name};
   });
   if (self.connection == nullptr) {
     recycle_if_over();

@@ -37,8 +37,8 @@ void refuse() {
   void* const caller = __builtin_return_address(0);
   guarded([caller] {
     Call call;
-    call.process().end(
-        127, fmt::format("{}() is not there; {} called it", names()[number], who_is_at(caller)));
+    call.process().end(127, fmt::format("{}() is not supported; {} called it", names()[number],
+                                        who_is_at(caller)));
   });
 }
 

@@ -183,7 +183,7 @@ extern "C" long keelson_answer(long number, const KeelsonRegisters* registers, c
     Dl_info about;
     const bool is_known = dladdr(place, &about) != 0 && about.dli_sname != nullptr;
     Call call;
-    call.process().end(127, fmt::format("system call {} is not there; {} made it", number,
+    call.process().end(127, fmt::format("system call {} is not supported; {} made it", number,
                                         is_known ? about.dli_sname : "the C library"));
   });
 }

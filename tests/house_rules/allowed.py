@@ -93,42 +93,16 @@ ALLOWED = [
             "so that the other thread finds the loop asleep; what is tested holds if it does not, too"),
 ]
 
-# These texts, or their lengths, are part of simulated runs: log lines, replies, failures and the names of paths. Rewording
-# one changes the digests or reports of existing seeds.
-WORDS_IN_RUNS = {
-    "admin/run_node.cc": ["in good order"],
-    "admin/data/write_tokens.cc": ["nobody"],
-    "core/coordinator/group_commit.cc": ["somebody"],
-    "core/coordinator/resolver.cc": ["somebody"],
-    "core/coordinator/shard_mover.cc": ["somebody"],
-    "core/node/founding.cc": ["founded"],
-    "core/placement/directory.cc": ["the lead"],
-    "core/raft/operations.cc": ["nobody"],
-    "core/sqs/receiving/queue_receiver.cc": ["Nobody", "somebody"],
-    "scenarios/node/storms/admin_storms.cc": ["nobody"],
-    "scenarios/checker/messages/message_rules.cc": ["nobody"],
-    "scenarios/checker/linearizability/queue_rules.cc": ["nobody"],
-    "scenarios/node/storms/deleted_space.cc": ["octets"],
-    "scenarios/node/storms/disk_storms.cc": ["harmed"],
-    "scenarios/node/explore/facts.cc": ["nobody"],
-    "scenarios/faults/fault_plan.cc": ["whoever"],
-    "scenarios/node/storms/foreign_directory.cc": ["is not there"],
-    "scenarios/guests/c_raft/storage.cc": ["harmed"],
-    "scenarios/node/oracles/event_history.cc": ["was not there"],
-    "scenarios/node/oracles/quorum_checks.cc": ["founded"],
-    "scenarios/node/oracles/raft_checks.cc": ["nobody"],
-    "scenarios/node/oracles/serializability.cc": ["nobody"],
-    "scenarios/node/storms/s3_storms.cc": ["rights"],
-    "scenarios/node/storms/storm.cc": ["harmed"],
-    "scenarios/node/storms/transaction_storms.cc": ["somebody"],
-    "scenarios/node/workloads/admin_workload.h": ["whoever"],
-    "scenarios/node/workloads/dynamodb_item_workload.cc": ["somebody"],
-    "scenarios/node/workloads/operator.cc": ["whoever"],
-    "scenarios/node/workloads/s3_rights_workload.cc": ["rights"],
-    "scenarios/node/workloads/s3_versions_workload.cc": ["octets"],
-    "sim/posix/refusals.cc": ["is not there"],
-    "sim/posix/system_calls.cc": ["is not there"],
-    "sim/network/sim_connection.cc": ["nobody"],
+# These words are in names that releases have stored or printed in JSON: paths, promises and kinds of failure.
+RELEASED_NAMES = {
+    "core/coordinator/resolver.cc": "somebody",
+    "scenarios/node/oracles/quorum_checks.cc": "founded",
+    "scenarios/node/oracles/serializability.cc": "nobody",
+    "scenarios/node/storms/disk_storms.cc": "harmed",
+    "scenarios/node/storms/s3_storms.cc": "rights",
+    "scenarios/node/storms/storm.cc": "harmed",
+    "scenarios/node/storms/transaction_storms.cc": "somebody",
+    "scenarios/node/workloads/s3_rights_workload.cc": "rights",
 }
-ALLOWED += [Allowed("wording", path, word, "part of simulated runs") for path, words in WORDS_IN_RUNS.items() for word in words]
+ALLOWED += [Allowed("wording", path, word, "a released name") for path, word in RELEASED_NAMES.items()]
 ALLOWED += [Allowed("wording", "scenarios/protocols/base/store_history.cc", "judged", "a key of the released JSON")]

@@ -109,7 +109,7 @@ MAY_INCLUDE = {
                                "scenarios/run/harness"],
     "scenarios/programs": TESTER + ["scenarios/system/toml", "scenarios/protocols", "scenarios/protocols/base", *PROTOCOLS,
                                     "scenarios/run", "scenarios/run/clients"],
-    "scenarios/aws": CORE + ["core/aws_faults", "net/tls", "sim", "sim/tripwire", "scenarios/stage"],
+    "scenarios/aws": CORE + ["core/aws_faults", "net/tls", "sim", "sim/tripwire", "scenarios/stage", "scenarios/faults"],
     "scenarios/aws/extension": TESTER + ["core/aws", "core/http", "scenarios/aws", "scenarios/run/deployment"],
     "scenarios/aws/promises": STORMS + ["core/aws_faults", "scenarios/aws", "scenarios/node/oracles", "scenarios/node/workloads"],
     "scenarios/node/clients": STORMS,

@@ -8,6 +8,7 @@ add_custom_command(
   DEPENDS ${folder}/embed.cmake ${page_sources})
 file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cc)
 add_library(keelson_show STATIC ${sources} ${page_files})
-target_link_libraries(keelson_show PUBLIC keelson_stage boost_json)
+target_link_libraries(keelson_show PUBLIC keelson_faults keelson_stage boost_json)
 keelson_options(keelson_show)
 keelson_install_library(keelson_show)
+target_compile_options(keelson_show PRIVATE -O1)  # It runs once for a page.

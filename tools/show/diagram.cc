@@ -63,7 +63,8 @@ json::array rows(const std::vector<State>& states) {
 json::array rows(const std::vector<Event>& events) {
   json::array rows;
   for (const Event& e : events) {
-    rows.push_back(json::array{e.at, e.machine, static_cast<int>(e.kind), e.text, e.program});
+    rows.push_back(json::array{e.at, e.machine, static_cast<int>(e.kind), e.text, e.program,
+                               e.is_of_nemesis() ? 1 : 0});
   }
   return rows;
 }

@@ -11,7 +11,6 @@
 
 #include "core/base/check.h"
 #include "tools/show/effect_ranking.h"
-#include "tools/show/fault_notes.h"
 
 namespace keelson::show {
 
@@ -19,10 +18,6 @@ namespace {
 
 constexpr std::size_t kProgramsShown = 6;
 constexpr std::size_t kLinksNamed = 6;
-
-bool has_word(const std::string& text, const std::string& word) {
-  return fmt::format(" {} ", text).find(fmt::format(" {} ", word)) != std::string::npos;
-}
 
 // A power loss lists its files in one event: "power loss: ...; /a lost writes; /b is back".
 std::vector<std::string> sentences_of(std::string_view text) {
@@ -57,12 +52,13 @@ class Explainer {
 
   void take(const Event& event) {
     if (event.kind == EventKind::note) {
-      if (auto what = fault_in(text(event.text))) {
-        faults_.push_back({event.at, event.at, *std::move(what), {}, {}});
+      if (event.fault) {
+        const Fault& fault = timeline_.faults[*event.fault];
+        faults_.push_back({event.at, event.at, fault.title, {}, {}, fault.machines, fault.length});
         events_of_faults_.push_back(&event);
         is_healed_ = false;
       }
-      if (text(event.text) == "nemesis: everything is healed") is_healed_ = true;
+      if (event.heals) is_healed_ = true;
       return;
     }
     if (faults_.empty() || !is_effect(event)) return;
@@ -95,11 +91,13 @@ class Explainer {
   // The latest fault that names the event's machine, unless a fault of the same moment explains it.
   ExplainedFault& cause_of(const Event& event) {
     CHECK(!faults_.empty());
-    const auto found = std::find_if(faults_.rbegin(), faults_.rend(), [&](const auto& fault) {
-      return fault.at == event.at || has_word(fault.what, name(event.machine)) ||
-             fault.what.find("_all ") != std::string::npos;
-    });
-    return found == faults_.rend() ? faults_.back() : *found;
+    for (std::size_t i = faults_.size(); i-- > 0;) {
+      const Fault& fault = timeline_.faults[*events_of_faults_[i]->fault];
+      const bool is_struck =
+          fault.strikes_all || std::ranges::count(fault.machines, event.machine) > 0;
+      if (is_struck || faults_[i].at == event.at) return faults_[i];
+    }
+    return faults_.back();
   }
 
   void add_links(ExplainedFault& fault) const {
@@ -141,7 +139,7 @@ class Explainer {
       if (&event == next) break;
       if (event.kind != EventKind::output) continue;
       if (text(event.text).find_first_not_of(" \t\r") == std::string::npos) continue;
-      const bool is_spared = !has_word(fault.what, name(event.machine));
+      const bool is_spared = std::ranges::count(fault.machines, event.machine) == 0;
       Around& around = programs[{is_spared, program_name(timeline_, event)}];
       (&event < struck ? around.before : around.after) = &event;
     }

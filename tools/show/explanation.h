@@ -17,6 +17,8 @@ struct ExplainedFault {
   std::string what;                  // "crash n1 for 1.2s".
   std::vector<std::string> effects;  // "n1: /data/log lost its name".
   std::vector<std::string> output;   // "n1 printed last before: ...", "n1 printed last after: ...".
+  std::vector<std::uint32_t> machines = {};  // Those that it names, in its order.
+  std::int64_t length = 0;
 };
 
 // A run with more faults than this has not been shrunk. Its explanation lists only the last ones.

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <tuple>
 
-#include "tools/show/fault_notes.h"
+#include "tools/show/round_durations.h"
 
 namespace keelson::show {
 
@@ -87,13 +87,13 @@ FailureStep step_of(const Timeline& timeline, const Violation& violation) {
           .details = {first_line}};
 }
 
-FailureStep step_of(const Timeline& timeline, const ExplainedFault& fault) {
+FailureStep step_of(const ExplainedFault& fault) {
   std::vector<std::string> details = fault.effects;
   if (std::ranges::any_of(details, names_a_file)) std::erase_if(details, std::not_fn(names_a_file));
   details.resize(std::min(details.size(), kMaxDetails));
   return {.kind = Kind::fault,
           .at = fault.at,
-          .machine = first_machine_in(timeline, fault.what),
+          .machine = fault.machines.empty() ? 0 : fault.machines.front(),
           .title = fault.what,
           .details = std::move(details)};
 }
@@ -125,11 +125,11 @@ void keep_likeliest(std::vector<const ExplainedFault*>& faults, const Timeline& 
   const auto first = steps.front().operation;
   const std::int64_t since = first ? timeline.operations[*first].called : 0;
   const auto is_between = [&](const ExplainedFault* fault) {
-    return std::max(fault->until, fault->at + length_of_fault(fault->what)) >= since;
+    return std::max(fault->until, fault->at + fault->length) >= since;
   };
   if (std::ranges::any_of(faults, is_between)) std::erase_if(faults, std::not_fn(is_between));
   const auto rank = [&](const ExplainedFault* fault) {
-    const std::vector<std::uint32_t> struck = machines_in(timeline, fault->what);
+    const std::vector<std::uint32_t>& struck = fault->machines;
     const auto is_struck = [&](const FailureStep& step) {
       return std::ranges::count(struck, step.machine) > 0;
     };
@@ -159,7 +159,7 @@ FailureSteps steps_to_failure(const Timeline& timeline, const std::vector<Explai
   keep_likeliest(earlier, timeline, steps);
   // A fault of the last step's moment comes before that step.
   for (const ExplainedFault* const fault : earlier) {
-    steps.insert(steps.end() - 1, step_of(timeline, *fault));
+    steps.insert(steps.end() - 1, step_of(*fault));
   }
   const std::size_t left_out = all > 0 ? all - earlier.size() : add_preemptions(steps, timeline);
   std::ranges::stable_sort(steps, {}, &FailureStep::at);

@@ -87,9 +87,8 @@ class Story {
     const bool is_of_node = timeline_.machines[event.machine].is_node;
     switch (event.kind) {
       case EventKind::note:
-        if (timeline_.is_told_in_full || words.starts_with("nemesis: ")) {
-          lines_.push_back(
-              {.at = event.at, .text = words, .is_fault = words.starts_with("nemesis: ")});
+        if (timeline_.is_told_in_full || event.is_of_nemesis()) {
+          lines_.push_back({.at = event.at, .text = words, .is_fault = event.is_of_nemesis()});
         }
         return;
       case EventKind::output:

@@ -80,12 +80,23 @@ enum class EventKind : std::uint8_t {
 constexpr std::size_t kEventKinds = 13;
 std::string_view name_of(EventKind kind);
 
+struct Fault {
+  std::string title;                    // "crash n1 for 1.2 s".
+  std::vector<std::uint32_t> machines;  // Those that it names, in its order.
+  std::int64_t length = 0;
+  bool strikes_all = false;
+};
+
 struct Event {
   std::int64_t at = 0;
   std::uint32_t machine = 0;  // 0: the world itself.
   EventKind kind;
   std::uint32_t text = 0;
   std::uint32_t program = 0;  // This text names who printed. It is empty for a lone program.
+  std::optional<std::uint32_t> fault = {};  // A note of a fault has its place in Timeline::faults.
+  bool heals = false;                       // This note says that all faults are undone.
+
+  bool is_of_nemesis() const { return fault || heals; }
 };
 
 struct Operation {
@@ -135,6 +146,7 @@ struct Timeline {
   std::vector<Message> messages;  // Each by its time.
   std::vector<State> states;
   std::vector<Event> events;
+  std::vector<Fault> faults;
   std::vector<Operation> operations;
   std::vector<LinkTrouble> links;
 };

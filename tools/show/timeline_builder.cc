@@ -4,11 +4,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "core/base/check.h"
+#include "scenarios/faults/fault_sentences.h"
+#include "scenarios/faults/fault_table.h"
+#include "scenarios/stage/client_trace.h"
 #include "sim/machine.h"
-#include "tools/show/fault_notes.h"
+#include "sim/trace_events.h"
+#include "tools/show/round_durations.h"
 
 namespace keelson::show {
 
@@ -18,16 +21,17 @@ namespace {
 constexpr std::string_view kPending = "pending";
 constexpr std::string_view kProcessEnded = "its process ended";
 
-// The number at the beginning of "#417 ok: 200"; `rest` is what follows it, without the space.
-std::uint64_t take_number(std::string_view text, std::string_view& rest) {
-  CHECK(text.starts_with('#'));
-  std::uint64_t number = 0;
-  const char* const end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data() + 1, end, number);
-  CHECK(parsed.ec == std::errc());
-  rest = std::string_view(parsed.ptr, static_cast<std::size_t>(end - parsed.ptr));
-  if (rest.starts_with(' ')) rest.remove_prefix(1);
-  return number;
+// Some faults work through another one, which the scenario does not name: `aimed_kill` through
+// `kill`, for example. The page shows the two as one.
+bool works_through(const scenarios::FaultEvent& first, const scenarios::FaultEvent& second) {
+  const scenarios::FaultRow* const row = scenarios::find_fault(first.name);
+  return row != nullptr && row->carried_out_as && name_of(*row->carried_out_as) == second.name &&
+         first.at == second.at && first.machines == second.machines;
+}
+
+bool has_failed(const sim::TraceEvent& event) {
+  const auto* const sync = event.as<sim::SyncEvent>();
+  return sync != nullptr && sync->has_failed;
 }
 
 // The first line of an HTTP message, or nothing if it does not begin like one.
@@ -148,11 +152,10 @@ void TimelineBuilder::on_event(const sim::TraceEvent& event) {
     case sim::Kind::net_reset: return on_broken(event);
     case sim::Kind::disk_fault:
       // A disk is wiped when it gets its first files, which is no fault.
-      if (event.at.ns == 0 && event.detail == "wiped") return;
+      if (event.at.ns == 0 && event.as<sim::WipeEvent>() != nullptr) return;
       return add_event(event, EventKind::disk_fault);
     case sim::Kind::disk_sync:
-      add_event(event, event.detail.starts_with("not ") ? EventKind::failed_sync
-                                                        : EventKind::sync);
+      add_event(event, has_failed(event) ? EventKind::failed_sync : EventKind::sync);
       break;
     case sim::Kind::invoke: on_invoke(event); break;
     case sim::Kind::respond: on_respond(event); break;
@@ -169,20 +172,33 @@ void TimelineBuilder::on_event(const sim::TraceEvent& event) {
 }
 
 void TimelineBuilder::on_note(const sim::TraceEvent& event) {
-  if (auto named = scenarios::contradiction_in(event.detail)) {
-    contradiction_.push_back(*std::move(named));
-    return;
+  if (const auto* const named = event.as<scenarios::ContradictingOperation>()) {
+    return contradiction_.push_back(*named);
   }
-  if (!fault_in(event.detail)) return add_event(event, EventKind::note);
-  if (last_fault_ && timeline_.events[*last_fault_].at == event.at.ns) {
-    std::uint32_t& last = timeline_.events[*last_fault_].text;
-    if (const auto joined = joined_notes(timeline_.texts.all()[last], plain_note(event.detail))) {
-      last = timeline_.texts.add(*joined);
-      return;
-    }
-  }
-  last_fault_ = timeline_.events.size();
+  if (const auto* const fault = event.as<scenarios::FaultEvent>()) return on_fault(*fault);
   add_event(event, EventKind::note);
+  timeline_.events.back().heals = event.as<scenarios::HealingEvent>() != nullptr;
+}
+
+void TimelineBuilder::on_fault(const scenarios::FaultEvent& fault) {
+  if (works_through(last_fault_, fault)) {
+    last_fault_.length = fault.length;
+  } else {
+    last_fault_ = fault;
+    event_of_last_fault_ = timeline_.events.size();
+    timeline_.events.push_back({.at = fault.at.ns,
+                                .kind = EventKind::note,
+                                .fault = static_cast<std::uint32_t>(timeline_.faults.size())});
+    Fault& added = timeline_.faults.emplace_back();
+    for (const std::string& name : fault.machines) {
+      added.machines.push_back(world_->machine(name).index());
+    }
+    added.strikes_all = fault.machines.empty() && fault.request.empty();
+  }
+  timeline_.faults.back().title = phrase_of(last_fault_, round_duration);
+  timeline_.faults.back().length = last_fault_.length.value_or(Duration()).count();
+  timeline_.events[event_of_last_fault_].text =
+      timeline_.texts.add(timeline_line_of(last_fault_, round_duration));
 }
 
 void TimelineBuilder::add_event(const sim::TraceEvent& event, EventKind kind) {
@@ -191,9 +207,8 @@ void TimelineBuilder::add_event(const sim::TraceEvent& event, EventKind kind) {
   const bool is_effect =
       kind == EventKind::clock || kind == EventKind::network_fault || kind == EventKind::disk_fault;
   const std::string text = speaks ? fmt::format("{}: {}", event.component, event.detail)
-                           : kind == EventKind::note ? plain_note(event.detail)
-                           : is_effect               ? with_round_durations(event.detail)
-                                                     : std::string(event.detail);
+                           : is_effect ? with_round_durations(event.detail)
+                                       : std::string(event.detail);
   timeline_.events.push_back({.at = event.at.ns,
                                .machine = event.machine,
                                .kind = program ? EventKind::output : kind,
@@ -237,35 +252,35 @@ void TimelineBuilder::forget_calls_of(std::uint32_t machine) {
 }
 
 void TimelineBuilder::on_invoke(const sim::TraceEvent& event) {
-  const std::size_t split = event.detail.rfind(" at ");
-  CHECK(split != std::string_view::npos);
+  const auto* const call = event.as<scenarios::CallEvent>();
+  if (call == nullptr) return add_event(event, EventKind::log);
   Operation operation{.client = event.machine, .called = event.at.ns};
-  operation.what = timeline_.texts.add(event.detail.substr(0, split));
+  operation.what = timeline_.texts.add(call->what);
   operation.outcome = timeline_.texts.add(kPending);
   operation.answer = timeline_.texts.add("");
-  const sim::Machine* const node = world_->find_machine(event.detail.substr(split + 4));
+  const sim::Machine* const node = world_->find_machine(call->node);
   if (node != nullptr) operation.node = node->index();
   pending_[event.number] = timeline_.operations.size();
   timeline_.operations.push_back(operation);
 }
 
 void TimelineBuilder::on_respond(const sim::TraceEvent& event) {
-  std::string_view rest;
-  const auto pending = pending_.find(take_number(event.detail, rest));
+  const auto* const returned = event.as<scenarios::ReturnEvent>();
+  if (returned == nullptr) return add_event(event, EventKind::log);
+  const auto pending = pending_.find(returned->call);
   CHECK(pending != pending_.end());
   Operation& operation = timeline_.operations[pending->second];
   pending_.erase(pending);
-  const std::size_t colon = rest.find(": ");
-  CHECK(colon != std::string_view::npos);
   operation.returned = event.at.ns;
-  operation.outcome = timeline_.texts.add(rest.substr(0, colon));
-  operation.answer = timeline_.texts.add(rest.substr(colon + 2));
+  operation.outcome = timeline_.texts.add(name_of(returned->outcome));
+  operation.answer = timeline_.texts.add(returned->answer);
 }
 
-// "#12 breaks at n3": what is under way to it, and what it has written, will not arrive.
+// What is under way to this end, and what it has written, will not arrive.
 void TimelineBuilder::on_broken(const sim::TraceEvent& event) {
-  std::string_view rest;
-  const std::uint64_t connection = take_number(event.detail, rest);
+  const auto* const reset = event.as<sim::ResetEvent>();
+  CHECK(reset != nullptr);
+  const std::uint64_t connection = reset->connection;
   auto stream = streams_.lower_bound({connection, 0});
   std::string peer;  // Stays empty unless both ends are nodes.
   for (; stream != streams_.end() && stream->first.first == connection; ++stream) {

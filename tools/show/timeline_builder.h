@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "scenarios/faults/fault_event.h"
 #include "scenarios/stage/contradiction.h"
 #include "scenarios/stage/narrator.h"
 #include "scenarios/stage/run.h"
@@ -63,6 +64,7 @@ class TimelineBuilder : public scenarios::Watcher {
   std::uint32_t index_of(const std::string& machine) const;
   void on_event(const sim::TraceEvent& event);
   void on_note(const sim::TraceEvent& event);
+  void on_fault(const scenarios::FaultEvent& fault);
   void on_machine(const sim::TraceEvent& event);
   void on_invoke(const sim::TraceEvent& event);
   void on_respond(const sim::TraceEvent& event);
@@ -93,7 +95,8 @@ class TimelineBuilder : public scenarios::Watcher {
   std::map<std::uint64_t, std::size_t> pending_;   // Operations by the number of their event.
   std::map<std::pair<std::uint32_t, std::uint32_t>, std::size_t> troubles_;  // That last.
   scenarios::Contradiction contradiction_;
-  std::optional<std::size_t> last_fault_;  // A position among the events.
+  scenarios::FaultEvent last_fault_;
+  std::size_t event_of_last_fault_ = 0;
   bool links_may_differ_ = false;
   std::int64_t links_differ_since_ = 0;
 };

@@ -92,7 +92,7 @@ Outcome<std::optional<std::vector<ReceivedMessage>>> QueueReceiver::receive(cons
     if (request.stage == Stage::done) {
       // It counts as received: whoever is not given it has to know that this may be so.
       if (has_lost_one(request, read) && !is_outdated_) {
-        return may_be_received("somebody else deleted a message before it could be read");
+        return may_be_received("another client deleted a message before it was received");
       }
       joined.was_answered = true;
       return std::optional(with_messages(std::move(request.handed), read));
@@ -107,7 +107,7 @@ Outcome<std::optional<std::vector<ReceivedMessage>>> QueueReceiver::receive(cons
     }
     if (now >= deadline.at) {
       if (!waits) return may_be_received("the time is over");
-      return Refusal{ErrorType::service_unavailable, "Nobody could say in time what is there."};
+      return Refusal{ErrorType::service_unavailable, "The messages could not be read in time."};
     }
     (void)request.changed.wait(may_end ? std::min(deadline, Deadline{waits_until}) : deadline);
   }

@@ -133,7 +133,7 @@ class Rules {
       }
       if (staying > unknown_dequeues_before(passage->dequeue_returned)) {
         return refuted(passage->dequeue, "what came by " + describe_(stays->enqueue) +
-                                             " was there before, and nobody took it");
+                                             " was there before, and no client took it");
       }
     }
     return std::nullopt;

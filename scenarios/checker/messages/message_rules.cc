@@ -61,7 +61,7 @@ class MessageJudge {
     for (const Delivery& delivery : life.deliveries) {
       ++verdict_.figures.deliveries;
       if (lives_.op_of(delivery).returned < life.sent_from) {
-        fail("source", fmt::format("{} was received, and nobody had sent it", value),
+        fail("source", fmt::format("{} was received, and no client had sent it", value),
              {delivery.op});
       }
       take_name(lives_.message_of(delivery).id, delivery.op);
@@ -212,7 +212,8 @@ class MessageJudge {
         if (may_have_moved && !none_dead) continue;
         if (lives_.may_be_deleted(life, may_have_moved ? kNever : empty.returned)) continue;
         fail("lost",
-             fmt::format("{} was acknowledged, nobody can have deleted it, and it is gone", value),
+             fmt::format("{} was acknowledged, no client can have deleted it, and it is gone",
+                         value),
              {life.sends.front(), look});
       }
     }

@@ -90,7 +90,7 @@ void Storage::read_snapshot() {
   Bytes bytes(must((*file)->size()), '\0');
   (void)must((*file)->pread(bytes, 0, kNever));
   const auto payload = payload_of(bytes);
-  if (!payload) env_.process.fail_stop("the snapshot is harmed");
+  if (!payload) env_.process.fail_stop("the snapshot is damaged");
   Reader in(*payload);
   snapshot_.emplace();
   snapshot_->index = must(in.number());

@@ -107,7 +107,7 @@ void Disaster::lose_machines(std::size_t count) {
   if (chance_.choose(6) > 0) laggard = nodes_of(machines.empty() ? any_survivor() : machines[0]);
   for (sim::Machine* const node : laggard) node->kill();
   context_.run_for(milliseconds(600 + chance_.choose(600)));
-  context_.world.trace().note(fmt::format("the machines {} are lost", lost_));
+  context_.world.trace().remark(fmt::format("the machines {} are lost", lost_));
   loss_.strike(context_.world.now());
   for (const std::size_t machine : lost_) {
     for (sim::Machine* const node : nodes_of(machine)) node->kill();

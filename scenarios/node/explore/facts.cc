@@ -188,7 +188,7 @@ void Facts::on_probe_answer(const Observed& node, const raft::ReadResult& result
   const auto found = std::find_if(probes_.begin(), probes_.end(), [&](const Probe& probe) {
     return probe.node == node.node && probe.token == result.token;
   });
-  if (found == probes_.end()) return fail("probe claim", "a probe is answered that nobody sent");
+  if (found == probes_.end()) return fail("probe claim", "an unsent probe is answered");
   const raft::Term newest = found->newest_leader;
   probes_.erase(found);
   if (!result.read_index) return;  // 503.

@@ -74,7 +74,7 @@ class EventReplay {
       const bool tags_another =
           step.event.name.starts_with("ObjectTagging") && step.event.etag != etag;
       if (tags_another || (step.event.name == kDelete && etag.empty())) {
-        return Complaint{"replay", words + " concerns an object that was not there"};
+        return Complaint{"replay", words + " concerns an object that did not exist"};
       }
       latest_call = std::max(latest_call, step.span.from);
       etag = step.event.etag;

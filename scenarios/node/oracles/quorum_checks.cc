@@ -48,7 +48,7 @@ void QuorumChecks::on_founded(GroupId id, const raft::Configuration& founders, s
   if (!known) known = founders;
   if (known->members == founders.members) return;
   report_.fail("quorum", "founded twice",
-               fmt::format("{} was founded by {}, and again by {}", to_string(id),
+               fmt::format("{} was bootstrapped by {}, and again by {}", to_string(id),
                            raft::describe(*known), raft::describe(founders)),
                now);
 }

@@ -261,7 +261,7 @@ void RaftChecks::check_was_applied(NodeId node, GroupId id, const raft::LogStart
                fmt::format("{} {} {} of {}, but {}", to_string(node), what,
                            entry_name(last.index, last.term), to_string(id),
                            applied == nullptr
-                               ? std::string("nobody had applied anything there")
+                               ? std::string("no node had applied anything there")
                                : to_string(applied->by) + " had applied " +
                                      entry_name(last.index, applied->term)),
                now);

@@ -20,7 +20,7 @@ void run_admin_storm(RunContext& context) {
                                      config.admin_token = kAdminToken;
                                    }},
                      .protocol = "admin",
-                     .no_set_up = "a healthy cluster let nobody make a bucket",
+                     .no_set_up = "a healthy cluster let no client make a bucket",
                      .no_end = "the audit and the ended sessions were not looked at"};
   staged.storm.profile.strike_leaders_per_thousand = 300;
   run_staged_storm(context, std::move(staged), [&](Storm& storm) {

@@ -117,7 +117,7 @@ class DeletedSpace {
     if (context_.report.failed()) return false;
     std::string still_used;
     for (std::size_t i = 0; i < used_filled_.size(); ++i) {
-      still_used += fmt::format("; n{} uses {} of the {} octets that were added", i + 1,
+      still_used += fmt::format("; n{} uses {} of the {} bytes that were added", i + 1,
                                 more_than_before(i), used_filled_[i] - used_before_[i]);
     }
     context_.fail("free space", "the disks",

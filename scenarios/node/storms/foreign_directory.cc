@@ -126,7 +126,7 @@ class ForeignDirectory {
     const bool done = as_client([&](Env& env) {
       for (std::size_t key = 0; key < kObjects; ++key) {
         if (ask(env, "ours", key, get).answer.value != Bytes("ours")) {
-          wrong.insert("what was acknowledged is not there");
+          wrong.insert("an acknowledged write is missing");
         }
         if (ask(env, "strange", key, get).status != 404) {
           wrong.insert("an object of the other cluster is there");

@@ -37,7 +37,7 @@ void Storm::heal() {
   } else {
     nemesis_->heal_everything();
   }
-  context_.world.trace().note(fmt::format("healed; {} nodes must serve", core_.size()));
+  context_.world.trace().remark(fmt::format("healed; {} nodes must serve", core_.size()));
 }
 
 bool Storm::settle_membership() {

@@ -23,7 +23,7 @@ namespace keelson::scenarios {
 
 // Who may log in. The nodes of the cluster must have them, and the token below.
 AdminKeys admin_operators();
-inline constexpr const char* kAdminToken = "a token for whoever looks at the end";
+inline constexpr const char* kAdminToken = "a token for the final checks of runs";
 
 class AdminWorkload : public StagedWorkload<AdminClient> {
  public:

@@ -177,7 +177,7 @@ void DynamoDbItemWorkload::check_counter() {
     }
     if (told[i].returned < last_called) {
       fail("counter", "order",
-           fmt::format("{} was given before somebody asked who was given less", told[i].number));
+           fmt::format("{} was given before a client asked who was given less", told[i].number));
     }
     last_called = std::max(last_called, told[i].called);
   }

@@ -95,9 +95,9 @@ void Operator::transfer(Node& leader, GroupId group) {
   const bool is_targeted = chance_.chance(500'000);
   if (is_targeted) target = pick(chance_, voters);
   const std::string what = fmt::format("hands {} to {}", to_string(group),
-                                       target ? to_string(*target) : "whoever is most caught up");
+                                       target ? to_string(*target) : "the most up-to-date voter");
   sim::Machine& machine = cluster_.machine(leader.config().node_id.value);
-  world_.trace().note(fmt::format("operator: {} {}", machine.name(), what));
+  world_.trace().remark(fmt::format("operator: {} {}", machine.name(), what));
   const std::uint64_t traced = trace_call(machine, "operator: " + what, machine.name());
   machine.spawn("operator", [this, &leader, &machine, group, target, traced,
                              order = orders_](Env& env) {
@@ -152,7 +152,7 @@ void Operator::carry_out(Node& leader, GroupId group, const Change& change) {
   const raft::LogIndex expected = leader.raft().core(group).configuration().index;
   sim::Machine& machine = cluster_.machine(leader.config().node_id.value);
   const std::string what = fmt::format("{} of {}", name_of(change), to_string(group));
-  world_.trace().note(fmt::format("{} is asked for, at {}", what, machine.name()));
+  world_.trace().remark(fmt::format("{} is asked for, at {}", what, machine.name()));
   const std::uint64_t traced = trace_call(machine, what, machine.name());
   machine.spawn("operator", [this, &leader, &machine, group, change, expected, what, traced,
                              order = orders_](Env& env) {
@@ -160,7 +160,7 @@ void Operator::carry_out(Node& leader, GroupId group, const Change& change) {
                                                          Deadline::in(env.clock, kPatience));
     trace_return(machine, traced, done ? nullptr : &done.error());
     if (done) return report_.reached(name_of(change));
-    world_.trace().note(fmt::format("{} fails: {}", what, done.error().message));
+    world_.trace().remark(fmt::format("{} fails: {}", what, done.error().message));
   });
 }
 
@@ -168,7 +168,7 @@ void Operator::carry_out(Node& leader, GroupId group, const Change& change) {
 
 void Operator::settle() {
   CHECK(is_stopped_);
-  if (!is_settling_) world_.trace().note("operator: brings all groups to one membership");
+  if (!is_settling_) world_.trace().remark("operator: brings all groups to one membership");
   is_settling_ = true;
   if (is_settled()) return;
   // Earlier orders may still be under way and change the membership: wait for them first.

@@ -194,7 +194,7 @@ bool S3VersionsWorkload::read(Protocol& client, const std::string& key, const st
     if (seen->id.empty()) seen->id = "null";
   }
   if (is_there && to_hex(api::md5(told.response.body)) != seen->etag) {
-    judge(fmt::format("{}: the octets of {} are others", key, seen->id));
+    judge(fmt::format("{}: the bytes of {} differ", key, seen->id));
   }
   if (id.empty()) {
     judge(history_.read_current(key, seen, since));

@@ -49,7 +49,7 @@ void ShardOperator::act() {
                                                            Deadline::in(env.clock, kOrderPatience));
     trace_return(machine, traced, done ? nullptr : &done.error());
     if (done) report_.reached(splits ? "shards: split" : "shards: began to move");
-    world_.trace().note(fmt::format("shards: {} asked of {}: {}", splits ? "a split" : "a move",
+    world_.trace().remark(fmt::format("shards: {} asked of {}: {}", splits ? "a split" : "a move",
                                     to_string(its_node.config().node_id),
                                     done ? "done" : done.error().message));
   });

@@ -51,7 +51,7 @@ bool AcceptedFailures::accept(const scenarios::Failure& failure) {
     if (entry.promise != failure.oracle || message.find(entry.text) == std::string::npos) continue;
     is_accepted = true;
     if (std::exchange(context_.report.evidence().accepted[label_of(entry)], 1) > 0) continue;
-    context_.world.trace().note(fmt::format("accepted: {}: {}", failure.oracle, message));
+    context_.world.trace().remark(fmt::format("accepted: {}: {}", failure.oracle, message));
   }
   return is_accepted;
 }

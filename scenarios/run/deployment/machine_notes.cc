@@ -9,6 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "scenarios/faults/fault_table.h"
+
 namespace keelson::programs {
 
 namespace {
@@ -44,7 +46,8 @@ bool is_wrong_answer(const scenarios::Report& report) {
 void note_damaged_disk(scenarios::Report& report, const std::string& machine) {
   std::vector<std::string_view> struck;
   for (const auto& [fault, count] : report.evidence().faults) {
-    const bool damages = fault == "rot" || fault == "misdirected_write" || fault == "wiped_disk";
+    const scenarios::FaultRow* const row = scenarios::find_fault(fault);
+    const bool damages = row != nullptr && row->has(scenarios::FaultRow::damages);
     if (damages && count > 0) struck.push_back(fault);
   }
   if (struck.empty() || !(is_failure_about(report, machine) || is_wrong_answer(report))) return;

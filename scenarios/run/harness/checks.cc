@@ -36,7 +36,8 @@ std::shared_ptr<RunningCommand> start_check(Deployment& deployment, const std::s
                     on_end = std::move(command.on_end)](CommandResult result) {
     const bool has_failed = result.end == CommandResult::End::exited && result.exit_code != 0;
     if (has_failed && disk_errors_so_far(world) > before) {
-      world.trace().note("a command on " + machine + " failed amid disk errors; it does not count");
+      world.trace().remark("a command on " + machine +
+                           " failed amid disk errors; it does not count");
       result.end = CommandResult::End::cancelled;
     }
     on_end(result);

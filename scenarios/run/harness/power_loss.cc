@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/runtime/scheduler.h"
+#include "scenarios/faults/fault_event.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::programs {
@@ -62,9 +63,7 @@ void PowerLoss::on_exit() {
 void PowerLoss::strike(std::string moment) {
   moment_ = std::move(moment);
   sim::World& world = context_.world;
-  // The note has the form of those of the nemesis, which reports and pages look for.
-  world.trace().note(fmt::format("nemesis: {}: crash {} {}", scenarios::say(world.now()),
-                                 machine_.name(), moment_));
+  scenarios::record_fault(world, {.name = "crash", .machines = {machine_.name()}, .site = moment_});
   ++context_.report.evidence().faults["crash"];
   world.at(world.now(), [&machine = machine_] { machine.crash(); });
 }

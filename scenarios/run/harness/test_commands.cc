@@ -67,7 +67,7 @@ Result<std::vector<TestCommand>> find_test_commands(Deployment& deployment) {
           continue;
         }
         not_executable = fmt::format("{}: {}/{} is not executable", host.name, path, file.name);
-        deployment.context().world.trace().note(not_executable);
+        deployment.context().world.trace().remark(not_executable);
       }
     }
   }

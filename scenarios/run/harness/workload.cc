@@ -255,9 +255,9 @@ class WorkloadRun final : public Extension {
 
   void take(const checker::Conclusion& conclusion) {
     using Kind = checker::Conclusion::Kind;
-    context_.world.trace().note(fmt::format("history of {}: {}", name_, conclusion.summary));
+    context_.world.trace().remark(fmt::format("history of {}: {}", name_, conclusion.summary));
     if (!conclusion.left_open.empty()) {
-      context_.world.trace().note(fmt::format("history of {}: {}", name_, conclusion.left_open));
+      context_.world.trace().remark(fmt::format("history of {}: {}", name_, conclusion.left_open));
     }
     context_.report.count("operations of workloads", conclusion.operations);
     context_.report.evidence().operations += conclusion.operations;

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "scenarios/faults/fault_table.h"
 #include "scenarios/system/compose/addresses.h"
 #include "scenarios/system/compose/privileges.h"
 #include "scenarios/system/compose/resource_keys.h"
@@ -21,12 +22,6 @@ namespace keelson::compose {
 namespace {
 
 constexpr std::size_t kMaxContainers = 200;
-
-// A correct program may answer these faults by abort(), or needs a replica to recover from them.
-// They would break the promises that hold without any settings, so a file has to ask for them.
-constexpr const char* kFaultsOnRequest[] = {"full_disk",  "read_error", "write_error",
-                                            "sync_error", "rot",        "misdirected_write",
-                                            "wiped_disk"};
 
 std::string image_name_of(const Node& service, const Node& document) {
   const std::string& name = service["image"].text;
@@ -248,7 +243,11 @@ Result<Translation> translate(const Project& project, images::ImageStore& store)
   }
   system.antithesis.is_on = true;
   system.about = "Nothing crashes, and every service is up and healthy again after the storm.";
-  for (const char* const fault : kFaultsOnRequest) std::erase(system.faults, fault);
+  // A correct program may answer these faults by abort(), or needs a replica to recover from them.
+  // They would break the promises that hold without any settings, so a file has to ask for them.
+  std::erase_if(system.faults, [](const std::string& fault) {
+    return scenarios::fault_named(fault).has(scenarios::FaultRow::fails_disk);
+  });
   allow_time_to_start(replicas, system);
   return translation;
 }

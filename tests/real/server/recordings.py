@@ -87,7 +87,7 @@ class Recordings(RealTest):
         repro, trace = (os.path.join(self.children.folder, name) for name in ("near.repro", "near.trace"))
         told = self.sim("resemble", *sorted(glob.glob(self.shelf + "/*.recording")), "--out", repro)
         for kind, node in faults:
-            self.assertIn(f"{kind} {node} (or whoever leads)", told)
+            self.assertIn(f"{kind} {node} (or the leader)", told)
         self.sim("replay", repro, "--trace", trace)
         with open(trace, encoding="utf-8") as story:
             self.assertRegex(story.read(), r"(.|\n)*".join(f"nemesis: .* {kind} n" for kind, _ in faults))

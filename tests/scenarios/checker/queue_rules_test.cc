@@ -127,7 +127,7 @@ TEST_F(QueueRuleTest, WhatCameEarlierDoesNotStayUnlessSomebodyMayHaveTakenIt) {
   perform(Kind::enqueue, "b");
   perform(Kind::enqueue, "c");
   call(Kind::dequeue, {});  // Of a or of b, but not of both.
-  expect_refuted(perform(Kind::dequeue, "c"), "nobody took it");
+  expect_refuted(perform(Kind::dequeue, "c"), "no client took it");
   history_.operations.pop_back();
   history_.events.resize(history_.events.size() - 2);
   perform(Kind::dequeue, "b");

@@ -76,7 +76,7 @@ TEST(FaultPlanTest, AnActionIsToldInWords) {
   action.duration = 800ms;
   action.targets = {1};
   action.aims_at_leader = true;
-  EXPECT_EQ(describe(action), "1.200s: isolate n2 (or whoever leads) for 800ms");
+  EXPECT_EQ(describe(action), "1.200s: isolate n2 (or the leader) for 800ms");
   EXPECT_TRUE(is_valid(action, 3));
   EXPECT_FALSE(is_valid(action, 1));
   action.targets = {1, 1};

@@ -98,7 +98,7 @@ TEST_F(ProgramTest, AnOrderlyStopIsASignal) {
 TEST_F(ProgramTest, WhatIsNotThereIsNamedAndSoIsWhoCalledIt) {
   const Exit exit = exit_of({"fork"});
   EXPECT_EQ(exit.status, 127);
-  EXPECT_EQ(exit.why, "fork() is not there; main called it");
+  EXPECT_EQ(exit.why, "fork() is not supported; main called it");
 }
 
 TEST_F(ProgramTest, AnAbortEndsTheProcessAndNotTheRun) {

@@ -23,20 +23,27 @@ class ExplanationTest : public testing::Test {
         {ms * 1'000'000, machine, kind, timeline.texts.add(text), timeline.texts.add(program)});
   }
 
+  void fault(std::int64_t ms, std::uint32_t machine, const char* title) {
+    at(ms, 0, EventKind::note, title);
+    timeline.events.back().fault = timeline.faults.size();
+    timeline.faults.push_back({title, {machine}});
+  }
+
   Timeline timeline;
 };
 
 TEST_F(ExplanationTest, EachEffectStandsBelowTheFaultThatStruckItsMachine) {
   at(1, 1, EventKind::output, "starting", "db");
   at(2, 1, EventKind::output, "ready", "db");
-  at(1000, 0, EventKind::note, "nemesis: 1s: crash n1 for 2s");
+  fault(1000, 1, "crash n1 for 2s");
   at(1000, 1, EventKind::disk_fault, "power loss: 1 writes lost; /data/log lost writes");
   at(1500, 2, EventKind::output, "n1 is gone");
-  at(2000, 0, EventKind::note, "nemesis: 2s: write_error n2 in any file for 1s");
+  fault(2000, 2, "write_error n2 in any file for 1s");
   at(2100, 2, EventKind::disk_fault, "a write of /a fails with EIO");
   at(2200, 2, EventKind::disk_fault, "a write of /a fails with EIO");
   at(3000, 1, EventKind::start, "starts, incarnation 2");
   at(4000, 0, EventKind::note, "nemesis: everything is healed");
+  timeline.events.back().heals = true;
   at(4000, 2, EventKind::end, "killed");
   at(4000, 2, EventKind::start, "starts, incarnation 2");
   const std::vector<ExplainedFault> faults = explain_faults(timeline);
@@ -54,7 +61,7 @@ TEST_F(ExplanationTest, EachEffectStandsBelowTheFaultThatStruckItsMachine) {
 }
 
 TEST_F(ExplanationTest, ACutNamesItsLinksAndCountsWhatWaited) {
-  at(1000, 0, EventKind::note, "nemesis: 1s: isolate n1 for 1s");
+  fault(1000, 1, "isolate n1 for 1s");
   timeline.links = {{1, 2, 1'000'000'000, 2'000'000'000}, {2, 1, 1'000'000'000, 2'000'000'000}};
   timeline.messages = {{.kind = MessageKind::bytes, .from = 2, .to = 1, .sent = 1'500'000'000},
                        {.kind = MessageKind::bytes, .from = 2, .to = 1, .sent = 2'500'000'000}};
@@ -65,7 +72,7 @@ TEST_F(ExplanationTest, ACutNamesItsLinksAndCountsWhatWaited) {
 TEST_F(ExplanationTest, OfManyFilesTheOneInTheFailureComesFirst) {
   std::string loss = "power loss";
   for (char name = 'A'; name <= 'Z'; ++name) loss += std::string("; /data/") + name + " is back";
-  at(1000, 0, EventKind::note, "nemesis: 1s: crash n1 for 2s");
+  fault(1000, 1, "crash n1 for 2s");
   at(1000, 1, EventKind::disk_fault, loss);
   timeline.violation = {.oracle = "program", .message = "cannot open X"};
   const std::vector<std::string> effects = explain_faults(timeline).at(0).effects;
@@ -75,7 +82,7 @@ TEST_F(ExplanationTest, OfManyFilesTheOneInTheFailureComesFirst) {
 }
 
 TEST_F(ExplanationTest, AWholePathCountsMoreThanANameAndAPartOfANameCountsNothing) {
-  at(1000, 0, EventKind::note, "nemesis: 1s: crash n1 for 2s");
+  fault(1000, 1, "crash n1 for 2s");
   at(1000, 1, EventKind::disk_fault, "power loss; /a/log is back; /a/wal is back; /b/wal is back");
   timeline.violation = {.oracle = "program", .message = "catalog: cannot open /b/wal"};
   EXPECT_THAT(explain_faults(timeline).at(0).effects,
@@ -84,7 +91,7 @@ TEST_F(ExplanationTest, AWholePathCountsMoreThanANameAndAPartOfANameCountsNothin
 }
 
 TEST_F(ExplanationTest, AWholeStormIsCutToItsLastFaults) {
-  for (int i = 1; i <= 30; ++i) at(i, 0, EventKind::note, "nemesis: 1s: pause n1 for 1ms");
+  for (int i = 1; i <= 30; ++i) fault(i, 1, "pause n1 for 1ms");
   const std::string text = to_text(explain_faults(timeline));
   EXPECT_THAT(text, testing::StartsWith("  the last 5 of 30 faults"));
   EXPECT_EQ(std::ranges::count(text, '\n'), 6);

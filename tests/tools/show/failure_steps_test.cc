@@ -26,8 +26,15 @@ class FailureStepsTest : public testing::Test {
                                    .label = timeline.texts.add(label)});
   }
 
-  void fault(std::int64_t second, const char* what, std::vector<std::string> effects = {}) {
-    faults.push_back({second * kSecond, second * kSecond, what, std::move(effects), {}});
+  void fault(std::int64_t second, const char* what, std::uint32_t machine, std::int64_t ms,
+             std::vector<std::string> effects = {}) {
+    faults.push_back({second * kSecond,
+                      second * kSecond,
+                      what,
+                      std::move(effects),
+                      {},
+                      {machine},
+                      ms * 1'000'000});
   }
 
   FailureSteps steps() const { return steps_to_failure(timeline, faults); }
@@ -45,9 +52,9 @@ class FailureStepsTest : public testing::Test {
 TEST_F(FailureStepsTest, AFaultStandsBetweenTheOperationsWithTheFileThatItHurt) {
   operation(2, "write");
   operation(3, "");
-  fault(4, "crash n1 for 1 s", {"n1: crashed", "n1: /log lost writes"});
+  fault(4, "crash n1 for 1 s", 1, 1000, {"n1: crashed", "n1: /log lost writes"});
   operation(6, "read");
-  fault(7, "kill n1 for 1 s");
+  fault(7, "kill n1 for 1 s", 1, 1000);
   EXPECT_EQ(to_text(steps()),
             "  the contradiction:\n"
             "  [  2.000000s] write\n"
@@ -69,16 +76,16 @@ TEST_F(FailureStepsTest, PreemptionsExplainARunWithoutFaults) {
   EXPECT_EQ(titles().size(), 4U);
   EXPECT_EQ(titles().front(), "preemption: thread 7 waits for 6.4 ms");
   EXPECT_EQ(steps().faults_left_out, 1U);
-  fault(5, "kill n1 for 1 s");
+  fault(5, "kill n1 for 1 s", 1, 1000);
   EXPECT_THAT(titles(), testing::ElementsAre("kill n1 for 1 s", "'o' is broken"));
 }
 
 TEST_F(FailureStepsTest, OfManyFaultsOnlyThoseAtWorkBetweenTheOperationsRemain) {
-  fault(1, "crash n1 for 110 ms");
-  fault(2, "pause n1 for 4.5 s");
-  fault(3, "kill n1 for 1 s");
+  fault(1, "crash n1 for 110 ms", 1, 110);
+  fault(2, "pause n1 for 4.5 s", 1, 4500);
+  fault(3, "kill n1 for 1 s", 1, 1000);
   operation(5, "write");
-  fault(6, "clog n10 c by 5 ms for 10 ms");
+  fault(6, "clog n10 c by 5 ms for 10 ms", 2, 10);
   operation(7, "read");
   EXPECT_THAT(titles(), testing::ElementsAre("pause n1 for 4.5 s", "write",
                                              "clog n10 c by 5 ms for 10 ms", "read"));
@@ -86,11 +93,11 @@ TEST_F(FailureStepsTest, OfManyFaultsOnlyThoseAtWorkBetweenTheOperationsRemain) 
 }
 
 TEST_F(FailureStepsTest, WithoutOperationsTheFaultsOfTheFailedMachineLeadToTheFailure) {
-  fault(1, "crash n10 for 1 s", {"n10: /log lost its name"});
-  fault(2, "pause n10 for 1 s");
-  fault(3, "pause n10 for 2 s");
-  fault(4, "kill n1 for 1 s");
-  fault(20, "kill n10 for 1 s");
+  fault(1, "crash n10 for 1 s", 2, 1000, {"n10: /log lost its name"});
+  fault(2, "pause n10 for 1 s", 2, 1000);
+  fault(3, "pause n10 for 2 s", 2, 2000);
+  fault(4, "kill n1 for 1 s", 1, 1000);
+  fault(20, "kill n10 for 1 s", 2, 1000);
   EXPECT_THAT(titles(), testing::ElementsAre("crash n10 for 1 s", "pause n10 for 2 s",
                                              "kill n10 for 1 s", "'o' is broken"));
   EXPECT_EQ(steps().steps.back().machine, 2U);
@@ -99,7 +106,7 @@ TEST_F(FailureStepsTest, WithoutOperationsTheFaultsOfTheFailedMachineLeadToTheFa
 
 TEST_F(FailureStepsTest, ARunThatHeldHasNoSteps) {
   timeline.violation.reset();
-  fault(1, "crash n1 for 1 s");
+  fault(1, "crash n1 for 1 s", 1, 1000);
   EXPECT_TRUE(steps().steps.empty());
 }
 

@@ -13,7 +13,8 @@ Timeline a_failure() {
   timeline.events = {
       {.at = 0, .machine = 1, .kind = EventKind::start, .text = text("incarnation 1")},
       {.at = 1'000'000, .machine = 1, .kind = EventKind::log, .text = text("raft: chatter")},
-      {.at = 2'000'000, .machine = 0, .kind = EventKind::note, .text = text("nemesis: pause n1")},
+      {.at = 2'000'000, .machine = 0, .kind = EventKind::note, .text = text("nemesis: pause n1"),
+       .fault = 0},
       {.at = 2'000'000, .machine = 1, .kind = EventKind::pause, .text = text("")},
       {.at = 4'000'000, .machine = 0, .kind = EventKind::note, .text = text("healed")},
       {.at = 5'000'000, .machine = 1, .kind = EventKind::resume, .text = text("")},

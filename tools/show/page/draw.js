@@ -668,7 +668,7 @@ class Diagram {
 
   #flagColour(item) {
     if (item.type === "election") return this.termColour(item.term, this.isDark ? "light" : "strong");
-    return item.kind === "network fault" || item.text.startsWith("nemesis") ? this.colour.cut
+    return item.kind === "network fault" || item.isOfNemesis ? this.colour.cut
       : this.colour.faint;
   }
 

@@ -68,8 +68,9 @@ class Model {
         type: "message", sent, received, lost, from, to, kind: run.messageKinds[kind], group, term,
         text: text(words),
       }));
-    this.events = run.events.map(([at, machine, kind, words, program]) => ({
+    this.events = run.events.map(([at, machine, kind, words, program, ofNemesis]) => ({
       type: "event", at, machine, kind: run.eventKinds[kind], text: text(words), program: text(program),
+      isOfNemesis: Boolean(ofNemesis),
     }));
     this.programs = programsByMachine(this.events);
     this.operations = run.operations.map(

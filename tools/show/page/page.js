@@ -339,7 +339,7 @@ class Page {
     button.append(time, describe(this.model, item), item.times > 1 ? ` (${item.times} times)` : "");
     if (item.type === "violation" || item.isCulprit) button.className = "bad";
     else if (["network fault", "end", "pause", "disk fault", "failed sync", "clock"].includes(item.kind) ||
-      item.text?.startsWith("nemesis")) button.className = "fault";
+      item.isOfNemesis) button.className = "fault";
     if (item === this.diagram.selected) button.classList.add("current");
     button.addEventListener("click", () => this.show(item));
     line.append(button);

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 
+#include "scenarios/faults/fault_table.h"
 #include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/reports/summary.h"
@@ -80,7 +81,8 @@ void print_script(const Outcome& left) {
   fmt::print("  ]\n");
   std::vector<std::string> conditions;
   for (const auto& [fault, count] : left.evidence.faults) {
-    if (count > 0 && (fault.starts_with("bad_") || fault == "preemption")) {
+    const scenarios::FaultRow* const row = scenarios::find_fault(fault);
+    if (count > 0 && row != nullptr && row->agent == scenarios::FaultRow::Agent::condition) {
       conditions.push_back(fault);
     }
   }

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/faults/fault_event.h"
 #include "scenarios/stage/evidence.h"
 #include "sim/trace.h"
 
@@ -20,7 +21,7 @@ class StruckFaults {
   const std::vector<std::string>& script() const { return script_; }
 
  private:
-  std::vector<std::string> begun_;
+  std::vector<scenarios::FaultEvent> begun_;
   std::vector<std::string> script_;
 };
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "core/runtime/scheduler.h"
-#include "scenarios/stage/words.h"
+#include "scenarios/faults/fault_event.h"
 
 namespace keelson::programs {
 
@@ -24,8 +24,8 @@ AimedFaults::AimedFaults(Deployment& deployment, scenarios::Nemesis& nemesis,
       longest_(system_.longest_fault) {
   if (!system_.script.empty()) return;
   std::vector<std::string> kinds;
-  for (const char* const kind : kAimedFaults) {
-    if (system_.has_fault(kind)) kinds.emplace_back(kind);
+  for (const std::string& kind : fault_names()) {
+    if (is_aimed_fault(kind) && system_.has_fault(kind)) kinds.emplace_back(kind);
   }
   turn_on(std::move(kinds), system_.longest_fault);
 }
@@ -34,9 +34,8 @@ void AimedFaults::add_occasional_faults(const scenarios::FaultProfile& profile) 
   if (!kinds_.empty()) return;
   std::vector<std::string> kinds = system_.occasional_faults;
   std::erase_if(kinds, [&](const std::string& kind) {
-    const auto plain = kind == kAimedCrash  ? scenarios::FaultKind::crash
-                       : kind == kAimedKill ? scenarios::FaultKind::kill
-                                            : scenarios::FaultKind::pause;
+    const auto plain =
+        scenarios::fault_named(kind).carried_out_as.value_or(scenarios::FaultKind::pause);
     return profile.on_per_thousand[static_cast<std::size_t>(plain)] == 0;
   });
   turn_on(std::move(kinds), 2 * system_.longest_fault);
@@ -77,10 +76,12 @@ bool AimedFaults::visit(sim::Machine& machine, const packaged::Site& site, bool 
       kinds_.empty() ? awaited_blow(call) : draw_blow(call, place, visits);
   if (!blow) return false;
 
-  // The note has the form of those of the nemesis, which reports and pages look for.
-  world_.trace().note(fmt::format(
-      "nemesis: {}: {} {}, visit {}{}", scenarios::say(world_.now()), blow->kind, place,
-      visits.count, blow->kind == kAimedPark ? ", for " + scenarios::say(blow->length) : ""));
+  scenarios::record_fault(
+      world_, {.name = blow->kind,
+               .machines = {machine.name()},
+               .length = blow->kind == kAimedPark ? std::optional(blow->length) : std::nullopt,
+               .site = (is_after ? "after " : "before ") + site.name,
+               .visit = static_cast<std::uint64_t>(visits.count)});
   if (writer_ != nullptr) {
     writer_->add({.fault = blow->kind,
                   .machines = {machine.name()},
@@ -134,9 +135,7 @@ void AimedFaults::carry_out(const Blow& blow, std::size_t node) {
   world_.ledger().effective("aimed");
   if (kind == kAimedError) failed_on_.insert(nodes_[node]->machine().name());
   if (kind == kAimedPark) park(nodes_[node]->machine(), length);
-  if (kind == kAimedCrash) strike(node, scenarios::FaultKind::crash, length);
-  if (kind == kAimedKill) strike(node, scenarios::FaultKind::kill, length);
-  if (kind == kAimedPause) strike(node, scenarios::FaultKind::pause, length);
+  if (const auto plain = scenarios::fault_named(kind).carried_out_as) strike(node, *plain, length);
 }
 
 // Each site has an equal share of the strikes, which it spreads over its visits. The least is not

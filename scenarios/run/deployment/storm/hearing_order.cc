@@ -87,8 +87,8 @@ void HearingOrder::delay(const std::vector<Incoming>& streams, const scenarios::
     if (is_heard_first) continue;
     wire->into(reader).pace(from + span / 256 * part(8), span / 512 * part(16), from + span);
   }
-  world_.trace().note(fmt::format("when {} ends, connections are heard up to {} late",
-                                  name_of(action.kind), scenarios::say(span)));
+  world_.trace().remark(fmt::format("when {} ends, connections are heard up to {} late",
+                                    name_of(action.kind), scenarios::say(span)));
 }
 
 }  // namespace keelson::programs

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "scenarios/stage/words.h"
+#include "scenarios/faults/fault_event.h"
 
 namespace keelson::programs {
 
@@ -16,15 +16,6 @@ using namespace std::chrono_literals;
 
 // Clocks stay within this of the true date, and so well after 1970 and before 2038.
 constexpr Duration kMaxSharedOffset = 24h * 365 * 5;
-
-// "+3h", "-12d 5h".
-std::string say_jump(Duration jump) {
-  const char sign = jump < 0s ? '-' : '+';
-  const Duration size = std::chrono::abs(jump);
-  if (size >= 24h) return fmt::format("{}{}d {}h", sign, size / 24h, size % 24h / 1h);
-  if (size >= 1h) return fmt::format("{}{}h {}m", sign, size / 1h, size % 1h / 1min);
-  return sign + scenarios::say(size);
-}
 
 // Returns `least` for a draw of 0.
 Duration draw_between(sim::ChoiceStream& stream, Duration least, Duration most) {
@@ -128,8 +119,7 @@ void OperatorFaults::jump_one_clock(const Order& order) {
   const Duration length = order.step.length.value_or(draw_length(order.stream));
   if (own_offsets_.contains(node)) return;
   const std::string& name = nodes_[node]->host().name;
-  note({.fault = kClockJump, .machines = {name}, .amount = jump, .length = length},
-       fmt::format("{} by {} for {}", name, say_jump(jump), scenarios::say(length)));
+  note({.fault = kClockJump, .machines = {name}, .amount = jump, .length = length});
   jump_alone(node, jump);
   world_.at(world_.now() + length, [this, node] { correct_clock(node); });
 }
@@ -138,7 +128,7 @@ void OperatorFaults::jump_all_clocks(const Order& order) {
   Duration jump = order.step.amount.value_or(draw_jump(order.stream));
   if (std::chrono::abs(shared_offset_ + jump) > kMaxSharedOffset) jump = -jump;
   shared_offset_ += jump;
-  note({.fault = kClockJumpAll, .amount = jump}, "by " + say_jump(jump));
+  note({.fault = kClockJumpAll, .amount = jump});
   for (const auto& machine : world_.machines()) machine->clock().step_wall(jump / 1ms);
 }
 
@@ -148,8 +138,7 @@ void OperatorFaults::jump_at_boot(const Order& order) {
   const Duration down_for = order.step.length.value_or(draw_length(order.stream));
   if (own_offsets_.contains(node) || !boot_jumps_.emplace(node, jump).second) return;
   const std::string& name = nodes_[node]->host().name;
-  note({.fault = kClockJumpAtBoot, .machines = {name}, .amount = jump, .length = down_for},
-       fmt::format("{} by {}", name, say_jump(jump)));
+  note({.fault = kClockJumpAtBoot, .machines = {name}, .amount = jump, .length = down_for});
   restart(node, down_for);
 }
 
@@ -183,8 +172,7 @@ void OperatorFaults::run_action(const Order& order) {
                                 ? action.machines[order.stream.choose(action.machines.size())]
                                 : step.machines[0];
   if (is_busy() || !deployment_.machine(name).is_running()) return;
-  note({.fault = kAction, .machines = {name}, .action = action.name},
-       fmt::format("{} on {}", action.name, name));
+  note({.fault = kAction, .machines = {name}, .action = action.name});
   acted_on_.insert(name);
   world_.ledger().injected("operator.action");
   Command command{.program = command_on(system_.host(name), action.command),
@@ -194,7 +182,7 @@ void OperatorFaults::run_action(const Order& order) {
   command.on_end = [this, &action, &name](const CommandResult& result) {
     is_busy_ = false;
     if (result.succeeded()) world_.ledger().effective("operator.action");
-    world_.trace().note(fmt::format("action {} on {} {}", action.name, name, describe(result)));
+    world_.trace().remark(fmt::format("action {} on {} {}", action.name, name, describe(result)));
   };
   is_busy_ = true;
   deployment_.start(name, std::move(command));
@@ -207,7 +195,7 @@ void OperatorFaults::upgrade(const Order& order) {
     const std::size_t node = (first + i) % nodes_.size();
     if (!nodes_[node]->can_upgrade()) continue;
     const std::string& name = nodes_[node]->host().name;
-    note({.fault = kUpgrade, .machines = {name}, .length = down_for}, name);
+    note({.fault = kUpgrade, .machines = {name}, .length = down_for});
     world_.ledger().injected("operator.upgrade");
     world_.ledger().effective("operator.upgrade");
     nodes_[node]->upgrade();
@@ -224,11 +212,15 @@ void OperatorFaults::restart(std::size_t node, Duration down_for) {
                    .targets = {node}});
 }
 
-// The note has the form of those of the nemesis, which reports and pages look for.
-void OperatorFaults::note(ScriptStep step, const std::string& details) {
+void OperatorFaults::note(ScriptStep step) {
   ++counts_[step.fault];
-  world_.trace().note(
-      fmt::format("nemesis: {}: {} {}", scenarios::say(world_.now()), step.fault, details));
+  // The nemesis records the length of what it carries out.
+  const bool has_own_length = !scenarios::fault_named(step.fault).carried_out_as;
+  scenarios::record_fault(world_, {.name = step.fault,
+                                   .machines = step.machines,
+                                   .amount = step.amount,
+                                   .length = has_own_length ? step.length : std::nullopt,
+                                   .action = step.action});
   if (writer_ != nullptr) writer_->add(std::move(step));
 }
 

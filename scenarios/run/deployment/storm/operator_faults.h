@@ -64,7 +64,7 @@ class OperatorFaults {
   void jump_alone(std::size_t node, Duration jump);
   void correct_clock(std::size_t node);
   void restart(std::size_t node, Duration down_for);
-  void note(ScriptStep step, const std::string& details);
+  void note(ScriptStep step);
 
   Deployment& deployment_;
   const System& system_;

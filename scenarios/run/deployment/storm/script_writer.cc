@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "scenarios/faults/fault_table.h"
+
 namespace keelson::programs {
 
 void ScriptWriter::add(ScriptStep step, sim::TrueTime last_visit) {
@@ -27,9 +29,7 @@ void ScriptWriter::add(ScriptStep step, sim::TrueTime last_visit) {
       roles_.position_of(step.site.substr(blank + 1))) {
     step.site = step.site.substr(0, blank) + " *";
   }
-  awaits_action_ = step.fault == kAimedCrash || step.fault == kAimedKill ||
-                   step.fault == kAimedPause || step.fault == kUpgrade ||
-                   step.fault == kClockJumpAtBoot;
+  awaits_action_ = scenarios::fault_named(step.fault).carried_out_as.has_value();
   lines_.push_back(to_line(step));
   struck_.push_back(std::move(victim));
   last_at_ = now;

@@ -18,6 +18,7 @@ namespace {
 using namespace std::chrono_literals;
 using scenarios::FaultBudget;
 using scenarios::FaultKind;
+using scenarios::FaultRow;
 
 FaultBudget::Groups groups_of(const System& system, const std::vector<Supervisor*>& nodes) {
   if (!system.damages_durable_data()) return {};
@@ -40,7 +41,7 @@ scenarios::FaultProfile storm_profile(const System& system, std::size_t nodes, b
   favor_conditions(system.named_faults, profile);
   for (std::size_t number = 0; number < scenarios::kFaultKinds; ++number) {
     const auto kind = static_cast<FaultKind>(number);
-    if (nodes < nodes_needed(kind) || (damages_durable_data(kind) && !has_replicas)) {
+    if (nodes < nodes_needed(kind) || (row_of(kind).has(FaultRow::damages) && !has_replicas)) {
       profile.set(kind, 0);
     }
   }
@@ -52,10 +53,6 @@ scenarios::FaultProfile storm_profile(const System& system, std::size_t nodes, b
   if (system.fault_every) profile.slot = std::max<Duration>(*system.fault_every * 2 / 5, 1ms);
   profile.election_timeout = system.longest_fault / 12;  // Faults last for up to twelve of them.
   return profile;
-}
-
-bool cuts_links(FaultKind kind) {
-  return kind <= FaultKind::bridge || kind == FaultKind::cut_clients;
 }
 
 }  // namespace
@@ -121,7 +118,7 @@ scenarios::FaultAction SystemStorm::adjusted(scenarios::FaultAction action) cons
     action.duration = shortest + (longest - shortest) / 1000 * (action.duration / (longest / 1000));
   }
   action.aims_at_leader = false;  // Targeting has settled that.
-  if (damages_durable_data(action.kind)) {
+  if (row_of(action.kind).has(FaultRow::damages)) {
     action.targets[0] = replicated_[action.targets[0] % replicated_.size()];
   }
   return action;
@@ -230,7 +227,7 @@ scenarios::NemesisTargets SystemStorm::nemesis_targets() {
   };
   targets.before_begin = [this](const scenarios::FaultAction& action) { before_begin(action); };
   targets.before_end = [this](const scenarios::FaultAction& action) {
-    if (cuts_links(action.kind)) hearing_order_.before_healing(action);
+    if (row_of(action.kind).has(FaultRow::cuts_links)) hearing_order_.before_healing(action);
   };
   targets.before_wipe = [this](std::size_t position) {
     const Supervisor& node = *targets_.nodes[position];

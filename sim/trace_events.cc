@@ -1,0 +1,19 @@
+#include "sim/trace_events.h"
+
+#include <fmt/format.h>
+
+namespace keelson::sim {
+
+std::string sentence_of(const SyncEvent& sync) {
+  return fmt::format("{}synced \"{}\"", sync.has_failed ? "not " : "", sync.path);
+}
+
+std::string sentence_of(const WipeEvent& /*wipe*/) {
+  return "wiped";
+}
+
+std::string sentence_of(const ResetEvent& reset) {
+  return fmt::format("#{} breaks at {}", reset.connection, reset.host);
+}
+
+}  // namespace keelson::sim

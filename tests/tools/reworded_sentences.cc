@@ -1,0 +1,27 @@
+// Takes the place of scenarios/faults/fault_sentences.cc in a copy of keelson-sim. Each sentence
+// would mislead a program that read it. test_rewording.py compares the two programs.
+#include "scenarios/faults/fault_sentences.h"
+
+namespace keelson::scenarios {
+
+std::string phrase_of(const FaultEvent& /*fault*/, SayDuration /*say_duration*/) {
+  return "REWORDED crash_all n2 by 1s for 99 s";
+}
+
+std::string timeline_line_of(const FaultEvent& /*fault*/, SayDuration /*say_duration*/) {
+  return "REWORDED all is well";
+}
+
+std::string sentence_of(const FaultEvent& /*fault*/) {
+  return "script: REWORDED everything is healed";
+}
+
+std::string sentence_of(const HealingEvent& /*healing*/) {
+  return "nemesis: 1s: REWORDED kill n1 for 1s";
+}
+
+std::string sentence_of(const ScriptLineEvent& /*script*/) {
+  return "nemesis: REWORDED";
+}
+
+}  // namespace keelson::scenarios
