@@ -63,11 +63,18 @@ class Library(unittest.TestCase):
         with open(os.path.join(ROOT, "tools", "package", "released_headers.txt"), encoding="ascii") as file:
             released = [line.strip() for line in file if not line.startswith("#")]
         self.assertEqual([path for path in released if not os.path.isfile(os.path.join(self.headers, path))], [])
-        moved = [path for path in released if not os.path.isfile(os.path.join(ROOT, path))]
-        source = os.path.join(self.folder, "moved.cc")
+        source = os.path.join(self.folder, "all_headers.cc")
         with open(source, "w", encoding="ascii") as file:
-            file.writelines(f'#include "{path}"\n' for path in moved)
+            file.writelines(f'#include "{path}"\n' for path in released)
         output_of("c++", "-std=c++20", "-fsyntax-only", "-I", self.headers, source)
+
+    def test_the_list_of_released_headers_only_grows(self):
+        changes = releases.git("log", "--patch", "--format=", "--", "tools/package/released_headers.txt")
+        with open(os.path.join(ROOT, "tools", "package", "released_headers.txt"), encoding="ascii") as file:
+            listed = set(file.read().split())
+        ever_listed = {line[1:] for line in changes.splitlines() if line.startswith("+") and line.endswith(".h")}
+        self.assertGreater(len(ever_listed), 1100)
+        self.assertEqual(ever_listed - listed, set())
 
     def test_the_documented_programs_of_each_release_still_compile(self):
         sources = releases.files("tools/simulate/tutorial/*.cc", "tests/package/example/*.cc", "tools/guests/*.cc")
