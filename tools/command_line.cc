@@ -11,6 +11,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/text.h"
 
 namespace keelson::cli {
@@ -43,7 +44,26 @@ bool is_list(const CLI::Option& option) {
 // Prints "--nodes N    Number of nodes (1 to 9; default: 3)".
 class HelpFormatter final : public CLI::Formatter {
  public:
-  HelpFormatter() { column_width(kHelpColumn); }
+  explicit HelpFormatter(std::vector<CommandGroup> groups = {}) : groups_(std::move(groups)) {
+    column_width(kHelpColumn);
+  }
+
+  std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override {
+    if (groups_.empty()) return Formatter::make_subcommands(app, mode);
+    std::map<std::string, const CLI::App*> left;
+    for (const CLI::App* const command : app->get_subcommands({})) {
+      if (!command->get_group().empty()) left[command->get_name()] = command;
+    }
+    std::string text;
+    for (const CommandGroup& group : groups_) {
+      text += fmt::format("\nSubcommands {}:\n", group.task);
+      for (const std::string& name : group.names) {
+        if (const auto command = left.extract(name)) text += make_subcommand(command.mapped());
+      }
+    }
+    CHECK(left.empty());
+    return text;
+  }
 
   std::string make_option_opts(const CLI::Option* option) const override {
     if (option->get_type_name().empty()) return {};
@@ -67,6 +87,9 @@ class HelpFormatter final : public CLI::Formatter {
     if (notes.empty()) return wrap(option->get_description());
     return wrap(fmt::format("{} ({})", option->get_description(), fmt::join(notes, "; ")));
   }
+
+ private:
+  const std::vector<CommandGroup> groups_;
 };
 
 // Rejects each value for which `accepts` is false. `expected` completes "the value is not ...".
@@ -270,6 +293,10 @@ Command Command::add_command(const std::string& name, const std::string& help) {
 
 Command Command::add_hidden_command(const std::string& name) {
   return Command(app_->add_subcommand(name)->group(""));
+}
+
+void Command::group_commands(std::vector<CommandGroup> groups) {
+  app_->formatter(std::make_shared<HelpFormatter>(std::move(groups)));
 }
 
 void Command::require_commands(std::size_t least) {

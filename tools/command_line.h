@@ -67,6 +67,11 @@ struct Flag {
   std::optional<std::string> value = {};  // The last value that was parsed.
 };
 
+struct CommandGroup {
+  std::string task;  // It completes the heading: "Subcommands to find failures".
+  std::vector<std::string> names;
+};
+
 // A handle to a program or one of its subcommands. It is valid as long as its Program.
 class Command {
  public:
@@ -86,6 +91,9 @@ class Command {
   Command add_command(const std::string& name, const std::string& help);
   // Declares a subcommand that --help does not list.
   Command add_hidden_command(const std::string& name);
+  // --help lists the subcommands in these groups, and skips names that were not declared.
+  // REQUIRES: each subcommand that is not hidden is in a group.
+  void group_commands(std::vector<CommandGroup> groups);
   // Sets the least number of subcommands, 0 or 1. At most one is accepted.
   void require_commands(std::size_t least);
   // Lets this command's flags also follow the subcommands that are declared after this call.

@@ -15,8 +15,8 @@ OLD_WORDS = re.compile(r"\b(octets?|judge|founding|the lead|in good order|at fir
 
 def entries(text, heading):
     """Yields the words of the left column and the help of each entry under a heading."""
-    section = re.search(rf"^{heading}:\n((?:  .*\n)+)", text, re.M)
-    for entry in re.findall(r"^  \S.*\n(?:   .*\n)*", section[1] if section else "", re.M):
+    sections = re.findall(rf"^{heading}[\w ]*:\n((?:  .*\n)+)", text, re.M)
+    for entry in re.findall(r"^  \S.*\n(?:   .*\n)*", "".join(sections), re.M):
         first, _, rest = entry.partition("\n")
         end = HELP_COLUMN if first[HELP_COLUMN - 1:HELP_COLUMN] == " " and len(first) > HELP_COLUMN else len(first)
         yield first[:end].split(), " ".join((first[end:] + rest).split())
@@ -62,3 +62,9 @@ def test_every_flag_has_help_with_its_unit_and_default(programs, name):
 def test_a_usage_error_names_the_mistake(programs, command, message):
     name, *arguments = command.split()
     assert message in run(programs / name, *arguments, expect=2).stderr
+
+
+def test_the_simulator_groups_its_subcommands_by_task(programs):
+    text = run(programs / "keelson-sim", "--help").stdout
+    assert [name for (name,), _ in entries(text, "Subcommands for CI")] == ["gate", "merge"]
+    assert "Subcommands:" not in text and "worker" not in text

@@ -11,7 +11,7 @@ _keelson_complete() {
     pattern='s/^  \(-.,\)\{0,1\}\(--[a-z-]*\).*/\2/p'
     if [[ $COMP_CWORD -gt 1 && ${COMP_WORDS[1]} != -* ]]; then subcommand=("${COMP_WORDS[1]}"); fi
   elif [ "$COMP_CWORD" -eq 1 ]; then
-    pattern='/^Subcommands:/,/^$/s/^  \([a-z][a-z-]*\) .*/\1/p'
+    pattern='/^Subcommands/,/^$/s/^  \([a-z][a-z-]*\) .*/\1/p'
   else
     return 0
   fi

@@ -51,8 +51,8 @@ struct ProgramParts {
   std::optional<int> (*replay_other)(const std::string& file, const std::string& trace) = nullptr;
   MakeProcessDebugger debug_processes = nullptr;                     // See ThisProgram.
   InputDigests (*digest_inputs)(const std::string& path) = nullptr;  // See ThisProgram.
-  // --help lists these right after `run`.
-  std::vector<void (*)(cli::Command& app, Command& chosen)> first_commands = {};
+  std::optional<Claim> claim = {};                                   // See ThisProgram.
+  std::string (*host_limits)() = nullptr;                            // See ThisProgram.
 };
 
 // Returns the exit code. program.h has a simpler one for other projects.

@@ -202,7 +202,9 @@ int run_program(int argc, char** argv, ProgramParts parts) {
                     .feels_conditions = parts.feels_conditions,
                     .read_scenario = parts.read_scenario,
                     .debug_processes = parts.debug_processes,
-                    .digest_inputs = parts.digest_inputs});
+                    .digest_inputs = parts.digest_inputs,
+                    .claim = parts.claim,
+                    .host_limits = parts.host_limits});
   cli::Program app(program_name(), parts.about, parts.version);
   app.require_commands(1);
   std::string images;
@@ -214,8 +216,6 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   if (parts.read_scenario != nullptr) run_app.set_footer(kCommandHelp);
 
   Command chosen;
-  for (const auto& add : parts.first_commands) add(app, chosen);
-
   ReplayCommand replay_command;
   cli::Command replay_app = app.add_command("replay", "Replay a .repro file or a node's recording");
   replay_command.add_to(replay_app);
@@ -233,6 +233,12 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   const cli::Command list_command =
       app.add_command("list", "List the built-in scenarios and the promises that they check");
   const cli::Command worker_app = app.add_hidden_command("worker");
+  app.group_commands(
+      {{"to get started", {"init", "doctor", "list", "keys", "config", "refused"}},
+       {"to find failures", {"run", "explore", "resemble"}},
+       {"to understand a failure", {"replay", "shrink", "show", "logs", "files", "cause"}},
+       {"for CI", {"gate", "merge"}},
+       {"to find out why two runs differ", {"bisect", "events"}}});
 
   const auto arguments = with_command_as_scenario({argv + 1, argv + argc});
   if (!arguments) return usage(arguments.error().message);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,18 @@ namespace keelson::simulate {
 
 // Digests by names such as "image redis:7".
 using InputDigests = std::map<std::string, std::string>;
+
+// The promise that a program exists to test. A gate of all scenarios must put it to the test.
+struct Claim {
+  std::string sentence;
+  std::string scenario;  // It gets a quarter of such a gate.
+  // The names of two counts: the chances to break the claim, and those that broke it.
+  std::string trials;
+  std::string violations;
+  // These words follow the two numbers in a verdict.
+  std::string words_for_trials;
+  std::string words_for_violations;
+};
 
 struct ThisProgram {
   std::string called_as = "build/bin/keelson-sim";  // For lines that people paste.
@@ -34,6 +47,9 @@ struct ThisProgram {
   // " --limit 5s". `replay` has no --limit.
   std::string images_flag = {};
   std::string limit_flag = {};
+  std::optional<Claim> claim = {};
+  // Returns one line for each lack of this computer that can make runs differ. May be null.
+  std::string (*host_limits)() = nullptr;
 };
 
 const ThisProgram& this_program();

@@ -16,6 +16,7 @@
 #include "scenarios/node/oracles/peer_stream.h"
 #include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/oracles/raft_checks.h"
+#include "scenarios/node/oracles/stale_probes.h"
 #include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
@@ -31,7 +32,12 @@ class WireTap : public sim::NetworkTap {
 
   void on_write(const sim::Machine& from, const sim::Machine& to, std::uint64_t connection,
                 BytesView bytes) override;
-  void on_read(const sim::Machine&, const sim::Machine&, std::uint64_t, BytesView) override {}
+  void on_read(const sim::Machine&, const sim::Machine& writer, std::uint64_t,
+               BytesView bytes) override {
+    if (stale_probes_ != nullptr) stale_probes_->on_read(writer, bytes);
+  }
+  // Tells `probes` what is read from now on. It outlives the tap.
+  void tell_reads_to(StaleProbes& probes) { stale_probes_ = &probes; }
 
   // For the proof that it still listens.
   std::uint64_t frames() const { return frames_; }
@@ -51,6 +57,7 @@ class WireTap : public sim::NetworkTap {
   const GroupId default_group_;
   RaftChecks& raft_;
   ProbeClaim& claim_;
+  StaleProbes* stale_probes_ = nullptr;
   Report& report_;
   std::vector<std::optional<NodeId>> nodes_;  // By Machine::index().
   PeerStream& stream_of(const sim::Machine& from, const sim::Machine& to,

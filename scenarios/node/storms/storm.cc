@@ -92,6 +92,8 @@ Storm::Storm(RunContext& context, StormOptions options)
   probe_options.bound.budget = config_.probe_timeout;
   probe_options.bound.allowance = allowance(nemesis_->plan().conditions.links);
   probe_options.bound.drift_ppm_most = options_.profile.drift_ppm_most;
+  probe_options.stale_probes = &stale_probes_.emplace(*cluster_, claim_, context_.report);
+  wire_tap_->tell_reads_to(*stale_probes_);
   probes_ = std::make_unique<ProbeWorkload>(context_.world, probe_options, claim_,
                                             nemesis_->disturbances(), context_.report);
 }

@@ -170,6 +170,7 @@ class Storm : public ApplyObserver {
   ProbeClaim claim_;
   StampCheck stamp_check_;
   ShardChecks shard_checks_;
+  std::optional<StaleProbes> stale_probes_;
   std::unique_ptr<WireTap> wire_tap_;
   std::vector<std::unique_ptr<LogTap>> log_taps_;
   std::unique_ptr<Cluster> cluster_;

@@ -42,6 +42,11 @@ Outcome outcome_of(const ProbeObservation& seen, const CallResult& result) {
   return result.end == CallResult::End::never_sent ? Outcome::fail : Outcome::unknown;
 }
 
+bool is_leader_probe(const ProbeCall& call) {
+  return call.target.expectation == ProbeExpectation::leader &&
+         (call.method == "GET" || call.method == "HEAD");
+}
+
 }  // namespace
 
 const std::vector<Listener>& http_listeners() {
@@ -135,6 +140,8 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
   sim::Machine& machine = *machines_[caller.node - 1];
   const std::uint64_t traced = trace_call(
       machine, concat({call.method, " ", call.target.target, " ", call.listener}), call.node);
+  StaleProbes* const stale = is_leader_probe(call) ? options_.stale_probes : nullptr;
+  if (stale != nullptr) stale->on_start(traced, machine, call.method, seen);
   const CallResult result =
       caller.client.call(draw_request(caller.chance, call), Deadline::in(env.clock, kProbePatience),
                          manners, [&](int status) {
@@ -144,6 +151,7 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
   if (seen.status == 0) seen.end = world_.now();
   trace_return(machine, traced, outcome_of(seen, result),
                seen.status != 0 ? std::to_string(seen.status) : result.why);
+  if (stale != nullptr) stale->on_end(traced, seen);
   judge(call, seen, result);
 
   const bool was_polite = manners.kind == Manners::Kind::polite;
@@ -162,8 +170,7 @@ void ProbeWorkload::judge(const ProbeCall& call, const ProbeObservation& seen,
                                      : "probes answered otherwise");
   const std::string_view path = path_of(call.method, call.target.expectation, seen.status);
   if (!path.empty()) report_.reached(path);
-  if (call.target.expectation == ProbeExpectation::leader &&
-      (call.method == "GET" || call.method == "HEAD")) {
+  if (is_leader_probe(call)) {
     const std::uint64_t contested_before = claim_.contested_200();
     if (const auto broken = claim_.judge(seen)) {
       report_.fail("probe claim", "stale 200", *broken, world_.now());

@@ -11,6 +11,7 @@
 #include "scenarios/faults/disturbances.h"
 #include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/oracles/probe_protocol.h"
+#include "scenarios/node/oracles/stale_probes.h"
 #include "scenarios/stage/report.h"
 #include "sim/choices.h"
 #include "sim/world.h"
@@ -33,6 +34,7 @@ struct ProbeWorkloadOptions {
   std::uint32_t odd_path_per_thousand = 100;
   std::uint32_t bad_manners_per_thousand = 100;
   ProbeBound bound;
+  StaleProbes* stale_probes = nullptr;  // May be null. It outlives the workload.
 };
 
 class ProbeCaller;

@@ -107,8 +107,13 @@ rlim_t hard_limit(__rlimit_resource resource) {
   return limit.rlim_max;
 }
 
-// Few hosts set these limits, so they are named only where they are in the way.
-void add_tight_limits(std::vector<Ability>& abilities, const std::string& never) {
+constexpr const char* kNoProgramRuns = "packaged programs do not run here";
+
+}  // namespace
+
+std::vector<Ability> tight_limits() {
+  const std::string never = kNoProgramRuns;
+  std::vector<Ability> abilities;
   if (hard_limit(RLIMIT_NOFILE) < kClockFile + 24) {
     abilities.push_back({.name = "1024 open files",
                          .is_there = false,
@@ -122,12 +127,11 @@ void add_tight_limits(std::vector<Ability>& abilities, const std::string& never)
                          .consequence = "runs differ from those of other hosts, and programs may "
                                         "fail for lack of memory. Lift `ulimit -Hv` and `-Hd`"});
   }
+  return abilities;
 }
 
-}  // namespace
-
 std::vector<Ability> check_abilities() {
-  const std::string never = "packaged programs do not run here";
+  const std::string never = kNoProgramRuns;
   std::vector<Ability> abilities = {
       {.name = "ptrace",
        .is_there = can_trace(),
@@ -152,7 +156,7 @@ std::vector<Ability> check_abilities() {
        .consequence = "known uses in files are replaced; code that reads the processor's time in "
                       "another way, or is made at run time, differs from run to run"},
   };
-  add_tight_limits(abilities, never);
+  for (const Ability& limit : tight_limits()) abilities.push_back(limit);
   return abilities;
 }
 

@@ -16,6 +16,8 @@ struct Ability {
 
 // Tries each of them in a process of its own, which takes some milliseconds.
 std::vector<Ability> check_abilities();
+// Returns only those that a resource limit takes away. Few hosts set such limits.
+std::vector<Ability> tight_limits();
 
 // One line for each ability that is missing, with what follows from it. Empty: all are there.
 std::string missing(const std::vector<Ability>& abilities);

@@ -10,7 +10,7 @@ import time
 import pytest
 
 from tests.scenarios.programs.scenario_runs import IDLE_CLIENT, NO_STORM, simulator  # noqa: F401
-from tests.support import commands
+from tests.support import ROOT, commands
 
 HERE = pathlib.Path(__file__).parent
 IDLE_MACHINE = '[[machine]]\nname = "n1"\nprogram = "/bin/sleep"\narguments = ["infinity"]\n'
@@ -19,8 +19,9 @@ IDLE_MACHINE = '[[machine]]\nname = "n1"\nprogram = "/bin/sleep"\narguments = ["
 @pytest.fixture(scope="module")
 def built(tmp_path_factory):
     folder = tmp_path_factory.mktemp("hosts")
-    for name in ("faults_in_handler", "host_facts", "with_random_addresses", "without_listener"):
+    for name in ("faults_in_handler", "host_facts", "with_random_addresses"):
         commands.run("cc", "-pthread", "-o", folder / name, HERE / f"{name}.c")
+    commands.run("cc", "-o", folder / "without", pathlib.Path(ROOT, "tests", "support", "without.c"))
     (folder / "my.toml").write_text(
         f'{IDLE_MACHINE}[[client]]\nname = "c"\nprogram = "{folder}/host_facts"\nevery = "1m"\n{NO_STORM}')
     return folder
@@ -41,10 +42,40 @@ def test_the_host_does_not_change_a_run(sim, built, host):
               "soft limits": ["prlimit", "--nofile=256:", "--as=8000000000:", "--data=4000000000:"],
               "first core": ["taskset", "-c", str(cores[0])],
               "last core": ["taskset", "-c", str(cores[-1])]}[host]
-    digest, warnings = run_on([], sim, built)
-    if "trapping cpuid" in warnings:
-        pytest.skip(warnings)
-    assert run_on(prefix, sim, built) == (digest, warnings)
+    # The program prints its core's number, which the simulator can hide only by trapping cpuid.
+    one_core = []
+    if "optional  trapping cpuid" in commands.run(sim.program, "doctor").stdout:
+        if "core" in host:
+            pytest.skip("this host cannot trap cpuid")
+        one_core = ["taskset", "-c", str(cores[0])]
+    assert run_on([*one_core, *prefix], sim, built) == (run_on(one_core, sim, built)[0], "")
+
+
+@pytest.mark.parametrize("lacks", ["cpuid", "rdtsc", "listener", "cpuid,rdtsc,listener"])
+def test_only_the_doctor_names_what_a_host_lacks_while_runs_repeat(sim, built, lacks):
+    (sim.folder / "my.toml").write_text(BUSY_SYSTEM % "300ms")
+    program = [built / "without", lacks, sim.program]
+    assert commands.run(*program, "run", "my.toml", "--twice", cwd=sim.folder).stderr == ""
+    said = commands.run(*program, "doctor").stdout
+    assert all(f"optional  trapping {each}" in said for each in lacks.split(",") if each != "listener")
+
+
+# Code that is made at run time reads the processor's clock: rdtsc, ret.
+READS_CLOCK = """
+import ctypes, mmap
+code = mmap.mmap(-1, 4096, prot=7)
+code.write(bytes([0x0f, 0x31, 0xc3]))
+print(ctypes.CFUNCTYPE(ctypes.c_uint)(ctypes.addressof(ctypes.c_char.from_buffer(code)))())
+"""
+
+
+def test_a_run_that_does_not_repeat_names_what_the_host_lacks(sim, built):
+    (sim.folder / "clock.py").write_text(READS_CLOCK)
+    (sim.folder / "my.toml").write_text(
+        f'{IDLE_MACHINE}[[client]]\nname = "c"\nprogram = "/usr/bin/python3"\n'
+        f'arguments = ["{sim.folder}/clock.py"]\nevery = "1m"\n{NO_STORM}')
+    done = commands.run(built / "without", "rdtsc", sim.program, "run", "my.toml", "--twice", cwd=sim.folder, expect=3)
+    assert "trapping rdtsc: not possible on this computer" in done.stdout
 
 
 @pytest.mark.parametrize("limit, code, setting", [("--nofile=256", 2, "-Hn"), ("--as=8000000000", 0, "-Hv")])
@@ -77,7 +108,7 @@ BUSY_SYSTEM = (f"[[machine]]\nname = 'n1'\nprogram = '/usr/bin/python3'\nargumen
 def test_a_run_is_the_same_whether_or_not_the_host_allows_a_listener(sim, built):
     usual = sim.passes(BUSY_SYSTEM % "1s", "--seeds", "3")
     assert usual["evidence"]["faults"]["preemption"] > 0
-    done = commands.run(built / "without_listener", sim.program, "run", "my.toml", "--seeds", "3", "--json",
+    done = commands.run(built / "without", "listener", sim.program, "run", "my.toml", "--seeds", "3", "--json",
                         cwd=sim.folder)
     assert json.loads(done.stdout)["digest"] == usual["digest"]
 
@@ -111,12 +142,12 @@ def test_signals_of_the_terminal_change_no_run(sim):
         assert json.load(parent.stdout)["digest"] == digest
 
 
-@pytest.mark.parametrize("host", [[], ["without_listener"]])
-def test_a_first_thread_that_the_real_kernel_kills_ends_its_process(sim, built, host):
+@pytest.mark.parametrize("lacks", ["", "listener"])
+def test_a_first_thread_that_the_real_kernel_kills_ends_its_process(sim, built, lacks):
     program = built / "faults_in_handler"
     assert subprocess.run([program], cwd=sim.folder).returncode == -signal.SIGSEGV
     (sim.folder / "my.toml").write_text(f'[[machine]]\nname = "n1"\nprogram = "{program}"\n{IDLE_CLIENT}{NO_STORM}')
-    done = commands.run(*(built / each for each in host), sim.program, "run", "my.toml", cwd=sim.folder, expect=1)
+    done = commands.run(built / "without", lacks, sim.program, "run", "my.toml", cwd=sim.folder, expect=1)
     assert "ended by SIGSEGV" in done.stdout
 
 

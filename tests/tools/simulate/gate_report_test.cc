@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tools/simulate/gate/gate_text.h"
+
 namespace keelson::simulate {
 namespace {
 
@@ -78,6 +80,22 @@ TEST(GateReportTest, ItEndsWithWhatAPersonLooksFor) {
   report = report_of(std::vector<Outcome>(4, outcome(0, false)));
   EXPECT_THAT(to_text(report), HasSubstr("kinds without any: net.cut\n"));
   EXPECT_THAT(to_text(report), Not(HasSubstr("held")));
+}
+
+TEST(GateReportTest, TheShortTextFitsAScreenHoweverMuchIsWrong) {
+  GateReport report = report_of({});
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    Outcome failed = outcome(seed, true);
+    failed.failure->fingerprint += std::to_string(seed);
+    failed.failure->message += std::string(40, '\n');
+    report.scenarios.back().add(failed);
+    report.regressions.push_back(regression(9, true));
+    report.artifacts.emplace_back("a.html");
+  }
+  const std::string text = to_text(report, false);
+  EXPECT_LE(std::ranges::count(text, '\n'), 26);
+  EXPECT_THAT(text, HasSubstr("repeat: build/bin/keelson-sim run pause --seed 1\n"));
+  EXPECT_THAT(text, HasSubstr("... and 147 more"));
 }
 
 TEST(GateReportTest, AFaultWithoutEffectIsForTheWholeToJudge) {

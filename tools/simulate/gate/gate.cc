@@ -6,11 +6,13 @@
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
+#include <numeric>
 
 #include "core/base/bytes.h"
 #include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/gate/gate_report.h"
+#include "tools/simulate/gate/gate_text.h"
 #include "tools/simulate/gate/shares.h"
 #include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"
@@ -40,6 +42,12 @@ class FairSource {
       : options_(options), names_(std::move(names)), spent_ns_(names_.size()),
         given_(names_.size()) {
     for (const std::string& name : names_) weights_.push_back(shares.weight(name));
+    const std::optional<Claim>& claim = this_program().claim;
+    if (!claim || !options.scenarios.empty()) return;
+    const std::uint64_t all = std::accumulate(weights_.begin(), weights_.end(), std::uint64_t{0});
+    for (std::size_t i = 0; i < names_.size(); ++i) {
+      if (names_[i] == claim->scenario) weights_[i] = std::max(weights_[i], all / 3);
+    }
   }
 
   std::optional<Job> next() {
@@ -186,13 +194,14 @@ int run_gate(const GateOptions& options) {
   FairSource source(options, names, *shares);
   const CampaignOptions campaign{.workers = options.workers,
                                  .runs = CampaignOptions::Runs::twice_in_two_processes,
-                                 .out_directory = options.out_directory};
+                                 .out_directory = options.out_directory,
+                                 .time_ms = options.seeds == 0 ? options.time_ms : 0};
   report.scenarios = run_campaign(
       campaign, [&] { return source.next(); }, options.seeds,
       [&](const Outcome& outcome) { source.on_outcome(outcome); });
   report.artifacts = look_closer(options, report.scenarios);
 
-  fmt::print("{}", options.json ? to_json(report) + "\n" : to_text(report));
+  fmt::print("{}", options.json ? to_json(report) + "\n" : to_text(report, options.verbose));
   shares->learn(report.scenarios);
   const auto save = [](const std::string& path, const std::string& text) {
     return path.empty() ? Result<void>() : files::write(path, text);

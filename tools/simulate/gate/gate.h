@@ -28,6 +28,7 @@ struct GateOptions {
   std::string junit_file;
   std::string out_directory = "out/gate";
   bool json = false;
+  bool verbose = false;
 };
 
 // Returns the exit code.

@@ -8,6 +8,7 @@
 #include "tools/simulate/command.h"
 #include "tools/simulate/gate/gate.h"
 #include "tools/simulate/gate/gate_report.h"
+#include "tools/simulate/gate/gate_text.h"
 #include "tools/simulate/runs/faults_flag.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
@@ -15,6 +16,8 @@
 namespace keelson::simulate {
 
 namespace {
+
+constexpr const char* kVerboseHelp = "Also print each scenario, fault, path and failing seed";
 
 struct GateFlags {
   GateOptions options;
@@ -59,6 +62,7 @@ struct MergeFlags {
   std::vector<std::string> files;
   std::string junit_file;
   bool json = false;
+  bool verbose = false;
 };
 
 int merge(const MergeFlags& flags) {
@@ -75,7 +79,7 @@ int merge(const MergeFlags& flags) {
     const auto written = files::write(flags.junit_file, to_junit(whole));
     if (!written) return usage("--junit: " + written.error().message);
   }
-  fmt::print("{}", flags.json ? to_json(whole) + "\n" : to_text(whole));
+  fmt::print("{}", flags.json ? to_json(whole) + "\n" : to_text(whole, flags.verbose));
   return static_cast<int>(exit_code(whole));
 }
 
@@ -108,6 +112,7 @@ void add_gate(cli::Command& app, Command& chosen) {
   add_faults_flag(command);
   command.add("--junit FILE", options.junit_file, "Write a JUnit XML report").by_default("none");
   command.add("--out DIR", options.out_directory, "Directory for the files of failures");
+  command.add_switch("--verbose", options.verbose, kVerboseHelp);
   command.add_switch("--json", options.json, "Print the result as one JSON object");
   command.on_chosen([&chosen, command, flags] {
     for (const cli::Flag& flag : command.flags()) {
@@ -122,6 +127,7 @@ void add_merge(cli::Command& app, Command& chosen) {
   cli::Command command = app.add_command("merge", "Combine the reports of a gate's shards");
   command.add("files FILE", flags->files, "The outputs of `gate --shard I/N --json`").required();
   command.add("--junit FILE", flags->junit_file, "Write a JUnit XML report").by_default("none");
+  command.add_switch("--verbose", flags->verbose, kVerboseHelp);
   command.add_switch("--json", flags->json, "Print the result as one JSON object");
   command.on_chosen([&chosen, flags] { chosen = [flags] { return merge(*flags); }; });
 }

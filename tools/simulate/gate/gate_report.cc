@@ -13,7 +13,6 @@
 #include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/summary_text.h"
-#include "tools/simulate/reports/wording.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -42,79 +41,6 @@ void add(Summary& sum, const Summary& each) {
   for (const auto& [name, count] : each.reached) sum.reached[name] += count;
   for (const auto& [name, count] : each.counts) sum.counts[name] += count;
   sum.evidence.add(each.evidence);
-}
-
-std::string verdict(const Regression& regression) {
-  if (regression.failure) {
-    return fmt::format("BROKEN by '{}': {}", regression.failure->oracle,
-                       regression.failure->message);
-  }
-  if (!regression.is_deterministic) return "NOT DETERMINISTIC";
-  if (regression.is_stale()) return "STALE: " + regression.staleness();
-  return regression.is_accepted ? "met an accepted failure" : "held";
-}
-
-bool is_well(const Regression& regression) {
-  return !regression.failure && regression.is_deterministic && !regression.is_stale();
-}
-
-// The seeds of one scenario, or of all, have held only if the whole gate has.
-std::string bound(const Summary& each, const GateReport& report, ExitCode whole) {
-  if (each.failure_count > 0) return "BROKEN in " + counted(each.failure_count, "seed");
-  if (!each.divergences.empty()) return "NOT DETERMINISTIC";
-  if (whole == ExitCode::vacuous) return "no failure, but the gate is VACUOUS";
-  if (whole != ExitCode::held) return "no failure in these seeds, but the gate has failed";
-  if (report.is_shard()) return "no failure in this shard; `merge` gives the verdict";
-  if (each.seeds <= 3) return "held; too few runs to estimate a failure rate";
-  return fmt::format("held; with 95 % confidence fewer than {:.2g} of such runs fail (3/{})",
-                     3.0 / static_cast<double>(each.seeds), each.seeds);
-}
-
-// One failure of each sort, with the line that repeats it.
-std::string say_failures(const Summary& all) {
-  std::string text;
-  for (const Outcome* const each : all.kinds_of_failures()) {
-    text += fmt::format("BROKEN '{}' in {}: {}\n  repeat: {}\n", each->failure->oracle,
-                        each->scenario, each->failure->message, repeat_line(*each));
-  }
-  return text;
-}
-
-std::string say_faults(const Summary& all) {
-  FaultCount sum;
-  std::size_t kinds = 0;
-  std::string idle;
-  for (const auto& [kind, count] : all.faults) {
-    if (kind == "clock.origin") continue;  // Every clock has one, also without a storm.
-    ++kinds;
-    sum.injected += count.injected;
-    sum.effective += count.effective;
-    if (count.injected > 0 && count.effective == 0) idle += " " + kind;
-  }
-  return fmt::format("faults: {} injected, of {} kinds, with {} effects; kinds without any:{}\n",
-                     sum.injected, kinds, sum.effective, idle.empty() ? " none" : idle);
-}
-
-std::string say_paths(const Summary& all) {
-  std::size_t taken = 0;
-  std::string missed;
-  for (const auto& [path, count] : all.reached) {
-    if (count > 0) ++taken;
-    else missed += "\n  " + path;
-  }
-  return fmt::format("paths: {} of {} taken; not taken:{}\n", taken, all.reached.size(),
-                     missed.empty() ? " none" : missed);
-}
-
-// What is still to be seen when all that is above has scrolled away.
-std::string conclusion(const Summary& all, const std::string& outcome, bool with_counters) {
-  const double wall = seconds_number(all.wall_ns);
-  const auto seeds = static_cast<double>(all.seeds);
-  std::string text = with_counters ? "\n" + say_faults(all) + say_paths(all) : "\n";
-  text += fmt::format("{} seeds, each run twice, in {:.1f} s: {:.1f} a second; {}\n", all.seeds,
-                      wall, wall > 0 ? seeds / wall : 0, outcome);
-  for (const std::string& each : all.vacuities) text += "VACUOUS: " + each + "\n";
-  return text + say_failures(all);
 }
 
 json::object to_object(const Regression& regression) {
@@ -254,13 +180,36 @@ void add_missing_work(const GateReport& report, std::vector<std::string>& vacuit
   }
 }
 
+void add_untested_claim(const GateReport& report, Summary& all) {
+  const std::optional<Claim>& claim = this_program().claim;
+  const auto has_all_scenarios = [](const Shard& shard) { return shard.scenarios.empty(); };
+  if (!claim || std::ranges::none_of(report.shards, has_all_scenarios)) return;
+  if (all.counts[claim->trials] > 0) return;
+  all.vacuities.push_back("no " + claim->words_for_trials + "; raise --seeds or --time");
+}
+
 }  // namespace
+
+std::string verdict(const Regression& regression) {
+  if (regression.failure) {
+    return fmt::format("BROKEN by '{}': {}", regression.failure->oracle,
+                       regression.failure->message);
+  }
+  if (!regression.is_deterministic) return "NOT DETERMINISTIC";
+  if (regression.is_stale()) return "STALE: " + regression.staleness();
+  return regression.is_accepted ? "met an accepted failure" : "held";
+}
+
+bool is_well(const Regression& regression) {
+  return !regression.failure && regression.is_deterministic && !regression.is_stale();
+}
 
 Summary judge(const GateReport& report) {
   Summary all;
   all.scenario = "gate";
   for (const Summary& each : report.scenarios) add(all, each);
   if (report.is_shard()) return all;
+  add_untested_claim(report, all);
   add_missing_work(report, all.vacuities);
   add_missing_evidence(report, all.vacuities);
   // Faults are judged over all scenarios: one alone may draw a rare one in vain.
@@ -290,31 +239,6 @@ ExitCode exit_code(const GateReport& report) {
     return ExitCode::not_deterministic;
   }
   return all.exit_code();
-}
-
-std::string to_text(const GateReport& report) {
-  const Summary all = judge(report);
-  const ExitCode code = exit_code(report);
-  // Evidence belongs to a scenario, and is shown below.
-  Summary totals = all;
-  totals.evidence = {};
-  // The evidence of a scenario file counts its faults by the names that the file uses.
-  const bool with_counters = !std::ranges::all_of(
-      report.scenarios, [](const Summary& each) { return each.evidence.is_counted; });
-  std::string text = to_text(totals, with_counters);
-  for (const Summary& each : report.scenarios) {
-    text += fmt::format("{:20} {:>7} seeds, {:>9.0f} virtual seconds: {}\n", each.scenario,
-                        each.seeds, seconds_number(each.virtual_ns), bound(each, report, code));
-    if (each.evidence.is_counted) text += "  evidence: " + say_evidence(each) + "\n";
-    text += caveats_as_text(each);
-  }
-  if (!report.canary.empty()) text += fmt::format("{:20} {}\n", "canary", report.canary);
-  for (const Regression& each : report.regressions) {
-    text += fmt::format("regression {}: {}; {} % of its {} choices were asked for\n", each.file,
-                        verdict(each), each.match_percent(), each.listed);
-  }
-  for (const std::string& file : report.artifacts) text += fmt::format("written: {}\n", file);
-  return text + conclusion(all, bound(all, report, code), with_counters);
 }
 
 std::string to_json(const GateReport& report) {

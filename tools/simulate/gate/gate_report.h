@@ -1,4 +1,4 @@
-// What a gate found, or several shards of one together: for people, for programs, for CI.
+// What a gate found, or several shards of one together, and its forms for programs.
 #pragma once
 
 #include <string>
@@ -24,11 +24,14 @@ struct GateReport {
   bool is_shard() const { return !is_merged && !shards.empty() && shards.front().count > 1; }
 };
 
+// Returns "held", or what is wrong with a stored failure.
+std::string verdict(const Regression& regression);
+bool is_well(const Regression& regression);
+
 // The scenarios added up, with what is vacuous about the whole.
 Summary judge(const GateReport& report);
 ExitCode exit_code(const GateReport& report);
 
-std::string to_text(const GateReport& report);
 std::string to_json(const GateReport& report);
 // Errors: corrupt.
 Result<GateReport> gate_report_from_json(const std::string& text);

@@ -1,6 +1,7 @@
 // keelson-sim: Keelson's own scenarios. docs/testing/keelson-sim.md is the manual.
 #include "core/base/version.h"
 #include "scenarios/aws/promises/aws_promises.h"
+#include "scenarios/node/oracles/stale_probes.h"
 #include "scenarios/node/storms/catalogue.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/keelson_sim/doctor_command.h"
@@ -19,19 +20,28 @@ int main(int argc, char** argv) {
                                .more_commands = {simulate::add_explore, simulate::add_resemble},
                                .replay_other = simulate::replay_recording};
   parts.scenarios.push_back(keelson::scenarios::aws_promises());
+  parts.claim = {.sentence = "a stale leader never answers 200 on a leader probe",
+                 .scenario = "leader_probe",
+                 .trials = keelson::scenarios::kStaleProbes,
+                 .violations = keelson::scenarios::kStaleProbesWith200,
+                 .words_for_trials =
+                     "probes reached a node that believed itself leader after another was elected",
+                 .words_for_violations = "of them got 200"};
 #if defined(__x86_64__)
   parts.about += R"(
 
   keelson-sim run --seeds 100 -- COMMAND    Find a seed that makes a flaky test fail
   keelson-sim run --seeds 10 FILE           Run storms over a scenario file or a Compose file
 )";
-  parts.first_commands = {simulate::add_init, simulate::add_doctor};
+  parts.more_commands.push_back(simulate::add_init);
+  parts.more_commands.push_back(simulate::add_doctor);
   parts.more_commands.push_back(simulate::add_refused);
   parts.more_commands.push_back(simulate::add_config);
   parts.more_commands.push_back(simulate::add_keys);
   parts.read_scenario = simulate::read_scenario_file;
   parts.digest_inputs = simulate::digest_inputs_of_file;
   parts.debug_processes = simulate::debug_packaged_programs;
+  parts.host_limits = simulate::missing_abilities;
 #else
   parts.read_scenario = [](const std::string& path) {
     return keelson::Result<keelson::scenarios::Scenario>(keelson::Error{

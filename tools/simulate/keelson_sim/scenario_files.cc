@@ -69,15 +69,20 @@ int print_normal_form(const std::vector<std::string>& files) {
   return 0;
 }
 
-// Without an ability that is needed, reading the scenario fails and says why.
-void warn_of_missing_abilities() {
+// A user can lift a limit, so it is worth a warning. What the processor or the kernel lacks is
+// named only by `doctor`, and when a run does not repeat.
+void warn_of_tight_limits() {
   static bool has_checked = false;
   if (this_program().is_worker || std::exchange(has_checked, true)) return;
-  const std::vector<packaged::Ability> abilities = packaged::check_abilities();
-  if (packaged::are_enough(abilities)) fmt::print(stderr, "{}", packaged::missing(abilities));
+  const std::vector<packaged::Ability> limits = packaged::tight_limits();
+  if (packaged::are_enough(limits)) fmt::print(stderr, "{}", packaged::missing(limits));
 }
 
 }  // namespace
+
+std::string missing_abilities() {
+  return packaged::missing(packaged::check_abilities());
+}
 
 compose::Variables process_environment() {
   compose::Variables variables;
@@ -90,7 +95,7 @@ compose::Variables process_environment() {
 }
 
 Result<scenarios::Scenario> read_scenario_file(const std::string& name) {
-  warn_of_missing_abilities();
+  warn_of_tight_limits();
   return programs::read_scenario(name, [&](const std::string& path) -> Result<programs::System> {
     TRY(compose::Description read, describe_scenario(path));
     inputs_of_files()[name] = {std::move(read.digest_inputs)};

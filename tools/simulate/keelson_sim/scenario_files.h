@@ -18,4 +18,7 @@ Result<scenarios::Scenario> read_scenario_file(const std::string& name);
 // See ThisProgram::digest_inputs.
 InputDigests digest_inputs_of_file(const std::string& name);
 
+// Returns one line for each ability that this computer lacks, with what follows from that.
+std::string missing_abilities();
+
 }  // namespace keelson::simulate

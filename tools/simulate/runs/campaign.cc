@@ -137,12 +137,16 @@ class Campaign {
 
   bool is_terminal() const { return options_.progress && isatty(STDERR_FILENO) == 1; }
 
-  // A terminal has one line that is rewritten. A log gets a new line every two minutes.
+  // A terminal has one line that is rewritten. A log gets a new line every two minutes, or six of
+  // them in a short campaign.
   void show_progress() {
     if (!options_.progress) return;
     const std::int64_t elapsed_ns = since_ns(start_);
     const bool rewrites = is_terminal();
-    if (elapsed_ns - last_shown_ns_ < (rewrites ? 200'000'000 : 120'000'000'000)) return;
+    const std::int64_t time_ms = options_.time_ms;
+    const std::int64_t log_ms =
+        time_ms == 0 ? 120'000 : std::clamp<std::int64_t>(time_ms / 6, 10'000, 120'000);
+    if ((elapsed_ns - last_shown_ns_) / 1'000'000 < (rewrites ? 200 : log_ms)) return;
     last_shown_ns_ = elapsed_ns;
     const double per_second =
         static_cast<double>(jobs_done_) * 1e9 / static_cast<double>(elapsed_ns);
@@ -152,6 +156,11 @@ class Campaign {
       line += fmt::format(" [{:<30}] {} s left", std::string(filled, '#'),
                           static_cast<std::uint64_t>(
                               static_cast<double>(jobs_expected_ - jobs_done_) / per_second));
+    } else if (time_ms > 0) {
+      const std::int64_t done_ms = std::min(elapsed_ns / 1'000'000, time_ms);
+      const auto filled = static_cast<std::size_t>(30 * done_ms / time_ms);
+      line += fmt::format(" [{:<30}] {} s left", std::string(filled, '#'),
+                          (time_ms - done_ms + 500) / 1000);
     }
     std::fputs((rewrites ? "\r\033[K" + line : line + "\n").c_str(), stderr);
   }

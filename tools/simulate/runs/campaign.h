@@ -23,8 +23,8 @@ struct CampaignOptions {
   // Where .repro files of failures go, one for each fingerprint; empty: none are written.
   // REQUIRES: the directory exists.
   std::string out_directory = {};
-  // Progress goes to stderr if that is a terminal.
-  bool progress = true;
+  bool progress = true;  // It goes to stderr.
+  std::int64_t time_ms = 0;  // How long jobs will be handed out; 0 if time is not what ends them.
 };
 
 // Hands out what to run next, until it returns nothing.

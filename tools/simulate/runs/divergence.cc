@@ -3,10 +3,13 @@
 
 #include <fmt/format.h>
 
+#include <sstream>
+
 #include <algorithm>
 #include <vector>
 
 #include "tools/simulate/subprocess.h"
+#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
@@ -37,6 +40,14 @@ std::string describe_divergence(const EventTrace& one, const EventTrace& other) 
                      first_call(parting->after_in_b));
 }
 
+std::string describe_host(const std::string& scenario) {
+  if (this_program().host_limits == nullptr || !is_scenario_file(scenario)) return "";
+  std::istringstream limits(this_program().host_limits());
+  std::string text;
+  for (std::string line; std::getline(limits, line);) text += "\n    " + line;
+  return text;
+}
+
 std::string describe_divergence(const std::string& scenario, std::uint64_t seed) {
   constexpr int kPairs = 3;
   const auto run = [&] {
@@ -45,9 +56,9 @@ std::string describe_divergence(const std::string& scenario, std::uint64_t seed)
   };
   for (int i = 0; i < kPairs; ++i) {
     std::string lines = describe_divergence(run(), run());
-    if (!lines.empty()) return lines;
+    if (!lines.empty()) return lines + describe_host(scenario);
   }
-  return fmt::format("\n    {} more pairs of runs were alike", kPairs);
+  return fmt::format("\n    {} more pairs of runs were alike", kPairs) + describe_host(scenario);
 }
 
 }  // namespace keelson::simulate

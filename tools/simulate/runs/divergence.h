@@ -15,4 +15,7 @@ std::string describe_divergence(const std::string& scenario, std::uint64_t seed)
 // The lines for these two runs; empty if they are the same.
 std::string describe_divergence(const EventTrace& one, const EventTrace& other);
 
+// Names what this computer lacks for repeating runs of the scenario. Each line begins with "\n".
+std::string describe_host(const std::string& scenario);
+
 }  // namespace keelson::simulate

@@ -1,0 +1,47 @@
+// Tested by tests/tools/test_gate_verdict.py.
+#include "scenarios/node/oracles/stale_probes.h"
+
+#include <algorithm>
+
+#include "core/node/node.h"
+#include "scenarios/node/cluster/cluster.h"
+#include "scenarios/stage/words.h"
+
+namespace keelson::scenarios {
+
+void StaleProbes::on_start(std::uint64_t call, const sim::Machine& client, std::string_view method,
+                           const ProbeObservation& probe) {
+  if (!is_stale_leader(probe.node)) return;
+  under_way_[call] = {&client, probe.node, concat({method, " ", probe.target, " "})};
+}
+
+// A request that is read in small pieces is missed, so the count may be a little low.
+void StaleProbes::note_arrival(const sim::Machine& writer, BytesView bytes) {
+  for (auto& [call, probe] : under_way_) {
+    if (probe.client != &writer || probe.has_arrived || !bytes.starts_with(probe.beginning))
+      continue;
+    probe.has_arrived = is_stale_leader(probe.node);
+    return;
+  }
+}
+
+void StaleProbes::on_end(std::uint64_t call, const ProbeObservation& probe) {
+  const auto sent = under_way_.extract(call);
+  if (!sent) return;
+  // A node that was elected again meanwhile may rightly answer 200.
+  const auto is_new_reign = [&](const Reign& reign) {
+    return reign.node == probe.node && reign.since >= probe.start;
+  };
+  if (std::ranges::any_of(claim_.reigns(), is_new_reign)) return;
+  if (sent.mapped().has_arrived || probe.status == 200) report_.count(kStaleProbes);
+  if (probe.status == 200) report_.count(kStaleProbesWith200);
+}
+
+bool StaleProbes::is_stale_leader(NodeId node) const {
+  Node* const running = cluster_.node(cluster_.number_of(node));
+  if (running == nullptr || !running->coordinator().is_leader()) return false;
+  const std::optional<Reign> latest = claim_.latest();
+  return latest && latest->node != node && latest->term > running->coordinator().term();
+}
+
+}  // namespace keelson::scenarios
