@@ -137,6 +137,7 @@ WRAPPED = {
     r"sqlite3": ["core/storage"],
     r"boost/beast": ["core/http"],
     r"pugixml": ["core/http"],
+    r"nghttp2": ["scenarios/protocols/etcd"],
     r"archive": ["scenarios/system/images"],
     r"yaml\.h": ["scenarios/system/compose"],
 }

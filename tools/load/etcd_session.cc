@@ -1,5 +1,4 @@
-// etcd's gRPC over HTTP/2 without TLS: any number of requests at once on one connection. The only
-// place that knows nghttp2.
+// etcd's gRPC over HTTP/2 without TLS: any number of requests at once on one connection.
 #include <nghttp2/nghttp2.h>
 
 #include <algorithm>

@@ -2,8 +2,12 @@
 #include "scenarios/protocols/etcd/grpc_channel.h"
 
 #include <fmt/format.h>
+#include <nghttp2/nghttp2.h>
 
+#include <algorithm>
 #include <array>
+#include <cstdint>
+#include <utility>
 
 #include "core/base/check.h"
 #include "scenarios/protocols/base/wire.h"
@@ -12,165 +16,265 @@ namespace keelson::programs {
 
 namespace {
 
-namespace h2 {
+constexpr std::size_t kGrpcPrefixBytes = 5;
 
-constexpr std::string_view kPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
-constexpr std::size_t kFrameHead = 9;
-constexpr std::size_t kMaxPayload = 16'384;
-constexpr std::size_t kMessageHead = 5;  // gRPC: a flag for compression, and the size.
-constexpr std::uint32_t kStreamMask = 0x7fff'ffff;
-
-constexpr std::uint8_t kData = 0;
-constexpr std::uint8_t kHeaders = 1;
-constexpr std::uint8_t kResetStream = 3;
-constexpr std::uint8_t kSettings = 4;
-constexpr std::uint8_t kPing = 6;
-constexpr std::uint8_t kGoAway = 7;
-constexpr std::uint8_t kWindowUpdate = 8;
-
-constexpr std::uint8_t kEndStream = 1;
-constexpr std::uint8_t kAck = 1;
-constexpr std::uint8_t kEndHeaders = 4;
-constexpr std::uint8_t kPadded = 8;
-
-constexpr std::uint32_t kCancel = 8;
-
-Bytes number(std::size_t value, int bytes) {
-  Bytes out;
-  while (bytes-- > 0) out += static_cast<char>(value >> 8 * bytes & 0xff);
-  return out;
+// A message follows a flag for compression, which is 0, and its size.
+Bytes grpc_prefix(std::uint64_t size) {
+  Bytes prefix;
+  for (std::size_t i = kGrpcPrefixBytes; i-- > 0;) prefix += static_cast<char>(size >> 8 * i);
+  return prefix;
 }
 
-std::uint32_t number_in(BytesView bytes) {
-  std::uint32_t value = 0;
-  for (const char byte : bytes) value = value << 8 | static_cast<std::uint8_t>(byte);
-  return value;
+// nghttp2 copies both texts, and does not change them.
+nghttp2_nv http2_field(std::string_view name, std::string_view value) {
+  const auto bytes = [](std::string_view text) {
+    return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
+  };
+  return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NO_INDEX};
 }
 
-Bytes frame(std::uint8_t type, std::uint8_t flags, std::uint32_t stream, BytesView payload) {
-  CHECK(payload.size() <= kMaxPayload);
-  return number(payload.size(), 3) + number(type, 1) + number(flags, 1) + number(stream, 4) +
-         Bytes(payload);
+BytesView http2_bytes(const std::uint8_t* data, std::size_t size) {
+  return {reinterpret_cast<const char*>(data), size};
 }
-
-// Each is a literal without indexing (RFC 7541, 6.2.2), and so short that its size is one byte.
-Bytes headers(std::string_view method) {
-  const std::pair<std::string_view, std::string_view> fields[] = {
-      {":method", "POST"},
-      {":scheme", "http"},
-      {":path", method},
-      {":authority", "localhost"},
-      {"content-type", "application/grpc"},
-      {"te", "trailers"}};
-  Bytes out;
-  for (const auto& [name, value] : fields) {
-    CHECK(value.size() < 127);
-    out += number(0, 1) + number(name.size(), 1) + Bytes(name) + number(value.size(), 1) +
-           Bytes(value);
-  }
-  return out;
-}
-
-BytesView without_padding(BytesView payload) {
-  const std::size_t padding = number_in(payload.substr(0, 1));
-  return padding < payload.size() ? payload.substr(1, payload.size() - 1 - padding) : "";
-}
-
-}  // namespace h2
 
 }  // namespace
+
+// The HTTP/2 state of one connection. It does no I/O, so no fiber is killed inside nghttp2.
+class GrpcChannel::Session {
+ public:
+  struct Call {
+    std::int32_t stream = 0;
+    std::size_t plain_header_bytes = 0;  // The size of its headers without compression.
+    Bytes unsent = {};
+    Bytes received = {};
+    bool has_status_ok = false;
+    bool has_ended = false;
+    std::uint32_t reset_code = NGHTTP2_NO_ERROR;
+  };
+
+  Session();
+  Session(const Session&) = delete;
+  Session& operator=(const Session&) = delete;
+  ~Session() { nghttp2_session_del(http2_); }
+
+  void begin_call(std::string_view method, BytesView request);
+  void cancel_call();
+  const Call& call() const { return call_; }
+  // Returns an empty text if the call has succeeded. REQUIRES: it has ended.
+  std::string_view trouble() const;
+  // True if the next call needs a new connection.
+  bool is_closing() const { return is_closing_; }
+
+  bool needs_input() const { return input_.empty(); }
+  void add_input(BytesView bytes) { input_ += bytes; }
+  // Reads input until there is something to send, or until the call ends.
+  Result<void> advance();
+  Bytes take_output() { return std::exchange(output_, {}); }
+
+ private:
+  static Session& of(void* user) { return *static_cast<Session*>(user); }
+  static void watch_replies(nghttp2_session_callbacks* callbacks);
+  static void watch_connection(nghttp2_session_callbacks* callbacks);
+  static ssize_t pad_headers(nghttp2_session*, const nghttp2_frame* frame, std::size_t most,
+                             void* user);
+  static ssize_t read_request(nghttp2_session*, std::int32_t stream, std::uint8_t* into,
+                              std::size_t room, std::uint32_t* flags, nghttp2_data_source*,
+                              void* user);
+  void collect_output();
+
+  nghttp2_session* http2_ = nullptr;
+  Call call_;  // Frames of other streams belong to cancelled calls.
+  Bytes input_;
+  Bytes output_;
+  bool is_closing_ = false;
+  bool is_broken_ = false;  // The server has violated the protocol.
+};
+
+GrpcChannel::Session::Session() {
+  nghttp2_session_callbacks* callbacks = nullptr;
+  CHECK(nghttp2_session_callbacks_new(&callbacks) == 0);
+  watch_replies(callbacks);
+  watch_connection(callbacks);
+  nghttp2_session_callbacks_set_select_padding_callback(callbacks, pad_headers);
+  CHECK(nghttp2_session_client_new(&http2_, callbacks, this) == 0);
+  nghttp2_session_callbacks_del(callbacks);
+  CHECK(nghttp2_submit_settings(http2_, NGHTTP2_FLAG_NONE, nullptr, 0) == 0);
+  // With so large a window, a run sends no further updates for the connection.
+  CHECK(nghttp2_submit_window_update(http2_, NGHTTP2_FLAG_NONE, 0, 1 << 30) == 0);
+}
+
+void GrpcChannel::Session::watch_replies(nghttp2_session_callbacks* callbacks) {
+  nghttp2_session_callbacks_set_on_header_callback(
+      callbacks, [](nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
+                    std::size_t name_size, const std::uint8_t* value, std::size_t value_size,
+                    std::uint8_t, void* user) {
+        Call& call = of(user).call_;
+        if (frame->hd.stream_id == call.stream && http2_bytes(name, name_size) == "grpc-status") {
+          call.has_status_ok = http2_bytes(value, value_size) == "0";
+        }
+        return 0;
+      });
+  nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
+      callbacks, [](nghttp2_session*, std::uint8_t, std::int32_t stream, const std::uint8_t* data,
+                    std::size_t size, void* user) {
+        Call& call = of(user).call_;
+        if (stream == call.stream) call.received += http2_bytes(data, size);
+        return 0;
+      });
+  nghttp2_session_callbacks_set_on_stream_close_callback(
+      callbacks, [](nghttp2_session*, std::int32_t stream, std::uint32_t code, void* user) {
+        Call& call = of(user).call_;
+        if (stream != call.stream) return 0;
+        call.has_ended = true;
+        call.reset_code = code;
+        return 0;
+      });
+}
+
+void GrpcChannel::Session::watch_connection(nghttp2_session_callbacks* callbacks) {
+  nghttp2_session_callbacks_set_on_frame_recv_callback(
+      callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* user) {
+        if (frame->hd.type == NGHTTP2_GOAWAY) of(user).is_closing_ = true;
+        return 0;
+      });
+  // nghttp2 reports most violations of the protocol only by sending this frame.
+  nghttp2_session_callbacks_set_on_frame_send_callback(
+      callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* user) {
+        if (frame->hd.type == NGHTTP2_GOAWAY) of(user).is_broken_ = true;
+        return 0;
+      });
+}
+
+// The network's choices depend on the sizes of writes. Headers are padded to their plain size, so
+// that a stored failure does not depend on how well the library compresses them.
+ssize_t GrpcChannel::Session::pad_headers(nghttp2_session*, const nghttp2_frame* frame,
+                                          std::size_t most, void* user) {
+  const bool is_headers = frame->hd.type == NGHTTP2_HEADERS;
+  const std::size_t wanted = is_headers ? of(user).call_.plain_header_bytes : 0;
+  return static_cast<ssize_t>(std::max(frame->hd.length, std::min(wanted, most)));
+}
+
+ssize_t GrpcChannel::Session::read_request(nghttp2_session*, std::int32_t stream,
+                                           std::uint8_t* into, std::size_t room,
+                                           std::uint32_t* flags, nghttp2_data_source*, void* user) {
+  Call& call = of(user).call_;
+  if (stream != call.stream) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+  const std::size_t size = call.unsent.copy(reinterpret_cast<char*>(into), room);
+  call.unsent.erase(0, size);
+  if (call.unsent.empty()) *flags |= NGHTTP2_DATA_FLAG_EOF;
+  return static_cast<ssize_t>(size);
+}
+
+void GrpcChannel::Session::begin_call(std::string_view method, BytesView request) {
+  const std::array fields = {http2_field(":method", "POST"),
+                             http2_field(":scheme", "http"),
+                             http2_field(":path", method),
+                             http2_field(":authority", "localhost"),
+                             http2_field("content-type", "application/grpc"),
+                             http2_field("te", "trailers")};
+  call_ = {.unsent = grpc_prefix(request.size()) + Bytes(request)};
+  for (const nghttp2_nv& field : fields) {
+    // A plain field has a byte for its kind, and one for each size (RFC 7541, 6.2.2).
+    call_.plain_header_bytes += 3 + field.namelen + field.valuelen;
+  }
+  const nghttp2_data_provider body{.source = {}, .read_callback = read_request};
+  call_.stream =
+      nghttp2_submit_request(http2_, nullptr, fields.data(), fields.size(), &body, nullptr);
+  CHECK(call_.stream > 0);
+  collect_output();
+}
+
+void GrpcChannel::Session::cancel_call() {
+  CHECK(nghttp2_submit_rst_stream(http2_, NGHTTP2_FLAG_NONE, call_.stream, NGHTTP2_CANCEL) == 0);
+  collect_output();
+}
+
+std::string_view GrpcChannel::Session::trouble() const {
+  CHECK(call_.has_ended);
+  if (call_.reset_code == NGHTTP2_REFUSED_STREAM && is_closing_) return "it is shutting down";
+  if (call_.reset_code != NGHTTP2_NO_ERROR) return "it broke the call off";
+  const BytesView data = call_.received;
+  const bool is_whole = data.size() >= kGrpcPrefixBytes &&
+                        data.starts_with(grpc_prefix(data.size() - kGrpcPrefixBytes));
+  return is_whole && call_.has_status_ok ? "" : "it answered with a gRPC error";
+}
+
+// Single bytes let this stop right after a frame. Each frame's answer is then a write of its own,
+// however the network has divided the input.
+Result<void> GrpcChannel::Session::advance() {
+  std::size_t used = 0;
+  while (used < input_.size() && output_.empty() && !call_.has_ended) {
+    const auto byte = static_cast<std::uint8_t>(input_[used++]);
+    is_broken_ = nghttp2_session_mem_recv(http2_, &byte, 1) < 0;
+    if (!is_broken_) collect_output();
+    if (is_broken_) {
+      return Error{ErrorCode::corrupt, fmt::format("'{}' is not HTTP/2", printable(input_))};
+    }
+  }
+  input_.erase(0, used);
+  return {};
+}
+
+void GrpcChannel::Session::collect_output() {
+  const std::uint8_t* data = nullptr;
+  while (const ssize_t size = nghttp2_session_mem_send(http2_, &data)) {
+    CHECK(size > 0);
+    output_ += http2_bytes(data, static_cast<std::size_t>(size));
+  }
+}
+
+GrpcChannel::GrpcChannel(Env& env, std::string server) : env_(env), server_(std::move(server)) {}
+GrpcChannel::GrpcChannel(GrpcChannel&& other) noexcept = default;
+GrpcChannel::~GrpcChannel() = default;
 
 GrpcReply GrpcChannel::call(std::string_view method, BytesView request, Deadline deadline) {
   if (const Result<void> connected = connect(deadline); !connected) {
     return {.trouble = failure(connected.error().message).trouble, .was_sent = false};
   }
-  stream_ += stream_ == 0 ? 1 : 2;
-  output_ += h2::frame(h2::kHeaders, h2::kEndHeaders, stream_, h2::headers(method));
-  output_ += h2::frame(h2::kData, h2::kEndStream, stream_,
-                       h2::number(request.size(), h2::kMessageHead) + Bytes(request));
-  Bytes data;
-  while (true) {
+  session_->begin_call(method, request);
+  while (!session_->call().has_ended) {
     if (const Result<void> sent = flush(deadline); !sent) return failure(sent.error().message);
-    const Result<Frame> frame = read_frame(deadline);
-    if (!frame) return give_up(frame.error());
-    if (std::optional<GrpcReply> reply = take(*frame, data)) {
-      if (is_closing_) connection_.reset();
-      return *std::move(reply);
+    if (const Result<void> received = receive(deadline); !received) {
+      return give_up(received.error());
     }
   }
+  if (session_->is_closing()) connection_.reset();
+  if (const std::string_view why = session_->trouble(); !why.empty()) return failure(why);
+  return {.message = session_->call().received.substr(kGrpcPrefixBytes)};
 }
 
 Result<void> GrpcChannel::connect(Deadline deadline) {
   if (connection_) return {};
   TRY(connection_, env_.network.connect(server_, deadline));
-  input_.clear();
-  // No run receives as much as this window, so it needs no more updates.
-  output_ = Bytes(h2::kPreface) + h2::frame(h2::kSettings, 0, 0, "") +
-            h2::frame(h2::kWindowUpdate, 0, 0, h2::number(1 << 30, 4));
-  stream_ = 0;
+  session_ = std::make_unique<Session>();
   silent_calls_ = 0;
-  is_closing_ = false;
   return {};
 }
 
 Result<void> GrpcChannel::flush(Deadline deadline) {
-  if (output_.empty()) return {};
-  Result<void> sent = connection_->write(std::exchange(output_, {}), deadline);
+  const Bytes output = session_->take_output();
+  if (output.empty()) return {};
+  Result<void> sent = connection_->write(output, deadline);
   if (!sent) connection_.reset();  // Half a frame may have been written.
   return sent;
 }
 
-Result<GrpcChannel::Frame> GrpcChannel::read_frame(Deadline deadline) {
-  std::array<char, 4096> part = {};
-  while (true) {
-    const BytesView input = input_;
-    const std::size_t size = input.size() < h2::kFrameHead ? 0 : h2::number_in(input.substr(0, 3));
-    if (size > h2::kMaxPayload) {
-      return Error{ErrorCode::corrupt, fmt::format("'{}' is not HTTP/2", printable(input))};
-    }
-    if (input.size() >= h2::kFrameHead + size) {
-      Frame frame{.type = static_cast<std::uint8_t>(input[3]),
-                  .flags = static_cast<std::uint8_t>(input[4]),
-                  .stream = h2::number_in(input.substr(5, 4)) & h2::kStreamMask,
-                  .payload = Bytes(input.substr(h2::kFrameHead, size))};
-      input_.erase(0, h2::kFrameHead + size);
-      return frame;
-    }
+Result<void> GrpcChannel::receive(Deadline deadline) {
+  if (session_->needs_input()) {
+    std::array<char, 4096> part = {};
     TRY(const std::size_t count, connection_->read(part, deadline));
     if (count == 0) return Error{ErrorCode::connection_lost, "it closed the connection"};
-    input_.append(part.data(), count);
+    session_->add_input({part.data(), count});
     silent_calls_ = 0;
   }
-}
-
-std::optional<GrpcReply> GrpcChannel::take(const Frame& frame, Bytes& data) {
-  const BytesView payload = frame.payload;
-  if ((frame.type == h2::kSettings || frame.type == h2::kPing) && (frame.flags & h2::kAck) == 0) {
-    output_ += h2::frame(frame.type, h2::kAck, 0, frame.type == h2::kPing ? payload : "");
-  }
-  if (frame.type == h2::kGoAway) {
-    is_closing_ = true;
-    const std::uint32_t last_stream = h2::number_in(payload.substr(0, 4)) & h2::kStreamMask;
-    if (last_stream < stream_) return failure("it is shutting down");
-  }
-  if (frame.stream != stream_) return std::nullopt;  // It may belong to a cancelled call.
-  if (frame.type == h2::kResetStream) return failure("it broke the call off");
-  if (frame.type != h2::kData && frame.type != h2::kHeaders) return std::nullopt;
-  if (frame.type == h2::kData) {
-    data += (frame.flags & h2::kPadded) != 0 ? h2::without_padding(payload) : payload;
-  }
-  if ((frame.flags & h2::kEndStream) == 0) return std::nullopt;
-  if (data.size() < h2::kMessageHead ||
-      !data.starts_with(h2::number(data.size() - h2::kMessageHead, h2::kMessageHead))) {
-    return failure("it answered with a gRPC error");
-  }
-  return GrpcReply{.message = data.substr(h2::kMessageHead)};
+  return session_->advance();
 }
 
 GrpcReply GrpcChannel::give_up(const Error& error) {
   constexpr int kMaxSilentCalls = 3;
-  if (error.code == ErrorCode::timed_out && !is_closing_ && ++silent_calls_ < kMaxSilentCalls) {
-    output_ += h2::frame(h2::kResetStream, 0, stream_, h2::number(h2::kCancel, 4));
+  if (error.code == ErrorCode::timed_out && !session_->is_closing() &&
+      ++silent_calls_ < kMaxSilentCalls) {
+    session_->cancel_call();
   } else {
     connection_.reset();
   }

@@ -37,11 +37,36 @@ def test_the_share_of_reads_can_be_set(sim, reads):
     assert len(requests) > 20 and (writes == 0 if reads else writes >= len(requests) - 3)
 
 
-def test_a_server_that_does_not_speak_http2_is_named(sim):
+def frame(kind, flags, stream, payload):
+    return len(payload).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + payload
+
+
+SETTINGS = frame(4, 0, 0, b"")
+GO_AWAY_AFTER_CALL = frame(7, 0, 0, b"\0\0\0\1\0\0\0\0")
+
+
+def reply(data, status):
+    """Answers the first call of a connection, with the HTTP status 200."""
+    return (SETTINGS + GO_AWAY_AFTER_CALL + frame(1, 4, 1, b"\x88") + frame(0, 0, 1, data)
+            + frame(1, 5, 1, b"\0\x0bgrpc-status\1" + status))
+
+
+BAD_REPLIES = {
+    "another protocol": (b"HTTP/1.1 400 Bad Request", "'HTTP/1.1 400 Bad Request' is not HTTP/2"),
+    "a refused call": (SETTINGS + frame(7, 0, 0, bytes(8)), "it is shutting down"),
+    "a reset": (SETTINGS + GO_AWAY_AFTER_CALL + frame(3, 0, 1, b"\0\0\0\2"), "it broke the call off"),
+    "half a message": (reply(b"\0\0\0\0\2\n", b"0"), "it answered with a gRPC error"),
+    "an error after a message": (reply(b"\0\0\0\0\2\n\0", b"2"), "it answered with a gRPC error"),
+}
+
+
+@pytest.mark.parametrize("sent, said", BAD_REPLIES.values(), ids=BAD_REPLIES)
+def test_a_bad_reply_is_named(sim, sent, said):
     server = ("use Socket; socket(L, PF_INET, SOCK_STREAM, 0); bind(L, sockaddr_in(2379, INADDR_ANY)); listen(L, 5); "
-              "while (accept(C, L)) { sysread(C, $_, 999); syswrite(C, q(HTTP/1.1 400 Bad Request)) }")
+              "while (accept(my $c, L)) { push @open, $c; sysread($c, $_, 999); "
+              f"syswrite($c, pack(q(H*), q({sent.hex()}))) }}")
     text = system(f"exec perl -e '{server}'") + '[promises]\nstart_within = "2s"\n'
-    assert "'HTTP/1.1 400 Bad Request' is not HTTP/2" in sim.failure(text)["message"]
+    assert said in sim.failure(text)["message"]
 
 
 @pytest.mark.parametrize("keys, error", [('model = "watch"', "'api' is only for the protocol etcd with the model kv"),
