@@ -157,6 +157,9 @@ HttpResponse Probes::evaluate(Kind kind, const HttpRequest& request) {
   HttpResponse response{.status = 200, .headers = {}, .body = Bytes(kOk)};
   response.headers.add("Content-Type", "text/plain; charset=utf-8");
   response.headers.add("Cache-Control", "no-store");
+  if (kind == Kind::leader) {
+    response.headers.add("X-Keelson-Term", std::to_string(leadership_->term().value));
+  }
   return response;
 }
 

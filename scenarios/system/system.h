@@ -183,7 +183,13 @@ struct LeaderSign {
   std::string expect = {};   // The output of `command`, or the reply to `get`, contains it.
   std::string printed = {};  // A program prints this when its machine becomes the leader.
   Duration every = std::chrono::milliseconds(500);  // The pause between two probes.
+  bool only_one = false;                            // The probes check the promise "one leader".
+  std::string term = {};  // In a leader's reply, this name comes before its term.
+  Duration overlap = {};  // Two leaders may overlap for this long.
 };
+
+// This machine sends the HTTP probes of that promise.
+inline constexpr const char* kLeaderProbeMachine = "keelson-probe";
 
 struct System {
   std::string about;

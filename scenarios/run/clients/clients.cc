@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "scenarios/protocols/protocols.h"
+#include "scenarios/run/clients/probe_pace.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::programs {
@@ -14,8 +15,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Leadership does not go to another machine and back within this time.
-constexpr Duration kShortestReigns = 1s;
 // After the storm, replicas have at least this long. Sentinel alone needs about 20 s to turn an old
 // primary into a replica.
 constexpr Duration kReplicasCatchUp = 60s;
@@ -81,8 +80,19 @@ void Clients::converse(Env& env, Dialogue& dialogue, const Ask& ask) {
       check_only_one({.client = &dialogue.client, .begin = begin, .end = context_.world.now()});
     }
     context_.report.count(dialogue.trouble.empty() ? "answered as expected" : "not answered");
-    env.scheduler.sleep_for(dialogue.client.every);
+    if (dialogue.client.request.only_one.empty()) {
+      env.scheduler.sleep_for(dialogue.client.every);
+    } else {
+      pause_between_probes(env, dialogue.client.every, [&] { return is_contested(dialogue); });
+    }
   }
+}
+
+bool Clients::is_contested(const Dialogue& dialogue) const {
+  return dialogue.trouble.empty() && std::ranges::any_of(dialogues_, [&](const Dialogue& other) {
+           return &other != &dialogue && other.trouble.empty() &&
+                  other.client.request.only_one == dialogue.client.request.only_one;
+         });
 }
 
 std::string Clients::request(RequestClient& requester, Dialogue& dialogue) {
@@ -112,7 +122,8 @@ std::string Clients::request(RequestClient& requester, Dialogue& dialogue) {
 void Clients::check_only_one(const GoodReply& reply) {
   const std::string& group = reply.client->request.only_one;
   if (group.empty()) return;
-  context_.report.checked("only one");
+  context_.report.evidence().promises.try_emplace("only one", 0);
+  if (reply.end - reply.begin <= kSlowestProbe) context_.report.checked("only one");
   std::deque<GoodReply>& recent = recent_[group];
   while (!recent.empty() && recent.front().begin + kShortestReigns < reply.end) recent.pop_front();
   for (const GoodReply& first : recent) {

@@ -64,6 +64,8 @@ class Clients {
   // Fails the run if another client of its group was answered as expected just before, and this one
   // just before that.
   void check_only_one(const GoodReply& reply);
+  // True if the last replies to this client and to another of its group were both as expected.
+  bool is_contested(const Dialogue& dialogue) const;
   // `words` say what the server did: "answered 7".
   static scenarios::ContradictingOperation labelled(const GoodReply& reply, std::string_view words);
   // Whether the client, or another one in its place, was answered since then.

@@ -1,12 +1,15 @@
 // LeaderWatch: finds out which machine leads, and tells Roles. It uses the file's [leader], or else
-// asks the servers of a built-in client.
+// asks the servers of a built-in client. If [leader] makes a promise, LeaderPromise gets the
+// replies.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "scenarios/protocols/protocols.h"
+#include "scenarios/run/clients/leader_promise.h"
 #include "scenarios/run/deployment/deployment.h"
 #include "scenarios/run/deployment/roles.h"
 
@@ -24,12 +27,15 @@ class LeaderWatch {
   void start(bool needs_roles);
   // Call it now and then during the storm.
   void look();
-  // Ends the probes, and warns if [leader] has never matched.
+  // Ends the probes that run on the machines, and warns if [leader] has never matched.
   void stop();
 
  private:
   void probe_machines();
-  bool leads(Env& env, sim::Machine& machine);
+  void probe_from_outside();
+  void probe_and_pause(Env& env, sim::Machine& machine, const std::string& client);
+  // Returns the reply if the machine answers as the leader.
+  std::optional<std::string> ask(Env& env, sim::Machine& machine);
   void probe_server(const Client& client, const Protocol& protocol, const std::string& server);
 
   Deployment& deployment_;
@@ -37,6 +43,7 @@ class LeaderWatch {
   Runner& runner_;
   Roles& roles_;
   std::map<std::string, std::uint64_t> probed_in_;  // By machine: the incarnation with a probe.
+  std::optional<LeaderPromise> promise_;
   bool is_stopped_ = false;
 };
 

@@ -23,6 +23,7 @@ std::string RequestClient::ask_http(Deadline deadline) {
   const scenarios::CallResult result = http_.call({.target = request_.get}, deadline);
   if (result.end != scenarios::CallResult::End::answered) return request_.to + ": " + result.why;
   reply_ = result.response.body;
+  headers_ = result.response.headers;
   constexpr int kOk = 200;
   return result.response.status == kOk ? ""
                                        : fmt::format("{} answered with status {}: {}", request_.to,

@@ -20,6 +20,8 @@ class RequestClient {
   std::string ask();
   // The reply to the last request, as far as it came.
   const std::string& reply() const { return reply_; }
+  // Its HTTP headers.
+  const std::vector<scenarios::HttpField>& headers() const { return headers_; }
 
  private:
   std::string ask_http(Deadline deadline);
@@ -31,6 +33,7 @@ class RequestClient {
   Wire wire_;
   scenarios::HttpClient http_;
   std::string reply_;
+  std::vector<scenarios::HttpField> headers_;
 };
 
 }  // namespace keelson::programs

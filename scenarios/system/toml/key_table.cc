@@ -218,7 +218,8 @@ const KeyTable& request_table() {
          "the previous one, even during the storm."),
     text("only_one", "none", "A label. Among clients with the same label, only one at a time may "
          "get the expected reply, as from a leader. The promise breaks if another gets it between "
-         "two good replies to this client that are at most 1 s apart."),
+         "two good replies to this client that are at most 1 s apart. While two clients get it, "
+         "they ask every 100 ms. [`[leader]`](one-leader.md) has a stronger check."),
   }};
   return kTable;
 }
@@ -329,7 +330,12 @@ const KeyTable& leader_table() {
     text("expect", "anything", "The leader's output or reply also contains this."),
     text("printed", "none", "A program prints this when its machine becomes the leader."),
     text_or_texts("on", "all", "Names or patterns of the machines that can lead."),
-    span("every", LeaderSign{}.every, "The pause between two probes."),
+    span("every", LeaderSign{}.every, "The pause between two probes. With `get` and `only_one`, "
+         "the default is 100 ms."),
+    flag("only_one", false, "Checks [the promise `one leader`](one-leader.md). `term` and "
+         "`overlap` imply it."),
+    text("term", "none", "The header, JSON field or word that has the term in a leader's reply."),
+    span("overlap", "none", "How long two leaders may overlap."),
   }};
   return kTable;
 }
@@ -356,7 +362,8 @@ const KeyTable& accept_table() {
   static const KeyTable kTable{"accept", "[[accept]]",
       "A [known failure](verdicts.md#known-failures) is counted, and does not fail the run.", {}, {
     word("promise", {"alive", "answer within", "assertion", "history", "invariant", "lease",
-                     "linearizable", "must grow", "never printed", "only one", "program", "ready",
+                     "linearizable", "must grow", "never printed", "one leader", "only one",
+                     "program", "ready",
                      "replicas agree", "revisions", "sanitizer", "setup", "test command",
                      "workload"},
          kRequired, "The promise that the failure breaks."),

@@ -65,6 +65,15 @@ std::string why_no_fault(const Summary& summary) {
                  : "");
 }
 
+std::string why_unchecked(const std::string& promise) {
+  const char* const cause = promise == "one leader"
+                                ? "no probe saw the leader change; run more seeds, or allow faults "
+                                  "that outlast an election "
+                                  "(without 'term', only replies within 250 ms count)"
+                                : "all replies took more than 250 ms; use [leader] with 'term'";
+  return fmt::format("the promise '{}' is unchecked, because {}", promise, cause);
+}
+
 std::string say_struck_faults(const Evidence::Counts& faults) {
   std::vector<std::pair<std::string, std::uint64_t>> struck(faults.begin(), faults.end());
   std::erase_if(struck, [](const auto& each) { return each.second == 0; });
@@ -99,6 +108,9 @@ std::vector<std::string> missing_evidence(const Summary& summary) {
     missing.emplace_back(
         "no promise was checked, because an accepted failure ended every run; run more seeds, or "
         "fix that failure");
+  }
+  for (const auto& [promise, runs] : evidence.promises) {
+    if (runs == 0) missing.push_back(why_unchecked(promise));
   }
   return missing;
 }
