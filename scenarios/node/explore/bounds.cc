@@ -59,11 +59,102 @@ Bound membership() {
   return bound;
 }
 
+Bound probe_duplicates() {
+  Bound bound;
+  bound.name = "probe_duplicates";
+  bound.covers = "two probes and an election, while a message arrives twice";
+  bound.budget_of(Budget::timeouts) = 1;
+  bound.budget_of(Budget::probes) = 2;
+  bound.budget_of(Budget::duplicates) = 1;
+  return bound;
+}
+
+Bound probe_overtaking() {
+  Bound bound;
+  bound.name = "probe_overtaking";
+  bound.covers = "two probes and an election, while messages overtake each other";
+  bound.links_keep_order = false;
+  bound.budget_of(Budget::timeouts) = 1;
+  bound.budget_of(Budget::probes) = 2;
+  return bound;
+}
+
+Bound probe_heartbeats() {
+  Bound bound;
+  bound.name = "probe_heartbeats";
+  bound.covers = "a probe and an election, while a heartbeat's round is under way";
+  bound.budget_of(Budget::timeouts) = 1;
+  bound.budget_of(Budget::probes) = 1;
+  bound.budget_of(Budget::heartbeats) = 1;
+  return bound;
+}
+
+Bound probe_restart() {
+  Bound bound;
+  bound.name = "probe_restart";
+  bound.covers = "a probe and an election, while any node restarts and takes its shortcuts";
+  bound.restarts_are_quick = true;
+  bound.budget_of(Budget::timeouts) = 1;
+  bound.budget_of(Budget::probes) = 1;
+  bound.budget_of(Budget::restarts) = 1;
+  return bound;
+}
+
+Bound probe_transfer() {
+  Bound bound;
+  bound.name = "probe_transfer";
+  bound.covers = "a probe and a transfer of leadership, which may be abandoned";
+  bound.budget_of(Budget::transfers) = 1;
+  bound.budget_of(Budget::probes) = 1;
+  bound.budget_of(Budget::heartbeats) = 2;
+  return bound;
+}
+
+Bound probe_membership() {
+  Bound bound;
+  bound.name = "probe_membership";
+  bound.covers = "a probe and an election, while the leader or a follower is removed";
+  bound.members = {{NodeId(1), NodeId(2)}, {NodeId(2), NodeId(3)}};
+  bound.budget_of(Budget::timeouts) = 1;
+  bound.budget_of(Budget::probes) = 1;
+  bound.budget_of(Budget::changes) = 1;
+  return bound;
+}
+
+Bound split_vote() {
+  Bound bound;
+  bound.name = "split_vote";
+  bound.covers = "two candidates of one term, and restarts around their election";
+  bound.begins_with_leader = false;
+  bound.begins_with_rivals = true;
+  bound.restarts_are_quick = true;
+  bound.budget_of(Budget::restarts) = 2;
+  return bound;
+}
+
+Bound only_voter() {
+  Bound bound;
+  bound.name = "only_voter";
+  bound.covers = "one voter with a learner and a slow disk: crashes, proposals and a probe";
+  bound.nodes = 2;
+  bound.founders = {NodeId(1)};
+  bound.learners = {NodeId(2)};
+  bound.disks_are_slow = true;
+  bound.budget_of(Budget::timeouts) = 2;
+  bound.budget_of(Budget::restarts) = 2;
+  bound.budget_of(Budget::proposals) = 1;
+  bound.budget_of(Budget::probes) = 1;
+  return bound;
+}
+
 }  // namespace
 
 const std::vector<Bound>& all_bounds() {
-  static const std::vector<Bound> bounds = {elections_probe(), first_elections(),
-                                            replication_crash(), figure_eight(), membership()};
+  static const std::vector<Bound> bounds = {
+      elections_probe(), first_elections(),  replication_crash(), figure_eight(),
+      membership(),      probe_duplicates(), probe_overtaking(),  probe_heartbeats(),
+      probe_restart(),   probe_transfer(),   probe_membership(),  split_vote(),
+      only_voter()};
   return bounds;
 }
 

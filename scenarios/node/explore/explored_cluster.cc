@@ -20,6 +20,7 @@ enum class ExploredCluster::Kind : std::uint32_t {
   propose,
   change,  // To Bound::members[detail].
   restart,
+  transfer,  // To the node `detail`.
 };
 
 namespace {
@@ -56,6 +57,8 @@ ExploredCluster::Material::Material(Bound bound)
   of_nodes_.options.heartbeat_interval = std::chrono::milliseconds(60);
   if (bound_.sends_entries_one_by_one) of_nodes_.options.append_bytes_max = 1;
   of_nodes_.founders = configuration_of(founders_of(bound_));
+  for (const NodeId id : bound_.learners) of_nodes_.founders.members[id].is_voter = false;
+  of_nodes_.restarts_are_quick = bound_.restarts_are_quick;
   of_nodes_.disks_are_slow = bound_.disks_are_slow;
   of_nodes_.random = random_.get();
   of_nodes_.marks = marks_.get();
@@ -69,6 +72,27 @@ ExploredCluster::ExploredCluster(const Material& material) : material_(&material
     nodes_.push_back({std::make_shared<const ExploredNode>(std::move(node)), hash});
   }
   if (material.bound().begins_with_leader) elect_first();
+  if (material.bound().begins_with_rivals) let_two_stand();
+}
+
+// Each wins the pre-vote of n3. Their pre-votes to each other stay under way.
+void ExploredCluster::let_two_stand() {
+  const auto happens = [this](Kind kind, std::uint32_t machine, std::uint64_t detail) {
+    CHECK(!take({.kind = static_cast<std::uint32_t>(kind), .machine = machine, .detail = detail}));
+  };
+  const auto deliver = [&](std::uint32_t from, std::uint32_t to) {
+    const auto packet = std::ranges::find_if(packets_, [&](const Packet& each) {
+      return each.from == NodeId(from) && each.to == NodeId(to);
+    });
+    CHECK(packet != packets_.end());
+    happens(Kind::deliver, to, packet->content);
+  };
+  for (const std::uint32_t rival : {1, 2}) {
+    happens(Kind::timeout, rival, 0);
+    deliver(rival, 3);
+    deliver(3, rival);
+  }
+  std::fill(std::begin(spent_), std::end(spent_), 0);
 }
 
 // The first founder is elected, and all hear that its first entry is committed.
@@ -119,23 +143,36 @@ void ExploredCluster::add_events_of(NodeId id, std::vector<sim::Event>& events) 
   const ExploredNode& it = node(id);
   if (it.has_write()) add(Kind::complete_write);
   if (it.leads()) {
-    if (has_left(Budget::heartbeats)) add(Kind::heartbeat);
-    if (has_left(Budget::probes)) add(Kind::probe);
-    if (has_left(Budget::proposals)) add(Kind::propose);
-    if (has_left(Budget::changes) && it.core().may_change_configuration()) {
-      const auto& members = material_->bound().members;
-      for (std::size_t i = 0; i < members.size(); ++i) {
-        if (it.configuration().members != configuration_of(members[i]).members) {
-          add(Kind::change, i);
-        }
-      }
-    }
+    add_events_of_leader(id, events);
   } else if (has_left(Budget::timeouts) && it.has_timer()) {
     const bool are_all_alike = !material_->bound().begins_with_leader &&
+                               !material_->bound().begins_with_rivals &&
                                spent_[static_cast<std::size_t>(Budget::timeouts)] == 0;
     if (!are_all_alike || id == founders_of(material_->bound()).front()) add(Kind::timeout);
   }
   if (has_left(Budget::restarts)) add(Kind::restart);
+}
+
+void ExploredCluster::add_events_of_leader(NodeId id, std::vector<sim::Event>& events) const {
+  const auto add = [&](Kind kind, std::uint64_t detail = 0) {
+    events.push_back({.kind = static_cast<std::uint32_t>(kind),
+                      .machine = static_cast<std::uint32_t>(id.value),
+                      .detail = detail});
+  };
+  const ExploredNode& it = node(id);
+  if (has_left(Budget::heartbeats)) add(Kind::heartbeat);
+  if (has_left(Budget::probes)) add(Kind::probe);
+  if (has_left(Budget::proposals)) add(Kind::propose);
+  if (has_left(Budget::changes) && it.core().may_change_configuration()) {
+    const auto& members = material_->bound().members;
+    for (std::size_t i = 0; i < members.size(); ++i) {
+      if (it.configuration().members != configuration_of(members[i]).members) add(Kind::change, i);
+    }
+  }
+  if (!has_left(Budget::transfers)) return;
+  for (const auto& [target, member] : it.core().configuration().members) {
+    if (target != id && member.is_voter) add(Kind::transfer, target.value);
+  }
 }
 
 std::optional<Budget> ExploredCluster::budget_of(const sim::Event& event) {
@@ -147,6 +184,7 @@ std::optional<Budget> ExploredCluster::budget_of(const sim::Event& event) {
     case Kind::propose: return Budget::proposals;
     case Kind::change: return Budget::changes;
     case Kind::restart: return Budget::restarts;
+    case Kind::transfer: return Budget::transfers;
     case Kind::deliver:
     case Kind::complete_write: return std::nullopt;
   }
@@ -173,9 +211,7 @@ bool ExploredCluster::are_independent(const sim::Event& one, const sim::Event& o
 }
 
 bool ExploredCluster::may_elect(const sim::Event& event) const {
-  if (event.kind == static_cast<std::uint32_t>(Kind::timeout)) {
-    return material_->of_nodes().founders.members.size() == 1;
-  }
+  if (material_->of_nodes().founders.voters_count() == 1) return true;
   if (event.kind > static_cast<std::uint32_t>(Kind::deliver_and_keep)) return false;
   const auto* vote = std::get_if<raft::RequestVoteReply>(packet_of(event).message.get());
   return vote != nullptr && !vote->pre_vote;
@@ -218,6 +254,8 @@ void ExploredCluster::happen(const sim::Event& event, ExploredNode& node) {
           configuration_of(material_->bound().members.at(event.detail)).members);
     case Kind::restart:
       return node.crash_and_restart();
+    case Kind::transfer:
+      return node.transfer(NodeId(event.detail));
   }
 }
 
@@ -236,6 +274,8 @@ void ExploredCluster::look_at(ExploredNode& node) {
     facts_.on_sent(node.observed(), outgoing.message, outgoing.to);
     send(id, outgoing);
   }
+  facts_.check_lease(node.observed());
+  for (const Observed* const other : others) facts_.check_lease(*other);
   facts_.on_commit(node.observed(), effects.commit_before, node.configuration());
   for (const raft::Entry& entry : effects.applied) {
     facts_.on_applied(node.observed(), entry);
@@ -319,6 +359,7 @@ std::string ExploredCluster::describe(const sim::Event& event) const {
     case Kind::change: return "an operator asks " + machine + " to change the members to " +
              raft::describe(configuration_of(material_->bound().members.at(event.detail)));
     case Kind::restart: return machine + " crashes and starts again";
+    case Kind::transfer: return machine + " hands over to " + to_string(NodeId(event.detail));
   }
   return {};
 }

@@ -29,8 +29,9 @@ enum class Budget : std::uint32_t {
   changes,     // Of the members, to the next of Bound::members.
   restarts,
   duplicates,  // Messages that are delivered and stay.
+  transfers,   // Of leadership, to any other voter.
 };
-constexpr std::size_t kBudgets = 7;
+constexpr std::size_t kBudgets = 8;
 
 struct Bound {
   std::string name;
@@ -46,6 +47,10 @@ struct Bound {
   bool sends_entries_one_by_one = false;
   std::vector<std::vector<NodeId>> members;  // What each change leads to.
   std::uint32_t budget[kBudgets] = {};
+  std::vector<NodeId> learners;  // They belong to the group from the start, beside the founders.
+  // Without a leader at the start: n1 and n2 stand in term 1, and their requests are under way.
+  bool begins_with_rivals = false;
+  bool restarts_are_quick = false;  // See NodeMaterial.
 
   std::uint32_t& budget_of(Budget what) { return budget[static_cast<std::size_t>(what)]; }
 };
@@ -82,7 +87,9 @@ class ExploredCluster : public sim::System {
 
   ExploredCluster(const ExploredCluster&) = default;
   void elect_first();
+  void let_two_stand();
   void add_events_of(NodeId id, std::vector<sim::Event>& events) const;
+  void add_events_of_leader(NodeId id, std::vector<sim::Event>& events) const;
   // None for what is always possible.
   static std::optional<Budget> budget_of(const sim::Event& event);
   bool has_left(Budget budget) const;

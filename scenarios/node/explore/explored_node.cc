@@ -65,6 +65,9 @@ void ExploredNode::start() {
                                 .state = {.index = {}, .term = {}, .configuration = founders}},
                 *material_->random, *material_->marks, now_);
   log_ = durable_log_;
+  for (const NodeId peer : core_->configuration().nodes()) {
+    if (has_just_restarted_ && peer != id_) core_->peer_connected(peer, now_);
+  }
   after_input();
 }
 
@@ -77,6 +80,7 @@ bool ExploredNode::has_timer() const { return core_->next_deadline() < Deadline:
 
 void ExploredNode::timeout() {
   CHECK(has_timer());
+  has_just_restarted_ = false;
   now_ = core_->next_deadline();
   core_->tick(now_);
   after_input();
@@ -89,6 +93,11 @@ void ExploredNode::propose(const Bytes& command) {
 
 void ExploredNode::propose_members(const std::map<NodeId, raft::Member>& members) {
   (void)core_->propose_configuration(members, now_);
+  after_input();
+}
+
+void ExploredNode::transfer(NodeId target) {
+  (void)core_->transfer_leadership(target, now_);
   after_input();
 }
 
@@ -105,6 +114,7 @@ void ExploredNode::complete_write() {
 
 void ExploredNode::crash_and_restart() {
   writes_.clear();
+  has_just_restarted_ = material_->restarts_are_quick;
   observed_.applied = observed_.applied_prefix = 0;
   start();
   effects_.commit_before = raft::LogIndex(0);
@@ -149,7 +159,8 @@ void ExploredNode::finish_write() {
 }
 
 void ExploredNode::pass_time() {
-  if (leads()) return;
+  if (core_->leader()) has_just_restarted_ = false;
+  if (leads() || has_just_restarted_) return;
   const Instant almost{core_->next_deadline().ns - 1};
   if (!has_timer()) {
     now_ = now_ + material_->options.election_timeout;  // Its patience ends without a timer, too.
@@ -166,6 +177,7 @@ void ExploredNode::observe() {
   for (const raft::Entry& entry : log_) observed_.terms.push_back(entry.term);
   observed_.commit_index = core_->commit_index();
   observed_.term = core_->current_term();
+  observed_.leads = leads();
 }
 
 void ExploredNode::note_applied(const raft::Entry& entry) {
@@ -187,6 +199,7 @@ std::uint64_t ExploredNode::hash() const {
   Bytes bytes;
   bytes.reserve(512);
   core_->append_state(bytes, now_);
+  if (has_just_restarted_) bytes += 'r';
   append_hard_state(bytes, hard_state_);
   append_entries(bytes, durable_log_);
   append_u64(bytes, writes_.size());

@@ -24,6 +24,9 @@ struct NodeMaterial {
   bool disks_are_slow = false;     // A write is durable only when it is completed.
   Random* random = nullptr;
   Marks* marks = nullptr;
+  // A restarted node connects to its peers at once. Its clock stands still until it times out or
+  // hears a leader, so it takes the shortcuts of Raft::peer_connected().
+  bool restarts_are_quick = false;
 };
 
 class ExploredNode {
@@ -47,6 +50,7 @@ class ExploredNode {
   bool has_timer() const;
   void propose(const Bytes& command);
   void propose_members(const std::map<NodeId, raft::Member>& members);
+  void transfer(NodeId target);
   std::optional<raft::ReadToken> probe();
   // The oldest write becomes durable. REQUIRES: has_write().
   void complete_write();
@@ -85,6 +89,7 @@ class ExploredNode {
   const NodeMaterial* material_;
   NodeId id_;
   Instant now_{1};
+  bool has_just_restarted_ = false;
   std::vector<raft::Entry> log_;  // As handed out, durable or not.
   raft::HardState hard_state_;    // Durable,
   std::vector<raft::Entry> durable_log_;

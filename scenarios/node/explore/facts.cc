@@ -25,6 +25,11 @@ bool is_majority(const std::map<NodeId, raft::Member>& members, std::uint64_t no
   return 2 * agreeing > voters;
 }
 
+std::uint64_t bit_of(raft::Term term) {
+  CHECK(term.value < 64);
+  return std::uint64_t{1} << term.value;
+}
+
 }  // namespace
 
 std::uint64_t hash_of_prefix(std::uint64_t before, const raft::Entry& entry) {
@@ -67,7 +72,13 @@ void Facts::on_durable(const Observed& node) {
 
 void Facts::on_sent(const Observed& node, const raft::Message& message, NodeId to) {
   if (const auto* append = std::get_if<raft::AppendEntries>(&message)) {
+    if (node.durable.current_term < append->term) {
+      fail("durable promise", fmt::format("{} leads term {} before its own vote is durable",
+                                          to_string(node.node), append->term.value));
+    }
     note_leader(node, append->term);
+  } else if (const auto* transfer = std::get_if<raft::TimeoutNow>(&message)) {
+    handed_over_ |= bit_of(transfer->term);
   } else if (const auto* vote = std::get_if<raft::RequestVoteReply>(&message)) {
     if (!vote->vote_granted || vote->pre_vote) return;
     const raft::HardState promise{.current_term = vote->term, .voted_for = to};
@@ -78,6 +89,7 @@ void Facts::on_sent(const Observed& node, const raft::Message& message, NodeId t
     note_vote(vote->term, node.node, to);
   } else if (const auto* request = std::get_if<raft::RequestVote>(&message)) {
     if (!request->pre_vote) note_vote(request->term, node.node, node.node);
+    if (request->leadership_transfer) forced_to_end_ |= bit_of(request->term.previous());
   } else if (const auto* reply = std::get_if<raft::AppendEntriesReply>(&message)) {
     if (!reply->success || reply->match_index.value <= node.durable_log.size()) return;
     fail("durable promise", fmt::format("{} acknowledges entry {} before it is durable",
@@ -206,6 +218,13 @@ void Facts::on_restart(NodeId node) {
   std::erase_if(probes_, [node](const Probe& probe) { return probe.node == node; });
 }
 
+void Facts::check_lease(const Observed& node) {
+  if (!node.leads || (forced_to_end_ & ~handed_over_ & bit_of(node.term)) == 0) return;
+  fail("forced election", fmt::format("voters are told not to wait for a lease of term {}, but {} "
+                                      "leads it and has not handed over",
+                                      node.term.value, to_string(node.node)));
+}
+
 bool Facts::has_led(NodeId node, raft::Term term) const {
   return std::any_of(leaders_.begin(), leaders_.end(), [&](const Leader& leader) {
     return leader.node == node && leader.term == term;
@@ -213,6 +232,8 @@ bool Facts::has_led(NodeId node, raft::Term term) const {
 }
 
 void Facts::append_state(Bytes& out) const {
+  append_u64(out, handed_over_);
+  append_u64(out, forced_to_end_);
   append_u64(out, leaders_.size());
   for (const Leader& leader : leaders_) {
     append_u64(out, leader.term.value);

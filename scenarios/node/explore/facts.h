@@ -14,6 +14,7 @@
 //   state machine safety   no two nodes apply different entries at an index, none skips one
 //   monotonic commit       a node's commit index does not go back while it is up
 //   probe claim            who answers 200 had not been succeeded when the probe arrived
+//   forced election        voters are told not to wait only if the last leader has let go
 //
 // Why not raft_checks.h: that is fed by a world in the order of true time, keeps whatever it has
 // seen of a whole run, and is no value that two states could be compared by.
@@ -44,6 +45,7 @@ struct Observed {
   std::uint64_t applied_prefix = 0;  // and which, as above.
   raft::LogIndex commit_index;
   raft::Term term;
+  bool leads = false;  // By its own belief, which is what a lease rests on.
 };
 
 std::uint64_t hash_of_prefix(std::uint64_t before, const raft::Entry& entry);
@@ -63,6 +65,8 @@ class Facts {
   void on_probe(const Observed& node, raft::ReadToken token);
   void on_probe_answer(const Observed& node, const raft::ReadResult& result);
   void on_restart(NodeId node);
+  // Call it for every node after every input.
+  void check_lease(const Observed& node);
 
   const std::optional<sim::Violation>& violation() const { return violation_; }
   bool has_led(NodeId node, raft::Term term) const;
@@ -104,6 +108,9 @@ class Facts {
   std::vector<Applied> applied_;  // By index less one.
   std::vector<Holders> holders_;
   std::vector<Probe> probes_;     // Unanswered.
+  // Bit t is about term t: its leader has sent TimeoutNow, or a candidate has forced its end.
+  std::uint64_t handed_over_ = 0;
+  std::uint64_t forced_to_end_ = 0;
   std::optional<sim::Violation> violation_;
 };
 

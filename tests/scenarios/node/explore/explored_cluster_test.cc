@@ -102,7 +102,8 @@ class FactsTest : public testing::Test {
             .kind = raft::EntryKind::command,
             .data = "c"};
   }
-  void leads(const Observed& node) {
+  void leads(Observed node) {
+    node.durable = {.current_term = node.term, .voted_for = node.node};
     facts_.on_sent(node, raft::AppendEntries{.term = node.term,
                                              .prev_log_index = {},
                                              .prev_log_term = {},
@@ -131,6 +132,21 @@ TEST_F(FactsTest, TwoLeadersOfATerm) {
   EXPECT_EQ(broken(), "");
   leads(node(3, {1}, 2));
   EXPECT_EQ(broken(), "election safety");
+}
+
+TEST_F(FactsTest, AForcedElectionWhileTheLeaderHasNotHandedOver) {
+  Observed leader = node(1, {1}, 1);
+  leader.leads = true;
+  raft::RequestVote request;
+  request.term = raft::Term(2);
+  request.leadership_transfer = true;
+  facts_.on_sent(node(2, {1}, 2), request, NodeId(3));
+  Facts handed_over = facts_;
+  handed_over.on_sent(leader, raft::TimeoutNow{leader.term}, NodeId(2));
+  handed_over.check_lease(leader);
+  EXPECT_FALSE(handed_over.violation());
+  facts_.check_lease(leader);
+  EXPECT_EQ(broken(), "forced election");
 }
 
 TEST_F(FactsTest, LogsThatDifferBeforeAnEntryThatTheyShare) {
