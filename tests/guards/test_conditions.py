@@ -1,0 +1,29 @@
+"""The script of guards finds each kind of condition, and drops it in the right direction."""
+
+import pytest
+
+from tests.guards.conditions import find_conditions, with_switches
+
+
+@pytest.mark.parametrize("body, expected", [
+    ("if (a < b) return;", {"a < b": False}),
+    ("if (a) { note(); continue; }", {"a": False}),
+    ("if (a) b = 1;", {"a": True}),
+    ("if (a || !b(1, 2)) return;", {"a": False, "!b(1, 2)": False}),
+    ("if (a && b) return;", {"a": True, "b": True, "a && b": False}),
+    ("return a && (b || c);", {"a": True, "(b || c)": True, "b": False, "c": False}),
+    ("x = {.y = a && b, .z = c ? 1 : 2};", {"a": True, "b": True, "c": False}),
+    ("if (const auto x = g(); !x) return;", {"!x": False}),
+    ("while (a) g();", {"a": False}),
+    ("if (auto* x = g()) h(); CHECK(a && b); if (c) SOMETIMES(m, \"a && b\"); T&& t = u; // a || b\n", {}),
+])
+def test_conditions_are_found(body, expected):
+    found = find_conditions("a.cc", f"void A::f() {{\n    {body}\n}}")
+    assert {each.name.removeprefix("a.cc f: "): each.if_dropped for each in found} == expected
+
+
+def test_switches_nest():
+    source = "void f() { if (a && b) return; }"
+    switched = with_switches(source, enumerate(find_conditions("a.cc", source)))
+    short = switched.replace("::keelson::guards::decide", "d").replace("static_cast<bool>", "")
+    assert short == "void f() { if (d(1, false, (d(0, true, (a)) && d(2, true, (b))))) return; }"

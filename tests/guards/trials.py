@@ -1,0 +1,64 @@
+"""A trial is one run that may notice a dropped guard: a storm's seed, a bound of the search, or a suite of tests."""
+
+import array
+import json
+import os
+import re
+import resource
+import subprocess
+
+# The number of seeds of each storm.
+STORMS = dict(split_votes=40, lost_majority=40, membership_change=16, replace_node=8, leader_probe=8, transfer=8,
+              figure_eight=8, lease_edges=6, snapshot_catch_up=6, election_storm=4, one_way_partition=4, slow_disks=4,
+              wiped_disk=4, rot=4, disk_full=4, broken_clocks=3, probe_bounds=3, crash_loop=3, mixed_version=2,
+              full_disks=2, lost_writes=2, wandering_groups=2, all_protocols=6)
+# The depth to which each bound is searched.
+BOUNDS = dict(split_vote=9, only_voter=12, probe_transfer=8, probe_membership=7, probe_duplicates=7,
+              replication_crash=8)
+TESTS = dict(raft_test="*", probe_test="*", recovery_test="*", node_test="*Repair*")
+SECONDS_MAX = 10  # Of the processor. A dropped guard may cause an endless loop.
+BYTES_MAX = 3 << 30
+
+
+def set_limits():
+    resource.setrlimit(resource.RLIMIT_CPU, (SECONDS_MAX, SECONDS_MAX))
+    resource.setrlimit(resource.RLIMIT_DATA, (BYTES_MAX, BYTES_MAX))
+    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+
+
+def all_trials(folder):
+    """Each is named by three words, of which the first is its kind."""
+    trials = [f"storm {name} {seed}" for name, seeds in STORMS.items() for seed in range(1, seeds + 1)]
+    trials += [f"explore {name} {depth}" for name, depth in BOUNDS.items()]
+    for program, pattern in TESTS.items():
+        listed = subprocess.check_output([folder / program, "--gtest_list_tests", f"--gtest_filter={pattern}"],
+                                         text=True)
+        trials += [f"test {program} {suite}" for suite in re.findall(r"^(\S+)\.$", listed, re.M)]
+    return trials
+
+
+def run(folder, trial, **variables):
+    """Returns what has failed, or an empty text."""
+    kind, name, detail = trial.split()
+    program, *arguments = {
+        "storm": ["keelson-sim", "run", name, "--seed", detail, "--jobs", "1", "--limit", "4", "--json"],
+        "explore": ["keelson-sim", "explore", name, "--depth", detail],
+        "test": [name, f"--gtest_filter={detail}.*", "--gtest_fail_fast"]}[kind]
+    done = subprocess.run([folder / program, *arguments], env={**os.environ, **variables}, cwd=folder, text=True,
+                          errors="replace", capture_output=True, preexec_fn=set_limits, check=False)
+    if done.returncode == 0:
+        return ""
+    if kind == "storm":
+        return json.loads(done.stdout)["failures"][0]["oracle"]
+    if kind == "explore":
+        return "".join(re.findall(r": (.*) is broken", done.stdout)[:1]) or "check"
+    return re.findall(r"\[ RUN +\] \S+\.(\S+)", done.stdout.partition("[  FAILED  ]")[0])[-1]
+
+
+def count_reach(folder, trial, conditions):
+    """Returns, by condition, how often it had the value that dropping it takes away."""
+    path = folder / "counts"
+    path.write_bytes(bytes(8 * conditions))
+    if failure := run(folder, trial, KEELSON_GUARD_COUNTS=str(path)):
+        raise SystemExit(f"'{trial}' fails with all guards in place: {failure}")
+    return list(array.array("Q", path.read_bytes()))
