@@ -175,7 +175,7 @@ foreach(folder core admin sim net scenarios tools)
   add_subdirectory(${folder})
 endforeach()
 keelson_optimise_more(base runtime storage raft transport kv state coordinator http probe aws s3 node net
-                      sim stage http_clients clients oracles workloads)
+                      sim stage http_clients clients model oracles workloads)
 if(KEELSON_TESTS)
   add_subdirectory(bench)
   add_subdirectory(tests)

@@ -183,6 +183,12 @@ target_sources(checker_test PRIVATE scenarios/checker/generated_histories.cc sce
 keelson_tests(explore_test sim/explore keelson_explore)
 keelson_tests(explored_cluster_test scenarios/node/explore keelson_explored_cluster)
 
+# The proof of the probe's claim, and the program by which proof/test_traces.py compares the storms' checker with it.
+keelson_script_test(proof proof/proof_test.py)
+add_executable(model-steps proof/model_steps.cc)
+target_link_libraries(model-steps PRIVATE keelson_scenarios)
+keelson_test_options(model-steps)
+
 keelson_optimized(state_test storage_test placement_test)
 
 add_subdirectory(fuzz)

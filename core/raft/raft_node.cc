@@ -36,12 +36,17 @@ void RaftNode::add_group(GroupId group, const Options& options, Recovered recove
                          const Configuration& founders) {
   if (observer_ != nullptr && !founders.members.empty()) observer_->on_founded(group, founders);
   if (recovered.state.configuration.members.empty()) recovered.state.configuration = founders;
+  const HardState hard_state = recovered.hard_state;
   const bool is_new = groups_
                           .emplace(group, std::make_unique<Group>(env_, group, options,
                                                                   std::move(recovered), founders))
                           .second;
   CHECK(is_new);
   const Raft& core = find(group).core;
+  if (auto* const source = dynamic_cast<ReplicaObserverSource*>(observer_)) {
+    Group& added = find(group);
+    added.observer = source->observe({group, added.options, core, env_.clock, hard_state});
+  }
   if (core.needs_snapshot()) {
     SOMETIMES(env_.marks, "raft: state lost, asks for a snapshot");
     env_.log.event("raft",
@@ -205,6 +210,7 @@ void RaftNode::carry_out(Group& group, Ready ready) {
 }
 
 void RaftNode::write_down(Group& group, Ready& ready) {
+  if (group.observer) group.observer->on_write(ready);
   const EntryViews& entries = ready.entries_in_log;
   const bool writes_nothing = !ready.hard_state && !ready.log_restart && entries.empty();
   if (ready.log_restart) persistence_.restart(group.id, *ready.log_restart);
@@ -246,6 +252,7 @@ void RaftNode::write_loop() {
 
 void RaftNode::finish_writes(std::vector<PendingWrite> writes) {
   for (PendingWrite& write : writes) {
+    if (write.group->observer) write.group->observer->on_synced(write.write);
     send_all(*write.group, write.after_sync);
     write.group->core.persisted(write.write, env_.clock.now());
     write.group->stable_changed.notify_all();
@@ -265,6 +272,7 @@ bool RaftNode::disk_is_stalled(const Group& group) const {
 
 void RaftNode::send_all(Group& group, const std::vector<Outgoing>& messages) {
   for (const auto& [to, message, entries] : messages) {
+    if (group.observer) group.observer->on_sent(to, message);
     if (entries.empty()) {
       sender_.send(to, group.id, message);
     } else {
@@ -383,6 +391,7 @@ void RaftNode::receive(NodeId from, Incarnation incarnation, GroupId group_id,
   } else {
     group.core.step(from, message, env_.clock.now());
   }
+  if (group.observer) group.observer->on_received(from, incarnation, message);
   if (const auto* answer = std::get_if<InstallSnapshotReply>(&message)) {
     const auto stream = group.snapshot_streams.find(from);
     if (stream != group.snapshot_streams.end() && stream->second->id == answer->id) {
@@ -471,6 +480,7 @@ Result<void> RaftNode::linearizable_read(GroupId id, Deadline deadline) {
   auto read_index = group.core.lease_read_index(env_.clock.now());
   if (read_index) {
     SOMETIMES(env_.marks, "raft: read under a lease");
+    if (group.observer) group.observer->on_read_under_lease(*read_index);
   } else {
     TRY(read_index, confirm_leadership(id, deadline));
   }

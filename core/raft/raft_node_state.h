@@ -10,6 +10,7 @@
 
 #include "core/base/check.h"
 #include "core/raft/raft_node.h"
+#include "core/raft/replica_observer.h"
 #include "core/runtime/sync.h"
 
 namespace keelson::raft {
@@ -52,6 +53,7 @@ struct RaftNode::PendingRead : boost::intrusive::list_base_hook<> {
 
   Group& group;
   const ReadToken token;
+  std::uint64_t observed_as = 0;  // Its number for the group's observer.
   std::optional<LogIndex> read_index;
   WaitQueue decided;
 };
@@ -72,6 +74,7 @@ struct RaftNode::Group {
   const std::unique_ptr<Random> random;
   LogIndex last_applied;
   Raft core;
+  std::unique_ptr<ReplicaObserver> observer;  // Is null outside tests.
   bool is_awake = false;
   Instant deadline = Deadline::never().at;  // Its place in RaftNode::deadlines_.
 
@@ -147,6 +150,7 @@ inline void RaftNode::Proposal::decide(Outcome to) {
 inline RaftNode::PendingRead::PendingRead(Scheduler& scheduler, Group& owner, ReadToken with)
     : group(owner), token(with), decided(scheduler) {
   group.reads.push_back(*this);
+  if (group.observer) observed_as = group.observer->on_read_asked();
 }
 
 inline RaftNode::PendingRead::~PendingRead() {
@@ -154,6 +158,7 @@ inline RaftNode::PendingRead::~PendingRead() {
 }
 
 inline void RaftNode::PendingRead::decide(std::optional<LogIndex> index) {
+  if (group.observer && index) group.observer->on_read_confirmed(observed_as, *index);
   read_index = index;
   group.reads.erase(group.reads.iterator_to(*this));
   decided.notify_all();

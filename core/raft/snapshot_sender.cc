@@ -66,6 +66,7 @@ bool RaftNode::send_chunk(Group& group, SnapshotStream& stream, const StateLabel
     const auto message = group.core.install_snapshot(label, stream.id.number, chunk);
     if (!message) return false;
     stream.answer.reset();
+    if (group.observer) group.observer->on_sent(stream.to, *message);
     sender_.send(stream.to, group.id, *message);
     const auto deadline = Deadline::in(env_.clock, options_.snapshot_patience);
     while (!stream.answer && stream.answered.wait(deadline)) {

@@ -47,7 +47,8 @@ TESTER = RUNTIME + ANY_SYSTEM + ["sim/kernel", "sim/kernel/files/root_folder.h",
 PROTOCOLS = [f"scenarios/protocols/{folder.name}"
              for folder in sorted((pathlib.Path(__file__).resolve().parents[2] / "scenarios" / "protocols").iterdir())
              if folder.is_dir() and folder.name != "base"]
-STORMS = STAGE + ANY_SYSTEM + ["scenarios/node/cluster", "scenarios/protocols/http", "scenarios/protocols/s3"]
+STORMS = STAGE + ANY_SYSTEM + ["scenarios/node/cluster", "scenarios/protocols/http", "scenarios/protocols/s3",
+                               "scenarios/node/model"]
 # Folder -> folders and files whose headers it may include, itself aside. Every folder is named.
 MAY_INCLUDE = {
     "core/base": [],
@@ -92,6 +93,7 @@ MAY_INCLUDE = {
     "scenarios/faults": RUNTIME + ["sim", "scenarios/stage"],
     "scenarios/property": RUNTIME + ["sim", "scenarios/stage", "scenarios/faults"],
     "scenarios/node/cluster": STAGE,
+    "scenarios/node/model": STAGE + ["scenarios/stage", "scenarios/node/cluster"],
     "scenarios/guests/c_raft": RUNTIME + ["sim", "scenarios/stage", "scenarios/faults"],
     "scenarios/guests/linux": RUNTIME + ["sim", "sim/posix", "scenarios/stage", "scenarios/faults"],
     "scenarios/system": TESTER,

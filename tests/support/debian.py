@@ -1,4 +1,4 @@
-"""Lets any Python import Debian's pytest and Selenium.
+"""Lets any Python import Debian's pytest, Selenium and z3.
 
 The python3 in PATH may not be Debian's, and then it often has a newer boto3, which the tests want. Debian's folder
 cannot simply be added to sys.path: that boto3 would find Debian's older awscrt there and use it.
@@ -9,8 +9,9 @@ import importlib.machinery
 import sys
 
 FOLDER = "/usr/lib/python3/dist-packages"
-# The two packages, and what they import.
-NAMES = {"pytest", "_pytest", "attr", "iniconfig", "packaging", "pluggy", "py", "selenium", "certifi", "urllib3", "six"}
+# The three packages, and what they import.
+NAMES = {"pytest", "_pytest", "attr", "iniconfig", "packaging", "pluggy", "py", "selenium", "certifi", "urllib3", "six",
+         "z3", "pkg_resources"}
 
 
 class Finder(importlib.abc.MetaPathFinder):

@@ -18,6 +18,7 @@
 #include "scenarios/node/all_protocols/routines.h"
 #include "scenarios/node/cluster/batch_holds.h"
 #include "scenarios/node/cluster/condition_trial.h"
+#include "scenarios/node/model/model_check.h"
 #include "scenarios/node/oracles/stored_rows.h"
 #include "scenarios/node/workloads/bulk_workload.h"
 #include "scenarios/node/workloads/operator_calls.h"
@@ -367,6 +368,7 @@ class AllProtocols {
   LogWatch logs_;
   DataLoss loss_;
   Cluster cluster_;
+  ModelCheck model_{context_, cluster_};
   Disaster disaster_;
   std::vector<std::unique_ptr<Routine>> routines_;
   std::optional<BulkWorkload> bulk_;

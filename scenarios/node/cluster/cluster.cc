@@ -10,31 +10,38 @@
 namespace keelson::scenarios {
 
 // Asks a node for the digest of its state, which nothing outside could compute as it goes.
-class Cluster::Observer : public raft::RaftObserver {
+class Cluster::Observer : public raft::RaftObserver, public raft::ReplicaObserverSource {
  public:
-  Observer(const sim::Machine& machine, Node* const& node, ApplyObserver& told)
-      : machine_(machine), node_(node), told_(told) {}
+  Observer(sim::Machine& machine, Node* const& node, ApplyObserver* told,
+           const ObserveReplica& observe_replica)
+      : machine_(machine), node_(node), told_(told), observe_replica_(observe_replica) {}
 
+  std::unique_ptr<raft::ReplicaObserver> observe(const raft::StartedReplica& replica) override {
+    return observe_replica_ ? observe_replica_(machine_, replica) : nullptr;
+  }
   void on_applied(GroupId group, const raft::Entry& entry) override {
-    told_.on_applied(machine_, group, entry);
+    if (told_ != nullptr) told_->on_applied(machine_, group, entry);
   }
   void on_installed(GroupId group, const raft::StateLabel& label) override {
-    told_.on_installed(machine_, group, label);
+    if (told_ != nullptr) told_->on_installed(machine_, group, label);
   }
   void on_founded(GroupId group, const raft::Configuration& founders) override {
-    told_.on_founded(machine_, group, founders);
+    if (told_ != nullptr) told_->on_founded(machine_, group, founders);
   }
-  void on_removed(GroupId group) override { told_.on_removed(machine_, group); }
+  void on_removed(GroupId group) override {
+    if (told_ != nullptr) told_->on_removed(machine_, group);
+  }
   void on_state_changed(GroupId group) override {
-    if (node_ == nullptr) return;
+    if (node_ == nullptr || told_ == nullptr) return;
     kv::StateStore& state = node_->state();
-    told_.on_state(machine_, group, state.applied_index(group), state.digest(group));
+    told_->on_state(machine_, group, state.applied_index(group), state.digest(group));
   }
 
  private:
-  const sim::Machine& machine_;
+  sim::Machine& machine_;
   Node* const& node_;  // Null while it does not serve.
-  ApplyObserver& told_;
+  ApplyObserver* const told_;  // May be null.
+  const ObserveReplica& observe_replica_;
 };
 
 // Takes a connection for "n1:7000/1" to the simulated machine of n1.1.
@@ -75,9 +82,7 @@ Cluster::Cluster(sim::World& world, const NodeConfig& config, ApplyObserver* obs
     sim::Machine& machine = world_.add_machine(fmt::format("n{}", number));
     machines_.push_back(&machine);
     observers_.push_back(
-        observer == nullptr
-            ? nullptr
-            : std::make_unique<Observer>(machine, nodes_[number - 1], *observer));
+        std::make_unique<Observer>(machine, nodes_[number - 1], observer, observe_replica_));
   }
 }
 

@@ -8,6 +8,7 @@
 
 #include "admin/static_bundle.h"
 #include "core/node/node.h"
+#include "core/raft/replica_observer.h"
 #include "core/runtime/task_group.h"
 #include "sim/machine.h"
 #include "sim/world.h"
@@ -94,6 +95,11 @@ class Cluster {
   // Changes the flags of each machine from its next start on. Siblings get those of their machine.
   void set_flags(std::function<void(NodeConfig&)> change) { change_flags_ = std::move(change); }
 
+  // Makes an observer for each replica that starts from now on.
+  using ObserveReplica = std::function<std::unique_ptr<raft::ReplicaObserver>(
+      sim::Machine& machine, const raft::StartedReplica& replica)>;
+  void observe_replicas(ObserveReplica observe) { observe_replica_ = std::move(observe); }
+
   static Address address(std::size_t node, int port);
 
  private:
@@ -119,6 +125,7 @@ class Cluster {
   std::vector<std::uint32_t> protocol_versions_;
   std::vector<AdminKeys> admin_keys_;
   std::function<void(NodeConfig&)> change_flags_;
+  ObserveReplica observe_replica_;
 };
 
 // The configuration that scenarios start from: short timeouts, so that rare things happen soon.

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "scenarios/node/model/model_check.h"
 #include "scenarios/node/storms/storm.h"
 #include "scenarios/node/storms/storm_ending.h"
 #include "scenarios/protocols/s3/s3_client.h"
@@ -289,6 +290,7 @@ class SecondCluster {
   sim::ChoiceStream& chance_;
   const std::size_t founders_;
   Cluster cluster_;
+  ModelCheck model_{context_, cluster_};
   sim::Machine& client_;
 };
 

@@ -3,6 +3,7 @@
 #include "scenarios/node/all_protocols/all_protocols.h"
 #include "scenarios/node/storms/admin_storms.h"
 #include "scenarios/node/storms/bootstrap_storm.h"
+#include "scenarios/node/storms/claim_storms.h"
 #include "scenarios/node/storms/deleted_space.h"
 #include "scenarios/node/storms/disk_storms.h"
 #include "scenarios/node/storms/dynamodb_storms.h"
@@ -28,6 +29,7 @@ namespace keelson::scenarios {
 const std::vector<Scenario>& all_scenarios() {
   static const std::vector<Scenario> scenarios = [] {
     std::vector<Scenario> all = storms();
+    for (Scenario& scenario : claim_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : disk_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : membership_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : shard_storms()) all.push_back(std::move(scenario));

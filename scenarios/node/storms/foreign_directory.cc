@@ -9,6 +9,7 @@
 #include <set>
 
 #include "scenarios/node/cluster/cluster.h"
+#include "scenarios/node/model/model_check.h"
 #include "scenarios/protocols/s3/s3_client.h"
 #include "sim/disk/sim_disk.h"
 
@@ -154,6 +155,7 @@ class ForeignDirectory {
   RunContext& context_;
   sim::ChoiceStream& chance_;
   Cluster cluster_;
+  ModelCheck model_{context_, cluster_};
   sim::Machine& client_;
   std::size_t victim_ = 0;
 };

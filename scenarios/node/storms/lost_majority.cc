@@ -11,6 +11,7 @@
 #include "admin/backup/backup_format.h"
 #include "admin/requests/json_members.h"
 #include "core/kv/spread.h"
+#include "scenarios/node/model/model_check.h"
 #include "scenarios/node/oracles/probe_protocol.h"
 #include "scenarios/node/oracles/recovery_checks.h"
 #include "scenarios/node/workloads/operator_calls.h"
@@ -497,6 +498,7 @@ class LostMajority {
   std::size_t writes_ = 0;
   RecoveryChecks checks_;
   Cluster cluster_;
+  ModelCheck model_{context_, cluster_};
   sim::Machine& operator_;
 };
 

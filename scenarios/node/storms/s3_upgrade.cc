@@ -6,6 +6,7 @@
 
 #include "scenarios/node/clients/s3_session.h"
 #include "scenarios/node/cluster/cluster.h"
+#include "scenarios/node/model/model_check.h"
 
 namespace keelson::scenarios {
 
@@ -110,6 +111,7 @@ class S3Upgrade {
   RunContext& context_;
   sim::ChoiceStream& chance_;
   Cluster cluster_;
+  ModelCheck model_{context_, cluster_};
   sim::Machine& client_;
   const std::size_t old_node_;
 };

@@ -43,6 +43,7 @@ Storm::Storm(RunContext& context, StormOptions options)
       raft_checks_(context.report), stamp_check_(context.report), shard_checks_(context.report) {
   draw_operations();
   cluster_ = std::make_unique<Cluster>(context_.world, config_, this, options_.joiners);
+  model_ = std::make_unique<ModelCheck>(context_, *cluster_);
   narrator_ = std::make_unique<ClusterNarrator>(*cluster_);
   narration_.emplace(context_, *narrator_);
   for (std::size_t i = 0; i < cluster_->size(); ++i) {
@@ -88,6 +89,7 @@ Storm::Storm(RunContext& context, StormOptions options)
   ProbeWorkloadOptions probe_options;
   probe_options.nodes = cluster_->size();
   probe_options.first_nodes = cluster_->first_nodes();
+  if (options_.model_sees_probes) probe_options.model = model_.get();
   probe_options.interval = options_.probe_interval;
   probe_options.bound.budget = config_.probe_timeout;
   probe_options.bound.allowance = allowance(nemesis_->plan().conditions.links);

@@ -16,6 +16,7 @@
 #include "scenarios/faults/nemesis.h"
 #include "scenarios/node/cluster/batch_holds.h"
 #include "scenarios/node/cluster/cluster.h"
+#include "scenarios/node/model/model_check.h"
 #include "scenarios/node/oracles/lease_checks.h"
 #include "scenarios/node/oracles/log_tap.h"
 #include "scenarios/node/oracles/probe_claim.h"
@@ -75,6 +76,7 @@ struct StormOptions {
   // The cluster places its groups by itself, so each group has its own members.
   bool places_groups = false;
   std::optional<std::size_t> dies_after_storm = {};  // A node's position; for places_groups.
+  bool model_sees_probes = true;  // Otherwise only ProbeClaim checks what the clients are told.
 };
 
 // More clients than those of S3 objects, and how to say that they got nowhere.
@@ -174,6 +176,7 @@ class Storm : public ApplyObserver {
   std::unique_ptr<WireTap> wire_tap_;
   std::vector<std::unique_ptr<LogTap>> log_taps_;
   std::unique_ptr<Cluster> cluster_;
+  std::unique_ptr<ModelCheck> model_;
   std::unique_ptr<ClusterNarrator> narrator_;
   std::optional<Narration> narration_;
   std::unique_ptr<LeaseChecks> lease_checks_;  // Null without leases, or with broken clocks.

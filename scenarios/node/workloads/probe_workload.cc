@@ -142,6 +142,7 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
       machine, concat({call.method, " ", call.target.target, " ", call.listener}), call.node);
   StaleProbes* const stale = is_leader_probe(call) ? options_.stale_probes : nullptr;
   if (stale != nullptr) stale->on_start(traced, machine, call.method, seen);
+  const std::uint64_t number = options_.model != nullptr ? options_.model->begin_probe() : 0;
   const CallResult result =
       caller.client.call(draw_request(caller.chance, call), Deadline::in(env.clock, kProbePatience),
                          manners, [&](int status) {
@@ -152,6 +153,9 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
   trace_return(machine, traced, outcome_of(seen, result),
                seen.status != 0 ? std::to_string(seen.status) : result.why);
   if (stale != nullptr) stale->on_end(traced, seen);
+  if (number != 0 && seen.status == 200 && is_leader_probe(call)) {
+    options_.model->on_probe_passed(seen.node, number);
+  }
   judge(call, seen, result);
 
   const bool was_polite = manners.kind == Manners::Kind::polite;

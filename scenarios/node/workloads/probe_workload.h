@@ -9,6 +9,7 @@
 
 #include "core/runtime/env.h"
 #include "scenarios/faults/disturbances.h"
+#include "scenarios/node/model/model_check.h"
 #include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/oracles/probe_protocol.h"
 #include "scenarios/node/oracles/stale_probes.h"
@@ -35,6 +36,7 @@ struct ProbeWorkloadOptions {
   std::uint32_t bad_manners_per_thousand = 100;
   ProbeBound bound;
   StaleProbes* stale_probes = nullptr;  // May be null. It outlives the workload.
+  ModelCheck* model = nullptr;  // If set, it checks each 200 of a leader probe.
 };
 
 class ProbeCaller;

@@ -1,0 +1,1 @@
+keelson_library(keelson_model keelson_nodes keelson_stage)
