@@ -33,6 +33,7 @@ keelson_lane(foreground 4 planted_bugs:100 keelson_bench:99 real_s3_large:98)
 keelson_lane(background 1
   package_archive:31 tools_command:22 tools_races:24
   scenarios_compose_web_shop:12 scenarios_compose_manual:12 scenarios_compose_failures:6
+  proof:8 proof_traces:15 scenarios_programs_one_leader:8
   guest:58 described_programs:52 package_library:51 linux_guests:41 state_test:27 properties_test:24
   mutants_self_test:18 packaged_test:30 ci:14 house_rules:13 tools_changed:8 scenarios_test:9 hermetic_self_test:8 described_stores:8
   scenarios_programs_workloads:15 scenarios_programs_antithesis:15 scenarios_programs_computing:35
