@@ -120,6 +120,9 @@ void Raft::append_own(EntryKind kind, Bytes data) {
 // its snapshot has arrived.
 void Raft::send_appends() {
   appends_due_ = false;
+  // The only voter leads before its vote is durable. After a crash it would win this term again,
+  // and its learners would keep other entries than its own under the same index and term.
+  if (!promises_are_durable()) return;
   for (auto& [peer, progress] : progress_) {
     if (progress.next_index() <= log_.start().index) want_snapshot(peer, progress);
     const bool has_more = progress.next_index() <= log_.last_index();

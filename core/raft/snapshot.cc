@@ -96,11 +96,13 @@ void Raft::want_snapshot(NodeId follower, Progress& progress) {
 std::optional<Message> Raft::install_snapshot(const StateLabel& label, std::uint64_t number,
                                               SnapshotChunk chunk) const {
   if (role_ != Role::leader) return std::nullopt;
+  // Reads may still join a round that is unsent, so no follower may echo it yet.
+  const Round round = round_is_unsent_ ? round_.previous() : round_;
   return InstallSnapshot{.term = persistent_.current_term,
                          .id = {.number = number, .index = label.index, .term = label.term},
                          .configuration = label.configuration,
                          .chunk = std::move(chunk),
-                         .round = round_};
+                         .round = round};
 }
 
 void Raft::on_install_snapshot_reply(NodeId from, const InstallSnapshotReply& answer,
