@@ -12,7 +12,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 STATE_MACHINE = ["configuration.cc", "election.cc", "epoch.cc", "log.cc", "progress.cc", "quorum.h", "raft.cc",
                  "read_index.cc", "replication.cc", "snapshot.cc", "transfer.cc"]
 LIBRARIES = ["raft", "probe", "recovery"]
-PROGRAMS = ["keelson-sim", "raft_test", "probe_test", "recovery_test", "node_test"]
+PROGRAMS = ["keelson-sim", "raft_test", "probe_test", "recovery_test"]
 
 
 def conditions_by_file():

@@ -15,7 +15,7 @@ STORMS = dict(split_votes=40, lost_majority=40, membership_change=16, replace_no
 # The depth to which each bound is searched.
 BOUNDS = dict(split_vote=9, only_voter=12, probe_transfer=8, probe_membership=7, probe_duplicates=7,
               replication_crash=8)
-TESTS = dict(raft_test="*", probe_test="*", recovery_test="*", node_test="*Repair*")
+TESTS = ["raft_test", "probe_test", "recovery_test"]
 SECONDS_MAX = 10  # Of the processor. A dropped guard may cause an endless loop.
 BYTES_MAX = 3 << 30
 
@@ -30,9 +30,8 @@ def all_trials(folder):
     """Each is named by three words, of which the first is its kind."""
     trials = [f"storm {name} {seed}" for name, seeds in STORMS.items() for seed in range(1, seeds + 1)]
     trials += [f"explore {name} {depth}" for name, depth in BOUNDS.items()]
-    for program, pattern in TESTS.items():
-        listed = subprocess.check_output([folder / program, "--gtest_list_tests", f"--gtest_filter={pattern}"],
-                                         text=True)
+    for program in TESTS:
+        listed = subprocess.check_output([folder / program, "--gtest_list_tests"], text=True)
         trials += [f"test {program} {suite}" for suite in re.findall(r"^(\S+)\.$", listed, re.M)]
     return trials
 

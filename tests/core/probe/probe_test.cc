@@ -79,6 +79,11 @@ TEST_P(ProbeTest, ARightfulLeaderIsOk) {
   EXPECT_EQ(leadership_.rounds, 2) << "each probe wants a round of its own";
 }
 
+TEST_P(ProbeTest, OnlyTheLeaderProbeNamesTheTermWhenItPasses) {
+  EXPECT_EQ(ask("GET", GetParam().leader).headers.get("X-Keelson-Term"), "7");
+  EXPECT_NE(ask("GET", GetParam().liveness).headers.get("X-Keelson-Term"), "7");
+}
+
 TEST_P(ProbeTest, AQueryChangesNothing) {
   expect_text(ask("GET", GetParam().leader + "?a=b"), 200, "ok\n");
   expect_text(ask("GET", "http://any.host:80" + GetParam().leader), 200, "ok\n");

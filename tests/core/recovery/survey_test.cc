@@ -70,5 +70,33 @@ TEST(SurveyTest, TheBestReplicaHasTheLatestTermAndThenTheLongestLog) {
   EXPECT_EQ(survey_of({voter(2, 1, 1)}).silent(), (std::set{NodeId(1), NodeId(3)}));
 }
 
+TEST(SurveyTest, TheLeaderIsTheOneOfTheHighestTerm) {
+  std::vector<NodeReport> reports = {voter(1, 2, 5), voter(2, 3, 5), voter(3, 1, 5)};
+  EXPECT_EQ(survey_of(reports).leader(kG0), nullptr);
+  for (NodeReport& report : reports) report.replicas[0].is_leader = true;
+  EXPECT_EQ(survey_of(reports).leader(kG0)->node, NodeId(2));
+}
+
+TEST(SurveyTest, ALeaderKeepsItsGroupAlthoughItCouldNotWinAgain) {
+  NodeReport leaving = voter(1, 1, 5);
+  NodeReport ahead = voter(2, 1, 9);
+  leaving.replicas[0].is_leader = true;
+  leaving.replicas[0].may_stand = ahead.replicas[0].may_stand = false;
+  EXPECT_FALSE(survey_of({leaving, ahead}).is_lost(kG0));
+}
+
+TEST(SurveyTest, ANodeThatCannotReportIsNotSilentButMakesTheSurveyIncomplete) {
+  Survey survey = survey_of({voter(1, 1, 5)});
+  survey.add_unable(NodeId(2));
+  EXPECT_EQ(survey.silent(), std::set{NodeId(3)});
+  EXPECT_FALSE(check_is_complete(survey));
+}
+
+TEST(SurveyTest, TheNewestMapHasTheHighestVersion) {
+  NodeReport informed = voter(2, 1, 5);
+  informed.shards = kv::ShardMap::of(7, {{"", kG0}}, {});
+  EXPECT_EQ(survey_of({voter(1, 1, 5), informed, voter(3, 1, 5)}).newest_map().version(), 7U);
+}
+
 }  // namespace
 }  // namespace keelson::recovery
