@@ -40,9 +40,9 @@ class SplitVotes {
   }
 
  private:
-  static constexpr Duration kTimeout = milliseconds(150);
-  static constexpr Duration kRound = 6 * kTimeout;
-  static constexpr int kRounds = 5;
+  static constexpr Duration kTimeout = milliseconds(300);
+  static constexpr Duration kRound = 5 * kTimeout;
+  static constexpr int kRounds = 4;
 
   StormOptions options() {
     FaultProfile profile;
@@ -52,51 +52,67 @@ class SplitVotes {
         .set(FaultKind::slow_disk, 400)
         .set(FaultKind::wiped_disk, 200);
     profile.drift_ppm_most = 40'000;
-    profile.slot = milliseconds(400);
+    profile.slot = kRound / 2;
     return {.nodes = chance_.chance(300'000) ? 3U : 5U,
             .groups = 1,
             .safety_span = kRounds * kRound,
             .profile = profile,
-            .operations = OperatorOptions{.interval = milliseconds(100)},
+            .operations = OperatorOptions{.interval = milliseconds(200)},
             .operations_per_thousand = has_operator_ ? 1000U : 0U,
-            .probe_interval = milliseconds(400),
+            .probe_interval = milliseconds(800),
+            .s3_interval = milliseconds(150),
             .adjust = [](NodeConfig& config) {
               config.election_timeout = kTimeout;
-              config.heartbeat_interval = kTimeout / 5;
+              config.heartbeat_interval = kTimeout / 3;
               config.lease = kTimeout * 9 / 10;
             }};
   }
 
-  // Nodes that were paused for two timeouts all stand when they wake up.
+  // The leader goes. On slow links, the second node to time out has not heard of the first yet.
   void begin_round() {
     chance_.begin_item();
-    const Duration pause = chance_.chance(800'000) ? 2 * kTimeout : Duration::zero();
-    for (std::size_t node = 0; pause > Duration::zero() && node < size(); ++node) {
-      if (node == storm_.latest_leader()) {
-        strike(FaultKind::isolate, {node}, pause + up_to(kTimeout));
-      } else {
-        after(kTimeout / 10, [=, this] { strike(FaultKind::pause, {node}, pause); });
+    const FaultKind loss = chance_.chance(600'000) ? FaultKind::kill : FaultKind::isolate;
+    strike(loss, {storm_.latest_leader().value_or(0)}, kTimeout + up_to(kTimeout));
+    after(kTimeout * 3 / 4, [this] {
+      for (std::size_t from = 0; from < size(); ++from) {
+        for (std::size_t to = 0; to < size(); ++to) {
+          if (from != to) strike(FaultKind::clog, {from, to}, kTimeout * 3 / 2, kTimeout / 4);
+        }
       }
+    });
+    for (const int timeouts : {3, 4}) {
+      after(timeouts * kTimeout + up_to(kTimeout), [this] { restart_some(); });
     }
-    after(pause + kTimeout / 10 + up_to(kTimeout / 5), [this] { restart_some(); });
-    after(pause + kTimeout + up_to(2 * kTimeout), [this] { restart_some(); });
   }
 
-  // A restarted node that hears the leader has nothing to decide, so most are cut off from it.
+  // The term ends without a winner if all nodes go down before the votes have arrived.
+  void on_split_vote() {
+    context_.report.reached(kSplitVote);
+    chance_.begin_item();
+    if (!chance_.chance(350'000)) return;
+    after(up_to(kTimeout / 2), [this] {
+      for (std::size_t node = 0; node < size(); ++node) restart(node, kTimeout / 2);
+    });
+  }
+
   void restart_some() {
     chance_.begin_item();
-    const auto share = pick<std::uint32_t>(chance_, {0, 300'000, 700'000, 1'000'000});
-    const auto leader = storm_.latest_leader();
+    const auto share = pick<std::uint32_t>(chance_, {0, 0, 400'000, 1'000'000});
     const bool spares_leader = chance_.chance(600'000);
     for (std::size_t node = 0; node < size(); ++node) {
-      if (!chance_.chance(share) || (node == leader && spares_leader)) continue;
-      if (leader && node != *leader && spares_leader) {
-        strike(FaultKind::cut_one_way, {*leader, node}, kTimeout);
-        if (candidates_[leaders_term()].contains(node)) context_.report.reached(kLoserRestarted);
-      }
-      const FaultKind kind = chance_.chance(500'000) ? FaultKind::crash : FaultKind::kill;
-      strike(kind, {node}, milliseconds(1) + up_to(kTimeout / 10));
+      chance_.begin_item();
+      const bool leads = node == storm_.latest_leader();
+      const bool has_lost = !leads && candidates_[leaders_term()].contains(node);
+      if (has_lost) context_.report.reached(kLoserRestarted);
+      if (has_lost || (chance_.chance(share) && !(leads && spares_leader))) restart(node, {});
     }
+  }
+
+  // A node takes no shortcut until all peers have answered it, and those notice a kill sooner.
+  void restart(std::size_t node, Duration down_for) {
+    chance_.begin_item();
+    const FaultKind kind = chance_.chance(250'000) ? FaultKind::crash : FaultKind::kill;
+    strike(kind, {node}, down_for + milliseconds(1) + up_to(kTimeout / 30));
   }
 
   void watch_candidates() {
@@ -106,9 +122,9 @@ class SplitVotes {
       const raft::Raft& core = node->raft().core(GroupId(0));
       if (core.role() != raft::Role::candidate) continue;
       std::set<std::size_t>& rivals = candidates_[core.current_term()];
-      if (rivals.insert(position).second && rivals.size() == 2) context_.report.reached(kSplitVote);
+      if (rivals.insert(position).second && rivals.size() == 2) on_split_vote();
     }
-    if (!storm_.nemesis().is_over()) after(milliseconds(1), [this] { watch_candidates(); });
+    if (!storm_.nemesis().is_over()) after(kTimeout / 30, [this] { watch_candidates(); });
   }
 
   std::size_t size() { return storm_.cluster().size(); }
@@ -117,8 +133,10 @@ class SplitVotes {
   void after(Duration span, std::function<void()> action) {
     context_.world.at(context_.world.now() + span, std::move(action));
   }
-  void strike(FaultKind kind, std::vector<std::size_t> targets, Duration duration) {
-    storm_.nemesis().strike({.kind = kind, .duration = duration, .targets = std::move(targets)});
+  void strike(FaultKind kind, std::vector<std::size_t> targets, Duration duration,
+              Duration amount = {}) {
+    storm_.nemesis().strike(
+        {.kind = kind, .duration = duration, .targets = std::move(targets), .amount = amount});
   }
 
   RunContext& context_;

@@ -308,18 +308,38 @@ class LostMajority {
     return !context_.report.failed();
   }
 
+  static HttpRequest recovery_of(const json::array& groups, const json::array& machines) {
+    return {
+        .method = "POST",
+        .target = "/admin/api/v1/recovery",
+        .headers = {{"Content-Type", "application/json"}},
+        .body = json::serialize(json::object{{"accept_data_loss", groups}, {"lost", machines}})};
+  }
+
+  // The operator names no machine, or a healthy group, or leaves out a lost default group.
+  bool check_refusal(json::array machines) {
+    const std::size_t group = context_.choices.stream("lost_majority/mistake").choose(2 * kGroups);
+    if (group >= kGroups) return true;
+    json::array groups;
+    groups.emplace_back(to_string(GroupId(group)));
+    if (is_lost(group) && (group == 0 || !is_lost(0))) machines.clear();
+    const HttpRequest request = recovery_of(groups, machines);
+    const int status = ask(survivors().front(), request).status;
+    if (status != 409) {
+      context_.fail("recovery", "not refused", fmt::format("{} got {}", request.body, status));
+    }
+    return !context_.report.failed();
+  }
+
   bool recover() {
     json::array machines;
     for (const std::size_t number : lost_) machines.emplace_back(to_string(NodeId(number)));
-    const json::object body{{"accept_data_loss", lost_groups()}, {"lost", machines}};
-    const HttpRequest request{.method = "POST",
-                              .target = "/admin/api/v1/recovery",
-                              .headers = {{"Content-Type", "application/json"}},
-                              .body = json::serialize(body)};
+    const HttpRequest request = recovery_of(lost_groups(), machines);
     if (lost_groups().empty()) {
       checks_.require_keys_from_before_move();
       return is_recovered_ = true;
     }
+    if (twist_ != Twist::haste && !check_refusal(machines)) return false;
     if (twist_ == Twist::haste) {
       if (!recover_at_a_leader(request)) return false;
     } else if (chance_.choose(2) == 0) {

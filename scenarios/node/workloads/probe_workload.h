@@ -36,7 +36,7 @@ struct ProbeWorkloadOptions {
   std::uint32_t bad_manners_per_thousand = 100;
   ProbeBound bound;
   StaleProbes* stale_probes = nullptr;  // May be null. It outlives the workload.
-  ModelCheck* model = nullptr;  // If set, it checks each 200 of a leader probe.
+  ModelCheck* model = nullptr;          // If set, it checks each 200 of a leader probe.
 };
 
 class ProbeCaller;
