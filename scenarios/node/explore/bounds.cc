@@ -138,6 +138,7 @@ Bound only_voter() {
   bound.covers = "one voter with a learner and a slow disk: crashes, proposals and a probe";
   bound.nodes = 2;
   bound.founders = {NodeId(1)};
+  bound.begins_with_leader = false;
   bound.learners = {NodeId(2)};
   bound.disks_are_slow = true;
   bound.budget_of(Budget::timeouts) = 2;

@@ -24,6 +24,10 @@ std::string in_lower_case(std::string_view text) {
   return lower;
 }
 
+bool is_quick(const scenarios::ContradictingOperation& probe) {
+  return probe.returned - probe.called <= kSlowestProbe;
+}
+
 std::string say_overlap(Duration span) {
   const auto whole = std::chrono::floor<std::chrono::milliseconds>(span);
   return whole.count() > 0 ? "at least " + scenarios::say(whole) : "a moment";
@@ -87,7 +91,6 @@ void LeaderPromise::leads(const std::string& machine, const std::string& client,
                     .returned = context_.world.now(),
                     .label = machine + " answered as the leader" +
                              (term ? fmt::format(" of term {}", *term) : "")};
-  const bool is_quick = probe.returned - probe.called <= kSlowestProbe;
   const Reign& reign = add_to_reign(probe, term);
   for (const Reign& other : reigns_) {
     if (other.machine() == machine) continue;
@@ -97,13 +100,16 @@ void LeaderPromise::leads(const std::string& machine, const std::string& client,
       check_overlap(other, reign);
     }
     // Equal terms show a change only once the other machine has stopped leading.
-    if (other.term != term || (is_quick && !is_contested(machine)))
+    if (other.term != term || (is_quick(probe) && !is_contested(machine)))
       context_.report.checked(kOneLeader);
   }
 }
 
 void LeaderPromise::does_not_lead(const std::string& machine) {
-  open_reigns_.erase(machine);
+  if (open_reigns_.erase(machine) == 0) return;
+  for (const auto& [successor, position] : open_reigns_) {
+    if (is_quick(reigns_[position].probes.back())) context_.report.checked(kOneLeader);
+  }
 }
 
 bool LeaderPromise::is_contested(const std::string& machine) const {

@@ -154,6 +154,7 @@ Result<System> read_system(const std::string& path) {
   extend_system(keys, std::filesystem::absolute(path, ignored).parent_path(), system);
   const bool is_observed =
       !system.clients.empty() || !system.extensions.empty() || system.antithesis.is_on ||
+      (system.leader && system.leader->only_one) ||
       std::any_of(system.machines.begin(), system.machines.end(), has_health_check);
   if (!is_observed && !complaints.first()) {
     keys.refuse("client", "is missing: a [[client]] shows that the system works");

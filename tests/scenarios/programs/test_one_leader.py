@@ -33,7 +33,7 @@ def test_a_clean_change_holds(sim, keys, delay):
 
 @pytest.mark.parametrize("every", ["10ms", "1s", "3s", "1m"])
 def test_two_leaders_are_found_at_any_pace(sim, every):
-    both = servers((0, 99), (0, 99))
+    both = servers((0, 99), (0, 99)).replace("[[machine]]", "[[machine]]\nready = 80")
     assert "both led" in sim.failure(both + leader(f'only_one = true\nevery = "{every}"'))["message"]
     clients = '[[client]]\ncount = 2\nname = "c{{number}}"\nget = "http://n{{number}}/"\nonly_one = "a"\n'
     assert sim.failure(f'{both}{clients}every = "{every}"\n')["oracle"] == "only one"
