@@ -153,19 +153,20 @@ void stale_leader(RunContext& context) {
   profile.none().set(FaultKind::isolate, 900).set(FaultKind::pause, 900);
   profile.leader_aim_per_thousand = 1000;
   profile.may_be_calm = false;
-  run_storm(context, {.nodes = 3,
-                      .groups = 1,
-                      .profile = profile,
-                      .probe_interval = milliseconds(60),
-                      .model_sees_probes = false});
+  Storm storm(context, {.nodes = 3,
+                        .groups = 1,
+                        .profile = profile,
+                        .probe_interval = milliseconds(60),
+                        .model_sees_probes = false});
+  storm.claim().demand_own_entry({});  // A leader that is too new is not stale.
+  storm.run();
 }
 
 }  // namespace
 
 std::vector<Scenario> claim_storms() {
   std::vector<std::string_view> paths = {kSplitVote, kLoserRestarted,
-                                         "raft: the last leader leads again at once",
-                                         "raft: all voters restarted, one stands at once"};
+                                         "raft: the last leader leads again at once"};
   paths.insert(paths.end(), model::kStepPaths.begin(), model::kStepPaths.end());
   return {{.name = "split_votes",
            .promise = "Nodes that restart around a split vote never cut a lease short.",

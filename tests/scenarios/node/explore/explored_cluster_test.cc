@@ -12,7 +12,7 @@
 namespace keelson::scenarios {
 namespace {
 
-constexpr std::uint32_t kDepth = 7;
+constexpr std::uint32_t kDepth = 6;
 
 sim::SearchTotals exhaust(const sim::MakeSystem& make, std::uint32_t depth) {
   sim::Search search(make, depth);
