@@ -114,7 +114,7 @@ void RequestLog::on_late_write(std::uint64_t number, const aws_faults::Call& cal
       fmt::format("aws: the late {} is carried out now: {}", on_one_line(call.label()), status));
 }
 
-std::string RequestLog::explanation() const {
+std::string RequestLog::last_faults() const {
   std::string text;
   if (faults_ > last_struck_.size()) {
     text += fmt::format("\n    AWS: these are {} of {} faults; `shrink` finds the cause",
@@ -125,11 +125,13 @@ std::string RequestLog::explanation() const {
     for (const auto& [number, label] : struck.next) next += (next.empty() ? "" : ", then ") + label;
     text += fmt::format("\n    AWS: {}. Next: {}", struck.text, next.empty() ? "no request" : next);
   }
-  if (!unsupported_.empty()) {
-    text += fmt::format("\n    AWS: the simulation does not support {}, which may be the cause",
-                        fmt::join(unsupported_, ", "));
-  }
   return text;
+}
+
+std::string RequestLog::missing_operations() const {
+  if (unsupported_.empty()) return "";
+  return fmt::format("\n    AWS: the simulation does not support {}, which may be the cause",
+                     fmt::join(unsupported_, ", "));
 }
 
 }  // namespace keelson::scenarios

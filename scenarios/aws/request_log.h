@@ -30,8 +30,9 @@ class RequestLog : public aws_faults::Journal {
                 const api::HttpResponse* reply) override;
   void on_late_write(std::uint64_t number, const aws_faults::Call& call, int status) override;
 
-  // Returns lines for a failure's message: the last faults, and the operations that the node lacks.
-  std::string explanation() const;
+  // These return lines for a failure's message.
+  std::string last_faults() const;
+  std::string missing_operations() const;
 
  private:
   struct Open {

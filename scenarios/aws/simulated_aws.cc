@@ -11,6 +11,7 @@
 #include "core/base/check.h"
 #include "core/node/node.h"
 #include "scenarios/aws/memory_network.h"
+#include "scenarios/stage/search.h"
 
 namespace keelson::scenarios {
 
@@ -69,6 +70,14 @@ Result<void> send_first_requests(Env& env, const std::vector<api::HttpRequest>& 
   return {};
 }
 
+// These requests mostly come from a test's fixtures, whose failures would hide the program's.
+bool is_site_of_fixture(std::string_view site) {
+  const std::string_view operation = site.substr(site.rfind('/') + 1);
+  constexpr std::string_view kResources[] = {"Bucket", "Queue", "Table", "Topic"};
+  return (operation.starts_with("Create") || operation.starts_with("Delete")) &&
+         std::ranges::any_of(kResources, [&](auto each) { return operation.ends_with(each); });
+}
+
 }  // namespace
 
 SimulatedAws::SimulatedAws(RunContext& context, SimulatedAwsOptions options,
@@ -78,6 +87,10 @@ SimulatedAws::SimulatedAws(RunContext& context, SimulatedAwsOptions options,
       machine_(context.world.add_machine(options_.machine)),
       log_(context, machine_, names) {
   options_.layer.node = kNodeAddress;
+  if (options_.search != nullptr) {
+    Duration& longest = options_.layer.longest_delay;
+    longest = std::min(longest, options_.search->longest_request_delay().value_or(longest));
+  }
   options_.layer.rates = draw_rates();
   machine_.set_on_ended([this](sim::EndReason reason, const std::string& why) {
     layer_ = nullptr;
@@ -97,7 +110,10 @@ SimulatedAws::SimulatedAws(RunContext& context, SimulatedAwsOptions options,
 SimulatedAws::~SimulatedAws() {
   end_process(machine_);
   machine_.set_on_ended({});
-  context_.report.add_to_failure(log_.explanation());
+  const bool fails_anyway =
+      options_.search != nullptr && options_.search->findings().seeds_failing_anyway > 0;
+  if (!fails_anyway) context_.report.add_to_failure(log_.last_faults());
+  context_.report.add_to_failure(log_.missing_operations());
 }
 
 void SimulatedAws::settle() {
@@ -109,6 +125,11 @@ void SimulatedAws::settle() {
 
 std::uint64_t SimulatedAws::rarely(std::string_view site, std::uint32_t per_million,
                                    std::uint64_t bound) {
+  if (options_.search != nullptr) {
+    const Chance chance{
+        .kind = ChanceKind::request, .series = site, .is_last_resort = is_site_of_fixture(site)};
+    per_million = options_.search->chances().meet(chance).rate(per_million);
+  }
   return context_.choices.stream(concat({"aws/", site})).rarely(per_million, bound);
 }
 

@@ -18,6 +18,8 @@ class RaftObserver;
 
 namespace keelson::scenarios {
 
+class Search;
+
 struct SimulatedAwsOptions {
   std::string machine;
   std::vector<std::string> faults;      // Each run draws which of these strike, and how often.
@@ -32,6 +34,7 @@ struct SimulatedAwsOptions {
   std::vector<api::HttpRequest> first_requests = {};
   std::size_t s3_part_bytes_min = 5 << 20;
   raft::RaftObserver* observer = nullptr;  // It outlives the service.
+  Search* search = nullptr;  // If set, it shares out the faults. It outlives the service.
 };
 
 class SimulatedAws : private aws_faults::Draws {

@@ -10,6 +10,7 @@
 #include "core/base/text.h"
 #include "scenarios/run/system_run.h"
 #include "scenarios/stage/scenario_name.h"
+#include "scenarios/stage/search.h"
 #include "scenarios/system/short_forms.h"
 #include "scenarios/system/toml/system_file.h"
 #include "sim/kernel/tracing/abilities.h"
@@ -48,12 +49,19 @@ Result<scenarios::Scenario> read_scenario(const std::string& name, const SystemR
     PreparedDisks disks = {};
   };
   const auto described = std::make_shared<Described>(Described{name, std::move(system)});
+  const auto run = [described](scenarios::RunContext& context) {
+    const System& whole = described->system;
+    if (!whole.search || !whole.search->chances().is_baseline()) {
+      return run_system(context, whole, described->disks);
+    }
+    System calm = whole;
+    calm.script.clear();  // Its faults would strike without a choice.
+    run_system(context, calm, described->disks);
+  };
   return scenarios::Scenario{.name = described->name,
                              .promise = described->system.about,
                              .must_reach = {},
-                             .run = [described](scenarios::RunContext& context) {
-                               run_system(context, described->system, described->disks);
-                             }};
+                             .run = scenarios::SearchedRun{run, described->system.search}};
 }
 
 }  // namespace keelson::programs

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/bytes.h"
+#include "scenarios/stage/search.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/hindsight.h"
 #include "sim/machine.h"
@@ -54,6 +55,7 @@ RunResult attempt_run(const Scenario& scenario, sim::Choices& choices, const Run
   sim::WorldOptions world_options;
   world_options.stacks = options.stacks;
   world_options.hindsight = &hindsight;
+  if (Search* const search = search_of(scenario)) world_options.wall_epoch_ms = search->begin_run();
   sim::World world(choices, world_options);
   hindsight.begin_attempt([&](bool is_heard) {
     world.trace().set_listener(is_heard ? options.listener : nullptr, options.detail);

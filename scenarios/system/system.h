@@ -22,6 +22,10 @@
 #include "sim/disk/file_system_type.h"
 #include "sim/kernel/program.h"
 
+namespace keelson::scenarios {
+class Search;
+}  // namespace keelson::scenarios
+
 namespace keelson::programs {
 
 class Deployment;
@@ -232,6 +236,7 @@ struct System {
   // With a script, no faults are drawn, except for the conditions. `faults` lists those it has.
   std::vector<ScriptStep> script = {};
   std::optional<AwsSettings> aws = {};
+  std::shared_ptr<scenarios::Search> search = {};  // Set if the system has a tested command.
 
   bool has_fault(std::string_view name) const;
   bool has_named_fault(std::string_view name) const;

@@ -11,7 +11,11 @@
 
 namespace keelson::packaged {
 
-// The methods are called in a fiber of the program's machine. Only on_site() may suspend.
+class Caller;
+struct FileCall;
+
+// The methods are called in a fiber of the program's machine. Only on_site(), on_file_call() and
+// after_call() may suspend.
 class Observer {
  public:
   virtual ~Observer() = default;
@@ -53,6 +57,15 @@ class Observer {
   virtual std::uint32_t preemptions_per_million() { return 0; }
   // A shorter sleep takes this long, as with a coarse timer. Threads that poll then cost less.
   virtual Duration shortest_sleep() { return {}; }
+
+  // Called after each system call. The observer may preempt the thread (caller.h).
+  virtual void after_call(Caller& /*caller*/) {}
+  // Called before each call that changes or syncs a file, and again after it if it has succeeded.
+  virtual bool watches_file_calls() const { return false; }
+  virtual void on_file_call(const FileCall& /*call*/, bool /*is_after*/) {}
+  // A program has come across a regular file of this computer, which was written at this time, in
+  // seconds since 1970. Only the observer of the program that boots a machine is told.
+  virtual void on_host_file(const std::string& /*path*/, std::int64_t /*written_at*/) {}
 };
 
 }  // namespace keelson::packaged

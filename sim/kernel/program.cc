@@ -68,6 +68,14 @@ class ProgramObserver final : public Observer {
     const auto& own = callbacks_.shortest_sleep;
     return std::max(own ? own() : Duration::zero(), next_->shortest_sleep());
   }
+  void after_call(Caller& caller) override { next_->after_call(caller); }
+  bool watches_file_calls() const override { return next_->watches_file_calls(); }
+  void on_file_call(const FileCall& call, bool is_after) override {
+    next_->on_file_call(call, is_after);
+  }
+  void on_host_file(const std::string& path, std::int64_t written_at) override {
+    next_->on_host_file(path, written_at);
+  }
 
  private:
   const Program callbacks_;

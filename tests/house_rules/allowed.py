@@ -26,8 +26,6 @@ ALLOWED = [
     Allowed("mutable_static", "sim/tripwire/tripwire.cc", "is_rdtsc_forbidden", "it mirrors a setting of the real thread"),
     Allowed("banned_name", "scenarios/system/toml/program_search.cc", "getenv",
             "the caller's PATH says where a scenario file's programs are; it is read before any run"),
-    Allowed("banned_name", "scenarios/system/toml/test_keys.cc", "getenv",
-            "a tested command inherits the caller's PATH and the like; they are read before any run"),
     Allowed("mutable_static", "sim/kernel/tracing/launch.cc", "has_given_up_fixed_addresses", "it describes the host"),
     Allowed("banned_name", "sim/disk/ext4.cc", "first_lost", "the map is only looked up, so its order does not matter"),
     Allowed("banned_name", "tests/sim/kernel/ext4/disk_steps.cc", "sleep(", "the step lets written data grow old"),

@@ -66,7 +66,54 @@ def test_only_the_variables_that_find_tools_are_inherited(sim):
                  env={**os.environ, "PYTHONPATH": "/mine", "SECRET": "1"})
 
 
+def test_a_command_that_fails_anyway_gets_the_names_of_the_variables_that_it_lacks(sim, monkeypatch):
+    for name in ("SHOP_MODE", "CARGO_REGISTRY_TOKEN", "RUSTFLAGS"):
+        monkeypatch.setenv(name, "a-value")
+    command = ("--", "sh", "-c", '[ "$SHOP_MODE" = "$RUSTFLAGS" ]')
+    [warning] = report_of(sim, *command, expect=1)["warnings"]
+    assert "SHOP_MODE" in warning and "CARGO_REGISTRY_TOKEN" in warning and "RUSTFLAGS" not in warning
+    report_of(sim, "--env", "SHOP_MODE", *command)
+
+
+@pytest.mark.parametrize("name, value", [("API_TOKEN", "sesame"), ("db_password", "sesame"),
+                                         ("DATABASE", "postgres://me:sesame@db/shop")])
+def test_a_secret_reaches_the_command_but_no_file(sim, monkeypatch, name, value):
+    text = sim("run", "--out", ".", "--env", f"{name}={value}", "--", "sh", "-c", f"echo got it ${name}; exit 1",
+               expect=1).stdout
+    assert f"\n    got it ${name}" in text
+    assert "sesame" not in text + (sim.folder / "keelson-seed-1.repro").read_text()
+    monkeypatch.setenv(name, value)
+    assert "the same failure as recorded" in sim("replay", "keelson-seed-1.repro", expect=1).stdout
+
+
+def test_no_file_is_from_the_future(sim):
+    (sim.folder.parent / "beside").touch()
+    report_of(sim, "--", "sh", "-c", "touch made; [ made -nt ../beside ]", seeds=8)
+
+
+def test_a_new_certificate_is_valid(sim):
+    commands.run("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=shop", "-days", "2",
+                 "-keyout", "shop.key", "-out", "shop.crt", cwd=sim.folder)
+    report_of(sim, "--", "openssl", "verify", "-CAfile", "shop.crt", "shop.crt", seeds=8)
+
+
+def test_go_is_told_to_ignore_its_cached_results(sim):
+    shutil.copy("/usr/bin/printenv", sim.folder / "go")
+    report_of(sim, "--env", "GOFLAGS=-v", "--", "sh", "-c", '[ "$(./go GOFLAGS)" = "-v -count=1" ]')
+
+
+@pytest.mark.parametrize("flags, faults", [(["--faults", "none"], set()),
+                                           (["--without", "preemption", "--with=pause, kill"],
+                                            {"bad_clocks", "pause", "kill"}),
+                                           (["--faults", "aws_outage,preemption"], {"aws_outage", "preemption"})])
+def test_flags_choose_the_faults(sim, flags, faults):
+    assert set(report_of(sim, *flags, "--", "true")["evidence"]["faults"]) == faults
+
+
 @pytest.mark.parametrize("arguments, message", [
+    (["--timeout", "soon", "--", "true"], "timeout"),
+    (["--with", "paus", "--", "true"], "'paus'"),
+    (["--with", "aws_lat", "--", "true"], "'lat'"),
     (["--"], 'a command must follow "--"'),
     (["--", "no-such-program"], "was not found: no-such-program"),
     (["--", "save.sh"], "write ./save.sh"),
@@ -98,7 +145,7 @@ def test_a_race_becomes_a_seed_that_always_fails(sim, command, reason):
 
 
 def test_some_seeds_cross_midnight(sim):
-    failure = first_failure(sim, "--", "sh", "-c", 'day=$(date +%F); sleep 0.1; [ "$day" = "$(date +%F)" ]')
+    failure = first_failure(sim, "--", "sh", "-c", 'year=$(date +%Y); sleep 0.1; [ "$year" = "$(date +%Y)" ]')
     assert failure["oracle"] == "command"
 
 

@@ -24,7 +24,7 @@ def test_the_file_of_a_command_runs_from_another_folder(sim):
     (sim.folder / "storms").mkdir()
     (sim.folder / "data").write_text("x")
     sim("init", "--out", "storms/my.toml", "--env", "FILE=data", "--check", "test -s data", "--", "sh", "-c",
-        'grep x "$FILE"')
+        'grep x "$FILE" >copy')
     assert "'check'" in sim("run", "storms/my.toml", "--seeds", "3", "--jobs", "1").stdout
 
 

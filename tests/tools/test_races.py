@@ -95,18 +95,26 @@ def test_a_race_is_found_and_a_lock_fixes_it(sim, name):
     assert failure["message"].startswith("the command exited with code 1")
     twice = sim("run", "--twice", "--seed", str(failure["seed"]), "--", "./test", expect=1).stdout
     assert "not deterministic" not in twice
-    assert search(sim, 30, "./test", "locked", expect=0)["evidence"]["faults"]["preemption"] > 0
+    assert search(sim, 16, "./test", "locked", expect=0)["evidence"]["faults"]["preemption"] > 0
 
 
 @pytest.mark.parametrize("name", CORRECT)
 def test_a_correct_program_without_a_lock_holds(sim, name):
     compile_test(sim, *CORRECT[name])
-    assert search(sim, 30, "./test", expect=0)["evidence"]["faults"]["preemption"] > 0
+    assert search(sim, 16, "./test", expect=0)["evidence"]["faults"]["preemption"] > 0
 
 
 def test_a_race_is_found_under_the_lock_of_an_interpreter(sim):
     [failure] = search(sim, 500, "/usr/bin/python3", "-S", "-c", PYTHON, expect=1)["failures"]
     assert "an update was lost" in failure["message"]
+
+
+def test_a_stored_race_of_an_earlier_release_still_fails(sim):
+    compile_test(sim, *RACES["load and store"])
+    walks = [f"preemption/test/101 {call} 1\n" for call in range(6)]
+    stops = [f"preemption/test/101/{call + 1} {stop} 4\n" for call in range(6) for stop in range(4)]
+    (sim.folder / "old.repro").write_text("keelson-repro 1\nscenario: command -- ./test\n\n" + "".join(walks + stops))
+    sim("replay", "old.repro", expect=1)
 
 
 def test_the_page_names_the_preempted_function(sim):

@@ -16,6 +16,7 @@
 #include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/commands/replay_command.h"
+#include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/campaign.h"
@@ -46,6 +47,7 @@ struct RunCommand {
   bool twice_in_process = false;
   std::string trace_file;
   std::string out_directory;
+  std::string junit_file;
   std::chrono::seconds limit{600};
 };
 
@@ -66,6 +68,9 @@ void print_summary(const Summary& summary, const RunCommand& command) {
   fmt::print("{}",
              command.json ? to_json(summary) + "\n" : conclusion_as_text(summary, command.verbose));
   std::fflush(stdout);
+  if (command.junit_file.empty()) return;
+  const auto written = files::write(command.junit_file, to_junit(summary));
+  if (!written) fmt::print(stderr, "--junit: {}\n", written.error().message);
 }
 
 // One seed in this process, with its trace.
@@ -91,7 +96,8 @@ int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
     print_summary(summary, command);
     return summary.exit_code();
   };
-  const ExitCode code = report(run_seed(scenario, command.seed, choices, options, report, times));
+  const Job job{.scenario = command.scenario, .seed = command.seed, .times = times};
+  const ExitCode code = report(run_seed(scenario, job, choices, options, report, times));
   if (!file.flush() && command.trace_file != "-") {
     return usage("--trace: cannot write '" + command.trace_file + "'");
   }
@@ -105,6 +111,8 @@ int run(RunCommand command) {
   const auto scenario = look_up_scenario(command.scenario);
   if (!scenario) return usage(scenario.error().message);
   if (command.jobs == 0 && !command.twice) return usage("--jobs must be at least 1");
+  const auto can_report = check_flags({{"--junit", files::check_writable(command.junit_file)}});
+  if (!can_report) return usage(can_report.error().message);
   const RunTimes times = times_within(command.limit);
   if (!command.trace_file.empty()) {
     if (command.seeds != 1) return usage("--trace needs a single run: remove --seeds");
@@ -158,6 +166,7 @@ void add_run_flags(cli::Command& command, RunCommand& options) {
       .by_default("none");
   command.add("--out DIR", options.out_directory, "Directory for the .repro files of failures")
       .by_default("none");
+  command.add("--junit FILE", options.junit_file, "Write a JUnit XML report").by_default("none");
   add_limit(command, options.limit);
   add_faults_flag(command);
 }

@@ -74,7 +74,8 @@ class AwsRun final : public Extension {
         .port_without_faults = kTruePort,
         .authority = &authority,
         .ip_address = kAwsAddress,
-        .first_requests = requests_that_create(aws)};
+        .first_requests = requests_that_create(aws),
+        .search = deployment_.system().search.get()};
     options.ports.insert({80, kEndpointPort});
     return options;
   }

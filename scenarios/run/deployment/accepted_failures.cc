@@ -15,8 +15,9 @@ namespace {
 // A run can go on after these. A system that is not ready or does not answer cannot be tested
 // further, and a broken history stays broken.
 constexpr std::string_view kPassingPromises[] = {
-    "program",        "never printed", "assertion", "test command", "workload",  "invariant",
-    "replicas agree", "must grow",     "only one",  "sanitizer",    "one leader"};
+    "program",    "never printed",  "assertion", "test command", "workload",
+    "invariant",  "replicas agree", "must grow", "only one",     "sanitizer",
+    "one leader", "command",        "check"};
 
 std::string label_of(const AcceptedFailure& entry) {
   return fmt::format("'{}' with \"{}\" ({})", entry.promise, entry.text, entry.reason);

@@ -12,8 +12,8 @@
 #include "core/base/check.h"
 #include "scenarios/checker/check_options.h"
 #include "scenarios/protocols/protocols.h"
+#include "scenarios/run/command/tested_command.h"
 #include "scenarios/run/harness/invariant.h"
-#include "scenarios/run/harness/tested_command.h"
 #include "scenarios/run/harness/workload.h"
 #include "scenarios/system/system.h"
 #include "scenarios/system/toml/toml_keys.h"
@@ -365,7 +365,7 @@ const KeyTable& accept_table() {
                      "linearizable", "must grow", "never printed", "one leader", "only one",
                      "program", "ready",
                      "replicas agree", "revisions", "sanitizer", "setup", "test command",
-                     "workload"},
+                     "workload", "command", "check"},
          kRequired, "The promise that the failure breaks."),
     text("text", kRequired, "A part of the failure's message."),
     text("reason", kRequired, "Why it is accepted, such as the number of its bug report."),
@@ -398,6 +398,7 @@ const KeyTable& test_table() {
     text("folder", "that of the file", "Both run in a private copy of it."),
     plain("environment", KeyType::texts_by_name,
           "[a few of yours](command.md#what-the-command-sees)", "More environment variables."),
+    texts("inherit", "none", "The names of more variables of yours to pass on, if they are set."),
     span("timeout", TestedCommand{}.timeout, "The limit for each, in simulated time."),
     text("name", "`\"test\"`", "The machine's host name."),
   }};

@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <sstream>
 #include <utility>
 
-#include "scenarios/run/harness/tested_command.h"
+#include "scenarios/run/command/environment.h"
+#include "scenarios/run/command/tested_command.h"
 #include "scenarios/system/host_files.h"
 #include "scenarios/system/toml/host_keys.h"
 #include "scenarios/system/toml/program_keys.h"
@@ -19,13 +19,15 @@ namespace keelson::programs {
 
 namespace {
 
-// These say where a user's tools are. The other variables differ from one terminal or CI job to the
-// next, and a seed would then not repeat its run.
-constexpr const char* kInheritedVariables[] = {
-    "PATH",       "HOME",       "USER",         "LANG",        "LC_ALL",        "TZ",
-    "PYTHONPATH", "PYTHONHOME", "CONDA_PREFIX", "VIRTUAL_ENV", "PYENV_VERSION", "LD_LIBRARY_PATH",
-    "NODE_PATH",  "JAVA_HOME",  "CLASSPATH",    "GOROOT",      "GOPATH",        "CARGO_HOME",
-    "GEM_HOME",   "GEM_PATH",   "RUSTUP_HOME"};
+VariableValues variables_of_caller() {
+  VariableValues variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view text = *entry;
+    const std::size_t equals = text.find('=');
+    if (equals != text.npos) variables.emplace(text.substr(0, equals), text.substr(equals + 1));
+  }
+  return variables;
+}
 
 std::string read_test_folder(const Keys& keys, const std::filesystem::path& beside) {
   const std::filesystem::path given = beside / keys.text("folder");
@@ -51,8 +53,10 @@ packaged::Program read_test_settings(const Keys& keys, const std::filesystem::pa
   // On one processor, runtimes such as Go's would run nothing in parallel.
   settings.resources.processors = 4;
   settings.user = fmt::format("{}:{}", geteuid(), getegid());
-  for (const char* const name : kInheritedVariables) {
-    if (const char* const value = std::getenv(name)) settings.environment[name] = value;
+  const VariableValues of_caller = variables_of_caller();
+  settings.environment = variables_of_toolchains(of_caller);
+  for (const std::string& name : keys.texts("inherit")) {
+    if (of_caller.contains(name)) settings.environment[name] = of_caller.at(name);
   }
   settings.environment["PWD"] = settings.working_directory;
   for (auto& [name, value] : keys.texts_by_name("environment")) settings.environment[name] = value;
@@ -127,9 +131,8 @@ void read_test(const Keys& file, const std::filesystem::path& beside, System& sy
   if (is_alone) set_defaults_of_lone_test(test, system);
   // Preemption makes a threaded SDK several times as costly, and AWS's faults need many seeds.
   if (is_alone && file.has("aws")) std::erase(system.faults, kPreemption);
-  system.machines.push_back(std::move(host));
-  system.extensions.emplace_back(
-      [test](Deployment& deployment) { return run_tested_command(deployment, test); });
+  test.left_out_variables = left_out_variables(variables_of_caller(), host.program.environment);
+  add_tested_command(std::move(test), std::move(host), system);
 }
 
 }  // namespace keelson::programs

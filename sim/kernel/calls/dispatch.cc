@@ -9,6 +9,7 @@
 
 #include "sim/kernel/calls/accounting.h"
 #include "sim/kernel/calls/call_text.h"
+#include "sim/kernel/calls/file_effects.h"
 #include "sim/kernel/calls/sites.h"
 #include "sim/kernel/calls/table.h"
 #include "sim/kernel/core/job.h"
@@ -57,6 +58,18 @@ Outcome handle_call(Thread& thread, const Arguments& call) {
   return outcome;
 }
 
+Outcome handle_watched_call(Thread& thread, const Arguments& call) {
+  Observer& observer = thread.process.job.observer;
+  if (!observer.watches_file_calls()) return handle_call(thread, call);
+  const std::optional<FileCall> file_call = file_call_of(thread, call);
+  if (!file_call) return handle_call(thread, call);
+  observer.on_file_call(*file_call, false);
+  thread.process.wait_until_it_may_run();
+  const Outcome outcome = handle_call(thread, call);
+  if (outcome >= 0) observer.on_file_call(*file_call, true);
+  return outcome;
+}
+
 void record(Thread& thread, const Arguments& call, Outcome outcome,
             const std::string& text_before) {
   // Registers that are no arguments may hold anything.
@@ -82,7 +95,7 @@ Outcome dispatch_call(Thread& thread, const Arguments& call) {
                              thread.kernel.machine.world().trace().is_told(sim::Kind::call);
   const std::string text_before = is_read_early ? text_of_call(thread.tracee(), call, 0) : "";
   account_before(thread, call);
-  const Outcome outcome = handle_call(thread, call);
+  const Outcome outcome = handle_watched_call(thread, call);
   account_after(thread, call, outcome);
   record(thread, call, outcome, text_before);
   return outcome;

@@ -31,11 +31,6 @@ std::string pattern_of_path(std::string_view path) {
   return pattern;
 }
 
-// No disk is behind these files, so their calls cannot fail like a disk's, and keep no state.
-bool is_kernel_file(std::string_view path) {
-  return path.starts_with("/dev/") || path.starts_with("/proc/") || path.starts_with("/sys/");
-}
-
 std::optional<Site> site_at_path(Thread& thread, const Arguments& call, std::size_t argument) {
   const std::optional<std::string> path = read_text(thread.tracee(), call[argument]);
   if (!path || is_kernel_file(*path)) return std::nullopt;
@@ -81,6 +76,10 @@ std::optional<Site> site_at_lock(Thread& thread, const Arguments& call) {
 }
 
 }  // namespace
+
+bool is_kernel_file(std::string_view path) {
+  return path.starts_with("/dev/") || path.starts_with("/proc/") || path.starts_with("/sys/");
+}
 
 std::optional<Site> site_of(Thread& thread, const Arguments& call) {
   switch (call.number) {

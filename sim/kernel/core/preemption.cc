@@ -1,5 +1,6 @@
-// A rate of one half or more is for a test, which passes each race only a few times. A process with
-// threads then gets a *close search*. It has two kinds, which would disturb each other in one run:
+// A test passes each race only a few times, so a process with threads needs a *close search*. An
+// observer asks for it call by call (sim/kernel/caller.h), or by a rate of one half or more. It has
+// two kinds, which would disturb each other in one run:
 //
 // * A walk may stop the thread before each *second access*: a write to memory that the thread has
 //   used since its last call. That is where a lost update, or the "act" of check-then-act, happens.
@@ -17,6 +18,7 @@
 #include <set>
 
 #include "core/base/check.h"
+#include "sim/kernel/caller.h"
 #include "sim/kernel/core/debug_hooks.h"
 #include "sim/kernel/core/injection.h"
 #include "sim/kernel/core/job.h"
@@ -44,7 +46,8 @@ constexpr std::uint64_t kStepsOfWalk = 2560;
 // A far stop is 2,048 to 16,384 instructions away.
 constexpr std::uint64_t kPartsOfDoubling = 1024;
 constexpr std::uint64_t kCloseChoices = 3 * kPartsOfDoubling;
-constexpr Duration kFarWait = 64 * kShortestWait;  // CPython changes threads after 5 ms.
+constexpr Duration kFarWait = Caller::kFarWait;
+static_assert(kCloseChoices == Caller::kFarStops && Preemption::kChoices == Caller::kPauses);
 
 // A thread that shares its memory with nobody cannot race.
 bool has_rivals(const Process& process) {
@@ -116,14 +119,12 @@ void wait_before(Thread& thread, const MemoryAccess& access, Duration wait) {
                                 place_of(thread, thread.tracee().registers().rip)));
 }
 
-// Each stop is a choice of its own, so that shrinking can leave one. A stop gets less likely with
-// the distance. Returns true if there was any.
-bool walk(Thread& thread) {
+// Each stop is a choice of its own, so that shrinking can leave one. Returns true if there was any.
+bool walk(Thread& thread, const Caller::StopRate& rate) {
   constexpr std::uint64_t kWaits = 4;  // From 25 us to 1.6 ms.
   sim::ChoiceStream& stops = thread.kernel.machine.world().choices().stream(
       fmt::format("preemption/{}/{}/{}", thread.kernel.machine.name(), thread.id, thread.calls));
   std::set<std::uint64_t> used;
-  std::uint32_t second_accesses = 0;
   bool has_stopped = false;
   for (std::uint64_t steps = 1; step_thread(thread, 1) == 1 && steps < kStepsOfWalk; ++steps) {
     const std::optional<MemoryAccess> access = next_access(thread);
@@ -131,7 +132,7 @@ bool walk(Thread& thread) {
     const bool is_first = used.insert(access->address).second;
     if (access->kind == MemoryAccess::Kind::load) continue;
     if (is_first && access->kind != MemoryAccess::Kind::update) continue;
-    const std::uint64_t stop = stops.rarely(2'000'000 / (4 + second_accesses++), kWaits + 1);
+    const std::uint64_t stop = stops.rarely(rate(thread.tracee().registers().rip), kWaits + 1);
     if (stop == 0) continue;
     has_stopped = true;
     const Duration wait = kShortestWait / 4 * (1 << 2 * (stop - 1));
@@ -176,7 +177,59 @@ void let_others_go_first(Thread& thread) {
   if (rounds > 1) thread.kernel.machine.world().ledger().injected("thread.preempt");
 }
 
-// Returns true if the thread has waited.
+void pause_thread(Thread& thread, std::uint64_t choice) {
+  const Preemption::Meaning meaning = Preemption::meaning_of(choice);
+  const std::uint64_t steps = step_thread(thread, meaning.instructions);
+  if (thread.tracee().has_ended()) return;
+  sim::FaultLedger& ledger = thread.kernel.machine.world().ledger();
+  ledger.injected("thread.preempt");
+  log_wait(thread, meaning.wait, steps);
+  thread.kernel.env.scheduler.sleep_for(meaning.wait);
+  ledger.effective("thread.preempt");
+}
+
+class CallingThread final : public Caller {
+ public:
+  explicit CallingThread(Thread& thread) : thread_(thread) {
+    const Process& own = thread.process;
+    process = {own.id, own.parent, own.executable, own.loaded.command_line};
+    thread_id = thread.id;
+    threads_of_process = own.threads().size();
+    processes_of_machine = thread.kernel.processes().size();
+  }
+
+  bool has_child() const override {
+    return std::ranges::any_of(thread_.kernel.processes(), [this](const auto& each) {
+      return each.second->parent == process.id;
+    });
+  }
+  void wait(Duration span) override {
+    CHECK(span > Duration::zero());
+    wait_after_call(thread_, span);
+  }
+  void pause(std::uint64_t choice) override { pause_thread(thread_, choice); }
+  bool stop_far_away(std::uint64_t choice) override {
+    CHECK(choice < kFarStops);
+    return count([&] { return packaged::stop_far_away(thread_, choice); });
+  }
+  void walk(const StopRate& rate) override {
+    (void)count([&] { return packaged::walk(thread_, rate); });
+  }
+  void let_others_go_first() override { packaged::let_others_go_first(thread_); }
+
+ private:
+  bool count(const std::function<bool()>& preempt) {
+    sim::FaultLedger& ledger = thread_.kernel.machine.world().ledger();
+    ledger.injected("thread.preempt");
+    const bool has_waited = preempt();
+    if (has_waited) ledger.effective("thread.preempt");
+    return has_waited;
+  }
+
+  Thread& thread_;
+};
+
+// Returns true if the thread has stopped far away.
 bool search_closely(Thread& thread, std::uint64_t choice, bool is_far) {
   CHECK(choice < kCloseChoices);
   CHECK(thread.calls > 0);
@@ -186,11 +239,11 @@ bool search_closely(Thread& thread, std::uint64_t choice, bool is_far) {
     if (!is_far && is_old && thread.id == thread.process.id) let_others_go_first(thread);
     return false;
   }
-  auto& ledger = thread.kernel.machine.world().ledger();
-  ledger.injected("thread.preempt");
-  const bool has_waited = is_far ? stop_far_away(thread, choice) : walk(thread);
-  if (has_waited) ledger.effective("thread.preempt");
-  return has_waited;
+  CallingThread caller(thread);
+  if (is_far) return caller.stop_far_away(choice);
+  std::uint32_t second_accesses = 0;  // A stop gets less likely with the distance.
+  caller.walk([&](std::uint64_t) { return 2'000'000 / (4 + second_accesses++); });
+  return false;
 }
 
 }  // namespace
@@ -212,6 +265,10 @@ Preemption::Meaning Preemption::meaning_of(std::uint64_t choice) {
 }
 
 void Preemption::after_call() {
+  if (thread_.process.job.program.observer) {
+    CallingThread caller(thread_);
+    thread_.process.job.observer.after_call(caller);
+  }
   Kernel& kernel = thread_.process.kernel;
   const std::uint32_t likely = thread_.process.job.observer.preemptions_per_million();
   if (likely == 0 || !has_rivals(thread_.process)) return;
@@ -223,21 +280,14 @@ void Preemption::after_call() {
   if (is_close) {
     if (is_resting) return wait_after_call(thread_, kFarWait);
     const bool is_far = likely >= kFarStopsPerMillion;
-    if (search_closely(thread_, choice, is_far) && is_far) rests_until_ = world.now() + kRest;
+    if (search_closely(thread_, choice, is_far)) rests_until_ = world.now() + kRest;
     return;
   }
   const bool is_restless =
       likely >= kRestlessPerMillion && has_threads && thread_.calls <= kCallsOfYoungThread;
   if (choice == 0 || (is_resting && !is_restless)) return;
   rests_until_ = world.now() + kRest;
-
-  const Meaning meaning = meaning_of(choice);
-  const std::uint64_t steps = step_thread(thread_, meaning.instructions);
-  if (thread_.tracee().has_ended()) return;
-  world.ledger().injected("thread.preempt");
-  log_wait(thread_, meaning.wait, steps);
-  kernel.env.scheduler.sleep_for(meaning.wait);
-  world.ledger().effective("thread.preempt");
+  pause_thread(thread_, choice);
 }
 
 }  // namespace keelson::packaged

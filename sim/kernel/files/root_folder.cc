@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <climits>
 
@@ -132,7 +133,7 @@ void raise_descriptor_limit() {
 }  // namespace
 
 RootFolder::RootFolder(const Program& program, const std::string& host_name)
-    : root_(program.root), visible_(program) {
+    : root_(program.root), visible_(program), observer_(program.observer) {
   while (root_.ends_with('/')) root_.pop_back();
   uses_computer_ = root_.empty() || !exists_here(root_ + "/lib64/ld-linux-x86-64.so.2");
   std::string hosts = "127.0.0.1 localhost\n";
@@ -269,6 +270,10 @@ std::optional<RootFolder::File> RootFolder::find_real(const std::string& prefix,
   // Python and others compare this time with one that they have stored.
   attributes.modified = {.seconds = about.st_mtim.tv_sec, .nanoseconds = about.st_mtim.tv_nsec};
   attributes.accessed = attributes.changed = attributes.born = attributes.modified;
+  if (observer_ && visible_.is_visible(path, S_IFREG)) {
+    // A program can set any time of modification, but the time of that change is true.
+    observer_->on_host_file(path, std::min(about.st_mtim.tv_sec, about.st_ctim.tv_sec));
+  }
   // Whoever wrote the scenario owns these here, and means them for the program.
   if (!prefix.empty() || visible_.is_named(path)) attributes.exempt = Exempt::program_user;
   return file;

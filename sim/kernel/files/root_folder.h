@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,6 +21,7 @@
 
 namespace keelson::packaged {
 
+class Observer;
 struct Container;
 
 // Paths are absolute, and lead through no symbolic link.
@@ -60,6 +62,7 @@ class RootFolder {
   mutable std::optional<FileTree::HardLinks> hard_links_;  // Computed when one is first met.
   VisiblePaths visible_;
   std::map<std::string, std::string> network_files_;  // Contents by path.
+  std::shared_ptr<Observer> observer_;                // It may be null.
 };
 
 }  // namespace keelson::packaged

@@ -1,6 +1,7 @@
 """`keelson-sim run --aws -- COMMAND` gives a command the simulated AWS without a scenario file."""
 
 import json
+import re
 
 import pytest
 
@@ -27,6 +28,12 @@ def test_a_command_meets_the_faults_and_its_failure_names_the_request(cli):
                "--", "sh", "-e", "move.sh", expect=1)
     message = json.loads(done.stdout)["failures"][0]["message"]
     assert "there is no copy" in message and "CopyObject photos/a to photos/z: an error inside a 200" in message
+
+
+def test_a_timeout_of_the_client_only_needs_a_slow_request(cli):
+    done = cli("run", "--faults", "aws_slow", "--jobs", "1", "--seeds", "40", "--until-failure",
+               "--", "sh", "-c", "curl -sf -m 2 $AWS_ENDPOINT_URL", expect=1)
+    assert re.search(r"only needs a request to be delayed by about 2\d{3} ms", done.stdout), done.stdout
 
 
 def test_the_keys_of_the_user_never_reach_the_command(cli, monkeypatch):

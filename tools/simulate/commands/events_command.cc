@@ -55,7 +55,7 @@ int record(const std::string& what, std::optional<std::uint64_t> seed) {
   };
   sim::Choices choices = choices_of(*job);
   const Outcome outcome =
-      run_seed(*find_scenario(job->scenario), job->seed, choices, options,
+      run_seed(*find_scenario(job->scenario), *job, choices, options,
                [&](const Outcome& failed) { print(heard, choices, failed); });
   print(heard, choices, outcome);
   return static_cast<int>(ExitCode::held);

@@ -105,8 +105,7 @@ int copy_files(const FilesCommand& command) {
     (void)usage("the disks are lost, because the run " + verdict_of(*outcome.failure));
   };
   sim::Choices choices = choices_of(*job);
-  const Outcome outcome =
-      run_seed(*find_scenario(job->scenario), job->seed, choices, options, give_up);
+  const Outcome outcome = run_seed(*find_scenario(job->scenario), *job, choices, options, give_up);
   if (disks.empty() && !command.machine.empty()) {
     return usage(fmt::format("--machine: this run has no machine '{}'; it has {}", command.machine,
                              fmt::join(names, ", ")));

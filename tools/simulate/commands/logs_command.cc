@@ -49,7 +49,7 @@ int print_logs(const LogsCommand& command) {
   };
   sim::Choices choices = choices_of(*job);
   const auto flush = [](const Outcome&) { std::fflush(stdout); };
-  flush(run_seed(*find_scenario(job->scenario), job->seed, choices, options, flush));
+  flush(run_seed(*find_scenario(job->scenario), *job, choices, options, flush));
   if (command.machine.empty() || machines.contains(command.machine)) return 0;
   return usage(fmt::format("--machine: this run has no machine '{}'; it has {}", command.machine,
                            fmt::join(machines, ", ")));

@@ -139,6 +139,11 @@ std::string repeat_of(const ReplayCommand& command, const Outcome& outcome) {
 
 // Earlier releases recorded fingerprints without the reason that may follow a colon.
 bool is_as_recorded(const Outcome& outcome, const std::string& fingerprint) {
+  if (outcome.failure && outcome.findings &&
+      (outcome.findings->failures.contains(fingerprint) ||
+       outcome.findings->fingerprint_of_command == fingerprint)) {
+    return true;
+  }
   return outcome.failure && (outcome.failure->fingerprint == fingerprint ||
                              outcome.failure->fingerprint.starts_with(fingerprint + ": "));
 }
@@ -177,7 +182,7 @@ int run_again(const ReplayCommand& command, const Job& job, const std::string& f
   };
   sim::Choices choices = choices_of(job);
   const Outcome outcome =
-      run_seed(*find_scenario(job.scenario), job.seed, choices, options, report, times);
+      run_seed(*find_scenario(job.scenario), job, choices, options, report, times);
   const ExitCode code = report(outcome);
   if (job.fixed) {
     fmt::print("choices asked for: {} of {} in the file\n", choices.matched(),
@@ -225,6 +230,10 @@ int replay(const ReplayCommand& command) {
   if (!job) return usage(job.error().message);
   job->wants_choices = false;
   if (command.stop_at.empty()) return run_again(command, *job, fingerprint, nullptr);
+  // The debugger must not see the processes of the baseline.
+  run_baseline(*find_scenario(job->scenario), *job, [&](const Outcome& outcome) {
+    fmt::print(stderr, "{}", failure_as_text(outcome, repeat_of(command, outcome)));
+  });
   const auto stop = prepare_stop(command, job->scenario);
   if (!stop) return usage(stop.error().message);
   return run_again(command, *job, fingerprint, stop->get());

@@ -132,7 +132,7 @@ int show(const ShowCommand& command) {
     std::fflush(stdout);
   };
   sim::Choices choices = choices_of(*job);
-  finish(run_seed(scenario, job->seed, choices, options, finish));
+  finish(run_seed(scenario, *job, choices, options, finish));
   return file ? 0 : usage("cannot write " + path);
 }
 

@@ -9,6 +9,7 @@
 #include <numeric>
 
 #include "core/base/bytes.h"
+#include "scenarios/stage/search.h"
 #include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/gate/gate_report.h"
@@ -81,9 +82,12 @@ class FairSource {
   }
 
   std::uint64_t seed(std::size_t scenario, std::uint64_t nth) const {
-    const std::string name = fmt::format("{}/{}/{}", options_.base, names_[scenario],
-                                         nth * options_.shards + options_.shard);
-    return hash64(name) >> 16;  // 48 bits: short enough to read out.
+    const std::uint64_t number = nth * options_.shards + options_.shard;
+    // Consecutive seeds share out the chances of a tested command, without a gap.
+    const bool is_in_row = search_of(*find_scenario(names_[scenario])) != nullptr;
+    const std::string name =
+        fmt::format("{}/{}/{}", options_.base, names_[scenario], is_in_row ? 0 : number);
+    return (hash64(name) >> 16) + (is_in_row ? number : 0);  // 48 bits: short enough to read out.
   }
 
   const GateOptions& options_;

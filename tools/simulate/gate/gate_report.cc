@@ -13,6 +13,7 @@
 #include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/summary_text.h"
+#include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -129,6 +130,32 @@ void add_failure(pugi::xml_node test, const std::string& message, const std::str
   pugi::xml_node failure = test.append_child("failure");
   failure.append_attribute("message") = scenarios::printable_text(message).c_str();
   failure.text() = scenarios::printable_text(text).c_str();
+}
+
+void add_cases_of(pugi::xml_node suite, const std::string& group, const Summary& summary) {
+  pugi::xml_node test = add_case(suite, group, summary.scenario);
+  test.append_attribute("time") = fmt::format("{:.3f}", seconds_number(summary.wall_ns)).c_str();
+  const std::string caveats = scenarios::printable_text(caveats_as_text(summary));
+  if (summary.exit_code() == ExitCode::held) {
+    if (!caveats.empty()) test.append_child("system-out").text() = caveats.c_str();
+    return;
+  }
+  add_failure(test,
+              summary.failures.empty() ? "not deterministic or vacuous"
+                                       : summary.failures.front().failure->message,
+              to_text(summary));
+  const std::string scenario = scenarios::printable_text(summary.scenario);
+  for (const TestCase& each : failed_test_cases(summary)) {
+    add_failure(add_case(suite, scenario, each.name), each.message, each.text);
+  }
+}
+
+std::string finish_junit(pugi::xml_document& document) {
+  pugi::xml_node suite = document.first_child();
+  suite.append_attribute("tests") = std::distance(suite.begin(), suite.end());
+  std::ostringstream out;
+  document.save(out, "  ");
+  return out.str();
 }
 
 // A path is judged where a scenario had seeds enough; of the others, where all that demand it had
@@ -274,21 +301,7 @@ std::string to_junit(const GateReport& report) {
   pugi::xml_document document;
   pugi::xml_node suite = document.append_child("testsuite");
   suite.append_attribute("name") = (program_name() + " gate").c_str();
-  suite.append_attribute("tests") =
-      static_cast<unsigned>(report.scenarios.size() + report.regressions.size() + 1);
-  for (const Summary& each : report.scenarios) {
-    pugi::xml_node test = add_case(suite, "gate", each.scenario);
-    test.append_attribute("time") = fmt::format("{:.3f}", seconds_number(each.wall_ns)).c_str();
-    const std::string caveats = scenarios::printable_text(caveats_as_text(each));
-    if (each.exit_code() == ExitCode::held) {
-      if (!caveats.empty()) test.append_child("system-out").text() = caveats.c_str();
-      continue;
-    }
-    add_failure(test,
-                each.failures.empty() ? "not deterministic or vacuous"
-                                      : each.failures.front().failure->message,
-                to_text(each));
-  }
+  for (const Summary& each : report.scenarios) add_cases_of(suite, "gate", each);
   for (const Regression& each : report.regressions) {
     const pugi::xml_node test = add_case(suite, "regression", each.file);
     if (!is_well(each)) add_failure(test, verdict(each), verdict(each));
@@ -298,9 +311,15 @@ std::string to_junit(const GateReport& report) {
   std::string vacuities;
   for (const std::string& vacuity : all.vacuities) vacuities += vacuity + "\n";
   if (!all.vacuities.empty()) add_failure(whole, all.vacuities.front(), vacuities);
-  std::ostringstream out;
-  document.save(out, "  ");
-  return out.str();
+  return finish_junit(document);
+}
+
+std::string to_junit(const Summary& summary) {
+  pugi::xml_document document;
+  pugi::xml_node suite = document.append_child("testsuite");
+  suite.append_attribute("name") = (program_name() + " run").c_str();
+  add_cases_of(suite, "run", summary);
+  return finish_junit(document);
 }
 
 Result<void> merge_into(GateReport& report, const GateReport& shard) {
@@ -317,6 +336,7 @@ Result<void> merge_into(GateReport& report, const GateReport& shard) {
       report.scenarios.push_back(each);
     } else {
       add(*known, each);
+      known->add_findings(each.findings);
     }
   }
   // Every shard runs all of them, but perhaps on another kind of machine. The worst result counts.

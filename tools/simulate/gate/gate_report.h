@@ -35,8 +35,9 @@ ExitCode exit_code(const GateReport& report);
 std::string to_json(const GateReport& report);
 // Errors: corrupt.
 Result<GateReport> gate_report_from_json(const std::string& text);
-// JUnit XML, a test case for each scenario and each regression.
+// JUnit XML, a test case for each scenario, each failed test of a command, and each regression.
 std::string to_junit(const GateReport& report);
+std::string to_junit(const Summary& summary);
 
 // Adds the report of another shard. Errors: invalid_argument: `report` has its seeds already.
 Result<void> merge_into(GateReport& report, const GateReport& shard);

@@ -7,6 +7,7 @@
 
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/summary_text.h"
+#include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/this_program.h"
 
@@ -96,7 +97,9 @@ std::string full_text(const GateReport& report, const Summary& all, ExitCode cod
     text += fmt::format("{:20} {:>7} seeds, {:>9.0f} virtual seconds: {}\n", each.scenario,
                         each.seeds, seconds_number(each.virtual_ns), bound(each, report, code));
     if (each.evidence.is_counted) text += "  evidence: " + say_evidence(each) + "\n";
-    text += caveats_as_text(each);
+    text += caveats_as_text(each) + tests_as_text(each);
+    if (const std::string covered = say_coverage(each); !covered.empty())
+      text += " " + covered + "\n";
   }
   if (!report.canary.empty()) text += fmt::format("{:20} {}\n", "canary", report.canary);
   for (const Regression& each : report.regressions) {

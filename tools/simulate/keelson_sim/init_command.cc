@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 
@@ -48,6 +49,14 @@ Result<std::string> describe_command(const InitFlags& flags, CommandScenario com
     return text_for_command(command);
   }
   if (!command.check.empty()) return init_refusal("--check is for a command, and not with --port");
+  const CommandScenario plain{.words = command.words,
+                              .environment = command.environment,
+                              .folder = command.folder,
+                              .has_aws = command.has_aws};
+  const auto has_value = [](const std::string& each) { return each.find('=') != each.npos; };
+  if (name_of(plain) != name_of(command) || !std::ranges::all_of(plain.environment, has_value)) {
+    return init_refusal("with --port, a command takes only --folder and --env NAME=VALUE");
+  }
   std::string& program = command.words.front();
   if (program.find('/') != std::string::npos && !program.starts_with('/')) {
     program = seen_from_file(flags, folder / program);

@@ -4,12 +4,16 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <charconv>
 #include <map>
 #include <optional>
 #include <span>
+#include <sstream>
 #include <utility>
 #include <vector>
+
+#include "core/aws_faults/fault.h"
 
 namespace keelson::simulate {
 
@@ -36,8 +40,7 @@ constexpr const char* kAwsOfCommands = R"(
 [aws]
 # With AWS, threads are preempted only if 'with' of [storm] has "preemption".
 # An outage outlasts the retries of the SDKs, so a correct command would fail in it.
-without = ["outage"]
-# buckets = ["photos"]
+{}# buckets = ["photos"]
 )";
 
 // The simulator can generate and check the requests of these images.
@@ -51,18 +54,83 @@ std::string toml_list(std::span<const std::string> words) {
   return fmt::format("[{}]", fmt::join(quoted, ", "));
 }
 
+std::string list_line(std::string_view key, const std::vector<std::string>& words) {
+  return words.empty() ? "" : fmt::format("{} = {}\n", key, toml_list(words));
+}
+
 std::string environment_line(const CommandScenario& command) {
   if (command.environment.empty()) return "# environment = { LOG_LEVEL = \"debug\" }\n";
   std::map<std::string, std::string> values;  // The last value of a name counts.
+  std::vector<std::string> inherited;
   for (const std::string& each : command.environment) {
-    values[each.substr(0, each.find('='))] = each.substr(each.find('=') + 1);
+    const std::size_t equals = each.find('=');
+    if (equals == std::string::npos) {
+      inherited.push_back(each);
+      values.erase(each);
+    } else {
+      values[each.substr(0, equals)] = each.substr(equals + 1);
+    }
   }
   std::vector<std::string> pairs;
   pairs.reserve(values.size());
   for (const auto& [name, value] : values) {
     pairs.push_back(quoted_string(name) + " = " + quoted_string(value));
   }
-  return fmt::format("environment = {{ {} }}\n", fmt::join(pairs, ", "));
+  return fmt::format("environment = {{ {} }}\n", fmt::join(pairs, ", ")) +
+         list_line("inherit", inherited);
+}
+
+// Reports call the faults of AWS "aws_late" and so on. [aws] has them without that prefix.
+std::vector<std::string> faults_in(const std::vector<std::string>& lists, bool are_of_aws) {
+  constexpr std::string_view kPrefix = "aws_";
+  std::vector<std::string> names;
+  for (std::string list : lists) {
+    std::ranges::replace(list, ',', ' ');
+    std::istringstream words(list);
+    for (std::string name; words >> name;) {
+      if (name == "none" || name.starts_with(kPrefix) != are_of_aws) continue;
+      names.push_back(name.substr(are_of_aws ? kPrefix.size() : 0));
+    }
+  }
+  return names;
+}
+
+std::string storm_lines(const CommandScenario& command) {
+  std::string text = command.faults.empty()
+                         ? ""
+                         : "faults = " + toml_list(faults_in(command.faults, false)) + "\n";
+  if (!command.file_system.empty())
+    text += "file_system = " + quoted_string(command.file_system) + "\n";
+  return text + list_line("with", faults_in(command.with, false)) +
+         list_line("without", faults_in(command.without, false));
+}
+
+// A fault of AWS implies --aws.
+std::string aws_table(const CommandScenario& command) {
+  std::vector<std::string> named = faults_in(command.faults, true);
+  std::ranges::copy(faults_in(command.with, true), std::back_inserter(named));
+  if (!command.has_aws && named.empty()) return "";
+  std::vector<std::string> without = faults_in(command.without, true);
+  if (std::ranges::count(named, "outage") == 0) without.emplace_back("outage");
+  std::string lines = list_line("without", without);
+  if (!command.faults.empty() || !named.empty()) {
+    std::vector<std::string> all = command.faults.empty() ? aws_faults::all_fault_names() : named;
+    for (const std::string& name : named) {
+      if (std::ranges::count(all, name) == 0) all.push_back(name);  // The reader refuses it.
+    }
+    lines += "faults = " + toml_list(all) + "\n";
+  }
+  return fmt::format(kAwsOfCommands, lines);
+}
+
+// The quote ends the name, so the end of a long name is enough, and "test_a" is not "test_ab".
+std::string accept_tables(const CommandScenario& command) {
+  std::string text;
+  for (const std::string& test : command.accepted) {
+    text += fmt::format("\n[[accept]]\npromise = \"command\"\ntext = {}\nreason = \"--accept\"\n",
+                        quoted_string(test + "' failed"));
+  }
+  return text;
 }
 
 // An entry is like "8080:80/tcp", or a table with a `target`.
@@ -110,13 +178,13 @@ std::string text_for_command(const CommandScenario& command) {
 # The command must exit with 0. It runs in a private copy of the folder, so it changes nothing.
 command = {}
 {}
-# It inherits PATH, HOME and a few other variables.
+# It inherits PATH, HOME and the variables of toolchains.
 {}
 # With a check, the power fails during the command or at its exit. The check must then exit with 0.
 # It reads the command's output so far on standard input.
 {}
 # A command that hangs fails after this much simulated time.
-# timeout = "15m"
+{}
 
 [storm]
 # Threads are preempted, and the clock drifts and starts at odd times. To add more faults:
@@ -132,7 +200,9 @@ command = {}
       environment_line(command),
       command.check.empty() ? "# check = \"./verify data\"\n"
                             : "check = " + quoted_string(command.check) + "\n",
-      command.has_aws ? kAwsOfCommands : "");
+      command.timeout.empty() ? "# timeout = \"15m\""
+                              : "timeout = " + quoted_string(command.timeout),
+      storm_lines(command) + aws_table(command) + accept_tables(command));
 }
 
 std::string text_for_server(const CommandScenario& server, std::uint16_t port) {

@@ -94,6 +94,9 @@ std::vector<std::string> missing_evidence(const Summary& summary) {
   std::vector<std::string> missing;
   const Evidence& evidence = summary.evidence;
   if (summary.failure_count > 0) return missing;
+  if (summary.findings && !summary.findings->baseline.vacuities.empty()) {
+    return summary.findings->baseline.vacuities;
+  }
   if (!evidence.is_counted) {
     if (effects_in_ledger(summary) == 0) {
       missing.emplace_back("no fault struck; run more seeds, or add faults to the scenario");
@@ -117,6 +120,7 @@ std::vector<std::string> missing_evidence(const Summary& summary) {
 
 std::vector<std::string> warnings_of(const Summary& summary) {
   std::vector<std::string> warnings;
+  if (summary.findings) warnings = summary.findings->baseline.warnings;
   const Evidence& evidence = summary.evidence;
   for (const auto& [sentence, runs] : evidence.warnings) {
     warnings.push_back(summary.seeds == 1
@@ -129,13 +133,15 @@ std::vector<std::string> warnings_of(const Summary& summary) {
         "only health checks used the system, so lost data or wrong answers would go unnoticed; {}",
         kAddClient));
   }
-  const std::vector<std::string> idle = quoted_names(evidence.faults, true);
+  Evidence::Counts faults = evidence.faults;
+  // The baseline and the coverage say more about these.
+  if (summary.findings) {
+    for (const char* const shared : {"preemption", "bad_disk"}) faults.erase(shared);
+  }
+  const std::vector<std::string> idle = quoted_names(faults, true);
   if (!idle.empty() && idle.size() < evidence.faults.size() &&
       evidence.faults.size() <= kMaxPickedFaults && summary.seeds >= kSeedsToMissAFault) {
-    const bool is_serial = command_in(summary.scenario) && listed(idle) == "'preemption'";
-    warnings.push_back(is_serial ? "nothing was preempted, so no race was tested: the command may "
-                                   "have only one thread"
-                                 : listed(idle) + " never had an effect");
+    warnings.push_back(listed(idle) + " never had an effect");
   }
   for (const auto& [entry, runs] : evidence.accepted) {
     if (runs > 0) continue;

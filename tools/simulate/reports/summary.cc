@@ -13,6 +13,7 @@
 #include "scenarios/stage/report.h"
 #include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/command_scenario.h"
 #include "tools/simulate/this_program.h"
@@ -80,6 +81,11 @@ void Summary::add(const Outcome& outcome) {
   for (const auto& [name, count] : outcome.reached) reached[name] += count;
   for (const auto& [name, count] : outcome.counts) counts[name] += count;
   evidence.add(outcome.evidence);
+  add_findings(outcome.findings);
+}
+
+void Summary::add_findings(const std::optional<scenarios::Findings>& more) {
+  if (more) (findings ? *findings : findings.emplace()).add(*more);
 }
 
 std::vector<const Outcome*> Summary::kinds_of_failures() const {
@@ -170,6 +176,7 @@ std::string to_json(const Summary& summary) {
                             {"assertions", assertions_as_json(summary)},
                             {"counts", json::value_from(summary.counts)},
                             {"evidence", evidence_as_json(summary.evidence)},
+                            {"command", findings_as_json(summary.findings)},
                             {"missing_evidence", json::value_from(missing_evidence(summary))},
                             {"warnings", json::value_from(warnings_of(summary))}};
   return printable_json(object);
@@ -218,6 +225,7 @@ Result<Summary> summary_from_json(const std::string& text) {
   summary.reached = json::value_to<Counts>(object->at("reached"));
   summary.counts = json::value_to<Counts>(object->at("counts"));
   summary.evidence = evidence_in(*object);
+  summary.findings = findings_in(*object);
   return summary;
 }
 

@@ -41,6 +41,7 @@ struct Summary {
   std::map<std::string, std::uint64_t> counts;
   std::vector<std::string> vacuities;    // One sentence each.
   scenarios::Evidence evidence;
+  std::optional<scenarios::Findings> findings;  // Set for a tested command.
 
   struct ReproFile {
     std::uint64_t seed = 0;
@@ -51,6 +52,7 @@ struct Summary {
   static constexpr std::size_t kFailuresKept = 100;
 
   void add(const Outcome& outcome);
+  void add_findings(const std::optional<scenarios::Findings>& more);
   // Finds faults without effect, of those that the scenarios draw, and, if `judge_reached`, paths
   // never taken. Call it once, at the end.
   void judge_vacuity(bool judge_reached);

@@ -10,6 +10,7 @@
 
 #include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/command_scenario.h"
 
@@ -23,11 +24,14 @@ std::string say_broken(const Summary& summary) {
     if (exit_code_of(*each.failure) != ExitCode::broken) continue;
     promises.insert("'" + each.failure->oracle + "'");
   }
+  const std::uint64_t anyway = summary.findings ? summary.findings->seeds_failing_anyway : 0;
+  const std::string blame =
+      anyway == 0 ? "" : fmt::format(" In {} of them, no fault is to blame.", anyway);
   const std::size_t kinds = summary.kinds_of_failures().size();
-  return fmt::format("Broken: {} of {} failed{}, and broke {}.", summary.failure_count,
+  return fmt::format("Broken: {} of {} failed{}, and broke {}.{}", summary.failure_count,
                      counted(summary.seeds, "seed"),
                      kinds > 1 ? fmt::format(" in {} different ways", kinds) : "",
-                     listed({promises.begin(), promises.end()}));
+                     listed({promises.begin(), promises.end()}), blame);
 }
 
 std::string say_verdict(const Summary& summary) {
@@ -54,7 +58,8 @@ std::string say_verdict(const Summary& summary) {
   const char* const held = !command                 ? "no promise was broken"
                            : command->check.empty() ? "the command passed"
                                                     : "the check passed";
-  return fmt::format("Held: {} in {}{}, with {}.", held, seeds, except, say_evidence(summary));
+  return fmt::format("Held: {} in {}{}, with {}.{}", held, seeds, except, say_evidence(summary),
+                     say_coverage(summary));
 }
 
 }  // namespace
@@ -69,7 +74,7 @@ std::string findings_as_text(const Summary& summary) {
                                  summary.scenario, counted(summary.seeds, "seed"),
                                  seconds_text(summary.virtual_ns), seconds_text(summary.wall_ns),
                                  summary.events, summary.digest());
-  text += assertions_as_text(summary) + caveats_as_text(summary);
+  text += assertions_as_text(summary) + caveats_as_text(summary) + tests_as_text(summary);
   for (const std::string& each : summary.divergences) text += "  not deterministic: " + each + "\n";
   for (const std::string& each : summary.vacuities) text += "  vacuous: " + each + "\n";
   return text;
@@ -98,6 +103,8 @@ std::string conclusion_as_text(const Summary& summary, bool with_counters) {
   for (const auto& [fingerprint, file] : summary.repro_files) {
     text += fmt::format("  written: {}\n", file.path);
   }
+  const std::string coverage = summary.seeds > 1 ? say_coverage(summary) : "";
+  if (summary.failure_count > 0 && !coverage.empty()) text += fmt::format(" {}\n", coverage);
   return text + say_verdict(summary) + "\n";
 }
 
@@ -111,19 +118,23 @@ std::string to_text(const Summary& summary, bool with_counters) {
 }
 
 void FailurePrinter::take(const Outcome& outcome) {
-  waiting_[outcome.seed] = {
-      .scenario = outcome.scenario, .seed = outcome.seed, .failure = outcome.failure};
+  waiting_[outcome.seed] = {.scenario = outcome.scenario,
+                            .seed = outcome.seed,
+                            .failure = outcome.failure,
+                            .findings = outcome.findings};
   while (const auto next = waiting_.extract(next_seed_)) {
     if (next.mapped().failure) print(next.mapped());
     ++next_seed_;
   }
 }
 
-// A kind of failure that was shown before gets only the first line of its message.
+// A kind of failure that was shown before gets only the first line of its message. A tested
+// command gets none, since a table with the rates follows.
 void FailurePrinter::print(const Outcome& outcome) {
   Outcome shown = outcome;
   if (!fingerprints_.insert(outcome.failure->fingerprint).second) {
-    if (printed_ >= Summary::kFailuresKept) return;
+    const bool is_in_table = outcome.findings && !outcome.findings->failures.empty();
+    if (is_in_table || printed_ >= Summary::kFailuresKept) return;
     shown.failure->message =
         outcome.failure->message.substr(0, outcome.failure->message.find('\n'));
   }

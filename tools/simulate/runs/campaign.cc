@@ -9,6 +9,7 @@
 
 #include "core/base/check.h"
 #include "scenarios/stage/printed_text.h"
+#include "tools/simulate/runs/diagnoses.h"
 #include "tools/simulate/runs/divergence.h"
 #include "tools/simulate/this_program.h"
 
@@ -20,6 +21,15 @@ using WallClock = std::chrono::steady_clock;
 
 // Each takes some more runs.
 constexpr std::size_t kDivergencesDescribed = 2;
+
+// A person who repeats one slow seed should not wait for the dozens of runs of a diagnosis.
+constexpr std::int64_t kQuickRunNs = 3'000'000'000;
+
+// The search goes on past tests that fail without any fault, for the sake of the others.
+bool ends_search(const Outcome& failed) {
+  return !failed.findings || failed.findings->seeds_failing_anyway == 0 ||
+         !failed.findings->baseline.may_have_passing_tests;
+}
 
 std::int64_t since_ns(WallClock::time_point start) {
   return std::chrono::duration_cast<std::chrono::nanoseconds>(WallClock::now() - start).count();
@@ -59,6 +69,9 @@ class Campaign {
       });
       show_progress();
     }
+    if (jobs_expected_ != 1 || since_ns(start_) < kQuickRunNs) {
+      for (Summary& summary : summaries_) diagnose_failures(pool_, summary, times_, is_terminal());
+    }
     if (is_terminal()) std::fprintf(stderr, "\r\033[K");
     for (Summary& summary : summaries_) summary.wall_ns = since_ns(start_);
     return std::move(summaries_);
@@ -80,6 +93,7 @@ class Campaign {
       source_is_empty_ = true;
       return;
     }
+    times_ = job->times;
     start(worker, InFlight{.job = *std::move(job), .first = {}});
   }
 
@@ -115,7 +129,7 @@ class Campaign {
 
   // The first failure of each fingerprint is run once more, with its choices recorded.
   void write_repro(std::size_t worker, const Outcome& outcome) {
-    failed_ = true;
+    failed_ = failed_ || ends_search(outcome);
     if (options_.out_directory.empty() || pool_.is_busy(worker)) return;
     const std::string path = fmt::format("{}/{}.repro", options_.out_directory,
                                          file_stem(outcome.scenario, outcome.seed));
@@ -175,6 +189,7 @@ class Campaign {
   std::vector<InFlight> running_;  // By worker.
   std::deque<InFlight> second_runs_;
   std::vector<Summary> summaries_;
+  RunTimes times_;  // All jobs have the same.
   std::uint64_t jobs_done_ = 0;
   std::int64_t last_shown_ns_ = 0;
   bool source_is_empty_ = false;

@@ -6,9 +6,12 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdlib>
 #include <utility>
 
+#include "core/base/check.h"
 #include "scenarios/stage/scenario_name.h"
+#include "scenarios/stage/secrets.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/this_program.h"
 
@@ -23,32 +26,47 @@ constexpr std::string_view kCommandTakers[] = {"run",    "replay", "shrink", "ca
                                                "bisect", "events", "show",   "logs",
                                                "files",  "gate",   "init",   "refused"};
 
+// A flag has either one value, or may be repeated.
+struct CommandFlag {
+  std::string_view name;
+  std::string CommandScenario::*value = nullptr;
+  Arguments CommandScenario::*values = nullptr;
+};
+constexpr CommandFlag kCommandFlags[] = {{"--folder", &CommandScenario::folder},
+                                         {"--env", nullptr, &CommandScenario::environment},
+                                         {"--check", &CommandScenario::check},
+                                         {"--timeout", &CommandScenario::timeout},
+                                         {"--file-system", &CommandScenario::file_system},
+                                         {"--faults", nullptr, &CommandScenario::faults},
+                                         {"--with", nullptr, &CommandScenario::with},
+                                         {"--without", nullptr, &CommandScenario::without},
+                                         {"--accept", nullptr, &CommandScenario::accepted}};
+
 Arguments arguments_of(const CommandScenario& scenario) {
   Arguments arguments;
-  if (!scenario.folder.empty()) arguments = {"--folder", scenario.folder};
-  for (const std::string& each : scenario.environment) {
-    arguments.insert(arguments.end(), {"--env", each});
+  for (const CommandFlag& flag : kCommandFlags) {
+    const Arguments values =
+        flag.value != nullptr ? Arguments{scenario.*flag.value} : scenario.*flag.values;
+    for (const std::string& value : values) {
+      if (!value.empty()) arguments.insert(arguments.end(), {std::string(flag.name), value});
+    }
   }
-  if (!scenario.check.empty()) arguments.insert(arguments.end(), {"--check", scenario.check});
   if (scenario.has_aws) arguments.emplace_back("--aws");
   arguments.emplace_back("--");
   arguments.insert(arguments.end(), scenario.words.begin(), scenario.words.end());
   return arguments;
 }
 
-Result<void> set_flag(CommandScenario& scenario, const std::string& flag, std::string value) {
+Result<void> set_flag(CommandScenario& scenario, const CommandFlag& flag, std::string value) {
   const auto refuse = [&](std::string_view why) {
-    return Error{ErrorCode::invalid_argument, fmt::format("{} {}", flag, why)};
+    return Error{ErrorCode::invalid_argument, fmt::format("{} {}", flag.name, why)};
   };
   if (value.empty()) return refuse("needs a value");
-  if (flag == "--env") {
-    if (value.find('=') == std::string::npos || value.front() == '=') {
-      return refuse(fmt::format("needs NAME=VALUE, and not '{}'", value));
-    }
-    scenario.environment.push_back(std::move(value));
+  if (flag.values != nullptr) {
+    (scenario.*flag.values).push_back(std::move(value));
     return {};
   }
-  std::string& field = flag == "--check" ? scenario.check : scenario.folder;
+  std::string& field = scenario.*flag.value;
   if (!field.empty()) return refuse("is given twice");
   field = std::move(value);
   return {};
@@ -65,18 +83,44 @@ Result<CommandScenario> take_command(Arguments& arguments) {
   for (auto next = arguments.begin(); next != mark;) {
     const std::string argument = *next++;
     const std::string flag = argument.substr(0, argument.find('='));
+    const auto* const known = std::ranges::find(kCommandFlags, flag, &CommandFlag::name);
     if (argument == "--aws") {
       scenario.has_aws = true;
-    } else if (flag != "--check" && flag != "--env" && flag != "--folder") {
+    } else if (known == std::end(kCommandFlags)) {
       others.push_back(argument);
     } else if (flag != argument) {
-      TRY(set_flag(scenario, flag, argument.substr(flag.size() + 1)));
+      TRY(set_flag(scenario, *known, argument.substr(flag.size() + 1)));
     } else {
-      TRY(set_flag(scenario, flag, next == mark ? "" : *next++));
+      TRY(set_flag(scenario, *known, next == mark ? "" : *next++));
     }
   }
+  // That set limits any scenario, so it is a flag of the subcommand (faults_flag.h).
+  if (std::erase(scenario.faults, "antithesis") > 0) others.emplace_back("--faults=antithesis");
   arguments = std::move(others);
   return scenario;
+}
+
+Result<void> check_variables(const CommandScenario& scenario) {
+  for (const std::string& each : scenario.environment) {
+    const std::size_t equals = each.find('=');
+    if (equals == std::string::npos ? std::getenv(each.c_str()) != nullptr : equals > 0) continue;
+    return Error{
+        ErrorCode::invalid_argument,
+        fmt::format("--env needs NAME=VALUE or a variable that is set, and not '{}'", each)};
+  }
+  return {};
+}
+
+// The scenario's name goes into reports and .repro files. Workers inherit the environment.
+void move_secrets_to_environment(CommandScenario& scenario) {
+  for (std::string& each : scenario.environment) {
+    const std::size_t equals = each.find('=');
+    if (equals == std::string::npos) continue;
+    const std::string value = each.substr(equals + 1);
+    if (!scenarios::looks_secret(each.substr(0, equals), value)) continue;
+    each.resize(equals);
+    CHECK(setenv(each.c_str(), value.c_str(), 1) == 0);
+  }
 }
 
 // A name is one line, and never ends like the suffix of --faults.
@@ -169,7 +213,9 @@ Result<Arguments> with_command_as_scenario(Arguments arguments) {
         "--check needs a command after \"--\"; in a scenario file, it is 'check' of [test]"};
   }
   if (names_a_run(subcommand, Arguments(mark + 1, arguments.end()))) return arguments;
-  TRY(const CommandScenario scenario, take_command(arguments));
+  TRY(CommandScenario scenario, take_command(arguments));
+  TRY(check_variables(scenario));
+  if (subcommand != "init") move_secrets_to_environment(scenario);
   const auto place = std::ranges::find(arguments, subcommand);
   if (place == arguments.end()) {
     return Error{ErrorCode::invalid_argument, "a subcommand such as `run` must come first"};

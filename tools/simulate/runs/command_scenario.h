@@ -19,9 +19,16 @@ namespace keelson::simulate {
 struct CommandScenario {
   std::vector<std::string> words;             // The program and its arguments. Never empty.
   std::string check = {};                     // A line for /bin/sh.
-  std::vector<std::string> environment = {};  // Each is NAME=VALUE.
+  std::vector<std::string> environment = {};  // Each is NAME=VALUE, or a name to inherit.
   std::string folder = {};                    // Empty: the working directory.
   bool has_aws = false;
+  std::string timeout = {};
+  std::string file_system = {};
+  // Each entry of these three is a list of faults, with commas.
+  std::vector<std::string> faults = {};
+  std::vector<std::string> with = {};
+  std::vector<std::string> without = {};
+  std::vector<std::string> accepted = {};  // Each is the name of a test.
 };
 
 std::string name_of(const CommandScenario& scenario);
@@ -32,17 +39,23 @@ std::optional<CommandScenario> command_in(std::string_view name);
 std::string words_of_run(const std::string& scenario, std::uint64_t seed);
 
 // Replaces "-- COMMAND" and the flags that belong to it with the scenario's name. Other command
-// lines stay as they are. `arguments` lack the program's name. Errors: invalid_argument.
+// lines stay as they are. A secret of --env moves to this process's environment, so that the name
+// lacks it. `arguments` lack the program's name. Errors: invalid_argument.
 Result<std::vector<std::string>> with_command_as_scenario(std::vector<std::string> arguments);
 
 // The end of --help for the subcommands that take a command.
 inline constexpr const char* kCommandHelp = R"(
 Without a file, put a command after "--". It runs in a private copy of the current folder, and must
 exit with 0. These flags belong to it:
+  --accept TEST                   Count the failures of this test, and do not fail for them
   --aws                           Give it a simulated S3, DynamoDB, SQS and SNS, with their faults
   --check LINE                    Cut the power during the command; this shell line must then pass
-  --env NAME=VALUE                Set a variable; only PATH, HOME and a few others are inherited
+  --env NAME[=VALUE]              Set a variable or pass yours on; those of toolchains are inherited
+  --faults LIST                   Use only these faults, such as preemption,aws_late; or none
+  --file-system NAME              Lose what ext4 (the default) or any posix file system may lose
   --folder DIR                    Run the command there instead
+  --timeout TIME                  Fail after this much simulated time (default: 15m)
+  --with LIST, --without LIST     Add faults, or leave some out
 
 Example: keelson-sim run --seeds 100 -- python3 -m unittest)";
 

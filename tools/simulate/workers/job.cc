@@ -49,6 +49,7 @@ std::string to_json_line(const Job& job) {
                       {"event_ms", job.times.event_ms},
                       {"wants_choices", job.wants_choices},
                       {"wants_faults", job.wants_faults}};
+  if (!job.diagnoses.empty()) object["diagnoses"] = job.diagnoses;
   if (job.fixed) object["fixed"] = to_object(*job.fixed);
   if (job.redraw) {
     object["redraw_from_ns"] = job.redraw->from.ns;
@@ -77,6 +78,9 @@ Result<Job> job_from_json(const std::string& line) {
   }
   if (const json::value* const wants_faults = object.if_contains("wants_faults")) {
     job.wants_faults = wants_faults->as_bool();
+  }
+  if (const json::value* const diagnoses = object.if_contains("diagnoses")) {
+    job.diagnoses = std::string(diagnoses->as_string());
   }
   if (const json::value* const fixed = object.if_contains("fixed")) {
     job.fixed = to_choices(fixed->as_object());

@@ -24,6 +24,8 @@ struct Job {
   RunTimes times = {};
   bool wants_choices = false;  // The outcome is to have them.
   bool wants_faults = false;   // The outcome is to list the faults that struck.
+  // If set, the outcome has only a diagnosis of the seed's failure with this fingerprint.
+  std::string diagnoses = {};
 };
 
 // Without an end of line.

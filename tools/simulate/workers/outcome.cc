@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 
 #include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/test_report.h"
 
 namespace keelson::simulate {
 
@@ -45,6 +46,7 @@ std::string to_json_line(const Outcome& outcome) {
                       {"evidence", evidence_as_json(outcome.evidence)},
                       {"struck", json::value_from(outcome.struck)},
                       {"script", json::value_from(outcome.script)},
+                      {"command", findings_as_json(outcome.findings)},
                       {"is_last", outcome.is_last}};
   json::object faults;
   for (const auto& [kind, count] : outcome.faults) {
@@ -80,6 +82,7 @@ Result<Outcome> outcome_from_json(const std::string& line) {
   outcome.matched = object.at("matched").to_number<std::uint64_t>();
   outcome.is_last = object.at("is_last").as_bool();
   outcome.evidence = evidence_in(object);
+  outcome.findings = findings_in(object);
   if (const json::value* const struck = object.if_contains("struck")) {
     outcome.struck = json::value_to<std::vector<std::string>>(*struck);
   }

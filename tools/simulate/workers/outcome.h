@@ -10,6 +10,7 @@
 
 #include "core/base/result.h"
 #include "scenarios/stage/evidence.h"
+#include "scenarios/stage/findings.h"
 #include "sim/choices.h"
 
 namespace keelson::simulate {
@@ -49,6 +50,7 @@ struct Outcome {
   std::vector<std::string> struck = {};
   // The same faults as the lines of a script, if a scenario file has failed.
   std::vector<std::string> script = {};
+  std::optional<scenarios::Findings> findings = {};  // Set for a tested command.
 };
 
 // Without an end of line.

@@ -13,6 +13,7 @@
 #include "core/base/version.h"
 #include "core/runtime/fiber.h"
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/search.h"
 #include "sim/shrinking/repro.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/files.h"
@@ -131,29 +132,68 @@ struct AnswerTo {
   }
 };
 
-}  // namespace
+using OnEnd = std::function<void(const Outcome&)>;
 
-Outcome run_seed(const scenarios::Scenario& scenario, std::uint64_t seed, sim::Choices& choices,
-                 scenarios::RunOptions options, const std::function<void(const Outcome&)>& on_end,
-                 const RunTimes& times) {
-  RunInProgress in_progress{
-      .scenario = scenario, .seed = seed, .choices = choices, .on_end = on_end};
+scenarios::RunResult run_guarded(RunInProgress& in_progress, sim::Choices& choices,
+                                 scenarios::RunOptions options, const RunTimes& times) {
   set_check_handler(report_failed_check, &in_progress);
   scenarios::RunResult result;
   {
     const CrashReports reports([&](const Crash& crash) { in_progress.report(crash); });
     Watchdog watchdog(times);
-    watchdog.show_progress_of(seed);
+    watchdog.show_progress_of(in_progress.seed);
     options.on_world = [&, also = options.on_world](sim::World* world) {
       if (also) also(world);
       in_progress.world = world;
       watchdog.watch(world);
     };
     const sim::TripwireArmed armed;
-    result = run_scenario(scenario, choices, options);
+    result = run_scenario(in_progress.scenario, choices, options);
   }
   set_check_handler(nullptr, nullptr);
-  Outcome outcome = to_outcome(scenario, seed, result);
+  return result;
+}
+
+// The arguments outlive the result.
+scenarios::Search::Run runs_for_search(const scenarios::Scenario& scenario, const Job& job,
+                                       const OnEnd& on_end) {
+  return [&](sim::Choices& choices) {
+    RunInProgress in_progress{
+        .scenario = scenario, .seed = job.seed, .choices = choices, .on_end = on_end};
+    return run_guarded(in_progress, choices, {}, job.times);
+  };
+}
+
+Outcome diagnose(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
+  scenarios::Search* const search = search_of(scenario);
+  CHECK(search != nullptr);
+  run_baseline(scenario, job, on_end);
+  scenarios::Diagnosis diagnosis =
+      search->diagnose(job.seed, job.diagnoses, runs_for_search(scenario, job, on_end));
+  diagnosis.text = scenarios::printable_text(diagnosis.text);
+  Outcome outcome{.scenario = job.scenario, .seed = job.seed};
+  outcome.findings.emplace().failures[job.diagnoses].diagnosis = diagnosis;
+  return outcome;
+}
+
+}  // namespace
+
+void run_baseline(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
+  scenarios::Search* const search = search_of(scenario);
+  if (search != nullptr) search->look_first(runs_for_search(scenario, job, on_end));
+}
+
+Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choices& choices,
+                 scenarios::RunOptions options, const OnEnd& on_end, const RunTimes& times) {
+  run_baseline(scenario, job, on_end);
+  scenarios::Search* const search = search_of(scenario);
+  if (search != nullptr) search->prepare(job.seed, job.fixed ? &*job.fixed : nullptr);
+  RunInProgress in_progress{
+      .scenario = scenario, .seed = job.seed, .choices = choices, .on_end = on_end};
+  Outcome outcome =
+      to_outcome(scenario, job.seed, run_guarded(in_progress, choices, std::move(options), times));
+  if (search != nullptr) outcome.findings = search->findings();
+  if (outcome.findings && job.fixed) outcome.findings->coverage.clear();
   outcome.wall_ns = in_progress.wall_ns();
   return outcome;
 }
@@ -173,9 +213,9 @@ int run_worker() {
     if ((job->wants_faults || !job->repro_path.empty()) && is_scenario_file(job->scenario)) {
       options.listener = [&answer](const sim::TraceEvent& event) { answer.faults.hear(event); };
     }
-    answer.give(run_seed(*scenario, job->seed, choices, options,
-                         [&answer](const Outcome& outcome) { answer.give(outcome); },
-                         job->times));
+    const OnEnd give = [&answer](const Outcome& outcome) { answer.give(outcome); };
+    give(job->diagnoses.empty() ? run_seed(*scenario, *job, choices, options, give, job->times)
+                                : diagnose(*scenario, *job, give));
     give_back_free_memory();
   }
   return 0;

@@ -7,6 +7,7 @@
 #include "scenarios/stage/run.h"
 #include "scenarios/stage/scenario.h"
 #include "sim/choices.h"
+#include "tools/simulate/workers/job.h"
 #include "tools/simulate/workers/outcome.h"
 #include "tools/simulate/workers/watchdog.h"
 
@@ -14,9 +15,13 @@ namespace keelson::simulate {
 
 // Runs under the tripwire. A run that ends its process, by a failed CHECK, by a crash, or because
 // it takes too long, is first reported by `on_end`, with that as its failure.
-Outcome run_seed(const scenarios::Scenario& scenario, std::uint64_t seed, sim::Choices& choices,
+Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choices& choices,
                  scenarios::RunOptions options, const std::function<void(const Outcome&)>& on_end,
                  const RunTimes& times = {});
+
+// Makes the baseline run of a tested command, once in a process. run_seed() does that by itself.
+void run_baseline(const scenarios::Scenario& scenario, const Job& job,
+                  const std::function<void(const Outcome&)>& on_end);
 
 // Reads jobs, a line each, and answers each with an outcome, until its input ends.
 int run_worker();

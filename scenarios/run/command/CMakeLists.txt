@@ -1,0 +1,2 @@
+keelson_library(keelson_tested_command keelson_harness)
+target_link_libraries(keelson_tested_command PRIVATE pugixml)

@@ -1,0 +1,258 @@
+// Tested by tests/tools/test_command.py.
+#include "scenarios/run/command/command_run.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "scenarios/run/command/stored_preemptions.h"
+#include "scenarios/run/command/verdict.h"
+#include "scenarios/run/harness/checks.h"
+#include "scenarios/stage/search.h"
+#include "sim/kernel/channel.h"
+
+namespace keelson::programs {
+
+namespace {
+
+class LastCrash : public packaged::Observer {
+ public:
+  void on_crash(const std::string& executable, const std::string& how) override {
+    last_crash = fmt::format("{} {}", plain_file_name(executable), how);
+  }
+  std::string last_crash;
+};
+
+// Follows one try of the command, and hands its calls to the faults.
+class CommandWatch final : public LastCrash {
+ public:
+  explicit CommandWatch(const std::string& folder) : processes(folder) {}
+
+  void on_output(int descriptor, BytesView bytes) override {
+    output.add(descriptor, bytes);
+    if (descriptor != 1 || !keeps_output) return;
+    ++writes;
+    printed += bytes;
+    if (printed.size() > 2 * packaged::kMaxMessageBytes) {
+      printed.erase(0, printed.size() - packaged::kMaxMessageBytes);
+    }
+    if (power_loss != nullptr && bytes.ends_with('\n')) power_loss->on_printed_lines();
+  }
+  void after_call(packaged::Caller& caller) override {
+    const CommandProcesses::Known& process = processes.meet(caller.process);
+    if (on_call) on_call();
+    if (preemptions != nullptr) preemptions->after_call(caller, process);
+  }
+  bool watches_file_calls() const override { return power_loss != nullptr; }
+  void on_file_call(const packaged::FileCall& call, bool is_after) override {
+    power_loss->on_file_call(call, is_after, processes.meet(call.process));
+  }
+  bool watches_changes() const override { return true; }
+  void on_change(const std::string& path) override {
+    if (path.ends_with(".xml") || path.ends_with(".XML")) xml_files.insert(path);
+  }
+
+  PowerLoss* power_loss = nullptr;
+  Preemptions* preemptions = nullptr;
+  std::function<void()> on_call;
+  bool keeps_output = false;
+
+  CommandProcesses processes;
+  TestOutput output;
+  std::string printed;  // The end of its standard output.
+  std::uint64_t writes = 0;
+  std::set<std::string> xml_files;
+};
+
+bool has_only_shared_faults(const System& system) {
+  const auto is_shared = [](const std::string& fault) {
+    return fault == kPreemption || fault == "bad_clocks" || fault == "bad_disk";
+  };
+  return system.machines.size() == 1 && system.clients.empty() &&
+         std::ranges::all_of(system.faults, is_shared);
+}
+
+class CommandRun final : public Extension {
+ public:
+  CommandRun(Deployment& deployment, const TestedCommand& test, const RunOrders& orders,
+             RunRecord& record)
+      : deployment_(deployment),
+        context_(deployment.context()),
+        test_(test),
+        orders_(orders),
+        record_(record),
+        machine_(deployment.machine(test.machine)) {
+    const System& system = deployment.system();
+    scenarios::Chances& chances = system.search->chances();
+    record.is_alone = has_only_shared_faults(system);
+    record.has_aws = system.aws && !system.aws->faults.empty();
+    if (test.check && !orders.keeps_power) {
+      power_loss_.emplace(deployment, machine_, chances, test.program.working_directory,
+                          orders.syncs);
+    }
+    if (!system.has_fault(kPreemption)) return;
+    if (orders.preempts_by_rate) {
+      preemption_rate_ = falling_preemption_rate(context_);
+    } else {
+      preemptions_.emplace(context_, chances, record.delays);
+    }
+  }
+
+  void on_storm() override {
+    if (!watch_) draw_time_of_day();
+    if (!is_running_ && !is_over_) start_command();
+  }
+
+  bool needs_more_storm() override { return is_running_; }
+
+  void on_healed() override {
+    if (!machine_.is_running()) machine_.restart();  // The nemesis restarts only its own machines.
+  }
+
+  void on_end() override {
+    if (!is_running_ && !is_over_) start_command();  // The storm has ended every try.
+    if (!wait_for_exit() || !test_.check) return;
+    if (!machine_.is_running()) machine_.restart();
+    start_the_check();
+    (void)wait_for_exit();
+  }
+
+ private:
+  // A world begins at midnight. A test that starts a little earlier sees the second and the date
+  // change, and on New Year's Eve the month and the year.
+  void draw_time_of_day() {
+    namespace chrono = std::chrono;
+    const System& system = deployment_.system();
+    if (!system.has_fault("bad_clocks") || !system.host(test_.machine).has_faults) return;
+    sim::ChoiceStream& stream = context_.choices.stream("plan/test/midnight");
+    constexpr std::uint64_t kDoublings = 12;  // Up to 4 s.
+    const std::uint64_t doublings = stream.rarely(500'000, kDoublings + 1);
+    if (doublings == 0) return;
+    chrono::milliseconds offset(-1 - static_cast<std::int64_t>(stream.choose(1U << doublings)));
+    // The clock of the simulated AWS would stay behind.
+    if (orders_.may_skip_to_new_year && !system.aws) {
+      const chrono::sys_days today(chrono::floor<chrono::days>(
+          chrono::milliseconds(context_.world.options().wall_epoch_ms)));
+      const chrono::year year = chrono::year_month_day(today - chrono::days(1)).year();
+      offset += chrono::sys_days((year + chrono::years(1)) / 1 / 1) - today;
+    }
+    machine_.clock().set_wall_offset(offset.count() - context_.world.now().ns / 1'000'000);
+  }
+
+  void start_command() {
+    watch_ = std::make_shared<CommandWatch>(test_.program.working_directory);
+    watch_->keeps_output = test_.check.has_value();
+    if (power_loss_) watch_->power_loss = &*power_loss_;
+    if (preemptions_) watch_->preemptions = &*preemptions_;
+    if (orders_.is_void) {
+      watch_->on_call = [this] {
+        if (orders_.is_void(watch_->processes)) context_.fail("baseline", "it must be repeated");
+      };
+    }
+    Command command = command_for(test_.program, "command", &CommandRun::command_ended);
+    command.program.observer = watch_;
+    command.program.preemptions_per_million = preemption_rate_;
+    (void)start_check(deployment_, test_.machine, std::move(command));
+  }
+
+  // The check must know what the command had promised when the power failed.
+  void start_the_check() {
+    Command command = command_for(*test_.check, "check", &CommandRun::check_ended);
+    command.program.observer = check_watch_;
+    command.program.input = watch_->printed;
+    command.program.environment["KEELSON_FINISHED"] = has_finished_ ? "1" : "0";
+    (void)deployment_.start(test_.machine, std::move(command));
+  }
+
+  Command command_for(packaged::Program program, const char* name,
+                      void (CommandRun::*ended)(const CommandResult&)) {
+    is_running_ = true;
+    program.name = name;
+    return {.program = std::move(program),
+            .timeout = test_.timeout,
+            .on_end = [this, ended](const CommandResult& result) {
+              is_running_ = false;
+              (this->*ended)(result);
+            }};
+  }
+
+  void command_ended(const CommandResult& result) {
+    const bool has_verdict =
+        result.end == CommandResult::End::exited || result.end == CommandResult::End::timed_out;
+    if (has_verdict) {
+      complete_record();
+      take_verdict({.promise = "command",
+                    .result = result,
+                    .last_crash = watch_->last_crash,
+                    .tests = record_.tests});
+    }
+    has_finished_ = result.succeeded();
+    if (has_verdict && power_loss_ && !context_.report.failed()) power_loss_->on_exit();
+    // Without a check, a command that a fault has ended is tried again.
+    is_over_ = has_verdict || test_.check;
+    if (is_over_) deployment_.end_storm();
+  }
+
+  void complete_record() {
+    constexpr std::uint64_t kMaxXmlBytes = std::uint64_t{64} << 20;
+    for (const std::string& path : watch_->xml_files) {
+      const sim::FileBytes* const file = machine_.disk().visible_file(path.substr(1));
+      if (file != nullptr)
+        watch_->output.add_file(file->read(0, std::min(file->size(), kMaxXmlBytes)));
+    }
+    record_.has_ended = true;
+    record_.tests = watch_->output.finish();
+    record_.processes = watch_->processes.count();
+    record_.tool_processes = watch_->processes.tools();
+    record_.has_changed_files = power_loss_ && power_loss_->has_changed_files();
+    record_.seems_to_buffer = watch_->writes == 1 && std::ranges::count(watch_->printed, '\n') > 1;
+  }
+
+  void check_ended(const CommandResult& result) {
+    Ending ending{.promise = "check", .result = result, .last_crash = check_watch_->last_crash};
+    if (power_loss_ && !power_loss_->moment().empty()) {
+      ending.prelude = fmt::format("the power failed {}, and then ", power_loss_->moment());
+      ending.losses = record_.losses = power_loss_->losses();
+    } else {
+      ending.prelude = record_.has_ended ? "even without a power loss, "
+                                         : "a fault ended the command, and then ";
+    }
+    take_verdict(ending);
+  }
+
+  void take_verdict(const Ending& ending) {
+    report_ending(context_, test_, ending, orders_.failing_anyway, record_.findings);
+  }
+
+  // Returns false if the run has failed. Every command has a timeout.
+  bool wait_for_exit() {
+    // A power loss at the exit is an event of the same instant.
+    return context_.run_until([this] { return !is_running_; }, sim::TrueTime::end()) &&
+           context_.run_for(std::chrono::microseconds(1));
+  }
+
+  Deployment& deployment_;
+  scenarios::RunContext& context_;
+  const TestedCommand& test_;
+  const RunOrders& orders_;
+  RunRecord& record_;
+  sim::Machine& machine_;
+  std::optional<PowerLoss> power_loss_;
+  std::optional<Preemptions> preemptions_;
+  std::function<std::uint32_t()> preemption_rate_;
+  std::shared_ptr<CommandWatch> watch_;  // Null until the command starts.
+  const std::shared_ptr<LastCrash> check_watch_ = std::make_shared<LastCrash>();
+  bool is_running_ = false;    // The command or the check runs now.
+  bool is_over_ = false;       // The command will not start again.
+  bool has_finished_ = false;  // The command has exited with 0.
+};
+
+}  // namespace
+
+std::unique_ptr<Extension> make_command_run(Deployment& deployment, const TestedCommand& test,
+                                            const RunOrders& orders, RunRecord& record) {
+  return std::make_unique<CommandRun>(deployment, test, orders, record);
+}
+
+}  // namespace keelson::programs

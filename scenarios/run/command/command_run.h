@@ -1,0 +1,48 @@
+// One run of a tested command, and of its check.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "scenarios/run/command/power_loss.h"
+#include "scenarios/run/command/preemptions.h"
+#include "scenarios/run/command/test_output.h"
+#include "scenarios/run/command/tested_command.h"
+#include "scenarios/run/deployment/extension.h"
+
+namespace keelson::programs {
+
+// What the search tells a run.
+struct RunOrders {
+  // The failures of the baseline, by fingerprint.
+  std::set<std::string> failing_anyway = {};
+  bool keeps_power = false;
+  bool preempts_by_rate = false;  // See stored_preemptions.h.
+  bool may_skip_to_new_year = true;
+  AddedSyncs syncs = {};
+  // Asked after each system call of the baseline. If it returns true, the run is given up.
+  std::function<bool(const CommandProcesses&)> is_void = {};
+};
+
+// What a run tells the search.
+struct RunRecord {
+  TestResults tests = {};
+  scenarios::Findings findings = {};  // It has no baseline and no coverage yet.
+  std::uint64_t processes = 0;
+  std::uint64_t tool_processes = 0;
+  bool has_ended = false;
+  bool has_changed_files = false;
+  bool seems_to_buffer = false;  // All lines of standard output came in one write.
+  bool is_alone = false;         // No fault but those of chances.h and the conditions can strike.
+  bool has_aws = false;
+  std::vector<ThreadDelay> delays = {};
+  std::vector<FileLoss> losses = {};
+};
+
+// The arguments outlive the result.
+std::unique_ptr<Extension> make_command_run(Deployment& deployment, const TestedCommand& test,
+                                            const RunOrders& orders, RunRecord& record);
+
+}  // namespace keelson::programs

@@ -1,0 +1,172 @@
+// Tested by tests/tools/test_power_losses.py and tests/tools/test_report_by_test.py.
+#include "scenarios/run/command/diagnosis.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace keelson::programs {
+
+namespace {
+
+using namespace std::chrono_literals;
+using scenarios::Diagnosis;
+
+// A sync may only move the loss to another point, so a remedy must also hold in so many seeds.
+constexpr std::uint64_t kSeedsForRemedy = 16;
+constexpr std::size_t kFilesTriedAlone = 4;
+// Any computer delays a thread this long now and then. A failure that needs less is a race.
+constexpr Duration kLongDelay = 8ms;
+
+class MissingSync {
+ public:
+  MissingSync(const ExperimentResult& failed, const RunExperiment& run)
+      : failed_(failed), run_(run) {}
+
+  Diagnosis find() const {
+    const AddedSyncs remedies[] = {{true, false}, {false, true}, {true, true}};
+    for (const AddedSyncs& syncs : remedies) {
+      if (holds_with(syncs) && holds_in_other_seeds(syncs)) return {describe(syncs)};
+    }
+    const std::vector<FileLoss>& losses = failed_.record.losses;
+    const auto overwritten = std::ranges::find_if(losses, &FileLoss::is_overwritten);
+    std::string text = "Syncs are not enough: runs with a sync after every change fail, too.";
+    if (overwritten != losses.end()) {
+      text += fmt::format(" {} is overwritten in place, and not replaced by a rename.",
+                          overwritten->path);
+    }
+    return {text};
+  }
+
+ private:
+  bool holds_with(const AddedSyncs& syncs) const {
+    return !run_({.choices = failed_.choices, .syncs = syncs}).has_failed;
+  }
+
+  bool holds_in_other_seeds(const AddedSyncs& syncs) const {
+    for (std::uint64_t seed = 1; seed <= kSeedsForRemedy; ++seed) {
+      if (run_({.seed = seed, .syncs = syncs}).has_failed) return false;
+    }
+    return true;
+  }
+
+  std::string describe(AddedSyncs syncs) const {
+    std::string text =
+        fmt::format("This run and {} others hold with an fsync() {}{}{}.", kSeedsForRemedy,
+                    syncs.of_files ? "after each write" : "",
+                    syncs.of_files && syncs.of_directories ? ", and one " : "",
+                    syncs.of_directories ? "of the directory after each change of a name" : "");
+    if (!syncs.of_files || syncs.of_directories) return text;
+    std::size_t tried = 0;
+    for (const FileLoss& loss : failed_.record.losses) {
+      syncs.only_file = loss.written_as;
+      if (loss.written_as.empty() || ++tried > kFilesTriedAlone || !holds_with(syncs)) continue;
+      return fmt::format("{} For this run, that of {} is enough.", text, loss.path);
+    }
+    return text;
+  }
+
+  const ExperimentResult& failed_;
+  const RunExperiment& run_;
+};
+
+// Returns about the shortest delay that fails, or nothing if that is not a long one.
+// REQUIRES: `failing` fails.
+std::optional<Duration> shortest_long_delay(Duration failing,
+                                            const std::function<bool(Duration)>& fails) {
+  Duration passing = kLongDelay;
+  if (failing <= passing || fails(passing)) return std::nullopt;
+  while (failing > passing * 9 / 8) {
+    const Duration middle = std::min((failing + passing) / 2, passing * 8);
+    (fails(middle) ? failing : passing) = middle;
+  }
+  return std::chrono::ceil<std::chrono::milliseconds>(failing);
+}
+
+Duration longest_of_one_thread(std::span<const ThreadDelay> delays) {
+  std::map<std::string, Duration> sums;
+  Duration longest = {};
+  for (const ThreadDelay& each : delays)
+    longest = std::max(longest, sums[each.stream] += each.length);
+  return longest;
+}
+
+class NeededDelay {
+ public:
+  NeededDelay(const ExperimentResult& failed, const std::string& fingerprint,
+              const RunExperiment& run)
+      : failed_(failed), fingerprint_(fingerprint), run_(run) {}
+
+  Diagnosis find() const {
+    const std::optional<Duration> of_thread = find_for_threads();
+    const std::optional<Duration> delay = of_thread ? of_thread : find_for_requests();
+    if (!delay) return {};
+    return {fmt::format("It only needs {} to be delayed by about {} ms.",
+                        of_thread ? "a thread" : "a request", *delay / 1ms),
+            delay->count()};
+  }
+
+ private:
+  bool fails(const Experiment& experiment) const {
+    return run_(experiment).record.findings.failures.contains(fingerprint_);
+  }
+
+  bool fails_with(std::span<const ThreadDelay> delays) const {
+    return fails({.choices = Preemptions::with_plain_delays(failed_.choices, delays)});
+  }
+
+  std::optional<Duration> find_for_threads() const {
+    std::vector<ThreadDelay> all = failed_.record.delays;
+    std::ranges::stable_sort(all, {}, &ThreadDelay::stream);
+    if (longest_of_one_thread(all) <= kLongDelay || !fails_with(all)) return std::nullopt;
+    const std::span<const ThreadDelay> needed = narrow_down(all);
+    const Duration whole = longest_of_one_thread(needed);
+    return shortest_long_delay(whole, [&](Duration part) {
+      std::vector<ThreadDelay> scaled(needed.begin(), needed.end());
+      for (ThreadDelay& each : scaled) each.length = each.length * (part * 1000 / whole) / 1000;
+      return fails_with(scaled);
+    });
+  }
+
+  // Cuts off the delays of other tests at both ends.
+  std::span<const ThreadDelay> narrow_down(std::span<const ThreadDelay> delays) const {
+    for (std::size_t cut = delays.size() / 2; cut > 0; cut = cut == 1 ? 0 : (cut + 1) / 2) {
+      if (cut < delays.size() && fails_with(delays.subspan(cut))) delays = delays.subspan(cut);
+      if (cut < delays.size() && fails_with(delays.first(delays.size() - cut))) {
+        delays = delays.first(delays.size() - cut);
+      }
+    }
+    return delays;
+  }
+
+  std::optional<Duration> find_for_requests() const {
+    const auto is_slow = [](const auto& each) { return each.first.starts_with("aws/slow/"); };
+    sim::ChoicesByStream choices = failed_.choices;
+    std::erase_if(choices, [&](const auto& each) {
+      return each.first.starts_with("aws/") && !is_slow(each);
+    });
+    const auto fails_within = [&](Duration longest) {
+      return fails({.choices = choices, .longest_request_delay = longest});
+    };
+    if (std::ranges::none_of(choices, is_slow) || !fails_within(60s)) return std::nullopt;
+    return shortest_long_delay(60s, fails_within);
+  }
+
+  const ExperimentResult& failed_;
+  const std::string& fingerprint_;
+  const RunExperiment& run_;
+};
+
+}  // namespace
+
+Diagnosis diagnose_failure(std::uint64_t seed, const std::string& fingerprint,
+                           const RunExperiment& run) {
+  const ExperimentResult failed = run({.seed = seed});
+  const auto found = failed.record.findings.failures.find(fingerprint);
+  if (found == failed.record.findings.failures.end()) return {};
+  if (!failed.record.losses.empty()) return MissingSync(failed, run).find();
+  // A deadlock or a crash is a bug, however long the delay that leads to it.
+  return found->second.is_unfinished ? Diagnosis() : NeededDelay(failed, fingerprint, run).find();
+}
+
+}  // namespace keelson::programs

@@ -1,0 +1,32 @@
+// Learns what a failure of a tested command needs, by running it again with one thing changed.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "scenarios/run/command/command_run.h"
+
+namespace keelson::programs {
+
+struct Experiment {
+  std::uint64_t seed = 0;
+  std::optional<sim::ChoicesByStream> choices = {};  // They replace those of the seed.
+  AddedSyncs syncs = {};
+  std::optional<Duration> longest_request_delay = {};
+};
+
+struct ExperimentResult {
+  bool has_failed = false;
+  RunRecord record;
+  sim::ChoicesByStream choices;
+};
+
+using RunExperiment = std::function<ExperimentResult(const Experiment&)>;
+
+// For a check, it looks for the missing sync. For a test, it looks for a delay that is enough.
+scenarios::Diagnosis diagnose_failure(std::uint64_t seed, const std::string& fingerprint,
+                                      const RunExperiment& run);
+
+}  // namespace keelson::programs

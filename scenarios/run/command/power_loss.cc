@@ -1,0 +1,145 @@
+// Tested by tests/tools/test_power_losses.py.
+#include "scenarios/run/command/power_loss.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/runtime/scheduler.h"
+#include "scenarios/faults/fault_event.h"
+#include "sim/kernel/inspection.h"
+
+namespace keelson::programs {
+
+namespace {
+
+using scenarios::ChanceKind;
+using scenarios::Decision;
+
+// In a blind run, a high rate suits a command with a few calls, and a low one a long command.
+constexpr std::uint32_t kFirstVisitPerMillion[] = {80'000, 250'000, 20'000, 4'000};
+// The rate at each site is halved when the command has shown this many.
+constexpr std::size_t kSitesPerHalving = 8;
+// Further lines without a call between them are no points.
+constexpr std::uint32_t kLinesAfterCall = 3;
+
+constexpr sim::LossShares kOutcomes[scenarios::kOutcomesOfPowerLoss] = {
+    {.lose_all_per_million = 1'000'000},  // The names stay, without their data.
+    {.lose_all_per_million = 1'000'000, .lose_entry_per_million = 1'000'000},
+    {.lose_write_per_million = 400'000,
+     .tear_write_per_million = 400'000,
+     .lose_entry_per_million = 300'000},
+    {}};
+
+// Turns "fsync /srv/shop/data.log" into "fsync data.log". A .repro file has this name, and must
+// work in a checkout at another path.
+std::string without_folder(const std::string& site) {
+  if (site.find_first_of("/\n") == std::string::npos) return site;
+  const std::size_t path = site.find(' ') + 1;
+  return site.substr(0, path) + plain_file_name(site.substr(path));
+}
+
+}  // namespace
+
+PowerLoss::PowerLoss(Deployment& deployment, sim::Machine& machine, scenarios::Chances& chances,
+                     const std::string& folder, AddedSyncs syncs)
+    : context_(deployment.context()),
+      system_(deployment.system()),
+      machine_(machine),
+      chances_(chances),
+      syncs_(std::move(syncs)),
+      history_(machine.disk(), folder) {
+  sim::ChoiceStream& plan = context_.choices.stream("plan/power");
+  // Every seed loses its power, but a shrunk run need not. Stored runs have choices up to 15.
+  is_planned_ = plan.rarely(1'000'000, 16) != 0;
+  first_visit_per_million_ = sim::pick(plan, kFirstVisitPerMillion);
+  context_.report.evidence().faults.emplace("crash", 0);
+}
+
+void PowerLoss::on_file_call(const packaged::FileCall& call, bool is_after,
+                             const CommandProcesses::Known& process) {
+  using Effect = packaged::FileCall::Effect;
+  if (is_after && is_planned_) history_.after(call, process.name);
+  const bool is_cache = process.is_tool || call.path.find("/__pycache__") != std::string::npos;
+  // Before a call, the disk is as it was after the last one, unless it was written through memory.
+  const bool is_point = is_after ? call.effect != Effect::other : call.name == "msync";
+  const std::string when = is_after ? "after " : "before ";
+  const std::string place = when + without_folder(call.site);
+  if (is_point && moment_.empty()) {
+    has_changed_files_ = true;
+    lines_since_call_ = 0;
+    const std::string series = when + call.name + (is_cache ? " of a tool" : "");
+    visit(place, chances_.meet({ChanceKind::power_loss, series, place, is_cache}));
+  } else {
+    const bool is_blind = chances_.is_blind(ChanceKind::power_loss);
+    visit(place, {is_blind ? Decision::Verb::draw_blindly : Decision::Verb::spare});
+  }
+  if (!moment_.empty()) {
+    machine_.scheduler().sleep_for(std::chrono::microseconds(1));  // The power fails meanwhile.
+  } else if (is_after) {
+    add_syncs(call);
+  }
+}
+
+void PowerLoss::on_printed_lines() {
+  constexpr const char* kPlace = "after a line of output";
+  if (!has_changed_files_ || !moment_.empty() || ++lines_since_call_ > kLinesAfterCall) return;
+  visit(kPlace, chances_.meet({ChanceKind::power_loss, kPlace}));
+}
+
+void PowerLoss::on_exit() {
+  if (!moment_.empty()) return;
+  const Decision decision = chances_.meet({ChanceKind::power_loss, "exit"});
+  if (is_planned_) strike("when the command had exited", decision);
+}
+
+void PowerLoss::visit(const std::string& place, Decision decision) {
+  if (!is_planned_ || !moment_.empty()) return;
+  Visits& visits = sites_[place];
+  if (visits.stream == nullptr) visits.stream = &context_.choices.stream("plan/power/" + place);
+  ++visits.count;
+  const std::size_t divisor = visits.count * (1 + sites_.size() / kSitesPerHalving);
+  const auto if_blind = static_cast<std::uint32_t>(first_visit_per_million_ / divisor);
+  if (!visits.stream->chance(decision.rate(if_blind))) return;
+  strike(visits.count == 1 ? place : fmt::format("{} (call {})", place, visits.count), decision);
+}
+
+void PowerLoss::strike(std::string moment, Decision decision) {
+  moment_ = std::move(moment);
+  sim::World& world = context_.world;
+  scenarios::record_fault(world, {.name = "crash", .machines = {machine_.name()}, .site = moment_});
+  ++context_.report.evidence().faults["crash"];
+  if (system_.has_fault("bad_disk")) choose_outcome(decision);
+  world.at(world.now(), [this] {
+    history_.before_power_loss();
+    machine_.crash();
+    losses_ = history_.after_power_loss();
+  });
+}
+
+// The choice 0 leaves the outcome to the storm's conditions.
+void PowerLoss::choose_outcome(Decision decision) {
+  const bool is_given = decision.verb == Decision::Verb::strike;
+  std::vector<std::uint32_t> weights(1 + std::size(kOutcomes), is_given ? 0 : 1);
+  weights[1 + decision.outcome] = 1;
+  const std::uint64_t choice = context_.choices.stream("plan/outcome").choose_weighted(weights);
+  if (choice == 0) return;
+  sim::DiskConditions conditions = machine_.disk().conditions();
+  conditions.at_power_loss = kOutcomes[choice - 1];
+  if (!system_.lose_names) conditions.at_power_loss.lose_entry_per_million = 0;
+  machine_.disk().set_conditions(conditions);
+}
+
+void PowerLoss::add_syncs(const packaged::FileCall& call) {
+  using Effect = packaged::FileCall::Effect;
+  if (call.path.empty() || call.effect == Effect::other || call.effect == Effect::syncs) return;
+  if (call.effect == Effect::writes || call.effect == Effect::truncates) {
+    const bool is_meant = syncs_.only_file.empty() || syncs_.only_file == call.path;
+    if (syncs_.of_files && is_meant) packaged::sync_path(machine_, call.path);
+  } else if (syncs_.of_directories) {
+    packaged::sync_path(machine_, call.path.substr(0, call.path.rfind('/') + 1));
+  }
+}
+
+}  // namespace keelson::programs

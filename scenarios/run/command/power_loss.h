@@ -1,0 +1,70 @@
+// PowerLoss: cuts a machine's power once, while a command changes its disk or when it has exited.
+//
+// The *points* at which it can matter are: after a call that changes or syncs a file, after a line
+// of output that may promise such a change, and the exit. Each point has four outcomes.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "scenarios/run/command/file_history.h"
+#include "scenarios/run/command/processes.h"
+#include "scenarios/run/deployment/deployment.h"
+#include "scenarios/stage/chances.h"
+
+namespace keelson::programs {
+
+// A diagnosis adds syncs to the command, to see whether they would help.
+struct AddedSyncs {
+  bool of_files = false;        // After each write.
+  bool of_directories = false;  // After each change of a name.
+  std::string only_file = {};   // An absolute path. If it is set, no other file is synced.
+};
+
+class PowerLoss {
+ public:
+  // The references outlive this object.
+  PowerLoss(Deployment& deployment, sim::Machine& machine, scenarios::Chances& chances,
+            const std::string& folder, AddedSyncs syncs);
+
+  // Called in the fiber of the command's thread, which it may suspend.
+  void on_file_call(const packaged::FileCall& call, bool is_after,
+                    const CommandProcesses::Known& process);
+  void on_printed_lines();
+  // Called outside any fiber.
+  void on_exit();
+
+  // Returns "before fsync data.log", for example. It is empty while the power has not failed.
+  const std::string& moment() const { return moment_; }
+  const std::vector<FileLoss>& losses() const { return losses_; }
+  bool has_changed_files() const { return has_changed_files_; }
+
+ private:
+  struct Visits {
+    sim::ChoiceStream* stream = nullptr;
+    std::uint32_t count = 0;
+  };
+
+  void visit(const std::string& place, scenarios::Decision decision);
+  void strike(std::string moment, scenarios::Decision decision);
+  void choose_outcome(scenarios::Decision decision);
+  void add_syncs(const packaged::FileCall& call);
+
+  scenarios::RunContext& context_;
+  const System& system_;
+  sim::Machine& machine_;
+  scenarios::Chances& chances_;
+  const AddedSyncs syncs_;
+  FileHistory history_;
+  bool is_planned_ = false;
+  std::uint32_t first_visit_per_million_ = 0;
+  std::map<std::string, Visits> sites_;
+  bool has_changed_files_ = false;
+  std::uint32_t lines_since_call_ = 0;
+  std::string moment_;
+  std::vector<FileLoss> losses_;
+};
+
+}  // namespace keelson::programs

@@ -1,0 +1,149 @@
+// Tested by tests/tools/test_races.py.
+#include "scenarios/run/command/preemptions.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace keelson::programs {
+
+namespace {
+
+using packaged::Caller;
+
+constexpr const char* kStyleStream = "plan/test/style";
+constexpr std::uint64_t kCallsOfStretch = 16;
+constexpr Duration kRestOfThread = std::chrono::milliseconds(20);
+constexpr Duration kLongestStopOfWalk = std::chrono::microseconds(1600);
+// The choice of a plain delay is its length in microseconds.
+constexpr std::uint64_t kPlainDelays = 1'000'000'000;
+
+}  // namespace
+
+Preemptions::Preemptions(scenarios::RunContext& context, scenarios::Chances& chances,
+                         std::vector<ThreadDelay>& delays)
+    : context_(context),
+      chances_(chances),
+      delays_(delays),
+      // A replay can have only a choice whose weight is not 0.
+      style_(static_cast<Style>(context.choices.stream(kStyleStream)
+                                    .choose_weighted({2'000'000, 1'000'000, 1'000'000, 1}))) {}
+
+void Preemptions::after_call(Caller& caller, const CommandProcesses::Known& process) {
+  if (process.is_tool) return;
+  // A shell does not race with its only child.
+  const std::size_t harmless =
+      1 + process.waiting_ancestors + (process.only_waits && caller.has_child() ? 1 : 0);
+  const bool has_rivals = caller.threads_of_process > 1 || caller.processes_of_machine > harmless;
+  if (!has_rivals) return;
+  Watched& thread = watch(caller, process);
+  const std::uint64_t call = thread.calls++;
+  if (chances_.is_baseline()) return;
+  const sim::TrueTime began = context_.world.now();
+  if (style_ == Style::plain_delays) {
+    const std::uint64_t length = draw(thread, 0, kPlainDelays);
+    if (length > 0) caller.wait(std::chrono::microseconds(length));
+  } else if (style_ == Style::pauses || !thread.has_siblings) {
+    pause(caller, thread);
+  } else if (style_ == Style::walks) {
+    walk(caller, thread);
+  } else {
+    stop_far_away(caller, thread);
+  }
+  const Duration length = context_.world.now() - began;
+  if (length > Duration::zero()) delays_.push_back({thread.name, call, length});
+}
+
+Preemptions::Watched& Preemptions::watch(const Caller& caller,
+                                         const CommandProcesses::Known& process) {
+  Watched& thread = threads_[caller.thread_id];
+  if (thread.process != process.label) {
+    const std::uint64_t number = ++threads_by_label_[process.label];
+    thread = {.process = process.label,
+              .name = fmt::format("preempt/{}/{}", process.label, number)};
+    thread.stream = &context_.choices.stream(thread.name);
+  }
+  const bool has_siblings = caller.threads_of_process > 1;
+  if (thread.calls == thread.stretch_ends_at || has_siblings != thread.has_siblings) {
+    using scenarios::ChanceKind;
+    thread.has_siblings = has_siblings;
+    thread.stretch_ends_at = thread.calls + kCallsOfStretch;
+    thread.decision =
+        chances_.meet({has_siblings ? ChanceKind::thread : ChanceKind::process, thread.name});
+  }
+  return thread;
+}
+
+// Single steps take much real time, so a blind rate falls with the thread's age and the strikes.
+std::uint64_t Preemptions::draw(Watched& thread, std::uint32_t per_million, std::uint64_t bound) {
+  constexpr std::uint64_t kCallsOfYoungThread = 32, kStrikesToHalve = 50;
+  const std::uint64_t by_age = per_million / (1 + thread.calls / kCallsOfYoungThread);
+  const auto if_blind = static_cast<std::uint32_t>(
+      by_age >> std::min<std::uint64_t>(blind_strikes_ / kStrikesToHalve, 32));
+  const std::uint64_t choice =
+      thread.stream->rarely(thread.decision.rate(if_blind, per_million), bound);
+  if (choice != 0 && thread.decision.verb != scenarios::Decision::Verb::strike) ++blind_strikes_;
+  return choice;
+}
+
+// Each walk passes the same instructions of the runtime before it gets to those of the test. So an
+// instruction that many walks have passed is seldom a stop.
+void Preemptions::walk(Caller& caller, Watched& thread) {
+  constexpr std::uint64_t kLetsOthersGoFirst = 4;
+  constexpr std::uint32_t kPassesOfNewPlace = 8;
+  // A stop shows a race only if the other threads get on meanwhile.
+  const bool is_other_stopped = walker_ != 0 && context_.world.now() < walker_stops_until_;
+  const std::uint32_t divisor = is_other_stopped ? 4 : 1;
+  const std::uint64_t choice = draw(thread, 1'000'000 / divisor, kLetsOthersGoFirst + 1);
+  if (choice == 0) return;
+  if (choice == kLetsOthersGoFirst) {
+    if (caller.thread_id == caller.process.id) caller.let_others_go_first();
+    return;
+  }
+  std::uint32_t places = 0;
+  std::uint32_t new_places = 0;
+  caller.walk([&](std::uint64_t address) {
+    if (!is_other_stopped) {
+      walker_ = caller.thread_id;
+      walker_stops_until_ = context_.world.now() + kLongestStopOfWalk;
+    }
+    ++places;
+    const bool is_new = ++walks_past_[address] <= kPassesOfNewPlace;
+    return (is_new ? 2'000'000 / (3 + new_places++) : 600'000 / (3 + places * places) + 500) /
+           divisor;
+  });
+  if (walker_ == caller.thread_id) walker_ = 0;
+}
+
+// After a stop the thread stays slow, so that others can overtake it at an interpreter's lock.
+void Preemptions::stop_far_away(Caller& caller, Watched& thread) {
+  const bool is_slow = context_.world.now() < thread.rests_until;
+  // Each try takes thousands of single steps, which only a small test can afford at every call.
+  constexpr std::uint64_t kStretchesOfSmallTest = 24;
+  const bool is_small = chances_.count(scenarios::ChanceKind::thread) <= kStretchesOfSmallTest;
+  const std::uint32_t rate = is_small ? 900'000 : 300'000;
+  const std::uint64_t choice = draw(thread, is_slow ? 0 : rate, Caller::kFarStops);
+  if (is_slow) return caller.wait(Caller::kFarWait);
+  if (choice != 0 && caller.stop_far_away(choice)) {
+    thread.rests_until = context_.world.now() + kRestOfThread;
+  }
+}
+
+void Preemptions::pause(Caller& caller, Watched& thread) {
+  const std::uint64_t choice =
+      draw(thread, thread.has_siblings ? 200'000 : 100'000, Caller::kPauses);
+  if (choice != 0) caller.pause(choice);
+}
+
+sim::ChoicesByStream Preemptions::with_plain_delays(sim::ChoicesByStream choices,
+                                                    std::span<const ThreadDelay> delays) {
+  std::erase_if(choices, [](const auto& each) { return each.first.starts_with("preempt"); });
+  choices[kStyleStream] = {{0, static_cast<std::uint64_t>(Style::plain_delays)}};
+  for (const ThreadDelay& delay : delays) {
+    const auto length = static_cast<std::uint64_t>(delay.length / std::chrono::microseconds(1));
+    if (length > 0) choices[delay.stream].push_back({delay.call, length});
+  }
+  return choices;
+}
+
+}  // namespace keelson::programs

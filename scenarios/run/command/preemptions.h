@@ -1,0 +1,72 @@
+// Preemptions: decides where the threads of a tested command are preempted.
+//
+// A chance is a *stretch*: 16 system calls of one thread, while another thread or process could
+// race with it. Each preemption is one choice, from the stream "preempt/PROGRAM N/THREAD".
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "scenarios/run/command/processes.h"
+#include "scenarios/stage/chances.h"
+#include "scenarios/stage/scenario.h"
+
+namespace keelson::programs {
+
+// How long a thread was held up after one call.
+struct ThreadDelay {
+  std::string stream;
+  std::uint64_t call = 0;
+  Duration length = {};
+};
+
+class Preemptions {
+ public:
+  // The arguments outlive this object, which adds to `delays`.
+  Preemptions(scenarios::RunContext& context, scenarios::Chances& chances,
+              std::vector<ThreadDelay>& delays);
+
+  // Suspends if the thread is preempted.
+  void after_call(packaged::Caller& caller, const CommandProcesses::Known& process);
+
+  // Returns the choices of a run in which no thread is stopped between two instructions. Threads
+  // only wait at these calls. REQUIRES: the delays of each thread are in order.
+  static sim::ChoicesByStream with_plain_delays(sim::ChoicesByStream choices,
+                                                std::span<const ThreadDelay> delays);
+
+ private:
+  // A run has one style, since they would disturb each other. Only a diagnosis uses the last.
+  enum class Style : std::uint8_t { walks, far_stops, pauses, plain_delays };
+  struct Watched {
+    std::string process;  // Its label.
+    std::string name;
+    sim::ChoiceStream* stream = nullptr;
+    std::uint64_t calls = 0;
+    std::uint64_t stretch_ends_at = 0;
+    bool has_siblings = false;
+    scenarios::Decision decision = {};
+    sim::TrueTime rests_until = {};
+  };
+
+  Watched& watch(const packaged::Caller& caller, const CommandProcesses::Known& process);
+  std::uint64_t draw(Watched& thread, std::uint32_t per_million, std::uint64_t bound);
+  void walk(packaged::Caller& caller, Watched& thread);
+  void stop_far_away(packaged::Caller& caller, Watched& thread);
+  void pause(packaged::Caller& caller, Watched& thread);
+
+  scenarios::RunContext& context_;
+  scenarios::Chances& chances_;
+  std::vector<ThreadDelay>& delays_;
+  const Style style_;
+  std::map<int, Watched> threads_;                         // By id.
+  std::map<std::string, std::uint64_t> threads_by_label_;  // How many each process has had.
+  std::map<std::uint64_t, std::uint32_t> walks_past_;      // By the instruction's address.
+  std::uint64_t blind_strikes_ = 0;
+  int walker_ = 0;                    // The id of the thread whose walk is under way, or 0.
+  sim::TrueTime walker_stops_until_;  // At the latest: it may be killed meanwhile.
+};
+
+}  // namespace keelson::programs

@@ -1,0 +1,76 @@
+// Tested by tests/tools/test_races.py.
+#include "scenarios/run/command/processes.h"
+
+#include <fmt/format.h>
+#include <fnmatch.h>
+
+#include <algorithm>
+
+namespace keelson::programs {
+
+namespace {
+
+// clang-format off
+constexpr const char* kToolNames[] = {
+    "make", "gmake", "ninja", "cmake", "ctest", "meson", "just", "libtool", "ccache", "sccache",
+    "cc", "c++", "gcc", "g++", "gcc-*", "g++-*", "*-linux-gnu-*", "clang", "clang++", "clang-*",
+    "cc1", "cc1plus", "collect2", "lto1", "lto-wrapper", "as", "ar", "ld", "ld.*", "mold",
+    "go", "cargo", "cargo-*", "rustup", "rustc", "rustdoc", "rust-lld", "build-script-build",
+    "npm", "npm-cli.js", "npx", "npx-cli.js", "yarn", "yarn.js", "pnpm", "pnpm.cjs", "tsc",
+    "esbuild", "javac", "tox", "nox", "uv", "poetry", "pyenv", "pyenv-*", "rbenv", "rbenv-*",
+    "prove", "env", "timeout", "time", "nice", "nohup"};
+// clang-format on
+constexpr const char* kShellNames[] = {"sh", "dash", "bash", "zsh"};
+constexpr const char* kInterpreterNames[] = {"node", "nodejs", "python*", "perl*", "bash", "dash"};
+
+std::string_view first_argument_of(std::string_view command_line) {
+  command_line.remove_prefix(command_line.find('\0') + 1);
+  return command_line.substr(0, command_line.find('\0'));
+}
+
+}  // namespace
+
+bool matches_any(const std::string& name, std::span<const char* const> patterns) {
+  return std::ranges::any_of(
+      patterns, [&](const char* pattern) { return fnmatch(pattern, name.c_str(), 0) == 0; });
+}
+
+std::string plain_file_name(std::string_view path) {
+  std::string name(path.substr(path.rfind('/') + 1));
+  std::ranges::replace_if(
+      name, [](char each) { return each < ' ' || each > '~'; }, '?');
+  return name;
+}
+
+const CommandProcesses::Known& CommandProcesses::meet(const packaged::CallingProcess& process) {
+  Known& known = known_[process.id];
+  if (!known.label.empty() && known.command_line == process.command_line) return known;
+  const auto is_tool = [&](std::string_view path) {
+    const bool is_of_go = path.find("/pkg/tool/") != path.npos;
+    return !is_own(path) && (is_of_go || matches_any(plain_file_name(path), kToolNames));
+  };
+  known.command_line = process.command_line;
+  known.name = plain_file_name(process.executable);
+  known.is_tool = is_tool(process.executable) || (matches_any(known.name, kInterpreterNames) &&
+                                                  is_tool(first_argument_of(known.command_line)));
+  known.only_waits = known.is_tool || matches_any(known.name, kShellNames);
+  known.label = fmt::format("{} {}", known.name, ++started_[known.name]);
+  if (const auto parent = known_.find(process.parent); parent != known_.end()) {
+    known.waiting_ancestors =
+        parent->second.waiting_ancestors + (parent->second.only_waits ? 1 : 0);
+  }
+  return known;
+}
+
+// Package managers keep tools below the project, in node_modules or in hidden folders.
+bool CommandProcesses::is_own(std::string_view path) const {
+  if (!path.starts_with(folder_ + "/")) return false;
+  path.remove_prefix(folder_.size());
+  return path.find("/.") == path.npos && path.find("/node_modules/") == path.npos;
+}
+
+std::uint64_t CommandProcesses::tools() const {
+  return std::ranges::count_if(known_, [](const auto& each) { return each.second.is_tool; });
+}
+
+}  // namespace keelson::programs

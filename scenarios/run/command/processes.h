@@ -1,0 +1,49 @@
+// CommandProcesses: tells the processes that run the user's code from launchers and compilers.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+
+#include "sim/kernel/caller.h"
+
+namespace keelson::programs {
+
+class CommandProcesses {
+ public:
+  // A process counts anew after each execve().
+  struct Known {
+    std::string name;   // "python3".
+    std::string label;  // "python3 2", for the second of that name. It is printable ASCII.
+    bool is_tool = false;
+    bool only_waits = false;            // It is a tool or a shell, which waits for its children.
+    std::size_t waiting_ancestors = 0;  // They cannot race with it.
+    std::string command_line = {};
+  };
+
+  // A program in `folder` is the user's own, whatever its name.
+  explicit CommandProcesses(std::string folder) : folder_(std::move(folder)) {}
+
+  // The result is valid as long as this object.
+  const Known& meet(const packaged::CallingProcess& process);
+
+  bool has_run(const std::string& name) const { return started_.contains(name); }
+  std::uint64_t count() const { return known_.size(); }
+  std::uint64_t tools() const;
+
+ private:
+  bool is_own(std::string_view path) const;
+
+  std::string folder_;
+  std::map<int, Known> known_;                    // By process id.
+  std::map<std::string, std::uint64_t> started_;  // By name.
+};
+
+// The patterns are those of a shell.
+bool matches_any(const std::string& name, std::span<const char* const> patterns);
+
+// Returns the last part of a path, fit for the name of a stream of choices.
+std::string plain_file_name(std::string_view path);
+
+}  // namespace keelson::programs

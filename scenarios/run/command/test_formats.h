@@ -1,0 +1,57 @@
+// What the lines of each test framework mean. test_output.h applies this table.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+namespace keelson::programs {
+
+enum class LineMeaning : std::uint8_t {
+  // These lines name a test.
+  begins,       // Its output follows.
+  stops,        // It has passed, is skipped, or waits for its turn.
+  has_failed,   // Its output came before, or comes elsewhere.
+  fails_below,  // Its output follows.
+  heading,      // The same, but the name goes on until a line ends with a colon.
+  details,      // Its output follows, whether or not it has failed.
+  full_name,    // It has failed, and was perhaps reported by the end of this name.
+  // These do not.
+  counts,       // So many more tests have run.
+  one_passed,   // One more test has run.
+  some_passed,  // The number of tests is not known.
+  none_ran,     // This part of the suite has no test that ran, unless another line counts some.
+  cached,       // An earlier result is repeated.
+  was_a_suite,  // The last failure only sums up others.
+  opens_section,
+  panics,  // It opens a section, and is also output.
+  closes_section,
+  separates,  // The output of a test ends.
+  is_output,  // It only looks like a line of a later rule.
+};
+
+struct LineRule {
+  // It covers the whole line, without colours and margins. '*' is any text, '%' is a text without
+  // blanks, '@' is a number, and '~' is blanks. Braces mark the name or the count.
+  std::string_view pattern;
+  LineMeaning meaning;
+  bool needs_section = false;
+};
+
+// Of the rules that match a line, the first applies. So do all further ones that count.
+struct TestFormat {
+  std::string_view name;
+  std::vector<LineRule> rules;
+};
+
+const std::vector<TestFormat>& test_formats();
+
+// pytest -v, cargo and unittest -v leave such a line open while the test runs.
+inline constexpr std::string_view kLinesOfRunningTests[] = {"{%.py::%}", "test {%} ...",
+                                                            "{% (%)} ..."};
+
+// Returns the part between the braces, which may be empty, if the line matches.
+std::optional<std::string_view> match_line(std::string_view pattern, std::string_view line);
+
+}  // namespace keelson::programs

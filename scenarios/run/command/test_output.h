@@ -1,0 +1,49 @@
+// TestOutput: learns from a command's output which tests ran, and which of them failed.
+//
+// A command may run several frameworks, so each format of test_formats.h reads all lines.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace keelson::programs {
+
+struct TestResults {
+  struct Test {
+    std::string name;
+    std::string output = {};  // Its first and its last lines.
+  };
+  std::vector<Test> failed = {};
+  std::vector<Test> unfinished = {};
+  std::uint64_t count = 0;       // How many ran, as far as the output says.
+  bool is_count_known = false;   // If it is, 0 means that no test ran.
+  std::string cached_line = {};  // A line that repeats an earlier result.
+};
+
+class TestOutput {
+ public:
+  TestOutput();
+  ~TestOutput();
+  TestOutput(const TestOutput&) = delete;
+  TestOutput& operator=(const TestOutput&) = delete;
+
+  // REQUIRES: the descriptor is 1 or 2.
+  void add(int descriptor, std::string_view bytes);
+  // Takes a file that the command has written. It is ignored unless it is JUnit XML.
+  void add_file(std::string_view content);
+  TestResults finish();
+
+ private:
+  class Reader;
+  void end_line(std::string& line);
+
+  std::vector<Reader> readers_;
+  std::array<std::string, 2> partial_lines_;
+  std::string printed_xml_;
+  TestResults of_junit_;
+};
+
+}  // namespace keelson::programs

@@ -1,0 +1,184 @@
+// Tested by tests/tools/test_command.py.
+#include "scenarios/run/command/tested_command.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <utility>
+
+#include "scenarios/run/command/command_date.h"
+#include "scenarios/run/command/command_run.h"
+#include "scenarios/run/command/diagnosis.h"
+#include "scenarios/run/command/environment.h"
+#include "scenarios/run/command/stored_preemptions.h"
+#include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/search.h"
+
+namespace keelson::programs {
+
+namespace {
+
+// A baseline that needs another date or variable is given up at once, but only this often. Then it
+// runs to its end, so that a folder with a file of each day does not take a try for each.
+constexpr int kHastyBaselines = 5;
+constexpr int kMaxBaselines = 8;
+
+// Returns an empty text if the baseline has shown something worth testing.
+std::string why_vacuous(const RunRecord& record, const scenarios::Chances& chances,
+                        bool has_check) {
+  using scenarios::ChanceKind;
+  if (record.tests.is_count_known && record.tests.count == 0) return "no test ran";
+  if (!record.is_alone) return "";
+  if (has_check) {
+    return record.has_changed_files ? ""
+                                    : "the command changed no file, so a power loss tests nothing";
+  }
+  if (record.has_aws) {
+    return chances.count(ChanceKind::request) > 0 ? ""
+                                                  : "AWS got no request that a fault could strike";
+  }
+  if (record.processes == record.tool_processes) return "no test ran, only launchers and compilers";
+  if (chances.count(ChanceKind::thread) + chances.count(ChanceKind::process) > 0) return "";
+  return "nothing could be preempted, so only the clock and the random numbers varied; for a "
+         "command with one thread, try --check or --aws";
+}
+
+scenarios::Baseline summarize(const RunRecord& record, const scenarios::Chances& chances,
+                              const TestedCommand& test) {
+  const TestResults& tests = record.tests;
+  scenarios::Baseline baseline{
+      .tests = tests.is_count_known ? tests.count : 0,
+      .may_have_passing_tests =
+          !tests.failed.empty() && (!tests.is_count_known || tests.count > tests.failed.size()),
+      .processes = record.processes,
+      .tool_processes = record.tool_processes};
+  if (!record.has_ended) return baseline;
+  const std::string vacuity = why_vacuous(record, chances, test.check.has_value());
+  if (!vacuity.empty()) baseline.vacuities.push_back(vacuity);
+  if (!tests.cached_line.empty()) {
+    baseline.warnings.push_back("a result came from a cache, so switch that off: " +
+                                tests.cached_line);
+  }
+  if (record.seems_to_buffer) {
+    baseline.warnings.emplace_back(
+        "the command printed all its lines at once; if it buffers them, the check misses what it "
+        "has promised, so flush each line");
+  }
+  const bool may_lack_variable =
+      !record.findings.failures.empty() || (tests.is_count_known && tests.count == 0);
+  if (may_lack_variable && !test.left_out_variables.empty()) {
+    baseline.warnings.push_back(
+        scenarios::printable_text(fmt::format("if it works in your shell, pass on what it lacks "
+                                              "with --env NAME; these variables were left out: {}",
+                                              fmt::join(test.left_out_variables, " "))));
+  }
+  return baseline;
+}
+
+class CommandSearch final : public scenarios::Search {
+ public:
+  CommandSearch(TestedCommand test, std::shared_ptr<CommandDate> date)
+      : test_(std::move(test)), date_(std::move(date)) {}
+
+  void look_first(const Run& run) override {
+    if (baseline_) return;
+    chances_.begin_baseline();
+    for (int tries = 1; !try_baseline(run, tries <= kHastyBaselines) && tries < kMaxBaselines;
+         ++tries) {
+      date_->advance();
+    }
+    chances_.end_baseline();
+    baseline_ = summarize(record_, chances_, test_);
+    baseline_->date = date_->text();
+    for (const auto& [fingerprint, test] : record_.findings.failures)
+      orders_.failing_anyway.insert(fingerprint);
+    // A power loss would get the blame, or would hide the failure.
+    orders_.keeps_power = !orders_.failing_anyway.empty();
+    orders_.may_skip_to_new_year = !date_->has_met_certificate();
+  }
+
+  void prepare(std::uint64_t seed, const sim::ChoicesByStream* replayed) override {
+    seed_ = seed;
+    chances_.share_for(replayed == nullptr ? std::optional(seed) : std::nullopt);
+    orders_.preempts_by_rate =
+        replayed != nullptr && has_preemptions_by_rate(*replayed, test_.machine);
+    orders_.syncs = {};
+    longest_request_delay_.reset();
+  }
+
+  scenarios::Findings findings() const override {
+    scenarios::Findings all = record_.findings;
+    all.baseline = baseline_.value_or(scenarios::Baseline());
+    all.coverage = chances_.coverage();
+    for (auto& [fingerprint, test] : all.failures) test.seed = seed_;
+    return all;
+  }
+
+  scenarios::Diagnosis diagnose(std::uint64_t seed, const std::string& fingerprint,
+                                const Run& run) override {
+    return diagnose_failure(seed, fingerprint, [&](const Experiment& experiment) {
+      prepare(experiment.seed, experiment.choices ? &*experiment.choices : nullptr);
+      orders_.syncs = experiment.syncs;
+      longest_request_delay_ = experiment.longest_request_delay;
+      sim::Choices choices = experiment.choices
+                                 ? sim::Choices(*experiment.choices)
+                                 : sim::Choices(experiment.seed, sim::Choices::Recording::on);
+      const bool has_failed = run(choices).failure.has_value();
+      return ExperimentResult{has_failed, record_, choices.recorded()};
+    });
+  }
+
+  std::int64_t begin_run() override {
+    record_ = {};
+    chances_.begin_run();
+    return date_->epoch_ms();
+  }
+  scenarios::Chances& chances() override { return chances_; }
+  std::optional<Duration> longest_request_delay() const override { return longest_request_delay_; }
+
+  std::unique_ptr<Extension> join(Deployment& deployment) {
+    return make_command_run(deployment, test_, orders_, record_);
+  }
+
+ private:
+  // Returns false if the baseline must be repeated.
+  bool try_baseline(const Run& run, bool is_hasty) {
+    packaged::Program adapted = test_.program;
+    bool is_adapted = false;
+    orders_.is_void = [&](const CommandProcesses& processes) {
+      is_adapted |= adapt_to_tools(processes, adapted);
+      return is_hasty && (is_adapted || date_->has_met_future_file());
+    };
+    sim::Choices no_faults{sim::ChoicesByStream()};
+    (void)run(no_faults);
+    orders_.is_void = {};
+    test_.program = adapted;
+    return !is_adapted && !date_->has_met_future_file();
+  }
+
+  TestedCommand test_;
+  const std::shared_ptr<CommandDate> date_;
+  scenarios::Chances chances_;
+  std::optional<scenarios::Baseline> baseline_;
+
+  // These belong to the present or the last run.
+  std::uint64_t seed_ = 0;
+  RunOrders orders_;
+  std::optional<Duration> longest_request_delay_;
+  RunRecord record_;
+};
+
+}  // namespace
+
+void add_tested_command(TestedCommand test, Host host, System& system) {
+  if (test.check) stop_buffering(test.program, host.program);
+  const auto date = std::make_shared<CommandDate>();
+  host.program.observer = date;
+  const auto search = std::make_shared<CommandSearch>(std::move(test), date);
+  system.machines.push_back(std::move(host));
+  system.search = search;
+  system.extensions.emplace_back(
+      [search](Deployment& deployment) { return search->join(deployment); });
+}
+
+}  // namespace keelson::programs

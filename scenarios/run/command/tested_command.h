@@ -1,0 +1,27 @@
+// TestedCommand: a command whose exit code is the verdict, such as a test suite. It runs once, and
+// the storm lasts as long as it does. docs/testing/command.md is the manual. START HERE.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "scenarios/system/system.h"
+
+namespace keelson::programs {
+
+struct TestedCommand {
+  std::string machine;
+  packaged::Program program;
+  // If there is a check, the power fails during the program or at its exit. The check then runs on
+  // what the disk has kept.
+  std::optional<packaged::Program> check = {};
+  Duration timeout = std::chrono::minutes(15);       // For the program, and again for the check.
+  std::vector<std::string> left_out_variables = {};  // The caller has these, and the program not.
+};
+
+// Adds the test with its machine, and the search (scenarios/stage/search.h) that aims its faults.
+void add_tested_command(TestedCommand test, Host host, System& system);
+
+}  // namespace keelson::programs

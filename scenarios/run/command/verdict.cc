@@ -1,0 +1,141 @@
+// Tested by tests/tools/test_report_by_test.py.
+#include "scenarios/run/command/verdict.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include "scenarios/run/deployment/output/last_lines.h"
+#include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/secrets.h"
+
+namespace keelson::programs {
+
+namespace {
+
+constexpr std::size_t kLossesShown = 5;
+// If more tests were under way, the output does not tell which one is to blame.
+constexpr std::size_t kMaxUnfinishedTests = 3;
+
+struct OneFailure {
+  std::string kind;  // As in Report::fail().
+  scenarios::FailedTest test;
+};
+
+bool is_late(const CommandResult& result) {
+  return result.end == CommandResult::End::timed_out;
+}
+
+// A test may crash a child on purpose, so a crash counts only if a signal gave the exit code.
+bool has_crashed(const Ending& ending) {
+  constexpr int kFirstCodeOfSignals = 129;
+  return !is_late(ending.result) && ending.result.exit_code >= kFirstCodeOfSignals;
+}
+
+std::string losses_as_text(const std::vector<FileLoss>& losses) {
+  std::string text;
+  for (std::size_t i = 0; i < std::min(losses.size(), kLossesShown); ++i) {
+    text += "\n  " + losses[i].sentence;
+  }
+  if (losses.size() <= kLossesShown) return text;
+  return text + fmt::format("\n  In all, {} files lost something.", losses.size());
+}
+
+OneFailure failure_of_whole(const Ending& ending, Duration timeout) {
+  const CommandResult& result = ending.result;
+  const std::string how =
+      is_late(result) ? "did not finish within " + scenarios::say(timeout) : describe(result);
+  std::string reason = scenarios::stated_reason(result.output);
+  if (reason.empty() && has_crashed(ending)) reason = ending.last_crash;
+  LastLines output;
+  output.add(result.output);
+  return {is_late(result) ? "timeout" : how + scenarios::reason_suffix(result.output),
+          {.message = fmt::format("{}the {} {}{}{}{}{}", ending.prelude, ending.promise, how,
+                                  reason.empty() ? "" : ": ", reason, losses_as_text(ending.losses),
+                                  output.show("the " + ending.promise)),
+           .is_unfinished = is_late(result) || has_crashed(ending)}};
+}
+
+OneFailure failure_of_test(const TestResults::Test& test, const Ending& ending) {
+  const std::string reason = scenarios::stated_reason(test.output);
+  std::string message =
+      fmt::format("the test '{}' failed{}{}", test.name, reason.empty() ? "" : ": ", reason);
+  if (!test.output.empty()) {
+    message += "\n  output of the test:";
+    std::istringstream lines(test.output);
+    for (std::string line; std::getline(lines, line);) message += "\n    " + line;
+  } else if (ending.tests.failed.size() == 1) {
+    LastLines output;
+    output.add(ending.result.output);
+    message += output.show("the command");
+  }
+  return {"test " + test.name, {.name = test.name, .message = message}};
+}
+
+// A hang or a crash comes first, so that no failed assertion hides it.
+std::vector<OneFailure> failures_in(const Ending& ending, const OneFailure& whole) {
+  std::vector<OneFailure> failures;
+  const TestResults& tests = ending.tests;
+  if (tests.unfinished.size() <= kMaxUnfinishedTests) {
+    for (const TestResults::Test& test : tests.unfinished) {
+      const std::string message =
+          fmt::format("in the test '{}', {}", test.name, whole.test.message);
+      failures.push_back({"unfinished test " + test.name,
+                          {.name = test.name, .message = message, .is_unfinished = true}});
+    }
+  }
+  const bool is_unexplained =
+      tests.failed.empty() || !tests.unfinished.empty() || whole.test.is_unfinished;
+  if (failures.empty() && is_unexplained) failures.push_back(whole);
+  for (const TestResults::Test& test : tests.failed)
+    failures.push_back(failure_of_test(test, ending));
+  return failures;
+}
+
+// Only the report knows what the scenario accepts. It also counts the accepted failure.
+bool is_accepted(scenarios::RunContext& context, const std::string& promise,
+                 const OneFailure& failure) {
+  context.fail(promise, failure.kind, failure.test.message);
+  const bool is_excused = !context.report.failed();
+  context.report.withdraw_failure();
+  return is_excused;
+}
+
+}  // namespace
+
+void report_ending(scenarios::RunContext& context, const TestedCommand& test, const Ending& ending,
+                   const std::set<std::string>& failing_anyway, scenarios::Findings& findings) {
+  const auto cleaned = [&](const std::string& text) {
+    return scenarios::printable_text(scenarios::without_secrets(text, test.program.environment));
+  };
+  context.report.checked(ending.promise);
+  ++context.report.evidence().operations;
+  if (ending.result.succeeded() && !ending.tests.failed.empty()) {
+    context.report.warn(
+        cleaned(fmt::format("the command exited with 0, although it says that the test '{}' failed",
+                            ending.tests.failed.front().name)));
+  }
+  if (ending.result.succeeded() || context.report.failed()) return;
+
+  const OneFailure whole = failure_of_whole(ending, test.timeout);
+  findings.fingerprint_of_command = ending.promise + "/" + cleaned(whole.kind);
+  std::vector<OneFailure> failures;
+  for (OneFailure each : failures_in(ending, whole)) {
+    for (std::string* const text : {&each.kind, &each.test.name, &each.test.message})
+      *text = cleaned(*text);
+    each.test.fails_anyway = failing_anyway.contains(ending.promise + "/" + each.kind);
+    if (each.test.fails_anyway) each.test.message += "\n  It also fails without any fault.";
+    if (!is_accepted(context, ending.promise, each)) failures.push_back(std::move(each));
+  }
+  if (failures.empty()) return;
+  std::ranges::stable_partition(failures, [](const auto& each) { return !each.test.fails_anyway; });
+  OneFailure& first = failures.front();
+  first.test.is_first = true;
+  findings.seeds_failing_anyway = first.test.fails_anyway ? 1 : 0;
+  for (const OneFailure& each : failures)
+    findings.failures.emplace(ending.promise + "/" + each.kind, each.test);
+  context.fail(ending.promise, first.kind, first.test.message);
+}
+
+}  // namespace keelson::programs

@@ -1,0 +1,31 @@
+// Turns the end of a tested command, or of its check, into one failure for each failed test.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "scenarios/run/command/file_history.h"
+#include "scenarios/run/command/test_output.h"
+#include "scenarios/run/command/tested_command.h"
+#include "scenarios/run/deployment/command.h"
+#include "scenarios/stage/findings.h"
+#include "scenarios/stage/scenario.h"
+
+namespace keelson::programs {
+
+struct Ending {
+  std::string promise;  // "command" or "check".
+  CommandResult result;
+  std::string last_crash;
+  TestResults tests = {};
+  std::string prelude = {};  // The message begins with it.
+  std::vector<FileLoss> losses = {};
+};
+
+// Adds the failures that the scenario does not accept to `findings`, and fails the run with the
+// one that matters most. `failing_anyway` has the fingerprints of the baseline's failures.
+void report_ending(scenarios::RunContext& context, const TestedCommand& test, const Ending& ending,
+                   const std::set<std::string>& failing_anyway, scenarios::Findings& findings);
+
+}  // namespace keelson::programs

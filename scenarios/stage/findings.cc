@@ -1,0 +1,32 @@
+// Tested by tests/tools/test_report_by_test.py.
+#include "scenarios/stage/findings.h"
+
+#include <utility>
+
+namespace keelson::scenarios {
+
+std::uint64_t Coverage::struck_chances() const {
+  std::set<std::uint64_t> numbers;
+  for (const std::uint64_t each : struck) numbers.insert(each / outcomes);
+  return numbers.size();
+}
+
+void Findings::add(const Findings& other) {
+  baseline = other.baseline;
+  seeds_failing_anyway += other.seeds_failing_anyway;
+  for (const auto& [kind, more] : other.coverage) {
+    Coverage& sum = coverage.try_emplace(kind, more).first->second;
+    // A shard on another host may have another baseline, whose numbers mean other chances.
+    if (sum.chances == more.chances) sum.struck.insert(more.struck.begin(), more.struck.end());
+  }
+  const auto rank = [](const FailedTest& test) { return std::pair(!test.is_first, test.seed); };
+  for (const auto& [fingerprint, test] : other.failures) {
+    const auto [known, is_new] = failures.try_emplace(fingerprint, test);
+    if (is_new) continue;
+    const std::uint64_t seeds = known->second.seeds + test.seeds;
+    if (rank(test) < rank(known->second)) known->second = test;
+    known->second.seeds = seeds;
+  }
+}
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,63 @@
+// Findings: what the runs of a tested command have shown. They add up over seeds and shards.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace keelson::scenarios {
+
+// What the run without faults has shown.
+struct Baseline {
+  std::string date = {};    // "2026-01-01".
+  std::uint64_t tests = 0;  // 0 if the output does not say.
+  bool may_have_passing_tests = false;
+  std::uint64_t processes = 0;
+  std::uint64_t tool_processes = 0;         // The launchers and compilers among them.
+  std::vector<std::string> vacuities = {};  // Each says why seeds that pass prove nothing.
+  std::vector<std::string> warnings = {};
+};
+
+// How many chances of one kind were used (chances.h).
+struct Coverage {
+  std::string wording = {};  // A clause in which "{}" stands for "3 of 8".
+  std::uint64_t chances = 0;
+  std::uint64_t outcomes = 1;           // Each chance has this many.
+  std::uint64_t seeds_for_all = 0;      // So many consecutive seeds reach each chance once.
+  std::set<std::uint64_t> struck = {};  // Each is chance * outcomes + outcome.
+
+  std::uint64_t struck_chances() const;
+};
+
+// What further runs have shown about a failure.
+struct Diagnosis {
+  std::string text = {};
+  std::int64_t delay_ns = 0;  // If not 0, a delay this long is all that the failure needs.
+};
+
+struct FailedTest {
+  std::string name = {};  // Empty: the command or the check has failed as a whole.
+  std::string message = {};
+  bool fails_anyway = false;   // The baseline has the same failure.
+  bool is_unfinished = false;  // It hung or crashed.
+  std::uint64_t seeds = 1;     // In how many it failed.
+  std::uint64_t seed = 0;      // The message is from this one.
+  bool is_first = false;       // It is that run's own failure, which `shrink` would keep.
+  Diagnosis diagnosis = {};
+};
+
+struct Findings {
+  Baseline baseline = {};
+  std::map<std::string, Coverage> coverage = {};    // By kind.
+  std::map<std::string, FailedTest> failures = {};  // By fingerprint.
+  std::uint64_t seeds_failing_anyway = 0;           // They failed only as the baseline does.
+  // Earlier releases read no tests, and stored this fingerprint for the run.
+  std::string fingerprint_of_command = {};
+
+  // The result does not depend on the order.
+  void add(const Findings& other);
+};
+
+}  // namespace keelson::scenarios
