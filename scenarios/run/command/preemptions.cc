@@ -27,7 +27,8 @@ Preemptions::Preemptions(scenarios::RunContext& context, scenarios::Chances& cha
       delays_(delays),
       // A replay can have only a choice whose weight is not 0.
       style_(static_cast<Style>(context.choices.stream(kStyleStream)
-                                    .choose_weighted({2'000'000, 1'000'000, 1'000'000, 1}))) {}
+                                    .choose_weighted({2'000'000, 1'000'000, 1'000'000, 1}))),
+      spares_first_threads_(context.choices.stream("plan/test/first").chance(500'000)) {}
 
 void Preemptions::after_call(Caller& caller, const CommandProcesses::Known& process) {
   if (process.is_tool) return;
@@ -93,11 +94,12 @@ void Preemptions::walk(Caller& caller, Watched& thread) {
   constexpr std::uint32_t kPassesOfNewPlace = 8;
   // A stop shows a race only if the other threads get on meanwhile.
   const bool is_other_stopped = walker_ != 0 && context_.world.now() < walker_stops_until_;
-  const std::uint32_t divisor = is_other_stopped ? 4 : 1;
+  const bool is_first = caller.thread_id == caller.process.id;
+  const std::uint32_t divisor = is_first && spares_first_threads_ ? 16 : is_other_stopped ? 3 : 1;
   const std::uint64_t choice = draw(thread, 1'000'000 / divisor, kLetsOthersGoFirst + 1);
   if (choice == 0) return;
   if (choice == kLetsOthersGoFirst) {
-    if (caller.thread_id == caller.process.id) caller.let_others_go_first();
+    if (is_first) caller.let_others_go_first();
     return;
   }
   std::uint32_t places = 0;
@@ -109,8 +111,8 @@ void Preemptions::walk(Caller& caller, Watched& thread) {
     }
     ++places;
     const bool is_new = ++walks_past_[address] <= kPassesOfNewPlace;
-    return (is_new ? 2'000'000 / (3 + new_places++) : 600'000 / (3 + places * places) + 500) /
-           divisor;
+    if (is_new) return 2'000'000 / (3 + new_places++);
+    return is_other_stopped ? 500 : 600'000 / (3 + places * places) + 500;
   });
   if (walker_ == caller.thread_id) walker_ = 0;
 }

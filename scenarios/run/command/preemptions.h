@@ -61,6 +61,8 @@ class Preemptions {
   scenarios::Chances& chances_;
   std::vector<ThreadDelay>& delays_;
   const Style style_;
+  // If the thread that starts the others is held up, they may not overlap any more.
+  const bool spares_first_threads_;
   std::map<int, Watched> threads_;                         // By id.
   std::map<std::string, std::uint64_t> threads_by_label_;  // How many each process has had.
   std::map<std::uint64_t, std::uint32_t> walks_past_;      // By the instruction's address.
