@@ -162,7 +162,7 @@ void Raft::follow_configuration() {
     }
   }
   for (const NodeId id : now.nodes()) {
-    if (id != options_.id && !progress_.contains(id)) add_progress(id);
+    if (id != options_.id) add_progress(id);  // One that is there stays as it is.
   }
 }
 

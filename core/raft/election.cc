@@ -129,7 +129,6 @@ void Raft::on_request_vote_reply(NodeId from, const RequestVoteReply& vote, Inst
   const bool vote_counts = !vote.pre_vote && role_ == Role::candidate &&
                            vote.term == persistent_.current_term;
   if (!pre_vote_counts && !vote_counts) return;  // It comes too late.
-  if (!configuration().is_voter(from)) return;
   votes_.insert(from);
   if (!is_quorum(configuration(), votes_)) return;
   pre_vote_counts ? become_candidate(now) : become_leader(now);

@@ -42,6 +42,12 @@ std::uint64_t LeaderSteps::reached_by_quorum(const ValueOf& value_of) {
 
 // What the old members have confirmed stays confirmed.
 void LeaderSteps::change_members() {
+  const raft::LogIndex committed = replica_.core.commit_index();
+  if (!may_be_own_entry(committed) || configuration_ > committed) {
+    group_.fail(
+        self_, "the order of changes",
+        "it changes the members before the last change and an entry of its term are committed");
+  }
   confirm_probes();
   renew_lease();
   configuration_ = replica_.core.configuration().index;
@@ -91,11 +97,14 @@ void LeaderSteps::check_lease() {
               "nine tenths of an election timeout");
 }
 
+bool LeaderSteps::may_be_own_entry(raft::LogIndex index) const {
+  const raft::LogStart& start = replica_.core.log_start();
+  if (index < start.index) return true;  // Its term is not known any more.
+  return (index > start.index ? replica_.core.log_entry(index).term : start.term) == term_;
+}
+
 void LeaderSteps::check_read_index(raft::LogIndex read_index) {
-  const raft::Raft& core = replica_.core;
-  if (read_index < core.log_start().index) return;  // Its term is not known any more.
-  const bool is_in_log = read_index > core.log_start().index;
-  if ((is_in_log ? core.log_entry(read_index).term : core.log_start().term) == term_) return;
+  if (may_be_own_entry(read_index)) return;
   group_.fail(self_, "the read index",
               fmt::format("it answers at index {}, before the first entry of its term {}",
                           read_index.value, term_.value));

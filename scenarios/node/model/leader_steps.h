@@ -1,7 +1,8 @@
 // Maps one leader's term to the model's steps: its win, rounds, changes of members and reads.
 //
-// The model has no clock and no log, so this class checks two more rules itself. A lease must end
-// in time, as the proof assumes. And a read must wait for the leader's first entry.
+// The model has no clock and no log, so this class checks the rules behind its assumptions. A lease
+// ends in time. Members change only from a committed configuration. Reads and such changes
+// wait for an entry of the leader's own term.
 #pragma once
 
 #include <optional>
@@ -33,6 +34,7 @@ class LeaderSteps {
   // Returns the highest value that a quorum has reached, and leaves that quorum in `quorum_`.
   template <typename ValueOf>
   std::uint64_t reached_by_quorum(const ValueOf& value_of);
+  bool may_be_own_entry(raft::LogIndex index) const;
   void change_members();
   void renew_lease();
 
