@@ -22,6 +22,8 @@ inline void use_production_limits(NodeConfig& config) {
   config.state_wal_bytes_limit = production.state_wal_bytes_limit;
   config.state_checkpoint_write_bytes = production.state_checkpoint_write_bytes;
   config.state_unsaved_bytes_limit = production.state_unsaved_bytes_limit;
+  config.state_slice_rows = production.state_slice_rows;
+  config.request_memory_bytes = production.request_memory_bytes;
   config.body_bytes_least = production.body_bytes_least;
 }
 

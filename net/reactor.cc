@@ -22,9 +22,10 @@ void Reactor::run() {
   CHECK(Fiber::current() == nullptr);
   while (true) {
     ++turn_;
-    do {
-      run_fibers();
-    } while (batch_ && batch_->run());
+    run_fibers();
+    // Fibers that keep sending must not keep the loop from reading what peers have answered.
+    const Instant poll_at = clock_.now() + std::chrono::milliseconds(5);
+    while (batch_ && batch_->run() && clock_.now() < poll_at) run_fibers();
     if (stop_requested_.exchange(false)) return;
     wait_for_events();
     if (batch_) batch_->run();

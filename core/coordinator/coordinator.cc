@@ -14,6 +14,30 @@ Error unavailable_because(Error error) {
   return {ErrorCode::unavailable, std::move(error.message)};
 }
 
+std::size_t bytes_read(const std::vector<std::optional<VersionedValue>>& values) {
+  std::size_t bytes = 0;
+  for (const auto& value : values) bytes += value ? value->value.size() : 0;
+  return bytes;
+}
+
+std::size_t bytes_read(const ScanReply& reply) {
+  std::size_t bytes = 0;
+  for (const ScannedRow& row : reply.rows) bytes += row.key.size() + row.value.value.size();
+  return bytes;
+}
+
+template <typename Read>
+auto metered(const ReadMeter& meter, Deadline deadline, const Read& read) {
+  constexpr std::size_t kMeteredBytesMin = 4 << 10;
+  auto result = read();
+  const std::size_t bytes = result ? bytes_read(*result) : 0;
+  if (bytes < kMeteredBytesMin || !meter.try_add || meter.try_add(bytes)) return result;
+  *result = {};
+  const Result<void> admitted = meter.wait(deadline);
+  result = admitted ? read() : admitted.error();
+  return result;
+}
+
 }  // namespace
 
 Coordinator::Coordinator(Env& env, CoordinatorOptions options, raft::RaftNode& raft,
@@ -130,7 +154,7 @@ Result<std::vector<std::optional<VersionedValue>>> Coordinator::get(std::vector<
                                                                     Deadline deadline) {
   using Values = std::vector<std::optional<VersionedValue>>;
   const Work work(ReadRequest{.keys = std::move(keys)});
-  return while_shards_move<Values>(deadline, [&]() -> Result<Values> {
+  const auto read = [&]() -> Result<Values> {
     const std::vector<Bytes>& all = std::get<ReadRequest>(work).keys;
     const auto group = only_group_of(all);
     if (!group) {
@@ -140,13 +164,17 @@ Result<std::vector<std::optional<VersionedValue>>> Coordinator::get(std::vector<
     }
     TRY(Answer&& answer, client_.ask(*group, work, deadline));
     return std::get<ReadReply>(std::move(answer)).values;
-  });
+  };
+  return metered(options_.read_meter, deadline,
+                 [&] { return while_shards_move<Values>(deadline, read); });
 }
 
 Result<ScanReply> Coordinator::scan(ScanRequest request, Deadline deadline) {
   CHECK(request.rows_limit > 0 && (request.to.empty() || request.from < request.to));
   CHECK(!request.folding || !request.folding->delimiter.empty());
-  return while_shards_move<ScanReply>(deadline, [&] { return scan_all(request, deadline); });
+  return metered(options_.read_meter, deadline, [&] {
+    return while_shards_move<ScanReply>(deadline, [&] { return scan_all(request, deadline); });
+  });
 }
 
 // Who leads nothing has not asked for a ceiling, and without one his time stands still. The one

@@ -7,6 +7,7 @@
 
 #include "core/base/cluster_identity.h"
 #include "core/coordinator/batch_hook.h"
+#include "core/coordinator/read_meter.h"
 #include "core/coordinator/timestamps.h"
 #include "core/raft/types.h"
 #include "core/runtime/clock.h"
@@ -37,6 +38,7 @@ struct CoordinatorOptions {
   Bytes (*mirror_list_of)(BytesView key) = nullptr;
   ClusterIdentity cluster = {};
   BatchHook batch_hook = {};
+  ReadMeter read_meter = {};
 
   GroupId default_group() const { return groups.front(); }
 };

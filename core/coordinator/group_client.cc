@@ -190,14 +190,15 @@ Result<Answer> GroupClient::forward(NodeId leader, GroupId group, const Work& wo
     ++counts_.refused_by_open_circuit;
     return Error{ErrorCode::unavailable, fmt::format("{} does not answer", to_string(leader))};
   }
-  const ForwardRequest request{.request_id = next_request_id_++,
-                               .group = group,
-                               .remaining = deadline.at - env_.clock.now(),
-                               .hops = 1,
-                               .now = timestamps_.now(),
-                               .work = work};
+  const std::uint64_t request_id = next_request_id_++;
+  const Bytes request = to_bytes(ForwardRequest{.request_id = request_id,
+                                                .group = group,
+                                                .remaining = deadline.at - env_.clock.now(),
+                                                .hops = 1,
+                                                .now = timestamps_.now(),
+                                                .work = work});
   ++counts_.forwarded;
-  auto bytes = peers_.call(leader, to_bytes(request), deadline);
+  auto bytes = peers_.call(leader, request, deadline);
   // Another call may have learned of a newer leader meanwhile.
   const bool is_the_same = circuit.leader == leader && circuit.term == term;
   if (!bytes && bytes.error().code == ErrorCode::invalid_argument) return std::move(bytes).error();
@@ -214,7 +215,7 @@ Result<Answer> GroupClient::forward(NodeId leader, GroupId group, const Work& wo
   if (is_the_same) circuit.failures = 0;
   SOMETIMES(env_.marks, "kv: forwarded to the leader");
   auto reply = forward_reply_from_bytes(*bytes);
-  if (!reply || reply->request_id != request.request_id ||
+  if (!reply || reply->request_id != request_id ||
       (reply->result && reply->result->index() != work.index())) {
     if (is_outside(group)) search_.on_failure(group, nodes_to_ask(group), leader);
     return Error{ErrorCode::timed_out, fmt::format("{} gave no usable reply", to_string(leader))};
@@ -236,7 +237,9 @@ void GroupClient::note_answer(GroupId group, NodeId from, const ForwardReply& re
   search_.on_failure(group, nodes_to_ask(group), from, hint);
 }
 
-Bytes GroupClient::serve_forwarded(BytesView bytes, std::size_t reply_bytes_max) {
+Bytes GroupClient::serve_forwarded(BytesView bytes, std::size_t reply_bytes_max,
+                                   const std::function<bool()>& is_congested) {
+  constexpr std::size_t kLargeReplyBytes = 64 << 10;
   ForwardReply reply;
   auto request = forward_request_from_bytes(bytes);
   if (!request) {
@@ -268,6 +271,12 @@ Bytes GroupClient::serve_forwarded(BytesView bytes, std::size_t reply_bytes_max)
     reply.leader = hint->leader;
   }
   Bytes whole = to_bytes(reply);
+  const bool is_large_read =
+      whole.size() >= kLargeReplyBytes && std::holds_alternative<ReadRequest>(request->work);
+  if (is_large_read && is_congested && is_congested()) {
+    reply.result = Error{ErrorCode::unavailable, "too many replies wait for the network"};
+    return to_bytes(reply);
+  }
   if (whole.size() <= reply_bytes_max) return whole;
   // Only a read has so large a reply. The caller would repeat it after any other error.
   reply.result = Error{ErrorCode::invalid_argument,

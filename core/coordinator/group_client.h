@@ -89,7 +89,9 @@ class GroupClient : public CeilingSource, public LeaderView {
 
   // What a peer's client asks of this node; encoded ForwardRequest to encoded ForwardReply. Never
   // passes it on. A reply that would exceed `reply_bytes_max` becomes invalid_argument.
-  Bytes serve_forwarded(BytesView request, std::size_t reply_bytes_max = SIZE_MAX);
+  // A large one becomes unavailable while `is_congested` returns true, and the peer asks again.
+  Bytes serve_forwarded(BytesView request, std::size_t reply_bytes_max = SIZE_MAX,
+                        const std::function<bool()>& is_congested = {});
 
   const GroupClientCounts& counts() const { return counts_; }
 

@@ -17,7 +17,6 @@ constexpr Duration kFinishTime = std::chrono::seconds(5);
 constexpr Duration kLookAfterInterval = std::chrono::seconds(1);
 // Decisions looked at in one turn.
 constexpr std::size_t kRecordsAtOnce = 64;
-constexpr std::size_t kOldVersionsAtOnce = 256;
 
 }  // namespace
 
@@ -150,9 +149,8 @@ void Resolver::look_after_records(GroupId group) {
 void Resolver::collect_garbage(GroupId group) {
   Bytes& from = collected_to_[group];
   const Bytes first = from.empty() ? Bytes(kHistoryRows) : from;
-  const auto rows = from.empty()
-                        ? old_versions_.scan(group, kOldVersionsAtOnce)
-                        : state_.scan(group, first, end_of(kHistoryRows), kOldVersionsAtOnce);
+  const auto rows = from.empty() ? old_versions_.scan(group, 1)
+                                 : state_.scan(group, first, end_of(kHistoryRows), 1);
   if (!rows) raft_.end_with_damaged_state(rows.error());
   if (rows->empty()) {
     from.clear();

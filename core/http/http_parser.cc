@@ -82,7 +82,10 @@ class HttpRequestParser::Grammar : public http::basic_parser<true> {
 
   void on_header_impl(error_code&) override {}
   void on_body_init_impl(const boost::optional<std::uint64_t>& length, error_code&) override {
-    if (length && !owner_.streams_body_) owner_.request_.body.reserve(*length);
+    // A head alone must not cost the memory that it announces.
+    constexpr std::uint64_t kReservedMax = 64 << 10;
+    if (!length || owner_.streams_body_) return;
+    owner_.request_.body.reserve(std::min(*length, kReservedMax));
   }
   std::size_t on_body_impl(beast::string_view piece, error_code&) override { return add(piece); }
   void on_chunk_header_impl(std::uint64_t size, beast::string_view, error_code&) override {

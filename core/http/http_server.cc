@@ -40,6 +40,7 @@ struct HttpServer::Session {
   bool waits_for_request = true;
   bool is_spare = false;       // It is beyond the limit, and serves one probe at most.
   bool answers_probe = false;  // It is spare, and its probe has no answer yet.
+  RequestMemory::Account* memory = nullptr;  // Null if memory has no bound.
   std::string out;
 };
 
@@ -237,8 +238,14 @@ bool HttpServer::drain(Deadline deadline) {
 }
 
 void HttpServer::serve(Session& session) {
-  while (serve_one(session)) {
+  std::optional<RequestMemory::Account> memory;
+  if (options_.memory != nullptr) session.memory = &memory.emplace(*options_.memory);
+  for (bool goes_on = true; goes_on;) {
+    goes_on = serve_one(session);
+    if (session.out.capacity() > RequestMemory::kSmallBytes) std::string().swap(session.out);
+    if (memory) memory->end_request();
   }
+  session.parser().reset();
   session.answers_probe = false;
   session.connection->shutdown_write();
   session.reader.read_away(kLingerBytes, Deadline::in(clock_, kLingerTime));
@@ -260,6 +267,9 @@ bool HttpServer::serve_one(Session& session) {
     case Reading::refused:
       return refuse(session, session.parser().error()->status, session.parser().error()->message);
     case Reading::complete:
+      if (session.memory != nullptr && !session.memory->admit_to_handler(request)) {
+        return refuse(session, 503, kShortOfMemory);
+      }
       return respond(session, nullptr);
     case Reading::streamed:
       break;
@@ -268,7 +278,8 @@ bool HttpServer::serve_one(Session& session) {
   RequestBody body(clock_, *session.connection, session.reader,
                    {.idle_time = options_.body_idle_time,
                     .window_time = options_.body_window_time,
-                    .window_bytes_min = options_.body_window_bytes_min});
+                    .window_bytes_min = options_.body_window_bytes_min},
+                   session.memory);
   request.body_source = &body;
   request.step_time = options_.handle_time;
   return respond(session, &body) && body.skip();
@@ -286,6 +297,11 @@ bool HttpServer::respond(Session& session, RequestBody* body) {
   watch.reset();
   if (!response.source) counted.reset();
   request.body_source = nullptr;
+  if (body != nullptr && body->lacks_memory()) return refuse(session, 503, kShortOfMemory);
+  if (session.memory != nullptr && !request.is("HEAD") &&
+      !session.memory->admit_response(response)) {
+    return refuse(session, 503, kShortOfMemory);
+  }
   const bool ends_with_connection =
       response.source && !response.source->size() && request.minor_version == 0;
   const bool close = draining_ || session.is_spare || !session.parser().keep_alive() ||
@@ -326,6 +342,12 @@ HttpServer::Reading HttpServer::read_request(Session& session) {
       }
     }
     if (parser.done()) return Reading::complete;
+    const bool is_large = parser.body_bytes() > RequestMemory::kSmallBytes;
+    if (is_large && session.memory != nullptr &&
+        !session.memory->admit_whole_body(parser.body_size(), parser.body_bytes())) {
+      refuse(session, 503, kShortOfMemory);
+      return Reading::closed;
+    }
     const Deadline deadline =
         had_head ? request_deadline : std::min(head_deadline, request_deadline);
     if (const auto more = reader.fill(kReadBytes, deadline); !more) {
@@ -364,6 +386,8 @@ bool HttpServer::stream(Session& session, BodySource& source) {
   const bool in_chunks = !size && session.parser().request().minor_version > 0;
   std::uint64_t sent = 0;
   for (bool is_end = false; !is_end;) {
+    const bool queues = session.memory != nullptr && size && sent > 0;
+    if (queues && !session.memory->admit_next_piece(*size - sent)) return false;
     const Result<Bytes> piece = source.next(Deadline::in(clock_, options_.handle_time));
     if (!piece) return false;
     is_end = piece->empty();

@@ -25,6 +25,7 @@
 namespace keelson::api {
 
 class RequestBody;
+class RequestMemory;
 
 struct HttpServerOptions {
   std::string listener;  // "admin", "s3": a label of metrics.
@@ -47,6 +48,7 @@ struct HttpServerOptions {
   const HttpHandler* long_waits = nullptr;
   // Fills in how the client is connected, before the request is handled. May be empty.
   std::function<void(const Connection&, HttpRequest&)> describe_client = {};
+  RequestMemory* memory = nullptr;  // It outlives the server. Null: memory has no bound.
 };
 
 class HttpServer {

@@ -51,6 +51,13 @@ class Rows {
   virtual Result<std::optional<std::uint64_t>> version(BytesView key) = 0;
   // The first rows, at most `limit`, of those from `from` to before `to`; an empty `to` is no end.
   virtual Result<std::vector<Row>> scan(BytesView from, BytesView to, std::size_t limit) = 0;
+  // Finds the same rows as scan(), and cuts each value to `value_bytes`.
+  virtual Result<std::vector<Row>> scan_heads(BytesView from, BytesView to, std::size_t limit,
+                                              std::size_t value_bytes) {
+    TRY(std::vector<Row> rows, scan(from, to, limit));
+    for (Row& row : rows) row.value.value = row.value.value.substr(0, value_bytes);
+    return rows;
+  }
   // Finds the same rows as scan(). A store need not read large values for it.
   virtual Result<std::vector<RowSize>> scan_sizes(BytesView from, BytesView to, std::size_t limit) {
     TRY(const std::vector<Row> rows, scan(from, to, limit));

@@ -16,15 +16,14 @@ namespace {
 
 // Rows looked at at a time where the number is not bounded by the request.
 constexpr std::size_t kPage = 256;
-// Where rows are folded most of a page may be read for nothing.
-constexpr std::size_t kFoldedPage = 32;
 
 // Calls visit(row) for the rows of a range, page by page, until it says false.
 template <typename Visit>
-Result<void> for_each_row(Rows& rows, BytesView from, BytesView to, const Visit& visit) {
+Result<void> for_each_row(Rows& rows, BytesView from, BytesView to, std::size_t value_bytes,
+                          const Visit& visit) {
   Bytes next(from);
   while (true) {
-    TRY(const std::vector<Row> page, rows.scan(next, to, kPage));
+    TRY(const std::vector<Row> page, rows.scan_heads(next, to, kPage, value_bytes));
     CHECK(page.size() <= kPage);
     for (const Row& row : page) {
       TRY(const bool goes_on, visit(row));
@@ -68,16 +67,20 @@ class SnapshotReader {
       do {
         const std::size_t wanted = request_.rows_limit - reply.rows.size();
         TRY(Part part, get_part({reply.covered_to, range.to}, wanted));
-        for (auto& [key, value] : part.rows) add_row(reply, key, std::move(value));
+        for (auto& [key, value] : part.rows) reply.rows.push_back({key, std::move(value)});
         reply.covered_to = std::move(part.covered_to);
       } while (reply.covered_to != range.to && reply.rows.size() < request_.rows_limit);
       return {};
     }
+    // The rows after a folded one are read for nothing, so pages grow only while none is folded.
+    std::size_t page = 1;
     do {
       const std::size_t wanted = request_.rows_limit - reply.rows.size();
-      TRY(Part part, get_part({reply.covered_to, range.to}, std::min(wanted, kFoldedPage)));
+      TRY(Part part, get_part({reply.covered_to, range.to}, std::min(wanted, page)));
       const Bytes before = reply.covered_to;
       fold(reply, std::move(part));
+      const bool has_folded = !reply.rows.empty() && reply.rows.back().value.version == 0;
+      page = has_folded ? 1 : std::min(2 * page, kPage);
       CHECK(reply.covered_to.empty() || reply.covered_to > before);
     } while (reply.covered_to != range.to && reply.rows.size() < request_.rows_limit);
     return {};
@@ -90,7 +93,8 @@ class SnapshotReader {
   };
 
   Result<Part> get_part(const KeyRange& range, std::size_t limit) {
-    TRY(std::vector<Row> newest, rows_.scan(range.from, range.to, limit));
+    TRY(std::vector<Row> newest,
+        rows_.scan_heads(range.from, range.to, limit, request_.value_octets));
     CHECK(newest.size() <= limit);
     Part part;
     part.covered_to = newest.size() < limit ? range.to : newest.back().key + '\0';
@@ -111,7 +115,7 @@ class SnapshotReader {
       }
       const std::size_t at = key.find(request_.folding->delimiter, request_.folding->after);
       if (at == Bytes::npos) {
-        add_row(reply, key, std::move(value));
+        reply.rows.push_back({key, std::move(value)});
         continue;
       }
       Bytes common = key.substr(0, at + request_.folding->delimiter.size());
@@ -124,11 +128,6 @@ class SnapshotReader {
       return;
     }
     reply.covered_to = std::move(part.covered_to);
-  }
-
-  void add_row(ReadReply& reply, const Bytes& key, VersionedValue value) const {
-    if (value.value.size() > request_.value_octets) value.value.resize(request_.value_octets);
-    reply.rows.push_back({key, std::move(value)});
   }
 
   Result<bool> sees(Timestamp version) {
@@ -149,7 +148,8 @@ class SnapshotReader {
   Result<void> add_old(BytesView from, BytesView to, std::map<Bytes, VersionedValue>& found) {
     const Bytes first = history_row(from, Timestamp());
     const Bytes last = to.empty() ? end_of(kHistoryRows) : history_row(to, Timestamp());
-    return for_each_row(rows_, first, last, [&](const Row& row) -> Result<bool> {
+    const std::size_t value_bytes = request_.value_octets;
+    return for_each_row(rows_, first, last, value_bytes, [&](const Row& row) -> Result<bool> {
       TRY(OldVersion which, parse_history_row(row.key));
       if (which.end <= *request_.at) return true;
       const bool was_visible = Timestamp(row.value.version) <= *request_.at;
@@ -228,7 +228,7 @@ Result<Bytes> collect_versions(Rows& rows, Timestamp safe_point, BytesView from,
                                std::size_t limit) {
   const BytesView first = from.empty() ? kHistoryRows : from;
   if (!first.starts_with(kHistoryRows)) return Bytes();
-  TRY(const std::vector<Row> old, rows.scan(first, end_of(kHistoryRows), limit));
+  TRY(const std::vector<Row> old, rows.scan_heads(first, end_of(kHistoryRows), limit, 0));
   CHECK(old.size() <= limit);
   for (const Row& row : old) {
     TRY(const OldVersion which, parse_history_row(row.key));
@@ -240,7 +240,12 @@ Result<Bytes> collect_versions(Rows& rows, Timestamp safe_point, BytesView from,
 Result<bool> holds(Rows& rows, const Condition& condition) {
   if (condition.kind == Condition::Kind::range_is) {
     RangeDigest digest;
-    TRY(for_each_row(rows, condition.key, condition.end, [&](const Row& row) -> Result<bool> {
+    if (condition.version == digest.value()) {
+      // One row shows that the range is not empty, however many it has.
+      TRY(const std::vector<Row> first, rows.scan_heads(condition.key, condition.end, 1, 0));
+      return first.empty();
+    }
+    TRY(for_each_row(rows, condition.key, condition.end, 0, [&](const Row& row) -> Result<bool> {
       digest.add(row.key, row.value.version);
       return true;
     }));

@@ -42,6 +42,7 @@ struct ListenerLimits {
   std::size_t connections_max;  // Of each listener.
   Duration handle_time;  // From a request to its answer, or to the next step of one that streams.
   Duration probe_budget;
+  api::RequestMemory* memory = nullptr;  // All listeners share it.
 };
 
 // Calls `listen` until it succeeds or fails for good. After a reboot the machine may not have its

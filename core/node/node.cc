@@ -13,6 +13,7 @@
 #include "core/dynamodb/store/table_keys.h"
 #include "core/events/destinations.h"
 #include "core/events/mover.h"
+#include "core/http/request_memory.h"
 #include "core/node/cluster_shape.h"
 #include "core/node/collector_contexts.h"
 #include "core/node/job_wakeups.h"
@@ -234,7 +235,9 @@ Node::Node(Env& env, NodeConfig config, raft::RaftObserver* observer)
       admin_keys_(config_.admin_keys),
       listener_tls_(config_.tls),
       peer_certificate_(config_.peer_tls.certificate),
-      observer_(observer) {
+      observer_(observer),
+      request_memory_(std::make_unique<api::RequestMemory>(env.scheduler, metrics_,
+                                                           config_.request_memory_bytes)) {
   metrics_.before_rendering([this] {
     if (!raft_) return;
     refresh_metrics(metrics_, {*raft_, *coordinator_, *wal_, *state_, env_.disk, config_.node_id});
@@ -333,6 +336,9 @@ void Node::build_groups() {
                                              .mirror_list_of = api::s3::mirror_list_of,
                                              .cluster = cluster(),
                                              .batch_hook = config_.batch_hook};
+  coordinator_options.read_meter = {
+      .try_add = std::bind_front(&api::RequestMemory::try_add_read, request_memory_.get()),
+      .wait = std::bind_front(&api::RequestMemory::admit_read, request_memory_.get())};
   for (const auto& [id, address] : config_.peers) coordinator_options.peers.push_back(id);
   for (std::size_t i = 0; i < config_.group_count; ++i) {
     add_group(GroupId(i), identity_.founders);
@@ -392,7 +398,8 @@ Result<void> Node::open_listeners() {
       env_,
       ListenerLimits{.connections_max = config_.connections_max,
                      .handle_time = std::max(config_.request_timeout, config_.probe_timeout),
-                     .probe_budget = config_.probe_timeout},
+                     .probe_budget = config_.probe_timeout,
+                     .memory = request_memory_.get()},
       *siblings_, metrics_);
   using api::ProbeStyle;
   TRY(const auto proxies, access::TrustedProxies::parse(config_.trusted_proxies));
@@ -551,7 +558,8 @@ Bytes Node::on_call(NodeId from, Bytes request) {
     case Calls::Kind::forwarded:
       if (coordinator_ == nullptr) return {};
       return coordinator_->client().serve_forwarded(BytesView(request).substr(1),
-                                                    transport_->call_bytes_max(from));
+                                                    transport_->call_bytes_max(from),
+                                                    [&] { return transport_->is_congested(from); });
     case Calls::Kind::placement:
       if (placement_ == nullptr) return {};
       return placement_->serve(BytesView(request).substr(1));

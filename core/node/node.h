@@ -179,6 +179,7 @@ class Node : private raft::TransportHandler {
   std::string peer_certificate_;
   raft::RaftObserver* const observer_;
   api::Metrics metrics_;
+  const std::unique_ptr<api::RequestMemory> request_memory_;
 
   storage::Identity identity_;
   Exclusion exclusion_{env_};

@@ -141,6 +141,9 @@ Result<void> validate(const NodeConfig& config) {
   if (config.cores < 1 || config.cores > kCoresMax) {
     return wrong("cores", fmt::format("must be 1 to {}", kCoresMax));
   }
+  if (config.request_memory_bytes < 64 << 10) {
+    return wrong("request-memory-bytes", "must be at least 65536");
+  }
   if (config.connections_max < 1) return wrong("connections-max", "must be at least 1");
   if (config.group_count < 1 || config.group_count > 1024) {
     return wrong("groups", "must be 1 to 1024");

@@ -32,6 +32,8 @@ Result<void> Node::open_state(Deadline deadline) {
                                 .free_bytes_kept = config_.state_unsaved_bytes_limit / 4,
                                 .checkpoint_write_bytes = config_.state_checkpoint_write_bytes,
                                 .body_bytes_least = config_.body_bytes_least};
+  options.slice_rows = config_.state_slice_rows;
+  options.on_row = config_.on_state_row;
   if (identity_.format == storage::kDirectoryFormat) {
     options.place_of = [this](GroupId group, raft::LogIndex index) {
       return wal_->place_of(group, index);

@@ -8,6 +8,7 @@
 #include "core/aws/service_of_request.h"
 #include "core/aws/unsigned_calls.h"
 #include "core/base/check.h"
+#include "core/http/request_memory.h"
 #include "core/http/xml.h"
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/buckets/bucket_region.h"
@@ -486,10 +487,11 @@ HttpResponse S3Adapter::answer(const HttpRequest& http, const std::string& id,
 
 HttpResponse S3Adapter::refusal(const HttpRequest& head, int status,
                                 std::string_view message) const {
+  const ErrorType& busy = message == kShortOfMemory ? error::slow_down : error::service_unavailable;
   const ErrorType& kind = status == 413   ? error::entity_too_large
                           : status == 408 ? error::request_timeout
                           : status == 501 ? error::not_implemented
-                          : status == 503 ? error::service_unavailable
+                          : status == 503 ? busy
                                           : error::bad_request;
   const std::string id = ids_.next_short();
   // S3 answers both with 400, where HTTP has a status of its own.

@@ -69,6 +69,7 @@ Result<void> StateStore::Parts::open(Deadline deadline) {
   files->set_deadline(Deadline::never());
   files->set_pages_together(options.checkpoint_write_bytes);
   files->set_pause([this] { env.scheduler.sleep_for(Duration(1)); });
+  files->set_pacer(pacer);
   saver.start();
   return {};
 }

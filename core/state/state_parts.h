@@ -50,6 +50,9 @@ class StateStore::Parts {
   const StateStoreOptions options;
   const std::unique_ptr<SqliteFiles> files;
 
+  Pacer pacer{env.scheduler, options.slice_rows, options.on_row};
+  // Scans queue here first, so applying and reads of keys wait for one scan at most.
+  FiberLock scans{env.scheduler};
   AppliedState applied{env.scheduler};
   StateWriter writer{env.scheduler, *files, options.tokens_remembered};
   StateBodies bodies{env, options.place_of};

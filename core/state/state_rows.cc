@@ -12,6 +12,7 @@
 namespace keelson::kv {
 
 Result<void> StateReader::open(SqliteFiles& files) {
+  files_ = &files;
   // The writer has half of the memory, and the cache of rows an eighth.
   TRY(database_, SqliteDatabase::open(files, {.cache_bytes = options_.cache_bytes / 8 * 3}));
   TRY(find_version_, database_->prepare(sql::kFindVersion));
@@ -30,6 +31,13 @@ const std::optional<VersionedValue>* StoreRows::find_unsaved(BytesView key) cons
 }
 
 Result<std::optional<VersionedValue>> StoreRows::get(BytesView key) {
+  reader_.files_->yield_if_due();
+  auto found = find(key);
+  if (found && *found) reader_.files_->count_bytes((*found)->value.size());
+  return found;
+}
+
+Result<std::optional<VersionedValue>> StoreRows::find(BytesView key) {
   if (const auto* const unsaved = find_unsaved(key)) return *unsaved;
   if (const auto known = reader_.cache_.find(store_, key)) {
     if (!known->version) return std::optional<VersionedValue>();
@@ -79,73 +87,6 @@ Result<std::optional<std::uint64_t>> StoreRows::saved_version(BytesView key) {
   row.bind(1, store_).bind(2, key);
   TRY(const bool is_row, row.step());
   return is_row ? std::optional(row.integer(0)) : std::nullopt;
-}
-
-// The two functions make the second member of a Found, from memory and from the database.
-template <typename Found, typename OfUnsaved, typename OfSaved>
-Result<std::vector<Found>> StoreRows::scan_as(BytesView from, BytesView to, std::size_t limit,
-                                              OfUnsaved of_unsaved, OfSaved of_saved) {
-  CHECK(applied_.lock.is_held());
-  // What memory has, the newest first; nothing where the key was removed. Copied before the
-  // database is read: what is saved meanwhile leaves memory.
-  std::map<Bytes, std::optional<decltype(of_unsaved(VersionedValue()))>, std::less<>> rows;
-  std::size_t removed = 0;
-  for (const Unsaved* const unsaved : {&applied_.unsaved, &applied_.saving}) {
-    const auto found = unsaved->stores().find(store_);
-    if (found == unsaved->stores().end()) continue;
-    const UnsavedRows::Content& content = found->second.content;
-    // So many rows suffice, whatever is behind them.
-    std::size_t live = 0;
-    for (auto row = content.lower_bound(from);
-         row != content.end() && (to.empty() || to.compare(row->first) > 0) && live < limit;
-         ++row) {
-      const auto [place, is_new] = rows.try_emplace(row->first);
-      if (!is_new) continue;
-      if (row->second) place->second = of_unsaved(*row->second);
-      ++(row->second ? live : removed);
-    }
-  }
-  applied_.removals_passed += removed;
-  const std::size_t wanted = limit > INT64_MAX - removed ? INT64_MAX : limit + removed;
-  SqliteStatement& saved = to.empty() ? reader_.scan_to_end_ : reader_.scan_;
-  saved.bind(1, store_).bind(2, from);
-  if (!to.empty()) saved.bind(3, to);
-  saved.bind(to.empty() ? 3 : 4, std::uint64_t{wanted});
-  TRY(for_each_row(saved, [&]() -> Result<void> {
-    const auto [row, is_new] = rows.try_emplace(Bytes(saved.bytes(0)));
-    if (!is_new) return {};
-    TRY(row->second, of_saved(saved));
-    return {};
-  }));
-  std::vector<Found> found;
-  for (auto& [key, value] : rows) {
-    if (found.size() == limit) break;
-    if (value) found.push_back({key, *std::move(value)});
-  }
-  return found;
-}
-
-Result<std::vector<Row>> StoreRows::scan(BytesView from, BytesView to, std::size_t limit) {
-  const auto of_unsaved = [](const VersionedValue& value) { return value; };
-  const auto of_saved = [this](const SqliteStatement& row) -> Result<VersionedValue> {
-    VersionedValue found{.value = {}, .version = row.integer(1)};
-    TRY(found.value, reader_.bodies_.value_of(row, 2));
-    return found;
-  };
-  return scan_as<Row>(from, to, limit, of_unsaved, of_saved);
-}
-
-Result<std::vector<RowSize>> StoreRows::scan_sizes(BytesView from, BytesView to,
-                                                   std::size_t limit) {
-  const auto of_unsaved = [](const VersionedValue& value) { return value.value.size(); };
-  const auto of_saved = [](const SqliteStatement& row) -> Result<std::size_t> {
-    if (!row.is_text(2)) return row.bytes(2).size();
-    TRY(const BodyReference body, decode_body_reference(row.bytes(2)));
-    return std::size_t{body.size};
-  };
-  TRY(auto sizes, scan_as<RowSize>(from, to, limit, of_unsaved, of_saved));
-  for (RowSize& size : sizes) size.bytes += size.key.size();
-  return sizes;
 }
 
 Result<std::optional<BatchOutcome>> StoreRows::find_outcome(std::uint64_t number, BytesView token) {

@@ -29,6 +29,7 @@ class StateReader {
   const StateStoreOptions& options_;
   AppliedState& applied_;
   StateBodies& bodies_;
+  SqliteFiles* files_ = nullptr;  // Their pacer counts the rows in memory, too.
   std::unique_ptr<SqliteDatabase> database_;  // The statements end before it.
   SqliteStatement find_version_, find_value_, find_token_, scan_, scan_to_end_;
   RowCache cache_{options_.cache_bytes / 8};
@@ -45,6 +46,8 @@ class StoreRows final : public Rows {
   Result<std::optional<VersionedValue>> get(BytesView key) override;
   Result<std::optional<std::uint64_t>> version(BytesView key) override;
   Result<std::vector<Row>> scan(BytesView from, BytesView to, std::size_t limit) override;
+  Result<std::vector<Row>> scan_heads(BytesView from, BytesView to, std::size_t limit,
+                                      std::size_t value_bytes) override;
   Result<std::vector<RowSize>> scan_sizes(BytesView from, BytesView to, std::size_t limit) override;
   void put(BytesView key, VersionedValue value) override { write(key, std::move(value)); }
   void remove(BytesView key) override { write(key, std::nullopt); }
@@ -61,6 +64,9 @@ class StoreRows final : public Rows {
     std::optional<BodyReference> body = {};  // Where the value is, if not in the row.
   };
 
+  class Cursor;
+
+  Result<std::optional<VersionedValue>> find(BytesView key);
   template <typename Found, typename OfUnsaved, typename OfSaved>
   Result<std::vector<Found>> scan_as(BytesView from, BytesView to, std::size_t limit,
                                      OfUnsaved of_unsaved, OfSaved of_saved);

@@ -128,6 +128,8 @@ Result<std::vector<Bytes>> StateStore::apply(const std::vector<raft::Committed>&
   results.reserve(entries.size());
   Application application(*parts_);
   for (const raft::Committed& committed : entries) {
+    parts_->pacer.yield_if_due();
+    parts_->pacer.add_bytes(committed.entry.data.size());
     TRY(Bytes result, application.apply(committed.group, committed.entry));
     results.push_back(std::move(result));
     if (parts_->slices.is_awaited()) parts_->slices.read_awaited(committed.group);
@@ -190,6 +192,8 @@ StateStoreSizes StateStore::sizes() const {
 }
 
 Result<ReadOutcome> StateStore::read(GroupId group, const ReadRequest& request) {
+  std::optional<FiberLock::Hold> scanning;
+  if (request.range) scanning.emplace(parts_->scans);
   // Nothing is applied while the lock is held: what is read one by one is one moment.
   const FiberLock::Hold reading(parts_->applied.lock);
   StoreRows rows(parts_->reader, parts_->group(group).store);

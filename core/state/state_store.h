@@ -71,6 +71,9 @@ struct StateStoreOptions {
       {};
   // Open at the same time; more are refused.
   std::size_t snapshots_limit = 3;
+  // All reading and writing pauses for Raft after so many rows, or KiB (core/runtime/pacer.h).
+  std::size_t slice_rows = 1024;
+  std::function<void()> on_row = {};  // Only simulations set it.
 };
 
 // For metrics.

@@ -185,6 +185,7 @@ SqliteStatement& SqliteStatement::bind_text(int parameter, BytesView value) {
 }
 
 Result<bool> SqliteStatement::step() {
+  database_->files_.yield_if_due();
   const SqliteDatabase::Call call(*database_);
   int code = sqlite3_step(statement_);
   if (call.fiber_was_killed()) code = sqlite3_reset(statement_);  // For whoever uses it next.

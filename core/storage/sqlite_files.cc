@@ -145,6 +145,7 @@ Result<std::size_t> SqliteFiles::read_header(std::span<char> into, std::uint64_t
 }
 
 Result<void> SqliteFiles::read_page(std::span<char> into, std::uint64_t offset) {
+  yield_if_due();  // A statement without rows, such as VACUUM, may read the whole file.
   if (failure_) return *failure_;
   CHECK(into.size() == kPageSize && offset % kPageSize == 0);
   // A checkpoint that did not come to the end has synced nothing, and yet is read from here.

@@ -52,6 +52,7 @@
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/runtime/disk.h"
+#include "core/runtime/pacer.h"
 #include "core/storage/page_checksums.h"
 
 namespace keelson {
@@ -119,6 +120,15 @@ class SqliteFiles {
   // What a call does after every 256 KiB that it has written, if it is set: it may suspend, so that
   // a large transaction or checkpoint does not keep everybody else waiting.
   void set_pause(std::function<void()> pause) { pause_ = std::move(pause); }
+  // From now on, every row of a statement and every page that is read is a step of `pacer`, which
+  // outlives the connections.
+  void set_pacer(Pacer& pacer) { pacer_ = &pacer; }
+  void yield_if_due() {
+    if (pacer_ != nullptr) pacer_->yield_if_due();
+  }
+  void count_bytes(std::size_t bytes) {
+    if (pacer_ != nullptr) pacer_->add_bytes(bytes);
+  }
   // False while there are any.
   bool wal_is_written() const { return gathered_.empty(); }
 
@@ -186,6 +196,7 @@ class SqliteFiles {
   // Frames of a transaction that has not committed yet, and where they belong.
   std::function<Result<void>(std::uint64_t salt)> before_wal_begins_;
   std::function<void()> pause_;
+  Pacer* pacer_ = nullptr;
   std::uint64_t written_since_pause_ = 0;
   Bytes gathered_;
   std::uint64_t gathered_at_ = 0;

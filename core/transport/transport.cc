@@ -199,6 +199,10 @@ std::size_t Transport::call_bytes_max(NodeId peer) const {
   return body_bytes_max(find(peer)) - sizeof next_request_id_;
 }
 
+bool Transport::is_congested(NodeId id) const {
+  return is_connected(id) && find(id)->outgoing.bytes() >= 2 * options_.outgoing_bytes_max;
+}
+
 // A peer ends the session at a frame that is too large, and every call on it would fail.
 void Transport::enqueue(Peer& peer, Outbox::Lane lane, FrameKind kind, Bytes body,
                         std::size_t room) {
@@ -487,9 +491,10 @@ void Transport::on_request(Peer& peer, BytesView body) {
     SOMETIMES(env_.marks, "transport: call refused, too many");
     return;
   }
-  calls_.spawn("peer call", [this, &peer, id = read_u64(body), request = Bytes(body.substr(8))] {
-    serve_call(peer, id, request);
-  });
+  calls_.spawn("peer call",
+               [this, &peer, id = read_u64(body), request = Bytes(body.substr(8))]() mutable {
+                 serve_call(peer, id, std::move(request));
+               });
 }
 
 void Transport::serve_call(Peer& peer, std::uint64_t request_id, Bytes request) {

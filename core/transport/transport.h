@@ -118,6 +118,8 @@ class Transport : public MessageSender {
   // Returns the size of the largest request or reply that this peer takes. An empty reply is sent
   // in the place of a larger one.
   std::size_t call_bytes_max(NodeId peer) const;
+  // Replies are never dropped. True while they have filled the queue to the peer twice over.
+  bool is_congested(NodeId peer) const;
 
   bool is_connected(NodeId peer) const;
   // Where it listens. REQUIRES: started.

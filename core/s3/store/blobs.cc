@@ -230,14 +230,15 @@ Result<Bytes> BlobSource::next(Deadline deadline) {
   const std::uint64_t in_blob = piece.first + within;
   const auto number = static_cast<std::uint32_t>(in_blob / piece.chunk_bytes);
   const std::string& bucket = piece.bucket.empty() ? bucket_ : piece.bucket;
-  const auto found = context_.store.get({chunk_key(bucket, piece.blob, number)}, deadline);
+  auto found = context_.store.get({chunk_key(bucket, piece.blob, number)}, deadline);
   if (!found) return Error{ErrorCode::unavailable, found.error().message};
   if (!(*found)[0]) return Error{ErrorCode::not_found, "a chunk of an object that is no more"};
-  const Bytes& chunk = (*found)[0]->value;
+  Bytes& chunk = (*found)[0]->value;
   const std::size_t skipped = in_blob % piece.chunk_bytes;
   CHECK(skipped < chunk.size());
   const std::uint64_t wanted = std::min(range_.count - sent_, piece.size - within);
-  Bytes octets = chunk.substr(skipped, static_cast<std::size_t>(wanted));
+  const bool is_whole = skipped == 0 && wanted >= chunk.size();
+  Bytes octets = is_whole ? std::move(chunk) : chunk.substr(skipped, wanted);
   sent_ += octets.size();
   return octets;
 }

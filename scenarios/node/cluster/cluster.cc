@@ -31,6 +31,9 @@ class Cluster::Observer : public raft::RaftObserver, public raft::ReplicaObserve
   void on_removed(GroupId group) override {
     if (told_ != nullptr) told_->on_removed(machine_, group);
   }
+  void on_row() {
+    if (told_ != nullptr) told_->on_row(machine_);
+  }
   void on_state_changed(GroupId group) override {
     if (node_ == nullptr || told_ == nullptr) return;
     kv::StateStore& state = node_->state();
@@ -101,6 +104,9 @@ NodeConfig Cluster::config_of(std::size_t number) const {
   config.dynamodb_listen = address(number, kDynamodbPort);
   config.sqs_listen = address(number, kSqsPort);
   config.admin_listen = address(number, kAdminPort);
+  if (Observer* const observer = observers_[number - 1].get()) {
+    config.on_state_row = [observer] { observer->on_row(); };
+  }
   if (change_flags_) change_flags_(config);
   return config_of_core(std::move(config), core_of(id_of(number)));
 }

@@ -36,6 +36,8 @@ class ApplyObserver {
     (void)machine;
     (void)group;
   }
+  // The node is about to read or write one row of its state.
+  virtual void on_row(const sim::Machine& /*machine*/) {}
   // The state after applying up to the index has this digest.
   virtual void on_state(const sim::Machine& machine, GroupId group, raft::LogIndex index,
                         std::uint64_t digest) = 0;

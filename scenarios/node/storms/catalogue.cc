@@ -4,6 +4,7 @@
 #include "scenarios/node/storms/admin_storms.h"
 #include "scenarios/node/storms/bootstrap_storm.h"
 #include "scenarios/node/storms/claim_storms.h"
+#include "scenarios/node/storms/crowds.h"
 #include "scenarios/node/storms/deleted_space.h"
 #include "scenarios/node/storms/disk_storms.h"
 #include "scenarios/node/storms/dynamodb_storms.h"
@@ -42,6 +43,7 @@ const std::vector<Scenario>& all_scenarios() {
     all.push_back(bootstrap_storm());
     all.push_back(probe_bounds());
     all.push_back(without_leader());
+    all.push_back(crowds());
     all.push_back(deleted_space());
     all.push_back(full_disks());
     for (Scenario& scenario : transaction_storms()) all.push_back(std::move(scenario));

@@ -228,6 +228,11 @@ NodeConfig Storm::draw_config() {
   if (is_spread()) config.peer_calls_max = std::max<std::size_t>(config.peer_calls_max, 40);
   config.body_bytes_least =
       pick<std::uint64_t>(context_.choices.stream("storm/bodies"), {64 << 10, 100, 8});
+  // A node whose clock stands still never ends a pause, and so could serve no stale read.
+  if (!options_.broken_clocks) {
+    config.state_slice_rows =
+        pick<std::size_t>(context_.choices.stream("storm/slices"), {1024, 64, 8});
+  }
   // A scrub that blames a healthy replica ends its node, which fails the run.
   if (context_.choices.stream("storm/scrub").chance(100'000)) config.scrub_interval = seconds(1);
   config.batch_hook = batch_hook(std::bind_front(&BatchHolds::maybe_hold, &holds_), context_.trial);

@@ -23,6 +23,7 @@
 #include "scenarios/node/oracles/raft_checks.h"
 #include "scenarios/node/oracles/shard_checks.h"
 #include "scenarios/node/oracles/stamp_check.h"
+#include "scenarios/node/oracles/turn_check.h"
 #include "scenarios/node/oracles/wire_tap.h"
 #include "scenarios/node/storms/cluster_narrator.h"
 #include "scenarios/node/workloads/operator.h"
@@ -137,6 +138,9 @@ class Storm : public ApplyObserver {
   void on_founded(const sim::Machine& machine, GroupId group,
                   const raft::Configuration& founders) override;
   void on_removed(const sim::Machine& machine, GroupId group) override;
+  void on_row(const sim::Machine& machine) override {
+    turn_check_.on_row(machine.index(), context_.world.now());
+  }
   void on_state(const sim::Machine& machine, GroupId group, raft::LogIndex index,
                 std::uint64_t digest) override;
   void draw_operations();
@@ -173,6 +177,7 @@ class Storm : public ApplyObserver {
   StampCheck stamp_check_;
   ShardChecks shard_checks_;
   std::optional<StaleProbes> stale_probes_;
+  TurnCheck turn_check_{context_.report, config_.state_slice_rows};
   std::unique_ptr<WireTap> wire_tap_;
   std::vector<std::unique_ptr<LogTap>> log_taps_;
   std::unique_ptr<Cluster> cluster_;

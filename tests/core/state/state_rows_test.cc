@@ -98,5 +98,29 @@ TEST(StoreRowsTest, ARowThatWasNeverSavedLeavesNoTraceWhenItIsRemoved) {
   });
 }
 
+TEST(StoreRowsTest, AScanMissesNothingWhereverASaveEndsWithinIt) {
+  for (int ends_at = 1; ends_at <= 8; ++ends_at) {
+    OneMachine().run([&](Env& env) {
+      OpenReader open(env);
+      for (const char* const key : {"b", "e"}) open.save(key, 1);
+      const auto saving = {"a", "c", "d", "e", "f"};
+      for (const char* const key : saving) open.applied.saving.put(1, key, VersionedValue{"", 2});
+      open.applied.unsaved.put(1, "d", std::nullopt);
+      int steps = 0;
+      Pacer pacer(env.scheduler, 1, [&] {
+        if (++steps != ends_at) return;
+        for (const char* const key : saving) open.save(key, 2);
+        open.applied.saving = {};
+      });
+      open.state.files->set_pacer(pacer);
+      const FiberLock::Hold reading(open.applied.lock);
+      const auto found = StoreRows(open.reader, 1).scan("a", "", 10);
+      std::string text;
+      for (const Row& row : *found) text += row.key + std::to_string(row.value.version);
+      EXPECT_EQ(text, "a2b1c2e2f2") << ends_at;
+    });
+  }
+}
+
 }  // namespace
 }  // namespace keelson::kv

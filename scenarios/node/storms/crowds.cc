@@ -1,0 +1,149 @@
+// Crowds of clients upload, list and download at the same moment, on a healthy cluster whose limits
+// are so small that little data is large. Some clients hang up, also while they wait for memory.
+// The others must get the right answers, and TurnCheck bounds the work of each turn.
+#include "scenarios/node/storms/crowds.h"
+
+#include <fmt/format.h>
+
+#include "scenarios/node/storms/storm.h"
+#include "scenarios/protocols/http/http_client.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+class Crowds {
+ public:
+  explicit Crowds(RunContext& context)
+      : context_(context),
+        chance_(context.choices.stream("crowds/clients")),
+        storm_(context, {.groups = 1,
+                         .s3_clients = 1,
+                         .plan = FaultPlan{},
+                         .adjust = [this](NodeConfig& config) { draw_budgets(config); }}),
+        clients_(context.world.add_machine("crowd")) {}
+
+  void run() {
+    if (!storm_.set_up()) return;
+    storm_.nemesis().start();
+    const std::size_t reigns = storm_.claim().reigns().size();
+    clients_.start([this](Env& env) { send_crowds(env); });
+    if (!context_.demand("crowds", "the clients were not served", std::chrono::seconds(15),
+                         [this] { return is_done_; })) {
+      return;
+    }
+    if (storm_.claim().reigns().size() != reigns) {
+      return context_.fail("crowds", "the leader changed without a fault");
+    }
+    note_waits();
+    storm_.heal();
+    storm_.demand_progress();
+    if (!context_.report.failed()) storm_.check();
+  }
+
+ private:
+  static constexpr std::size_t kClients = 12;
+  static constexpr std::size_t kFoldersOfClient = 4;
+
+  void draw_budgets(NodeConfig& config) {
+    config.state_slice_rows = pick<std::size_t>(chance_, {16, 4, 1});
+    config.request_memory_bytes = pick<std::size_t>(chance_, {64 << 10, 256 << 10});
+    // An object in its record is read whole, as an item or a message is.
+    config.s3_inline_bytes_max = pick<std::size_t>(chance_, {4 << 10, 64 << 10});
+    config.s3_chunk_bytes = std::max<std::size_t>(config.s3_inline_bytes_max, 16 << 10);
+    const NodeConfig production;
+    config.request_timeout = production.request_timeout;
+    config.peer_calls_max = production.peer_calls_max;
+    config.peer_queue_bytes_max = production.peer_queue_bytes_max;
+    config.snapshot_chunk_bytes = production.snapshot_chunk_bytes;
+  }
+
+  static std::string large_object(std::size_t client) {
+    return fmt::format("/crowds/{}-0/large", client);
+  }
+  static Bytes large_body(std::size_t client) {
+    return Bytes(40'000 + 2'000 * client, static_cast<char>('a' + client));
+  }
+
+  void send_crowds(Env& env) {
+    ask(env, {.method = "PUT", .target = "/crowds"}, 200);
+    for (const auto step : {&Crowds::upload, &Crowds::list, &Crowds::download}) {
+      TaskGroup crowd(env.scheduler);
+      for (std::size_t client = 0; client < kClients; ++client) {
+        crowd.spawn("client", [this, &env, step, client] { (this->*step)(env, client); });
+      }
+      (void)crowd.join(Deadline::never());
+    }
+    is_done_ = true;
+  }
+
+  void upload(Env& env, std::size_t client) {
+    ask(env, {.method = "PUT", .target = large_object(client), .body = large_body(client)}, 200);
+    for (std::size_t folder = 0; folder < kFoldersOfClient; ++folder) {
+      ask(env, {.method = "PUT", .target = fmt::format("/crowds/{}-{}/a", client, folder)}, 200);
+    }
+  }
+
+  void list(Env& env, std::size_t client) {
+    const Bytes page =
+        ask(env, {.method = "GET", .target = "/crowds?list-type=2&delimiter=/"}, 200);
+    if (page.find(fmt::format("<KeyCount>{}<", kClients * kFoldersOfClient)) == Bytes::npos) {
+      context_.fail("crowds", "a listing has the wrong number of folders");
+    }
+    if (client == 0) ask(env, {.method = "DELETE", .target = "/crowds"}, 409);
+  }
+
+  void download(Env& env, std::size_t client) {
+    if (ask(env, {.method = "GET", .target = large_object(client)}, 200) != large_body(client)) {
+      context_.fail("crowds", "a download differs from its upload");
+    }
+  }
+
+  // Returns the body of the response.
+  Bytes ask(Env& env, const HttpRequest& request, int status) {
+    const Address node = Cluster::address(1 + chance_.choose(2), kS3Port);
+    if (request.target != "/crowds" && chance_.chance(200'000)) {
+      const Duration patience = std::chrono::microseconds(chance_.choose(10'000));
+      const Manners leaves{.kind = Manners::Kind::disconnect,
+                           .part_per_thousand = 950,
+                           .pause = patience};
+      (void)HttpClient(env.network, env.scheduler, node)
+          .call(request, Deadline::in(env.clock, patience),
+                request.body.empty() ? Manners() : leaves);
+    }
+    CallResult result =
+        HttpClient(env.network, env.scheduler, node).call(request, Deadline::never());
+    if (result.end != CallResult::End::answered || result.response.status != status) {
+      context_.fail("crowds", "status",
+                    fmt::format("{} {} got {}, not {}: {}{}", request.method, request.target,
+                                result.response.status, status, result.why, result.response.body));
+    }
+    return std::move(result.response.body);
+  }
+
+  void note_waits() {
+    const std::string metrics = storm_.cluster().node(1)->metrics().render();
+    if (metrics.find("\nkeelson_http_memory_waits_total 0") == std::string::npos) {
+      context_.report.reached("crowds: a request waited for memory");
+    }
+  }
+
+  RunContext& context_;
+  sim::ChoiceStream& chance_;
+  Storm storm_;
+  sim::Machine& clients_;
+  bool is_done_ = false;
+};
+
+}  // namespace
+
+Scenario crowds() {
+  return {.name = "crowds",
+          .promise =
+              "Many large requests at once are all served, and no node works for long between two "
+              "turns of Raft.",
+          .must_reach = {"crowds: a request waited for memory"},
+          .run = [](RunContext& context) { Crowds(context).run(); }};
+}
+
+}  // namespace keelson::scenarios
