@@ -246,7 +246,8 @@ Result<std::unique_ptr<api::BodySource>> NodeControl::backup_without_lost_groups
     bool may_be_partial, Deadline deadline) {
   if (parts_ == nullptr) return Error{ErrorCode::unavailable, "this node is starting"};
   return open_backup_without_lost_groups({env_, node_.raft(), node_.coordinator().client(),
-                                          node_.recovery(), *parts_, node_.config().cluster_id},
+                                          node_.recovery(), *parts_, node_.config().cluster_id,
+                                          node_.cluster()},
                                          may_be_partial, deadline);
 }
 
@@ -258,7 +259,8 @@ std::unique_ptr<api::BodySource> NodeControl::backup_of(std::unique_ptr<kv::Stat
       node_.raft(), std::move(moment), at, groups,
       backup::Header{.wall_ms = env_.clock.wall_ms(),
                      .groups = static_cast<std::uint32_t>(groups.size()),
-                     .cluster_id = node_.config().cluster_id});
+                     .cluster_id = node_.config().cluster_id,
+                     .cluster = node_.cluster()});
 }
 
 }  // namespace keelson::admin

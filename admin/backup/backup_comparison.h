@@ -1,5 +1,5 @@
-// The rule by which one backup may take the place of another: it must have all that the other has,
-// or what has become of it.
+// The rule by which one backup may take the place of another: only with proof that it continues the
+// other one. In every other case both are kept.
 #pragma once
 
 #include <string>
@@ -8,8 +8,11 @@
 
 namespace keelson::admin::backup {
 
-// Returns why `next` is worse than `present`, as in "it lacks the keys of g1", or an empty text.
-// `next` may be a backup that is still arriving, once it has its header.
-std::string why_worse(const Summary& next, const Summary& present);
+// Returns an empty text if `next` has all that `present` has, or what clients have made of it.
+// Otherwise it says which proof is missing, as in "a recovery of g1 may have lost data since".
+std::string why_not_continued(const Summary& next, const Summary& present);
+
+// Returns the groups whose keys `next` lacks, and `present` does not.
+std::vector<GroupId> newly_missing(const Header& next, const Header& present);
 
 }  // namespace keelson::admin::backup

@@ -225,6 +225,7 @@ Result<void> Reader::take_group_end(BytesView body) {
   if (!open_ || body.size() != 16) return wrong("a group cannot end here");
   if (!content_.is_complete()) return wrong("the group's snapshot is not whole");
   open_->content_digest = content_.digest();
+  open_->origin = content_.origin();
   if (read_u64(body) != open_->snapshot_bytes ||
       read_u64(body.substr(8)) != open_->content_digest) {
     return wrong("the group's content is not what its digest says");

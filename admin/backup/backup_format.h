@@ -64,6 +64,8 @@ struct Header {
   std::uint32_t groups = 0;
   std::string cluster_id;
   std::optional<Gaps> gaps = {};
+  // Only for writing. The file has it in each group's snapshot (kv::SnapshotOrigin).
+  ClusterIdentity cluster = {};
 
   std::vector<GroupId> absent() const { return gaps ? gaps->absent : std::vector<GroupId>(); }
 };
@@ -79,6 +81,7 @@ struct Summary {
     Group group;
     std::uint64_t snapshot_bytes = 0;
     std::uint64_t content_digest = 0;
+    kv::SnapshotOrigin origin = {};
   };
   Header header;
   std::vector<Content> groups;

@@ -65,7 +65,8 @@ Result<Source> try_to_open(const BackupGround& ground, const recovery::Survey& s
   const backup::Header header{.wall_ms = ground.env.clock.wall_ms(),
                               .groups = static_cast<std::uint32_t>(survey.groups().size()),
                               .cluster_id = ground.cluster_id,
-                              .gaps = std::move(gaps)};
+                              .gaps = std::move(gaps),
+                              .cluster = ground.cluster};
   return Source(
       std::make_unique<BackupSource>(ground.raft, std::move(moment), at, present, header));
 }

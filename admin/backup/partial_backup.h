@@ -20,6 +20,7 @@ struct BackupGround {
   recovery::Recovery& recovery;
   BackupParts& parts;
   const std::string& cluster_id;
+  ClusterIdentity cluster = {};
 };
 
 // Returns null if every group has its majority. Suspends. Errors: not_found (a group with keys is

@@ -20,7 +20,26 @@ bool renews_itself(const snapshot::Record& record) {
   return key != nullptr && (key->key == kClockRow || key->key.starts_with(kHistoryRows));
 }
 
+constexpr BytesView kOriginTag = "of cluster ";
+
+void note_origin(const snapshot::Record& record, SnapshotOrigin& origin) {
+  if (const auto* const token = std::get_if<snapshot::Token>(&record)) {
+    if (origin.tokens.empty()) origin.first_token = token->number;
+    origin.tokens.push_back(hash64(token->token));
+  } else if (const auto* const header = std::get_if<snapshot::Header>(&record)) {
+    const BytesView text = header->configuration;
+    if (!text.starts_with(kOriginTag) || text.size() != kOriginTag.size() + 8) return;
+    origin.cluster = ClusterIdentity(read_u64(text.substr(kOriginTag.size())));
+  }
+}
+
 }  // namespace
+
+Bytes SnapshotOrigin::encode(ClusterIdentity cluster) {
+  Bytes text(kOriginTag);
+  append_u64(text, cluster.value);
+  return text;
+}
 
 Result<void> SnapshotContent::put(BytesView bytes, Bytes* renewed) {
   rest_.append(bytes);
@@ -31,6 +50,7 @@ Result<void> SnapshotContent::put(BytesView bytes, Bytes* renewed) {
     const std::uint64_t checksum_before = checksum_;
     TRY(std::optional<snapshot::Record> record, snapshot::take(left, checksum_));
     if (!record) break;
+    note_origin(*record, origin_);
     if (auto* const header = std::get_if<snapshot::Header>(&*record)) {
       if (has_header_) return malformed("two headers");
       has_header_ = true;

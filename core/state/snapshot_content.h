@@ -3,10 +3,24 @@
 // beginning of another cluster.
 #pragma once
 
+#include <vector>
+
 #include "core/base/bytes.h"
+#include "core/base/cluster_identity.h"
 #include "core/base/result.h"
 
 namespace keelson::kv {
+
+// The evidence of which history a snapshot in a backup belongs to.
+struct SnapshotOrigin {
+  // A backup has this in place of the group's configuration, which no release reads there.
+  static Bytes encode(ClusterIdentity cluster);
+
+  ClusterIdentity cluster = {};  // It is 0 in the backups of earlier releases.
+  // The hashes of the latest writes' random tokens, by their numbers in the group's history.
+  std::uint64_t first_token = 0;
+  std::vector<std::uint64_t> tokens = {};
+};
 
 class SnapshotContent {
  public:
@@ -22,10 +36,12 @@ class SnapshotContent {
   // when these are. Not over what a cluster renews by itself, the group's clock and old versions
   // (core/kv/rows.h), which only the stream's checksum covers. REQUIRES: is_complete().
   std::uint64_t digest() const;
+  const SnapshotOrigin& origin() const { return origin_; }
 
  private:
   Bytes rest_;  // Of a record whose end has not come.
   Bytes scratch_;
+  SnapshotOrigin origin_;
   std::uint64_t checksum_ = 0;
   std::uint64_t renewed_checksum_ = 0;
   std::uint64_t digest_ = 0;

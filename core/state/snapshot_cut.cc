@@ -8,6 +8,7 @@
 #include "core/kv/command.h"
 #include "core/kv/history_rows.h"
 #include "core/kv/rows.h"
+#include "core/state/snapshot_content.h"
 #include "core/state/snapshot_format.h"
 
 namespace keelson::kv {
@@ -46,6 +47,13 @@ Result<void> SnapshotCut::put(BytesView bytes, Bytes& out) {
 
 Result<void> SnapshotCut::take(const snapshot::Record& record, Bytes& out) {
   if (const auto* const key = std::get_if<snapshot::Key>(&record)) return take_key(*key, out);
+  if (const auto* const header = std::get_if<snapshot::Header>(&record)) {
+    const Bytes origin = SnapshotOrigin::encode(cluster_);
+    snapshot::Header named = *header;
+    if (cluster_.value != 0) named.configuration = origin;
+    snapshot::append(out, named, cut_checksum_);
+    return {};
+  }
   // After the header come the keys, and after these the tokens.
   while (!old_.empty()) append_old(out);
   snapshot::append(out, record, cut_checksum_);

@@ -20,6 +20,7 @@
 #include "net/os_random.h"
 #include "net/real_env.h"
 #include "tools/ctl/backup_file.h"
+#include "tools/ctl/new_directories.h"
 #include "tools/ctl/operator.h"
 
 namespace keelson::ctl {
@@ -44,7 +45,7 @@ void print_summary(const admin::backup::Summary& summary, const std::string& pat
   const admin::backup::Header& header = summary.header;
   const std::vector<GroupId> missing = header.gaps.value_or(admin::backup::Gaps()).missing();
   json::array groups;
-  for (const auto& [group, bytes, digest] : summary.groups) {
+  for (const auto& [group, bytes, digest, origin] : summary.groups) {
     groups.push_back(json::object{{"group_id", to_string(group.group)},
                                   {"index", group.index.value},
                                   {"term", group.term.value},
@@ -88,99 +89,9 @@ Result<void> in_directory(NodeId node, const std::string& directory,
   return *std::move(done);
 }
 
-// Directories in the making; those that were not given their names are removed.
-class NewDirectories {
- public:
-  explicit NewDirectories(const std::map<NodeId, std::string>& directories)
-      : directories_(directories) {}
-  ~NewDirectories() {
-    std::error_code ignored;
-    for (const auto& [node, directory] : directories_) {
-      if (is_begun_ && !is_kept_) files::remove_all(temporary(node), ignored);
-    }
-  }
-  NewDirectories(const NewDirectories&) = delete;
-  NewDirectories& operator=(const NewDirectories&) = delete;
-
-  Result<void> begin() {
-    for (const auto& [node, directory] : directories_) {
-      if (is_empty_directory(directory)) empty_.insert(node);
-      for (const std::string& path : {directory, temporary(node)}) {
-        std::error_code code;
-        if (!files::exists(path, code) || (path == directory && empty_.contains(node))) continue;
-        return Error{ErrorCode::invalid_argument,
-                     fmt::format("{} already exists: remove it, or name another directory",
-                                 path)};
-      }
-    }
-    is_begun_ = true;
-    return {};
-  }
-  // A directory that is there may be a volume of its own, beside which there is no room.
-  std::string temporary(NodeId node) const {
-    return directories_.at(node) + (empty_.contains(node) ? "/restoring" : ".restoring");
-  }
-
-  Result<void> keep() {
-    for (const auto& [node, directory] : directories_) {
-      if (empty_.contains(node)) {
-        TRY(move_up(temporary(node), directory));
-      } else if (rename(temporary(node).c_str(), directory.c_str()) != 0) {
-        return failed("cannot name", directory);
-      }
-      TRY(sync_directory_of(directory));
-    }
-    is_kept_ = true;
-    return {};
-  }
-
- private:
-  // But for what a new file system has.
-  static bool is_empty_directory(const std::string& path) {
-    std::error_code code;
-    if (!files::is_directory(path, code)) return false;
-    files::directory_iterator entries(path, code);
-    return std::all_of(files::begin(entries), files::end(entries),
-                       [](const auto& entry) { return entry.path().filename() == "lost+found"; });
-  }
-
-  // The identity last: before it is there, the directory is no node's.
-  static Result<void> move_up(const files::path& from, const files::path& to) {
-    std::vector<files::path> names;
-    for (const auto& entry : files::directory_iterator(from)) {
-      names.push_back(entry.path().filename());
-    }
-    std::sort(names.begin(), names.end(), [](const files::path& a, const files::path& b) {
-      return std::pair(a == "IDENTITY", a) < std::pair(b == "IDENTITY", b);
-    });
-    for (const files::path& name : names) {
-      if (rename((from / name).c_str(), (to / name).c_str()) != 0) {
-        return failed("cannot name", to / name);
-      }
-      TRY(sync_directory_of(to / name));
-    }
-    std::error_code ignored;
-    files::remove(from, ignored);
-    return {};
-  }
-
-  const std::map<NodeId, std::string>& directories_;
-  std::set<NodeId> empty_;  // Whose directories were there, with nothing in them.
-  bool is_begun_ = false;
-  bool is_kept_ = false;
-};
-
-Result<admin::backup::Summary> restore(const RestoreOptions& options) {
-  // A file is checked before anything is made. A pipe can be read only once.
-  std::error_code code;
+Result<admin::backup::Summary> fill_directories(const RestoreOptions& options,
+                                                const NewDirectories& made) {
   admin::backup::Summary summary;
-  if (options.from != kStandardStream && !files::is_fifo(options.from, code)) {
-    TRY(check_file(options.from));
-  } else if (options.directories.size() > 1) {
-    return Error{ErrorCode::invalid_argument, "a pipe can fill only one --node: name a file"};
-  }
-  NewDirectories made(options.directories);
-  TRY(made.begin());
   OsRandom random;
   const auto stream = random.stream("restore");
   storage::Identity identity;
@@ -201,7 +112,36 @@ Result<admin::backup::Summary> restore(const RestoreOptions& options) {
     TRY(in_directory(node, made.temporary(node), fill));
     fmt::print(stderr, "{}: {} is made\n", to_string(node), directory);
   }
-  TRY(made.keep());
+  return summary;
+}
+
+Result<admin::backup::Summary> restore(const RestoreOptions& options) {
+  std::error_code code;
+  const bool is_pipe = options.from == kStandardStream || files::is_fifo(options.from, code);
+  if (is_pipe && options.directories.size() > 1) {
+    return Error{ErrorCode::invalid_argument, "a pipe can fill only one --node: name a file"};
+  }
+  NewDirectories made;
+  // The directories are marked first, because the check of a large file may be interrupted, too.
+  const auto prepare = [&]() -> Result<void> {
+    for (const auto& [node, directory] : options.directories) TRY(made.add(node, directory));
+    if (!is_pipe) TRY(check_file(options.from));
+    return {};
+  };
+  if (const auto prepared = prepare(); !prepared) {
+    made.withdraw();
+    return prepared.error();
+  }
+  auto summary = fill_directories(options, made);
+  if (summary) {
+    TRY(made.keep());
+  } else if (!is_pipe && summary.error().code == ErrorCode::invalid_argument) {
+    made.withdraw();
+  } else {
+    made.give_up();
+    return Error{summary.error().code,
+                 summary.error().message + ". No node starts there until a restore has finished"};
+  }
   return summary;
 }
 
@@ -222,8 +162,7 @@ Result<AdminAnswer> ask_for_backup(Scheduler& scheduler, AdminClient& client, bo
   }
 }
 
-// Takes a piece of a backup, and what has been read up to its end.
-using Write = std::function<Result<void>(BytesView, const admin::backup::Summary&)>;
+using Write = std::function<Result<void>(BytesView)>;
 
 // Checks the backup while it passes to `write`. An error has been printed, and is the exit code.
 Result<admin::backup::Summary, int> download(Scheduler& scheduler, AdminClient& client,
@@ -234,7 +173,7 @@ Result<admin::backup::Summary, int> download(Scheduler& scheduler, AdminClient& 
   Instant told_at = scheduler.clock().now();
   const auto take = [&](BytesView piece) -> Result<void> {
     TRY(reader.put(piece));
-    Result<void> written = write(piece, reader.so_far());
+    Result<void> written = write(piece);
     is_refused = !written;
     if (is_refused) return written;
     bytes += piece.size();
@@ -275,7 +214,7 @@ int take_backup(Scheduler& scheduler, AdminClient& client, const BackupOptions& 
                              "standard output is a terminal: redirect it, or name a file"});
     }
     std::signal(SIGPIPE, SIG_IGN);  // A reader that ends early is an error like any other.
-    const auto summary = download(scheduler, client, options, [](BytesView piece, const auto&) {
+    const auto summary = download(scheduler, client, options, [](BytesView piece) {
       return write_all(STDOUT_FILENO, piece, "standard output");
     });
     if (summary) print_summary(*summary, options.out, options.json, stderr);
@@ -286,7 +225,9 @@ int take_backup(Scheduler& scheduler, AdminClient& client, const BackupOptions& 
   const auto summary =
       download(scheduler, client, options, std::bind_front(&NewBackupFile::write, &file));
   if (!summary) return summary.error();
-  if (const auto kept = file.keep(*summary); !kept) return fail("backup", kept.error());
+  const auto notice = file.keep(*summary);
+  if (!notice) return fail("backup", notice.error());
+  if (!notice->empty()) fmt::print(stderr, "keelsonctl: backup: {}\n", *notice);
   print_summary(*summary, options.out, options.json);
   return kDone;
 }

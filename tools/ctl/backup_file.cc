@@ -13,8 +13,11 @@
 #include <cstring>
 #include <filesystem>
 #include <memory>
+#include <thread>
 
 #include "admin/backup/backup_comparison.h"
+#include "core/http/date.h"
+#include "net/descriptor.h"
 
 namespace keelson::ctl {
 
@@ -23,25 +26,6 @@ namespace files = std::filesystem;
 namespace {
 
 constexpr std::size_t kPieceBytes = 1 << 20;
-
-// Locks a file or directory while this object lives. Some network file systems have no such locks.
-class FileLock {
- public:
-  FileLock(const files::path& path, int how)
-      : descriptor_(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)),
-        is_held_(descriptor_ >= 0 && flock(descriptor_, how) == 0) {}
-  ~FileLock() {
-    if (descriptor_ >= 0) close(descriptor_);
-  }
-  FileLock(const FileLock&) = delete;
-  FileLock& operator=(const FileLock&) = delete;
-
-  bool is_held() const { return is_held_; }
-
- private:
-  const int descriptor_;
-  const bool is_held_;
-};
 
 std::int64_t nanoseconds_of(const timespec& time) {
   return std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
@@ -52,12 +36,74 @@ files::path directory_of(const std::string& path) {
   return parent.empty() ? "." : parent;
 }
 
+std::string hidden_name(const std::string& path, std::string_view suffix) {
+  return fmt::format(".{}.{}", files::path(path).filename().string(), suffix);
+}
+
+// Lets one process at a time change what is at a path. It locks a file of its own, because callers
+// such as cron jobs lock the directory or the backup. Some network file systems have no locks.
+class PathLock {
+ public:
+  explicit PathLock(const std::string& path)
+      : path_(path), file_(directory_of(path) / hidden_name(path, "keelsonctl-lock")) {}
+  ~PathLock() {
+    if (held_) unlink(file_.c_str());
+  }
+  PathLock(const PathLock&) = delete;
+  PathLock& operator=(const PathLock&) = delete;
+
+  Result<void> take() {
+    constexpr int kTries = 600;
+    for (int tries = 0; tries < kTries; ++tries) {
+      const int number =
+          held_.emplace(::open(file_.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)).number();
+      if (number < 0) {
+        const Error error = failed("cannot make", path_);
+        held_.reset();
+        return error;
+      }
+      const bool is_free = flock(number, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK;
+      struct stat status {};
+      // The last holder may have removed the file since it was opened.
+      if (is_free && fstat(number, &status) == 0 && status.st_nlink > 0) return {};
+      held_.reset();
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    }
+    return Error{ErrorCode::io_error, "another backup has locked " + file_ + " for 30 seconds"};
+  }
+
+ private:
+  const std::string path_;
+  const std::string file_;
+  std::optional<Descriptor> held_;
+};
+
+// Gives the file `from` the durable name PATH.KIND-TIME, and returns that. It keeps its old name,
+// too, if the file system has hard links.
+Result<std::string> keep_beside(const std::string& path, const std::string& from,
+                                std::string_view kind, std::int64_t wall_ms) {
+  std::string time = api::iso_date(wall_ms).substr(0, sizeof "2000-01-01T00:00:00" - 1);
+  std::erase(time, ':');
+  const std::string first = fmt::format("{}.{}-{}Z", path, kind, time);
+  std::string name = first;
+  std::error_code code;
+  for (int number = 2; files::exists(files::symlink_status(name, code)); ++number) {
+    name = fmt::format("{}-{}", first, number);
+  }
+  if (link(from.c_str(), name.c_str()) != 0 && rename(from.c_str(), name.c_str()) != 0) {
+    return failed("cannot name", name);
+  }
+  TRY(sync_directory_of(name));
+  return name;
+}
+
 // A writer locks its temporary file. So one without a lock was left by a process that was killed.
 void remove_leftovers(const files::path& directory, const std::string& prefix) {
   std::error_code code;
   for (files::directory_iterator each(directory, code), end; each != end; each.increment(code)) {
     if (!each->path().filename().string().starts_with(prefix)) continue;
-    if (FileLock(each->path(), LOCK_EX | LOCK_NB).is_held()) unlink(each->path().c_str());
+    const Descriptor file(::open(each->path().c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    if (flock(file.number(), LOCK_EX | LOCK_NB) == 0) unlink(each->path().c_str());
   }
 }
 
@@ -131,30 +177,32 @@ NewBackupFile::~NewBackupFile() {
 Result<void> NewBackupFile::open() {
   TRY(look_at_path());
   const files::path directory = directory_of(path_);
-  const std::string prefix = "." + files::path(path_).filename().string() + ".unfinished-";
-  const FileLock turn(directory, LOCK_EX);
+  const std::string prefix = hidden_name(path_, "unfinished-");
+  PathLock lock(path_);
+  TRY(lock.take());
   remove_leftovers(directory, prefix);
   temporary_ = directory / (prefix + "XXXXXX");
   descriptor_ = mkostemp(temporary_.data(), O_CLOEXEC);
   if (descriptor_ < 0) return failed("cannot make", path_);
-  (void)flock(descriptor_, LOCK_EX);
+  (void)flock(descriptor_, LOCK_EX | LOCK_NB);
   return {};
 }
 
-Result<void> NewBackupFile::write(BytesView bytes, const admin::backup::Summary& so_far) {
-  const bool has_header = !so_far.header.cluster_id.empty();
-  if (has_header) TRY(check_may_replace(so_far));
-  return write_all(descriptor_, bytes, path_);
-}
-
-Result<void> NewBackupFile::keep(const admin::backup::Summary& whole) {
+Result<std::string> NewBackupFile::keep(const admin::backup::Summary& whole) {
   if (fsync(descriptor_) != 0) return failed("cannot sync", temporary_);
-  const FileLock turn(directory_of(path_), LOCK_EX);
-  TRY(look_at_path());  // Another backup may have ended meanwhile.
-  TRY(check_may_replace(whole));
+  // Another backup may have ended meanwhile. Reading it takes long, so that comes before the lock.
+  TRY(look_at_path());
+  PathLock lock(path_);
+  TRY(lock.take());
+  TRY(look_at_path());
+  std::string notice;
+  if (present_) {
+    TRY(notice, make_way(*present_, whole));
+  }
   if (rename(temporary_.c_str(), path_.c_str()) != 0) return failed("cannot name", path_);
   temporary_.clear();
-  return sync_directory_of(path_);
+  TRY(sync_directory_of(path_));
+  return notice;
 }
 
 Result<void> NewBackupFile::look_at_path() {
@@ -173,18 +221,31 @@ Result<void> NewBackupFile::look_at_path() {
   return {};
 }
 
-// A file that this program cannot read may be of a later release, so only a complete backup
-// replaces it.
-Result<void> NewBackupFile::check_may_replace(const admin::backup::Summary& next) const {
-  if (!present_) return {};
-  admin::backup::Summary complete;
-  complete.header.cluster_id = next.header.cluster_id;
-  const std::string why = why_worse(next, present_->summary ? *present_->summary : complete);
-  if (why.empty()) return {};
-  return Error{ErrorCode::invalid_argument,
-               fmt::format("the new backup would replace {}, but {}. Name another file, or move "
-                           "that one away",
-                           path_, why)};
+Result<std::string> NewBackupFile::make_way(const Present& present,
+                                            const admin::backup::Summary& next) {
+  // A file that cannot be read may be a good backup of a later release.
+  std::string why = "that one is damaged, or of a later release";
+  admin::backup::Header earlier;
+  earlier.wall_ms = present.changed_ns / 1'000'000;
+  if (present.summary) {
+    why = why_not_continued(next, *present.summary);
+    if (why.empty()) return why;
+    earlier = present.summary->header;
+  }
+  if (const auto lost = newly_missing(next.header, earlier); !lost.empty()) {
+    TRY(const std::string name, keep_beside(path_, temporary_, "partial", next.header.wall_ms));
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("the new backup does not replace {}, because it lacks the keys of {}. "
+                             "It is saved as {}",
+                             path_, admin::backup::names_of(lost), name)};
+  }
+  if (present.summary && why_not_continued(*present.summary, next).empty()) {
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("the new backup does not replace {}, because it is older: {}", path_, why)};
+  }
+  TRY(const std::string name, keep_beside(path_, path_, "kept", earlier.wall_ms));
+  return fmt::format("the earlier backup is kept as {}. The new one may not continue it: {}", name,
+                     why);
 }
 
 }  // namespace keelson::ctl

@@ -24,8 +24,8 @@ Result<void> read_file(const std::string& path, const std::function<Result<void>
 // Errors: invalid_argument (it is no intact backup), io_error.
 Result<admin::backup::Summary> check_file(const std::string& path);
 
-// A backup that is written under a name of its own. It gets its path only when it is whole, durable
-// and no worse than the backup that is there by then. Otherwise it is removed.
+// A backup that is written under a name of its own, and gets its path when it is whole and durable.
+// The backup that is there by then gets another name, unless the new one provably continues it.
 class NewBackupFile {
  public:
   explicit NewBackupFile(std::string path) : path_(std::move(path)) {}
@@ -35,9 +35,9 @@ class NewBackupFile {
 
   // Errors of all: invalid_argument (the file at the path must stay), io_error.
   Result<void> open();
-  // `so_far` describes the backup up to the end of these bytes.
-  Result<void> write(BytesView bytes, const admin::backup::Summary& so_far);
-  Result<void> keep(const admin::backup::Summary& whole);
+  Result<void> write(BytesView bytes) { return write_all(descriptor_, bytes, path_); }
+  // Returns a sentence for the operator if the earlier backup got another name, or an empty text.
+  Result<std::string> keep(const admin::backup::Summary& whole);
 
  private:
   // What is at the path.
@@ -48,7 +48,7 @@ class NewBackupFile {
   };
 
   Result<void> look_at_path();
-  Result<void> check_may_replace(const admin::backup::Summary& next) const;
+  Result<std::string> make_way(const Present& present, const admin::backup::Summary& next);
 
   const std::string path_;
   std::string temporary_;

@@ -11,6 +11,7 @@
 #include "admin/console_files.h"
 #include "core/node/readiness.h"
 #include "tools/server/launch.h"
+#include "tools/server/start_failure.h"
 #include "net/tls/tls_chance.h"
 
 namespace keelson::server {
@@ -70,6 +71,7 @@ RealNodes::RealNodes(Cores* cores) : cores_(cores) {
 
 Result<void> RealNodes::add(NodeConfig config, const std::string& data_directory,
                             DiskIo disk_io, LogFormat log_format) {
+  TRY(check_is_not_restoring(data_directory));
   auto running = std::make_unique<RunningNode>();
   TRY(running->real, RealEnv::open(reactor_, {.node = to_string(config.node_id),
                                               .data_directory = data_directory,

@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "core/base/check.h"
+#include "tools/restore_marks.h"
 
 namespace keelson::server {
 
@@ -74,6 +75,21 @@ Result<void> check_is_mounted(const std::string& directory, const std::string& f
   return Error{ErrorCode::unavailable, "data-dir: " + directory + " has no data, and " + wanted +
                                            ", for which there is a disk in " + fstab +
                                            ", is not mounted yet"};
+}
+
+Result<void> check_is_not_restoring(const std::string& directory) {
+  std::error_code failure;
+  if (std::filesystem::exists(directory + "/IDENTITY", failure)) return {};
+  const RestoreMarks marks(directory);
+  for (const std::filesystem::path& mark : {marks.inside, marks.beside}) {
+    if (!std::filesystem::exists(mark, failure)) continue;
+    return Error{ErrorCode::unavailable,
+                 "data-dir: a restore into " + directory +
+                     " has not finished. Wait for it, or run `keelsonctl restore` again. To start "
+                     "without its data, empty the directory and remove " +
+                     mark.string()};
+  }
+  return {};
 }
 
 }  // namespace keelson::server

@@ -26,4 +26,7 @@ ErrorCode code_of_unreadable(int error);
 Result<void> check_is_mounted(const std::string& directory, const std::string& fstab = "/etc/fstab",
                               const std::string& mounts = "/proc/self/mounts");
 
+// Checks that no restore into this directory is unfinished. Errors: unavailable.
+Result<void> check_is_not_restoring(const std::string& directory);
+
 }  // namespace keelson::server
