@@ -193,7 +193,7 @@ Result<std::unique_ptr<PosixDisk>> PosixDisk::open_root(Reactor& reactor, Schedu
   }
   TRY(auto syncs, make_disk_syncs(reactor, io));
   return std::unique_ptr<PosixDisk>(
-      new PosixDisk(scheduler, std::move(root), std::move(lock), std::move(syncs)));
+      new PosixDisk(scheduler, std::move(root), std::move(lock), std::move(syncs), directory));
 }
 
 Result<std::unique_ptr<File>> PosixDisk::open(const std::string& path, OpenMode mode, Deadline) {
@@ -202,6 +202,8 @@ Result<std::unique_ptr<File>> PosixDisk::open(const std::string& path, OpenMode 
   auto descriptor = std::make_shared<Descriptor>(
       openat(root_->number(), path.c_str(), O_RDWR | O_CLOEXEC | create, 0600));
   if (descriptor->number() < 0) return error_from(errno, path);
+  watch_.add(path, descriptor);
+  if (path.starts_with("IDENTITY")) identity_ = descriptor;
   return std::unique_ptr<File>(new PosixFile(*this, std::move(descriptor), path));
 }
 
@@ -212,11 +214,13 @@ Result<void> PosixDisk::rename(const std::string& from, const std::string& to, D
   if (renameat(root_->number(), from.c_str(), root_->number(), to.c_str()) != 0) {
     return error_from(errno, from + " -> " + to);
   }
+  watch_.on_renamed(from, to);
   return {};
 }
 
 Result<void> PosixDisk::remove(const std::string& path, Deadline) {
   TRY(check_nodes_path(path));
+  watch_.on_removed(path);
   if (unlinkat(root_->number(), path.c_str(), 0) == 0) return {};
   if (errno == EISDIR && unlinkat(root_->number(), path.c_str(), AT_REMOVEDIR) == 0) return {};
   return error_from(errno, path);
@@ -271,7 +275,7 @@ Result<void> PosixDisk::sync(std::shared_ptr<Descriptor> descriptor, SyncOperati
   if (!operation->done.wait(deadline)) {
     return Error{ErrorCode::timed_out, path + ": the sync is still under way"};
   }
-  if (operation->error == 0) return {};
+  if (operation->error == 0) return watch_.check(*operation->descriptor, scheduler_.clock().now());
   // Whatever the errno: what was written may be gone, even if the disk was merely full.
   return Error{ErrorCode::io_error, path + ": sync failed: " + std::strerror(operation->error)};
 }

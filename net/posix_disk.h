@@ -1,12 +1,14 @@
 // Disk of the real world: files below a data directory that one process owns.
 //
 // Reads and writes happen on the loop, in the page cache; fdatasync and fsync are waited for
-// elsewhere (net/disk_syncs.h), and the fiber is woken when they end.
+// elsewhere (net/disk_syncs.h), and the fiber is woken when they end. A sync fails if the file,
+// or another one in use, is no longer in the data directory (net/file_watch.h).
 #pragma once
 
 #include "core/runtime/disk.h"
 #include "core/runtime/scheduler.h"
 #include "net/disk_syncs.h"
+#include "net/file_watch.h"
 
 namespace keelson {
 
@@ -39,9 +41,10 @@ class PosixDisk final : public Disk {
   friend class PosixFile;
 
   PosixDisk(Scheduler& scheduler, std::unique_ptr<Descriptor> root,
-            std::unique_ptr<Descriptor> lock, std::unique_ptr<DiskSyncs> syncs)
+            std::unique_ptr<Descriptor> lock, std::unique_ptr<DiskSyncs> syncs,
+            const std::string& directory)
       : scheduler_(scheduler), root_(std::move(root)), lock_(std::move(lock)),
-        syncs_(std::move(syncs)) {}
+        syncs_(std::move(syncs)), watch_(directory) {}
 
   // Suspends until the sync is done or the deadline; the sync goes on regardless.
   Result<void> sync(std::shared_ptr<Descriptor> descriptor, SyncOperation::Kind kind,
@@ -52,6 +55,8 @@ class PosixDisk final : public Disk {
   const std::unique_ptr<Descriptor> root_;
   const std::unique_ptr<Descriptor> lock_;
   const std::unique_ptr<DiskSyncs> syncs_;
+  FileWatch watch_;
+  std::shared_ptr<Descriptor> identity_;  // It stays open, so that it stays watched.
 };
 
 }  // namespace keelson

@@ -227,5 +227,25 @@ TEST_P(PosixDiskSyncTest, ASyncThatNobodyWaitsForAnyMoreKeepsItsFileOpen) {
   });
 }
 
+TEST_F(PosixDiskTest, ASyncFailsIfAFileInUseHasLeftTheDirectory) {
+  const std::string data = directory_ / "data";
+  for (const std::string change :
+       {"rm -r data/*", "rm -r data", "rm data/log", "rm data/state", "rm data/IDENTITY",
+        "mv data moved", "cp data/log copy && mv copy data/log"}) {
+    const auto disk = *open_root(data);
+    scheduler_.spawn("node", [&] {
+      const Deadline never = Deadline::never();
+      const auto log = *disk->open("log.tmp", OpenMode::create, never);
+      const auto state = *disk->open("state", OpenMode::create, never);
+      EXPECT_TRUE(disk->open("IDENTITY", OpenMode::create, never));
+      EXPECT_TRUE(disk->rename("log.tmp", "log", never));
+      EXPECT_EQ(std::system(("cd '" + directory_.path() + "' && " + change).c_str()), 0);
+      EXPECT_FALSE(log->sync(never)) << change;
+      reactor_.stop();
+    });
+    reactor_.run();
+  }
+}
+
 }  // namespace
 }  // namespace keelson
