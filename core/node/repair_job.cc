@@ -8,7 +8,6 @@
 
 #include "core/access/user_repair.h"
 #include "core/dynamodb/jobs/table_repair.h"
-#include "core/raft/epoch.h"
 #include "core/s3/jobs/bucket_repair.h"
 #include "core/sns/topic_repair.h"
 #include "core/sqs/jobs/queue_repair.h"
@@ -64,7 +63,7 @@ void RepairJob::start() {
       env_.scheduler.sleep_for(options_.interval);
       repairs_.notice_request();
       if (!repairs_.is_clear() && coordinator_.is_leader()) (void)repair_if_due();
-      if (repairs_.is_clear()) map_before_loss_ = coordinator_.shards().version();
+      if (repairs_.is_clear()) map_of_first_attempt_.reset();
     }
   });
 }
@@ -96,10 +95,12 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
                    std::string(item), std::string(damage.text), damage.is_loss},
                   deadline);
   };
+  const kv::ShardMap map = coordinator_.shards();
+  TRY(const bool has_moved, may_have_moved(order, map));
   api::RepairPass pass(
       {.store = coordinator_,
        .random = env_.random,
-       .shards = shards_to_repair(coordinator_.shards(), order, may_have_moved(order)),
+       .shards = shards_to_repair(map, order, has_moved),
        .next_step = [&] { return next_step(order); },
        .report = note});
   TRY(repair_all(pass, env_.scheduler));
@@ -107,16 +108,29 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
   return repairs_.finish(order, last);
 }
 
-bool RepairJob::may_have_moved(const recovery::RepairOrder& order) const {
+// A recovery stores the version of the map in each group that it resets, as that group's newest
+// move. So every node comes to the same answer, also one that has just started.
+Result<bool> RepairJob::may_have_moved(const recovery::RepairOrder& order, const kv::ShardMap& map) {
   constexpr std::uint64_t kFirstMap = 1;
-  const std::uint64_t version = coordinator_.shards().version();
-  if (version <= kFirstMap) return false;
-  if (order.request) return true;
-  // A recovery of the default group takes the version of its map from the epoch.
-  const auto has_written_map = [&](GroupId group) {
-    return version == raft::first_index_of(order.epochs.at(group)).value;
-  };
-  return version != map_before_loss_ && !std::ranges::all_of(order.recovered, has_written_map);
+  if (map.version() <= kFirstMap) return false;
+  if (!map_of_first_attempt_) map_of_first_attempt_ = map.version();
+  if (order.request || map_of_first_attempt_ != map.version()) return true;
+  for (const GroupId group : order.recovered) {
+    // Then its newest move is this one, and says nothing about earlier ones.
+    const auto& move = map.move();
+    if (move && (move->source == group || move->target == group)) return true;
+    TRY(const Deadline deadline, next_step(order));
+    const auto reply =
+        coordinator_.client().read(group, {.keys = {Bytes(kv::kOwnershipRow)}}, deadline);
+    // The pass needs no group without keys, so it does not wait for one.
+    if (!reply && std::ranges::count(map.shards(), group, &kv::Shard::group) == 0) return true;
+    if (!reply) return reply.error();
+    const std::optional<kv::VersionedValue>& row = reply->values.at(0);
+    if (!row) return true;
+    TRY(const kv::Ownership ownership, kv::decode_ownership(row->value));
+    if (ownership.newest_move() != map.version()) return true;
+  }
+  return false;
 }
 
 Result<Deadline> RepairJob::next_step(const recovery::RepairOrder& order) const {

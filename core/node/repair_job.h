@@ -35,8 +35,8 @@ class RepairJob {
  private:
   Result<void> repair_if_due();
   Result<void> run_pass(const recovery::RepairOrder& order);
-  // False if the shard map is known to be the one that the groups were lost with.
-  bool may_have_moved(const recovery::RepairOrder& order) const;
+  // False if the shard map is known to be the one that the groups were recovered with.
+  Result<bool> may_have_moved(const recovery::RepairOrder& order, const kv::ShardMap& map);
   Result<Deadline> next_step(const recovery::RepairOrder& order) const;
   Result<void> report(recovery::Finding finding, Deadline deadline);
 
@@ -46,8 +46,9 @@ class RepairJob {
   recovery::Repairs& repairs_;
   std::set<std::string> reported_;  // The findings that this attempt has stored.
   std::string last_failure_;
-  // The version of the shard map when this node last knew that no pass was due.
-  std::optional<std::uint64_t> map_before_loss_;
+  // The version of the shard map when this node first tried the pass that is due. A second
+  // recovery of a group would hide the moves since the first.
+  std::optional<std::uint64_t> map_of_first_attempt_;
   TaskGroup fibers_;
 };
 
