@@ -55,21 +55,25 @@ sqs::Outcome<std::optional<Target>> find_target(const sqs::Context& queues,
   return target;
 }
 
-// Removes rows until the target takes all that are left, and those have one owner. Returns nothing
-// if it takes none.
+// Drops the first rows until one has an owner whom the target allows, and notes the others in
+// `refused`. Then it keeps only the rows of that owner. Returns nothing if no row is left.
 sqs::Outcome<std::optional<Target>> keep_deliverable(const sqs::Context& queues,
                                                      const s3::Outbox& outbox,
                                                      std::vector<kv::ScannedRow>& rows,
+                                                     std::set<std::string>& refused,
                                                      Deadline deadline) {
-  while (!rows.empty()) {
-    const std::string owner = outbox.owner_of(rows.front().key);
+  const auto owner_of = [&](const kv::ScannedRow& row) { return outbox.owner_of(row.key); };
+  while (true) {
+    std::erase_if(rows, [&](const auto& row) { return refused.contains(owner_of(row)); });
+    if (rows.empty()) return std::optional<Target>();
+    const std::string owner = owner_of(rows.front());
     TRY(auto target, find_target(queues, outbox, owner, deadline));
-    std::erase_if(rows, [&](const kv::ScannedRow& row) {
-      return (outbox.owner_of(row.key) == owner) != target.has_value();
-    });
-    if (target) return target;
+    if (target) {
+      std::erase_if(rows, [&](const auto& row) { return owner_of(row) != owner; });
+      return target;
+    }
+    refused.insert(owner);
   }
-  return std::optional<Target>();
 }
 
 std::size_t rows_per_move(const Target& target) {
@@ -210,12 +214,23 @@ void Mover::empty(const s3::Outbox& outbox) {
   const std::string job =
       "The delivery of events from the bucket " + outbox.bucket + " to " + outbox.destination.name;
   bool& has_work = active_.at(outbox);
-  while (has_work && leadership_.is_leader()) {
-    has_work = false;
-    const sqs::Outcome<Progress> progress = move_oldest(outbox);
+  Pass pass;
+  while ((has_work || !pass.refused.empty()) && leadership_.is_leader()) {
+    if (pass.refused.empty()) {
+      has_work = false;
+      pass = {.left = outbox.rows(), .began = queues_.clock.now()};
+    }
+    const sqs::Outcome<Progress> progress = move_oldest(outbox, pass);
     health_.note(job, progress);
+    if (progress && *progress == Progress::more && !pass.refused.empty()) continue;
+    pass.refused.clear();
     if (!progress || *progress == Progress::more) has_work = true;
-    if (!progress || *progress == Progress::no_destination) queues_.scheduler.sleep_for(pause());
+    if (!progress) queues_.scheduler.sleep_for(pause());
+    if (progress && *progress == Progress::no_destination) {
+      // Each pass reads the refused rows again, which must take a small share of the time.
+      const Duration took = queues_.clock.now() - pass.began;
+      queues_.scheduler.sleep_for(std::clamp(4 * took, pause(), options_.sweep_interval));
+    }
     if (active_.size() >= kActiveOutboxesMax) break;  // Other outboxes wait for a fiber.
   }
   if (has_work) must_sweep_ = true;
@@ -223,14 +238,19 @@ void Mover::empty(const s3::Outbox& outbox) {
   active_.erase(outbox);
 }
 
-sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox) {
-  const kv::KeyRange range = outbox.rows();
+sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox, Pass& pass) {
+  kv::KeyRange& range = pass.left;
+  if (range.from >= range.to) return drop_expired(outbox);
   TRY(kv::ScanReply reply, queues_.store.scan_some(first_rows(range), deadline()));
   const std::size_t found = reply.rows.size();
-  if (found == 0) return Progress::emptied;
+  if (found == 0 && pass.refused.empty()) return Progress::emptied;
+  const Bytes after_page = found == 0 ? range.from : reply.rows.back().key + '\0';
   // The topic is read after the rows, so a queue that subscribed before a change gets its event.
-  TRY(const auto target, keep_deliverable(queues_, outbox, reply.rows, deadline()));
-  if (!target) return drop_expired(outbox);
+  TRY(const auto target, keep_deliverable(queues_, outbox, reply.rows, pass.refused, deadline()));
+  // The pass ends with the rows that are there now, so that refused owners are asked about again.
+  if (!pass.refused.empty() && reply.covered_to == range.to) range.to = reply.covered_to = after_page;
+  range.from = target ? reply.rows.front().key : reply.covered_to;
+  if (!target) return Progress::more;
   TRY(const std::string region, region_of_events(queues_, outbox.bucket, deadline()));
   const sqs::RegionalContext regional(queues_, region);
   std::vector<sqs::Message> messages;
@@ -252,7 +272,8 @@ sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox) {
   if (!is_delivered) return Progress::more;
   delivered_.add(moved);
   const bool is_all = moved == found && reply.covered_to == range.to;
-  return is_all ? Progress::emptied : Progress::more;
+  if (is_all) range.from = range.to;
+  return is_all && pass.refused.empty() ? Progress::emptied : Progress::more;
 }
 
 sqs::Outcome<Mover::Progress> Mover::drop_expired(const s3::Outbox& outbox) {

@@ -11,6 +11,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 
 #include "core/aws/job_health.h"
 #include "core/http/metrics.h"
@@ -46,13 +47,20 @@ class Mover : public kv::WriteListener {
 
  private:
   enum class Progress { emptied, more, no_destination };
+  // One walk through an outbox. It passes over the rows that the destination refuses, so they delay
+  // no others. While none is refused, each move begins a new one.
+  struct Pass {
+    kv::KeyRange left = {};
+    Instant began = {};
+    std::set<std::string> refused = {};  // These owners stay refused, which keeps their order.
+  };
 
   void run();
   sqs::Outcome<void> sweep();
   sqs::Outcome<void> sweep_bucket(const std::string& bucket);
   void wake(const s3::Outbox& outbox);
   void empty(const s3::Outbox& outbox);
-  sqs::Outcome<Progress> move_oldest(const s3::Outbox& outbox);
+  sqs::Outcome<Progress> move_oldest(const s3::Outbox& outbox, Pass& pass);
   sqs::Outcome<Progress> drop_expired(const s3::Outbox& outbox);
   Duration pause() const;
   Deadline deadline() const { return Deadline::in(queues_.clock, queues_.options.action_time); }

@@ -163,6 +163,18 @@ TEST_P(BucketFeedTest, RemovingARuleDoesNotReleaseItsRefusedEvents) {
   EXPECT_EQ(events(), Texts{"ObjectCreated:Put roots"});
 }
 
+TEST_P(BucketFeedTest, NoNumberOfRefusedEventsBlocksAllowedOnes) {
+  for (const int refused : {499, 1, 1, 600}) {
+    ASSERT_EQ(connect(ada_).status, 200);
+    for (int i = 0; i < refused; ++i) put("refused");
+    watch("");
+    watch();
+    put("roots");
+    advance(3s);
+    EXPECT_EQ(events(), Texts{"ObjectCreated:Put roots"}) << refused;
+  }
+}
+
 class TopicFeedTest : public FeedPermissionsTest {};
 INSTANTIATE_TEST_SUITE_P(Topic, TopicFeedTest, testing::Values(true));
 
