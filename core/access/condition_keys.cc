@@ -104,6 +104,17 @@ constexpr ConditionKey kConditionKeys[] = {
     {"aws:vpcsourceip", kNoRequest},
 };
 
+// At AWS, too, a request to one service never has the keys of another.
+constexpr ConditionKey kKeyOfOtherService{"", kNoRequest};
+
+bool is_key_of_other_service(std::string_view name) {
+  const std::size_t colon = name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.");
+  if (colon == name.npos || colon == 0 || name[colon] != ':' || colon + 1 == name.size()) {
+    return false;
+  }
+  return !name.starts_with("aws:") && !is_known_service(name.substr(0, colon));
+}
+
 std::optional<std::string> value_for_caller(std::string_view name, const Caller& caller) {
   if (caller.kind == Caller::Kind::anonymous) {
     if (name == "aws:principalaccount" || name == "aws:userid") return "anonymous";
@@ -145,7 +156,7 @@ const ConditionKey* find_condition_key(std::string_view name) {
                               : lower == key.name;
     if (is_match) return &key;
   }
-  return nullptr;
+  return is_key_of_other_service(lower) ? &kKeyOfOtherService : nullptr;
 }
 
 std::optional<std::string> value_of_key(std::string_view name, const Question& question) {

@@ -146,7 +146,7 @@ class StatementCheck {
     if (is_deny_ && statement_.is_not_resources && text == "*") {
       return invalid("in NotResource leaves nothing to deny");
     }
-    if (!restricts) return {};
+    if (!restricts || statement_.is_for_other_services()) return {};
     if (resource.pattern.has_unresolved_variable()) {
       return invalid("has a variable, which needs \"Version\": \"2012-10-17\"");
     }

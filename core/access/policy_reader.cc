@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 #include <iterator>
 
+#include "core/access/condition_keys.h"
 #include "core/access/policy.h"
 #include "core/http/http.h"
 #include "core/http/json.h"
@@ -16,6 +17,7 @@ namespace {
 
 constexpr std::string_view kWithVariables = "2012-10-17";
 constexpr std::string_view kWithoutVariables = "2008-10-17";
+constexpr std::string_view kAbsentKey = "other-service:key";  // No request has it.
 
 std::string_view text_of(const json::string& text) {
   return {text.data(), text.size()};
@@ -59,7 +61,18 @@ class Policy::Reader {
  public:
   Reader(Kind kind, Pattern::Variables variables) : kind_(kind), variables_(variables) {}
 
+  // A statement that never applies here may have any key and any variable.
   Result<Statement> read(const json::value& value) const {
+    auto statement = read_statement(value);
+    if (statement) return statement;
+    Reader lenient(kind_, Pattern::Variables::no);
+    lenient.takes_any_key_ = true;
+    auto foreign = lenient.read_statement(value);
+    return foreign && foreign->is_for_other_services() ? foreign : statement;
+  }
+
+ private:
+  Result<Statement> read_statement(const json::value& value) const {
     const json::object* const object = value.if_object();
     if (object == nullptr) return malformed("a Statement must be an object");
     Statement statement;
@@ -114,7 +127,6 @@ class Policy::Reader {
     return statement;
   }
 
- private:
   static Result<Effect> read_effect(const json::value& value) {
     const json::string* const text = value.if_string();
     if (text != nullptr && text_of(*text) == "Allow") return Effect::allow;
@@ -206,7 +218,9 @@ class Policy::Reader {
       for (const auto& [key, values] : keys.get_object()) {
         const std::string_view key_name(key.data(), key.size());
         TRY(const std::vector<std::string> texts, texts_of(values, key_name));
-        TRY(Condition condition, Condition::parse(name, key_name, texts, variables_));
+        const bool is_foreign = takes_any_key_ && find_condition_key(key_name) == nullptr;
+        TRY(Condition condition,
+            Condition::parse(name, is_foreign ? kAbsentKey : key_name, texts, variables_));
         conditions.push_back(std::move(condition));
       }
     }
@@ -215,6 +229,7 @@ class Policy::Reader {
 
   const Kind kind_;
   const Pattern::Variables variables_;
+  bool takes_any_key_ = false;
 };
 
 Result<Policy> Policy::parse(std::string_view text, Kind kind) {

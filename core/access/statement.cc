@@ -54,6 +54,13 @@ bool Principals::list(const Caller& caller) const {
   return std::ranges::count(names, is_service ? caller.name : caller.arn()) > 0;
 }
 
+bool Statement::is_for_other_services() const {
+  return !is_not_actions && std::ranges::none_of(all_actions(), [this](const Action& action) {
+    const auto names_it = [&](const auto& entry) { return entry.pattern.matches(action.name, {}); };
+    return action.resources != on::kUnsupported && std::ranges::any_of(actions, names_it);
+  });
+}
+
 bool Statement::applies_to(const Question& question) const {
   if (!is_for_caller(*this, question.caller)) return false;
   const std::string action = api::to_lower(question.action);

@@ -39,6 +39,8 @@ struct Statement {
   std::vector<PolicyEntry> resources = {};
   std::vector<Condition> conditions = {};
 
+  // True if it names no action that Keelson supports, so that it never applies.
+  bool is_for_other_services() const;
   bool applies_to(const Question& question) const;
 };
 

@@ -114,5 +114,28 @@ TEST(PolicyCheck, AnAllowIsRefusedWhereItsExceptionIsVoidOrAwsRefusesIt) {
   }
 }
 
+TEST(PolicyCheck, WhatIsMeantForOtherServicesMayHaveTheirKeys) {
+  const struct {
+    std::string effect, actions, key, words;
+    std::string operation = "StringEquals";
+  } rows[] = {
+      {"Allow", "'kms:Decrypt'", "kms:ViaService", "accepted"},
+      {"Deny", "'IAM:PassRole'", "iam:PassedToService", "accepted"},
+      {"Deny", "'ec2:*'", "aws:ResourceTag/team", "accepted"},
+      {"Allow", "['s3:GetObject','kms:Decrypt']", "kms:EncryptionContext:aws:s3:arn", "accepted"},
+      {"Deny", "'*'", "ec2:Region", "accepted", "StringNotEquals"},
+      {"Deny", "'s3:ListBucket'", "s4:prefix", "never has the key s4:prefix"},
+      {"Allow", "['sqs:*','ec2:*']", "aws:ResourceTag/team", "not supported"},
+      {"Allow", "'dynamodb:GetItem'", "dynamodb:LeadingKeys", "not supported"},
+      {"Allow", "'kms:Decrypt'", "kms:ViaService", "StringEqual", "StringEqual"},
+  };
+  for (const auto& row : rows) {
+    const std::string statement = "'Condition':{'" + row.operation + "':{'" + row.key +
+                                  "':'x'}},'Resource':'*','Effect':'" + row.effect +
+                                  "','Action':" + row.actions;
+    EXPECT_THAT(check_of({}, statement), testing::HasSubstr(row.words)) << statement;
+  }
+}
+
 }  // namespace
 }  // namespace keelson::access
