@@ -32,7 +32,7 @@ Replay::Report Replay::run(const std::function<void(Env& env)>& node,
   trace_ = std::move(trace);
   scheduler.spawn("node", [this, &node] {
     node(taped_.env());
-    end_ = "the node ended";
+    if (!is_over()) end_ = "the node ended";
   });
   while (play_turn()) {
   }

@@ -99,6 +99,13 @@ void Tape::keep(std::uint64_t& number) {
   }
 }
 
+void Tape::keep_at_most(std::uint64_t& number, std::uint64_t limit) {
+  keep(number);
+  if (!plays_ || number <= limit) return;
+  number = 0;
+  part("the recording is damaged");
+}
+
 void Tape::keep(Bytes& octets) {
   std::uint64_t size = octets.size();
   keep(size);
@@ -116,10 +123,7 @@ void Tape::put(Entry entry) {
 
 std::uint64_t Tape::begin(const Call& call) {
   const std::uint64_t number = ++calls_;
-  if (is_over_) {
-    hang(call);
-    return number;
-  }
+  if (is_over_) return number;
   digest_ = digest_of(call, digest_);
   auto mark = static_cast<std::uint16_t>(digest_);
   if (plays_) {
@@ -137,19 +141,14 @@ std::uint64_t Tape::begin(const Call& call) {
 void Tape::compare(const Call& call, std::uint16_t mark) {
   on_call(call);
   const auto recorded = static_cast<std::uint8_t>(next());
-  if (next() == Entry::nothing) {
-    end();
-    return hang(call);
-  }
+  if (next() == Entry::nothing) return end();
   if (recorded < static_cast<std::uint8_t>(Entry::call)) {
-    part(fmt::format("the replay calls {}; the recorded node waited", describe(call)));
-    return hang(call);
+    return part(fmt::format("the replay calls {}; the recorded node waited", describe(call)));
   }
   const auto kind = static_cast<CallKind>(recorded - static_cast<std::uint8_t>(Entry::call));
   if (kind != call.kind) {
-    part(fmt::format("the replay calls {}; the recorded node called {}", describe(call),
-                     name_of(kind)));
-    return hang(call);
+    return part(fmt::format("the replay calls {}; the recorded node called {}", describe(call),
+                            name_of(kind)));
   }
   take_entry();
   std::uint16_t expected = 0;
@@ -157,7 +156,6 @@ void Tape::compare(const Call& call, std::uint16_t mark) {
   if (expected != mark) {
     part(fmt::format("the replay calls {}; the recorded node did so with other arguments",
                      describe(call)));
-    hang(call);
   }
 }
 
@@ -178,7 +176,10 @@ void Tape::put_outcome(bool is_late, const Error* error) {
 
 std::optional<Error> Tape::take_outcome(const Call& call, std::uint64_t number) {
   const Error no_more{ErrorCode::unavailable, "the recording is over"};
-  if (is_over_) return no_more;
+  if (is_over_) {
+    hang(call);
+    return no_more;
+  }
   bool is_late = false;
   if (next() != Entry::answer && next() != Entry::failure) {
     if (!call.deadline || !may_suspend()) {
@@ -205,9 +206,9 @@ std::optional<Error> Tape::take_outcome(const Call& call, std::uint64_t number) 
   }
   std::uint64_t code = 0;
   Bytes message;
-  keep(code);
+  keep_at_most(code, static_cast<std::uint64_t>(ErrorCode::corrupt));
   keep(message);
-  if (code > static_cast<std::uint64_t>(ErrorCode::corrupt)) part("the recording is damaged");
+  if (is_over_) hang(call);
   return Error{static_cast<ErrorCode>(code), std::move(message)};
 }
 

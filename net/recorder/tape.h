@@ -72,11 +72,13 @@ class Tape {
     if (!done) return std::move(done).error();
     return {};
   }
-  // A call that has no answer.
+  // A call that has no answer. It never suspends, because destructors make such calls.
   void note(const Call& call) { begin(call); }
 
   // Written down, or read into its place.
   void keep(std::uint64_t& number);
+  // A larger number in a recording is damage: it ends the replay, and is read as 0.
+  void keep_at_most(std::uint64_t& number, std::uint64_t limit);
   void keep(Bytes& octets);
   void keep_octets(std::span<char> octets);
 

@@ -1,7 +1,6 @@
 // Tested by tests/net/recorder/recorder_test.cc.
 #include "net/recorder/taped_disk.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace keelson::recorder {
@@ -20,8 +19,8 @@ class TapedFile final : public File {
         call(CallKind::pread, deadline, offset, into.size()),
         [&] { return real_->pread(into, offset, deadline); },
         [&](std::size_t& count) {
-          tape_.keep(count);
-          tape_.keep_octets(into.first(std::min(count, into.size())));
+          tape_.keep_at_most(count, into.size());
+          tape_.keep_octets(into.first(count));
         });
   }
 

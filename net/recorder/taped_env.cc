@@ -18,7 +18,7 @@ class TapedStream final : public Random {
     const auto drawn = tape_.ask<std::uint64_t>(
         {.kind = CallKind::draw, .object = number_, .amount = bound, .name = purpose_},
         [&]() -> Result<std::uint64_t> { return real_->below(bound); },
-        [&](std::uint64_t& number) { tape_.keep(number); });
+        [&](std::uint64_t& number) { tape_.keep_at_most(number, bound - 1); });
     return drawn ? *drawn : 0;  // Nobody goes on after the end of a recording.
   }
 
@@ -40,7 +40,7 @@ Bytes TapedRandom::identifier() {
   auto drawn = tape_.ask<Bytes>(
       {.kind = CallKind::identifier}, [&]() -> Result<Bytes> { return real_->identifier(); },
       [&](Bytes& octets) { tape_.keep(octets); });
-  return drawn ? *std::move(drawn) : Bytes(16, '\0');
+  return drawn && drawn->size() == 16 ? *std::move(drawn) : Bytes(16, '\0');
 }
 
 std::unique_ptr<Work> TapedWorkers::run(std::unique_ptr<Work> work) {

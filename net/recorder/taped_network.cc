@@ -1,7 +1,6 @@
 // Tested by tests/net/recorder/recorder_test.cc.
 #include "net/recorder/taped_network.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace keelson::recorder {
@@ -24,8 +23,8 @@ class TapedConnection final : public Connection {
     return tape_.ask<std::size_t>(
         read, [&] { return real_->read(into, deadline); },
         [&](std::size_t& count) {
-          tape_.keep(count);
-          tape_.keep_octets(into.first(std::min(count, into.size())));
+          tape_.keep_at_most(count, into.size());
+          tape_.keep_octets(into.first(count));
         });
   }
 

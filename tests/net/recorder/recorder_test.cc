@@ -292,5 +292,37 @@ TEST_F(RecorderTest, ARecordingThatIsCutOrChangedDoesNoHarm) {
   }
 }
 
+// Checks the promises of each answer, and closes its objects in destructors.
+void check_answers(Env& env) {
+  const auto listener = env.network.listen("127.0.0.1:0");
+  if (!listener) return;
+  const auto near = env.network.connect((*listener)->address(), soon(env));
+  const auto far = (*listener)->accept(soon(env));
+  const auto file = env.disk.open("file", OpenMode::create, soon(env));
+  if (!near || !far || !file) return;
+  (void)(*near)->write("text", soon(env));
+  (void)(*file)->pwrite("text", 0, soon(env));
+  char text[4];
+  for (const auto& count : {(*far)->read(text, soon(env)), (*file)->pread(text, 0, soon(env))}) {
+    EXPECT_TRUE(!count || *count <= sizeof text);
+  }
+  EXPECT_LT(env.random.stream("test")->below(3), 3U);
+  EXPECT_EQ(env.random.identifier().size(), 16U);
+}
+
+TEST_F(RecorderTest, NoChangedBitMakesAnAnswerImpossible) {
+  std::ostringstream text;
+  text << std::ifstream(record(check_answers, 1 << 20), std::ios::binary).rdbuf();
+  const Bytes whole = text.str().substr(0, 40 + read_u64(text.view().substr(24)));
+  const std::string path = directory_ / "changed";
+  for (std::size_t bit = 0; bit < 8 * whole.size(); ++bit) {
+    Bytes changed = whole;
+    changed[bit / 8] = static_cast<char>(changed[bit / 8] ^ (1 << bit % 8));
+    std::filesystem::remove(path);
+    std::ofstream(path, std::ios::binary) << changed;
+    (void)replay(path, check_answers);
+  }
+}
+
 }  // namespace
 }  // namespace keelson::recorder
