@@ -1,7 +1,7 @@
 // ReadMeter: counts what a caller of the store reads against a budget of memory.
 //
-// The size of a read is known only afterwards. If it does not fit, the coordinator drops the result,
-// waits for that much memory, and reads again. So no operation has to estimate its needs.
+// The size of a read is known only afterwards. If it does not fit, the coordinator drops the
+// result, waits for that much memory, and reads again. So no operation has to estimate its needs.
 #pragma once
 
 #include <cstddef>

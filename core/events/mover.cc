@@ -248,7 +248,8 @@ sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox, Pass&
   // The topic is read after the rows, so a queue that subscribed before a change gets its event.
   TRY(const auto target, keep_deliverable(queues_, outbox, reply.rows, pass.refused, deadline()));
   // The pass ends with the rows that are there now, so that refused owners are asked about again.
-  if (!pass.refused.empty() && reply.covered_to == range.to) range.to = reply.covered_to = after_page;
+  if (!pass.refused.empty() && reply.covered_to == range.to)
+    range.to = reply.covered_to = after_page;
   range.from = target ? reply.rows.front().key : reply.covered_to;
   if (!target) return Progress::more;
   TRY(const std::string region, region_of_events(queues_, outbox.bucket, deadline()));

@@ -37,8 +37,8 @@ class RequestMemory {
     Account(const Account&) = delete;
     Account& operator=(const Account&) = delete;
 
-    // A body asks only when more than kSmallBytes of it have come, so a silent client holds nothing.
-    // `size` is nothing if the head does not tell it.
+    // A body asks only when more than kSmallBytes of it have come, so a silent client holds
+    // nothing. `size` is nothing if the head does not tell it.
     bool admit_streamed_body(const HttpRequest& head, std::optional<std::uint64_t> size);
     bool admit_whole_body(std::optional<std::uint64_t> size, std::uint64_t bytes_received);
     // Comes before the handler parses a whole body. Each turn of the loop admits only a few MiB.

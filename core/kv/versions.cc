@@ -99,6 +99,7 @@ class SnapshotReader {
     Part part;
     part.covered_to = newest.size() < limit ? range.to : newest.back().key + '\0';
     for (Row& row : newest) {
+      CHECK(row.value.value.size() <= request_.value_octets);
       TRY(const bool is_visible, sees(Timestamp(row.value.version)));
       if (is_visible) part.rows.emplace(std::move(row.key), std::move(row.value));
     }
@@ -243,6 +244,7 @@ Result<bool> holds(Rows& rows, const Condition& condition) {
     if (condition.version == digest.value()) {
       // One row shows that the range is not empty, however many it has.
       TRY(const std::vector<Row> first, rows.scan_heads(condition.key, condition.end, 1, 0));
+      CHECK(first.size() <= 1);
       return first.empty();
     }
     TRY(for_each_row(rows, condition.key, condition.end, 0, [&](const Row& row) -> Result<bool> {

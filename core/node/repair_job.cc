@@ -97,12 +97,11 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
   };
   const kv::ShardMap map = coordinator_.shards();
   TRY(const bool has_moved, may_have_moved(order, map));
-  api::RepairPass pass(
-      {.store = coordinator_,
-       .random = env_.random,
-       .shards = shards_to_repair(map, order, has_moved),
-       .next_step = [&] { return next_step(order); },
-       .report = note});
+  api::RepairPass pass({.store = coordinator_,
+                        .random = env_.random,
+                        .shards = shards_to_repair(map, order, has_moved),
+                        .next_step = [&] { return next_step(order); },
+                        .report = note});
   TRY(repair_all(pass, env_.scheduler));
   TRY(const Deadline last, next_step(order));
   return repairs_.finish(order, last);
@@ -110,7 +109,8 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
 
 // A recovery stores the version of the map in each group that it resets, as that group's newest
 // move. So every node comes to the same answer, also one that has just started.
-Result<bool> RepairJob::may_have_moved(const recovery::RepairOrder& order, const kv::ShardMap& map) {
+Result<bool> RepairJob::may_have_moved(const recovery::RepairOrder& order,
+                                       const kv::ShardMap& map) {
   constexpr std::uint64_t kFirstMap = 1;
   if (map.version() <= kFirstMap) return false;
   if (!map_of_first_attempt_) map_of_first_attempt_ = map.version();

@@ -1,8 +1,8 @@
 // MemoryPool: a budget of bytes that fibers share. It only counts, and allocates nothing.
 //
-// Fibers get their bytes in the order in which they asked. Fibers that hold some and need more could
-// wait for each other for ever, so one of them at a time may exceed the budget. No share counts more
-// than half of it, so any request can be served, and none has it all.
+// Fibers get their bytes in the order in which they asked. Fibers that hold some and need more
+// could wait for each other for ever, so one of them at a time may exceed the budget. No share
+// counts more than half of it, so any request can be served, and none has it all.
 #pragma once
 
 #include <cstddef>

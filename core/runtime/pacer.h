@@ -1,8 +1,8 @@
 // Pacer: cuts long work into slices, so that timers and messages get a turn in between.
 //
 // A fiber that never waits holds the thread, and so does a crowd of fibers that each do a little.
-// Time stands still within a turn of the loop. So a slice that ends at the instant at which it began
-// has had no turn within it, and only then does the fiber pause. Light work never pauses.
+// Time stands still within a turn of the loop. So a slice that ends at the instant at which it
+// began has had no turn within it, and only then does the fiber pause. Light work never pauses.
 #pragma once
 
 #include <cstddef>

@@ -29,7 +29,7 @@ class StateReader {
   const StateStoreOptions& options_;
   AppliedState& applied_;
   StateBodies& bodies_;
-  SqliteFiles* files_ = nullptr;  // Their pacer counts the rows in memory, too.
+  SqliteFiles* files_ = nullptr;              // Their pacer counts the rows in memory, too.
   std::unique_ptr<SqliteDatabase> database_;  // The statements end before it.
   SqliteStatement find_version_, find_value_, find_token_, scan_, scan_to_end_;
   RowCache cache_{options_.cache_bytes / 8};

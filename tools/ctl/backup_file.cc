@@ -56,7 +56,8 @@ class PathLock {
     constexpr int kTries = 600;
     for (int tries = 0; tries < kTries; ++tries) {
       const int number =
-          held_.emplace(::open(file_.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)).number();
+          held_.emplace(::open(file_.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666))
+              .number();
       if (number < 0) {
         const Error error = failed("cannot make", path_);
         held_.reset();
@@ -240,8 +241,9 @@ Result<std::string> NewBackupFile::make_way(const Present& present,
                              path_, admin::backup::names_of(lost), name)};
   }
   if (present.summary && why_not_continued(*present.summary, next).empty()) {
-    return Error{ErrorCode::invalid_argument,
-                 fmt::format("the new backup does not replace {}, because it is older: {}", path_, why)};
+    return Error{
+        ErrorCode::invalid_argument,
+        fmt::format("the new backup does not replace {}, because it is older: {}", path_, why)};
   }
   TRY(const std::string name, keep_beside(path_, path_, "kept", earlier.wall_ms));
   return fmt::format("the earlier backup is kept as {}. The new one may not continue it: {}", name,

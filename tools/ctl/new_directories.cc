@@ -58,7 +58,8 @@ Result<void> make_private(const files::path& directory) {
   std::error_code code;
   if (directory.empty() || files::exists(directory, code)) return {};
   TRY(make_private(directory.parent_path()));
-  if (mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) return failed("cannot make", directory);
+  if (mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST)
+    return failed("cannot make", directory);
   return sync_directory_of(directory);
 }
 

@@ -104,9 +104,8 @@ class Crowds {
     const Address node = Cluster::address(1 + chance_.choose(2), kS3Port);
     if (request.target != "/crowds" && chance_.chance(200'000)) {
       const Duration patience = std::chrono::microseconds(chance_.choose(10'000));
-      const Manners leaves{.kind = Manners::Kind::disconnect,
-                           .part_per_thousand = 950,
-                           .pause = patience};
+      const Manners leaves{
+          .kind = Manners::Kind::disconnect, .part_per_thousand = 950, .pause = patience};
       (void)HttpClient(env.network, env.scheduler, node)
           .call(request, Deadline::in(env.clock, patience),
                 request.body.empty() ? Manners() : leaves);

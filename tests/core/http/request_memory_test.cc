@@ -57,8 +57,9 @@ class RequestMemoryTest : public HttpWorld, public testing::WithParamInterface<c
   RequestMemory memory_{scheduler_, metrics_, Hoards::kLarge};  // Two requests fill it.
   Event gate_{scheduler_};
   Hoards handler_{memory_, gate_};
-  HttpServer server_{clock_,   scheduler_, network_,
-                     handler_, metrics_,   {.listener = "test", .handle_time = 20s, .memory = &memory_}};
+  HttpServer server_{clock_,   scheduler_,
+                     network_, handler_,
+                     metrics_, {.listener = "test", .handle_time = 20s, .memory = &memory_}};
 };
 INSTANTIATE_TEST_SUITE_P(Kinds, RequestMemoryTest,
                          testing::Values("/upload", "/whole", "/read", "/download"));

@@ -107,5 +107,39 @@ TEST_F(RepairJobTest, AKeyThatOneSideLacksIsRevokedAndTheOthersGetTheNewestRecor
   EXPECT_EQ(read(access::key_row("UNLISTED")), std::nullopt);
 }
 
+TEST_F(RepairJobTest, ANodeThatHasJustStartedTrustsAHealthyCatalogue) {
+  const kv::ShardMap map = nodes_.cluster().node(1)->coordinator().shards();
+  const GroupId catalogue = map.group_of(api::dynamodb::table_records().from);
+  ASSERT_TRUE(nodes_.on(1, [&](Node& node) {
+    return node.coordinator().shard_directory().change(kv::SplitShard{"split"}, map.version(),
+                                                       Deadline::never());
+  }));
+  // The mark of a table whose deletion its group has missed.
+  const api::dynamodb::Table deleted{.name = "t", .id = Bytes(16, 't'), .partitions = 8};
+  std::uint32_t partition = 0;
+  while (map.group_of(mark_key(deleted, partition)) == catalogue) ++partition;
+  write({{mark_key(deleted, partition), Bytes()}});
+  std::set<GroupId> lost{GroupId(0), GroupId(1), GroupId(2)};
+  for (const GroupId group : std::set{GroupId(0), catalogue}) {
+    lost.erase(group);
+    for (const NodeId leaver : {NodeId(2), NodeId(3)}) {
+      ASSERT_TRUE(nodes_.on(nodes_.leader(group), [&](Node& node) {
+        return node.raft().change_configuration(group, raft::Remove{leaver},
+                                                node.raft().core(group).configuration().index,
+                                                Deadline::never());
+      }));
+      nodes_.run_for(2s);
+    }
+  }
+  for (const std::size_t number : {2, 3}) nodes_.cluster().machine(number).kill();
+  nodes_.run_for(2s);
+  recover(lost);
+  nodes_.cluster().machine(1).kill();
+  nodes_.cluster().machine(1).restart();
+  nodes_.run_for(10s);
+  EXPECT_EQ(report().state, State::done);
+  EXPECT_FALSE(read(mark_key(deleted, partition)).has_value());
+}
+
 }  // namespace
 }  // namespace keelson
