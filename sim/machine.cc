@@ -11,6 +11,7 @@
 #include "core/base/check.h"
 #include "core/runtime/env.h"
 #include "core/runtime/fiber.h"
+#include "core/runtime/unwinding.h"
 #include "sim/choices.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/heap.h"
@@ -41,6 +42,7 @@ struct Machine::Incarnation : Process, EventLog {
         stop_requested(scheduler) {}
 
   void fail_stop(std::string_view why) override {
+    Unwinding::stop_if_dying();
     CHECK(Fiber::current() != nullptr);
     event("process", fmt::format("fail-stop: {}", why));
     machine.end_by(EndReason::fail_stopped, std::string(why));

@@ -4,8 +4,10 @@
 #include <sys/mman.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/check.h"
+#include "core/runtime/unwinding.h"
 
 #if defined(__SANITIZE_ADDRESS__)
 #define KEELSON_ASAN 1
@@ -23,8 +25,23 @@ namespace keelson {
 
 namespace {
 
-// The one thread-local of node code: which fiber runs on this thread.
+// Which fiber runs on this thread.
 constinit thread_local Fiber* current_fiber = nullptr;
+// ExceptionState::of_thread(), which is too slow to call at each switch. The state is empty
+// whenever the stack changes: a side that handles an exception keeps it on its own stack.
+constinit thread_local ExceptionState* thread_exceptions = nullptr;
+
+class ExceptionsSetAside {
+ public:
+  ExceptionsSetAside() {
+    thread_exceptions = &ExceptionState::of_thread();
+    own_ = std::exchange(*thread_exceptions, {});
+  }
+  ~ExceptionsSetAside() { *thread_exceptions = own_; }
+
+ private:
+  ExceptionState own_;
+};
 
 constexpr std::size_t kGuardSize = 4096;
 
@@ -114,16 +131,25 @@ boost::context::fiber Fiber::run(boost::context::fiber&& resumer) {
   resumer_ = std::move(resumer);
   try {
     if (state_ != State::killed) body_();
+  } catch (const Unwinding::Complete&) {
+    CHECK(false);  // This handler only marks the frame.
   } catch (const FiberKilled&) {
     CHECK(state_ == State::killed);
   }
-  body_ = Task();  // Captures end on the stack they may refer to.
+  // Captures end on the stack they may refer to. In a killed fiber that is part of the unwinding.
+  thread_exceptions->uncaught = state_ == State::killed ? 1 : 0;
+  body_ = Task();
+  thread_exceptions->uncaught = 0;
   state_ = State::ended;
   leave_stack(nullptr, resumer_stack_bottom_, resumer_stack_size_);
   return std::move(resumer_);
 }
 
 void Fiber::switch_to() {
+  if (thread_exceptions == nullptr || !thread_exceptions->is_empty()) [[unlikely]] {
+    const ExceptionsSetAside aside;
+    return switch_to();
+  }
   Fiber* const previous = current_fiber;
   current_fiber = this;
   void* fake_stack = nullptr;
@@ -152,32 +178,43 @@ void Fiber::resume() {
 }
 
 void Fiber::kill() {
-  if (state_ == State::ended) return;
-  CHECK(state_ == State::fresh || state_ == State::suspended);
-  state_ = State::killed;
-  switch_to();  // suspend() sees the state and throws; in a fresh fiber, run() returns at once.
-  CHECK(state_ == State::ended);
+  if (ended()) return;
+  Unwinding::cancel(*this);
+  if (!ended()) Unwinding::refuse(*this, "a destructor waits, and the fiber has no scheduler");
 }
 
 void Fiber::suspend() {
   Fiber* const self = current_fiber;
   CHECK(self != nullptr);
-  CHECK(self->state_ == State::running);  // A killed fiber's destructors must not suspend.
-  self->state_ = State::suspended;
-  const auto depth = reinterpret_cast<std::uintptr_t>(self->stack_.sp) -
-                     reinterpret_cast<std::uintptr_t>(__builtin_frame_address(0));
-  self->deepest_suspend_ = std::max(self->deepest_suspend_, static_cast<std::uint32_t>(depth));
-  void* fake_stack = nullptr;
-  leave_stack(&fake_stack, self->resumer_stack_bottom_, self->resumer_stack_size_);
-  self->resumer_ = std::move(self->resumer_).resume();
-  arrive_on_stack(fake_stack, &self->resumer_stack_bottom_, &self->resumer_stack_size_);
-  if (self->state_ == State::killed) throw FiberKilled{};
+  const auto switch_back = [self]() __attribute__((always_inline)) {
+    self->state_ = State::suspended;
+    const auto depth = reinterpret_cast<std::uintptr_t>(self->stack_.sp) -
+                       reinterpret_cast<std::uintptr_t>(__builtin_frame_address(0));
+    self->deepest_suspend_ = std::max(self->deepest_suspend_, static_cast<std::uint32_t>(depth));
+    void* fake_stack = nullptr;
+    leave_stack(&fake_stack, self->resumer_stack_bottom_, self->resumer_stack_size_);
+    self->resumer_ = std::move(self->resumer_).resume();
+    arrive_on_stack(fake_stack, &self->resumer_stack_bottom_, &self->resumer_stack_size_);
+  };
+  if (self->state_ == State::running && thread_exceptions->is_empty()) [[likely]] {
+    switch_back();
+  } else {
+    const State before = self->state_;
+    if (before == State::killed) Unwinding::permit_wait();
+    const ExceptionsSetAside aside;
+    switch_back();
+    if (self->state_ == State::running) {
+      self->state_ = before;
+      return;
+    }
+  }
+  if (self->state_ == State::killed) Unwinding::proceed();
 }
 
 void Fiber::go_on_unwinding() {
   CHECK(current_fiber != nullptr);
   CHECK(current_fiber->state_ == State::killed);
-  throw FiberKilled{};
+  Unwinding::proceed();
 }
 
 }  // namespace keelson

@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/runtime/task_group.h"
+#include "core/runtime/unwinding.h"
 
 namespace keelson {
 
@@ -60,7 +61,7 @@ Fiber& Scheduler::take_next_ready() {
 }
 
 void Scheduler::wake(Fiber& fiber) {
-  if (fiber.in_ready_queue_ || fiber.ended() || fiber.is_being_killed()) return;
+  if (fiber.in_ready_queue_ || fiber.ended()) return;
   if (ready_count_ == ready_ring_.size()) {
     std::vector<Fiber*> larger(ready_ring_.size() * 2);
     for (std::size_t i = 0; i < ready_count_; ++i) {
@@ -99,7 +100,7 @@ Fiber& Scheduler::spawn(std::string name, Task body) {
 
 void Scheduler::forget(Fiber& fiber) {
   CHECK(fiber.ended());
-  CHECK(fiber.group_ == nullptr);  // A TaskGroup lets go of its fiber before the fiber ends.
+  if (fiber.group_ != nullptr) fiber.group_->let_go(fiber);  // Its stack was not unwound.
   remove_from_ready(fiber);
   if (fiber.older_ != nullptr) fiber.older_->younger_ = fiber.younger_;
   if (fiber.younger_ != nullptr) fiber.younger_->older_ = fiber.older_;
@@ -111,12 +112,29 @@ void Scheduler::forget(Fiber& fiber) {
 void Scheduler::kill(Fiber& fiber) {
   // One that never ran has nothing that would let go of its group.
   if (fiber.group_ != nullptr && fiber.state_ == Fiber::State::fresh) fiber.group_->let_go(fiber);
-  fiber.kill();
-  forget(fiber);
+  if (halted_) {
+    Unwinding::let_die(fiber);
+  } else {
+    Unwinding::cancel(fiber);
+  }
+  if (fiber.ended()) return forget(fiber);
+
+  // One of its destructors waits. It may refer to the caller's objects, so the caller waits too.
+  if (Fiber::current() == nullptr) {
+    Unwinding::refuse(fiber, "a destructor waits, so only another fiber can cancel it");
+  }
+  if (fiber.group_ != nullptr) fiber.group_->let_go(fiber);
+  TaskGroup ending(*this);
+  ending.fibers_ = {&fiber};
+  fiber.group_ = &ending;
+  fiber.group_slot_ = 0;
+  (void)ending.join(Deadline::never());
 }
 
 void Scheduler::kill_all() {
+  const bool was_halted = std::exchange(halted_, true);
   while (youngest_ != nullptr) kill(*youngest_);
+  halted_ = was_halted;
 }
 
 void Scheduler::yield() {
@@ -145,7 +163,8 @@ class ArmedTimer {
 
 }  // namespace
 
-void Scheduler::sleep_until(Instant wake_at) {
+// The timer needs a frame of its own, because the caller's frame may be abandoned.
+[[gnu::noinline]] void Scheduler::sleep_until(Instant wake_at) {
   const ArmedTimer armed(*this, wake_at);
   while (clock_.now() < wake_at) park();
 }

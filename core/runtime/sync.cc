@@ -29,7 +29,8 @@ void WaitQueue::unlink(Waiter& waiter) {
   (waiter.next != nullptr ? waiter.next->previous : last_) = waiter.previous;
 }
 
-bool WaitQueue::wait(Deadline deadline) {
+// The waiter needs a frame of its own, because the caller's frame may be abandoned.
+[[gnu::noinline]] bool WaitQueue::wait(Deadline deadline) {
   CHECK(Fiber::current() != nullptr);
   Waiter waiter(*this, deadline);
   while (!waiter.notified) {

@@ -10,11 +10,12 @@ Fiber& TaskGroup::spawn(std::string name, Task body) {
   struct Membership {
     ~Membership() {
       Fiber& self = *Fiber::current();
-      if (self.group_ != nullptr) self.group_->let_go(self);
+      if (self.group_ == group) group->let_go(self);  // Scheduler::kill() may have taken it over.
     }
+    TaskGroup* group;
   };
-  Fiber& fiber = scheduler_.spawn(std::move(name), [body = std::move(body)]() mutable {
-    const Membership membership;
+  Fiber& fiber = scheduler_.spawn(std::move(name), [this, body = std::move(body)]() mutable {
+    const Membership membership{this};
     body();
   });
   fiber.group_ = this;

@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/runtime/scheduler.h"
 #include "core/runtime/sync.h"
+#include "core/runtime/unwinding.h"
 #include "sim/disk/attached_disk.h"
 #include "sim/disk/ext4.h"
 #include "sim/disk/moved_files.h"
@@ -241,6 +242,7 @@ Duration SimDisk::latency(DiskOperation kind) {
 }
 
 Result<void> SimDisk::take_time(DiskOperation kind, const std::string& path, Deadline deadline) {
+  Unwinding::stop_if_dying();
   const Duration span = latency(kind);
   Operation operation;
   operation.will_fail = fails(kind, path);
@@ -251,6 +253,7 @@ Result<void> SimDisk::take_time(DiskOperation kind, const std::string& path, Dea
 
 Result<void> SimDisk::sync_file(std::shared_ptr<FileImage> file, const std::string& path,
                                 Deadline deadline, SyncScope scope) {
+  Unwinding::stop_if_dying();
   Operation operation;
   if (ext4_) operation.commit_until = ext4_->begin_sync(file, scope);
   operation.covered_from = file->set_apart(scope.range);
@@ -265,6 +268,7 @@ Result<void> SimDisk::sync_file(std::shared_ptr<FileImage> file, const std::stri
 
 Result<void> SimDisk::sync_directory(std::shared_ptr<DirectoryImage> directory,
                                      const std::string& path, Deadline deadline) {
+  Unwinding::stop_if_dying();
   Operation operation;
   operation.will_fail = fails(DiskOperation::sync, path);
   operation.covered_until = directory->change_count();

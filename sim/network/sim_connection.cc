@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/runtime/unwinding.h"
 #include "sim/machine.h"
 #include "sim/network/links.h"
 #include "sim/network/sim_network.h"
@@ -78,6 +79,7 @@ void SimConnection::detach() {
 }
 
 Error SimConnection::lost() const {
+  Unwinding::stop_if_dying();
   return {ErrorCode::connection_lost, fmt::format("the connection to {} broke", peer_)};
 }
 
@@ -258,6 +260,7 @@ void SimListener::on_connect(Wire& wire) {
 }
 
 Result<std::unique_ptr<Connection>> SimListener::accept(Deadline deadline) {
+  Unwinding::stop_if_dying();
   CHECK(host_ != nullptr);
   while (queue_.empty()) {
     if (!queued_.wait(deadline) && queue_.empty()) {
@@ -274,6 +277,7 @@ Result<std::unique_ptr<Connection>> SimListener::accept(Deadline deadline) {
 }
 
 Result<std::unique_ptr<Listener>> SimEndpoint::listen(const Address& address) {
+  Unwinding::stop_if_dying();
   const auto parsed = parse(address);
   if (!parsed) return not_an_address(address);
   if (parsed->host != host_.name) {
@@ -295,6 +299,7 @@ Result<std::unique_ptr<Listener>> SimEndpoint::listen(const Address& address) {
 
 Result<std::unique_ptr<Connection>> SimEndpoint::connect(const Address& address,
                                                          Deadline deadline) {
+  Unwinding::stop_if_dying();
   const auto parsed = parse(address);
   if (!parsed || parsed->port == 0) return not_an_address(address);
   if (!network_.knows(parsed->host)) {
