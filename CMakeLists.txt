@@ -6,6 +6,7 @@ string(REGEX MATCH "[0-9.]+" version "${version}")
 project(keelson VERSION ${version} LANGUAGES CXX)
 
 option(KEELSON_TESTS "Build the tests and the benchmarks, too; they need the programs" ${PROJECT_IS_TOP_LEVEL})
+option(KEELSON_INSTALL "Build and install all libraries, and not only build those that are linked" ${PROJECT_IS_TOP_LEVEL})
 option(KEELSON_UNITY "Compile up to 16 .cc files of a folder at once, which saves most of the time" ON)
 set(KEELSON_ALONE "" CACHE STRING "Files that are compiled by themselves all the same, as somebody edits them")
 option(KEELSON_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
@@ -29,6 +30,8 @@ if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
   set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
   enable_testing()
+elseif(NOT KEELSON_INSTALL AND NOT KEELSON_TESTS)
+  set_property(DIRECTORY PROPERTY EXCLUDE_FROM_ALL ON)
 endif()
 
 # sim/posix and sim/kernel, which run programs that were written for Linux, need x86-64.
@@ -67,24 +70,7 @@ endif()
 # Linked by GNU ld: tests/hermetic/unwinding.py says what LLD does to killed fibers.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=${PROJECT_BINARY_DIR}/=)
 
-find_package(fmt REQUIRED)
-find_package(OpenSSL REQUIRED)
-find_package(Protobuf REQUIRED)
-find_package(Threads REQUIRED)
-set(libraries z xxhash sqlite3 uring boost_context boost_json pugixml prometheus-cpp-core)
-if(PROJECT_IS_TOP_LEVEL OR KEELSON_LINUX_PROGRAMS)
-  list(APPEND libraries nghttp2)
-endif()
-if(KEELSON_TESTS)
-  find_package(GTest REQUIRED)
-  find_package(benchmark REQUIRED)
-  list(APPEND libraries rapidcheck)
-endif()
-foreach(library ${libraries})  # They are linked by their names, as in -lxxhash.
-  find_library(KEELSON_LIBRARY_${library} ${library} REQUIRED)
-endforeach()
-find_library(TCMALLOC NAMES libtcmalloc_minimal.a tcmalloc_minimal REQUIRED)
-
+include(tools/package/dependencies.cmake)
 include(tools/package/install.cmake)
 
 # Sorts a list of paths by their last part, so that a file keeps its neighbours in a unity file when it moves.

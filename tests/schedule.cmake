@@ -39,7 +39,7 @@ keelson_lane(background 1
   scenarios_programs_workloads:15 scenarios_programs_antithesis:15 scenarios_programs_computing:35
   scenarios_aws_examples:20 scenarios_aws_scenario_files:6 scenarios_aws_aws_flag:2
   scenarios_programs_tactics:14 scenarios_programs_scripts:9 scenarios_programs_roles:2 scenarios_programs_etcd_grpc:1
-  described_faults:7 storage_test:5 debugger:5 lint:4 placement_test:4 package_tutorial:4 release_check:3
+  described_faults:7 storage_test:5 debugger:5 lint:4 placement_test:4 package_tutorial:40 release_check:3
   scenarios_programs_generated_workloads:40 scenarios_programs_zookeeper:24 house_rules_self_test:2 hermetic:2)
 
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)

@@ -1,13 +1,17 @@
 #!/usr/bin/env -S PYTHONPATH=. python3
-"""The tutorial, as its reader does it: every command of the page, against the installed package alone.
+"""The tutorials, as their reader does them: every command of the pages, against the installed package alone.
 
     tests/package/tutorial_test.py BUILD-FOLDER
 
 What is printed has to be what the page shows (tests/pages/page_commands.py).
 """
 
+import http.client
 import os
+import pathlib
+import re
 import shutil
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -15,40 +19,81 @@ import unittest
 from tests.pages.page_commands import commands_of, matches
 from tests.support import ROOT
 from tests.support.commands import run
+from tests.support.processes import free_ports, own_loopback_host, wait_until
 
-TUTORIAL = os.path.join(ROOT, "tools", "simulate", "tutorial")
-PAGE = os.path.join(ROOT, "docs", "testing", "library.md")
+COUNTER = pathlib.Path(ROOT, "tools/simulate/tutorial")
+ELECTION = pathlib.Path(ROOT, "tools/gtest/tutorial")
+PAGES = {COUNTER: pathlib.Path(ROOT, "docs/testing/library-programs.md"),
+         ELECTION: pathlib.Path(ROOT, "docs/testing/library.md")}
+
+
+def status_of_probe(address):
+    connection = http.client.HTTPConnection(address, timeout=10)
+    try:
+        connection.request("GET", "/leader")
+        return connection.getresponse().status
+    except OSError:
+        return None
+    finally:
+        connection.close()
 
 
 class Tutorial(unittest.TestCase):
     build = ""
 
     def setUp(self):
-        self.folder = tempfile.mkdtemp(prefix="keelson-tutorial-")
-        self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
+        self.home = pathlib.Path(tempfile.mkdtemp(prefix="keelson-tutorial-"))
+        self.addCleanup(shutil.rmtree, self.home, ignore_errors=True)
+        self.folder = self.home / "tutorial"
 
-    def run_command(self, command):
-        environment = {**os.environ, "HOME": self.folder}
-        folder = os.path.join(self.folder, "tutorial")
-        return run("bash", "-c", command, cwd=folder, env=environment, expect=None).output
+    def run_command(self, command, expect=None):
+        return run("bash", "-c", command, cwd=self.folder, env={**os.environ, "HOME": str(self.home)}, expect=expect).output
 
-    def test_every_command_of_the_page(self):
-        prefix = os.path.join(self.folder, "keelson")
-        run("cmake", "--install", self.build, "--prefix", prefix)
-        shutil.copytree(TUTORIAL, os.path.join(self.folder, "tutorial"))
-        with open(PAGE, encoding="utf-8") as page:
-            commands = commands_of(page.read())
+    def prepare(self, tutorial):
+        run("cmake", "--install", self.build, "--component", "development", "--prefix", self.home / "keelson")
+        shutil.copytree(tutorial, self.folder)
+
+    def follow_page(self, tutorial):
+        commands = commands_of(PAGES[tutorial].read_text())
         self.assertGreaterEqual(len(commands), 5)
         for command, lines in commands:
             printed = self.run_command(command)
             self.assertTrue(matches(lines, printed), f"$ {command}\n{printed[-3000:]}")
 
-    def test_the_page_shows_the_program_as_it_is(self):
-        with open(os.path.join(TUTORIAL, "counter.cc"), encoding="utf-8") as file:
-            program = file.read()
-        with open(PAGE, encoding="utf-8") as file:
-            self.assertIn(f"```cpp\n{program}```\n", file.read())
-        self.assertLessEqual(len(program.splitlines()), 50)
+    def test_the_counter_which_needs_no_archive_of_the_node(self):
+        self.prepare(COUNTER)
+        next(self.home.glob("keelson/**/libkeelson_node.a")).unlink()
+        self.follow_page(COUNTER)
+
+    def test_the_election(self):
+        self.prepare(ELECTION)
+        self.run_command("cmake -B build -DCMAKE_PREFIX_PATH=~/keelson && cmake --build build", expect=0)
+        self.follow_page(ELECTION)
+        self.fail_over_on_real_sockets()
+
+    def fail_over_on_real_sockets(self):
+        host = own_loopback_host()
+        addresses = [f"{host}:{port}" for port in free_ports(host, 3)]
+        nodes = {}
+        for number, address in enumerate(addresses, 1):
+            nodes[address] = subprocess.Popen(["build/election", str(number), *addresses], cwd=self.folder)
+            self.addCleanup(nodes[address].wait)
+            self.addCleanup(nodes[address].kill)
+        for _ in range(2):
+            leaders = wait_until("a leader", lambda: [node for node in nodes if status_of_probe(node) == 200], 120)
+            leader = nodes.pop(leaders[0])
+            leader.kill()
+            leader.wait()
+        self.assertEqual([status_of_probe(node) for node in nodes], [503])
+
+    def test_the_pages_show_the_programs_as_they_are(self):
+        for tutorial, page in PAGES.items():
+            sources = "".join(path.read_text() for path in tutorial.iterdir() if path.is_file())
+            blocks = re.findall(r"^```cpp\n(.*?)^```", page.read_text(), re.MULTILINE | re.DOTALL)
+            self.assertTrue(blocks)
+            for block in blocks:
+                self.assertIn(block, sources)
+        self.assertLessEqual(len((COUNTER / "counter.cc").read_text().splitlines()), 50)
 
 
 if __name__ == "__main__":

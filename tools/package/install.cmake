@@ -8,7 +8,7 @@ function(keelson_install_library name)
   string(REGEX REPLACE "^keelson_" "" short ${name})
   add_library(keelson::${short} ALIAS ${name})
   set_target_properties(${name} PROPERTIES EXPORT_NAME ${short})
-  install(TARGETS ${name} EXPORT keelson COMPONENT development INCLUDES DESTINATION ${KEELSON_HEADERS})
+  install(TARGETS ${name} EXPORT keelson COMPONENT development OPTIONAL INCLUDES DESTINATION ${KEELSON_HEADERS})
 endfunction()
 
 # keelson_install_program(NAME COMPONENT): with a manual page made of its --help.
@@ -46,11 +46,14 @@ foreach(move ${moves})
   string(REPLACE " " ";" move "${move}")
   keelson_moved_header(${move})
 endforeach()
+keelson_moved_header(keelson/test.h tools/gtest/test.h)  # This is the name that users know.
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/admin/tls_network.h CONTENT
      "#pragma once\n#include \"core/transport/tls_network.h\"\nnamespace keelson::admin { using raft::TlsNetwork; }\n")
 
 install(EXPORT keelson NAMESPACE keelson:: FILE keelson-targets.cmake DESTINATION ${KEELSON_PACKAGE}
         COMPONENT development)
+install(FILES tools/package/optional_archives.cmake RENAME keelson-targets-zz-optional.cmake
+        DESTINATION ${KEELSON_PACKAGE} COMPONENT development)
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/keelson-config-version.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES tools/package/keelson-config.cmake ${PROJECT_BINARY_DIR}/keelson-config-version.cmake

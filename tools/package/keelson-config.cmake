@@ -1,4 +1,4 @@
-# find_package(keelson): the libraries of Keelson as keelson::NAME. docs/testing/library.md lists them.
+# find_package(keelson): the libraries of Keelson as keelson::NAME. docs/testing/library-reference.md lists them.
 include(CMakeFindDependencyMacro)
 find_dependency(fmt)
 find_dependency(Threads)

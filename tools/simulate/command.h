@@ -12,10 +12,10 @@
 
 #include "scenarios/stage/scenario.h"
 #include "tools/command_line.h"
+#include "tools/simulate/crashes/watchdog.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/process_debugger.h"
-#include "tools/simulate/workers/watchdog.h"
 
 namespace keelson::simulate {
 

@@ -1,5 +1,5 @@
 // Runs that never end by themselves, or end their process late.
-#include "tools/simulate/workers/watchdog.h"
+#include "tools/simulate/crashes/watchdog.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 #include "core/runtime/env.h"
 #include "sim/machine.h"
 #include "sim/tripwire/tripwire.h"
-#include "tools/simulate/reports/places.h"
+#include "tools/simulate/crashes/places.h"
 #include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {

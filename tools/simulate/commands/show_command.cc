@@ -15,7 +15,7 @@
 #include "tools/show/story.h"
 #include "tools/show/timeline_builder.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/reports/places.h"
+#include "tools/simulate/crashes/places.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/command_scenario.h"

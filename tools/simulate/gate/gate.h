@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/simulate/workers/watchdog.h"
+#include "tools/simulate/crashes/watchdog.h"
 
 namespace keelson::simulate {
 

@@ -15,7 +15,7 @@
 #include "tools/build_id.h"
 #include "tools/server/launch.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/workers/crashes.h"
+#include "tools/simulate/crashes/crashes.h"
 
 namespace keelson::simulate {
 

@@ -17,13 +17,4 @@ std::string listed(const std::vector<std::string>& parts) {
   return text;
 }
 
-std::string shell_word(std::string_view text) {
-  if (text.find_first_of(" \t\n'\"\\$`!*?[](){}<>|&;#~") == std::string_view::npos) {
-    return std::string(text);
-  }
-  std::string word = "'";
-  for (const char letter : text) word += letter == '\'' ? "'\\''" : std::string(1, letter);
-  return word + "'";
-}
-
 }  // namespace keelson::simulate

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "tools/shell_word.h"
+
 namespace keelson::simulate {
 
 // Returns "1 seed" or "2 seeds".
@@ -13,8 +15,5 @@ std::string counted(std::uint64_t count, std::string_view noun);
 
 // Returns "a", "a and b" or "a, b and c".
 std::string listed(const std::vector<std::string>& parts);
-
-// Returns `text` as one word of a shell's command line.
-std::string shell_word(std::string_view text);
 
 }  // namespace keelson::simulate

@@ -8,7 +8,7 @@
 #include "core/base/result.h"
 #include "scenarios/stage/scenario.h"
 #include "sim/choices.h"
-#include "tools/simulate/workers/watchdog.h"
+#include "tools/simulate/crashes/watchdog.h"
 
 namespace keelson::simulate {
 

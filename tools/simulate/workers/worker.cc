@@ -12,14 +12,15 @@
 #include "core/base/check.h"
 #include "core/base/version.h"
 #include "core/runtime/fiber.h"
+#include "core/runtime/unwinding.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/search.h"
 #include "sim/shrinking/repro.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/files.h"
+#include "tools/simulate/crashes/crashes.h"
 #include "tools/simulate/runs/repro_location.h"
 #include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/crashes.h"
 #include "tools/simulate/workers/free_memory.h"
 #include "tools/simulate/workers/inputs.h"
 #include "tools/simulate/workers/job.h"
@@ -86,10 +87,7 @@ struct RunInProgress {
 
 void report_failed_check(void* context, std::string_view expression, const char* file, int line) {
   const sim::TripwireLifted lifted;
-  static_cast<const RunInProgress*>(context)->report(
-      {.oracle = "check",
-       .kind = fmt::format("{}: {}", file, expression),
-       .message = fmt::format("{}:{}: CHECK failed: {}", file, line, expression)});
+  static_cast<const RunInProgress*>(context)->report(crash_of_check(expression, file, line));
   // The run's fibers and objects are in an unknown state: nothing is unwound.
   std::_Exit(1);
 }
@@ -128,6 +126,9 @@ struct AnswerTo {
     if (!job.repro_path.empty()) write_repro(job.repro_path, outcome, choices);
     if (job.wants_choices) outcome.choices = choices.history();
     outcome.matched = choices.matched();
+    // Only a new process gets back the memory that abandoned stacks have held.
+    constexpr std::uint64_t kAbandonedStacksMax = 100;
+    if (Unwinding::abandoned_stacks() > kAbandonedStacksMax) outcome.is_last = true;
     std::cout << to_json_line(outcome) << "\n" << std::flush;
   }
 };

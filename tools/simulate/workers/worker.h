@@ -7,9 +7,9 @@
 #include "scenarios/stage/run.h"
 #include "scenarios/stage/scenario.h"
 #include "sim/choices.h"
+#include "tools/simulate/crashes/watchdog.h"
 #include "tools/simulate/workers/job.h"
 #include "tools/simulate/workers/outcome.h"
-#include "tools/simulate/workers/watchdog.h"
 
 namespace keelson::simulate {
 

@@ -1,6 +1,7 @@
-#include "tools/simulate/workers/crashes.h"
+#include "tools/simulate/crashes/crashes.h"
 
 #include <assert.h>
+#include <cxxabi.h>
 #include <fmt/format.h>
 #include <ucontext.h>
 #include <unistd.h>
@@ -9,13 +10,14 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <exception>
 #include <string_view>
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/runtime/fiber.h"
 #include "sim/tripwire/tripwire.h"
-#include "tools/simulate/reports/places.h"
+#include "tools/simulate/crashes/places.h"
 
 #if defined(__SANITIZE_ADDRESS__)
 #define KEELSON_HAS_OWN_REPORTS 1
@@ -83,14 +85,35 @@ bool is_out_of_stack(int number, const siginfo_t& about, const void* context) {
          touched < stack + kLocalsMost;
 }
 
+std::string in_callers() {
+  const std::string callers = callers_of_library();
+  return callers.empty() ? "" : ", in " + callers;
+}
+
+// A call of abort() in a catch block has a current exception, too.
+bool has_uncaught_exception() {
+  return std::current_exception() != nullptr && is_terminating();
+}
+
+std::string text_of_exception() {
+  try {
+    throw;
+  } catch (const std::exception& error) {
+    return fmt::format(" '{}'", error.what());
+  } catch (...) {  // Other types have no text.
+    return "";
+  }
+}
+
 void on_signal(int number, siginfo_t* about, void* context) {
   const sim::TripwireLifted lifted;
   if (const char* const call = sim::tripped_by()) {
-    report_and_end(
-        {.oracle = "tripwire",
-         .kind = call,
-         .message = fmt::format("{} was called while a simulated world was running", call)});
+    report_and_end({.oracle = "tripwire",
+                    .kind = call,
+                    .message = fmt::format("{} was called while a simulated world was running{}",
+                                           call, in_callers())});
   }
+  if (number == SIGABRT && has_uncaught_exception()) report_and_end(crash_of_exception());
   const std::string place = number == SIGABRT ? "abort()" : place_of(interrupted_at(context));
   if (is_out_of_stack(number, *about, context)) {
     const Fiber* const fiber = Fiber::current();
@@ -124,6 +147,29 @@ void set_handlers(bool on) {
 }
 
 }  // namespace
+
+Crash crash_of_check(std::string_view expression, std::string_view file, int line) {
+  const sim::TripwireLifted lifted;
+  Crash crash{.oracle = "check",
+              .kind = fmt::format("{}: {}", file, expression),
+              .message = fmt::format("{}:{}: CHECK failed: {}", file, line, expression)};
+  if (file.ends_with("core/base/result.cc")) {
+    // Stored failures have this kind. It leaves out the error, whose text varies between runs.
+    crash.kind = "core/base/result.h: has_value()";
+    crash.message = fmt::format("CHECK failed: {}{}", expression, in_callers());
+  } else if (file.ends_with("core/runtime/unwinding.cc")) {
+    crash.message = fmt::format("{}{}", expression, in_callers());
+  }
+  return crash;
+}
+
+Crash crash_of_exception() {
+  const sim::TripwireLifted lifted;
+  const std::string type = demangled(abi::__cxa_current_exception_type()->name());
+  return {.oracle = "crash",
+          .kind = "SIGABRT in abort()",  // Stored failures have this kind.
+          .message = fmt::format("uncaught {}{}{}", type, text_of_exception(), in_callers())};
+}
 
 void end_run_by(const Crash& crash) {
   CHECK(reporter() != nullptr);

@@ -1,5 +1,5 @@
 // Tested by tests/tools/simulate/watchdog_test.cc.
-#include "tools/simulate/workers/watchdog.h"
+#include "tools/simulate/crashes/watchdog.h"
 
 #include <execinfo.h>
 #include <fcntl.h>
@@ -19,8 +19,8 @@
 #include "core/runtime/fiber.h"
 #include "sim/machine.h"
 #include "sim/tripwire/tripwire.h"
-#include "tools/simulate/reports/places.h"
-#include "tools/simulate/workers/crashes.h"
+#include "tools/simulate/crashes/crashes.h"
+#include "tools/simulate/crashes/places.h"
 
 namespace keelson::simulate {
 

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 
 namespace keelson::simulate {
 
@@ -13,6 +14,13 @@ struct Crash {
   std::string kind;     // The same for crashes of one sort, whatever memory looks like.
   std::string message;  // One sentence, with the place.
 };
+
+// Describes a failed CHECK, from within its handler. If the library was misused, the message names
+// the function that called it.
+Crash crash_of_check(std::string_view expression, std::string_view file, int line);
+
+// Describes the exception that has led to std::terminate(). REQUIRES: there is one.
+Crash crash_of_exception();
 
 // Reports it as one of this process, which ends. REQUIRES: CrashReports are there.
 [[noreturn]] void end_run_by(const Crash& crash);

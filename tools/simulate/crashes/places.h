@@ -14,6 +14,16 @@ std::string place_of(std::uintptr_t address);
 // Reads the file.
 std::string function_at(std::uintptr_t address);
 
+// Returns the innermost functions on the calling stack that belong neither to the simulator nor to
+// the standard library: "load(), called by serve()". The text is empty in a stripped program.
+std::string callers_of_library();
+
+// Returns whether std::terminate() is on the calling stack.
+bool is_terminating();
+
+// Returns the name of a symbol or a type as people write it.
+std::string demangled(const char* name);
+
 // Returns the function whose code is at `offset` of an ELF file, or an empty text.
 std::string function_in(const std::string& path, std::uint64_t offset);
 

@@ -1,0 +1,84 @@
+"""KEELSON_TEST and KEELSON_PROPERTY, by what the tests of specimens.cc print."""
+
+import os
+import re
+
+import pytest
+
+from tests.support.commands import run
+
+
+@pytest.fixture
+def specimen(programs, tmp_path):
+    def output_of(name, expect=1, **variables):
+        return run(programs / "gtest-specimens", f"--gtest_filter={name}", cwd=tmp_path, expect=expect,
+                   env={**os.environ, **variables}).output
+    return output_of
+
+
+def line_after(label, output):
+    return re.search(rf"^  {label}: (.*)", output, re.MULTILINE).group(1)
+
+
+def failure_in(output):
+    return re.search(r"^seed \d+ failed.*^  repeat:", output, re.MULTILINE | re.DOTALL).group(0)
+
+
+@pytest.mark.parametrize("name, pattern", [
+    ("Expect", r"specimens.cc:\d+:.*a bad \\xff sum"),
+    ("Assert", r"actual: 2 vs 1"),
+    ("RcAssert", r"RC_ASSERT\(2 < 1\)"),
+    ("RcAssertInTheBody", r"RC_ASSERT\(3 < 1\)"),
+    ("Promise", r"the first failure"),
+    ("Result", r"'not_found: .*settings.*', in load_settings\("),
+    ("Tripwire", r"std::random_device was called .*, in roll_dice\("),
+    ("Exception", r"uncaught std::runtime_error 'no header', in parse_header\("),
+    ("NeverRuns", r"never runs them"),
+    ("Cancellation", r"'napper' cannot be cancelled: .*noexcept.*, in nap\("),
+    ("Abort", r"value 1:\n    \[0, 0\]\n  value 2:\n    10\n"),
+    ("AfterAFault", r"\b1 fault\b.*crash"),
+])
+def test_a_failure_is_shrunk_and_explained_and_its_line_repeats_it(specimen, tmp_path, name, pattern):
+    output = specimen(f"Fails.{name}", KEELSON_OUT="it's here")
+    assert re.search(pattern, failure_in(output), re.DOTALL), output
+    assert f"Fails.{name}" in (tmp_path / line_after("page", output)).read_text()
+    (tmp_path / "elsewhere").mkdir()
+    again = run("bash", "-c", line_after("repeat", output), cwd=tmp_path / "elsewhere", expect=1).output
+    assert failure_in(again) == failure_in(output)
+
+
+def test_correct_tests_pass_and_leave_no_files(specimen, tmp_path):
+    assert "[  PASSED  ] 5 tests" in specimen("Passes*", expect=0)
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_a_run_without_a_verdict_does_not_pass(specimen):
+    assert "the run ended its process: exit status 0" in specimen("Odd.Exits")
+    assert "1000 seeds in a row were discarded" in specimen("Odd.Discards")
+    assert "[  SKIPPED ] 1 test" in specimen("Odd.Skips", expect=0)
+
+
+def test_variables_choose_the_seeds(specimen):
+    def draws(**variables):
+        return re.findall(r"drew \d+", specimen("Passes.Prints", expect=0, **variables))
+
+    by_default = draws()
+    assert len(set(by_default)) == 100
+    assert draws(KEELSON_SEEDS="3", KEELSON_SEED="") == by_default[:3]
+    assert draws(KEELSON_SEED=" 7\r") == by_default[6:7]
+    assert draws(KEELSON_SEED="7", KEELSON_SEEDS="2") == by_default[6:8]
+
+
+@pytest.mark.parametrize("variable, value", [
+    ("KEELSON_SEED", "-1"), ("KEELSON_SEED", "9" * 20), ("KEELSON_SEEDS", "0"), ("KEELSON_SEEDS", "many"),
+    ("KEELSON_SHRINK_SECONDS", "1m"), ("KEELSON_REPLAY", "missing.repro"), ("KEELSON_REPLAY", __file__),
+])
+def test_a_bad_variable_is_named(specimen, variable, value):
+    assert re.search(f"{variable}.*{re.escape(value)}", specimen("Passes.Prints", **{variable: value}))
+
+
+def test_a_failure_is_told_even_if_its_files_cannot_be_written(specimen, tmp_path):
+    (tmp_path / "file").touch()
+    output = specimen("Fails.Assert", KEELSON_OUT="file/folder")
+    assert line_after("repeat", output).startswith("KEELSON_SEED=1 ")
+    assert "file/folder" in line_after("KEELSON_OUT", output)

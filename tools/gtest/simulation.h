@@ -1,0 +1,32 @@
+// A test over many seeds, apart from the test framework that starts it. Users include test.h.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "scenarios/stage/scenario.h"
+
+namespace keelson::gtest {
+
+struct SimulatedTest {
+  std::string name;  // "Suite.Name".
+  std::function<void(scenarios::RunContext&)> body;
+};
+
+// A run is discarded if its arguments miss a precondition. A whole test never is.
+enum class Ending { passed, failed, skipped, discarded };
+
+struct TestVerdict {
+  Ending ending = Ending::passed;
+  std::string text = {};
+};
+
+// Runs the seeds that the environment chooses. The first failure is shrunk and explained.
+TestVerdict run_seeds(const SimulatedTest& test);
+
+// These end the present run. `file` may be null. fail_run() returns only to the destructors of a
+// dead process, which would not run in reality. REQUIRES: called from within a test's body.
+void fail_run(const char* file, int line, const char* message);
+[[noreturn]] void skip_run(const char* message);
+
+}  // namespace keelson::gtest

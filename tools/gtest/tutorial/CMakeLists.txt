@@ -1,0 +1,28 @@
+cmake_minimum_required(VERSION 3.25)
+project(election LANGUAGES CXX)
+
+if(KEELSON_URL)
+  set(KEELSON_COMMIT main CACHE STRING "The commit, tag or branch of Keelson")
+  include(FetchContent)
+  FetchContent_Declare(keelson GIT_REPOSITORY ${KEELSON_URL} GIT_TAG ${KEELSON_COMMIT})
+  FetchContent_MakeAvailable(keelson)
+else()
+  find_package(keelson REQUIRED)
+endif()
+find_package(GTest REQUIRED)
+include(GoogleTest)
+enable_testing()
+
+add_executable(election_test election_test.cc)
+target_link_libraries(election_test PRIVATE keelson::gtest GTest::gtest_main)
+gtest_discover_tests(election_test)
+
+add_executable(election main.cc)
+target_link_libraries(election PRIVATE keelson::net)
+
+option(CLUSTER "Test a cluster of Keelson's own nodes too, which needs all of their libraries")
+if(CLUSTER)
+  add_executable(cluster_test cluster_test.cc)
+  target_link_libraries(cluster_test PRIVATE keelson::gtest keelson::cluster GTest::gtest_main)
+  gtest_discover_tests(cluster_test)
+endif()

@@ -1,0 +1,19 @@
+// Quoting for the command lines that reports print.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace keelson {
+
+// Returns `text` as one word of a shell's command line.
+inline std::string shell_word(std::string_view text) {
+  if (text.find_first_of(" \t\n'\"\\$`!*?[](){}<>|&;#~") == std::string_view::npos) {
+    return std::string(text);
+  }
+  std::string word = "'";
+  for (const char letter : text) word += letter == '\'' ? "'\\''" : std::string(1, letter);
+  return word + "'";
+}
+
+}  // namespace keelson
