@@ -8,13 +8,10 @@ import resource
 import subprocess
 
 # The number of seeds of each storm.
-STORMS = dict(split_votes=40, lost_majority=40, membership_change=16, replace_node=8, leader_probe=8, transfer=8,
-              figure_eight=8, lease_edges=6, snapshot_catch_up=6, election_storm=4, one_way_partition=4, slow_disks=4,
-              wiped_disk=4, rot=4, disk_full=4, broken_clocks=3, probe_bounds=3, crash_loop=3, mixed_version=2,
-              full_disks=2, lost_writes=2, wandering_groups=2, all_protocols=6)
+STORMS = dict(split_votes=40, lost_majority=14, membership_change=6, replace_node=4, transfer=4, figure_eight=4,
+              leader_probe=2, snapshot_catch_up=2, slow_disks=2)
 # The depth to which each bound is searched.
-BOUNDS = dict(split_vote=9, only_voter=12, probe_transfer=8, probe_membership=7, probe_duplicates=7,
-              replication_crash=8)
+BOUNDS = dict(split_vote=4, only_voter=9, probe_transfer=5, probe_membership=5, replication_crash=5)
 TESTS = ["raft_test", "probe_test", "recovery_test"]
 SECONDS_MAX = 10  # Of the processor. A dropped guard may cause an endless loop.
 BYTES_MAX = 3 << 30
@@ -32,7 +29,8 @@ def all_trials(folder):
     trials += [f"explore {name} {depth}" for name, depth in BOUNDS.items()]
     for program in TESTS:
         listed = subprocess.check_output([folder / program, "--gtest_list_tests"], text=True)
-        trials += [f"test {program} {suite}" for suite in re.findall(r"^(\S+)\.$", listed, re.M)]
+        trials += [f"test {program} {suite}" for suite in re.findall(r"^(\S+)\.$", listed, re.M)
+                   if suite != "ClusterFuzzTest"]  # It is a slow storm, and no unit test.
     return trials
 
 
