@@ -38,6 +38,8 @@ Result<void> Node::open_state(Deadline deadline) {
     options.place_of = [this](GroupId group, raft::LogIndex index) {
       return wal_->place_of(group, index);
     };
+  } else {
+    options.body_bytes_least = UINT64_MAX;  // Rows of an earlier format hold their values.
   }
   auto opened = kv::StateStore::open(env_, options, deadline);
   if (!opened && opened.error().code == ErrorCode::corrupt) {

@@ -43,8 +43,13 @@ void RaftNode::promote_if_caught_up(Group& group, NodeId id) {
   if (!group.core.may_change_configuration()) return;
   const auto& present = group.core.configuration().members;
   const auto learner = present.find(id);
-  if (learner == present.end() || !learner->second.regains_vote) return;
-  if (!has_caught_up(group, id)) return;
+  if (learner == present.end() || learner->second.is_voter) return;
+  const Group::LearnerPace::LogEnd end{group.core.last_log_index(), env_.clock.now()};
+  auto& pace = group.learner_paces.try_emplace(id, Group::LearnerPace{end}).first->second;
+  if (group.core.progress_of(id)->match_index() >= pace.awaited.index) {
+    pace.reached = std::exchange(pace.awaited, end);
+  }
+  if (!learner->second.regains_vote || !has_caught_up(group, id)) return;
   auto members = present;
   members.at(id).is_voter = true;
   members.at(id).regains_vote = false;

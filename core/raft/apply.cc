@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/raft/raft_node_state.h"
+#include "core/raft/snapshot_receiver.h"
 
 namespace keelson::raft {
 
@@ -28,7 +29,7 @@ void RaftNode::apply_loop() {
     const ToApply work = std::move(to_apply_.front());
     to_apply_.pop_front();
     if (const auto* const chunk = std::get_if<ReceivedChunk>(&work.what)) {
-      take_chunk(*work.group, *chunk);
+      SnapshotReceiver(*this, *work.group, *chunk).take_chunk();
     } else if (const auto* const epoch = std::get_if<BeginEpoch>(&work.what)) {
       begin_epoch(*work.group, *epoch);
     } else if (std::holds_alternative<CommitLog>(work.what)) {
@@ -135,96 +136,6 @@ void RaftNode::remove_state(Group& group) {
   }
   if (observer_ != nullptr) observer_->on_removed(group.id);
   compaction_wanted_.notify_one();
-  group.applied_changed.notify_all();
-}
-
-// --- a snapshot that a leader sends ---
-
-void RaftNode::take_chunk(Group& group, const ReceivedChunk& received) {
-  const SnapshotId& id = received.message.id;
-  // Overtaken meanwhile, or not yet to be judged: the leader asks again and is told.
-  const bool includes_it = id.index <= group.last_applied && !group.core.needs_snapshot();
-  if (includes_it || !group.core.may_install(id)) return;
-  const bool has_room = has_room_for(received.message.chunk);
-  const auto done = has_room ? stage_and_install(group, received) : Result<void>();
-  const bool ran_out = !done && done.error().code == ErrorCode::no_space;
-  if (!done && !ran_out) end_with_damaged_state(done.error());
-  if (ran_out) look_for_space(true);
-  if (!has_room || ran_out) group.core.snapshot_staged(received, 0);
-  wake(group);
-}
-
-// A short snapshot frees more space on a full disk than it takes. A longer one would use up what is
-// reserved for writing down deletes; its sender will have a shorter one when more was deleted.
-bool RaftNode::has_room_for(const SnapshotChunk& chunk) {
-  constexpr std::uint64_t kShort = 16;  // Such a part of what is reserved.
-  const std::uint64_t size = chunk.data.size();
-  const bool is_short = (chunk.number + 1) * size <= options_.disk_reserve_bytes / kShort;
-  if (!disk_is_full_ || is_short) return true;
-  const std::uint64_t needed = 2 * size;
-  if (needed > room_) {
-    SOMETIMES(env_.marks, "raft: a full disk refused a snapshot");
-    return false;
-  }
-  room_ -= needed;
-  return true;
-}
-
-Result<void> RaftNode::stage_and_install(Group& group, const ReceivedChunk& received) {
-  const SnapshotId& id = received.message.id;
-  const SnapshotChunk& chunk = received.message.chunk;
-  TRY(std::uint64_t wanted, state_machine_.staged(group.id, id));
-  if (chunk.number == wanted) {
-    auto staged = state_machine_.stage(group.id, id, chunk);
-    if (!staged && staged.error().code != ErrorCode::invalid_argument) return staged;
-    if (!staged) env_.log.event("raft", "a snapshot's chunk is refused: " + staged.error().message);
-    if (staged) ++wanted;
-  } else {
-    SOMETIMES(env_.marks, "raft: snapshot resumed at a later chunk");
-  }
-  const bool is_whole = chunk.is_last && wanted == chunk.number + 1;
-  if (!is_whole) {
-    group.core.snapshot_staged(received, wanted);
-    return {};
-  }
-  const StateLabel label{id.index, id.term, received.message.configuration};
-  auto installed = state_machine_.install(group.id, id, label);
-  if (!installed && installed.error().code == ErrorCode::invalid_argument) {
-    env_.log.event("raft", "a snapshot is refused: " + installed.error().message);
-    group.core.snapshot_staged(received, 0);
-    return {};
-  }
-  while (!installed && installed.error().code == ErrorCode::no_space &&
-         state_machine_.label(group.id).index == label.index) {
-    SOMETIMES(env_.marks, "raft: snapshot had no space to become durable");
-    look_for_space(true);
-    env_.scheduler.sleep_until(env_.clock.now() + kNoSpaceRetry);
-    const auto durable = state_machine_.make_durable();
-    installed = durable ? Result<void>() : Result<void>(durable.error());
-  }
-  TRY(std::move(installed));
-  install(group, received);
-  return {};
-}
-
-void RaftNode::install(Group& group, const ReceivedChunk& received) {
-  const StateLabel label = state_machine_.label(group.id);
-  env_.log.event("raft", fmt::format("{}: state replaced by the snapshot of {} at {}/{}",
-                                     to_string(group.id), to_string(received.from),
-                                     label.index.value, label.term.value));
-  // Entries may have come meanwhile up to the snapshot's last, and be on their way to the disk.
-  while (!group.core.may_install(received.message.id)) {
-    SOMETIMES(env_.marks, "raft: snapshot waited for the log");
-    (void)group.stable_changed.wait(Deadline::never());
-  }
-  group.last_applied = label.index;
-  ++snapshot_counts_.installed;
-  group.core.snapshot_installed(received, label);
-  if (observer_ != nullptr) {
-    observer_->on_installed(group.id, label);
-    observer_->on_state_changed(group.id);
-  }
-  give_up_proposals_before(group, label.index.next());
   group.applied_changed.notify_all();
 }
 

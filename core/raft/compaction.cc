@@ -1,8 +1,8 @@
 // Compaction (§7) and the space on the disk: when the logs are cut, and what a node does that has
 // no room for more.
 //
-// An entry may go when the state that includes it is durable. It had better stay while a snapshot
-// of an earlier state is on its way, or the follower that installs it needs yet another one.
+// An entry may go when the state that includes it is durable. A leader keeps it on the disk for
+// a follower that lacks it (catch_up.h).
 // Tested by tests/core/node/snapshot_test.cc and the scenarios snapshot_catch_up, disk_full.
 #include <fmt/format.h>
 
@@ -20,9 +20,17 @@ constexpr std::uint64_t kShortLog = 16;
 constexpr std::uint64_t kAmpleBytes = std::uint64_t{16} << 30;
 constexpr int kIntervalsWhenAmple = 5;
 
+// A log that is merely long keeps its newer half, for followers that were away for a moment.
+LogIndex cut_index(const Raft& core, LogIndex durable, bool all_of_it) {
+  if (all_of_it) return durable;
+  const std::uint64_t start = core.log_start().index.value;
+  return std::min(durable, LogIndex(start + (core.last_log_index().value - start + 1) / 2));
+}
+
 }  // namespace
 
 void RaftNode::compact_loop() {
+  Backlog::remove_all(env_.disk);
   while (true) {
     gives_back_ = false;
     while (!compaction_is_due()) {
@@ -79,8 +87,9 @@ Result<void> RaftNode::compact(bool everything) {
     if (!everything && !outweighs && !is_long && !(wal_is_long && holds_oldest)) continue;
     // A snapshot that is being installed is in the state before the core knows of it.
     const LogIndex durable_index = std::min(start.index, group.last_applied);
-    const LogIndex last =
-        cut_index(group, durable_index, everything || (wal_is_long && holds_oldest));
+    const LogIndex wanted =
+        cut_index(group.core, durable_index, everything || (wal_is_long && holds_oldest));
+    const LogIndex last = CatchUp::keep_for_followers(*this, group, wanted, everything);
     if (last <= group.core.log_start().index) continue;
     SOMETIMES(env_.marks, "raft: log compacted");
     group.core.compact(last);
@@ -115,21 +124,6 @@ void RaftNode::begin_new_part() {
   const auto free = env_.disk.free_bytes();
   if (free && *free < options_.disk_reserve_bytes / kShortLog) return;
   persistence_.begin_new_part();
-}
-
-// A log that is merely long keeps its newer half, for followers that are a little behind.
-LogIndex RaftNode::cut_index(const Group& group, LogIndex durable, bool all_of_it) const {
-  LogIndex last = durable;
-  if (!all_of_it) {
-    const std::uint64_t start = group.core.log_start().index.value;
-    last = std::min(last, LogIndex(start + (group.core.last_log_index().value - start + 1) / 2));
-  }
-  for (const auto& [follower, stream] : group.snapshot_streams) {
-    if (stream->id.index.value == 0) continue;
-    if (stream->id.index < last) SOMETIMES(env_.marks, "raft: log kept for a snapshot under way");
-    last = std::min(last, stream->id.index);
-  }
-  return last;
 }
 
 // --- the space on the disk ---

@@ -112,7 +112,12 @@ bool RaftNode::has_caught_up(const Group& group, NodeId id) const {
   const auto match_indexes = group.core.match_indexes();
   const auto match = match_indexes.find(id);
   if (match == match_indexes.end() || match->second.value == 0) return false;
-  return match->second.value + kLagMax >= group.core.last_log_index().value;
+  if (match->second.value + kLagMax >= group.core.last_log_index().value) return true;
+  const auto pace = group.learner_paces.find(id);
+  if (pace == group.learner_paces.end()) return false;
+  const auto& reached = pace->second.reached;
+  return reached && match->second >= reached->index &&
+         env_.clock.now() - reached->at < group.options.election_timeout / 2;
 }
 
 Result<std::map<NodeId, Member>> RaftNode::members_after(

@@ -34,7 +34,7 @@ void Progress::entries_sent(LogIndex last, std::size_t bytes) {
 void Progress::interval_passed() {
   const bool silent = intervals_unanswered_ >= kIntervalsUnansweredMax;
   if (silent && state_ == State::replicating && !inflight_.empty()) {
-    become_probing(match_index_.next());
+    become_probing(next_index_);
     probe_inflight_ = true;  // Entries again only once it answers.
   }
   if (!silent) ++intervals_unanswered_;

@@ -50,8 +50,8 @@ class Progress {
   bool is_reluctant() const { return is_reluctant_; }
   void note_reluctance(bool is_reluctant) { is_reluctant_ = is_reluctant; }
 
-  // One heartbeat interval has passed. Two without any answer while entries are under way: what is
-  // under way is taken for lost.
+  // One heartbeat interval has passed. Two without any answer while entries are under way stop the
+  // stream. The link may only be slow, so those entries are sent again only after a refusal.
   void interval_passed();
 
   // The follower answered in this leader's term.

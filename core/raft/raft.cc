@@ -188,6 +188,11 @@ std::map<NodeId, LogIndex> Raft::match_indexes() const {
   return indexes;
 }
 
+const Progress* Raft::progress_of(NodeId peer) const {
+  const auto found = progress_.find(peer);
+  return found == progress_.end() ? nullptr : &found->second;
+}
+
 // A node that has no vote, or no state to lead with, leaves elections to the others. One that its
 // latest configuration leaves out is needed until that is committed: the others may lack it, and
 // need this log (dissertation §4.2.2). It does not count its own vote then.

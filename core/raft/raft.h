@@ -157,6 +157,11 @@ class Raft {
   // Forgets the log up to `last`. REQUIRES: the state that includes it is durable.
   void compact(LogIndex last);
 
+  // Gives up the state, which includes `applied`, to make room for this snapshot. The log keeps its
+  // end, so this node still votes only for candidates that have all it acknowledged. Returns false,
+  // and does nothing, if the log can do without the snapshot.
+  bool forget_state_for(const InstallSnapshot& snapshot, LogIndex applied);
+
   // What carries a chunk to a follower; nothing when this node does not lead.
   std::optional<Message> install_snapshot(const StateLabel& label, std::uint64_t number,
                                           SnapshotChunk chunk) const;
@@ -210,6 +215,7 @@ class Raft {
   LogIndex last_log_index() const { return log_.last_index(); }
   Term last_log_term() const { return log_.last_term(); }
   const LogStart& log_start() const { return log_.start(); }
+  const Log& log() const { return log_; }
   std::uint64_t log_bytes() const { return log_.bytes(); }
   // REQUIRES: log_start().index < index <= last_log_index().
   const Entry& log_entry(LogIndex index) const { return log_.at(index); }
@@ -230,6 +236,9 @@ class Raft {
   bool forget_if_removed();
   // For the admin console: what the leader knows of each member; empty on others.
   std::map<NodeId, LogIndex> match_indexes() const;
+  // Returns null unless this node leads and the peer is another member.
+  const Progress* progress_of(NodeId peer) const;
+  Round round() const { return round_; }  // The newest that this leader has begun.
   // Appends all that what this core will do depends on, but for its options: cores that append the
   // same behave alike from now on. For a search over schedules. REQUIRES: !has_ready().
   void append_state(Bytes& out, Instant now) const;

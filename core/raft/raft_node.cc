@@ -1,5 +1,5 @@
 // The loop, the log writer, and what callers wait for. The other loops: apply.cc, compaction.cc,
-// snapshot_sender.cc; admission.cc.
+// catch_up.cc; admission.cc.
 // Tested by tests/core/coordinator/coordinator_test.cc and every scenario.
 #include "core/raft/raft_node.h"
 
@@ -19,6 +19,18 @@ constexpr std::size_t kProposalsMax = 4096;
 constexpr std::size_t kProposalsBytesMax = 64 << 20;
 constexpr std::uint64_t kReservedMost = 16 << 20;
 
+// A replica without its state must not count as a copy of new writes, so it takes no entries. The
+// exception is a new leader that has to commit before it has a snapshot which this log continues.
+bool must_wait_for_snapshot(const Raft& core, const AppendEntries& request) {
+  return core.needs_snapshot() && request.leader_commit >= core.log_start().index;
+}
+
+AppendEntries without_entries(AppendEntries request) {
+  request.entries.clear();
+  request.cut_at_unknown_kind = true;
+  return request;
+}
+
 }  // namespace
 
 RaftNode::RaftNode(Env& env, const RaftNodeOptions& options, Persistence& persistence,
@@ -28,7 +40,7 @@ RaftNode::RaftNode(Env& env, const RaftNodeOptions& options, Persistence& persis
       work_(env.scheduler), writes_changed_(env.scheduler), to_apply_changed_(env.scheduler),
       compaction_wanted_(env.scheduler), compaction_ended_(env.scheduler),
       reserved_(env.disk, std::min(options.disk_reserve_bytes / 4, kReservedMost)),
-      sending_snapshots_(env.scheduler), fibers_(env.scheduler) {}
+      catching_up_(env.scheduler), fibers_(env.scheduler) {}
 
 RaftNode::~RaftNode() { stop(); }
 
@@ -82,7 +94,7 @@ void RaftNode::start() {
 }
 
 void RaftNode::stop() {
-  sending_snapshots_.stop();
+  catching_up_.stop();
   fibers_.stop();
   for (const auto& [id, group] : groups_) {
     while (!group->proposals.empty()) group->proposals.front().decide(Proposal::Outcome::unknown);
@@ -206,7 +218,9 @@ void RaftNode::carry_out(Group& group, Ready ready) {
     to_apply_changed_.notify_one();
   }
   if (!ready.reads.empty()) answer_reads(group, ready.reads);
-  if (!ready.snapshots_wanted.empty()) begin_snapshots(group, ready.snapshots_wanted);
+  if (!ready.snapshots_wanted.empty()) {
+    CatchUp::begin_snapshots(*this, group, ready.snapshots_wanted);
+  }
 }
 
 void RaftNode::write_down(Group& group, Ready& ready) {
@@ -386,18 +400,16 @@ void RaftNode::receive(NodeId from, Incarnation incarnation, GroupId group_id,
   const bool is_refusal = appended != nullptr && !appended->success;
   const LogIndex matched = is_refusal ? group.core.match_indexes()[from] : LogIndex();
   const auto* const append = std::get_if<AppendEntries>(&message);
-  if (append != nullptr && disk_is_full_ && !append->entries.empty()) {
+  if (append != nullptr && must_wait_for_snapshot(group.core, *append)) {
+    group.core.step(from, without_entries(*append), env_.clock.now());
+  } else if (append != nullptr && disk_is_full_ && !append->entries.empty()) {
     group.core.step(from, what_has_room(*append), env_.clock.now());
   } else {
     group.core.step(from, message, env_.clock.now());
   }
   if (group.observer) group.observer->on_received(from, incarnation, message);
-  if (const auto* answer = std::get_if<InstallSnapshotReply>(&message)) {
-    const auto stream = group.snapshot_streams.find(from);
-    if (stream != group.snapshot_streams.end() && stream->second->id == answer->id) {
-      stream->second->answer = *answer;
-      stream->second->answered.notify_all();
-    }
+  if (const auto running = group.catch_ups.find(from); running != group.catch_ups.end()) {
+    running->second.on_message(message);
   }
   if (is_refusal && group.core.role() == Role::leader &&
       group.core.match_indexes()[from] < matched) {
@@ -406,7 +418,7 @@ void RaftNode::receive(NodeId from, Incarnation incarnation, GroupId group_id,
                                        to_string(group_id), to_string(from)));
   }
   if (appended != nullptr && appended->unknown_kind && !appended->is_reluctant &&
-      group.cannot_read_on.insert(from).second) {
+      !appended->needs_snapshot && group.cannot_read_on.insert(from).second) {
     env_.log.event("raft", fmt::format("{}: {} is of an older version and cannot read on after {}",
                                        to_string(group_id), to_string(from),
                                        appended->match_index.value));

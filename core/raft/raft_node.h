@@ -10,7 +10,7 @@
 //   apply_loop      applies what gathered with one transaction, across groups; takes in the chunks
 //                   of snapshots in between.
 //   compact_loop    makes the state durable when the logs have grown, and cuts them.
-//   send_snapshot   one for each follower that the log can no longer bring up to date.
+//   CatchUp::run    one for each follower that the log can no longer bring up to date.
 //   space_loop      watches the disk: a node without space takes no writes and leads only if nobody
 //                   else does.
 #pragma once
@@ -274,7 +274,8 @@ class RaftNode {
   struct Proposal;
   class Measured;
   struct PendingRead;
-  struct SnapshotStream;
+  class CatchUp;
+  class SnapshotReceiver;
   struct PendingWrite {
     Group* group;
     WriteId write;
@@ -318,10 +319,6 @@ class RaftNode {
   std::vector<Committed> take_entries();
   void apply_entries();
   void finish_applying(const Committed& committed, Bytes result);
-  void take_chunk(Group& group, const ReceivedChunk& received);
-  bool has_room_for(const SnapshotChunk& chunk);
-  Result<void> stage_and_install(Group& group, const ReceivedChunk& received);
-  void install(Group& group, const ReceivedChunk& received);
   void remove_state(Group& group);
 
   // epoch.cc
@@ -337,19 +334,12 @@ class RaftNode {
   std::optional<Handover> handover_that_balances() const;
   std::map<NodeId, std::size_t> groups_led(const Configuration& like) const;
 
-  // snapshot_sender.cc
-  void begin_snapshots(Group& group, const std::set<NodeId>& followers);
-  void send_snapshot(Group& group, NodeId follower);
-  bool send_chunk(Group& group, SnapshotStream& transfer, const StateLabel& label,
-                  const SnapshotChunk& chunk);
-
   // compaction.cc
   void compact_loop();
   bool compaction_is_due() const;
   Result<void> compact(bool everything);
   bool log_outweighs_state();
   void begin_new_part();
-  LogIndex cut_index(const Group& group, LogIndex durable, bool all_of_it) const;
   void space_loop();
   void look_for_space(bool ran_out);
   bool has_room_for(const Group& group, std::uint64_t bytes);
@@ -410,7 +400,8 @@ class RaftNode {
 
   std::optional<Instant> balance_paused_until_;
   SnapshotCounts snapshot_counts_;
-  TaskGroup sending_snapshots_;
+  std::size_t snapshots_under_way_ = 0;
+  TaskGroup catching_up_;
   TaskGroup fibers_;
 };
 

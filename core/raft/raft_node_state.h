@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/raft/catch_up.h"
 #include "core/raft/raft_node.h"
 #include "core/raft/replica_observer.h"
 #include "core/runtime/sync.h"
@@ -124,8 +125,19 @@ struct RaftNode::Group {
         .retry_at = now + kElectionTimeoutsOfRest * options.election_timeout};
   }
 
-  // Snapshots being sent, by follower; each on its sender's stack.
-  std::map<NodeId, SnapshotStream*> snapshot_streams;
+  std::map<NodeId, CatchUp> catch_ups;  // By follower.
+
+  // Under load a learner always lacks the entries that are on their way. So the leader measures how
+  // long it takes to reach the end of the log (dissertation §4.2.1).
+  struct LearnerPace {
+    struct LogEnd {
+      LogIndex index;
+      Instant at;
+    };
+    LogEnd awaited;
+    std::optional<LogEnd> reached = {};
+  };
+  std::map<NodeId, LearnerPace> learner_paces;
 };
 
 inline RaftNode::Proposal::Proposal(Scheduler& scheduler, Group& owner, LogIndex at, Term in,
@@ -185,23 +197,6 @@ class RaftNode::Measured {
   Group& group_;
   const Instant begun_;
   bool is_applied_ = false;
-};
-
-// One snapshot on its way to one follower.
-struct RaftNode::SnapshotStream {
-  SnapshotStream(Scheduler& scheduler, Group& owner, NodeId to_whom)
-      : group(owner), to(to_whom), answered(scheduler) {
-    const bool is_new = group.snapshot_streams.emplace(to, this).second;
-    CHECK(is_new);
-  }
-  ~SnapshotStream() { group.snapshot_streams.erase(to); }
-
-  Group& group;
-  const NodeId to;
-  SnapshotId id;  // Index 0 until the snapshot is open.
-  std::optional<InstallSnapshotReply> answer;
-  WaitQueue answered;
-  std::uint32_t tries_left = 0;
 };
 
 }  // namespace keelson::raft

@@ -39,6 +39,18 @@ void Raft::on_install_snapshot(NodeId from, const InstallSnapshot& request, Inst
   chunks_.push_back(received);
 }
 
+// The snapshot's last entry was committed without this log. So a majority of other nodes has all
+// that this state has.
+bool Raft::forget_state_for(const InstallSnapshot& snapshot, LogIndex applied) {
+  if (role_ != Role::follower || snapshot.term != persistent_.current_term) return false;
+  if (needs_snapshot_ || log_.contains(snapshot.id.index, snapshot.id.term)) return false;
+  if (applied == LogIndex() || applied != handed_out_index_) return false;
+  compact(applied);
+  needs_snapshot_ = true;
+  check_invariants();
+  return true;
+}
+
 void Raft::answer_chunk(const ReceivedChunk& received, std::uint64_t next_chunk, bool installed) {
   reply(received.from, InstallSnapshotReply{.term = persistent_.current_term,
                                             .id = received.message.id,

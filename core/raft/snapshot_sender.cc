@@ -3,6 +3,9 @@
 // Tested by tests/core/node/snapshot_test.cc and the scenario snapshot_catch_up.
 #include <fmt/format.h>
 
+#include <deque>
+
+#include "core/raft/catch_up.h"
 #include "core/raft/raft_node_state.h"
 
 namespace keelson::raft {
@@ -11,82 +14,93 @@ namespace {
 
 // Sent at once by one node: each holds back what it reads from being written over.
 constexpr std::size_t kStreamsMax = 4;
+// A follower that restarts asks again for the chunks of the value that it was receiving.
+constexpr std::size_t kRecentChunksMax = 8;
 
 }  // namespace
 
-void RaftNode::begin_snapshots(Group& group, const std::set<NodeId>& followers) {
+void RaftNode::CatchUp::begin_snapshots(RaftNode& node, Group& group,
+                                        const std::set<NodeId>& followers) {
   for (const NodeId follower : followers) {
-    const bool is_under_way = group.snapshot_streams.contains(follower);
-    if (is_under_way || sending_snapshots_.size() >= kStreamsMax) continue;
-    sending_snapshots_.spawn("snapshot sender",
-                     [this, &group, follower] { send_snapshot(group, follower); });
+    if (group.catch_ups.contains(follower) || node.snapshots_under_way_ >= kStreamsMax) continue;
+    // An open snapshot keeps deleted data on the disk, so none waits for a node that is down.
+    if (!node.sender_.version_of(follower)) continue;
+    ++node.snapshots_under_way_;
+    start(node, group, follower, Phase::snapshot);
   }
 }
 
-void RaftNode::send_snapshot(Group& group, NodeId follower) {
-  if (group.snapshot_streams.contains(follower)) return;
-  SnapshotStream stream(env_.scheduler, group, follower);
-  auto snapshot = state_machine_.open_snapshot(group.id);
+// Returns true if the follower has installed it.
+bool RaftNode::CatchUp::send_snapshot() {
+  Env& env = node_.env_;
+  auto snapshot = node_.state_machine_.open_snapshot(group_.id);
   if (!snapshot && snapshot.error().code != ErrorCode::unavailable) {
-    end_with_damaged_state(snapshot.error());
+    node_.end_with_damaged_state(snapshot.error());
   }
   if (!snapshot) {
-    env_.log.event("raft", "no snapshot: " + snapshot.error().message);
-    return;
+    env.log.event("raft", "no snapshot: " + snapshot.error().message);
+    return false;
   }
   StateLabel label = (*snapshot)->label();
-  if (label.configuration.members.empty()) label.configuration = group.founders;
-  if (label.index.value == 0) return;  // There is nothing to send.
-  stream.id = {.number = snapshot_numbers_->below(UINT64_MAX) + 1,
-                 .index = label.index,
-                 .term = label.term};
-  env_.log.event("raft", fmt::format("{}: sends {} a snapshot at {}/{}", to_string(group.id),
-                                     to_string(follower), label.index.value, label.term.value));
-  ++snapshot_counts_.sent;
-  std::uint64_t number = 0;
-  for (;; ++number) {
-    const auto chunk = (*snapshot)->read(number);
-    if (!chunk) end_with_damaged_state(chunk.error());
-    if (!send_chunk(group, stream, label, *chunk) || chunk->is_last) break;
-  }
-  const bool is_refused = stream.answer && !stream.answer->installed && number > 0 &&
-                          stream.answer->next_chunk == 0;
-  if (!is_refused) return;
-  // The next one may be shorter, as an open snapshot keeps what was deleted since.
-  snapshot->reset();
-  env_.scheduler.sleep_for(options_.snapshot_patience);
+  if (label.configuration.members.empty()) label.configuration = group_.founders;
+  if (label.index.value == 0) return false;  // There is nothing to send.
+  snapshot_ = {.number = node_.snapshot_numbers_->below(UINT64_MAX) + 1,
+               .index = label.index,
+               .term = label.term};
+  env.log.event("raft", fmt::format("{}: sends {} a snapshot at {}/{}", to_string(group_.id),
+                                    to_string(follower_), label.index.value, label.term.value));
+  ++node_.snapshot_counts_.sent;
+  return send_chunks(**snapshot, label);
 }
 
-// True when the follower has it and wants the next. Otherwise there is no going on: it has what it
-// needs, or it has lost what it had, or this node leads no more. A follower that still needs one
-// will be sent another.
-bool RaftNode::send_chunk(Group& group, SnapshotStream& stream, const StateLabel& label,
-                          const SnapshotChunk& chunk) {
-  for (std::uint32_t tries = 0; tries < options_.snapshot_tries_max; ++tries) {
-    const auto message = group.core.install_snapshot(label, stream.id.number, chunk);
-    if (!message) return false;
-    stream.answer.reset();
-    if (group.observer) group.observer->on_sent(stream.to, *message);
-    sender_.send(stream.to, group.id, *message);
-    const auto deadline = Deadline::in(env_.clock, options_.snapshot_patience);
-    while (!stream.answer && stream.answered.wait(deadline)) {
+bool RaftNode::CatchUp::send_chunks(Snapshot& snapshot, const StateLabel& label) {
+  std::deque<SnapshotChunk> recent;
+  for (std::uint64_t wanted = 0;;) {
+    if (recent.empty() || wanted > recent.back().number) {
+      auto next = snapshot.read(wanted);
+      if (!next) node_.end_with_damaged_state(next.error());
+      snapshot_bytes_ += next->data.size();
+      if (recent.size() == kRecentChunksMax) recent.pop_front();
+      recent.push_back(*std::move(next));
     }
-    if (!stream.answer) {
-      SOMETIMES(env_.marks, "raft: snapshot chunk sent again");
-      continue;
-    }
-    if (stream.answer->installed) return false;
-    if (stream.answer->next_chunk == chunk.number + 1) return true;
-    if (stream.answer->next_chunk != chunk.number) {
-      SOMETIMES(env_.marks, "raft: follower lost its staged chunks");
+    const auto answer = send_chunk(label, recent[wanted - recent.front().number]);
+    if (!answer || answer->installed) return answer.has_value();
+    wanted = answer->next_chunk;
+    // The follower has no room, or its log begins after this snapshot. It will get a newer one.
+    was_refused_ = wanted == 0;
+    const std::uint64_t last = recent.back().number + (recent.back().is_last ? 0 : 1);
+    if (was_refused_ || wanted < recent.front().number || wanted > last) {
+      SOMETIMES(node_.env_.marks, "raft: follower lost its staged chunks");
       return false;
     }
-    env_.scheduler.sleep_until(deadline.at);  // Maybe a late answer to the chunk before this one.
-    // Nothing comes before the first chunk: the follower refuses the snapshot, for instance because
-    // it ends before the follower's log begins. It will be sent a newer one.
-    if (chunk.number == 0) return false;
+    if (backlog_.bytes() > 0 && !has_room_for_backlog(node_)) {
+      give_up_backlog("the disk is nearly full");
+    }
+    if (has_given_up_ && !is_extending_) backlog_.remove();
   }
-  return false;
+}
+
+// Returns nothing if the follower does not answer, or if this node leads no more.
+std::optional<InstallSnapshotReply> RaftNode::CatchUp::send_chunk(const StateLabel& label,
+                                                                  const SnapshotChunk& chunk) {
+  // An answer that asks for this very chunk is a late one to the chunk before it.
+  const auto is_answered = [&] {
+    return answer_ &&
+           (answer_->installed || answer_->next_chunk != chunk.number || chunk.number == 0);
+  };
+  for (std::uint32_t tries = 0; tries < node_.options_.snapshot_tries_max; ++tries) {
+    const auto message = group_.core.install_snapshot(label, snapshot_.number, chunk);
+    if (!message || progress() == nullptr) break;
+    answer_.reset();
+    if (group_.observer) group_.observer->on_sent(follower_, *message);
+    node_.sender_.send(follower_, group_.id, *message);
+    const auto deadline = Deadline::in(node_.env_.clock, node_.options_.snapshot_patience);
+    while (!is_answered() && changed_.wait(deadline)) {
+    }
+    if (is_answered()) return answer_;
+    SOMETIMES(node_.env_.marks, "raft: snapshot chunk sent again");
+  }
+  return std::nullopt;
 }
 
 }  // namespace keelson::raft

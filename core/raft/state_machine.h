@@ -112,8 +112,8 @@ class StateMachine {
 
   // --- a snapshot that another node sends ---
 
-  // The number of the chunk that is wanted next: what is staged survives a restart, and the chunks
-  // of another snapshot of the group do not count. Suspends. Errors: io_error.
+  // The number of the chunk that is wanted next. What is staged survives a restart, but for the
+  // last few chunks. Those of another snapshot do not count. Suspends. Errors: io_error.
   virtual Result<std::uint64_t> staged(GroupId group, const SnapshotId& id) = 0;
 
   // Keeps the chunk beside the state if it is the wanted one (another is ignored); the state does
@@ -121,6 +121,13 @@ class StateMachine {
   // invalid_argument (the chunk is no chunk, or belongs to no such snapshot), io_error, corrupt
   // (the state is damaged).
   virtual Result<void> stage(GroupId group, const SnapshotId& id, const SnapshotChunk& chunk) = 0;
+
+  // Does what remove_group() does, but keeps what is staged.
+  virtual Result<void> drop_state(GroupId group) { return remove_group(group); }
+
+  // Frees some of the space of states that were dropped or replaced, without the usual pauses.
+  // Returns false if none is left. Suspends. Errors: no_space, io_error, corrupt.
+  virtual Result<bool> reclaim_space() { return false; }
 
   // Puts the staged snapshot in the place of the group's state: atomic, and durable when it
   // returns. A snapshot of before any entry of configuration takes the label's.

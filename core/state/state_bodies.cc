@@ -91,6 +91,15 @@ std::optional<BodyReference> StateBodies::refer(const BodySource& source, BytesV
       .place = *place, .size = static_cast<std::uint32_t>(body.size()), .checksum = hash64(body)};
 }
 
+Result<BodyReference> StateBodies::write(BytesView body) {
+  CHECK(writing_->is_held() && body.size() <= UINT32_MAX);
+  SOMETIMES(env_.marks, "kv: a body of a snapshot got a file");
+  has_bodies_ = true;
+  TRY(const storage::EntryPlace place, files_.append(body));
+  return BodyReference{
+      .place = place, .size = static_cast<std::uint32_t>(body.size()), .checksum = hash64(body)};
+}
+
 Result<Bytes> StateBodies::value_of(const SqliteStatement& row, int column) {
   if (!row.is_text(column)) return Bytes(row.bytes(column));
   TRY(const BodyReference reference, decode_body_reference(row.bytes(column)));
@@ -154,14 +163,16 @@ Result<void> StateBodies::give_back_unneeded(const std::function<Result<void>()>
   return done;
 }
 
-Result<std::map<std::uint32_t, StateBodies::Parts>> StateBodies::find_needed() {
-  std::map<std::uint32_t, Parts> needed;
+Result<StateBodies::NeededBySegment> StateBodies::find_needed() {
+  NeededBySegment needed;
   TRY(const auto segments, segments_.list());
-  has_saved_ = false;
+  has_saved_ = !postponed_.empty();  // Their rows are looked at again afterwards.
   for (const std::uint32_t segment : segments) {
     const FiberLock::Hold writing(*writing_);
+    if (files_.is_open(segment) || postponed_.contains(segment)) continue;
     if (!settled_segments_.insert(segment).second) continue;
-    Parts& parts = needed[segment];
+    needed[segment].first_reader = next_reader_;
+    Parts& parts = needed[segment].parts;
     TRY(walk(segment, segment + 1, [&](const BodyReference& reference) {
       // A row may have been copied with its reference.
       const std::uint64_t from = parts.empty() ? 0 : parts.back().position + parts.back().size;
@@ -174,22 +185,45 @@ Result<std::map<std::uint32_t, StateBodies::Parts>> StateBodies::find_needed() {
   return needed;
 }
 
-Result<void> StateBodies::keep(const std::map<std::uint32_t, Parts>& needed,
-                               const std::size_t& open_snapshots) {
+// Snapshots may overlap without end, so a segment waits only for those that were open before.
+Result<void> StateBodies::keep(const NeededBySegment& needed, const std::size_t& open_snapshots) {
+  postponed_.insert(needed.begin(), needed.end());
   bool has_removed = false;
-  for (const auto& [segment, parts] : needed) {
-    if (open_snapshots > 0) {
+  for (auto next = postponed_.begin(); next != postponed_.end();) {
+    const std::uint32_t segment = next->first;
+    if (open_snapshots > readers_.size() || has_older_reader(segment, next->second)) {
       SOMETIMES(env_.marks, "kv: bodies kept for an open snapshot");
-      settled_segments_.clear();  // Another time.
-      has_saved_ = true;
-      break;
+      ++next;
+      continue;
     }
-    if (parts.empty()) SOMETIMES(env_.marks, "kv: a segment of bodies went");
+    const Parts parts = std::move(next->second.parts);
+    next = postponed_.erase(next);
     TRY(segments_.keep(segment, parts));
-    has_removed = has_removed || parts.empty();
+    if (!parts.empty()) continue;
+    SOMETIMES(env_.marks, "kv: a segment of bodies went");
+    settled_segments_.erase(segment);
+    has_removed = true;
   }
   // Only then does their space come back.
   if (has_removed) return segments_.sync_names();
+  return {};
+}
+
+bool StateBodies::has_older_reader(std::uint32_t segment, const Needed& needed) const {
+  const bool is_of_log = segment < storage::BodyFiles::kLowestNumber;
+  return std::any_of(readers_.begin(), readers_.lower_bound(needed.first_reader),
+                     [&](const auto& reader) { return !is_of_log || segment <= reader.second; });
+}
+
+Result<void> StateBodies::Reader::limit_to(SqliteDatabase& snapshot) {
+  TRY(SqliteStatement last, snapshot.prepare(sql::kLastReference));
+  const Bytes end = first_reference_into(storage::BodyFiles::kLowestNumber);
+  TRY(const bool is_row, last.bind_text(1, end).step());
+  BodyReference newest;
+  if (is_row) {
+    TRY(newest, decode_body_reference(last.bytes(0)));
+  }
+  bodies_.readers_[number_] = newest.place.segment;
   return {};
 }
 

@@ -3,8 +3,9 @@
 //
 // When a body is safe. A row refers to an entry of this node's log only when that is durable, which
 // it is before the row can be. Its segment stays as long as a durable row refers to it: what only
-// older rows did is given back after the newer ones have become durable, and not while a snapshot
-// is open, which may see the older ones.
+// older rows did is given back after the newer ones have become durable, and after the snapshots
+// that see the older ones are closed. A body that arrives in a snapshot gets a file of the same
+// kind (core/storage/body_files.h), which is synced before its row is committed.
 //
 // Grammar of a reference, integers big-endian, so that references have the order of their places:
 //   reference = segment:u32 position:u64 size:u32 checksum:u64     ; XXH3 over the body
@@ -24,6 +25,7 @@
 #include "core/raft/types.h"
 #include "core/runtime/env.h"
 #include "core/state/fiber_lock.h"
+#include "core/storage/body_files.h"
 #include "core/storage/kept_segments.h"
 #include "core/storage/sqlite_database.h"
 
@@ -81,6 +83,26 @@ class StateBodies {
   using PlaceOf =
       std::function<std::optional<storage::EntryPlace>(GroupId group, raft::LogIndex index)>;
 
+  // Keeps the bodies that one open snapshot can see, for as long as it lives.
+  class Reader {
+   public:
+    // REQUIRES: the snapshot has not read anything yet.
+    explicit Reader(StateBodies& bodies) : bodies_(bodies), number_(bodies.next_reader_++) {
+      bodies_.readers_[number_] = UINT32_MAX;
+    }
+    ~Reader() { bodies_.readers_.erase(number_); }
+    Reader(const Reader&) = delete;
+    Reader& operator=(const Reader&) = delete;
+
+    // Releases the log's segments that are newer than the rows of `snapshot`. Suspends. Errors:
+    // io_error, corrupt.
+    Result<void> limit_to(SqliteDatabase& snapshot);
+
+   private:
+    StateBodies& bodies_;
+    const std::uint64_t number_;
+  };
+
   // Without `place_of` there are no references to new bodies, but old ones can be read.
   StateBodies(Env& env, PlaceOf place_of)
       : env_(env), segments_(env.disk), place_of_(std::move(place_of)) {}
@@ -91,6 +113,13 @@ class StateBodies {
   // What a row has in the place of the body. Nothing if the entry is not durable here, or the log
   // has forgotten it.
   std::optional<BodyReference> refer(const BodySource& source, BytesView body);
+  // Writes a body that no entry has brought. sync_written() must follow before its row is
+  // committed. REQUIRES: the lock is held until then. Suspends. Errors: no_space, io_error.
+  Result<BodyReference> write(BytesView body);
+  Result<void> sync_written() { return files_.sync(); }
+  // The file that write() fills is not freed before this call. REQUIRES: the lock is held.
+  void end_writing() { files_.close(); }
+
   // The value in this column of a row, read where a reference says. Suspends. Errors: corrupt (the
   // message says where), io_error.
   Result<Bytes> value_of(const SqliteStatement& row, int column);
@@ -100,13 +129,13 @@ class StateBodies {
   Result<void> let_go(std::uint64_t store, BytesView key);
   void let_go_of_store();
 
-  // Gives back what no row needs after `make_durable`, which it calls. An open snapshot may need
-  // older rows, and one may be opened meanwhile: then it is done another time. Suspends. Errors:
+  // Gives back what no row needs after `make_durable`, which it calls. What an open snapshot may
+  // need is given back by a later call; one without a Reader may need anything. Suspends. Errors:
   // those of `make_durable`, io_error, corrupt.
   Result<void> give_back_unneeded(const std::function<Result<void>()>& make_durable,
                                   const std::size_t& open_snapshots);
-  // Whether rows were saved since that was last done. Never suspends.
-  bool may_give_back() const { return has_bodies_ && has_saved_; }
+  // Whether rows were saved since that was last done, or it left some for later. Never suspends.
+  bool may_give_back() const { return (has_bodies_ && has_saved_) || !postponed_.empty(); }
   void note_saved() { has_saved_ = true; }
 
   // The size of all bodies that rows refer to; no more are looked at when it has reached `enough`.
@@ -115,17 +144,24 @@ class StateBodies {
 
  private:
   using Parts = std::vector<storage::KeptSegments::Part>;
+  // What the rows needed of a segment. Readers from `first_reader` on need no more than that.
+  struct Needed {
+    Parts parts;
+    std::uint64_t first_reader = 0;
+  };
+  using NeededBySegment = std::map<std::uint32_t, Needed>;
 
   // Calls visit(reference) for those of rows into the segments from `first` on and before `end`, in
   // the order of their places, as long as it returns true.
   template <typename Visit>
   Result<void> walk(std::uint32_t first, std::uint32_t end, const Visit& visit);
-  Result<std::map<std::uint32_t, Parts>> find_needed();
-  Result<void> keep(const std::map<std::uint32_t, Parts>& needed,
-                    const std::size_t& open_snapshots);
+  Result<NeededBySegment> find_needed();
+  Result<void> keep(const NeededBySegment& needed, const std::size_t& open_snapshots);
+  bool has_older_reader(std::uint32_t segment, const Needed& needed) const;
 
   Env& env_;
   storage::KeptSegments segments_;
+  storage::BodyFiles files_{env_.disk};
   const PlaceOf place_of_;
   FiberLock* writing_ = nullptr;
   SqliteStatement find_value_, walk_;
@@ -134,6 +170,10 @@ class StateBodies {
   bool has_saved_ = false;
   // Kept segments of which everything that is left is needed, or soon will have gone.
   std::set<std::uint32_t> settled_segments_;
+  NeededBySegment postponed_;  // These are durable, and wait for older readers.
+  // By each reader's number, the newest segment of the log that it can see.
+  std::map<std::uint64_t, std::uint32_t> readers_;
+  std::uint64_t next_reader_ = 0;
 };
 
 }  // namespace keelson::kv

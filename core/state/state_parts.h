@@ -37,8 +37,22 @@ class StateStore::Parts {
   // Makes the database and its -wal file shorter, as far as that is worth it and the disk has the
   // space for it. REQUIRES: all that is committed is durable; the lock of `durability` is held.
   Result<void> shorten_files();
-  // Whether the -wal file has grown beyond its limit. Never suspends.
+  // Whether the -wal file has grown beyond its limit, or is large for the free space.
+  // Never suspends.
   bool has_long_wal() const;
+
+  // --- snapshots that arrive: state_staging.cc ---
+
+  // Drops the staged snapshots that their groups have passed by the log. Errors: io_error, corrupt.
+  Result<void> drop_overtaken_snapshots();
+  Result<void> empty_group(GroupId id, bool keeps_staged);
+
+  // The chunks after the last staged one, while they hold only the beginning of a large value. They
+  // wait in memory, so that the value is written once.
+  struct HeldChunks {
+    std::uint64_t count = 0;
+    Bytes data;
+  };
 
   // The group as applied; an empty one before its first entry. Never suspends.
   const GroupState& group(GroupId id) const {
@@ -63,6 +77,9 @@ class StateStore::Parts {
 
   const GroupState no_group{options.tokens_remembered};
   std::size_t open_snapshots = 0;
+  std::map<GroupId, HeldChunks> held_chunks;
+  bool may_have_staged = true;
+  bool is_shrinking = false;  // The database has more free pages to give back.
   // All pages and free pages of the database file, as last counted.
   std::uint64_t pages = 0;
   std::uint64_t free_pages = 0;
@@ -70,7 +87,10 @@ class StateStore::Parts {
  private:
   Result<void> shorten_wal();
   Result<void> count_pages();
+  Result<std::uint64_t> ask_number(const char* sql);
   Result<void> shrink_database();
+  Result<void> cut_free_pages();
+  Result<void> rewrite_database();
 };
 
 }  // namespace keelson::kv

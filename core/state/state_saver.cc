@@ -35,7 +35,7 @@ void StateSaver::sweep_some() {
   const FiberLock::Hold writing(writer_.lock);
   const auto swept =
       writer_.in_transaction([&] { return writer_.sweep(rows_with_room(env_.disk, 256)); });
-  if (swept) bodies_.note_saved();
+  if (swept) applied_.has_removed = true;
 }
 
 // A scan passes over each unsaved removal in its range, in memory and in the database. A save ends

@@ -9,6 +9,7 @@ namespace keelson::kv::sql {
 // would take a page of its own. A group's row carries what is replicated of it, and `store`, where
 // its content is.
 inline constexpr char kSchema[] = R"(
+PRAGMA auto_vacuum=INCREMENTAL;
 CREATE TABLE groups(
   id INTEGER PRIMARY KEY, store INTEGER NOT NULL,
   label_index INTEGER NOT NULL, label_term INTEGER NOT NULL, configuration BLOB NOT NULL,
@@ -57,6 +58,9 @@ inline constexpr char kWalkContent[] =
 inline constexpr char kWalkReferences[] =
     "SELECT value FROM kv WHERE typeof(value)='text' AND value>=?1 AND value<?2 ORDER BY value";
 
+inline constexpr char kLastReference[] =
+    "SELECT value FROM kv WHERE typeof(value)='text' AND value<?1 ORDER BY value DESC LIMIT 1";
+
 inline constexpr char kAnyReference[] = "SELECT 1 FROM kv WHERE typeof(value)='text' LIMIT 1";
 
 inline constexpr char kPutToken[] = "INSERT OR REPLACE INTO tokens VALUES(?1,?2,?3,?4,?5)";
@@ -79,6 +83,7 @@ inline constexpr char kLoadStaging[] =
     "WHERE id=?1";
 inline constexpr char kSaveStaging[] =
     "INSERT OR REPLACE INTO staging VALUES(?1,?2,?3,?4,?5,?6,?7,?8)";
+inline constexpr char kListStaging[] = "SELECT id FROM staging ORDER BY id";
 inline constexpr char kDropStaging[] = "DELETE FROM staging WHERE id=?1";
 
 inline constexpr char kLoadGarbage[] = "SELECT store FROM garbage ORDER BY store";

@@ -25,7 +25,7 @@ class StateStore::OpenMoment final : public StateMoment {
     TRY(database_->execute("BEGIN"));
     TRY(SqliteStatement first, database_->prepare(sql::kLoadGroups));
     TRY([[maybe_unused]] const bool is_row, first.step());
-    return {};
+    return bodies_.limit_to(*database_);
   }
   Result<std::unique_ptr<raft::Snapshot>> open(GroupId group) override;
 
@@ -33,6 +33,7 @@ class StateStore::OpenMoment final : public StateMoment {
   friend class OpenSnapshot;
 
   Parts& parts_;
+  StateBodies::Reader bodies_{parts_.bodies};
   std::unique_ptr<SqliteDatabase> database_;
 };
 
@@ -77,8 +78,16 @@ class StateStore::OpenSnapshot final : public raft::Snapshot {
     CHECK(number == (last_ ? last_->number + 1 : 0));
     CHECK(!last_ || !last_->is_last);
     // One byte more than fits shows that this chunk is not the last.
-    while (part_ != Part::end && ready_.size() <= parts_.options.chunk_bytes) TRY(fill());
-    const std::size_t size = std::min(ready_.size(), parts_.options.chunk_bytes);
+    std::size_t last_record = 0;
+    while (part_ != Part::end && ready_.size() <= parts_.options.chunk_bytes) {
+      last_record = ready_.size();
+      TRY(fill());
+    }
+    std::size_t size = std::min(ready_.size(), parts_.options.chunk_bytes);
+    // A large value that does not fit begins the next chunk. The receiver would write its first
+    // part twice otherwise.
+    const bool is_large = ready_.size() - last_record >= parts_.options.body_bytes_least;
+    if (is_large && last_record > 0 && size < ready_.size()) size = last_record;
     last_ = raft::SnapshotChunk{.number = number,
                                 .is_last = part_ == Part::end && size == ready_.size(),
                                 .data = ready_.substr(0, size)};

@@ -1,5 +1,9 @@
 // How much of the disk the state takes, and how its two files become shorter. Tested by
 // tests/core/state/state_space_test.cc.
+#include <fmt/format.h>
+
+#include <algorithm>
+
 #include "core/state/state_parts.h"
 #include "core/state/state_room.h"
 
@@ -19,11 +23,33 @@ std::uint64_t StateStore::reusable_bytes() const {
 }
 
 bool StateStore::may_give_back() const {
-  return parts_->applied.has_removed || parts_->bodies.may_give_back();
+  return parts_->applied.has_removed || parts_->bodies.may_give_back() || parts_->is_shrinking;
+}
+
+Result<bool> StateStore::reclaim_space() {
+  constexpr int kSweepsAtOnce = 16;
+  Env& env = parts_->env;
+  StateWriter& writer = parts_->writer;
+  if (!writer.has_garbage() && !parts_->applied.has_removed) {
+    const std::string damaged = parts_->options.folder + "/state.db.damaged";
+    if (!env.disk.remove(damaged, Deadline::never())) return false;
+    env.log.event("kv", damaged + " is removed, because a snapshot needs its space");
+    TRY(env.disk.sync_directory(parts_->options.folder, Deadline::never()));
+    return true;
+  }
+  for (int i = 0; i < kSweepsAtOnce && writer.has_garbage(); ++i) {
+    env.scheduler.sleep_for(Duration(1));
+    const FiberLock::Hold writing(writer.lock);
+    TRY(writer.in_transaction([&] { return writer.sweep(rows_with_room(env.disk, 256)); }));
+  }
+  TRY(make_durable());
+  return true;
 }
 
 bool StateStore::Parts::has_long_wal() const {
-  return wal_extent(*files).frames * kWalFrameBytes > options.wal_bytes_limit;
+  const std::uint64_t bytes = wal_extent(*files).frames * kWalFrameBytes;
+  const auto free = env.disk.free_bytes();
+  return bytes > options.wal_bytes_limit || (free && bytes > *free / 4);
 }
 
 Result<void> StateStore::Parts::shorten_files() {
@@ -35,16 +61,18 @@ Result<void> StateStore::Parts::shorten_files() {
   return shrink_database();
 }
 
+// REQUIRES: the writer's lock is held.
+Result<std::uint64_t> StateStore::Parts::ask_number(const char* sql) {
+  TRY(SqliteStatement statement, writer.database().prepare(sql));
+  TRY(const bool is_row, statement.step());
+  CHECK(is_row);
+  return statement.integer(0);
+}
+
 Result<void> StateStore::Parts::count_pages() {
   const FiberLock::Hold writing(writer.lock);
-  const auto count = [&](const char* sql) -> Result<std::uint64_t> {
-    TRY(SqliteStatement statement, writer.database().prepare(sql));
-    TRY(const bool is_row, statement.step());
-    CHECK(is_row);
-    return statement.integer(0);
-  };
-  TRY(pages, count("PRAGMA page_count"));
-  TRY(free_pages, count("PRAGMA freelist_count"));
+  TRY(pages, ask_number("PRAGMA page_count"));
+  TRY(free_pages, ask_number("PRAGMA freelist_count"));
   return {};
 }
 
@@ -72,32 +100,63 @@ Result<void> StateStore::Parts::shorten_wal() {
     TRY(durability.checkpoint());
   }
   if (!writer.has_garbage()) return {};
+  applied.has_removed = true;
   return writer.in_transaction([&] { return writer.sweep(rows_with_room(env.disk, 512)); });
 }
 
-// SQLite keeps the pages of what was deleted for what comes. When they are most of the file, it is
-// written anew without them. That takes as much memory as the rest has, and as much of the -wal
-// file: a large state keeps its free pages.
+// SQLite keeps the pages of what was deleted for what comes. Large values cannot use them, so they
+// are given back once they are a fifth of the file.
 Result<void> StateStore::Parts::shrink_database() {
-  const std::uint64_t used = pages - free_pages;
-  const bool is_worth_it = free_pages * SqliteFiles::kPageSize > options.free_bytes_kept &&
-                           free_pages >= 3 * used &&
-                           used * SqliteFiles::kPageSize <= options.cache_bytes;
-  const auto free = env.disk.free_bytes();
-  if (!is_worth_it || (free && *free < 2 * used * SqliteFiles::kPageSize)) return {};
-  {
-    const FiberLock::Hold writing(writer.lock);
-    if (const auto done = writer.vacuum(); !done) {
-      if (done.error().code == ErrorCode::no_space) return {};  // Another time.
-      return done.error();
+  is_shrinking = free_pages * SqliteFiles::kPageSize > options.free_bytes_kept &&
+                 (is_shrinking || free_pages > pages / 5);
+  // The file becomes shorter only with a checkpoint that no reader is in the way of.
+  if (!is_shrinking || open_snapshots > 0) return {};
+  const auto shrink = [&]() -> Result<void> {
+    std::uint64_t can_move_pages = 0;
+    {
+      const FiberLock::Hold writing(writer.lock);
+      TRY(can_move_pages, ask_number("PRAGMA auto_vacuum"));
     }
+    TRY(can_move_pages != 0 ? cut_free_pages() : rewrite_database());
+    if (!is_shrinking) return {};
     SOMETIMES(env.marks, "kv: the database gave back free pages");
-    // The file becomes shorter with a checkpoint that nobody is in the way of.
-    if (const auto copied = durability.checkpoint(); !copied) {
-      if (copied.error().code != ErrorCode::no_space) return copied.error();
-    }
-  }
+    const FiberLock::Hold writing(writer.lock);
+    TRY(durability.checkpoint());
+    return {};
+  };
+  if (auto done = shrink(); !done && done.error().code != ErrorCode::no_space) return done;
   return count_pages();
+}
+
+// Moves pages from the end of the file into free ones, a few at a time. Compaction waits for this,
+// so the rest is left to the next call after a second.
+Result<void> StateStore::Parts::cut_free_pages() {
+  constexpr std::uint64_t kPagesAtOnce = 64;
+  const Instant end = env.clock.now() + std::chrono::seconds(1);
+  // The -wal file keeps the size that it reaches.
+  const std::uint64_t wal_bytes_max = options.wal_bytes_limit / 8;
+  for (std::uint64_t left = free_pages; left > 0 && env.clock.now() < end && open_snapshots == 0;) {
+    env.scheduler.sleep_for(Duration(1));
+    const std::uint64_t count = std::min(left, rows_with_room(env.disk, kPagesAtOnce));
+    const std::string sql = fmt::format("PRAGMA incremental_vacuum({})", count);
+    const FiberLock::Hold writing(writer.lock);
+    TRY(writer.in_transaction([&] { return writer.database().execute(sql.c_str()); }));
+    if (has_long_wal() || writer.wal_bytes() > wal_bytes_max) TRY(durability.checkpoint());
+    left -= count;
+  }
+  return {};
+}
+
+// A database that a release before 0.6.0 has made cannot move pages until it was written anew. That
+// takes as much memory as its rows have, so a large one keeps its free pages.
+Result<void> StateStore::Parts::rewrite_database() {
+  const std::uint64_t used = (pages - free_pages) * SqliteFiles::kPageSize;
+  const auto free = env.disk.free_bytes();
+  is_shrinking = free_pages * SqliteFiles::kPageSize >= 3 * used && used <= options.cache_bytes &&
+                 (!free || *free >= 2 * used);
+  if (!is_shrinking) return {};
+  const FiberLock::Hold writing(writer.lock);
+  return writer.vacuum();
 }
 
 }  // namespace keelson::kv

@@ -32,6 +32,8 @@ struct Staging {
 
 namespace {
 
+constexpr std::uint64_t kHeldBytesMax = 64 << 20;
+
 // The column `progress`.
 auto progress_of(auto& staging) {
   return members(staging.checksum, staging.expected_checksum, staging.digest, staging.tokens,
@@ -50,37 +52,59 @@ class StateStore::Stager {
       : parts_(parts),
         writer_(parts.writer),
         group_(group),
+        held_(parts.held_chunks[group]),
         writing_(parts.env.disk, writer_, holds_checkpoints ? nullptr : &parts.durability.lock) {}
 
   // The number of the chunk that is wanted next.
   Result<std::uint64_t> staged(const raft::SnapshotId& id) {
     TRY(const std::optional<Staging> staging, load());
-    return staging && staging->id == id ? staging->next_chunk : std::uint64_t{0};
+    return staging && staging->id == id ? staging->next_chunk + held_.count : std::uint64_t{0};
   }
 
   // Takes a chunk: one transaction.
   Result<void> stage(const raft::SnapshotId& id, const raft::SnapshotChunk& chunk) {
     TRY(const std::optional<Staging> before, load());
     const bool is_another = !before || before->id != id;
-    const std::uint64_t wanted = is_another ? 0 : before->next_chunk;
+    const std::uint64_t wanted = is_another ? 0 : before->next_chunk + held_.count;
     if (chunk.number != wanted || (!is_another && before->has_end)) return {};
+    if (is_another) held_ = {};
+    if (!is_another && !chunk.is_last && is_inside_body(*before, chunk.data)) {
+      held_.data += chunk.data;
+      ++held_.count;
+      return {};
+    }
 
+    parts_.may_have_staged = true;
+    if (writer_.has_garbage()) parts_.applied.has_removed = true;
     Staging staging;
     if (is_another) {
       staging.id = id;
       staging.store = writer_.new_store();
     } else {
       staging = *before;
+      staging.rest += held_.data;
     }
     const bool replaces = is_another && before.has_value();
     if (replaces) SOMETIMES(parts_.env.marks, "kv: another snapshot replaces a staged one");
-    return writing_.in_transaction([&]() -> Result<void> {
+    auto staged = writing_.in_transaction([&]() -> Result<void> {
       TRY(writer_.sweep());
       if (replaces) TRY(drop(*before));
       TRY(take(staging, chunk.data, chunk.is_last));
-      ++staging.next_chunk;
+      staging.next_chunk = wanted + 1;
+      TRY(parts_.bodies.sync_written());
       return save(staging);
     });
+    if (staged) held_ = {};
+    if (!staged || chunk.is_last) parts_.bodies.end_writing();
+    return staged;
+  }
+
+  // Drops what is staged if the group's state is newer.
+  Result<void> drop_if_overtaken() {
+    TRY(const std::optional<Staging> staging, load());
+    if (!staging || staging->id.index >= parts_.group(group_).label.index) return {};
+    SOMETIMES(parts_.env.marks, "kv: a staged snapshot was overtaken");
+    return writer_.in_transaction([&] { return drop(*staging); });
   }
 
   // Puts the whole snapshot in the place of the group's state: one transaction.
@@ -124,8 +148,8 @@ class StateStore::Stager {
     return {};
   }
 
-  // Puts an empty state in the place of the group's, whatever was staged of it: one transaction.
-  Result<void> empty() {
+  // Puts an empty state in the place of the group's: one transaction.
+  Result<void> empty(bool keeps_staged) {
     const FiberLock::Hold applying(parts_.applied.lock);
     TRY(const std::optional<Staging> staging, load());
     TRY(parts_.saver.save_everything(writing_));
@@ -135,7 +159,7 @@ class StateStore::Stager {
     row.configuration = raft::encode(raft::Configuration());
     const auto emptied = writer_.in_transaction([&]() -> Result<void> {
       if (before.label.index > raft::LogIndex()) TRY(writer_.discard(before.store));
-      if (staging) TRY(drop(*staging));
+      if (staging && !keeps_staged) TRY(drop(*staging));
       return writer_.put_group(group_, row);
     });
     if (!emptied) return emptied;
@@ -145,6 +169,24 @@ class StateStore::Stager {
   }
 
  private:
+  // True if these bytes continue or begin a large record, and do not end it.
+  bool is_inside_body(const Staging& staging, BytesView data) const {
+    constexpr std::size_t kSizeBytes = 4;
+    Bytes head = staging.rest.substr(0, kSizeBytes) + held_.data.substr(0, kSizeBytes);
+    head += data.substr(0, kSizeBytes);
+    if (head.size() < kSizeBytes) return false;
+    const std::uint64_t size = read_u32(head);
+    return size >= parts_.options.body_bytes_least && size <= kHeldBytesMax &&
+           staging.rest.size() + held_.data.size() + data.size() < kSizeBytes + size;
+  }
+
+  // A database of an earlier release cannot give back its free pages, which may be all the room.
+  bool belongs_in_file(BytesView value) const {
+    if (value.size() < parts_.options.body_bytes_least) return false;
+    const auto free = parts_.env.disk.free_bytes();
+    return !free || *free >= parts_.free_pages * SqliteFiles::kPageSize;
+  }
+
   Result<std::optional<Staging>> load() {
     TRY(SqliteStatement rows, writer_.database().prepare(sql::kLoadStaging));
     rows.bind(1, group_.value);
@@ -180,7 +222,10 @@ class StateStore::Stager {
   }
 
   Result<void> drop(const Staging& staging) {
+    held_ = {};
+    parts_.bodies.end_writing();
     TRY(forget());
+    parts_.saver.sweep_garbage();
     return writer_.discard(staging.store);
   }
 
@@ -227,7 +272,11 @@ class StateStore::Stager {
 
   Result<void> put(Staging& staging, const snapshot::Key& key) {
     if (!staging.has_header) return malformed("no header");
-    return writer_.put(staging.store, key.key, key.version, key.value);
+    if (!belongs_in_file(key.value)) {
+      return writer_.put(staging.store, key.key, key.version, key.value);
+    }
+    TRY(const BodyReference body, parts_.bodies.write(key.value));
+    return writer_.put(staging.store, key.key, key.version, encode(body), true);
   }
 
   Result<void> put(Staging& staging, const snapshot::Token& token) {
@@ -247,6 +296,7 @@ class StateStore::Stager {
   Parts& parts_;
   StateWriter& writer_;
   const GroupId group_;
+  Parts::HeldChunks& held_;
   const GrowingWriter writing_;
 };
 
@@ -268,19 +318,45 @@ Result<void> StateStore::stage(GroupId group, const raft::SnapshotId& id,
 Result<void> StateStore::install(GroupId group, const raft::SnapshotId& id,
                                  const raft::StateLabel& label) {
   TRY(Stager(*parts_, group).install(id, label));
+  parts_->saver.sweep_garbage();
+  TRY(make_durable());
+  return {};
+}
+
+Result<void> StateStore::remove_group(GroupId group) {
+  TRY(parts_->empty_group(group, /*keeps_staged=*/false));
+  TRY(make_durable());
+  return {};
+}
+
+Result<void> StateStore::drop_state(GroupId group) {
+  TRY(parts_->empty_group(group, /*keeps_staged=*/true));
   TRY(make_durable());
   return {};
 }
 
 // First the mark, or a loss of power in between would leave less than it asks for.
-Result<void> StateStore::remove_group(GroupId group) {
+Result<void> StateStore::Parts::empty_group(GroupId id, bool keeps_staged) {
+  const FiberLock::Hold one_at_a_time(durability.lock);
+  TRY(durability.forget(id));
+  TRY(Stager(*this, id, /*holds_checkpoints=*/true).empty(keeps_staged));
+  saver.sweep_garbage();
+  return {};
+}
+
+// A new leader may have the log that the sender of a snapshot lacked.
+Result<void> StateStore::Parts::drop_overtaken_snapshots() {
+  std::vector<GroupId> groups;
   {
-    const FiberLock::Hold one_at_a_time(parts_->durability.lock);
-    TRY(parts_->durability.forget(group));
-    TRY(Stager(*parts_, group, /*holds_checkpoints=*/true).empty());
+    const FiberLock::Hold writing(writer.lock);
+    TRY(SqliteStatement rows, writer.database().prepare(sql::kListStaging));
+    TRY(for_each_row(rows, [&] { groups.emplace_back(rows.integer(0)); }));
+    may_have_staged = !groups.empty();
   }
-  TRY(make_durable());
-  parts_->saver.sweep_garbage();
+  for (const GroupId id : groups) {
+    auto dropped = Stager(*this, id).drop_if_overtaken();
+    if (!dropped && dropped.error().code != ErrorCode::no_space) return dropped;
+  }
   return {};
 }
 

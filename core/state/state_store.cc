@@ -148,6 +148,7 @@ Result<std::vector<std::pair<GroupId, raft::LogStart>>> StateStore::make_durable
     parts_->applied.has_removed = true;  // Another time.
     return saved.error();
   }
+  if (parts_->may_have_staged) TRY(parts_->drop_overtaken_snapshots());
   std::vector<std::pair<GroupId, raft::LogStart>> labels;
   for (const auto& [id, row] : parts_->writer.committed()) labels.push_back({id, row.label});
   const FiberLock::Hold one_at_a_time(parts_->durability.lock);

@@ -65,7 +65,7 @@ struct StateStoreOptions {
   // work than many small ones.
   std::size_t checkpoint_write_bytes = 256 << 10;
   // Values of at least this size are written once, by the log, and rows refer to them there
-  // (core/state/state_bodies.h), if `place_of` says where.
+  // (core/state/state_bodies.h), if `place_of` says where. Those of a snapshot get files.
   std::uint64_t body_bytes_least = 64 << 10;
   std::function<std::optional<storage::EntryPlace>(GroupId group, raft::LogIndex index)> place_of =
       {};
@@ -147,6 +147,8 @@ class StateStore final : public raft::StateMachine {
   Result<void> install(GroupId group, const raft::SnapshotId& id,
                        const raft::StateLabel& label) override;
   Result<void> remove_group(GroupId group) override;
+  Result<void> drop_state(GroupId group) override;
+  Result<bool> reclaim_space() override;
   // This object is of no use afterwards.
   Result<void> set_aside() override;
 

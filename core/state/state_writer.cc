@@ -78,7 +78,7 @@ Result<void> StateWriter::in_transaction(const Work& work) {
 }
 
 Result<void> StateWriter::vacuum() {
-  return run_whole([&] { return database_->execute("VACUUM"); });
+  return run_whole([&] { return database_->execute("PRAGMA auto_vacuum=INCREMENTAL; VACUUM"); });
 }
 
 // --- inside a transaction ---

@@ -64,8 +64,7 @@ Result<void> SqliteDatabase::make(Disk& disk, const std::string& path, const cha
   CHECK(sqlite3_file_control(database.connection_, "main", SQLITE_FCNTL_RESERVE_BYTES,
                              &reserved) == SQLITE_OK);
   // Nobody sees the file before it is complete, so it needs no journal, and one sync at the end.
-  TRY(database.execute("PRAGMA page_size=4096; PRAGMA auto_vacuum=NONE;"
-                       "PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF;"));
+  TRY(database.execute("PRAGMA page_size=4096; PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF;"));
   TRY(database.execute(schema));
   TRY(database.execute("PRAGMA journal_mode=WAL;"));
   return files->sync_database();

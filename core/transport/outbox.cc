@@ -18,6 +18,26 @@ void Outbox::put_beat(GroupId group, const Message& message) {
   if (beats_.size() >= kBeatsBytesMax) close_beats();
 }
 
+void Outbox::note_append(GroupId group, const AppendEntries& append) {
+  Waiting& last = queue(Lane::log).back();
+  last.group = group;
+  last.term = append.term;
+  last.previous = {append.prev_log_index, append.prev_log_term};
+}
+
+std::optional<AppendEntries> Outbox::before_waiting(GroupId group,
+                                                    const AppendEntries& heartbeat) const {
+  for (const Waiting& frame : lanes_[static_cast<std::size_t>(Lane::log)]) {
+    if (frame.group != group || frame.term != heartbeat.term) continue;
+    if (frame.previous.index >= heartbeat.prev_log_index) break;
+    AppendEntries earlier = heartbeat;
+    earlier.prev_log_index = frame.previous.index;
+    earlier.prev_log_term = frame.previous.term;
+    return earlier;
+  }
+  return std::nullopt;
+}
+
 void Outbox::close_beats() {
   bytes_ += 1;
   queue(Lane::control).push_back({FrameKind::heartbeats, std::exchange(beats_, {})});

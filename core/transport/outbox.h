@@ -8,6 +8,7 @@
 
 #include <array>
 #include <deque>
+#include <optional>
 
 #include "core/transport/frame.h"
 #include "core/transport/heartbeats.h"
@@ -23,6 +24,12 @@ class Outbox {
   void put(Lane lane, FrameKind kind, Bytes body, std::size_t room = 0);
   // Shares a frame with the others that wait. REQUIRES: is_heartbeat(message).
   void put_beat(GroupId group, const Message& message);
+
+  // Notes that the last frame of the log lane ends an AppendEntries of the group.
+  void note_append(GroupId group, const AppendEntries& append);
+  // A heartbeat that overtakes entries would be refused, and the leader would send them all again.
+  // If entries of the group wait, this returns a heartbeat that asks only for what precedes them.
+  std::optional<AppendEntries> before_waiting(GroupId group, const AppendEntries& heartbeat) const;
 
   bool empty() const { return bytes_ == 0; }
   std::size_t bytes() const { return bytes_; }
@@ -40,6 +47,10 @@ class Outbox {
     FrameKind kind;
     Bytes body;
     std::size_t room = 0;
+    // These are set by note_append(). No leader has term 0.
+    GroupId group = {};
+    Term term = {};
+    LogStart previous = {};
   };
   using Queue = std::deque<Waiting>;
 

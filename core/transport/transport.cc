@@ -227,12 +227,19 @@ void Transport::send_entries(NodeId to, GroupId group, AppendEntries message,
   Bytes frame(room + sizeof group.value, '\0');
   FixedInts(group.value).view().copy(&frame[room], sizeof group.value);
   encode(message, entries, frame);
+  const std::size_t before = peer->outgoing.bytes();
   enqueue(*peer, Outbox::Lane::log, FrameKind::raft, std::move(frame), room);
+  if (peer->outgoing.bytes() > before) peer->outgoing.note_append(group, message);
 }
 
 void Transport::send(NodeId to, GroupId group, const Message& message) {
   Peer* const peer = find_receiver(to, lane_of(message));
   if (peer == nullptr) return;
+  const auto* const append = std::get_if<AppendEntries>(&message);
+  if (append != nullptr && append->entries.empty() && !peer->outgoing.empty()) {
+    const auto earlier = peer->outgoing.before_waiting(group, *append);
+    if (earlier) return send(to, group, *earlier);
+  }
   if (peer->version >= kVersionOfHeartbeatFrames && is_heartbeat(message)) {
     peer->outgoing.put_beat(group, message);
     return peer->outgoing_changed.notify_one();
