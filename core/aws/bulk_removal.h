@@ -1,11 +1,12 @@
 // How janitors remove many rows: in batches that a full disk can take.
 //
 // While somebody reads at a timestamp, a removal copies the old value into the history
-// (core/kv/versions.h), and a node that got the row by a snapshot writes that copy in full. The
+// (core/kv/versions.h), and that copy is written in full unless the value has a file. The
 // state saves an entry as a whole. If that needs more space than is reserved, the node applies
 // nothing more, and never gets its space back. So one batch removes about kRemovedBytesMax at most.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <utility>
@@ -18,6 +19,7 @@
 namespace keelson::api {
 
 inline constexpr std::size_t kRemovedBytesMax = 1 << 20;
+inline constexpr std::size_t kBatchesAtOnce = 16;
 
 // Collects removals into batches. A row that is larger than the limit gets a batch of its own.
 class Removals {
@@ -43,12 +45,85 @@ class Removals {
 // Gives each call of the store its own deadline.
 using NextDeadline = std::function<Deadline()>;
 
+// Calls work(i) for each i below `count`, on up to `at_once` fibers, so that their writes share the
+// syncs of the log. Stops at the first error. Suspends.
+template <typename Work>
+auto for_each_at_once(Scheduler& scheduler, std::size_t count, std::size_t at_once,
+                      const Work& work) -> decltype(work(count)) {
+  if (count == 1) return work(0);
+  decltype(work(count)) result;
+  std::size_t next = 0;
+  TaskGroup fibers(scheduler);
+  for (std::size_t i = 0; i < std::min(at_once, count); ++i) {
+    fibers.spawn("removal", [&] {
+      while (result && next < count) {
+        if (auto done = work(next++); !done) result = std::move(done);
+      }
+    });
+  }
+  (void)fibers.join(Deadline::never());  // Each step has a deadline of its own.
+  return result;
+}
+
+// Small changes that do not depend on each other. Many share one entry of the log, so a janitor
+// removes rows faster than clients can write them one by one.
+class IndependentChanges {
+ public:
+  // `removed_bytes` is the size of the values that the change removes or replaces.
+  void add(kv::Batch change, std::size_t removed_bytes) {
+    constexpr std::size_t kChangesMax = 32;
+    if (sets_.empty() || sets_.back().size() == kChangesMax ||
+        bytes_ + removed_bytes > kRemovedBytesMax) {
+      sets_.emplace_back();
+      bytes_ = 0;
+    }
+    sets_.back().push_back(std::move(change));
+    bytes_ += removed_bytes;
+  }
+
+  // Applies the changes whose conditions hold, and returns their number. Suspends.
+  template <typename Refusal>
+  Result<std::size_t, Refusal> execute(Scheduler& scheduler, ServiceStore<Refusal>& store,
+                                       const NextDeadline& deadline) {
+    std::size_t applied = 0;
+    auto sets = std::exchange(sets_, {});
+    const auto execute_set = [&](std::size_t i) -> Result<void, Refusal> {
+      for (std::vector<kv::Batch>& set = sets[i]; !set.empty();) {
+        TRY(const kv::BatchOutcome outcome, store.execute(merged(set), deadline()));
+        if (outcome.applied) break;
+        drop_failed(set, outcome.failed_condition);
+      }
+      applied += sets[i].size();
+      return {};
+    };
+    TRY(for_each_at_once(scheduler, sets.size(), kBatchesAtOnce, execute_set));
+    return applied;
+  }
+
+ private:
+  static kv::Batch merged(const std::vector<kv::Batch>& set) {
+    kv::Batch all;
+    for (const kv::Batch& one : set) {
+      all.conditions.insert(all.conditions.end(), one.conditions.begin(), one.conditions.end());
+      all.mutations.insert(all.mutations.end(), one.mutations.begin(), one.mutations.end());
+    }
+    return all;
+  }
+  static void drop_failed(std::vector<kv::Batch>& set, std::size_t condition) {
+    std::size_t i = 0;
+    while (condition >= set.at(i).conditions.size()) condition -= set[i++].conditions.size();
+    set.erase(set.begin() + static_cast<std::ptrdiff_t>(i));
+  }
+
+  std::vector<std::vector<kv::Batch>> sets_;
+  std::size_t bytes_ = 0;  // The last set removes this much.
+};
+
 // Executes several batches at a time, so that small ones are no slower than one large one. Stops
 // at the first failure, and returns false if a condition did not hold. Suspends.
 template <typename Refusal>
 Result<bool, Refusal> execute_all(Scheduler& scheduler, ServiceStore<Refusal>& store,
                                   std::vector<kv::Batch> batches, const NextDeadline& deadline) {
-  constexpr std::size_t kBatchesAtOnce = 16;
   Result<bool, Refusal> result = true;
   std::size_t next = 0;
   const auto execute_next = [&] {

@@ -83,6 +83,8 @@ class RepairPass {
 
   // --- writing ---
 
+  // While this is on, a full disk takes the writes, too (core/kv/frees_space.h).
+  void use_reserve(bool is_on) { uses_reserve_ = is_on; }
   Result<kv::BatchOutcome> execute(kv::Batch batch);
   // Errors: conflict, if a condition does not hold.
   Result<void> commit(kv::Batch batch);
@@ -96,6 +98,7 @@ class RepairPass {
   Result<kv::ScanReply> scan(const kv::KeyRange& range, std::size_t rows, std::size_t value_bytes);
 
   RepairGround ground_;
+  bool uses_reserve_ = false;
   std::optional<std::vector<Bytes>> services_;  // Each is a spread, and a service that uses it.
 };
 

@@ -156,9 +156,13 @@ void Resolver::collect_garbage(GroupId group) {
     from.clear();
     return;
   }
-  const auto done = client_.command(group, CollectGarbage{first}, {},
-                                            Deadline::in(env_.clock, kLookAfterInterval));
-  if (done) from = done->next;
+  // Clients may write many pages of old versions in one interval, so one command is not enough.
+  const Deadline deadline = Deadline::in(env_.clock, kLookAfterInterval);
+  for (from = first; !from.empty() && env_.clock.now() < deadline.at;) {
+    const auto done = client_.command(group, CollectGarbage{from}, {}, deadline);
+    if (!done) return;
+    from = done->next;
+  }
 }
 
 }  // namespace keelson::kv

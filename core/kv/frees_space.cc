@@ -54,6 +54,16 @@ bool frees_space(const Batch& batch) {
   return balance.frees_space();
 }
 
+void allow_on_full_disk(Batch& batch) {
+  auto& mutations = batch.mutations;
+  if (mutations.empty()) return;
+  const std::vector<Mutation> removal{{mutations.front().key, std::nullopt}};
+  SpaceBalance balance;
+  std::size_t count = 0;
+  for (balance.add(mutations); !balance.frees_space(); balance.add(removal)) ++count;
+  mutations.insert(mutations.begin(), count, removal.front());
+}
+
 bool frees_space(const Command& command) {
   return std::visit(Judge(), command);
 }

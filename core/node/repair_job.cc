@@ -39,7 +39,7 @@ std::vector<api::RepairedShard> shards_to_repair(const kv::ShardMap& map,
 }
 
 // Clients wait for the first steps, which read only catalogues. The last ones read the data.
-Result<void> repair_all(api::RepairPass& pass, Scheduler& scheduler) {
+Result<void> repair_all_but_indexes(api::RepairPass& pass, Scheduler& scheduler) {
   TRY(access::repair_users(pass));
   TRY(api::dynamodb::repair_tables(pass));
   TRY(api::sqs::repair_queues(pass));
@@ -47,7 +47,6 @@ Result<void> repair_all(api::RepairPass& pass, Scheduler& scheduler) {
   TRY(api::s3::repair_buckets(pass));
   TRY(api::dynamodb::repair_streams(pass, scheduler));
   TRY(api::sqs::repair_messages(pass));
-  TRY(api::dynamodb::repair_indexes(pass));
   return api::s3::repair_objects(pass);
 }
 
@@ -102,7 +101,15 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
                         .shards = shards_to_repair(map, order, has_moved),
                         .next_step = [&] { return next_step(order); },
                         .report = note});
-  TRY(repair_all(pass, env_.scheduler));
+  // A full disk gets space only from the collectors. So what they wait for may use the reserve.
+  // Indexes may need more than that, so they come last, and wait for the collectors instead.
+  if (!repairs_.are_collectors_released(order)) {
+    pass.use_reserve(true);
+    TRY(repair_all_but_indexes(pass, env_.scheduler));
+    pass.use_reserve(false);
+    repairs_.release_collectors(order);
+  }
+  TRY(api::dynamodb::repair_indexes(pass));
   TRY(const Deadline last, next_step(order));
   return repairs_.finish(order, last);
 }
@@ -161,8 +168,10 @@ Result<void> RepairJob::report(recovery::Finding finding, Deadline deadline) {
 // A call may outlast a whole recovery and its repair, so the epochs are compared afterwards.
 template <typename Call>
 auto CollectorStore::unless_repair_is_due(Deadline deadline, const Call& call) -> decltype(call()) {
-  if (!repairs_.is_clear()) TRY(repairs_.read_order(deadline));
-  if (!repairs_.is_clear()) return repair_is_due();
+  if (!repairs_.is_clear()) {
+    TRY(const recovery::RepairOrder order, repairs_.read_order(deadline));
+    if (!repairs_.is_clear() && !repairs_.are_collectors_released(order)) return repair_is_due();
+  }
   const auto epochs = repairs_.epochs();
   auto result = call();
   if (epochs == repairs_.epochs()) return result;

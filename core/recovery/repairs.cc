@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/packed.h"
+#include "core/kv/frees_space.h"
 
 namespace keelson::recovery {
 
@@ -124,6 +125,7 @@ Result<std::vector<kv::Row>> Repairs::read_findings(Deadline deadline) {
 }
 
 Result<void> Repairs::write(kv::Batch batch, Deadline deadline) {
+  kv::allow_on_full_disk(batch);
   batch.token = random_.identifier();
   TRY(client_.execute(kGroupOfRepairs, std::move(batch), deadline));
   return {};

@@ -37,6 +37,7 @@ struct RepairOrder {
   std::optional<std::uint64_t> request = {};  // The version of the row that asks for a pass.
   std::uint64_t last_end = 0;
 
+  bool operator==(const RepairOrder&) const = default;
   bool is_due() const { return request || !recovered.empty(); }
   bool is_in_doubt(GroupId group) const { return request || recovered.contains(group); }
 };
@@ -73,6 +74,11 @@ class Repairs {
   // Drops the findings of earlier passes. Those of an interrupted attempt stay.
   Result<void> begin(const RepairOrder& order, Deadline deadline);
   Result<void> add(const Finding& finding, Deadline deadline);
+  // Notes that this node has repaired all rows that collectors go by, so its collectors may run.
+  void release_collectors(const RepairOrder& order) { released_ = order; }
+  bool are_collectors_released(const RepairOrder& order) const {
+    return released_ == order && order.epochs == epochs();
+  }
   // Does nothing if another pass was asked for meanwhile.
   Result<void> finish(const RepairOrder& order, Deadline deadline);
 
@@ -84,6 +90,7 @@ class Repairs {
   const Epochs& epochs_;
   kv::GroupClient& client_;
   kv::RareRows requests_;
+  std::optional<RepairOrder> released_;
   std::optional<std::map<GroupId, raft::Epoch>> cleared_;  // No pass was due with these epochs.
 };
 

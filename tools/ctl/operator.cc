@@ -136,6 +136,15 @@ int Operator::tell_overview(const std::string& body, const std::string& why_not)
   return code;
 }
 
+// Under load a member always lacks the entries that are on their way. It has them a moment later.
+bool Operator::keeps_up(const std::string& group, const GroupView& view, const MemberView& member) {
+  if (has_caught_up(view, member)) return true;
+  pause();
+  const auto later = group_of_leader(group);
+  const MemberView* const again = later ? later->find(member.id) : nullptr;
+  return again != nullptr && has_caught_up(view, *again);
+}
+
 std::string Operator::who_lags() {
   const auto groups = groups_meant();
   if (!groups) return groups.error().message;
@@ -143,7 +152,7 @@ std::string Operator::who_lags() {
     const auto group = group_of_leader(id);
     if (!group) return group.error().message;
     for (const MemberView& member : group->members) {
-      if (member.id == group->leader || has_caught_up(*group, member)) continue;
+      if (member.id == group->leader || keeps_up(id, *group, member)) continue;
       return fmt::format("{}: {} is {} entries behind", id, member.id,
                          group->last_log_index - member.match_index);
     }
@@ -222,7 +231,8 @@ int Operator::change_group(const std::string& group, const ChangeOptions& change
     if (!view && view.error().code == ErrorCode::invalid_argument) {
       return explain(what, view.error());
     }
-    const std::string awaited = view ? what_it_waits_for(*view, change) : "";
+    std::string awaited = view ? what_it_waits_for(*view, change) : "";
+    if (!awaited.empty() && keeps_up(group, *view, *view->find(change.node))) awaited.clear();
     if (!awaited.empty()) why = awaited;
     if (view && awaited.empty()) {
       const std::uint64_t index = change.expected_index.value_or(view->configuration_index);
@@ -258,7 +268,7 @@ int Operator::wait_until_caught_up(const std::string& group, const std::string& 
       fmt::print(stderr, "keelsonctl: {}: {} is no longer a member\n", group, node);
       return kFailed;
     }
-    if (member != nullptr && has_caught_up(*view, *member)) {
+    if (member != nullptr && keeps_up(group, *view, *member)) {
       if (!options_.json) fmt::print("{}: {} has caught up\n", group, node);
       return kDone;
     }

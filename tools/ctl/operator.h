@@ -123,6 +123,7 @@ class Operator {
   void begin_to_wait();
   // Who has not caught up in which group, or why that is not known; nothing if all have.
   std::string who_lags();
+  bool keeps_up(const std::string& group, const GroupView& view, const MemberView& member);
   int wait_until_caught_up(const std::string& group, const std::string& node);
   static bool is_unknown(const AdminAnswer& answer);
   int explain(const std::string& what, const AdminAnswer& answer);

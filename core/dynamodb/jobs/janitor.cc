@@ -271,8 +271,8 @@ Outcome<void> Janitor::sweep_table(const Table& table) {
     }
     if (!expires) return {};
     TRY(const std::vector<FullRow> full, read_full_rows(std::move(rows)));
-    for (const FullRow& row : full) TRY(remove_if_expired(table, row));
-    return {};
+    return for_each_at_once(context_.scheduler, full.size(), kBatchesAtOnce,
+                            [&](std::size_t i) { return remove_if_expired(table, full[i]); });
   };
   for (std::uint32_t partition = 0; partition < table.partitions; ++partition) {
     TRY(for_each_page(RowSpace{table}.rows(partition), expires ? kScannedOctets : kSizeOctets,

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/aws/bulk_removal.h"
+#include "core/kv/frees_space.h"
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/store/log_time.h"
 #include "core/s3/store/versions.h"
@@ -16,24 +18,6 @@ constexpr std::size_t kExpiryRowsAtOnce = 1000;
 // Removals that run together share a sync of the log. More of them would slow clients down.
 constexpr std::size_t kRemovalsAtOnce = 8;
 constexpr const char* kLifecycleJob = "The expiry by lifecycle rules";
-
-// Calls visit(row) -> Outcome<void> for each row, on `at_once` fibers. Stops at the first error.
-template <typename Visit>
-Outcome<void> visit_rows(Scheduler& scheduler, const std::vector<kv::ScannedRow>& rows,
-                         std::size_t at_once, const Visit& visit) {
-  Outcome<void> result;
-  std::size_t next = 0;
-  TaskGroup fibers(scheduler);
-  for (std::size_t i = 0; i < std::min(at_once, rows.size()); ++i) {
-    fibers.spawn("s3 expiry", [&] {
-      while (result && next < rows.size()) {
-        if (auto visited = visit(rows[next++]); !visited) result = std::move(visited);
-      }
-    });
-  }
-  (void)fibers.join(Deadline::never());  // Each step has a deadline of its own.
-  return result;
-}
 
 }  // namespace
 
@@ -126,6 +110,7 @@ Outcome<void> Expirer::save(Bucket& bucket) {
   kv::Batch batch;
   batch.conditions.push_back(version_is(lifecycle_record_key(bucket.name), bucket.rules_version));
   batch.mutations.push_back({expiry_record_key(bucket.name), bucket.progress.encode()});
+  kv::allow_on_full_disk(batch);
   TRY(const kv::BatchOutcome outcome, context_.store.execute(std::move(batch), deadline()));
   return outcome.applied ? Outcome<void>() : Refusal{error::operation_aborted};
 }
@@ -143,7 +128,8 @@ Outcome<void> Expirer::go_on(Bucket& bucket, const kv::KeyRange& range, std::siz
     bucket.progress.from = reply.covered_to;
     // A version is judged by the versions before it, so those go one by one.
     const bool is_ordered = bucket.progress.stage == ExpiryRecord::Stage::versions;
-    TRY(visit_rows(context_.scheduler, reply.rows, is_ordered ? 1 : kRemovalsAtOnce, visit));
+    TRY(for_each_at_once(context_.scheduler, reply.rows.size(), is_ordered ? 1 : kRemovalsAtOnce,
+                         [&](std::size_t i) { return visit(reply.rows[i]); }));
     from = std::move(reply.covered_to);
     if (from != range.to) TRY(save(bucket));
   }

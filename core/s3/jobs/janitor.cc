@@ -5,48 +5,23 @@
 #include <utility>
 
 #include "core/aws/bulk_removal.h"
-#include "core/base/check.h"
+#include "core/kv/frees_space.h"
+#include "core/s3/jobs/blob_owners.h"
 #include "core/s3/store/outbox.h"
 
 namespace keelson::api::s3 {
 
 namespace {
 
-constexpr std::size_t kRowsAtOnce = 100;
+constexpr std::size_t kCollectedRowsAtOnce = 500;
+constexpr std::size_t kOwnersAtOnce = 100;
 constexpr const char* kCollectorJob = "The collector of deleted objects";
 
-// --- where an owner refers to a blob, if it does: in an object, or in a part of an open upload ---
-
-int places_of(const BlobOwner& owner) {
-  return owner.part == 0 ? 1 : 3;
-}
-
-void add_places(const std::string& bucket_of_blob, const BlobOwner& owner,
-                std::vector<Bytes>& keys) {
-  const std::string& bucket = owner.bucket.empty() ? bucket_of_blob : owner.bucket;
-  keys.push_back(object_record_key(bucket, owner.key));
-  if (owner.part == 0) return;
-  keys.push_back(upload_record_key(bucket, owner.key, owner.upload));
-  keys.push_back(part_record_key(bucket, owner.upload, owner.part));
-}
-
-using Found = std::vector<std::optional<kv::VersionedValue>>;
-
-Outcome<bool> is_piece_of(const std::optional<kv::VersionedValue>& found, BytesView blob) {
-  if (!found) return false;
-  TRY(const ObjectRecord object, decode_record<ObjectRecord>(found->value));
-  return std::any_of(object.pieces.begin(), object.pieces.end(),
-                     [&](const Piece& piece) { return piece.blob == blob; });
-}
-
-// What was found at these places is of one moment: an upload that is completed in the next one is
-// still open.
-Outcome<bool> refers_to(Found::const_iterator place, const BlobOwner& owner, BytesView blob) {
-  TRY(const bool is_current, is_piece_of(place[0], blob));
-  if (is_current) return true;
-  if (owner.part == 0 || !place[1] || !place[2]) return false;
-  TRY(const PartRecord part, decode_record<PartRecord>(place[2]->value));
-  return part.piece.blob == blob;
+kv::Batch removal_of(const Bytes& key, std::uint64_t version) {
+  kv::Batch batch;
+  batch.conditions.push_back(version_is(key, version));
+  batch.mutations.push_back({key, std::nullopt});
+  return batch;
 }
 
 }  // namespace
@@ -72,14 +47,17 @@ void Janitor::start() {
   });
 }
 
+// Looking for little garbage takes a tenth of the time at most. Much garbage does not wait for
+// that, or clients could delete faster than it is collected.
 Duration Janitor::pause_after(Duration pass) const {
   const Duration wanted =
       has_condemned_ ? std::min(options_.interval, options_.reader_grace) : options_.interval;
-  return std::max(wanted, 9 * pass);
+  return 20 * garbage_seen_ > chunks_seen_ ? wanted : std::max(wanted, 9 * pass);
 }
 
 Outcome<void> Janitor::collect() {
   has_condemned_ = false;
+  chunks_seen_ = garbage_seen_ = 0;
   const auto collect_bucket = [this](const kv::ScannedRow& row) -> Outcome<void> {
     const std::string bucket = bucket_of_entry(row.key);
     TRY(const BucketEntry entry, decode_record<BucketEntry>(row.value.value));
@@ -101,14 +79,39 @@ Outcome<void> Janitor::collect() {
 
 template <typename Visit>
 Outcome<void> Janitor::for_each_row(kv::KeyRange range, const Visit& visit) {
+  return for_each_page(std::move(range), [&](const auto& rows) -> Outcome<void> {
+    for (const kv::ScannedRow& row : rows) TRY(visit(row));
+    return {};
+  });
+}
+
+template <typename Visit>
+Outcome<void> Janitor::for_each_page(kv::KeyRange range, const Visit& visit) {
   while (range.from != range.to) {
     TRY(kv::ScanReply reply,
-        context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kRowsAtOnce},
-                            deadline()));
-    for (const kv::ScannedRow& row : reply.rows) TRY(visit(row));
+        context_.store.scan(
+            {.from = range.from, .to = range.to, .rows_limit = kCollectedRowsAtOnce}, deadline()));
+    if (!reply.rows.empty()) TRY(visit(reply.rows));
     range.from = std::move(reply.covered_to);
   }
   return {};
+}
+
+template <typename IsGarbage>
+Outcome<void> Janitor::remove_rows_if(kv::KeyRange range, const IsGarbage& is_garbage) {
+  return for_each_page(std::move(range), [&](const auto& rows) -> Outcome<void> {
+    IndependentChanges removals;
+    for (const kv::ScannedRow& row : rows) {
+      TRY(const bool goes, is_garbage(row));
+      if (goes) removals.add(removal_of(row.key, row.value.version), row.value.value.size());
+    }
+    TRY(execute(removals));
+    return {};
+  });
+}
+
+Outcome<std::size_t> Janitor::execute(IndependentChanges& changes) {
+  return changes.execute(context_.scheduler, context_.store, [this] { return deadline(); });
 }
 
 bool Janitor::is_over(std::int64_t since_ms, Duration span) const {
@@ -116,140 +119,135 @@ bool Janitor::is_over(std::int64_t since_ms, Duration span) const {
   return context_.clock.wall_ms() - since_ms >= ms;
 }
 
-Outcome<void> Janitor::remove_row(const Bytes& key, std::uint64_t version) {
-  kv::Batch batch;
-  batch.conditions.push_back(version_is(key, version));
-  batch.mutations.push_back({key, std::nullopt});
-  TRY(context_.store.execute(std::move(batch), deadline()));
-  return {};
-}
-
 // --- blobs ---
 
 Outcome<void> Janitor::collect_blobs(const std::string& bucket) {
-  std::vector<Blob> used;
-  std::size_t owners = 0;
-  const auto judge_used = [&] {
-    owners = 0;
-    return judge_owners(bucket, std::exchange(used, {}));
-  };
-  const auto judge = [&](const kv::ScannedRow& row) -> Outcome<void> {
+  return for_each_page(blob_records(bucket),
+                       [&](const auto& rows) { return collect_page(bucket, rows); });
+}
+
+Outcome<void> Janitor::collect_page(const std::string& bucket,
+                                    const std::vector<kv::ScannedRow>& rows) {
+  std::vector<Blob> abandoned, due;
+  std::vector<std::vector<Blob>> used;
+  std::size_t owners = 0;  // The last set of used blobs has this many.
+  for (const kv::ScannedRow& row : rows) {
     TRY(BlobRecord record, decode_record<BlobRecord>(row.value.value));
     Blob blob{blob_of_record(row.key), std::move(record), row.value.version};
+    chunks_seen_ += blob.record.chunks;
     switch (blob.record.state) {
       case BlobRecord::State::unfinished:
         if (is_over(blob.record.touched_ms, options_.writer_grace)) {
-          TRY(condemn(bucket, std::move(blob)));
+          abandoned.push_back(std::move(blob));
         }
         break;
       case BlobRecord::State::condemned:
+        garbage_seen_ += blob.record.chunks;
         if (is_over(blob.record.touched_ms, options_.reader_grace)) {
-          TRY(remove(bucket, blob));
+          due.push_back(std::move(blob));
         } else {
           has_condemned_ = true;
         }
         break;
       case BlobRecord::State::used:
+        if (used.empty() || owners >= kOwnersAtOnce) {
+          used.emplace_back();
+          owners = 0;
+        }
         owners += blob.record.owners.size();
-        used.push_back(std::move(blob));
-        if (owners >= kRowsAtOnce) TRY(judge_used());
+        used.back().push_back(std::move(blob));
         break;
     }
-    return {};
-  };
-  TRY(for_each_row(blob_records(bucket), judge));
-  return judge_used();
+  }
+  TRY(remove(bucket, due));
+  TRY(condemn(bucket, std::move(abandoned)));
+  return for_each_at_once(context_.scheduler, used.size(), kCollectedRowsAtOnce / kOwnersAtOnce,
+                          [&](std::size_t i) { return judge_owners(bucket, std::move(used[i])); });
 }
 
 // Condemns those to which no owner refers, and forgets owners of the others that do not. The owners
 // of a blob need not be looked at in one moment, only each by itself: who comes to refer to it
 // meanwhile has changed its record.
 Outcome<void> Janitor::judge_owners(const std::string& bucket, std::vector<Blob> blobs) {
-  std::vector<Bytes> keys;
+  std::vector<BlobClaim> claims;
   for (const Blob& blob : blobs) {
-    for (const BlobOwner& owner : blob.record.owners) add_places(bucket, owner, keys);
+    for (const BlobOwner& owner : blob.record.owners) claims.push_back({owner, blob.id});
   }
-  if (keys.empty()) return {};
-  TRY(const auto found, context_.store.get(std::move(keys), deadline()));
-  auto place = found.begin();
+  TRY(check_claims(context_.store, bucket, claims, [this] { return deadline(); }));
+  std::vector<Blob> unused, with_fewer_owners;
+  auto claim = claims.begin();
   for (Blob& blob : blobs) {
     std::vector<BlobOwner> left;
     for (const BlobOwner& owner : blob.record.owners) {
-      TRY(bool refers, refers_to(place, owner, blob.id));
-      // Most are current, and old versions cost a second look.
-      if (!refers) {
-        TRY(refers, has_version_with(bucket, owner, blob.id));
-      }
-      if (refers) left.push_back(owner);
-      place += places_of(owner);
+      if ((claim++)->holds) left.push_back(owner);
     }
     if (left.empty()) {
-      TRY(condemn(bucket, std::move(blob)));
+      unused.push_back(std::move(blob));
     } else if (left.size() < blob.record.owners.size()) {
       blob.record.owners = std::move(left);
-      TRY(replace_record(bucket, blob));
+      with_fewer_owners.push_back(std::move(blob));
     }
   }
-  CHECK(place == found.end());
+  TRY(condemn(bucket, std::move(unused)));
+  TRY(replace_records(bucket, with_fewer_owners));
   return {};
 }
 
-// Whether a version of the owner's object refers to the blob, the current one or an old one. All
-// rows that it may have are read in one moment, as it can move from one to another.
-Outcome<bool> Janitor::has_version_with(const std::string& bucket_of_blob, const BlobOwner& owner,
-                                        BytesView blob) {
-  const std::string& bucket = owner.bucket.empty() ? bucket_of_blob : owner.bucket;
-  const BytesView write = owner.upload.empty() ? blob : BytesView(owner.upload);
-  TRY(const auto found, context_.store.get({object_record_key(bucket, owner.key),
-                                            version_record_key(bucket, owner.key, write),
-                                            version_record_key(bucket, owner.key, {})},
-                                           deadline()));
-  for (const auto& row : found) {
-    TRY(const bool refers, is_piece_of(row, blob));
-    if (refers) return true;
+Outcome<void> Janitor::condemn(const std::string& bucket, std::vector<Blob> blobs) {
+  for (Blob& blob : blobs) {
+    blob.record.state = BlobRecord::State::condemned;
+    blob.record.touched_ms = context_.clock.wall_ms();
+    if (blob.record.owners.size() > 1) blob.record.owners.resize(1);  // Nobody asks for them again.
+    garbage_seen_ += blob.record.chunks;
   }
-  return false;
-}
-
-Outcome<void> Janitor::condemn(const std::string& bucket, Blob blob) {
-  blob.record.state = BlobRecord::State::condemned;
-  blob.record.touched_ms = context_.clock.wall_ms();
-  if (blob.record.owners.size() > 1) blob.record.owners.resize(1);  // Nobody asks for them again.
-  TRY(const bool is_condemned, replace_record(bucket, blob));
-  if (!is_condemned) return {};
-  ++counts_.condemned;
-  has_condemned_ = true;
+  TRY(const std::size_t condemned, replace_records(bucket, blobs));
+  counts_.condemned += condemned;
+  has_condemned_ = has_condemned_ || condemned > 0;
   return {};
 }
 
-// False if it is not as it was judged.
-Outcome<bool> Janitor::replace_record(const std::string& bucket, const Blob& blob) {
-  const Bytes key = blob_record_key(bucket, blob.id);
-  kv::Batch batch;
-  batch.conditions.push_back(version_is(key, blob.version));
-  batch.mutations = replace_to_free_space(bucket, blob.id, blob.record);
-  TRY(const kv::BatchOutcome outcome, context_.store.execute(std::move(batch), deadline()));
-  return outcome.applied;
+// Skips the records that have changed since they were read, and returns the number of the others.
+Outcome<std::size_t> Janitor::replace_records(const std::string& bucket,
+                                              const std::vector<Blob>& blobs) {
+  IndependentChanges changes;
+  for (const Blob& blob : blobs) {
+    const Bytes key = blob_record_key(bucket, blob.id);
+    Bytes record = blob.record.encode();
+    const std::size_t bytes = record.size();
+    kv::Batch batch;
+    batch.conditions.push_back(version_is(key, blob.version));
+    batch.mutations.push_back({key, std::move(record)});
+    kv::allow_on_full_disk(batch);
+    changes.add(std::move(batch), bytes);
+  }
+  return execute(changes);
 }
 
-// The record goes with the last chunks, so that none is forgotten.
-Outcome<void> Janitor::remove(const std::string& bucket, const Blob& blob) {
-  const Bytes key = blob_record_key(bucket, blob.id);
-  Removals removals;
-  for (std::uint32_t number = 0; number < blob.record.chunks; ++number) {
-    removals.add(chunk_key(bucket, blob.id, number), context_.options.chunk_bytes);
+// A record goes with its last chunk, after the others, so that none is forgotten. If the removal of
+// one of those finds the record changed, so does this last one.
+Outcome<void> Janitor::remove(const std::string& bucket, const std::vector<Blob>& blobs) {
+  const std::size_t full = context_.options.chunk_bytes;
+  IndependentChanges chunks, records;
+  std::size_t gathered = 0;
+  for (const Blob& blob : blobs) {
+    const Bytes key = blob_record_key(bucket, blob.id);
+    const auto without_chunk = [&](std::uint32_t number) {
+      return kv::Batch{.conditions = {version_is(key, blob.version)},
+                       .mutations = {{chunk_key(bucket, blob.id, number), std::nullopt}}};
+    };
+    std::uint32_t number = 0;
+    for (; number + 1 < blob.record.chunks; ++number) {
+      chunks.add(without_chunk(number), full);
+      if (++gathered % kCollectedRowsAtOnce == 0) TRY(execute(chunks));
+    }
+    kv::Batch last = without_chunk(number);
+    last.mutations.push_back({key, std::nullopt});
+    const std::size_t last_bytes = blob.record.last_chunk_bytes;
+    records.add(std::move(last), last_bytes != 0 ? last_bytes : full);
   }
-  std::vector<kv::Batch> batches = removals.take();
-  if (batches.empty()) batches.emplace_back();
-  for (kv::Batch& batch : batches) batch.conditions.push_back(version_is(key, blob.version));
-  kv::Batch last = std::move(batches.back());
-  batches.pop_back();
-  last.mutations.push_back({key, std::nullopt});
-  TRY(const bool is_ours, execute_all(context_.scheduler, context_.store, std::move(batches),
-                                      [this] { return deadline(); }));
-  if (!is_ours) return {};  // Another janitor was faster.
-  TRY(const kv::BatchOutcome outcome, context_.store.execute(std::move(last), deadline()));
-  if (outcome.applied) ++counts_.collected;
+  TRY(execute(chunks));
+  TRY(const std::size_t collected, execute(records));
+  counts_.collected += collected;
   return {};
 }
 
@@ -263,42 +261,34 @@ Outcome<void> Janitor::collect_uploads(const std::string& bucket) {
     TRY(const BucketRecord record, decode_record<BucketRecord>(found[0]->value));
     created_ms = record.created_ms;
   }
-  return for_each_row(upload_records(bucket), [&](const kv::ScannedRow& row) -> Outcome<void> {
+  return remove_rows_if(upload_records(bucket), [&](const kv::ScannedRow& row) -> Outcome<bool> {
     TRY(const UploadRecord upload, decode_record<UploadRecord>(row.value.value));
-    if (upload.bucket_created_ms == created_ms) return {};
-    return remove_row(row.key, row.value.version);
+    return upload.bucket_created_ms != created_ms;
   });
 }
 
-// Those of uploads that are over: the mark goes last.
+// Those of uploads that are over: the marks go last.
 Outcome<void> Janitor::collect_parts(const std::string& bucket) {
-  std::optional<kv::ScannedRow> mark;  // Of an upload that is over.
-  const auto remove_mark = [&]() -> Outcome<void> {
-    if (mark) TRY(remove_row(mark->key, mark->value.version));
-    mark.reset();
-    return {};
-  };
   const std::size_t mark_bytes = parts_mark_key(bucket, Bytes(kIdBytes, 'x')).size();
-  const auto judge = [&](const kv::ScannedRow& row) -> Outcome<void> {
-    if (row.key.size() > mark_bytes) {
-      return mark ? remove_row(row.key, row.value.version) : Outcome<void>();
-    }
-    TRY(remove_mark());
+  IndependentChanges marks;
+  bool is_upload_over = false;
+  TRY(remove_rows_if(all_part_records(bucket), [&](const kv::ScannedRow& row) -> Outcome<bool> {
+    if (row.key.size() > mark_bytes) return is_upload_over;
     const BytesView id = BytesView(row.key).substr(mark_bytes - kIdBytes);
     TRY(const auto upload,
         context_.store.get({upload_record_key(bucket, row.value.value, id)}, deadline()));
-    if (!upload[0]) mark = row;
-    return {};
-  };
-  TRY(for_each_row(all_part_records(bucket), judge));
-  return remove_mark();
+    is_upload_over = !upload[0];
+    if (is_upload_over) marks.add(removal_of(row.key, row.value.version), row.value.value.size());
+    return false;
+  }));
+  TRY(execute(marks));
+  return {};
 }
 
 Outcome<void> Janitor::collect_completed(const std::string& bucket) {
-  return for_each_row(completed_records(bucket), [&](const kv::ScannedRow& row) -> Outcome<void> {
+  return remove_rows_if(completed_records(bucket), [&](const kv::ScannedRow& row) -> Outcome<bool> {
     TRY(const CompletedRecord record, decode_record<CompletedRecord>(row.value.value));
-    if (!is_over(record.completed_ms, options_.completed_memory)) return {};
-    return remove_row(row.key, row.value.version);
+    return is_over(record.completed_ms, options_.completed_memory);
   });
 }
 

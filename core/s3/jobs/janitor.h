@@ -22,6 +22,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/aws/bulk_removal.h"
 #include "core/aws/job_health.h"
 #include "core/kv/store.h"
 #include "core/runtime/task_group.h"
@@ -60,12 +61,11 @@ class Janitor {
 
   Duration pause_after(Duration pass) const;
   Outcome<void> collect_blobs(const std::string& bucket);
-  Outcome<bool> has_version_with(const std::string& bucket_of_blob, const BlobOwner& owner,
-                                 BytesView blob);
+  Outcome<void> collect_page(const std::string& bucket, const std::vector<kv::ScannedRow>& rows);
   Outcome<void> judge_owners(const std::string& bucket, std::vector<Blob> blobs);
-  Outcome<void> condemn(const std::string& bucket, Blob blob);
-  Outcome<bool> replace_record(const std::string& bucket, const Blob& blob);
-  Outcome<void> remove(const std::string& bucket, const Blob& blob);
+  Outcome<void> condemn(const std::string& bucket, std::vector<Blob> blobs);
+  Outcome<std::size_t> replace_records(const std::string& bucket, const std::vector<Blob>& blobs);
+  Outcome<void> remove(const std::string& bucket, const std::vector<Blob>& blobs);
   Outcome<void> collect_uploads(const std::string& bucket);
   Outcome<void> collect_parts(const std::string& bucket);
   Outcome<void> collect_completed(const std::string& bucket);
@@ -74,7 +74,13 @@ class Janitor {
   // Calls visit(row) -> Outcome<void> for every row of the range.
   template <typename Visit>
   Outcome<void> for_each_row(kv::KeyRange range, const Visit& visit);
-  Outcome<void> remove_row(const Bytes& key, std::uint64_t version);
+  // Does the same for each page of rows.
+  template <typename Visit>
+  Outcome<void> for_each_page(kv::KeyRange range, const Visit& visit);
+  // Removes the rows for which is_garbage(row) -> Outcome<bool> says so.
+  template <typename IsGarbage>
+  Outcome<void> remove_rows_if(kv::KeyRange range, const IsGarbage& is_garbage);
+  Outcome<std::size_t> execute(IndependentChanges& changes);
   bool is_over(std::int64_t since_ms, Duration span) const;
   Deadline deadline() const { return Deadline::in(context_.clock, options_.step_time); }
 
@@ -83,6 +89,9 @@ class Janitor {
   const JanitorOptions options_;
   JanitorCounts counts_;
   bool has_condemned_ = false;  // The last pass has left some for the next.
+  // The last pass has seen this many chunks, and this many of them were garbage.
+  std::uint64_t chunks_seen_ = 0;
+  std::uint64_t garbage_seen_ = 0;
   JobHealth health_;
   TaskGroup fibers_;
 };

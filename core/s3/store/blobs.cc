@@ -80,11 +80,13 @@ class BlobWriter {
   }
 
   void add_chunk(Bytes chunk, BlobRecord::State state, std::vector<kv::Mutation>& mutations) {
+    const auto bytes = static_cast<std::uint32_t>(chunk.size());
     mutations.push_back({chunk_key(owner_.bucket, id_, chunks_++), std::move(chunk)});
     const BlobRecord record{.touched_ms = context_.clock.wall_ms(),
                             .chunks = chunks_,
                             .state = state,
-                            .owners = {{{}, owner_.key, owner_.upload, owner_.part}}};
+                            .owners = {{{}, owner_.key, owner_.upload, owner_.part}},
+                            .last_chunk_bytes = bytes};
     mutations.push_back({blob_record_key(owner_.bucket, id_), record.encode()});
   }
 

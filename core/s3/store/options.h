@@ -57,8 +57,7 @@ struct Options {
 inline constexpr Duration kReaderGrace = std::chrono::seconds(10);
 
 struct JanitorOptions {
-  // Between two passes. Longer where a pass takes long: at most a tenth of the time is spent on
-  // them.
+  // Between two passes. It is longer after a long pass that found little garbage.
   Duration interval = std::chrono::seconds(20);
   // Since a writer's last chunk, before it is given up.
   Duration writer_grace = std::chrono::hours(1);

@@ -145,7 +145,8 @@ constexpr auto wire_form(Of<BlobRecord>) {
           7, [](const Blob& blob) { return has_usual_owner(blob) ? nullptr : &blob.owners; },
           [](Blob& blob, std::vector<BlobOwner>&& one) {
             blob.owners.push_back(std::move(one.front()));
-          }));
+          }),
+      field(8, &Blob::last_chunk_bytes));
 }
 constexpr auto wire_form(Of<UploadRecord>) {
   using Upload = UploadRecord;

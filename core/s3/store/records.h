@@ -220,6 +220,7 @@ struct BlobRecord {
   std::uint32_t chunks = 0;     // That may be there.
   State state = State::unfinished;
   std::vector<BlobOwner> owners = {};  // Nobody else refers to it; some of these may no longer.
+  std::uint32_t last_chunk_bytes = 0;  // It is 0 if a release before 0.6.0 wrote the record.
 
   Bytes encode() const;
   static Result<BlobRecord> decode(BytesView bytes);
