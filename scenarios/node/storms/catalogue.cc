@@ -11,6 +11,7 @@
 #include "scenarios/node/storms/event_storm.h"
 #include "scenarios/node/storms/foreign_directory.h"
 #include "scenarios/node/storms/growth_storms.h"
+#include "scenarios/node/storms/liveness_storm.h"
 #include "scenarios/node/storms/lost_disks.h"
 #include "scenarios/node/storms/lost_majority.h"
 #include "scenarios/node/storms/lost_writes.h"
@@ -46,6 +47,7 @@ const std::vector<Scenario>& all_scenarios() {
     all.push_back(crowds());
     all.push_back(deleted_space());
     all.push_back(full_disks());
+    all.push_back(liveness_storm());
     for (Scenario& scenario : transaction_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : s3_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : dynamodb_storms()) all.push_back(std::move(scenario));
