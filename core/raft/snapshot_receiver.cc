@@ -35,13 +35,15 @@ void RaftNode::SnapshotReceiver::take_chunk() {
 bool RaftNode::SnapshotReceiver::is_short() const {
   constexpr std::uint64_t kPartOfReserve = 16;
   const SnapshotChunk& chunk = received_.message.chunk;
-  return (chunk.number + 1) * chunk.data.size() <= node_.options_.disk_reserve_bytes / kPartOfReserve;
+  return (chunk.number + 1) * chunk.data.size() <=
+         node_.options_.disk_reserve_bytes / kPartOfReserve;
 }
 
 // Room is made before the disk counts as full, because that would disturb the node's other groups.
 bool RaftNode::SnapshotReceiver::is_space_low() const {
   const auto free = env_.disk.free_bytes();
-  const std::uint64_t wanted = 2 * (node_.options_.disk_reserve_bytes + received_.message.chunk.data.size());
+  const std::uint64_t wanted =
+      2 * (node_.options_.disk_reserve_bytes + received_.message.chunk.data.size());
   return free && *free + state_machine_.reusable_bytes() < wanted;
 }
 
@@ -81,7 +83,9 @@ bool RaftNode::SnapshotReceiver::reclaim_space() {
 bool RaftNode::SnapshotReceiver::drop_state() {
   if (!group_.core.forget_state_for(received_.message, group_.last_applied)) return false;
   SOMETIMES(env_.marks, "raft: state dropped to make room for a snapshot");
-  env_.log.event("raft", fmt::format("{}: the disk cannot hold two copies, so the outdated one is removed", to_string(group_.id)));
+  env_.log.event("raft",
+                 fmt::format("{}: the disk cannot hold two copies, so the outdated one is removed",
+                             to_string(group_.id)));
   node_.persistence_.compact(group_.id, group_.core.log_start());
   while (!had_space(state_machine_.drop_state(group_.id))) env_.scheduler.sleep_for(kNoSpaceRetry);
   if (node_.observer_ != nullptr) node_.observer_->on_removed(group_.id);
@@ -131,9 +135,9 @@ Result<void> RaftNode::SnapshotReceiver::stage_and_install() {
 
 void RaftNode::SnapshotReceiver::finish() {
   const StateLabel label = state_machine_.label(group_.id);
-  env_.log.event("raft", fmt::format("{}: state replaced by the snapshot of {} at {}/{}",
-                                     to_string(group_.id), to_string(received_.from),
-                                     label.index.value, label.term.value));
+  env_.log.event(
+      "raft", fmt::format("{}: state replaced by the snapshot of {} at {}/{}", to_string(group_.id),
+                          to_string(received_.from), label.index.value, label.term.value));
   // Entries may have come meanwhile up to the snapshot's last, and be on their way to the disk.
   while (!group_.core.may_install(received_.message.id)) {
     SOMETIMES(env_.marks, "raft: snapshot waited for the log");

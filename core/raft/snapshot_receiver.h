@@ -13,7 +13,11 @@ class RaftNode::SnapshotReceiver {
  public:
   // The references outlive this object.
   SnapshotReceiver(RaftNode& node, Group& group, const ReceivedChunk& received)
-      : node_(node), env_(node.env_), state_machine_(node.state_machine_), group_(group), received_(received) {}
+      : node_(node),
+        env_(node.env_),
+        state_machine_(node.state_machine_),
+        group_(group),
+        received_(received) {}
 
   // Suspends.
   void take_chunk();

@@ -94,6 +94,22 @@ TEST_F(RepairJobTest, AReportHasTheFindingsOfTheLastPassOnly) {
   EXPECT_EQ(repair(), std::vector<std::string>());
 }
 
+TEST_F(RepairJobTest, FullDisksTakeTheRepairThatTheCollectorsWaitFor) {
+  nodes_.cluster().set_flags([](NodeConfig& config) { config.disk_reserve_bytes = 4 << 20; });
+  access::UserRecord user{.name = "ann", .keys = {{"KEPT", "a"}, {"NO-ROW", "b"}}};
+  write({{access::user_row("ann"), user.encode()}, {access::key_row("KEPT"), user.encode()}});
+  for (sim::Machine* const machine : nodes_.cluster().machines()) {
+    machine->kill();
+    machine->disk().leave_free(2 << 20);
+    machine->restart();
+  }
+  nodes_.run_for(5s);
+  ASSERT_TRUE(nodes_.cluster().node(1)->raft().disk_is_full());
+  EXPECT_FALSE(repair().empty());
+  user.keys.pop_back();
+  EXPECT_EQ(read(access::user_row("ann")), user.encode());
+}
+
 TEST_F(RepairJobTest, AKeyThatOneSideLacksIsRevokedAndTheOthersGetTheNewestRecord) {
   access::UserRecord user{.name = "ann", .keys = {{"KEPT", "a"}, {"NO-ROW", "b"}}};
   write({{access::user_row("ann"), user.encode()}, {access::key_row("UNLISTED"), user.encode()}});

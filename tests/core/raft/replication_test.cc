@@ -241,7 +241,7 @@ TEST_F(ReplicationTest, AFollowerThatDoesNotAnswerIsProbedOnceAHeartbeatWithoutE
   EXPECT_EQ(last_to<AppendEntries>(kN3).entries.size(), 5u);
 }
 
-TEST_F(ReplicationTest, LostAppendsAreSentAgainAfterTwoSilentHeartbeats) {
+TEST_F(ReplicationTest, AfterSilenceAppendsAreSentAgainOnlyIfTheyWereLost) {
   start(3);
   make_established_leader();
   acknowledge(kN3);
@@ -251,7 +251,9 @@ TEST_F(ReplicationTest, LostAppendsAreSentAgainAfterTwoSilentHeartbeats) {
     acknowledge(kN2);
   }
   sent_.clear();
-  acknowledge(kN3, LogIndex(1));  // It answers the probe at what it had acknowledged.
+  acknowledge(kN3, LogIndex(1));  // The entry may still be on a slow link.
+  EXPECT_TRUE(sent_.empty());
+  refuse(kN3, 1, 1);
   EXPECT_EQ(last_to<AppendEntries>(kN3).prev_log_index, LogIndex(1));
   EXPECT_EQ(last_to<AppendEntries>(kN3).entries.size(), 1u);
 }

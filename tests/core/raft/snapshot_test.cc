@@ -181,6 +181,16 @@ TEST_F(SnapshotTest, ANodeWithoutItsStateStillKeepsItsPromises) {
   EXPECT_TRUE(last_to<RequestVoteReply>(kN2).vote_granted);
 }
 
+TEST_F(SnapshotTest, AStateMakesRoomOnlyForASnapshotThatWasCommittedWithoutThisLog) {
+  start_after({LogIndex(5), Term(2)}, {2, 2}, {LogIndex(5), Term(2)}, 2);
+  EXPECT_FALSE(raft().forget_state_for(chunk_of(7, 2, 2), LogIndex(5)));
+  EXPECT_FALSE(raft().forget_state_for(chunk_of(9, 1, 1), LogIndex(5))) << "of an old leader";
+  EXPECT_TRUE(raft().forget_state_for(chunk_of(9, 2, 2), LogIndex(5)));
+  EXPECT_FALSE(raft().may_stand());
+  step(kN2, RequestVote{Term(3), LogIndex(6), Term(2), false, true});
+  EXPECT_FALSE(last_to<RequestVoteReply>(kN2).vote_granted);  // It has acknowledged entry 7.
+}
+
 TEST_F(SnapshotTest, ALeaderIsToldThatAFollowerLostItsState) {
   start(3);
   make_established_leader();

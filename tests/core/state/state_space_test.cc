@@ -53,10 +53,13 @@ TEST_F(StateSpaceTest, TheDatabaseIsShorterWhenMostOfItWasDeleted) {
     make_durable(*store);
     const std::uint64_t full = store->sizes().database_bytes;
     EXPECT_GT(full, 800'000u);
+    remove_from(*store, kRows * 9 / 10);
+    make_durable(*store);
+    EXPECT_EQ(store->sizes().database_bytes, full) << "a few free pages stay for what comes";
+    EXPECT_GT(store->reusable_bytes(), 60'000u);
     remove_from(*store, kRows / 2);
     make_durable(*store);
-    EXPECT_EQ(store->sizes().database_bytes, full) << "half of it is needed";
-    EXPECT_GT(store->reusable_bytes(), 300'000u);
+    EXPECT_LT(store->sizes().database_bytes, full * 6 / 10);
     remove_from(*store, 10);
     make_durable(*store);
     EXPECT_LT(store->sizes().database_bytes, full / 4);

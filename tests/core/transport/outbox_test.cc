@@ -35,6 +35,28 @@ std::string take(Outbox& outbox) {
   return letters;
 }
 
+TEST(OutboxTest, AHeartbeatDoesNotAskForTheEntriesThatItOvertakes) {
+  const auto after = [](std::uint64_t index, std::uint64_t term = 2) {
+    AppendEntries append = beat(term, 7);
+    append.prev_log_index = LogIndex(index);
+    append.prev_log_term = Term(index < 15 ? 1 : 2);
+    return append;
+  };
+  Outbox outbox;
+  for (const std::uint64_t previous : {10, 20}) {
+    put(outbox, Lane::log, 100'000, 'e');
+    outbox.note_append(GroupId(1), after(previous));
+  }
+  EXPECT_FALSE(outbox.before_waiting(GroupId(0), after(30)));
+  EXPECT_FALSE(outbox.before_waiting(GroupId(1), after(30, 3)));
+  EXPECT_FALSE(outbox.before_waiting(GroupId(1), after(10)));
+  for (const std::uint64_t previous : {10, 20}) {
+    EXPECT_TRUE(outbox.before_waiting(GroupId(1), after(30)) == after(previous));
+    EXPECT_EQ(take(outbox), "e");
+  }
+  EXPECT_FALSE(outbox.before_waiting(GroupId(1), after(30)));
+}
+
 TEST(OutboxTest, RoomBeforeABodyChangesNoByteOfItsFrame) {
   for (const bool is_sealed : {false, true}) {
     for (const std::size_t room : {std::size_t{0}, frame_head_size(false), frame_head_size(true)}) {
