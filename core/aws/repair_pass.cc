@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/aws/bulk_removal.h"
-#include "core/kv/frees_space.h"
+#include "core/kv/full_disk.h"
 
 namespace keelson::api {
 

@@ -3,12 +3,11 @@
 
 #include <variant>
 
+#include "core/kv/full_disk.h"
+
 namespace keelson::kv {
 
 namespace {
-
-// A removal may write up to this much about each removed key.
-constexpr std::size_t kNoteBytesMax = 1024;
 
 struct Judge {
   bool operator()(const Batch& batch) const { return kv::frees_space(batch); }
@@ -52,16 +51,6 @@ bool frees_space(const Batch& batch) {
   SpaceBalance balance;
   balance.add(batch.mutations);
   return balance.frees_space();
-}
-
-void allow_on_full_disk(Batch& batch) {
-  auto& mutations = batch.mutations;
-  if (mutations.empty()) return;
-  const std::vector<Mutation> removal{{mutations.front().key, std::nullopt}};
-  SpaceBalance balance;
-  std::size_t count = 0;
-  for (balance.add(mutations); !balance.frees_space(); balance.add(removal)) ++count;
-  mutations.insert(mutations.begin(), count, removal.front());
 }
 
 bool frees_space(const Command& command) {

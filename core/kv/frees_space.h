@@ -31,8 +31,4 @@ class SpaceBalance {
 bool frees_space(const Batch& batch);
 bool frees_space(const Command& command);
 
-// Makes a full disk take a small batch that collectors wait for. The batch then removes a key
-// before it writes it, which changes no row, and which the nodes of every release count as freeing.
-void allow_on_full_disk(Batch& batch);
-
 }  // namespace keelson::kv

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/packed.h"
-#include "core/kv/frees_space.h"
+#include "core/kv/full_disk.h"
 
 namespace keelson::recovery {
 

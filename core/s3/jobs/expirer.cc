@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/aws/bulk_removal.h"
-#include "core/kv/frees_space.h"
+#include "core/kv/full_disk.h"
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/store/log_time.h"
 #include "core/s3/store/versions.h"

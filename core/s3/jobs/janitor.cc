@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/aws/bulk_removal.h"
-#include "core/kv/frees_space.h"
+#include "core/kv/full_disk.h"
 #include "core/s3/jobs/blob_owners.h"
 #include "core/s3/store/outbox.h"
 

@@ -58,6 +58,21 @@ TEST_F(S3CollectorTest, WhatAnObjectRefersToStays) {
   EXPECT_EQ(collector_.counts().condemned, 0u);
 }
 
+TEST_F(S3CollectorTest, ManyObjectsShareEachCallOfTheStore) {
+  constexpr std::size_t kObjects = 1200;
+  for (std::size_t i = 0; i < kObjects; ++i) {
+    ask("PUT", "/bucket/" + std::to_string(i), {}, "a chunk");
+    if (i % 12 != 0) ask("DELETE", "/bucket/" + std::to_string(i));
+  }
+  options_.chunk_bytes = 1 << 20;  // It must not take small objects for whole chunks.
+  std::size_t calls = 0;
+  store_.before_execute = store_.before_get = [&] { ++calls; };
+  collect_all();
+  store_.before_execute = store_.before_get = nullptr;
+  EXPECT_EQ(chunks(), kObjects / 12);
+  EXPECT_LT(calls, kObjects / 8);
+}
+
 // However a version came about, and whatever has become of it since, its octets stay with it.
 TEST_F(S3CollectorTest, WhatOldVersionsReferToStays) {
   const auto set_versioning = [&](const std::string& status) {
