@@ -50,7 +50,7 @@ void Outbox::clear() {
 }
 
 void Outbox::take_first(Queue& queue, Bytes& out, FrameSeal* seal) {
-  auto& [kind, body, room] = queue.front();
+  auto& [kind, body, room, group, term, previous] = queue.front();
   bytes_ -= 1 + body.size() - room;
   if (out.empty() && room == frame_head_size(seal != nullptr)) {
     out = std::move(body);
