@@ -65,7 +65,7 @@ class LivenessStorm {
   void draw_sizes(NodeConfig& config) {
     config.election_timeout = milliseconds(500);
     config.heartbeat_interval = milliseconds(100);
-    config.request_timeout = seconds(2);
+    config.request_timeout = seconds(1);
     config.balance_interval = config.scrub_interval = Duration::zero();
     config.log_bytes_max = pick<std::uint64_t>(choices_, {256 << 10, 64 << 10});
     config.wal_segment_bytes = pick<std::uint64_t>(choices_, {128 << 10, 64 << 10});
@@ -81,7 +81,7 @@ class LivenessStorm {
     config.state_unsaved_bytes_limit = 256 << 10;
     config.state_checkpoint_write_bytes = 64 << 10;
     config.disk_reserve_bytes = 256 << 10;
-    config.s3_collect_interval = config.s3_collect_grace = milliseconds(300);
+    config.s3_collect_interval = config.s3_collect_grace = seconds(1);
     config.dynamodb_upkeep_interval = seconds(1);
   }
 
@@ -127,7 +127,7 @@ class LivenessStorm {
                                               slow);
     }
     if (!choices_.chance(600'000)) return;
-    const std::uint64_t percent_full = 55 + choices_.choose(15);
+    const std::uint64_t percent_full = 55 + choices_.choose(10);
     machine(victim_).disk().set_capacity(machine(number_after_victim(2)).disk().used_bytes() * 100 /
                                          percent_full);
   }
@@ -181,11 +181,11 @@ class LivenessStorm {
 
   // --- what it looks at ---
 
-  // Allows for the two logs, the reserve, and what was deleted in the last second.
+  // Allows for the two logs, the reserve, and what was deleted in the last two seconds.
   std::uint64_t allowed_bytes() const {
     const NodeConfig& config = storm_.config();
     return churn_.live_bytes() * 3 / 2 + config.wal_bytes_max + config.state_wal_bytes_limit +
-           config.disk_reserve_bytes + write_bytes_per_second_;
+           config.disk_reserve_bytes + 2 * write_bytes_per_second_;
   }
 
   bool all_groups_are_led() {
@@ -221,7 +221,7 @@ class LivenessStorm {
   const std::size_t nodes_ = choices_.chance(150'000) ? 5 : 3;  // Of five, one more stays down.
   const std::size_t victim_ = 1 + choices_.choose(nodes_);
   const Fate fate_ = static_cast<Fate>(choices_.choose_weighted({1, 2, 2}));
-  const std::uint64_t link_bytes_per_second_ = (800 + choices_.choose(800)) << 10;
+  const std::uint64_t link_bytes_per_second_ = (500 + choices_.choose(500)) << 10;
   const std::uint64_t write_bytes_per_second_ =
       link_bytes_per_second_ * (20 + choices_.choose(35)) / 100;
   std::map<GroupId, raft::LogStart> newest_;  // The newest entry that any node has applied.

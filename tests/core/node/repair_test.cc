@@ -6,6 +6,7 @@
 #include "core/dynamodb/store/table_keys.h"
 #include "core/recovery/recovery.h"
 #include "core/sns/fan_out.h"
+#include "sim/disk/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {
