@@ -32,7 +32,7 @@ AppendEntries entries_between(const Raft& core, LogIndex after, LogIndex last,
           .prev_log_term = core.log().term_at(after),
           .entries = core.log().slice(after.next(), last, bytes_max),
           .leader_commit = last,
-          .round = Round(0)};  // It confirms no read and no lease.
+          .round = {}};
 }
 
 }  // namespace
@@ -155,7 +155,7 @@ void RaftNode::CatchUp::extend_backlog(LogIndex last) {
   // What the core has sent from the log need not be sent again.
   if (progress() != nullptr && progress()->next_index() > sent_to_.next()) {
     sent_to_ = progress()->next_index().previous();
-    sent_in_ = group_.core.round();
+    sent_in_ = group_.core.sent_round();
   }
   is_extending_ = false;
   changed_.notify_all();
@@ -219,10 +219,11 @@ Result<void> RaftNode::CatchUp::fill_window() {
     if (progress() == nullptr) break;
     SOMETIMES(node_.env_.marks, "raft: entries sent from a backlog");
     const std::vector<Entry> entries = std::exchange(message.entries, {});
+    message.round = group_.core.sent_round();
     if (group_.observer) group_.observer->on_sent(follower_, message);
     node_.sender_.send_entries(follower_, group_.id, std::move(message), views_of(entries));
     sent_to_ = record.last;
-    sent_in_ = group_.core.round();
+    sent_in_ = group_.core.sent_round();
   }
   return {};
 }

@@ -238,7 +238,8 @@ class Raft {
   std::map<NodeId, LogIndex> match_indexes() const;
   // Returns null unless this node leads and the peer is another member.
   const Progress* progress_of(NodeId peer) const;
-  Round round() const { return round_; }  // The newest that this leader has begun.
+  // Reads may still join a round that is unsent, so no follower may echo that one yet.
+  Round sent_round() const { return round_is_unsent_ ? round_.previous() : round_; }
   // Appends all that what this core will do depends on, but for its options: cores that append the
   // same behave alike from now on. For a search over schedules. REQUIRES: !has_ready().
   void append_state(Bytes& out, Instant now) const;
