@@ -61,8 +61,8 @@ Result<void> StateStore::Parts::shorten_files() {
   return shrink_database();
 }
 
-// REQUIRES: the writer's lock is held.
 Result<std::uint64_t> StateStore::Parts::ask_number(const char* sql) {
+  CHECK(writer.lock.is_held());
   TRY(SqliteStatement statement, writer.database().prepare(sql));
   TRY(const bool is_row, statement.step());
   CHECK(is_row);
@@ -73,6 +73,7 @@ Result<void> StateStore::Parts::count_pages() {
   const FiberLock::Hold writing(writer.lock);
   TRY(pages, ask_number("PRAGMA page_count"));
   TRY(free_pages, ask_number("PRAGMA freelist_count"));
+  CHECK(free_pages < pages);
   return {};
 }
 
@@ -131,6 +132,7 @@ Result<void> StateStore::Parts::shrink_database() {
 // Moves pages from the end of the file into free ones, a few at a time. Compaction waits for this,
 // so the rest is left to the next call after a second.
 Result<void> StateStore::Parts::cut_free_pages() {
+  CHECK(durability.lock.is_held());
   constexpr std::uint64_t kPagesAtOnce = 64;
   const Instant end = env.clock.now() + std::chrono::seconds(1);
   // The -wal file keeps the size that it reaches.
