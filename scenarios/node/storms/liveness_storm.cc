@@ -181,11 +181,13 @@ class LivenessStorm {
 
   // --- what it looks at ---
 
-  // Allows for the two logs, the reserve, and what was deleted in the last two seconds.
+  // Allows for the two logs, the reserve, and what was deleted in the last two seconds. After a
+  // transaction over several groups, old versions stay for five more (kv::TimestampsOptions).
   std::uint64_t allowed_bytes() const {
     const NodeConfig& config = storm_.config();
+    const std::uint64_t seconds_kept = config.group_count > 1 ? 7 : 2;
     return churn_.live_bytes() * 3 / 2 + config.wal_bytes_max + config.state_wal_bytes_limit +
-           config.disk_reserve_bytes + 2 * write_bytes_per_second_;
+           config.disk_reserve_bytes + seconds_kept * write_bytes_per_second_;
   }
 
   bool all_groups_are_led() {
