@@ -126,6 +126,16 @@ function(keelson_optimise_more)
   endif()
 endfunction()
 
+# keelson_optimise_less(NAME...): for the libraries that set a run up or steer it. Little time is spent in them, and
+# they compile faster so. Some exist only on x86-64.
+function(keelson_optimise_less)
+  foreach(name ${ARGN})
+    if(TARGET keelson_${name})
+      target_compile_options(keelson_${name} PRIVATE $<$<CONFIG:Release>:-O1>)
+    endif()
+  endforeach()
+endfunction()
+
 # keelson_alone(FILE...): files of the calling folder that are not compiled together with others: a name
 # in their anonymous namespace means something else in a neighbour's, or tests/hermetic knows them by name.
 function(keelson_alone)
@@ -162,6 +172,7 @@ foreach(folder core admin sim net scenarios tools)
 endforeach()
 keelson_optimise_more(base runtime storage raft transport kv state coordinator http probe aws s3 node net
                       sim stage http_clients clients model oracles workloads)
+keelson_optimise_less(scenarios system deployment programs harness aws_promises aws_extension kernel_debugger)
 if(KEELSON_TESTS)
   add_subdirectory(bench)
   add_subdirectory(tests)

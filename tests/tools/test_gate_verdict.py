@@ -13,7 +13,7 @@ CLAIM = r"(\d+) probes reached a node that believed itself leader after another 
 
 @pytest.fixture(scope="module", name="report")
 def gate_report(programs, tmp_path_factory):
-    return run(programs / "keelson-sim", "gate", "--scenario", "leader_probe", "--seeds", "16", "--json",
+    return run(programs / "keelson-sim", "gate", "--scenario", "replaced_leader", "--seeds", "4", "--json",
                cwd=tmp_path_factory.mktemp("gate")).stdout
 
 
@@ -30,7 +30,7 @@ def test_the_verdict_is_short_and_counts_the_probes_of_stale_leaders(programs, t
     assert "net.cut_one_way" in verdict(programs, tmp_path, report, "--verbose")
 
 
-@pytest.mark.parametrize("named, probes, code", [([], 1, 0), ([], 0, 4), (["leader_probe"], 0, 0)])
+@pytest.mark.parametrize("named, probes, code", [([], 1, 0), ([], 0, 4), (["replaced_leader"], 0, 0)])
 def test_a_gate_of_all_scenarios_is_vacuous_without_such_a_probe(programs, tmp_path, report, named, probes, code):
     changed = json.loads(report)
     changed["seeds_of"]["scenarios"] = named

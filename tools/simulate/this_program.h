@@ -21,7 +21,7 @@ using InputDigests = std::map<std::string, std::string>;
 // The promise that a program exists to test. A gate of all scenarios must put it to the test.
 struct Claim {
   std::string sentence;
-  std::string scenario;  // It gets a quarter of such a gate.
+  std::vector<std::string> scenarios;  // They share a third of such a gate.
   // The names of two counts: the chances to break the claim, and those that broke it.
   std::string trials;
   std::string violations;

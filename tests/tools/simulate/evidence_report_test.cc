@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "tools/simulate/gate/gate_report.h"
+#include "tools/simulate/gate/gate_text.h"
 #include "tools/simulate/reports/summary_text.h"
 
 namespace keelson::simulate {

@@ -21,7 +21,7 @@ int main(int argc, char** argv) {
                                .replay_other = simulate::replay_recording};
   parts.scenarios.push_back(keelson::scenarios::aws_promises());
   parts.claim = {.sentence = "a stale leader never answers 200 on a leader probe",
-                 .scenario = "leader_probe",
+                 .scenarios = {"leader_probe", "replaced_leader"},
                  .trials = keelson::scenarios::kStaleProbes,
                  .violations = keelson::scenarios::kStaleProbesWith200,
                  .words_for_trials =
