@@ -84,6 +84,15 @@ TEST_P(ProbeTest, OnlyTheLeaderProbeNamesTheTermWhenItPasses) {
   EXPECT_NE(ask("GET", GetParam().liveness).headers.get("X-Keelson-Term"), "7");
 }
 
+TEST_P(ProbeTest, OnlyItsOwnPathsGetTheRefusalsOfAProbe) {
+  EXPECT_TRUE(probes_.owns_path(GetParam().liveness + "%7f"));
+  EXPECT_FALSE(probes_.owns_path(GetParam().liveness + "%1g"));
+  EXPECT_EQ(probes_.owns_path("/sqs_health"), GetParam().style == ProbeStyle::sqs);
+  const HttpResponse refused =
+      handler_.refusal(make_request("GET", GetParam().leader), 413, "long");
+  EXPECT_NE(refused.body.find("payload_too_large"), Bytes::npos);
+}
+
 TEST_P(ProbeTest, AQueryChangesNothing) {
   expect_text(ask("GET", GetParam().leader + "?a=b"), 200, "ok\n");
   expect_text(ask("GET", "http://any.host:80" + GetParam().leader), 200, "ok\n");

@@ -17,7 +17,9 @@ class GuardsTest : public RaftTest {
 
   // n2 leads `term`, and appends a configuration to n1's log.
   void receive_voters(std::uint64_t term, const std::vector<NodeId>& voters, bool is_committed) {
-    Configuration next = configuration_of(voters);
+    receive_members(term, configuration_of(voters), is_committed);
+  }
+  void receive_members(std::uint64_t term, Configuration next, bool is_committed) {
     next.index = raft().last_log_index().next();
     AppendEntries append = append_of(term, next.index.value - 1, raft().last_log_term().value, {},
                                      is_committed ? next.index.value : 0);
@@ -163,6 +165,31 @@ TEST_F(GuardsTest, TheOnlyVoterWaitsAfterARestartOnlyIfThereAreOtherMachines) {
   }
 }
 
+TEST_F(GuardsTest, OnlyTheFirstFounderAsksAtOnce) {
+  start(3);
+  options_.id = kN2;
+  restart(3);
+  EXPECT_FALSE(asks_when_connected(kN3));
+}
+
+TEST_F(GuardsTest, APreCandidateThatVotesForAnotherStopsAsking) {
+  start(3, {1}, HardState{Term(2), {}});
+  timeout();
+  step(kN2, RequestVote{Term(2), LogIndex(1), Term(1), false});
+  EXPECT_EQ(raft().role(), Role::follower);
+}
+
+TEST_F(GuardsTest, ANodeThatCannotWriteLetsOthersStandFirst) {
+  start(3, {1});
+  raft().set_reluctant(true, now_);
+  step(kN2, append_of(2, 1, 1, {}));
+  step(kN2, pre_vote());
+  EXPECT_GE(raft().next_deadline(), now_ + 4 * options_.election_timeout);
+  make_leader();
+  while (raft().role() == Role::leader) timeout();
+  EXPECT_EQ(raft().role(), Role::follower);
+}
+
 // --- Replies that a leader must not count
 
 TEST_F(GuardsTest, AnEchoOfAnotherTermOrOfAnUnsentRoundConfirmsNothing) {
@@ -193,7 +220,109 @@ TEST_F(GuardsTest, OnlyAnInstalledSnapshotOfCommittedEntriesCountsAsAMatch) {
   }
 }
 
+TEST_F(GuardsTest, AnUnsentHeartbeatLetsNoReadJoinAnEarlierRound) {
+  start(3);
+  make_established_leader();
+  const auto first = read();
+  pass(options_.heartbeat_interval);
+  raft().tick(now_);
+  EXPECT_NE(read(), first);
+}
+
+// --- Snapshots and the applier
+
+TEST_F(GuardsTest, CommittedEntriesWaitForABusyApplier) {
+  start(3, {1});
+  raft().step(kN2, append_of(1, 1, 1, {}, 1), now_);
+  EXPECT_TRUE(raft().take_ready(false).committed.empty());
+  EXPECT_FALSE(raft().has_ready(false));
+}
+
+TEST_F(GuardsTest, CompactionKeepsALaterConfigurationUncommitted) {
+  start(4, {1});
+  step(kN2, append_of(1, 1, 1, {}, 1));
+  receive_voters(1, {kN1, kN2, kN3}, false);
+  raft().compact(LogIndex(1));
+  EXPECT_EQ(raft().committed_configuration().voters_count(), 4U);
+}
+
+TEST_F(GuardsTest, ANodeWithoutStateTakesOnlyASnapshotThatItsLogContinues) {
+  start(3, {}, HardState{Term(1), {}});
+  node_.value().disk.start = {LogIndex(5), Term(1)};
+  restart(3);
+  for (const std::uint64_t index : {4, 5}) {
+    const SnapshotId id{.number = 1, .index = LogIndex(index), .term = Term(1)};
+    step(kN2, InstallSnapshot{Term(1), id, {}, {}, Round(1)});
+    EXPECT_EQ(node_.value().chunks.size(), index - 4);
+    EXPECT_EQ(raft().may_install(id), index == 5);
+  }
+  step(kN2, TimeoutNow{Term(1)});
+  EXPECT_EQ(raft().role(), Role::follower);
+}
+
+TEST_F(GuardsTest, ASnapshotIsAnsweredOnlyOnceTheLogsNewStartIsDurable) {
+  start(3, {1});
+  step(kN2, InstallSnapshot{Term(1), {1, LogIndex(5), Term(1)}, {}, {}, Round(1)});
+  raft().snapshot_installed(node_.value().chunks.at(0),
+                            {LogIndex(5), Term(1), raft().configuration()});
+  EXPECT_TRUE(raft().take_ready().messages.empty());
+}
+
 // --- Transfers and removals
+
+TEST_F(GuardsTest, TheOnlyVoterHandsOverToNoLearner) {
+  start(1);
+  make_leader();
+  add_learner(kN2);
+  raft().set_reluctant(true, now_);
+  EXPECT_FALSE(raft().transfer_leadership({}, now_));
+  EXPECT_FALSE(raft().is_transferring());
+  EXPECT_TRUE(raft().quorum_is_reluctant());
+}
+
+TEST_F(GuardsTest, OnlyAFullDiskBeginsAHandoverAndOnlyOnce) {
+  start(3);
+  make_established_leader();
+  for (const bool is_full : {false, true, true}) {
+    raft().set_reluctant(is_full, now_);
+    EXPECT_EQ(raft().is_transferring(), is_full);
+  }
+}
+
+TEST_F(GuardsTest, AnOutgoingVoterLeadsAndCommitsBeforeItEndsAJointConfiguration) {
+  start(3, {1});
+  Configuration joint = configuration_of({kN2, kN3, kN4});
+  joint.members[kN1].is_voter = false;
+  joint.outgoing = raft().configuration().members;
+  receive_members(2, joint, true);
+  make_leader();
+  EXPECT_TRUE(raft().configuration().is_joint());
+}
+
+TEST_F(GuardsTest, ACandidateBelievesARemovalButALeaderDoesNot) {
+  for (const bool leads : {false, true}) {
+    start(3, {1});
+    leads ? make_leader() : make_candidate();
+    step(kN3, RequestVoteReply{.term = Term(2), .removed_by = LogIndex(5)});
+    EXPECT_EQ(raft().is_removed(), !leads);
+  }
+}
+
+TEST_F(GuardsTest, ARemovedNodeKeepsItsStateUntilAllIsAppliedAndForARecovery) {
+  start(3, {1});
+  step(kN2, append_of(1, 1, 1, {}, 1));
+  disk_is_slow_ = true;
+  receive_voters(1, {kN2, kN3}, true);
+  EXPECT_FALSE(raft().forget_if_removed());
+  disk_catches_up();
+  pass(options_.election_timeout);
+  raft().note_removal(LogIndex(2), now_);
+  raft().enter_epoch(Epoch(7), now_);
+  raft().enter_epoch(Epoch(6), now_);
+  EXPECT_FALSE(raft().forget_if_removed());
+  raft().note_removal(first_index_of(Epoch(7)), now_);
+  EXPECT_TRUE(raft().forget_if_removed());
+}
 
 TEST_F(GuardsTest, ATimeoutNowOfTheSameLeadersEarlierTermIsIgnored) {
   start(3, {1});
@@ -238,6 +367,9 @@ TEST_F(GuardsTest, ALeaderRefusesCommandsOnlyIfNoQuorumCanWrite) {
   EXPECT_FALSE(raft().is_reluctant(kN3));
   EXPECT_FALSE(raft().quorum_is_reluctant());
   raft().set_reluctant(true, now_);
+  EXPECT_TRUE(raft().quorum_is_reluctant());
+  raft().set_reluctant(false, now_);
+  step(kN3, full);
   EXPECT_TRUE(raft().quorum_is_reluctant());
 }
 

@@ -43,6 +43,27 @@ std::vector<Moment> history(const std::vector<std::uint64_t>& targets) {
   return moments;
 }
 
+TEST(MapRepairTest, TheMapIsSwitchedOnceTheSourceDropsItsRows) {
+  const std::vector<Moment> moments = history({2});
+  const auto has_no_rows = [](GroupId, const kv::KeyRange&) -> Result<bool> { return false; };
+  for (const std::size_t known : {0, 1}) {
+    for (const std::size_t step : {2, 3, 6}) {
+      const kv::ShardMap map = *repair_map(moments[known].map, moments[step].groups, has_no_rows);
+      EXPECT_EQ(map.group_of("k"), GroupId(step == 6 ? 2 : 1)) << known << " " << step;
+    }
+  }
+}
+
+TEST(MapRepairTest, TheLastShardMovesToo) {
+  const auto known =
+      kv::ShardMap::of(3, {{"", GroupId(0)}, {"k", GroupId(1)}, {"m", GroupId(3)}}, {});
+  std::map<GroupId, GroupEvidence> groups;
+  ASSERT_TRUE(groups[GroupId(2)].ownership.begin_to_receive(9, {"k", ""}));
+  const kv::ShardMap map = *repair_map(known, groups, {});
+  EXPECT_EQ(map.group_of("a"), GroupId(0));
+  EXPECT_EQ(map.group_of("z"), GroupId(1));
+}
+
 TEST(MapRepairTest, AnyEarlierMapLeadsToTheGroupThatHasTheRows) {
   const std::vector<Moment> moments = history({2, 3, 1, 0});
   std::map<std::uint64_t, kv::ShardMove> moves;
