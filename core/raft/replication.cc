@@ -123,14 +123,18 @@ void Raft::send_appends() {
   // The only voter leads before its vote is durable. After a crash it would win this term again,
   // and its learners would keep other entries than its own under the same index and term.
   if (!promises_are_durable()) return;
+  // A snapshot costs less than a long history, so a follower with an empty log gets one.
+  constexpr LogIndex kLongHistory(500);
+  const LogIndex withheld =
+      std::max(log_.start().index, LogIndex(handed_out_index_ >= kLongHistory ? 1 : 0));
   for (auto& [peer, progress] : progress_) {
-    if (progress.next_index() <= log_.start().index) want_snapshot(peer, progress);
+    if (progress.next_index() <= withheld) want_snapshot(peer, progress);
     const bool has_more = progress.next_index() <= log_.last_index();
     const bool with_entries = has_more && progress.may_send_entries();
     if (!with_entries && !progress.heartbeat_due()) continue;
 
     const bool lacks_log = progress.state() == Progress::State::snapshotting;
-    const LogIndex prev = lacks_log ? log_.start().index : progress.next_index().previous();
+    const LogIndex prev = lacks_log ? withheld : progress.next_index().previous();
     AppendEntries request{.term = persistent_.current_term,
                           .prev_log_index = prev,
                           .prev_log_term = log_.term_at(prev),

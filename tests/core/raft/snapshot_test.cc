@@ -78,6 +78,19 @@ TEST_F(SnapshotTest, AFollowerThatNeedsWhatIsForgottenIsSentASnapshotAndThenTheR
   EXPECT_EQ(last_to<AppendEntries>(kN3).entries.size(), 1u);
 }
 
+TEST_F(SnapshotTest, OnlyAnEmptyFollowerGetsASnapshotInPlaceOfALongHistory) {
+  for (const auto& [entries, has] : {std::pair(10, 0), {600, 0}, {600, 1}}) {
+    start(3);
+    make_established_leader();
+    if (has > 0) acknowledge(kN3);
+    for (int i = 0; i < entries; ++i) propose("x");
+    acknowledge(kN2);
+    refuse(kN3, has, has);
+    timeout();
+    EXPECT_EQ(node_->snapshots_wanted.contains(kN3), entries == 600 && has == 0);
+  }
+}
+
 TEST_F(SnapshotTest, WhatIsForgottenMeanwhileAsksForAnotherSnapshot) {
   start(3);
   make_established_leader();
