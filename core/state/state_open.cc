@@ -78,12 +78,16 @@ Result<void> StateStore::Parts::load_group(GroupId id, const GroupRow& row) {
   TokenIndex tokens(options.tokens_remembered);
   tokens.begin_at(row.tokens - std::min(row.tokens, options.tokens_remembered));
   bool is_a_ring = true;
-  TRY(SqliteStatement walk, writer.database().prepare(sql::kWalkTokens));
-  walk.bind(1, row.store).bind(2, row.tokens % options.tokens_remembered);
-  TRY(for_each_row(walk, [&] {
-    is_a_ring = is_a_ring && walk.integer(0) == tokens.next();
-    if (is_a_ring) tokens.add(TokenIndex::hash_of(walk.bytes(1)), tokens.next());
-  }));
+  TRY(SqliteStatement walk, writer.database().prepare(sql::kListTokens));
+  const auto load_slots = [&](std::uint64_t first, std::uint64_t end) {
+    return for_each_row(walk.bind(1, row.store).bind(2, first).bind(3, end), [&] {
+      is_a_ring = is_a_ring && walk.integer(0) == tokens.next();
+      if (is_a_ring) tokens.add(TokenIndex::hash_of(walk.bytes(1)), tokens.next());
+    });
+  };
+  const std::uint64_t oldest = row.tokens % options.tokens_remembered;
+  TRY(load_slots(oldest, INT64_MAX));
+  TRY(load_slots(0, oldest));
   if (!is_a_ring || tokens.next() != row.tokens) {
     return Error{ErrorCode::corrupt,
                  fmt::format("{}: the tokens of store {} are not the last of {}", files->path(),

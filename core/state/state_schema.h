@@ -65,10 +65,11 @@ inline constexpr char kAnyReference[] = "SELECT 1 FROM kv WHERE typeof(value)='t
 
 inline constexpr char kPutToken[] = "INSERT OR REPLACE INTO tokens VALUES(?1,?2,?3,?4,?5)";
 // Running a statement costs more than its small row does, so tokens are put several at once.
-inline constexpr std::size_t kTokensAtOnce = 8;
+inline constexpr std::size_t kTokensAtOnce = 16;
 inline constexpr char kPutTokens[] =
-    "INSERT OR REPLACE INTO tokens VALUES(?,?,?,?,?),(?,?,?,?,?),(?,?,?,?,?),(?,?,?,?,?),"
-    "(?,?,?,?,?),(?,?,?,?,?),(?,?,?,?,?),(?,?,?,?,?)";
+    "INSERT OR REPLACE INTO tokens VALUES(?1,?,?,?,?),(?1,?,?,?,?),(?1,?,?,?,?),(?1,?,?,?,?),"
+    "(?1,?,?,?,?),(?1,?,?,?,?),(?1,?,?,?,?),(?1,?,?,?,?),(?1,?,?,?,?),(?1,?,?,?,?),"
+    "(?1,?,?,?,?),(?1,?,?,?,?),(?1,?,?,?,?),(?1,?,?,?,?),(?1,?,?,?,?),(?1,?,?,?,?)";
 inline constexpr char kFindToken[] =
     "SELECT token, outcome FROM tokens WHERE store=?1 AND slot=?2";
 // Oldest first: from the slot of the next token on, then up to there.
@@ -77,6 +78,8 @@ inline constexpr char kWalkTokens[] =
     "ORDER BY slot) UNION ALL "
     "SELECT * FROM (SELECT number, token, outcome FROM tokens WHERE store=?1 AND slot<?2 "
     "ORDER BY slot)";
+inline constexpr char kListTokens[] =
+    "SELECT number, token FROM tokens WHERE store=?1 AND slot>=?2 AND slot<?3 ORDER BY slot";
 
 inline constexpr char kLoadStaging[] =
     "SELECT snapshot, label_index, label_term, store, next_chunk, progress, rest FROM staging "

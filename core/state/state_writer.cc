@@ -112,9 +112,10 @@ Result<std::size_t> StateWriter::put_some_tokens(std::uint64_t store, TokenPlace
   if (!put_tokens_) {
     TRY(put_tokens_, database_->prepare(sql::kPutTokens));
   }
-  for (int at = 0; at < 5 * static_cast<int>(sql::kTokensAtOnce); at += 5) {
+  put_tokens_->bind(1, store);
+  for (int at = 0; at < 4 * static_cast<int>(sql::kTokensAtOnce); at += 4) {
     const auto& [number, token, outcome] = *first++;
-    put_tokens_->bind(at + 1, store).bind(at + 2, number % tokens_limit_).bind(at + 3, number);
+    put_tokens_->bind(at + 2, number % tokens_limit_).bind(at + 3, number);
     put_tokens_->bind(at + 4, token).bind(at + 5, outcome);
   }
   TRY(put_tokens_->run());

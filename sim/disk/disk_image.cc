@@ -2,6 +2,7 @@
 #include "sim/disk/disk_image.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "core/base/check.h"
@@ -20,11 +21,13 @@ constexpr std::uint64_t kTornPartsLimit = 32;
 
 std::uint64_t sector_of(std::uint64_t offset) { return offset / kSectorBytes; }
 
-// From the first to the last place where they differ, to the sector. REQUIRES: equal sizes.
-ByteRange difference(BytesView before, BytesView after) {
-  ByteRange range{0, before.size()};
+// From the first to the last place where they differ, to the sector. The file has the whole range.
+ByteRange difference(const FileBytes& file, std::uint64_t offset, BytesView after) {
+  ByteRange range{0, after.size()};
+  std::array<char, kSectorBytes> before;
   const auto differs = [&](std::uint64_t begin, std::uint64_t end) {
-    return before.substr(begin, end - begin) != after.substr(begin, end - begin);
+    file.read_into(std::span(before).first(end - begin), offset + begin);
+    return BytesView(before.data(), end - begin) != after.substr(begin, end - begin);
   };
   while (range.begin < range.end) {
     const std::uint64_t end = std::min(range.begin + kSectorBytes, range.end);
@@ -90,14 +93,15 @@ void FileImage::write(BytesView bytes, std::uint64_t offset) {
   const std::uint64_t end = offset + bytes.size();
   change.size_after = std::max<std::uint64_t>(content_.size(), end);
   if (offset < content_.size()) {
-    Bytes before = content_.read(offset, bytes.size());
-    const ByteRange changed = difference(before, bytes.substr(0, before.size()));
+    const ByteRange changed =
+        difference(content_, offset, bytes.substr(0, content_.size() - offset));
     change.saved_at = offset + changed.begin;
-    change.saved = changed.size() == before.size() ? std::move(before)
-                                                   : before.substr(changed.begin, changed.size());
+    change.saved = content_.read(change.saved_at, changed.size());
   }
+  // After a restart, a program may write a whole log again as it is.
+  const bool is_same = change.saved.empty() && end <= content_.size();
   note(std::move(change));
-  content_.write(bytes, offset);
+  if (!is_same) content_.write(bytes, offset);
   CHECK(content_.size() == changes_.back().size_after);
   count_space();
 }

@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
+#include <cstring>
 #include <optional>
 #include <string_view>
 
@@ -28,7 +30,8 @@ std::optional<std::uint32_t> segment_number(std::string_view path) {
 std::optional<std::uint64_t> take(BytesView& bytes, std::size_t width) {
   if (bytes.size() < width) return std::nullopt;
   std::uint64_t value = 0;
-  for (std::size_t i = width; i-- > 0;) value = value << 8 | static_cast<unsigned char>(bytes[i]);
+  static_assert(std::endian::native == std::endian::little);
+  std::memcpy(&value, bytes.data(), width);
   bytes.remove_prefix(width);
   return value;
 }
@@ -95,13 +98,13 @@ void LogTap::on_restart() {
   if (!std::exchange(power_was_lost_, false)) return;
   demand_survival();
   for (auto& [number, segment] : segments_) {
-    auto left = machine_.disk().read_durable(wal_format::segment_path(number));
-    if (!left) {
+    // After a power loss, all that is visible is durable.
+    const auto* const left = machine_.disk().visible_file(wal_format::segment_path(number));
+    if (left == nullptr) {
       segment = {};
       continue;
     }
-    segment.image = {};
-    segment.image.write(*left, 0);
+    segment.image = *left;
     read_on(number, segment);
   }
 }
@@ -112,9 +115,9 @@ void LogTap::demand_survival() {
   for (auto last = segments_.rbegin(); last != segments_.rend(); ++last) {
     const auto& [number, segment] = *last;
     if (segment.said_to == 0) continue;
-    const auto left = machine_.disk().read_durable(wal_format::segment_path(number));
-    if (!left || BytesView(*left).substr(0, segment.said_to) !=
-                     segment.image.read(0, segment.said_to)) {
+    const auto* const left = machine_.disk().visible_file(wal_format::segment_path(number));
+    if (left == nullptr || left->size() < segment.said_to ||
+        !left->has_bytes_of(segment.image, 0, segment.said_to)) {
       complain(number, segment, "relied on, before it was durable,");
     }
     return;
@@ -212,13 +215,13 @@ bool LogTap::tell(BytesView payload) {
 bool LogTap::tell_entries(GroupId group, BytesView& payload) {
   const auto count = take(payload, 4);
   if (!count) return false;
+  raft::Entry entry;
   for (std::uint64_t i = 0; i < *count; ++i) {
     const auto term = take(payload, 8);
     const auto index = take(payload, 8);
     const auto kind = take(payload, 1);
     const auto length = take(payload, 4);
     if (!term || !index || !kind || !length || payload.size() < *length) return false;
-    raft::Entry entry;
     entry.term = raft::Term(*term);
     entry.index = raft::LogIndex(*index);
     entry.kind = static_cast<raft::EntryKind>(*kind);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <utility>
 
 namespace keelson::scenarios {
@@ -48,6 +49,13 @@ constexpr std::array<bool, 256> field_text_bytes() {
 
 bool is_field_text(std::string_view text) {
   static constexpr std::array<bool, 256> kBytes = field_text_bytes();
+  // Skips eight bytes at a time while all are printable ASCII: adding 1 or subtracting 0x20 sets
+  // the high bit of any other byte.
+  constexpr std::uint64_t kOnes = 0x0101010101010101;
+  for (std::uint64_t word = 0; text.size() >= sizeof word; text.remove_prefix(sizeof word)) {
+    std::memcpy(&word, text.data(), sizeof word);
+    if ((((word + kOnes) | (word - 0x20 * kOnes)) & (0x80 * kOnes)) != 0) break;
+  }
   return std::all_of(text.begin(), text.end(), [](char c) {
     return kBytes[static_cast<unsigned char>(c)];
   });
