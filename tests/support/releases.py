@@ -18,6 +18,7 @@ def files(*patterns):
     for release in RELEASES:
         for line in git("ls-tree", "-r", release).splitlines():
             about, path = line.split("\t")
-            if any(fnmatch.fnmatch(path, pattern) for pattern in patterns):
+            is_link = about.startswith("120000")
+            if not is_link and any(fnmatch.fnmatch(path, pattern) for pattern in patterns):
                 names.setdefault(about.split()[2], f"{release}:{path}")
     return {name: git("show", name) for name in names.values()}

@@ -142,7 +142,7 @@ class KeelsonSim(unittest.TestCase):
             with open(os.path.join(stored, "holds.repro"), "w", encoding="utf-8") as file:
                 file.write("keelson-repro 1\nscenario: pause\n\nstorm/knobs 4 1\nno/such/stream 0 1\n")
             arguments = ("gate", "--seeds", "2", "--scenario", "pause", "--regressions", stored, "--out", folder)
-            told = run(*arguments).stdout
+            told = run(*arguments, "--verbose").stdout
             self.assertIn("held; 50 % of its 2 choices were asked for", told)
             with open(os.path.join(stored, "stale.repro"), "w", encoding="utf-8") as file:
                 file.write("keelson-repro 1\nscenario: pause\n\nno/such/stream 0 1\n")

@@ -36,7 +36,7 @@ class Promises : public sim::DiskTap {
   void acknowledged(raft_index index);
   std::size_t acknowledged_count() const { return acknowledged_.size(); }
   // After each step of a server.
-  void look_at(const raft& server, bool is_installing);
+  void look_at(const ::raft& server, bool is_installing);
   void message_to_nobody();
   void append_reported(const sim::Machine& machine);
 

@@ -35,7 +35,7 @@ class Server {
   // Until it is asked to stop, or killed.
   void run();
 
-  const raft& state() const { return raft_; }
+  const ::raft& state() const { return raft_; }
 
  private:
   struct Write;
@@ -54,7 +54,7 @@ class Server {
   EnvIo io_;
   raft_fsm fsm_ = {};
   raft_tracer tracer_ = {};
-  raft raft_ = {};
+  ::raft raft_ = {};
   std::uint64_t digest_ = 0;
   std::uint64_t writes_begun_ = 0;
   std::map<std::uint64_t, std::unique_ptr<Write>> writes_;

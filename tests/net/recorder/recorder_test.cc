@@ -312,7 +312,7 @@ void check_answers(Env& env) {
 
 TEST_F(RecorderTest, NoChangedBitMakesAnAnswerImpossible) {
   std::ostringstream text;
-  text << std::ifstream(record(check_answers, 1 << 20), std::ios::binary).rdbuf();
+  text << std::ifstream(record(check_answers, 2 << 20), std::ios::binary).rdbuf();
   const Bytes whole = text.str().substr(0, 40 + read_u64(text.view().substr(24)));
   const std::string path = directory_ / "changed";
   for (std::size_t bit = 0; bit < 8 * whole.size(); ++bit) {
