@@ -59,7 +59,7 @@ class Shipped(unittest.TestCase):
         merge = "".join(line for line in steps["merge"].splitlines(True) if "merge" in line)
         code, text = self.shell(merge)
         self.assertIn(code, (0, 4), text)  # So few seeds may be vacuous.
-        self.assertRegex(text, r"pause +16 seeds")
+        self.assertRegex(text, r"(?m)^16 seeds, ")
         with open(os.path.join(self.folder, "out", "junit.xml"), encoding="utf-8") as file:
             self.assertIn('name="pause"', file.read())
         os.symlink(os.path.join(ROOT, "tools"), os.path.join(self.folder, "tools"))
@@ -78,7 +78,7 @@ class Shipped(unittest.TestCase):
                                   env={**os.environ, "SIM": PROGRAM, "SHARDS": shards, "OUT": out, "JOBS": "2",
                                        "SEEDS": str(8 // int(shards)), "BASE": "c0ffee"})
             self.assertIn(done.returncode, (0, 4), done.stdout + done.stderr)
-            self.assertRegex(done.stdout, r"pause +8 seeds")
+            self.assertRegex(done.stdout, r"(?m)^8 seeds, ")
             digests.add(done.stdout.split("digest ")[1].split()[0])
         self.assertEqual(len(digests), 1, digests)
 

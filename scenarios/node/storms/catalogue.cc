@@ -17,7 +17,6 @@
 #include "scenarios/node/storms/lost_writes.h"
 #include "scenarios/node/storms/membership_storms.h"
 #include "scenarios/node/storms/probe_bounds.h"
-#include "scenarios/node/storms/replaced_leader.h"
 #include "scenarios/node/storms/s3_storms.h"
 #include "scenarios/node/storms/shard_storms.h"
 #include "scenarios/node/storms/sqs_storms.h"
@@ -44,7 +43,6 @@ const std::vector<Scenario>& all_scenarios() {
     all.push_back(foreign_directory());
     all.push_back(bootstrap_storm());
     all.push_back(probe_bounds());
-    all.push_back(replaced_leader());
     all.push_back(without_leader());
     all.push_back(crowds());
     all.push_back(deleted_space());

@@ -138,7 +138,9 @@ class DeletedSpace {
   std::vector<std::uint64_t> used() {
     std::vector<std::uint64_t> all;
     for (sim::Machine* const machine : storm_.cluster().machines()) {
-      all.push_back(machine->disk().used_bytes());
+      // The node takes and releases its reserve by itself, whatever the client stores.
+      const sim::FileBytes* const reserve = machine->disk().visible_file("RESERVED");
+      all.push_back(machine->disk().used_bytes() - (reserve != nullptr ? reserve->size() : 0));
     }
     return all;
   }

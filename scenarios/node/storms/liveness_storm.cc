@@ -106,7 +106,7 @@ class LivenessStorm {
 
   // The victim stays away for longer than any log lasts, and than elections take.
   bool break_minority() {
-    context_.world.trace().note("the liveness phase begins");
+    context_.world.trace().remark("the liveness phase begins");
     machine(victim_).crash();
     if (nodes_ == 5) machine(number_after_victim(1)).crash();
     const std::uint64_t enough = churn_.written_bytes() + storm_.config().wal_bytes_max;
@@ -127,9 +127,19 @@ class LivenessStorm {
                                               slow);
     }
     if (!choices_.chance(600'000)) return;
-    const std::uint64_t percent_full = 55 + choices_.choose(10);
-    machine(victim_).disk().set_capacity(machine(number_after_victim(2)).disk().used_bytes() * 100 /
-                                         percent_full);
+    has_small_disk_ = true;
+    size_victims_disk(55 + choices_.choose(10));
+  }
+
+  // Makes the disk so large that one copy of the data fills at most this share of it.
+  void size_victims_disk(std::uint64_t percent_full) {
+    std::uint64_t copy = UINT64_MAX;  // A leader's disk has a backlog, too.
+    for (std::size_t steps = 1; steps < nodes_; ++steps) {
+      sim::Machine& other = machine(number_after_victim(steps));
+      if (other.is_running()) copy = std::min(copy, other.disk().used_bytes());
+    }
+    capacity_ = std::max(capacity_, copy * 100 / percent_full);
+    machine(victim_).disk().set_capacity(capacity_);
   }
 
   bool demand_catch_up() {
@@ -140,6 +150,7 @@ class LivenessStorm {
     while (context_.world.now() < limit) {
       const auto due = newest_;
       if (!context_.run_for(milliseconds(250))) return false;
+      if (has_small_disk_) size_victims_disk(70);  // Old versions add to the data.
       if (!victim_votes_and_has(due)) continue;
       context_.report.reached("liveness: a replica caught up under load");
       return true;
@@ -228,6 +239,8 @@ class LivenessStorm {
       link_bytes_per_second_ * (20 + choices_.choose(35)) / 100;
   std::map<GroupId, raft::LogStart> newest_;  // The newest entry that any node has applied.
   bool must_leaders_stay_ = false;
+  bool has_small_disk_ = false;
+  std::uint64_t capacity_ = 0;
   Storm storm_{context_, draw_options()};
   ChurnWorkload churn_{context_, {nodes_, kDataBytes, write_bytes_per_second_}};
 };

@@ -76,7 +76,7 @@ TWICE = ('[[machine]]\nname = "n{{number}}"\ncount = 3\n'
 def test_shrinking_leaves_the_needed_faults_as_a_script_that_fails_again(sim, system, faults, needed):
     text = f"{system}[storm]\nfaults = {faults}\n"
     seed = sim.failure(text, "--seeds", "30", "--until-failure", "--jobs", "1")["seed"]
-    done = commands.run(sim.program, "shrink", "my.toml", "--seed", str(seed), "--json", "--budget", "5",
+    done = commands.run(sim.program, "shrink", "my.toml", "--seed", str(seed), "--json", "--budget", "5m",
                         cwd=sim.folder)
     shrunk = json.loads(done.stdout)
     assert [line.partition(": ")[2].split()[0] for line in shrunk["script"]] == needed
