@@ -84,7 +84,7 @@ class IndependentChanges {
   // Applies the changes whose conditions hold, and returns their number. Suspends.
   template <typename Refusal>
   Result<std::size_t, Refusal> execute(Scheduler& scheduler, ServiceStore<Refusal>& store,
-                                       const NextDeadline& deadline) {
+                                       std::size_t at_once, const NextDeadline& deadline) {
     std::size_t applied = 0;
     auto sets = std::exchange(sets_, {});
     const auto execute_set = [&](std::size_t i) -> Result<void, Refusal> {
@@ -96,7 +96,7 @@ class IndependentChanges {
       applied += sets[i].size();
       return {};
     };
-    TRY(for_each_at_once(scheduler, sets.size(), kBatchesAtOnce, execute_set));
+    TRY(for_each_at_once(scheduler, sets.size(), at_once, execute_set));
     return applied;
   }
 

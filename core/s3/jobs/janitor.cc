@@ -41,6 +41,9 @@ void Janitor::start() {
       const Instant begun = context_.clock.now();
       const Outcome<void> collected = leadership_.is_leader() ? collect() : Outcome<void>();
       health_.note(kCollectorJob, collected);
+      // A pass begins each blob anew. So it must not fail every time because a busy leader
+      // refuses some of many calls.
+      calls_at_once_ = collected ? kBatchesAtOnce : 1;
       // Time that was spent waiting for an unavailable group must not delay the next pass.
       pass = collected ? context_.clock.now() - begun : Duration::zero();
     }
@@ -111,7 +114,7 @@ Outcome<void> Janitor::remove_rows_if(kv::KeyRange range, const IsGarbage& is_ga
 }
 
 Outcome<std::size_t> Janitor::execute(IndependentChanges& changes) {
-  return changes.execute(context_.scheduler, context_.store, [this] { return deadline(); });
+  return changes.execute(context_.scheduler, context_.store, calls_at_once_, [this] { return deadline(); });
 }
 
 bool Janitor::is_over(std::int64_t since_ms, Duration span) const {
@@ -161,7 +164,7 @@ Outcome<void> Janitor::collect_page(const std::string& bucket,
   }
   TRY(remove(bucket, due));
   TRY(condemn(bucket, std::move(abandoned)));
-  return for_each_at_once(context_.scheduler, used.size(), kCollectedRowsAtOnce / kOwnersAtOnce,
+  return for_each_at_once(context_.scheduler, used.size(), calls_at_once_,
                           [&](std::size_t i) { return judge_owners(bucket, std::move(used[i])); });
 }
 

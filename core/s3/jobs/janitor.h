@@ -89,6 +89,7 @@ class Janitor {
   const JanitorOptions options_;
   JanitorCounts counts_;
   bool has_condemned_ = false;  // The last pass has left some for the next.
+  std::size_t calls_at_once_ = kBatchesAtOnce;
   // The last pass has seen this many chunks, and this many of them were garbage.
   std::uint64_t chunks_seen_ = 0;
   std::uint64_t garbage_seen_ = 0;

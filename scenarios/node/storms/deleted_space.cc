@@ -150,7 +150,7 @@ class DeletedSpace {
   }
   bool disks_are_emptier() {
     for (std::size_t i = 0; i < used_filled_.size(); ++i) {
-      if (more_than_before(i) > (used_filled_[i] - used_before_[i]) / 2) return false;
+      if (more_than_before(i) > (used_filled_[i] - used_before_[i]) / 4) return false;
     }
     return true;
   }

@@ -193,7 +193,7 @@ TEST_F(FoundingTest, AWipedNodeIsToldThatItIsNoFounder) {
   start(3, true);
   ASSERT_TRUE(run_until_all_know());
   EXPECT_EQ(founders(3), kAllThree);
-  EXPECT_EQ(lines_with(3, {"founded without this directory"}), 1u);
+  EXPECT_EQ(lines_with(3, {"bootstrapped without this directory"}), 1u);
   EXPECT_EQ(machine(3).marks().counts().at("node: came back without its disk"), 1u);
 }
 
