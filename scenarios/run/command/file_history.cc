@@ -61,7 +61,8 @@ std::vector<FileLoss> FileHistory::after_power_loss() const {
   for (const auto& [path, file] : files_) {
     if (const std::string loss = describe_loss(path, file); !loss.empty()) add(path, file, loss);
   }
-  std::ranges::stable_partition(losses, [](const FileLoss& each) { return each.path[0] != '/'; });
+  std::stable_partition(losses.begin(), losses.end(),
+                        [](const FileLoss& each) { return each.path[0] != '/'; });
   if (losses.empty() && !last_path_.empty()) {
     add(last_path_, files_.at(last_path_),
         "was changed last: " + last_change_ + ". No file lost data.");

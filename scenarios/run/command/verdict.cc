@@ -129,7 +129,8 @@ void report_ending(scenarios::RunContext& context, const TestedCommand& test, co
     if (!is_accepted(context, ending.promise, each)) failures.push_back(std::move(each));
   }
   if (failures.empty()) return;
-  std::ranges::stable_partition(failures, [](const auto& each) { return !each.test.fails_anyway; });
+  std::stable_partition(failures.begin(), failures.end(),
+                        [](const auto& each) { return !each.test.fails_anyway; });
   OneFailure& first = failures.front();
   first.test.is_first = true;
   findings.seeds_failing_anyway = first.test.fails_anyway ? 1 : 0;
