@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "core/raft/raft_node_state.h"
 
@@ -45,6 +46,11 @@ void RaftNode::compact_loop() {
     const Instant begun = env_.clock.now();
     // It will be tried again: without space there is nothing that could be cut by it.
     if (auto done = compact(false); !done) look_for_space(true);
+    for (const auto& [id, group] : groups_) {
+      if (group->is_log_far_too_long(options_)) continue;
+      const auto held = std::exchange(group->held_acknowledgement, std::nullopt);
+      if (held) sender_.send(held->to, id, held->message);
+    }
     env_.scheduler.sleep_until(begun + options_.compaction_interval);
   }
 }

@@ -267,6 +267,9 @@ void RaftNode::write_loop() {
 void RaftNode::finish_writes(std::vector<PendingWrite> writes) {
   for (PendingWrite& write : writes) {
     if (write.group->observer) write.group->observer->on_synced(write.write);
+    if (write.group->is_log_far_too_long(options_)) {
+      write.group->hold_acknowledgements(write.after_sync);
+    }
     send_all(*write.group, write.after_sync);
     write.group->core.persisted(write.write, env_.clock.now());
     write.group->stable_changed.notify_all();

@@ -127,6 +127,23 @@ struct RaftNode::Group {
 
   std::map<NodeId, CatchUp> catch_ups;  // By follower.
 
+  // A leader's backlog can arrive faster than this node applies and cuts it, and the log is in
+  // memory. So the acknowledgement of committed entries waits while the log is far too long.
+  std::optional<Outgoing> held_acknowledgement;
+  bool is_log_far_too_long(const RaftNodeOptions& node) const {
+    return core.log_bytes() > 2 * node.log_bytes_max &&
+           core.log_bytes() > 16 * options.inflight_bytes_max;
+  }
+  void hold_acknowledgements(std::vector<Outgoing>& messages) {
+    std::erase_if(messages, [this](const Outgoing& outgoing) {
+      const auto* const reply = std::get_if<AppendEntriesReply>(&outgoing.message);
+      if (!reply || !reply->success || reply->match_index > core.commit_index()) return false;
+      if (observer) observer->on_sent(outgoing.to, outgoing.message);
+      held_acknowledgement = outgoing;
+      return true;
+    });
+  }
+
   // Under load a learner always lacks the entries that are on their way. So the leader measures how
   // long it takes to reach the end of the log (dissertation §4.2.1).
   struct LearnerPace {

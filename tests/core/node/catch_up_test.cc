@@ -17,7 +17,8 @@ class LaggingFollower {
   static constexpr std::uint64_t kLog = 128 << 10;
   static constexpr std::uint64_t kLink = 1 << 20;  // Bytes per second.
 
-  explicit LaggingFollower(std::size_t value_bytes = 32 << 10) : value_bytes_(value_bytes) {
+  explicit LaggingFollower(std::size_t value_bytes = 32 << 10, std::size_t window_bytes = 8 << 20)
+      : nodes(config(window_bytes)), value_bytes_(value_bytes) {
     CHECK(nodes.elect() == 1);
     write(kData);
     nodes.run_for(1s);
@@ -69,15 +70,16 @@ class LaggingFollower {
   Node& node(std::size_t number) { return *nodes.cluster().node(number); }
   const raft::Raft& core(std::size_t number) { return node(number).raft().core({}); }
 
-  WorldOfNodes nodes{config()};
+  WorldOfNodes nodes;
   std::uint64_t longest_log = 0;
 
  private:
-  static NodeConfig config() {
+  static NodeConfig config(std::size_t window_bytes) {
     NodeConfig config = scenarios::scenario_config(3, 1);
     config.log_bytes_max = config.wal_segment_bytes = config.state_unsaved_bytes_limit = kLog;
     config.wal_bytes_max = 4 * kLog;
     config.disk_reserve_bytes = 2 * kLog;
+    config.inflight_bytes_max = window_bytes;
     config.append_bytes_max = 32 << 10;
     config.body_bytes_least = config.snapshot_chunk_bytes = 24 << 10;
     return config;
@@ -118,6 +120,24 @@ TEST(CatchUpTest, OneSnapshotIsEnoughAndTheLogInMemoryStaysShort) {
     EXPECT_LT(test.longest_log, 3 * test.kLog);
     EXPECT_EQ(test.core(1).current_term(), raft::Term(1));
   }
+}
+
+TEST(CatchUpTest, ABacklogOnAFastLinkDoesNotFillTheFollowersMemory) {
+  constexpr std::size_t kWindow = 64 << 10;
+  LaggingFollower test(32 << 10, kWindow);
+  test.come_back();
+  ASSERT_TRUE(test.reaches([&] { return test.snapshots() == 1; }));
+  test.write(2 * test.kData);
+  ASSERT_TRUE(test.has_backlog());
+  test.nodes.world().network().set_conditions(test.machine(1), test.machine(3), {});
+  std::uint64_t longest = 0;
+  EXPECT_TRUE(test.reaches([&] {
+    longest = std::max(longest, test.core(3).log_bytes());
+    return test.core(3).last_log_index() == test.core(1).last_log_index();
+  }));
+  EXPECT_GT(longest, 16 * kWindow) << "the backlog was too slow to test anything";
+  EXPECT_LT(longest, 24 * kWindow);
+  EXPECT_EQ(test.snapshots(), 1u);
 }
 
 TEST(CatchUpTest, ARestartOfTheFollowerCostsNoSecondSnapshot) {
