@@ -9,7 +9,7 @@ import subprocess
 
 # The number of seeds of each storm.
 STORMS = dict(split_votes=40, lost_majority=14, membership_change=6, replace_node=4, transfer=4, figure_eight=4,
-              leader_probe=2, snapshot_catch_up=2, slow_disks=2)
+              leader_probe=2, snapshot_catch_up=2, slow_disks=2, liveness=3)
 # The depth to which each bound is searched.
 BOUNDS = dict(split_vote=4, only_voter=9, probe_transfer=5, probe_membership=5, replication_crash=5)
 TESTS = ["raft_test", "probe_test", "recovery_test"]

@@ -59,7 +59,7 @@ class PathLock {
           held_.emplace(::open(file_.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666))
               .number();
       if (number < 0) {
-        const Error error = failed("cannot make", path_);
+        Error error = failed("cannot make", path_);
         held_.reset();
         return error;
       }

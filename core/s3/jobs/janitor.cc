@@ -114,7 +114,8 @@ Outcome<void> Janitor::remove_rows_if(kv::KeyRange range, const IsGarbage& is_ga
 }
 
 Outcome<std::size_t> Janitor::execute(IndependentChanges& changes) {
-  return changes.execute(context_.scheduler, context_.store, calls_at_once_, [this] { return deadline(); });
+  return changes.execute(context_.scheduler, context_.store, calls_at_once_,
+                         [this] { return deadline(); });
 }
 
 bool Janitor::is_over(std::int64_t since_ms, Duration span) const {

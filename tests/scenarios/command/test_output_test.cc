@@ -134,8 +134,8 @@ TEST(TestOutput, NamesTheTestThatDidNotFinish) {
        {"=== RUN   TestLock\n", "[ RUN      ] A.TestLock\n", "  Start 3: TestLock\n",
         "t.py::TestLock ", "test TestLock has been running for over 60 seconds\n",
         "test TestLock ... ",
-        "--- FAIL: TestA (1s)\npanic: test timed "
-        "out\na/b.TestLock.func1(0x1)\na/b.TestLock(0xc0)\n"}) {
+        ("--- FAIL: TestA (1s)\npanic: test timed out\n"
+         "a/b.TestLock.func1(0x1)\na/b.TestLock(0xc0)\n")}) {
     const TestResults results = results_of(text);
     ASSERT_EQ(results.unfinished.size(), 1U) << text;
     EXPECT_THAT(results.unfinished[0].name, testing::EndsWith("TestLock"));
