@@ -32,12 +32,22 @@ Result<Variables> with_env_files(Variables variables, const Path& folder, Words 
   if (files.empty() && images::is_file(folder / ".env")) files.push_back(folder / ".env");
   Variables all = variables;
   for (const std::string& file : files) {
-    TRY(const Variables more, read_env_file(file, all));
+    TRY(const Variables more, read_env_file(file, variables, false, all));
     for (const auto& [name, value] : more) {
       if (!variables.contains(name)) all[name] = value;
     }
   }
   return all;
+}
+
+// Like --env-file, COMPOSE_ENV_FILES has paths from the caller's folder.
+Result<Variables> project_variables(const Variables& environment, const Path& folder) {
+  Words files = split_at(value_or_empty(environment, "COMPOSE_ENV_FILES"), ',');
+  std::erase(files, "");
+  const Words yes = {"1", "t", "T", "true", "True", "TRUE"};
+  const std::string disables = value_or_empty(environment, "COMPOSE_DISABLE_ENV_FILE");
+  if (files.empty() && std::ranges::count(yes, disables) > 0) return environment;
+  return with_env_files(environment, folder, std::move(files));
 }
 
 Words one_or_more(const Node& node) {
@@ -249,16 +259,17 @@ Result<void> resolve_environment(Node& service, const Variables& variables) {
   for (const Node& item : service["environment"].items) {
     if (!item.is_null()) known.emplace(item.key, item.text);
   }
+  Variables earlier;
   for (const Node& file : service["env_file"].items) {
     const std::string& path = file["path"].text;
     if (!images::is_file(path)) {
       if (file["required"].text == "false" || path == "/dev/null") continue;
       return refusal(file, "names a missing file: " + path);
     }
-    TRY(const Variables read, read_env_file(path, known, file["format"].text == "raw"));
+    TRY(const Variables read, read_env_file(path, known, file["format"].text == "raw", earlier));
     for (const auto& [name, value] : read) {
       environment.set(name, file.make_text(value));
-      known.emplace(name, value);
+      earlier[name] = value;
     }
   }
   for (const Node& item : service["environment"].items) {
@@ -324,7 +335,7 @@ Path folder_of(const Path& file) {
 
 Result<Words> with_override_files(const std::string& file, const Variables& environment) {
   const Path beside = Path(file).parent_path();
-  TRY(const Variables variables, with_env_files(environment, folder_of(file)));
+  TRY(const Variables variables, project_variables(environment, folder_of(file)));
   if (const std::string listed = value_or_empty(variables, "COMPOSE_FILE"); !listed.empty()) {
     const std::string separator = value_or_empty(variables, "COMPOSE_PATH_SEPARATOR") + ":";
     Words files = split_at(listed, separator[0]);
@@ -344,7 +355,7 @@ Result<Words> with_override_files(const std::string& file, const Variables& envi
 Result<Project> read_project(const Words& files, const Variables& environment) {
   CHECK(!files.empty());
   const Path folder = folder_of(files[0]);
-  TRY(Variables variables, with_env_files(environment, folder));
+  TRY(Variables variables, project_variables(environment, folder));
   TRY(const std::string name, project_name(files, variables));
   variables["COMPOSE_PROJECT_NAME"] = name;
   const Folders folders{folder, value_or_empty(variables, "HOME")};

@@ -175,7 +175,8 @@ Result<std::string> read_text_file(const images::Path& path) {
   return text;
 }
 
-Result<Variables> read_env_file(const images::Path& path, const Variables& outer, bool is_raw) {
+Result<Variables> read_env_file(const images::Path& path, const Variables& outer, bool is_raw,
+                                const Variables& earlier) {
   TRY(const std::string with_returns, read_text_file(path));
   std::string whole;
   for (const char letter : with_returns) {
@@ -183,6 +184,7 @@ Result<Variables> read_env_file(const images::Path& path, const Variables& outer
     whole += letter;
   }
   Variables known = outer, set;
+  known.insert(earlier.begin(), earlier.end());
   std::string_view text = whole;
   for (skip(text, " \t\n"); !text.empty(); skip(text, " \t\n")) {
     const std::string_view before = std::string_view(whole).substr(0, whole.size() - text.size());

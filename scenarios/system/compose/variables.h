@@ -19,9 +19,10 @@ Result<void> interpolate(Node& tree, const Variables& variables);
 // Returns a text file in UTF-8, without a byte order mark.
 Result<std::string> read_text_file(const images::Path& path);
 
-// Returns what a file such as .env sets. Its values may use `outer`, and else its earlier lines.
+// Returns what a file such as .env sets. Its values may use `outer`, else its earlier lines,
+// and else what `earlier` files have set.
 // With `is_raw` they have neither quotes nor variables.
 Result<Variables> read_env_file(const images::Path& path, const Variables& outer,
-                                bool is_raw = false);
+                                bool is_raw = false, const Variables& earlier = {});
 
 }  // namespace keelson::compose

@@ -113,3 +113,20 @@ def test_a_secret_of_an_included_file_comes_from_its_own_variables(project):
         secrets: {word: {environment: WORD}}
         """)
     assert project.printed("include: [db/compose.yaml]") == {"a": ["inner"]}
+
+
+@pytest.mark.parametrize("variables, keys, seen", [
+    ({"COMPOSE_ENV_FILES": "one,two,uses"}, "environment: [SEEN]", "2"),
+    ({"COMPOSE_ENV_FILES": "one,two,uses", "WORD": "caller"}, "environment: [SEEN]", "caller"),
+    ({"COMPOSE_ENV_FILES": "one"}, "environment: [SEEN]", None),
+    ({"COMPOSE_DISABLE_ENV_FILE": "true"}, "environment: [SEEN]", None),
+    ({}, "env_file: [one, two, uses]", "2"),
+    ({}, "env_file: [one, both]", "3"),
+])
+def test_a_later_file_of_variables_overrides_an_earlier_one(project, variables, keys, seen):
+    files = {".env": "SEEN=0", "one": "WORD=1", "two": "WORD=2", "uses": "SEEN=$WORD", "both": "WORD=3\nSEEN=$WORD",
+             "compose.yaml": f"services: {{a: {{image: box, {keys}}}}}"}
+    for name, text in files.items():
+        project.write(name, text)
+    project.environment |= variables
+    assert json.loads(project.sim("config", "compose.yaml").stdout)["services"]["a"]["environment"]["SEEN"] == seen
