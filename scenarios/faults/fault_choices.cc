@@ -17,11 +17,9 @@ struct FaultStreams {
   std::optional<std::uint64_t> length_at = {};
 };
 
-constexpr FaultStreams kFaultStreams[] = {{"plan/slot/", false, 3},
-                                          {"plan/follow/", false, 3},
-                                          {"plan/named/", false, 2},
-                                          {"plan/operator/", false},
-                                          {"plan/aimed/", true, 2}};
+constexpr FaultStreams kFaultStreams[] = {{"plan/slot/", false, 3},  {"plan/follow/", false, 3},
+                                          {"plan/named/", false, 2}, {"plan/operator/", false},
+                                          {"plan/rolling/", false},  {"plan/aimed/", true, 2}};
 
 }  // namespace
 

@@ -72,15 +72,16 @@ constexpr FaultRow kRows[] = {
      .complexity = 13},
     {.name = "sync_error", .begin = Do::fail<sim::DiskOperation::sync>,
      .traits = instant | written_file | fails_disk, .effects = {"disk.eio_sync"}, .complexity = 13},
-    {.name = "rot", .begin = Do::rot, .nodes_needed = 3, .traits = any_file | damages | fails_disk,
+    {.name = "rot", .begin = Do::rot, .nodes_needed = 3,
+     .traits = any_file | damages | fails_disk | on_request,
      .effects = {"disk.rot", "disk.zeroed_sector", "disk.unreadable_sector"}, .complexity = 13},
     {.name = "misdirected_write", .begin = Do::misdirected_write, .nodes_needed = 3,
-     .traits = instant | written_file | damages | fails_disk,
+     .traits = instant | written_file | damages | fails_disk | on_request,
      .effects = {"disk.misdirected_write", "disk.lost_write"}, .complexity = 13},
     {.name = "misplaced_block", .begin = Do::misplaced_block, .nodes_needed = 3,
      .traits = damages | fails_disk | node_only, .complexity = 13},
     {.name = "wiped_disk", .begin = Do::wiped_disk, .nodes_needed = 3,
-     .traits = damages | fails_disk, .effects = {"disk.wiped"}, .complexity = 13},
+     .traits = damages | fails_disk | on_request, .effects = {"disk.wiped"}, .complexity = 13},
 
     {.name = "step_wall_clock", .begin = Do::step_wall_clock,
      .traits = instant | jumps | on_clock, .least = 10ms, .most = 100s, .effects = {"clock.step"}},
@@ -114,6 +115,7 @@ constexpr FaultRow kRows[] = {
     {.name = "aimed_crash", .agent = aimed,
      .traits = on_request, .carried_out_as = FaultKind::crash},
     {.name = "aimed_error", .agent = aimed, .traits = instant | on_request},
+    {.name = "aimed_reset", .agent = aimed, .traits = instant | on_request},
 };
 // clang-format on
 

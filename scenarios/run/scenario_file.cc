@@ -13,9 +13,39 @@
 #include "scenarios/stage/search.h"
 #include "scenarios/system/short_forms.h"
 #include "scenarios/system/toml/system_file.h"
+#include "scenarios/system/variants.h"
 #include "sim/kernel/tracing/abilities.h"
 
 namespace keelson::programs {
+
+namespace {
+
+// The scenario's function owns this, and with it what the scenario's texts refer to.
+struct Described {
+  std::string name;
+  System system;
+  std::vector<scenarios::Control> controls = {};
+  PreparedDisks disks = {};
+
+  void run(scenarios::RunContext& context) {
+    using scenarios::given_choice;
+    const bool is_former = given_choice(context.choices, scenarios::kFormerRulesStream, 2) != 0;
+    const std::uint64_t control =
+        given_choice(context.choices, scenarios::kControlStream, controls.size() + 1);
+    const bool is_baseline = system.search && system.search->chances().is_baseline();
+    if (!is_former && control == 0 && !is_baseline) return run_system(context, system, disks);
+    System variant = is_former ? with_former_rules(system) : system;
+    if (is_baseline) variant.script.clear();  // Its faults would strike without a choice.
+    if (control != 0) {
+      variant = with_control(std::move(variant), controls[control - 1]);
+      // The choices of the first instant are fixed, and a seed draws the later ones.
+      (void)context.run_for(std::chrono::milliseconds(1));
+    }
+    run_system(context, variant, disks);
+  }
+};
+
+}  // namespace
 
 Result<scenarios::Scenario> read_scenario(const std::string& name) {
   return read_scenario(name, read_system);
@@ -33,6 +63,7 @@ Result<scenarios::Scenario> read_scenario(const std::string& name, const SystemR
       return Error{ErrorCode::invalid_argument, path + ": --faults cannot limit a script"};
     }
     system.occasional_faults.clear();
+    system.former_faults.clear();
     std::erase_if(system.faults, [kept = antithesis_faults()](const std::string& fault) {
       return std::ranges::count(kept, fault) == 0;
     });
@@ -42,26 +73,17 @@ Result<scenarios::Scenario> read_scenario(const std::string& name, const SystemR
     return Error{ErrorCode::unsupported,
                  fmt::format("{}: {}", path, without_margins(packaged::missing(abilities)))};
   }
-  // The scenario's function owns what its texts refer to.
-  struct Described {
-    std::string name;
-    System system;
-    PreparedDisks disks = {};
-  };
   const auto described = std::make_shared<Described>(Described{name, std::move(system)});
-  const auto run = [described](scenarios::RunContext& context) {
-    const System& whole = described->system;
-    if (!whole.search || !whole.search->chances().is_baseline()) {
-      return run_system(context, whole, described->disks);
-    }
-    System calm = whole;
-    calm.script.clear();  // Its faults would strike without a choice.
-    run_system(context, calm, described->disks);
-  };
-  return scenarios::Scenario{.name = described->name,
-                             .promise = described->system.about,
-                             .must_reach = {},
-                             .run = scenarios::SearchedRun{run, described->system.search}};
+  const auto run = [described](scenarios::RunContext& context) { described->run(context); };
+  scenarios::Scenario scenario{.name = described->name,
+                               .promise = described->system.about,
+                               .must_reach = {},
+                               .run = scenarios::SearchedRun{run, described->system.search}};
+  // A tested command has ended when a control would strike.
+  if (described->system.search) return scenario;
+  described->controls = controls_for(described->system);
+  scenario.run = scenarios::ControlledRun{run, described->controls};
+  return scenario;
 }
 
 }  // namespace keelson::programs

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <sstream>
@@ -17,6 +18,7 @@
 #include "scenarios/run/deployment/liveness.h"
 #include "scenarios/run/deployment/machine_notes.h"
 #include "scenarios/run/deployment/output/printed.h"
+#include "scenarios/run/deployment/sabotage.h"
 #include "scenarios/run/deployment/setup.h"
 #include "scenarios/run/deployment/storm/run_evidence.h"
 #include "scenarios/run/deployment/storm/system_storm.h"
@@ -32,13 +34,14 @@ using scenarios::RunContext;
 using Counts = scenarios::Evidence::Counts;
 using namespace std::chrono_literals;
 
-// The last line of a client that failed, without the words that have digits. It is part of the
-// failure's fingerprint, so that shrinking does not trade one error of the client for another.
+// The last line or reply of a client that failed, without the words that have digits. It is part of
+// the failure's fingerprint, so that shrinking does not trade one error of the client for another.
 std::string error_of_client(const std::string& message) {
-  constexpr std::string_view kMark = " printed last: ";
-  const std::size_t mark = message.find(kMark);
+  std::string_view before = " printed last: ";
+  if (message.find(before) == std::string::npos) before = " answered ";
+  const std::size_t mark = message.find(before);
   if (mark == std::string::npos) return "";
-  std::istringstream words(message.substr(mark + kMark.size()));
+  std::istringstream words(message.substr(mark + before.size()));
   std::string kept;
   for (std::string word; words >> word;) {
     if (word.find_first_of("0123456789") == std::string::npos) kept += " " + word;
@@ -92,6 +95,12 @@ class SystemRun : public Deployment {
 
   bool are_faults_held() const override { return context_.world.now() < held_until_; }
 
+  Duration time_to_recover() const override {
+    return system_.answer_within + (storm_ ? storm_->aftermath() : Duration());
+  }
+  const AimedResets* aimed_resets() const override {
+    return storm_ ? &storm_->aimed_resets() : nullptr;
+  }
   void end_storm() override { is_storm_cut_short_ = true; }
 
   std::string last_lines() const override {
@@ -106,8 +115,9 @@ class SystemRun : public Deployment {
     connect_aimed_faults();
     supervision_.shortest_sleep = tactics_.shortest_calm_sleep;
     supervision_.explains_exit = [this](const Supervisor& node) {
-      return storm_ && storm_->explains_exit_on(node);
+      return sabotage_.has_struck() || (storm_ && storm_->explains_exit_on(node));
     };
+    supervision_.prepare = std::bind_front(&Sabotage::prepare, &sabotage_);
     for (const Host& host : system_.machines) nodes_.emplace_back(supervision_, host, *add(host));
     for (const Client& client : system_.clients) client_machines_.push_back(add(client.host));
     if (context_.report.failed()) return false;
@@ -138,13 +148,21 @@ class SystemRun : public Deployment {
     if (context_.report.failed()) return false;
     clients_.start(client_machines_);
     leader_watch_->start(tactics_.prefers_roles || !system_.script.empty());
-    if (!all_are_answered(system_.start_within, "a healthy system")) return false;
-    if (!tell_extensions(&Extension::on_ready) || !make_setup_durable()) return false;
+    if (!all_are_answered(&Clients::wait_for_answers, system_.start_within)) return false;
+    for (const auto& extension : extensions_) {
+      extension->on_ready();
+      if (context_.report.failed()) return false;
+      // The first extension runs the setup of a harness, and the others begin to write.
+      if (extension == extensions_.front()) sabotage_.after_setup();
+    }
+    if (!make_setup_durable()) return false;
     check_alive_before_storm(*this, nodes_);
     return !context_.report.failed();
   }
 
   void note_states_of_machines() {
+    note_dead_services(context_.report, nodes_);
+    note_lost_messages(context_.report, storm_->aimed_resets().losses());
     for (const Supervisor& node : nodes_) {
       const std::string& name = node.host().name;
       if (storm_->has_damaged(node)) note_damaged_disk(context_.report, name);
@@ -226,12 +244,15 @@ class SystemRun : public Deployment {
              std::ranges::none_of(nodes_, &Supervisor::is_stopping);
     };
     (void)wait_until(is_calm, sim::TrueTime::end());
+    sabotage_.strike();
     if (!tell_extensions(&Extension::on_healed)) return false;
     for (Supervisor& node : nodes_) node.check_again();
     clients_.begin_last_look();
     const sim::TrueTime since = context_.world.now();
-    if (!all_are_answered(system_.answer_within, "after the storm, the system") ||
-        !services_are_ready(system_.answer_within, since) || !tell_extensions(&Extension::on_end)) {
+    const Duration within = time_to_recover();
+    if (!all_are_answered(&Clients::wait_for_answers, within) ||
+        !services_are_ready(within, since) || !all_are_answered(&Clients::finish, within) ||
+        !tell_extensions(&Extension::on_end)) {
       return false;
     }
     // A correct program may refuse to start on a damaged disk.
@@ -284,6 +305,7 @@ class SystemRun : public Deployment {
 
   void begin_storm() {
     supervision_.phase = Phase::storm;
+    sabotage_.before_storm();
     SystemStorm::Targets targets{
         .nodes = nodes_with_faults(),
         .clients = client_machines_,
@@ -343,17 +365,19 @@ class SystemRun : public Deployment {
     }
     if (!cause) return false;
     const char* const when = supervision_.phase == Phase::starting ? "start" : "storm";
-    context_.fail("ready", fmt::format("{} after the {}", cause->service, when),
+    context_.fail("ready", fmt::format("{} after the {}{}", cause->service, when, cause->gist),
                   fmt::format("{} after the {}, {}{}", scenarios::say(within), when, cause->why,
                               cause->last_lines));
     return false;
   }
 
   // What a store has lost is told before who was not answered.
-  bool all_are_answered(Duration within, std::string_view who) {
+  bool all_are_answered(std::optional<Clients::Unanswered> (Clients::*wait)(Duration),
+                        Duration within) {
     const sim::TrueTime since = context_.world.now();
-    const auto unanswered = clients_.wait_for_answers(within);
+    const auto unanswered = (clients_.*wait)(within);
     const bool is_start = supervision_.phase == Phase::starting;
+    const char* const who = is_start ? "a healthy system" : "after the storm, the system";
     if (!is_start) clients_.check();
     if (unanswered) {
       const bool has_exited = supervision_.last_exit_at > since;
@@ -378,6 +402,7 @@ class SystemRun : public Deployment {
   Supervision supervision_{context_, runner_,
                            [this](const Dependency& each) { return is_satisfied(each); }};
   std::deque<Supervisor> nodes_;
+  Sabotage sabotage_{context_, system_, nodes_};
   std::vector<sim::Machine*> client_machines_;
   std::map<std::string, LogFiles> logs_;  // The key is the machine's name.
   Clients clients_{context_, system_, runner_};

@@ -23,6 +23,10 @@ std::vector<std::string> default_faults() {
   return faults_where([](const FaultRow& row) { return !row.has(FaultRow::on_request); });
 }
 
+std::vector<std::string> damaging_faults() {
+  return faults_where([](const FaultRow& row) { return row.has(FaultRow::damages); });
+}
+
 std::vector<std::string> fault_names() {
   return faults_where([](const FaultRow&) { return true; });
 }

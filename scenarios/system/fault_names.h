@@ -27,11 +27,15 @@ constexpr const char* kAimedCrash = "aimed_crash";
 constexpr const char* kAimedError = "aimed_error";
 constexpr const char* kAimedFaults[] = {kAimedPark, kAimedPause, kAimedKill, kAimedCrash,
                                         kAimedError};
+// This one strikes a request or its reply (deployment/storm/aimed_resets.h).
+constexpr const char* kAimedReset = "aimed_reset";
 
 // All that there are, but for those that need to know how a program lays out its files.
 std::vector<std::string> fault_names();
-// All but the aimed faults, and the clock jumps, which few systems promise to survive.
+// All but the aimed faults, and those that few systems promise to survive: clock jumps and damage.
 std::vector<std::string> default_faults();
+// The faults that destroy durable data.
+std::vector<std::string> damaging_faults();
 
 // The faults that a harness for Antithesis expects: no machine ends, and no disk or clock fails.
 std::vector<std::string> antithesis_faults();

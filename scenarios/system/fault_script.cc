@@ -160,6 +160,8 @@ std::string_view misfit_of_details(const ScriptStep& step) {
     return "needs a positive time after 'by'";
   }
   if (!is_aimed_fault(step.fault)) return step.site.empty() ? "" : "takes no site";
+  if (step.site.empty() && step.fault == kAimedReset)
+    return "needs a request, as in 'after COMMIT'";
   if (step.site.empty()) return "needs a site, such as 'after fsync /data/log'";
   return step.fault == kAimedError && step.is_after ? "can only strike before a call" : "";
 }

@@ -5,6 +5,11 @@
 
 namespace keelson::programs {
 
+StormFaults::StormFaults(const FaultProfile& profile)
+    : vector(default_faults()), FaultProfile(profile) {
+  for (std::string& name : damaging_faults()) push_back(std::move(name));
+}
+
 StormFaults& StormFaults::set(scenarios::FaultKind kind, std::uint32_t per_thousand) {
   FaultProfile::set(kind, per_thousand);
   if (std::ranges::count(*this, name_of(kind)) == 0) emplace_back(name_of(kind));

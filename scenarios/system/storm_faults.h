@@ -16,7 +16,8 @@ namespace keelson::programs {
 struct StormFaults : std::vector<std::string>, scenarios::FaultProfile {
   StormFaults(std::vector<std::string> names = {}) : vector(std::move(names)) {}
   StormFaults(std::initializer_list<std::string> names) : vector(names) {}
-  StormFaults(const FaultProfile& profile) : vector(default_faults()), FaultProfile(profile) {}
+  // The profile alone says how likely damage is.
+  StormFaults(const FaultProfile& profile);
 
   // Also adds the kind to the list.
   StormFaults& set(scenarios::FaultKind kind, std::uint32_t per_thousand);

@@ -132,6 +132,7 @@ struct Request {
   // Of the clients with the same text here, one at a time is answered as expected: there is one
   // leader. Empty: each client is.
   std::string only_one = {};
+  bool is_strict = false;  // A reply without `expect` fails the run, also in the storm.
 };
 
 // A client that draws its requests, as a protocol has them (store.h), and remembers the replies:
@@ -154,6 +155,8 @@ struct StoreRequests {
   std::map<std::string, std::string> machine_names = {};
   bool uses_grpc = false;                          // etcd: and not the JSON gateway.
   std::optional<std::uint32_t> read_percent = {};  // kv and register. Default: four in nine.
+  bool has_default_sessions = false;
+  bool has_former_rules = false;  // As in System.
 };
 
 // It asks in one of three ways: by its command (the program of `host`), `request` or `store`.
@@ -175,6 +178,13 @@ struct AllowedCrash {
 struct AcceptedFailure {
   std::string promise;  // As Failure::oracle.
   std::string text;     // The failure's message contains it.
+  std::string reason;
+};
+
+// The scenario is not meant to notice these controls (variants.h).
+struct BlindSpot {
+  std::vector<std::string> controls;
+  std::vector<std::string> machines;  // This limits a control that strikes a single machine.
   std::string reason;
 };
 
@@ -237,6 +247,13 @@ struct System {
   std::vector<ScriptStep> script = {};
   std::optional<AwsSettings> aws = {};
   std::shared_ptr<scenarios::Search> search = {};  // Set if the system has a tested command.
+  std::vector<BlindSpot> blind_spots = {};
+
+  // These belong to variants.h.
+  std::string control = {};  // The name of the control that this run is, if any.
+  std::string control_machine = {};
+  bool has_former_rules = false;
+  std::vector<std::string> former_faults = {};  // Those rules add these to `faults`.
 
   bool has_fault(std::string_view name) const;
   bool has_named_fault(std::string_view name) const;

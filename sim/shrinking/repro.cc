@@ -98,6 +98,7 @@ class Parser {
     std::string* const field = name == "scenario"      ? &repro_.scenario
                                : name == "location"    ? &repro_.location
                                : name == "build"       ? &repro_.build_id
+                               : name == "rules"       ? &repro_.rules
                                : name == "oracle"      ? &repro_.oracle
                                : name == "fingerprint" ? &repro_.fingerprint
                                                        : nullptr;
@@ -142,6 +143,7 @@ std::string to_text(const Repro& repro) {
   append_header(text, "oracle", repro.oracle);
   append_header(text, "fingerprint", repro.fingerprint);
   append_header(text, "seed", fmt::format("{}", repro.seed));
+  append_header(text, "rules", repro.rules);
   for (const auto& [name, digest] : repro.inputs) {
     append_header(text, "input", fmt::format("{} {}", name, digest));
   }

@@ -1,7 +1,7 @@
 // Repro: a run as a text file that a person can read, shorten by hand, and attach to a report.
 //
 //   file    = "keelson-repro 1" LF  { header | input | fault }  LF  { choice }
-//   header  = ( "scenario" | "location" | "build" | "oracle" | "fingerprint" | "seed" )
+//   header  = ( "scenario" | "location" | "build" | "oracle" | "fingerprint" | "seed" | "rules" )
 //             ":" SP value LF
 //   input   = "input:" SP name SP digest LF
 //   fault   = "fault:" SP value LF
@@ -24,6 +24,8 @@
 
 namespace keelson::sim {
 
+inline constexpr const char* kPresentRules = "2";
+
 struct Repro {
   std::string scenario = {};
   std::string build_id = {};
@@ -37,6 +39,8 @@ struct Repro {
   std::string location = {};
   // The faults that struck, such as "crash n1". A replay without them no longer tests the bug.
   std::vector<std::string> faults = {};
+  // The edition of the rules by which a scenario file was run. Files of 0.5.0 and before have none.
+  std::string rules = {};
 
   bool operator==(const Repro&) const = default;
 };

@@ -38,7 +38,6 @@ ALLOWED = [
     Allowed("mutable_static", "sim/kernel/tracing/launch.cc", "has_given_up_fixed_addresses", "it describes the host"),
     Allowed("banned_name", "sim/disk/ext4.cc", "first_lost", "the map is only looked up, so its order does not matter"),
     Allowed("banned_name", "tests/sim/kernel/ext4/disk_steps.cc", "sleep(", "the step lets written data grow old"),
-    Allowed("wording", "scenarios/run/deployment/storm/run_evidence.cc", "operations judged", "a counter of releases' JSON"),
     Allowed("banned_name", "core/http/metrics.cc", "double",
             "Prometheus' library takes numbers with a fraction; only its rendering sees them"),
     Allowed("banned_name", "sim/posix/calls_of_threads.cc", "",

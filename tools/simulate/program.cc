@@ -43,6 +43,8 @@ struct RunCommand {
   bool json = false;
   bool verbose = false;
   bool until_failure = false;
+  bool controls = false;
+  bool no_controls = false;
   bool twice = false;
   bool twice_in_process = false;
   std::string trace_file;
@@ -116,10 +118,13 @@ int run(RunCommand command) {
   const RunTimes times = times_within(command.limit);
   if (!command.trace_file.empty()) {
     if (command.seeds != 1) return usage("--trace needs a single run: remove --seeds");
+    if (command.controls) return usage("--trace needs a single run: remove --controls");
     return run_traced(**scenario, command, times);
   }
   const auto usable = check_flags({{"--out", files::prepare_directory(command.out_directory)}});
   if (!usable) return usage(usable.error().message);
+  // With fewer seeds, the controls would take much of the time.
+  constexpr std::uint64_t kSeedsForControls = 10;
   using Runs = CampaignOptions::Runs;
   const CampaignOptions options{
       .workers = command.twice ? std::max<std::size_t>(2, command.jobs) : command.jobs,
@@ -127,7 +132,9 @@ int run(RunCommand command) {
               : command.twice_in_process ? Runs::twice_in_one_process
                                          : Runs::once,
       .until_failure = command.until_failure,
-      .out_directory = command.out_directory};
+      .out_directory = command.out_directory,
+      .has_controls =
+          command.controls || (command.seeds >= kSeedsForControls && !command.no_controls)};
   std::uint64_t given = 0;
   const auto next_job = [&]() -> std::optional<Job> {
     if (given == command.seeds) return std::nullopt;
@@ -169,6 +176,11 @@ void add_run_flags(cli::Command& command, RunCommand& options) {
   command.add("--junit FILE", options.junit_file, "Write a JUnit XML report").by_default("none");
   add_limit(command, options.limit);
   add_faults_flag(command);
+  if (this_program().read_scenario == nullptr) return;
+  const cli::Option controls = command.add_switch(
+      "--controls", options.controls, "Look for blind spots, also with fewer than 10 seeds");
+  command.add_switch("--no-controls", options.no_controls, "Do not look for blind spots")
+      .excludes(controls);
 }
 
 // Returns " FLAG VALUE" for a shell, or an empty text if the flag was not given.

@@ -37,6 +37,7 @@ class StoreWorkload : public GeneratedWorkload {
         : history_(history), env_(env), number_(number), links_(std::move(links)) {}
 
     std::string ask() override { return history_.ask(links_, number_, env_); }
+    FinalStep finish() override { return history_.finish(links_, number_, env_); }
 
    private:
     StoreHistory& history_;

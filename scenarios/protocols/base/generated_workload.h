@@ -21,6 +21,9 @@ class GeneratedWorkload {
     virtual ~Session() = default;
     // Performs the next request. Suspends. Returns why it did not succeed, or an empty text.
     virtual std::string ask() = 0;
+    // Called again and again when ask() has succeeded in all sessions after the storm, so a write
+    // can no longer hide a loss. It shows that the system takes writes again. Suspends.
+    virtual FinalStep finish() { return {}; }
   };
 
   // The references outlive the workload.

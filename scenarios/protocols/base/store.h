@@ -15,6 +15,12 @@
 
 namespace keelson::programs {
 
+// The result of one step of a session after its final reads.
+struct FinalStep {
+  std::string trouble = {};  // Why it must be repeated. Empty: it has succeeded.
+  bool is_last = true;
+};
+
 class Store {
  public:
   virtual ~Store() = default;

@@ -91,7 +91,13 @@ StoreHistory::StoreHistory(scenarios::RunContext& context, sim::Machine& machine
       client_(client),
       model_(client.store.model == "queue" ? checker::ModelKind::queues
                                            : checker::ModelKind::objects),
-      keys_(client.store.model == "kv" ? kKeysOfAStore : 1) {}
+      keys_(client.store.model == "kv" ? kKeysOfAStore : 1),
+      plan_(client, context.world.now()),
+      sessions_(client.store.sessions) {
+  // A history is evidence only once a write was read back.
+  context.report.evidence().promises.try_emplace("linearizable",
+                                                 client.store.has_former_rules ? 1 : 0);
+}
 
 std::string StoreHistory::key(std::size_t number) const {
   return fmt::format("{}-{}", client_.host.name, number + 1);
@@ -122,25 +128,81 @@ checker::Operation StoreHistory::draw(std::size_t session) {
 
 std::string StoreHistory::ask(std::span<const Link> links, std::size_t session, Env& env) {
   if (is_last_look_) return look_at_all(links, session, env);
+  Store& store = *links.front().store;
   checker::Operation operation = draw(session);
-  return perform(operation, *links.front().store, session, env);
+  const bool must_read = plan_.must_read(session, context_.world.now());
+  if (must_read) operation.kind = Kind::read;
+  std::string trouble = perform(operation, store, session, env);
+  if (!trouble.empty() || !plan_.writes()) return trouble;
+  // The storm waits for the first answer to each session, so this write meets a healthy server.
+  if (!std::exchange(sessions_[session].was_answered, true)) {
+    const std::string name = plan_.fresh_key();
+    if (!write(name, store, session, env).empty()) return "";
+    plan_.note_first_write(session);
+    if (name != key(0)) plan_.note_cold_write(name);
+  } else if (operation.kind != Kind::read) {
+    const std::optional<std::string> name = plan_.take_cold_key(context_.world.now());
+    if (name && write(*name, store, session, env).empty()) plan_.note_cold_write(*name);
+  }
+  return "";
+}
+
+FinalStep StoreHistory::finish(std::span<const Link> links, std::size_t session, Env& env) {
+  Progress& progress = sessions_[session];
+  if (const auto name = plan_.cold_key(session, progress.cold_keys_read)) {
+    std::string trouble = look_at(*name, links, session, env);
+    if (trouble.empty()) ++progress.cold_keys_read;
+    return {.trouble = std::move(trouble), .is_last = false};
+  }
+  // The leader may now be a server that has no session of its own.
+  Store& store = *links[progress.refused_writes % links.size()].store;
+  if (progress.final_key.empty()) {
+    if (!plan_.needs_final_write(session)) return {};
+    const std::string name = plan_.fresh_key();
+    if (const std::string trouble = write(name, store, session, env); !trouble.empty()) {
+      ++progress.refused_writes;
+      return {.trouble = "no write succeeds: " + trouble};
+    }
+    plan_.note_final_write(session);
+    progress.final_key = name;
+  }
+  checker::Operation read;
+  read.key = progress.final_key;
+  read.kind = model_ == checker::ModelKind::queues ? Kind::dequeue : Kind::read;
+  std::string trouble = perform(read, store, session, env);
+  if (trouble.empty()) context_.report.checked("linearizable");
+  return {.trouble = std::move(trouble)};
+}
+
+std::string StoreHistory::write(const std::string& name, Store& store, std::size_t session,
+                                Env& env) {
+  checker::Operation operation;
+  operation.key = name;
+  operation.kind = model_ == checker::ModelKind::queues ? Kind::enqueue : Kind::write;
+  return perform(operation, store, session, env);
 }
 
 std::string StoreHistory::look_at_all(std::span<const Link> links, std::size_t session, Env& env) {
+  for (std::size_t number = 0; number < keys_; ++number) {
+    std::string trouble = look_at(key(number), links, session, env);
+    if (!trouble.empty()) return trouble;
+  }
+  return "";
+}
+
+std::string StoreHistory::look_at(const std::string& name, std::span<const Link> links,
+                                  std::size_t session, Env& env) {
   const bool is_queue = model_ == checker::ModelKind::queues;
-  for (std::size_t number = 0; number < keys_;) {
+  while (true) {
     checker::Operation look;
-    look.key = key(number);
+    look.key = name;
     look.kind = is_queue ? Kind::dequeue : Kind::read;
     std::string trouble = perform(look, *links.front().store, session, env);
     if (!trouble.empty()) return trouble;
     // A queue is emptied: no session adds to it now.
     if (is_queue && look.value) continue;
-    trouble = compare_replicas(is_queue ? links.first(1) : links, look, env);
-    if (!trouble.empty()) return as_lag(trouble);
-    ++number;
+    return as_lag(compare_replicas(is_queue ? links.first(1) : links, look, env));
   }
-  return "";
 }
 
 std::string StoreHistory::compare_replicas(std::span<const Link> links,
@@ -175,7 +237,9 @@ std::string StoreHistory::perform(checker::Operation& operation, Store& store, s
   const std::uint64_t call = scenarios::trace_call(
       machine_, fmt::format("{} {}", words_of(operation), operation.key), servers_.back());
   context_.report.count("operations judged");
+  if (operation.kind != Kind::read) plan_.note_writing(session, context_.world.now());
   std::string trouble = store.perform(operation, Deadline::in(env.clock, kPatience));
+  plan_.note_writing(session, std::nullopt);
   operation.returned_at = context_.world.now().ns;
   history_.operations[position] = operation;
   if (const std::string last = store.last_server(); !last.empty()) {

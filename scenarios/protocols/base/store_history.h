@@ -9,6 +9,7 @@
 
 #include "scenarios/checker/linearizability/check_history.h"
 #include "scenarios/protocols/base/store.h"
+#include "scenarios/protocols/base/store_plan.h"
 #include "scenarios/stage/contradiction.h"
 #include "scenarios/stage/scenario.h"
 #include "sim/machine.h"
@@ -29,13 +30,25 @@ class StoreHistory {
   // Draws a request for the session and performs it. Suspends. Returns why it was not answered
   // well; empty: it was. Requests go to the first link, and the others are read after the storm.
   std::string ask(std::span<const Link> links, std::size_t session, Env& env);
-  // From now on each call of ask() reads all that there is: what is missing was lost.
+  // From now on each call of ask() reads all hot keys: what is missing was lost.
   void begin_last_look() { is_last_look_ = true; }
+  // Reads the next cold key, or else writes a key and reads it back. Suspends.
+  FinalStep finish(std::span<const Link> links, std::size_t session, Env& env);
   // Fails the run if no order of the operations explains what the client was told so far.
   void check();
 
  private:
+  struct Progress {
+    bool was_answered = false;
+    std::size_t cold_keys_read = 0;
+    std::size_t refused_writes = 0;
+    std::string final_key = {};  // It was written after the storm, and is to be read back.
+  };
+
   checker::Operation draw(std::size_t session);
+  std::string write(const std::string& name, Store& store, std::size_t session, Env& env);
+  std::string look_at(const std::string& name, std::span<const Link> links, std::size_t session,
+                      Env& env);
   std::string look_at_all(std::span<const Link> links, std::size_t session, Env& env);
   std::string compare_replicas(std::span<const Link> links, const checker::Operation& read,
                                Env& env);
@@ -56,6 +69,8 @@ class StoreHistory {
   std::vector<std::string> servers_;  // The machine that each operation went to in the end.
   std::size_t values_ = 0;            // Written so far: each is another.
   bool is_last_look_ = false;
+  StorePlan plan_;
+  std::vector<Progress> sessions_;
 };
 
 }  // namespace keelson::programs

@@ -31,6 +31,17 @@ class LeaseSession : public GeneratedWorkload::Session {
     return action == kRenew ? renew() : revoke();
   }
 
+  FinalStep finish() override {
+    if (cold_keys_.empty()) return {.trouble = acquire()};
+    const EtcdReply reply = client_.get(cold_keys_.back());
+    if (!reply.trouble.empty()) return {.trouble = reply.trouble};
+    if (reply.changes.empty()) {
+      setting_.context.fail("lease", "lost key", cold_keys_.back() + " had no lease, but is gone");
+    }
+    cold_keys_.pop_back();
+    return {.is_last = false};
+  }
+
  private:
   enum class State : std::uint8_t { none, held, abandoned, ended };
 
@@ -43,8 +54,12 @@ class LeaseSession : public GeneratedWorkload::Session {
     key_ = fmt::format("{}/{}", setting_.session_name(number_), ++keys_);
     note_renewal(asked, granted);
     const EtcdReply put = client_.put(key_, "held", lease_);
-    if (put.trouble.empty()) state_ = State::held;
-    return put.trouble;
+    if (!put.trouble.empty()) return put.trouble;
+    state_ = State::held;
+    if (setting_.client.store.has_former_rules || is_last_look_) return "";
+    const std::string cold = key_ + "/cold";
+    if (client_.put(cold, "kept").trouble.empty()) cold_keys_.push_back(cold);
+    return "";
   }
 
   std::string renew() {
@@ -108,6 +123,7 @@ class LeaseSession : public GeneratedWorkload::Session {
   State state_ = State::none;
   std::int64_t keys_ = 0;
   std::string key_;
+  std::vector<std::string> cold_keys_;  // They have no lease, so they must outlast the storm.
   std::int64_t lease_ = 0;
   sim::TrueTime renewed_;  // When the last successful grant or renewal was sent.
   Duration ttl_ = Duration(0);

@@ -57,6 +57,13 @@ class SetWorkload : public GeneratedWorkload {
 
     std::string ask() override { return workload_.is_last_look_ ? read() : add(); }
 
+    FinalStep finish() override {
+      if (has_added_again_) return {.trouble = read()};
+      const std::string trouble = add();
+      has_added_again_ = trouble.empty();
+      return {.trouble = trouble.empty() ? "" : "no write succeeds: " + trouble, .is_last = false};
+    }
+
    private:
     std::string add() {
       const std::int64_t element = ++workload_.elements_;
@@ -105,6 +112,7 @@ class SetWorkload : public GeneratedWorkload {
     const std::string key_;
     RedisClient client_;
     std::deque<RedisClient> others_;  // For the servers that have no session.
+    bool has_added_again_ = false;
   };
 
   const Setting setting_;

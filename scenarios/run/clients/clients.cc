@@ -7,6 +7,7 @@
 
 #include "scenarios/protocols/protocols.h"
 #include "scenarios/run/clients/probe_pace.h"
+#include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::programs {
@@ -55,9 +56,11 @@ void Clients::start_sessions(sim::Machine& machine, const Client& client,
                              GeneratedWorkload& workload) {
   for (std::size_t session = 0; session < client.store.sessions; ++session) {
     Dialogue& dialogue = dialogues_.emplace_back(Dialogue{.client = client});
-    const auto program = [this, session, &dialogue, &workload](Env& env) {
+    FinalSteps::Progress& progress = final_steps_.add_session(client);
+    const auto program = [this, session, &dialogue, &workload, &progress](Env& env) {
       const auto opened = workload.open(env, session);
       converse(env, dialogue, [&] { return opened->ask(); });
+      final_steps_.take(env, *opened, progress);
     };
     if (session == 0) {
       machine.start(program);
@@ -68,7 +71,7 @@ void Clients::start_sessions(sim::Machine& machine, const Client& client,
 }
 
 void Clients::converse(Env& env, Dialogue& dialogue, const Ask& ask) {
-  while (true) {
+  while (dialogue.client.store.protocol.empty() || !final_steps_.have_begun()) {
     const sim::TrueTime begin = context_.world.now();
     const bool was_last_look = is_last_look_;
     dialogue.trouble = ask();
@@ -98,6 +101,8 @@ bool Clients::is_contested(const Dialogue& dialogue) const {
 std::string Clients::request(RequestClient& requester, Dialogue& dialogue) {
   const sim::TrueTime begin = context_.world.now();
   std::string trouble = requester.ask();
+  if (dialogue.client.request.is_strict) context_.report.checked("expect");
+  if (requester.is_reply_wrong()) note_wrong_reply(dialogue, requester.reply());
   if (!trouble.empty() || !dialogue.client.request.must_grow) return trouble;
   const std::optional<std::int64_t> number = number_in(requester.reply());
   if (!number) return fmt::format("there is no number in '{}'", printable(requester.reply()));
@@ -117,6 +122,23 @@ std::string Clients::request(RequestClient& requester, Dialogue& dialogue) {
   dialogue.number = number;
   dialogue.numbered = reply;
   return "";
+}
+
+// Only the user knows if another reply is an honest "not now", so by default it is a warning.
+void Clients::note_wrong_reply(Dialogue& dialogue, const std::string& reply) {
+  const Request& asked = dialogue.client.request;
+  if (!dialogue.answered || !asked.only_one.empty()) return;
+  const std::string& name = dialogue.client.host.name;
+  const std::string gist = scenarios::gist_of(printable(reply));
+  if (asked.is_strict) {
+    context_.fail("expect", fmt::format("{}: {}", name, gist),
+                  fmt::format("{}, but {} expects '{}'", unexpected_reply(asked.to, reply), name,
+                              printable(asked.expect)));
+  } else if (!std::exchange(dialogue.has_warned, true)) {
+    context_.report.warn(fmt::format(
+        "{} got a reply without '{}'{}{}; if that is a bug, give the client 'strict = true'", name,
+        printable(asked.expect), gist.empty() ? "" : ": ", gist));
+  }
 }
 
 void Clients::check_only_one(const GoodReply& reply) {
@@ -197,6 +219,16 @@ std::optional<Clients::Unanswered> Clients::wait_for_answers(Duration within) {
   return Unanswered{.client = name,
                     .message = fmt::format("did not answer {} within {}: {}", name,
                                            scenarios::say(within), found->trouble)};
+}
+
+std::optional<Clients::Unanswered> Clients::finish(Duration within) {
+  if (system_.has_former_rules) return std::nullopt;
+  const FinalSteps::Progress* const stuck = final_steps_.wait(within, kReplicasCatchUp);
+  if (stuck == nullptr) return std::nullopt;
+  const std::string& name = stuck->client.host.name;
+  return Unanswered{.client = name,
+                    .message = fmt::format("did not let {} finish within {}: {}", name,
+                                           scenarios::say(within), stuck->trouble)};
 }
 
 void Clients::check() {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "scenarios/protocols/base/generated_workload.h"
+#include "scenarios/run/clients/final_steps.h"
 #include "scenarios/run/clients/request_client.h"
 #include "scenarios/run/deployment/runner.h"
 #include "scenarios/stage/contradiction.h"
@@ -36,6 +37,8 @@ class Clients {
   // The storm is over: commands begin anew, as one that waits for a reply which was lost may wait
   // for ever, and stores are looked at as a whole.
   void begin_last_look();
+  // After the last look, lets the stores read their cold keys and write again.
+  std::optional<Unanswered> finish(Duration within);
   // Fails the run if what stores have answered so far cannot be true.
   void check();
 
@@ -54,6 +57,7 @@ class Clients {
     std::string trouble = "nothing was asked";   // With the last request.
     std::optional<std::int64_t> number = {};     // In the last reply.
     GoodReply numbered = {};                     // That reply.
+    bool has_warned = false;
   };
 
   // Asks once; returns why the answer was not as expected.
@@ -61,6 +65,7 @@ class Clients {
   void converse(Env& env, Dialogue& dialogue, const Ask& ask);
   void start_sessions(sim::Machine& machine, const Client& client, GeneratedWorkload& workload);
   std::string request(RequestClient& requester, Dialogue& dialogue);
+  void note_wrong_reply(Dialogue& dialogue, const std::string& reply);
   // Fails the run if another client of its group was answered as expected just before, and this one
   // just before that.
   void check_only_one(const GoodReply& reply);
@@ -81,6 +86,7 @@ class Clients {
   std::vector<std::unique_ptr<GeneratedWorkload>> workloads_;
   std::map<std::string, std::deque<GoodReply>> recent_;  // By Request::only_one.
   bool is_last_look_ = false;
+  FinalSteps final_steps_{context_};
 };
 
 }  // namespace keelson::programs

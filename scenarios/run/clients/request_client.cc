@@ -14,9 +14,8 @@ std::string RequestClient::ask() {
   reply_.clear();
   const Deadline deadline = Deadline::in(env_.clock, kPatience);
   std::string trouble = request_.get.empty() ? ask_tcp(deadline) : ask_http(deadline);
-  if (!trouble.empty()) return trouble;
-  if (reply_.find(request_.expect) != std::string::npos) return "";
-  return unexpected_reply(request_.to, reply_);
+  is_reply_wrong_ = trouble.empty() && reply_.find(request_.expect) == std::string::npos;
+  return is_reply_wrong_ ? unexpected_reply(request_.to, reply_) : trouble;
 }
 
 std::string RequestClient::ask_http(Deadline deadline) {

@@ -20,6 +20,8 @@ class RequestClient {
   std::string ask();
   // The reply to the last request, as far as it came.
   const std::string& reply() const { return reply_; }
+  // True if it was whole and had no status of an error, but lacks what is expected.
+  bool is_reply_wrong() const { return is_reply_wrong_; }
   // Its HTTP headers.
   const std::vector<scenarios::HttpField>& headers() const { return headers_; }
 
@@ -33,6 +35,7 @@ class RequestClient {
   Wire wire_;
   scenarios::HttpClient http_;
   std::string reply_;
+  bool is_reply_wrong_ = false;
   std::vector<scenarios::HttpField> headers_;
 };
 

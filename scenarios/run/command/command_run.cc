@@ -190,7 +190,7 @@ class CommandRun final : public Extension {
     has_finished_ = result.succeeded();
     if (has_verdict && power_loss_ && !context_.report.failed()) power_loss_->on_exit();
     // Without a check, a command that a fault has ended is tried again.
-    is_over_ = has_verdict || test_.check;
+    is_over_ = has_verdict || test_.check || result.passed_on_error;
     if (is_over_) deployment_.end_storm();
   }
 

@@ -17,7 +17,7 @@ namespace {
 constexpr std::string_view kPassingPromises[] = {
     "program",    "never printed",  "assertion", "test command", "workload",
     "invariant",  "replicas agree", "must grow", "only one",     "sanitizer",
-    "one leader", "command",        "check"};
+    "one leader", "command",        "check",     "expect"};
 
 std::string label_of(const AcceptedFailure& entry) {
   return fmt::format("'{}' with \"{}\" ({})", entry.promise, entry.text, entry.reason);

@@ -25,6 +25,8 @@ struct CommandResult {
   End end = End::exited;
   int exit_code = 0;   // As a shell reports it.
   std::string output;  // The last 64 KiB of standard output and standard error, as written.
+  // It counts as cancelled, because it has only reported that the storm reset its connection.
+  bool passed_on_error = false;
 
   bool succeeded() const { return end == End::exited && exit_code == 0; }
 };

@@ -13,6 +13,8 @@
 
 namespace keelson::programs {
 
+class AimedResets;
+
 // No method suspends, and each may be called inside or outside a fiber.
 class Deployment {
  public:
@@ -39,6 +41,10 @@ class Deployment {
 
   // True while the span of hold_faults() lasts.
   virtual bool are_faults_held() const { return false; }
+  // How long the system may take to answer after the storm.
+  virtual Duration time_to_recover() const { return system().answer_within; }
+  // Returns null unless a storm has begun.
+  virtual const AimedResets* aimed_resets() const { return nullptr; }
 };
 
 }  // namespace keelson::programs

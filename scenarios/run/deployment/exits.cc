@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <sstream>
+#include <vector>
 
 #include "scenarios/stage/printed_text.h"
 
@@ -18,7 +20,39 @@ constexpr std::size_t kMaxLastWordsBytes = std::size_t{256} << 10;
 constexpr std::string_view kUncaughtMarks[] = {"\nNode.js v", "Unhandled exception",
                                                "Fatal error: Uncaught"};
 
-// Errors that a lost or slow peer causes have one of these, in lower case.
+// The marks below are in lower case.
+
+// With these, a program says that it has a bug. No other word of the message can excuse that.
+constexpr std::string_view kBugMarks[] = {"assert", "panic", "check failed", "fatal error",
+                                          "trap: "};
+
+// An exception comes from the network if the name of its type has one of these,
+constexpr std::string_view kNetworkTypes[] = {
+    "connect",  "timeout",     "socket",  "brokenpipe", "unavailable",   "urlerror",
+    "gaierror", "unknownhost", "noroute", "rpcerror",   "incompleteread"};
+// or if it quotes the operating system or a driver.
+constexpr std::string_view kNetworkErrors[] = {"connection refused",
+                                               "connection reset",
+                                               "connection timed out",
+                                               "broken pipe",
+                                               "no route to host",
+                                               "is unreachable",
+                                               "name resolution",
+                                               "econnre",
+                                               "epipe",
+                                               "etimedout",
+                                               "ehostunreach",
+                                               "eai_again",
+                                               "socket hang up",
+                                               "closed the connection",
+                                               "connection to server",
+                                               "connection terminated",
+                                               "connection closed",
+                                               "lost connection",
+                                               "connection lost",
+                                               "can't connect"};
+
+// A program that exits on purpose with one of these in its last line gets no warning.
 constexpr std::string_view kPeerMarks[] = {"connect",   "econn",    "epipe",       "broken pipe",
                                            "timed out", "timeout",  "timedout",    "deadline",
                                            "unreach",   "no route", "unavailable", "unexpected eof",
@@ -30,11 +64,34 @@ bool has_any(std::string_view text, const std::string_view (&marks)[kSize]) {
       marks, [&](std::string_view mark) { return text.find(mark) != std::string_view::npos; });
 }
 
-bool speaks_of_peer(std::string text) {
+std::string in_lower_case(std::string text) {
   for (char& letter : text) {
     if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
   }
-  return has_any(text, kPeerMarks);
+  return text;
+}
+
+// The name of a type ends with "Error" or "Exception", or begins the reason, as in Python.
+bool is_network_exception(const std::string& text) {
+  std::istringstream words(text);
+  bool is_first = true;
+  for (std::string word; words >> word; is_first = false) {
+    if (word.ends_with(':')) word.pop_back();
+    const bool is_type = is_first || word.ends_with("Error") || word.ends_with("Exception");
+    if (is_type && has_any(in_lower_case(word), kNetworkTypes)) return true;
+  }
+  return has_any(in_lower_case(text), kNetworkErrors);
+}
+
+// Returns up to `count` lines, the last one first.
+std::vector<std::string> last_lines_in(std::string_view text, std::size_t count) {
+  std::vector<std::string> lines;
+  while (lines.size() < count && !text.empty()) {
+    const std::size_t begin = text.rfind('\n') + 1;  // 0 for the first line.
+    if (begin < text.size()) lines.emplace_back(text.substr(begin));
+    text = text.substr(0, std::max<std::size_t>(begin, 1) - 1);
+  }
+  return lines;
 }
 
 // stated_reason() ends with a place such as " at connection.py:41", which says nothing of the
@@ -43,6 +100,10 @@ std::string without_place(const std::string& reason) {
   const std::size_t at = reason.rfind(" at ");
   const bool is_last = at != std::string::npos && reason.find(' ', at + 4) == std::string::npos;
   return is_last ? reason.substr(0, at) : reason;
+}
+
+bool admits_bug(const std::string& reason) {
+  return has_any(in_lower_case(without_place(reason)), kBugMarks);
 }
 
 }  // namespace
@@ -65,13 +126,30 @@ std::string LastWords::text(sim::TrueTime now) const {
   return text;
 }
 
+std::string cause_suffix(std::string_view last_words) {
+  constexpr std::string_view kErrorMarks[] = {"error", "fatal", "fail", "cannot", "could not"};
+  std::string suffix = scenarios::reason_suffix(last_words);
+  if (!scenarios::stated_reason(last_words).empty()) return suffix;
+  for (const std::string& line : last_lines_in(last_words, 4)) {
+    const std::string more = scenarios::reason_suffix(line);
+    if (more != suffix && has_any(in_lower_case(line), kErrorMarks)) return suffix + more;
+  }
+  return suffix;
+}
+
+bool ends_with_network_error(std::string_view output) {
+  return !admits_bug(scenarios::stated_reason(output)) &&
+         is_network_exception(scenarios::last_line_of(output));
+}
+
 void report_exit(scenarios::RunContext& context, const ErrorExit& exit) {
   const std::string reason = scenarios::stated_reason(exit.last_words);
   const bool is_uncaught = !reason.empty() || has_any(exit.last_words, kUncaughtMarks);
   const bool has_lost_peer =
-      speaks_of_peer(!reason.empty() ? without_place(reason)
-                     : is_uncaught   ? exit.last_words
-                                     : scenarios::last_line_of(exit.last_words));
+      is_uncaught
+          ? !admits_bug(reason) &&
+                is_network_exception(reason.empty() ? exit.last_words : without_place(reason))
+          : has_any(in_lower_case(scenarios::last_line_of(exit.last_words)), kPeerMarks);
   const std::string what =
       fmt::format("{} ended by itself with exit code {}", exit.name, exit.code);
   const std::string gist = scenarios::reason_suffix(exit.last_words);

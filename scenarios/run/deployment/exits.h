@@ -33,6 +33,12 @@ struct ErrorExit {
   bool follows_fault = false;  // A fault has had an effect somewhere in the system.
 };
 
+// As reason_suffix(). If a program names its error and then says goodbye, it has both lines.
+std::string cause_suffix(std::string_view last_words);
+
+// True if the output ends with an error of a connection, and has no failed assertion or panic.
+bool ends_with_network_error(std::string_view output);
+
 // Fails the run, adds a warning, or does nothing if a lost peer explains the exit.
 void report_exit(scenarios::RunContext& context, const ErrorExit& exit);
 

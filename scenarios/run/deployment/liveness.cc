@@ -109,8 +109,9 @@ void check_alive_after_storm(Deployment& deployment, const std::deque<Supervisor
                              const std::function<bool(const Supervisor&)>& is_excused) {
   const System& system = deployment.system();
   deployment.context().report.checked(kAlive);
-  demand_of_all(deployment.context(), nodes, std::max(system.start_within, system.answer_within),
-                "storm", [&](const Supervisor& node, const Status& status) {
+  demand_of_all(deployment.context(), nodes,
+                std::max(system.start_within, deployment.time_to_recover()), "storm",
+                [&](const Supervisor& node, const Status& status) {
                   if (is_excused(node)) return std::string();
                   const std::string why = why_down(status);
                   return why.empty() ? why_closed(status, nodes) : why;

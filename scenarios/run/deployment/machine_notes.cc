@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "scenarios/faults/fault_table.h"
+#include "scenarios/run/deployment/supervisor.h"
 
 namespace keelson::programs {
 
@@ -41,7 +42,46 @@ bool is_wrong_answer(const scenarios::Report& report) {
   return failure && (failure->oracle == "history" || failure->oracle == "linearizable");
 }
 
+bool is_found_by_user(const scenarios::Failure& failure) {
+  constexpr std::string_view kPromises[] = {"workload", "invariant", "replicas agree", "history",
+                                            "command",  "check",     "test command",   "assertion"};
+  return std::ranges::count(kPromises, failure.oracle) > 0;
+}
+
 }  // namespace
+
+void note_dead_services(scenarios::Report& report, const std::deque<Supervisor>& nodes) {
+  const std::optional<scenarios::Failure> failure = report.failure();
+  if (!failure) return;
+  const bool is_silence = failure->oracle == "answer within" || failure->oracle == "ready";
+  if (!is_silence && !is_found_by_user(*failure)) return;
+  std::set<std::string> causes;
+  std::string notes;
+  for (const Supervisor& node : nodes) {
+    for (const Supervisor::Status& status : node.statuses()) {
+      if (status.is_up || status.has_completed || !status.has_exited) continue;
+      causes.insert(status.last_exit);
+      const std::string lines = status.output.show(status.name);
+      if (!lines.empty() && failure->message.find(lines) != std::string::npos) continue;
+      notes += fmt::format("\n  {} is not up: it ended by itself with {}{}", status.name,
+                           status.last_exit, lines);
+    }
+  }
+  if (!is_silence || causes.empty()) return report.add_to_failure(notes);
+  const std::string kind = failure->fingerprint.substr(failure->oracle.size() + 1);
+  report.withdraw_failure();
+  report.fail(failure->oracle, fmt::format("{}: {}", kind, fmt::join(causes, ": ")),
+              failure->message + notes, failure->at);
+}
+
+void note_lost_messages(scenarios::Report& report, const std::vector<std::string>& losses) {
+  constexpr std::size_t kShown = 3;
+  const std::optional<scenarios::Failure>& failure = report.failure();
+  if (!failure || !is_found_by_user(*failure)) return;
+  for (std::size_t i = losses.size() - std::min(losses.size(), kShown); i < losses.size(); ++i) {
+    report.add_to_failure("\n  " + losses[i]);
+  }
+}
 
 void note_damaged_disk(scenarios::Report& report, const std::string& machine) {
   std::vector<std::string_view> struck;
@@ -53,7 +93,7 @@ void note_damaged_disk(scenarios::Report& report, const std::string& machine) {
   if (struck.empty() || !(is_failure_about(report, machine) || is_wrong_answer(report))) return;
   report.add_to_failure(
       fmt::format("\n  the storm had damaged the disk of {} ({}); if the system needs an operator "
-                  "for that, name the fault in 'without' of [storm]",
+                  "for that, do not ask for the fault in [storm]",
                   machine, fmt::join(struck, ", ")));
 }
 

@@ -2,11 +2,22 @@
 // program's own words rarely say that its disk was damaged, or that it is still shutting down.
 #pragma once
 
+#include <deque>
 #include <string>
+#include <vector>
 
 #include "scenarios/stage/report.h"
 
 namespace keelson::programs {
+
+class Supervisor;
+
+// If a client, a workload or a check has failed, this adds the last words of the services that are
+// down. Where the failure is that no answer came, their causes join its fingerprint.
+void note_dead_services(scenarios::Report& report, const std::deque<Supervisor>& nodes);
+
+// If a program of the user's has found something wrong, this adds the last of the `losses`.
+void note_lost_messages(scenarios::Report& report, const std::vector<std::string>& losses);
 
 // These add to the run's failure if its first line names the machine.
 

@@ -38,13 +38,6 @@ bool sleep_unless_stopped(Env& env, Duration span) {
   return span == Duration::zero() || !env.stop_requested.wait(Deadline::in(env.clock, span));
 }
 
-// Returns what is added to the delay before a restart. Docker doubles that delay while a container
-// keeps exiting. Here it stops at 3.2 s, so that it takes little of the time for recovery.
-Duration backoff(const Service& service, int short_lives) {
-  if (!service.program.container || short_lives == 0) return {};
-  return kRestartDelay * ((1 << std::min(short_lives - 1, 5)) - 1);
-}
-
 bool has_fault_had_effect(sim::World& world) {
   // Every machine's monotonic clock has an origin of its own, also without a storm.
   return std::ranges::any_of(world.ledger().counts(), [](const auto& each) {
@@ -121,6 +114,7 @@ packaged::Program Supervisor::program_of(State& state, Exit& exit) {
   } else {
     provisions_.watch_server(program, [this] { return shared_.running_setups > 0; });
   }
+  if (shared_.prepare) shared_.prepare(machine_, program);
   return program;
 }
 
@@ -211,7 +205,7 @@ bool Supervisor::handle_exit(Env& env, State& state, const Exit& exit) {
   record_exit(state, exit, has_forked);
   const std::string how = fmt::format("ended by itself with exit code {}", exit.code);
   env.log.event("supervisor", fmt::format("{} {}", name_of(state), how));
-  if (!sleep_unless_stopped(env, backoff(service, state.short_lives))) return false;
+  if (!back_off(env, state)) return false;
   // A machine goes down with its only program, and the nemesis starts it again.
   const bool is_whole_machine =
       states_.size() == 1 && service.restart == Restart::always && !service.restart_delay;
@@ -225,6 +219,21 @@ bool Supervisor::handle_exit(Env& env, State& state, const Exit& exit) {
   return false;
 }
 
+// Adds to the delay before a restart. Docker doubles that delay while a container keeps exiting.
+// Here it stops at 3.2 s, so that it takes little of the time for recovery. Returns false if the
+// machine is shutting down.
+bool Supervisor::back_off(Env& env, const State& state) const {
+  const int steps = (1 << std::clamp(state.short_lives - 1, 0, 5)) - 1;
+  if (state.service.program.container) return sleep_unless_stopped(env, kRestartDelay * steps);
+  if (state.service.restart_delay || shared_.runner.system().has_former_rules) return true;
+  // Other services have tighter limits than containers, so the end of the storm ends their wait.
+  const Phase phase = shared_.phase;
+  for (int step = 0; step < steps && shared_.phase == phase; ++step) {
+    if (!sleep_unless_stopped(env, kRestartDelay)) return false;
+  }
+  return true;
+}
+
 void Supervisor::record_exit(State& state, const Exit& exit, bool has_forked) {
   const Service& service = state.service;
   scenarios::RunContext& context = shared_.context;
@@ -235,8 +244,7 @@ void Supervisor::record_exit(State& state, const Exit& exit, bool has_forked) {
   const std::string last_lines = state.output_since_start.show(name);
   const char* const hint = has_forked ? kBackgroundHint : "";
   state.trouble = fmt::format("it {}{}", how, hint);
-  state.last_exit =
-      fmt::format("exit code {}{}{}", exit.code, scenarios::reason_suffix(words), hint);
+  state.last_exit = fmt::format("exit code {}{}{}", exit.code, cause_suffix(words), hint);
   shared_.last_exit_at = context.world.now();
   shared_.last_exit = fmt::format("{}{}; it printed last: {}", what, hint, state.output.last());
   if (shared_.phase == Phase::starting) {
@@ -402,10 +410,15 @@ Supervisor::NotReady Supervisor::not_ready(const State& state) const {
   } else if (why.empty()) {
     why = state.service.once ? "it has not completed" : "its health check has not finished";
   }
+  // The last line of a service that still prints would differ from run to run.
+  const bool hangs =
+      is_running(state) && state.last_words.text(shared_.context.world.now()).empty();
   return {.service = name,
           .why = fmt::format("{} is not ready: {}", name, why),
           .last_lines = state.output.show(name) + state.check_output.show("its health check"),
-          .is_waiting = !state.has_started};
+          .is_waiting = !state.has_started,
+          .gist = scenarios::reason_suffix(state.check_output.last()) +
+                  (hangs ? scenarios::reason_suffix(state.output_since_start.last()) : "")};
 }
 
 std::string Supervisor::last_lines() const {

@@ -42,6 +42,8 @@ struct Supervision {
   // The number of setup commands, and of jobs that run once, that are under way on all machines.
   int running_setups = 0;
   Duration shortest_sleep = {};  // As Observer::shortest_sleep(), where faults may strike.
+  // It may change the program of a service before each start. It may be empty.
+  std::function<void(sim::Machine&, packaged::Program&)> prepare = {};
 };
 
 class Supervisor {
@@ -68,6 +70,7 @@ class Supervisor {
     std::string why;          // "n1 is not ready: port 80 ..."
     std::string last_lines;   // The service and its check printed these.
     bool is_waiting = false;  // For another service, which is the cause.
+    std::string gist = {};    // Tells causes apart, as reason_suffix() does.
   };
   bool is_ready() const;
   // Prefers a service that has started. REQUIRES: !is_ready().
@@ -136,6 +139,7 @@ class Supervisor {
   packaged::Program program_of(State& state, Exit& exit);
   // Returns false if the service is not to run again.
   bool handle_exit(Env& env, State& state, const Exit& exit);
+  bool back_off(Env& env, const State& state) const;
   bool is_finished_job(const State& state) const;
   void record_exit(State& state, const Exit& exit, bool has_forked);
   bool is_running(const State& state) const;

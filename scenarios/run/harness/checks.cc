@@ -1,10 +1,14 @@
 // Tested by tests/scenarios/programs/test_workloads.py and test_antithesis.py.
 #include "scenarios/run/harness/checks.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "core/base/text.h"
+#include "scenarios/run/deployment/exits.h"
+#include "scenarios/run/deployment/storm/aimed_resets.h"
 #include "scenarios/run/harness/json_lines.h"
 
 namespace keelson::programs {
@@ -24,10 +28,31 @@ std::uint64_t disk_errors_so_far(sim::World& world) {
   return errors;
 }
 
+// A command that has heard no server since the reset cannot have seen a wrong reply.
+void excuse_honest_error(Deployment& deployment, const std::string& machine, Command& command) {
+  command.on_end = [&deployment, machine, began = deployment.context().world.now(),
+                    on_end = std::move(command.on_end)](CommandResult result) {
+    const AimedResets* const resets = deployment.aimed_resets();
+    const auto victim = resets != nullptr ? resets->last_strike_at(machine) : std::nullopt;
+    const bool has_failed = result.end == CommandResult::End::exited && result.exit_code != 0 &&
+                            result.exit_code != kTryAgain;
+    if (has_failed && victim && victim->reset_at >= began &&
+        (!victim->has_gone_on || ends_with_network_error(result.output))) {
+      deployment.context().report.warn(fmt::format(
+          "a command on {} gave up when 'aimed_reset' broke its connection, which is no failure",
+          machine));
+      result.end = CommandResult::End::cancelled;
+      result.passed_on_error = true;
+    }
+    on_end(result);
+  };
+}
+
 }  // namespace
 
 std::shared_ptr<RunningCommand> start_check(Deployment& deployment, const std::string& machine,
                                             Command command) {
+  excuse_honest_error(deployment, machine, command);
   if (!deployment.system().host(machine).has_faults) {
     return deployment.start(machine, std::move(command));
   }

@@ -15,7 +15,8 @@ namespace keelson::programs {
 inline constexpr int kTryAgain = 75;
 
 // Starts a command whose exit code is a verdict. If it fails while the storm makes disks return
-// errors, on a machine that has faults, it is not to blame, and counts as cancelled.
+// errors, on a machine that has faults, it is not to blame, and counts as cancelled. The same holds
+// if it only passes on the error that `aimed_reset` gave it.
 std::shared_ptr<RunningCommand> start_check(Deployment& deployment, const std::string& machine,
                                             Command command);
 

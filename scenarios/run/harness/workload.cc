@@ -5,15 +5,16 @@
 
 #include <algorithm>
 #include <boost/algorithm/string/replace.hpp>
-#include <boost/json.hpp>
 #include <utility>
 
 #include "scenarios/checker/history_checker.h"
 #include "scenarios/protocols/base/timed_operations.h"
 #include "scenarios/run/harness/checks.h"
+#include "scenarios/run/harness/history_progress.h"
 #include "scenarios/run/harness/json_lines.h"
 #include "scenarios/stage/printed_text.h"
 #include "sim/kernel/channel.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::programs {
 
@@ -21,15 +22,8 @@ namespace {
 
 using scenarios::AssertionType;
 
-bool completes_with_ok(std::string_view line) {
-  boost::system::error_code failed;
-  const boost::json::value value = boost::json::parse(line, failed);
-  if (failed || !value.is_object()) return false;
-  return std::ranges::any_of(value.get_object(), [](const auto& member) {
-    const bool is_type = member.key() == "type" || member.key() == "event";
-    return is_type && (member.value() == "ok" || member.value() == ":ok");
-  });
-}
+// Replicas may lag, so final reads that have begun to succeed get at least this long.
+constexpr Duration kFinalReadsWithin = std::chrono::seconds(60);
 
 // Unlike the checker's own report, this also reads well where line ends are shown as blanks.
 std::string describe_anomalies(const checker::CheckOptions& options,
@@ -118,11 +112,26 @@ class WorkloadRun final : public Extension {
 
   void on_end() override {
     begin(Phase::final);
-    const Duration within = deployment_.system().answer_within;
-    (void)context_.run_until([this] { return all(&Copy::is_done); }, now() + within);
+    const sim::TrueTime began = now();
+    const Duration within = deployment_.time_to_recover();
+    const auto are_done = [this, &machine = deployment_.machine(workload_.machine)] {
+      if (context_.world.network().live_connections(machine) > 0) connected_at_ = now();
+      return all(&Copy::is_done);
+    };
+    (void)context_.run_until(are_done, began + within);
+    const bool must_finish = !deployment_.system().has_former_rules && all(&Copy::has_worked);
+    const auto still_reads = [&](const Copy& copy) {
+      const sim::TrueTime half = began + within / 2;
+      return !copy.is_done && (copy.wrote_at < half || !is_steady(copy, half));
+    };
+    if (must_finish && within < kFinalReadsWithin && std::ranges::any_of(copies_, still_reads)) {
+      (void)context_.run_until(are_done, began + kFinalReadsWithin);
+    }
+    const Duration waited = now() - began;
     stop();
     check_history();
     demand_progress("after the storm", within);
+    if (must_finish) demand_end(began, waited);
   }
 
  private:
@@ -136,7 +145,22 @@ class WorkloadRun final : public Extension {
     bool has_worked = false;  // In this phase, it has done so or, without a history, exited with 0.
     bool is_done = false;     // It has completed the final phase.
     std::string trouble = {};
+    // When an operation last succeeded, when a write did, and when a read or the copy failed.
+    sim::TrueTime succeeded_at = {};
+    sim::TrueTime wrote_at = {};
+    sim::TrueTime failed_at = {};
+    bool is_unanswered = false;  // Its last line is not that of a success.
   };
+
+  // A workload may ignore its phase, and go on for ever. The system is not to blame for that.
+  static bool is_steady(const Copy& copy, sim::TrueTime since) {
+    return copy.succeeded_at >= since && copy.failed_at < since;
+  }
+
+  // Nor is it to blame if a workload has had all its answers, and just sleeps.
+  bool is_idle(const Copy& copy, sim::TrueTime since) const {
+    return !copy.is_unanswered && copy.failed_at < since && connected_at_ < since;
+  }
 
   sim::TrueTime now() const { return context_.world.now(); }
 
@@ -208,7 +232,17 @@ class WorkloadRun final : public Extension {
     }
     if (phase_ == Phase::storm) early_check_.add(name_of(copy), line);
     operations_.add_line(line, lines_, now(), name_of(copy));
-    if (!copy.has_ok && completes_with_ok(line)) copy.has_ok = copy.has_worked = true;
+    note_progress(copy, progress_.add(line, name_of(copy)));
+  }
+
+  void note_progress(Copy& copy, HistoryProgress::Step step) const {
+    using Step = HistoryProgress::Step;
+    if (step == Step::failed_to_read) copy.failed_at = now();
+    if (step == Step::wrote) copy.wrote_at = now();
+    copy.is_unanswered = step != Step::read && step != Step::wrote;
+    if (copy.is_unanswered) return;
+    copy.succeeded_at = now();
+    copy.has_ok = copy.has_worked = true;
   }
 
   void ended(Copy& copy, const CommandResult& result) {
@@ -223,7 +257,12 @@ class WorkloadRun final : public Extension {
     }
     if (checker_) checker_->end_client(name_of(copy));
     if (phase_ == Phase::storm) early_check_.add(name_of(copy), std::nullopt);
-    if (has_exited) copy.trouble = describe_with_output(result);
+    if (has_exited) {
+      copy.trouble = describe_with_output(result);
+      if (!result.succeeded()) copy.failed_at = now();
+    } else if (const std::string line = scenarios::last_line_of(result.output); !line.empty()) {
+      copy.trouble = "is still running; it printed last: " + excerpt(line);
+    }
     const bool has_succeeded = result.succeeded() && (!checker_ || copy.has_ok);
     copy.has_worked |= has_succeeded;
     if (has_exited) context_.report.checked("workload");
@@ -249,6 +288,24 @@ class WorkloadRun final : public Extension {
     }
   }
 
+  void demand_end(sim::TrueTime began, Duration waited) {
+    for (const Copy& copy : copies_) {
+      if (copy.is_done || context_.report.failed()) continue;
+      const sim::TrueTime half = began + waited / 2;
+      if (is_steady(copy, half) || is_idle(copy, half)) {
+        context_.report.warn(fmt::format(
+            "workload {} did not exit in its final phase, so it may not have read everything",
+            name_));
+        continue;
+      }
+      context_.fail(
+          "answer within", "unfinished final phase: " + name_,
+          fmt::format(
+              "after the storm, workload {} did not finish its final phase within {}: it {}",
+              name_of(copy), scenarios::say(waited), copy.trouble));
+    }
+  }
+
   void check_history() {
     if (checker_ && !context_.report.failed()) take(checker_->check());
   }
@@ -261,6 +318,8 @@ class WorkloadRun final : public Extension {
     }
     context_.report.count("operations of workloads", conclusion.operations);
     context_.report.evidence().operations += conclusion.operations;
+    context_.report.evidence().promises.try_emplace("history", 0);
+    if (progress_.has_read_back()) context_.report.checked("history");
     // A gate in which no history could be decided has checked nothing.
     tally(deployment_, AssertionType::sometimes, fmt::format("the history of {} is decided", name_),
           conclusion.kind != Kind::unknown);
@@ -290,6 +349,8 @@ class WorkloadRun final : public Extension {
   TimedOperations operations_;
   std::optional<checker::HistoryChecker> checker_;
   EarlyCheck early_check_;
+  HistoryProgress progress_;
+  sim::TrueTime connected_at_;  // When its machine last had a connection in the final phase.
   Phase phase_ = Phase::stopped;
   std::uint64_t starts_ = 0;
   std::uint64_t lines_ = 0;

@@ -57,7 +57,11 @@ Request read_request(const Keys& keys, const std::vector<Host>& machines) {
                   .until = keys.text("until", "\n"),
                   .expect = keys.text("expect"),
                   .must_grow = keys.flag("must_grow", false),
-                  .only_one = keys.text("only_one")};
+                  .only_one = keys.text("only_one"),
+                  .is_strict = keys.flag("strict", false)};
+  if (request.is_strict && (request.expect.empty() || !request.only_one.empty())) {
+    keys.refuse("strict", "needs 'expect', and does not go with 'only_one'");
+  }
   const std::string_view key = keys.has("get") ? "get" : "to";
   if (key == "get") read_url(keys, request);
   request.to = read_server(keys, key, request.to, machines);
@@ -133,7 +137,8 @@ StoreRequests read_store(const Keys& keys, const std::vector<Host>& machines) {
     store.servers.push_back(read_server(keys, "to", address, machines));
   }
   if (store.servers.empty()) keys.refuse("to", "must name a machine and a port, such as n1:6379");
-  const std::size_t sessions = std::max<std::size_t>(3, store.servers.size());
+  const std::size_t sessions = std::max<std::size_t>(3, 2 * store.servers.size());
+  store.has_default_sessions = !keys.has("sessions");
   store.sessions =
       static_cast<std::size_t>(keys.number("sessions", static_cast<std::int64_t>(sessions)));
   store.uses_grpc = keys.word("api") == "grpc";

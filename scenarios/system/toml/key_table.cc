@@ -18,6 +18,7 @@
 #include "scenarios/system/system.h"
 #include "scenarios/system/toml/toml_keys.h"
 #include "scenarios/system/toml/variables.h"
+#include "scenarios/system/variants.h"
 
 namespace keelson::programs {
 
@@ -214,6 +215,8 @@ const KeyTable& request_table() {
     text("send", "nothing; it only connects", "What it sends to `to`."),
     text("until", "the end of a line", "How the reply ends. What follows is ignored."),
     text("expect", "any reply", "A string that the reply must contain."),
+    flag("strict", Request{}.is_strict, "A reply without `expect` fails the run even during the "
+         "storm, where it is otherwise a warning. For `get`, only status 200 counts as a reply."),
     flag("must_grow", Request{}.must_grow, "The first number in each reply must be larger than in "
          "the previous one, even during the storm."),
     text("only_one", "none", "A label. Among clients with the same label, only one at a time may "
@@ -228,7 +231,7 @@ const KeyTable& store_table() {
   static const KeyTable kTable{"store", "generated requests",
       "These keys are for a client with a [`protocol`](scenario-file.md#generated-requests).", {}, {
     text("model", "`\"kv\"`", "One of the protocol's models."),
-    number("sessions", 1, 100, "3, or one for each server",
+    number("sessions", 1, 100, "two for each server, and at least 3",
            "The number of concurrent sessions. They take turns among the servers."),
     number("reads", 0, 100, "44", "For `kv` and `register`: the percentage of reads."),
     word("api", {"json", "grpc"}, "`\"json\"`",
@@ -295,11 +298,11 @@ const KeyTable& storm_table() {
          "The time during which faults begin. If you set `shortest_fault` or `longest_fault`, "
          "the default is at least three times `longest_fault`. Drivers of a harness "
          "can make the storm longer."),
-    words("faults", fault_names(), "all but the clock jumps and `aimed_error`",
+    words("faults", fault_names(),
+          "all but the clock jumps, `aimed_error`, and "
+          "[those that destroy data](scenario-file.md#faults-that-destroy-data)",
           "The faults to use. Each strikes in nearly every run. The default is smaller for "
-          "[Compose files](compose.md#volumes-and-faults), for files with "
-          "[setup commands](scenario-file.md#faults-that-destroy-data), and for a "
-          "[lone command](command.md)."),
+          "[Compose files](compose.md#volumes-and-faults) and for a [lone command](command.md)."),
     words("without", fault_names(), "none", "Faults to leave out."),
     plain("lose_names", KeyType::flag, "as the file system does",
          "With `true`, a power loss can undo each change of a name by itself, unless its directory "
@@ -365,10 +368,21 @@ const KeyTable& accept_table() {
                      "linearizable", "must grow", "never printed", "one leader", "only one",
                      "program", "ready",
                      "replicas agree", "revisions", "sanitizer", "setup", "test command",
-                     "workload", "command", "check"},
+                     "workload", "command", "check", "expect"},
          kRequired, "The promise that the failure breaks."),
     text("text", kRequired, "A part of the failure's message."),
     text("reason", kRequired, "Why it is accepted, such as the number of its bug report."),
+  }};
+  return kTable;
+}
+
+const KeyTable& blind_spot_table() {
+  static const KeyTable kTable{"blind_spot", "[[blind_spot]]",
+      "The scenario is not meant to notice these [controls](verdicts.md#controls).", {}, {
+    words("controls", {kLostData, kRolledBackDisks, kRefusedWrites, kDeadServer}, kRequired,
+          "The controls to leave out."),
+    text_or_texts("on", "all", "For `dead_server`: names or patterns of machines."),
+    text("reason", kRequired, "Why that is intended, such as \"it is a cache\"."),
   }};
   return kTable;
 }
@@ -492,6 +506,7 @@ const KeyTable& top_table() {
     table("leader", leader_table(), "How to tell the leader, which faults prefer."),
     table("promises", promises_table(), "What the system must keep."),
     tables("accept", accept_table(), "Known failures that must not hide new ones."),
+    tables("blind_spot", blind_spot_table(), "What the scenario is not meant to notice."),
     table("antithesis", antithesis_table(), "Runs the system's test commands."),
     table("aws", aws_table(), "Simulates S3, DynamoDB, SQS and SNS, with their faults."),
   }};

@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "core/base/text.h"
+#include "scenarios/system/toml/host_keys.h"
+#include "scenarios/system/variants.h"
 
 namespace keelson::programs {
 
@@ -42,10 +44,25 @@ void read_may_crash(const Keys& promises, System& system) {
   }
 }
 
+BlindSpot read_blind_spot(const Keys& keys, const System& system) {
+  BlindSpot spot{.controls = keys.words("controls"),
+                 .machines = read_machine_names(keys, "on", system),
+                 .reason = keys.text("reason")};
+  if (keys.has("controls") && keys.texts("controls").empty()) keys.refuse("controls", "is empty");
+  if (keys.has("reason") && without_margins(spot.reason).empty()) keys.refuse("reason", "is empty");
+  if (keys.has("on") && spot.controls != Texts{kDeadServer}) {
+    keys.refuse("on", "is only for the control dead_server, as the others strike all machines");
+  }
+  return spot;
+}
+
 }  // namespace
 
 void read_known_failures(const Keys& file, System& system) {
   read_may_crash(file.one("promises"), system);
+  for (const Keys& keys : file.each("blind_spot")) {
+    system.blind_spots.push_back(read_blind_spot(keys, system));
+  }
   for (const Keys& keys : file.each("accept")) {
     for (const char* const key : {"text", "reason"}) {
       if (keys.has(key) && without_margins(keys.text(key)).empty()) keys.refuse(key, "is empty");

@@ -1,4 +1,4 @@
-// Reads the keys by which a file says which failures are no news: `may_crash` and [[accept]].
+// Reads the keys by which a file says what is no news: `may_crash`, [[accept]] and [[blind_spot]].
 #pragma once
 
 #include "scenarios/system/system.h"

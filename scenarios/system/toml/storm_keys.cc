@@ -43,13 +43,15 @@ void read_fault_list(const Keys& keys, System& system) {
     system.faults.push_back(name);
     system.named_faults.push_back(name);
   }
-  // A new disk can get the files of a setup again, but not what the setup told the services.
-  if (!system.setup.empty() && !system.has_named_fault("wiped_disk")) {
-    std::erase(system.faults, "wiped_disk");
-  }
   for (const std::string& name : keys.words("without")) {
     std::erase(system.faults, name);
   }
+}
+
+void limit_former_faults(const Keys& keys, System& system) {
+  if (keys.has("faults") || keys.has("script")) system.former_faults.clear();
+  if (!system.setup.empty()) std::erase(system.former_faults, "wiped_disk");
+  for (const std::string& name : keys.words("without")) std::erase(system.former_faults, name);
 }
 
 // A file that lists its faults, or names an aimed one, has those alone.
@@ -113,13 +115,14 @@ Action read_action(const Keys& keys, std::string name, const System& system) {
 // An aimed fault is only a well-timed form of another, so a system that survives the one must
 // survive both.
 void allow_occasional_faults(System& system) {
-  system.occasional_faults = {kAimedPark, kAimedPause, kAimedKill, kAimedCrash};
+  system.occasional_faults = {kAimedPark, kAimedPause, kAimedKill, kAimedCrash, kAimedReset};
 }
 
 void read_storm(const Keys& file, System& system) {
   const Keys keys = file.one("storm");
   read_file_system(keys, system);
   read_fault_list(keys, system);
+  limit_former_faults(keys, system);
   limit_occasional_faults(keys, system);
   read_lengths(keys, system);
   read_density(keys, system);

@@ -151,6 +151,7 @@ Result<System> read_system(const std::string& path) {
   std::error_code ignored;
   System system;
   allow_occasional_faults(system);
+  system.former_faults = damaging_faults();
   extend_system(keys, std::filesystem::absolute(path, ignored).parent_path(), system);
   const bool is_observed =
       !system.clients.empty() || !system.extensions.empty() || system.antithesis.is_on ||

@@ -200,7 +200,8 @@ int run_gate(const GateOptions& options) {
   const CampaignOptions campaign{.workers = options.workers,
                                  .runs = CampaignOptions::Runs::twice_in_two_processes,
                                  .out_directory = options.out_directory,
-                                 .time_ms = options.seeds == 0 ? options.time_ms : 0};
+                                 .time_ms = options.seeds == 0 ? options.time_ms : 0,
+                                 .has_controls = !options.skips_controls};
   report.scenarios = run_campaign(
       campaign, [&] { return source.next(); }, options.seeds,
       [&](const Outcome& outcome) { source.on_outcome(outcome); });

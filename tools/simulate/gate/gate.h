@@ -29,6 +29,7 @@ struct GateOptions {
   std::string out_directory = "out/gate";
   bool json = false;
   bool verbose = false;
+  bool skips_controls = false;
 };
 
 // Returns the exit code.

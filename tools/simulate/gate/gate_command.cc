@@ -110,6 +110,9 @@ void add_gate(cli::Command& app, Command& chosen) {
            "Time limit for shrinking each kind of failure, or 0 not to shrink", 0);
   add_limit(command, flags->limit);
   add_faults_flag(command);
+  if (this_program().read_scenario != nullptr) {
+    command.add_switch("--no-controls", options.skips_controls, "Do not look for blind spots");
+  }
   command.add("--junit FILE", options.junit_file, "Write a JUnit XML report").by_default("none");
   command.add("--out DIR", options.out_directory, "Directory for the files of failures");
   command.add_switch("--verbose", options.verbose, kVerboseHelp);

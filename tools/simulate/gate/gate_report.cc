@@ -337,6 +337,7 @@ Result<void> merge_into(GateReport& report, const GateReport& shard) {
     } else {
       add(*known, each);
       known->add_findings(each.findings);
+      if (known->controls.empty()) known->controls = each.controls;
     }
   }
   // Every shard runs all of them, but perhaps on another kind of machine. The worst result counts.

@@ -97,6 +97,9 @@ std::string full_text(const GateReport& report, const Summary& all, ExitCode cod
     text += fmt::format("{:20} {:>7} seeds, {:>9.0f} virtual seconds: {}\n", each.scenario,
                         each.seeds, seconds_number(each.virtual_ns), bound(each, report, code));
     if (each.evidence.is_counted) text += "  evidence: " + say_evidence(each) + "\n";
+    if (const std::string noticed = say_controls(each.controls); !noticed.empty()) {
+      text += " " + noticed + "\n";
+    }
     text += caveats_as_text(each) + tests_as_text(each);
     if (const std::string covered = say_coverage(each); !covered.empty())
       text += " " + covered + "\n";

@@ -66,6 +66,10 @@ std::string why_no_fault(const Summary& summary) {
 }
 
 std::string why_unchecked(const std::string& promise) {
+  if (promise == "history" || promise == "linearizable") {
+    return fmt::format(
+        "the promise '{}' is unchecked, because no acknowledged write was read again", promise);
+  }
   const char* const cause = promise == "one leader"
                                 ? "no probe saw the leader change; run more seeds, or allow faults "
                                   "that outlast an election "
@@ -114,6 +118,11 @@ std::vector<std::string> missing_evidence(const Summary& summary) {
   }
   for (const auto& [promise, runs] : evidence.promises) {
     if (runs == 0) missing.push_back(why_unchecked(promise));
+  }
+  if (is_blind_to_all(summary.controls)) {
+    missing.emplace_back(
+        "the scenario noticed none of the controls; close its blind spots, or say in a "
+        "[[blind_spot]] why they are intended");
   }
   return missing;
 }
@@ -171,7 +180,7 @@ std::string caveats_as_text(const Summary& summary) {
     if (runs > 0) text += fmt::format("  accepted in {}: {}\n", counted(runs, "seed"), entry);
   }
   for (const std::string& warning : warnings_of(summary)) text += "  warning: " + warning + "\n";
-  return text;
+  return text + blind_spots_as_text(summary.controls);
 }
 
 json::value evidence_as_json(const Evidence& evidence) {

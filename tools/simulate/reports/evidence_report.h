@@ -19,7 +19,7 @@ std::vector<std::string> warnings_of(const Summary& summary);
 // Returns "120 operations, 9 faults (6 crash, 3 pause), and checks of 'program' and 'history'".
 std::string say_evidence(const Summary& summary);
 
-// Returns indented lines with the accepted failures and the warnings.
+// Returns indented lines with the accepted failures, the warnings and the blind spots.
 std::string caveats_as_text(const Summary& summary);
 
 boost::json::value evidence_as_json(const scenarios::Evidence& evidence);

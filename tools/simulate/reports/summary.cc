@@ -177,6 +177,7 @@ std::string to_json(const Summary& summary) {
                             {"counts", json::value_from(summary.counts)},
                             {"evidence", evidence_as_json(summary.evidence)},
                             {"command", findings_as_json(summary.findings)},
+                            {"controls", controls_as_json(summary.controls)},
                             {"missing_evidence", json::value_from(missing_evidence(summary))},
                             {"warnings", json::value_from(warnings_of(summary))}};
   return printable_json(object);
@@ -226,6 +227,7 @@ Result<Summary> summary_from_json(const std::string& text) {
   summary.counts = json::value_to<Counts>(object->at("counts"));
   summary.evidence = evidence_in(*object);
   summary.findings = findings_in(*object);
+  summary.controls = controls_in(*object);
   return summary;
 }
 

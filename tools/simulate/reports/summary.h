@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "tools/simulate/reports/control_report.h"
 #include "tools/simulate/workers/outcome.h"
 
 namespace keelson::simulate {
@@ -42,6 +43,7 @@ struct Summary {
   std::vector<std::string> vacuities;    // One sentence each.
   scenarios::Evidence evidence;
   std::optional<scenarios::Findings> findings;  // Set for a tested command.
+  ControlResults controls;
 
   struct ReproFile {
     std::uint64_t seed = 0;

@@ -59,7 +59,7 @@ std::string say_verdict(const Summary& summary) {
                            : command->check.empty() ? "the command passed"
                                                     : "the check passed";
   return fmt::format("Held: {} in {}{}, with {}.{}", held, seeds, except, say_evidence(summary),
-                     say_coverage(summary));
+                     say_coverage(summary) + say_controls(summary.controls));
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 
 #include "core/base/check.h"
 #include "scenarios/stage/printed_text.h"
+#include "tools/simulate/runs/control_runs.h"
 #include "tools/simulate/runs/diagnoses.h"
 #include "tools/simulate/runs/divergence.h"
 #include "tools/simulate/this_program.h"
@@ -71,6 +72,9 @@ class Campaign {
     }
     if (jobs_expected_ != 1 || since_ns(start_) < kQuickRunNs) {
       for (Summary& summary : summaries_) diagnose_failures(pool_, summary, times_, is_terminal());
+    }
+    if (options_.has_controls) {
+      for (Summary& summary : summaries_) run_controls(pool_, summary, times_, is_terminal());
     }
     if (is_terminal()) std::fprintf(stderr, "\r\033[K");
     for (Summary& summary : summaries_) summary.wall_ns = since_ns(start_);

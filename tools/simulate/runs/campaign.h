@@ -25,6 +25,7 @@ struct CampaignOptions {
   std::string out_directory = {};
   bool progress = true;  // It goes to stderr.
   std::int64_t time_ms = 0;  // How long jobs will be handed out; 0 if time is not what ends them.
+  bool has_controls = false;  // The controls of each scenario follow its seeds.
 };
 
 // Hands out what to run next, until it returns nothing.

@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/stage/controls.h"
 #include "tools/files.h"
+#include "tools/simulate/runs/command_scenario.h"
 #include "tools/simulate/runs/faults_flag.h"
 #include "tools/simulate/runs/repro_location.h"
 #include "tools/simulate/this_program.h"
@@ -18,6 +20,13 @@ Result<sim::Repro> read_repro(const std::string& path) {
   repro->scenario = locate_scenario(*repro, path);
   if (const auto scenario = look_up_scenario(repro->scenario); !scenario) {
     return Error{ErrorCode::invalid_argument, path + ": " + scenario.error().message};
+  }
+  if (!repro->rules.empty() && repro->rules != sim::kPresentRules) {
+    return Error{ErrorCode::invalid_argument, path + ": its 'rules' are those of a later release"};
+  }
+  // As a choice, the former rules reach every worker, and `shrink` drops them if it can.
+  if (repro->rules.empty() && is_scenario_file(repro->scenario) && !command_in(repro->scenario)) {
+    repro->choices[scenarios::kFormerRulesStream] = {{.nth = 0, .value = 1}};
   }
   return repro;
 }

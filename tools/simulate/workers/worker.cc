@@ -234,6 +234,7 @@ void write_repro(const std::string& path, const Outcome& outcome, const sim::Cho
   repro.inputs = inputs_of(outcome.scenario);
   repro.location = location_of(outcome.scenario, path);
   repro.faults = outcome.struck;
+  if (is_scenario_file(outcome.scenario)) repro.rules = sim::kPresentRules;
   repro.choices = choices.recorded();
   const auto written = files::write(path, sim::to_text(repro));
   if (!written) fmt::print(stderr, "{}\n", written.error().message);

@@ -49,6 +49,7 @@ void AimedFaults::add_brief_parks() {
 
 void AimedFaults::turn_on(std::vector<std::string> kinds, Duration longest_interval) {
   kinds_ = std::move(kinds);
+  std::erase(kinds_, kAimedReset);  // It strikes no system call.
   if (kinds_.empty()) return;
   weights_.assign(kinds_.size(), 20);
   constexpr std::int64_t kStrikesPerInterval[] = {1, 2, 4, 8};
@@ -121,11 +122,29 @@ std::optional<AimedFaults::Blow> AimedFaults::draw_blow(const Call& call, const 
   }
   sim::ChoiceStream& stream = *visits.stream;
   stream.begin_item();
-  if (!stream.chance(chance_per_million(call, visits))) return std::nullopt;
-  const std::uint64_t drawn = stream.choose_weighted(weights_);
+  Echo* const echo = echo_at(call);
+  const bool repeats =
+      echo != nullptr && world_.now() < echo->until && !echo->struck.contains(call.node);
+  if (!stream.chance(repeats ? 900'000 : chance_per_million(call, visits))) return std::nullopt;
+  std::vector<std::uint32_t> weights = weights_;
+  if (repeats) weights[echo->kind] = 1000;
+  const std::uint64_t drawn = stream.choose_weighted(weights);
+  if (echo != nullptr) {
+    if (!repeats) *echo = {.kind = drawn, .until = world_.now() + longest_, .struck = {}};
+    echo->struck.insert(call.node);
+  }
   if (kinds_[drawn] == kAimedError && (call.is_after || !call.site.is_on_disk)) return std::nullopt;
   weights_[drawn] = 1;
   return Blow{kinds_[drawn], draw_length(stream)};
+}
+
+// Replicas hide a recovery that destroys data, unless it goes wrong on several of them. So a blow
+// at a recovering machine is likely to strike the others at the same site. Returns null for a call
+// that is no part of a recovery.
+AimedFaults::Echo* AimedFaults::echo_at(const Call& call) {
+  if (!call.site.is_on_disk || roles_ == nullptr || !roles_->is_recovering(call.node))
+    return nullptr;
+  return &echoes_[{call.site.name, call.is_after}];
 }
 
 void AimedFaults::carry_out(const Blow& blow, std::size_t node) {

@@ -63,10 +63,17 @@ class AimedFaults {
     std::string kind;
     Duration length;
   };
+  // A blow that has struck a machine at its disk while it recovered.
+  struct Echo {
+    std::size_t kind = 0;
+    sim::TrueTime until;
+    std::set<std::size_t> struck;
+  };
 
   void turn_on(std::vector<std::string> kinds, Duration longest_interval);
   std::optional<Blow> awaited_blow(const Call& call);
   std::optional<Blow> draw_blow(const Call& call, const std::string& place, Visits& visits);
+  Echo* echo_at(const Call& call);
   void carry_out(const Blow& blow, std::size_t node);
   std::uint32_t chance_per_million(const Call& call, const Visits& visits) const;
   Duration draw_length(sim::ChoiceStream& stream) const;
@@ -89,6 +96,7 @@ class AimedFaults {
   const Roles* roles_ = nullptr;
   ScriptWriter* writer_ = nullptr;
   std::optional<Awaited> awaited_;
+  std::map<std::pair<std::string, bool>, Echo> echoes_;  // By the site's name and `is_after`.
 };
 
 }  // namespace keelson::programs

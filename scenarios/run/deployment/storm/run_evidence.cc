@@ -12,12 +12,9 @@ namespace keelson::programs {
 
 namespace {
 
-// The built-in workloads count what they check.
+// These built-in workloads count what they check.
 constexpr std::pair<std::string_view, std::string_view> kPromisesOfCounts[] = {
-    {"operations judged", "linearizable"},
-    {"operations checked", "history"},
-    {"operations of workloads", "history"},
-    {"watch events checked", "revisions"}};
+    {"operations checked", "history"}, {"watch events checked", "revisions"}};
 
 bool had_effect(const scenarios::FaultRow& row, const sim::FaultLedger& ledger) {
   return row.effects[0].empty() || std::ranges::any_of(row.effects, [&](std::string_view kind) {

@@ -52,10 +52,12 @@ void ScriptPlayer::play_aimed() {
   const auto fits = [this](std::size_t node) {
     return std::ranges::count(nodes_meant_by(step().machines[0]), node) > 0;
   };
-  means_.aimed_faults.await(
-      {.step = &step(), .stream = &stream(), .fits = fits, .on_strike = [this](std::size_t node) {
-         advance(node);
-       }});
+  const auto on_strike = [this](std::size_t node) { advance(node); };
+  AimedFaults::Awaited awaited{
+      .step = &step(), .stream = &stream(), .fits = fits, .on_strike = on_strike};
+  if (step().fault != kAimedReset) return means_.aimed_faults.await(std::move(awaited));
+  CHECK(means_.aimed_resets != nullptr);
+  means_.aimed_resets->await(std::move(awaited));
 }
 
 void ScriptPlayer::play_on_nemesis(scenarios::FaultKind kind, const Nodes& nodes) {

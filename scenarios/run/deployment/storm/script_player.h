@@ -11,6 +11,7 @@
 
 #include "scenarios/run/deployment/roles.h"
 #include "scenarios/run/deployment/storm/aimed_faults.h"
+#include "scenarios/run/deployment/storm/aimed_resets.h"
 #include "scenarios/run/deployment/storm/operator_faults.h"
 
 namespace keelson::programs {
@@ -24,6 +25,7 @@ class ScriptPlayer {
     scenarios::Nemesis& nemesis;
     OperatorFaults& operator_faults;
     AimedFaults& aimed_faults;
+    AimedResets* aimed_resets = nullptr;
   };
 
   // Create it when the storm begins. The world does not run after it is gone.

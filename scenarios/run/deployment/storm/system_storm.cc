@@ -74,11 +74,19 @@ SystemStorm::SystemStorm(Deployment& deployment, Targets targets)
       nemesis_(world_, nemesis_targets(), draw_plan()),
       operator_faults_(deployment, nemesis_, targets_.nodes),
       aimed_faults_(deployment, nemesis_, targets_.nodes),
+      aimed_resets_(deployment, nemesis_, *roles_, script_writer_,
+                    targets_.tactics.aims_at_requests),
       named_faults_(world_, nemesis_),
       follow_ups_(
           world_, nemesis_, profile_,
           [this](FaultKind kind, sim::ChoiceStream& stream) { strike_follow_up(kind, stream); }),
-      script_player_(deployment, {*roles_, profile_, nemesis_, operator_faults_, aimed_faults_}) {
+      script_player_(deployment, {*roles_, profile_, nemesis_, operator_faults_, aimed_faults_,
+                                  &aimed_resets_}) {
+  // The check of a lone command must not find files from the future.
+  const bool is_lone_command = system_.search && system_.machines.size() == 1;
+  if (!system_.has_former_rules && !is_lone_command) {
+    clocks_.emplace(targets_.nodes, nemesis_.plan().conditions);
+  }
   operator_faults_.attach(script_writer_);
   aimed_faults_.attach(*roles_, script_writer_);
   if (targets_.tactics.aims_at_calls) aimed_faults_.add_occasional_faults(profile_);
@@ -88,6 +96,7 @@ SystemStorm::SystemStorm(Deployment& deployment, Targets targets)
   add_named_faults();
   named_faults_.schedule(system_.storm);
   follow_ups_.start(targets_.tactics.follow_ups_per_million);
+  rolling_isolation_.start(targets_.tactics.rolling_period);
   script_player_.start();
 }
 
@@ -142,6 +151,7 @@ void SystemStorm::before_begin(const scenarios::FaultAction& action) {
   script_writer_.add(action);
   targeting_.note(action);
   follow_ups_.note(action);
+  if (clocks_) clocks_->note(action);
   if (action.kind == FaultKind::pause) {
     hearing_order_.before_pause(targets_.nodes[action.targets[0]]->machine(), action);
   }
@@ -203,18 +213,25 @@ scenarios::Evidence::Counts SystemStorm::tried_faults() const {
   scenarios::Evidence::Counts tried = operator_faults_.counts();
   for (const auto& [name, count] : aimed_faults_.counts()) tried[name] = count;
   for (const auto& [kind, count] : nemesis_.begun()) tried[std::string(name_of(kind))] = count;
+  tried[kAimedReset] = aimed_resets_.losses().size();
   return tried;
 }
 
 void SystemStorm::hold(Duration span) {
   operator_faults_.heal();
+  if (clocks_) clocks_->undo_steps();
   nemesis_.hold(span);
 }
 
 void SystemStorm::heal() {
   script_player_.finish();
   operator_faults_.heal();
+  if (clocks_) clocks_->heal();
   nemesis_.heal_everything();
+}
+
+bool SystemStorm::is_busy() const {
+  return operator_faults_.is_busy() || (clocks_ && clocks_->is_any_frozen());
 }
 
 scenarios::NemesisTargets SystemStorm::nemesis_targets() {

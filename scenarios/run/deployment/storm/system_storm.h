@@ -9,14 +9,17 @@
 
 #include "scenarios/faults/nemesis.h"
 #include "scenarios/run/deployment/storm/aimed_faults.h"
+#include "scenarios/run/deployment/storm/aimed_resets.h"
 #include "scenarios/run/deployment/storm/follow_ups.h"
 #include "scenarios/run/deployment/storm/hearing_order.h"
 #include "scenarios/run/deployment/storm/named_faults.h"
 #include "scenarios/run/deployment/storm/operator_faults.h"
+#include "scenarios/run/deployment/storm/rolling_isolation.h"
 #include "scenarios/run/deployment/storm/script_player.h"
 #include "scenarios/run/deployment/storm/script_writer.h"
 #include "scenarios/run/deployment/storm/tactics.h"
 #include "scenarios/run/deployment/storm/targeting.h"
+#include "scenarios/run/deployment/storm/wrong_clocks.h"
 
 namespace keelson::programs {
 
@@ -41,8 +44,11 @@ class SystemStorm {
   void hold(Duration span);
   // Ends the storm, and undoes all faults.
   void heal();
-  // True while an operator's command runs.
-  bool is_busy() const { return operator_faults_.is_busy(); }
+  // True while an operator's command runs, or a clock is still frozen.
+  bool is_busy() const;
+  // Returns how much longer than usual the recovery may take.
+  Duration aftermath() const { return clocks_ ? clocks_->furthest_ahead() : Duration(); }
+  const AimedResets& aimed_resets() const { return aimed_resets_; }
   AimedFaults& aimed_faults() { return aimed_faults_; }
   // Returns how often each fault was begun, by its name. It may have had no effect.
   scenarios::Evidence::Counts tried_faults() const;
@@ -81,10 +87,13 @@ class SystemStorm {
   scenarios::Nemesis nemesis_;
   OperatorFaults operator_faults_;
   AimedFaults aimed_faults_;
+  AimedResets aimed_resets_;
   NamedFaults named_faults_;
   FollowUps follow_ups_;
+  RollingIsolation rolling_isolation_{world_, nemesis_, *roles_};
   ScriptPlayer script_player_;
   sim::DiskContent before_wipe_;
+  std::optional<WrongClocks> clocks_;  // Empty if clocks stay wrong.
 };
 
 }  // namespace keelson::programs

@@ -6,22 +6,46 @@
 
 namespace keelson::programs {
 
+namespace {
+
+// The period should be a little longer than an election, whose length is unknown.
+Duration draw_rolling_period(sim::ChoiceStream& stream, const System& system) {
+  // A file that names the fault, or says how dense faults are, has planned its own storm.
+  if (!system.has_fault("isolate") || system.has_named_fault("isolate") || system.fault_every)
+    return {};
+  constexpr std::int64_t kPercentOfLongest[] = {0, 8, 12, 16, 20, 25, 35, 50, 70};
+  const std::int64_t percent =
+      kPercentOfLongest[stream.rarely(250'000, std::size(kPercentOfLongest))];
+  if (percent == 0) return {};
+  return std::max(system.shortest_fault, system.longest_fault * percent / 100);
+}
+
+}  // namespace
+
 Tactics draw_tactics(sim::Choices& choices, const System& system) {
   const auto stream = [&](const char* name) -> sim::ChoiceStream& {
     return choices.stream(std::string("plan/tactics/") + name);
   };
   Tactics tactics;
+  // Linux itself adds 50 us of timer slack, and the time to wake up.
+  constexpr Duration kSlack = std::chrono::microseconds(100);
+  if (!system.control.empty()) return {.shortest_sleep = kSlack, .shortest_calm_sleep = kSlack};
   if (system.faults.empty()) return tactics;
   if (system.script.empty()) {
     tactics.prefers_roles = stream("roles").chance(750'000);
     constexpr std::uint32_t kFollowUps[] = {0, 500'000, 0, 900'000};
     tactics.follow_ups_per_million = sim::pick(stream("follow"), kFollowUps);
+    tactics.rolling_period = draw_rolling_period(stream("rolling"), system);
   }
   tactics.reorders_connections = stream("order").chance(750'000);
   tactics.aims_at_calls = !system.occasional_faults.empty() && stream("calls").chance(333'333);
   if (!tactics.aims_at_calls && system.shortest_fault == Duration::zero() &&
       system.has_fault("pause") && std::ranges::count(system.occasional_faults, kAimedPark) > 0) {
     tactics.parks_briefly = stream("parks").chance(250'000);
+  }
+  if (system.has_fault("reset_connections") &&
+      std::ranges::count(system.occasional_faults, kAimedReset) > 0) {
+    tactics.aims_at_requests = stream("requests").chance(500'000);
   }
   if (system.has_fault(kPreemption) && !system.has_named_fault(kPreemption)) {
     tactics.skips_preemption = stream("no_preemption").chance(750'000);
@@ -30,8 +54,7 @@ Tactics draw_tactics(sim::Choices& choices, const System& system) {
   if (system.has_fault("slow_machine") && stream("sleep").chance(875'000)) {
     tactics.shortest_sleep = std::chrono::milliseconds(1);
   }
-  // Linux itself adds 50 us of timer slack, and the time to wake up.
-  if (stream("slack").chance(875'000)) tactics.shortest_calm_sleep = std::chrono::microseconds(100);
+  if (stream("slack").chance(875'000)) tactics.shortest_calm_sleep = kSlack;
   tactics.shortest_sleep = std::max(tactics.shortest_sleep, tactics.shortest_calm_sleep);
   return tactics;
 }

@@ -19,6 +19,8 @@ struct Tactics {
   bool skips_preemption = false;      // Single steps take much real time.
   Duration shortest_sleep = {};       // So do threads that poll.
   Duration shortest_calm_sleep = {};  // The same before and after the storm.
+  bool aims_at_requests = false;      // Single requests and replies are lost (aimed_resets.h).
+  Duration rolling_period = {};  // If not 0, machines are cut off in turn (rolling_isolation.h).
 };
 
 Tactics draw_tactics(sim::Choices& choices, const System& system);

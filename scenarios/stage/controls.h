@@ -1,0 +1,48 @@
+// Controls test the test. A control is a run in which the simulator breaks the system on purpose.
+// If that run passes, the scenario has a blind spot.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "scenarios/stage/scenario.h"
+
+namespace keelson::scenarios {
+
+// The caller of a run fixes the first choice of these streams. No seed draws it.
+inline constexpr const char* kControlStream = "given/control";  // Its position, counted from 1.
+inline constexpr const char* kFormerRulesStream = "given/rules of 0.5";
+
+// Returns that choice, which is 0 unless the caller has fixed it.
+inline std::uint64_t given_choice(sim::Choices& choices, const char* stream, std::uint64_t bound) {
+  return choices.fixed_count() == 0 ? 0 : choices.stream(stream).rarely(1, bound);
+}
+
+// A run counts this when its control strikes.
+inline constexpr const char* kControlStruck = "controls that struck";
+
+struct Control {
+  std::string name;          // As a scenario file has it: "lost_data".
+  std::string damage;        // A clause that can follow "if": "all data were lost".
+  std::string advice;        // What a scenario that does not notice it lacks.
+  bool restarts = false;     // It tests nothing unless the servers come back.
+  std::string machine = {};  // Empty: it strikes all servers.
+  std::string excuse = {};   // If set, the blind spot is intended for this reason.
+};
+
+// A scenario with controls has this as its `run`.
+struct ControlledRun {
+  std::function<void(RunContext& context)> run;
+  std::vector<Control> controls;
+
+  void operator()(RunContext& context) const { run(context); }
+};
+
+inline std::vector<Control> controls_of(const Scenario& scenario) {
+  const auto* const controlled = scenario.run.target<ControlledRun>();
+  return controlled == nullptr ? std::vector<Control>() : controlled->controls;
+}
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,84 @@
+// Tested by tests/scenarios/programs/test_controls.py.
+#include "tools/simulate/reports/control_report.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "tools/simulate/reports/wording.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+using ControlKind = ControlResult::Kind;
+
+constexpr const char* kControlKindNames[] = {"noticed", "blind", "intended", "undecided"};
+
+std::size_t count_of_kind(const ControlResults& results, ControlKind kind) {
+  return static_cast<std::size_t>(std::ranges::count(results, kind, &ControlResult::kind));
+}
+
+}  // namespace
+
+bool is_blind_to_all(const ControlResults& results) {
+  return count_of_kind(results, ControlKind::noticed) == 0 &&
+         count_of_kind(results, ControlKind::blind) > 0;
+}
+
+std::string blind_spots_as_text(const ControlResults& results) {
+  std::string text;
+  for (const auto& [name, damage, kind, detail] : results) {
+    if (kind == ControlKind::blind) {
+      text += fmt::format("  blind spot '{}': this scenario would not notice if {}; {}\n", name,
+                          damage, detail);
+    } else if (kind == ControlKind::intended) {
+      text += fmt::format("  intended blind spot '{}': {}\n", name, detail);
+    } else if (kind == ControlKind::undecided) {
+      text += fmt::format("  the control '{}' showed nothing, because {}\n", name, detail);
+    }
+  }
+  return text;
+}
+
+std::string say_controls(const ControlResults& results) {
+  const std::size_t tried = results.size() - count_of_kind(results, ControlKind::intended);
+  if (tried == 0) return "";
+  std::vector<std::string> missed;
+  for (const ControlResult& each : results) {
+    if (each.kind == ControlKind::blind) missed.push_back(each.damage);
+  }
+  return fmt::format(" The scenario noticed {} of {}{}{}.",
+                     count_of_kind(results, ControlKind::noticed), counted(tried, "control"),
+                     missed.empty() ? "" : ", but would not notice if ",
+                     fmt::join(missed, ", or if "));
+}
+
+boost::json::value controls_as_json(const ControlResults& results) {
+  boost::json::array all;
+  for (const auto& [name, damage, kind, detail] : results) {
+    all.push_back(boost::json::object{{"name", name},
+                                      {"damage", damage},
+                                      {"result", kControlKindNames[static_cast<std::size_t>(kind)]},
+                                      {"detail", detail}});
+  }
+  return all;
+}
+
+ControlResults controls_in(const boost::json::object& owner) {
+  ControlResults results;
+  if (!owner.contains("controls")) return results;
+  for (const boost::json::value& each : owner.at("controls").as_array()) {
+    const auto text = [&](const char* field) { return std::string(each.at(field).as_string()); };
+    results.push_back({.name = text("name"), .damage = text("damage"), .detail = text("detail")});
+    for (std::size_t kind = 0; kind < std::size(kControlKindNames); ++kind) {
+      if (text("result") == kControlKindNames[kind])
+        results.back().kind = static_cast<ControlKind>(kind);
+    }
+  }
+  return results;
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,34 @@
+// Says what the controls (scenarios/stage/controls.h) have shown about a scenario.
+#pragma once
+
+#include <boost/json/fwd.hpp>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace keelson::simulate {
+
+struct ControlResult {
+  enum class Kind : std::uint8_t { noticed, blind, intended, undecided };
+
+  std::string name;
+  std::string damage;  // As in Control.
+  Kind kind = Kind::undecided;
+  // By kind: the promise that broke, what to add, the file's reason, or what went wrong.
+  std::string detail = {};
+};
+using ControlResults = std::vector<ControlResult>;
+
+// True if no control was noticed, although the file does not intend that.
+bool is_blind_to_all(const ControlResults& results);
+
+// Returns an indented line for each control that was not noticed.
+std::string blind_spots_as_text(const ControlResults& results);
+// Returns " It noticed 3 of 4 controls ...", or an empty text if none was run.
+std::string say_controls(const ControlResults& results);
+
+boost::json::value controls_as_json(const ControlResults& results);
+// Reads the member "controls" of `owner`, which earlier releases do not write.
+ControlResults controls_in(const boost::json::object& owner);
+
+}  // namespace keelson::simulate
