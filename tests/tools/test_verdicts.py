@@ -13,7 +13,7 @@ from tests.scenarios.programs.scenario_runs import NO_STORM, shell
 
 CLIENT = '[[client]]\nname = "c"\nprogram = "/bin/true"\nevery = "500ms"\n'
 KILLS = '[storm]\nlength = "3s"\nfaults = ["kill"]\n'
-GATE = ("gate", "--scenario", "my.toml", "--shrink", "0")
+GATE = ("gate", "--scenario", "my.toml", "--shrink", "0", "--no-controls")
 # A kill between the truncation and the write leaves the file empty.
 SAVER = '[[machine]]\nname = "n1"\ndata = ["/srv"]\nready = "true"\n' + shell("""
 [ -e /srv/state ] && [ ! -s /srv/state ] && echo "the state is empty"
@@ -138,7 +138,7 @@ def test_a_stored_failure_holds_only_if_its_faults_strike(sim, stored, old, new,
     shutil.copytree(stored / "stored", sim.folder / "stored")
     if not lists_faults:  # Earlier releases wrote it like this.
         repro = sim.folder / "stored" / "empty.repro"
-        repro.write_text(re.sub(r"(?m)^(fault|location|input): .*\n", "", repro.read_text()))
+        repro.write_text(re.sub(r"(?m)^(fault|location|input|rules): .*\n", "", repro.read_text()))
     sim.save(SAVER.replace(old, new))
     done = sim(*GATE, "--seeds", "1", "--regressions", "stored", expect=None)
     assert f"regression stored/empty.repro: {verdict}" in done.stdout

@@ -64,7 +64,12 @@ PYTHON = 'Traceback (most recent call last):\\n  File "connection.py", line 7, i
     (PYTHON % "KeyError: 7", 1, "KeyError: 7 at connection.py:7"),
     ("Exception in thread main java.lang.NullPointerException\\n", 1, "NullPointerException"),
     ("TypeError: x is undefined\\n\\nNode.js v20.1.0\\n", 1, "TypeError"),
-], ids=["go", "rust", "python", "java", "node"])
+    (PYTHON % "AssertionError: two leaders", 1, "two leaders"),
+    (PYTHON % "AssertionError: connection refused", 1, "connection refused"),
+    (PYTHON % "RuntimeError: the quorum has a negative timeout", 1, "negative timeout"),
+    ("panic: a connection reset the leader\\n", 2, "reset the leader"),
+    ("thread main panicked at src/main.rs:4:5:\\ndeadline is unreachable\\n", 101, "deadline"),
+], ids=["go", "rust", "python", "java", "node", "assertion", "quoting assertion", "words", "go words", "rust words"])
 def test_an_uncaught_error_is_a_crash(sim, words, code, shown):
     text = N1 + exits_once(words, code) + storm("step_wall_clock", "slow_machine")
     failure = sim.failure(text)

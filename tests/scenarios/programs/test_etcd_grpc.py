@@ -34,7 +34,8 @@ def test_the_share_of_reads_can_be_set(sim, reads):
     trace = sim.trace(system(keys=f'model = "register"\nreads = {reads}') + NO_STORM)
     requests = [line.text for line in trace.matching(" c-1") if line.machine == "c"]
     writes = sum("write" in each for each in requests)
-    assert len(requests) > 20 and (writes == 0 if reads else writes >= len(requests) - 3)
+    # After the storm, each session reads once before its last write and once after it.
+    assert len(requests) > 20 and (writes == 0 if reads else writes >= len(requests) - 6)
 
 
 def frame(kind, flags, stream, payload):

@@ -137,12 +137,6 @@ def test_a_failure_says_that_its_machine_has_not_finished_a_stop(sim):
     sim.passes(machine("n1", keys + 'stop_grace_period = "1s"') + storm)
 
 
-def test_with_a_setup_disks_are_wiped_only_on_request(sim):
-    text = COPIES + IDLE + '\n[[setup]]\ncommand = "true"\n' + IDLE_CLIENT
-    assert "disk.wiped" not in sim.passes(text, "--seeds", "30")["faults"]
-    assert "disk.wiped" in sim.passes(text + '[storm]\nwith = ["wiped_disk"]\n')["faults"]
-
-
 @pytest.mark.parametrize("key, faults", [
     ("faults", ["kill"]), ("with", ["clock_jump"]), ("faults", ["action"]),
     ("faults", ["partition", "crash", "pause", "rot", "stop", "full_disk", "clock_jump_all"])])

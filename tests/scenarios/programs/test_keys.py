@@ -26,6 +26,7 @@ BEFORE_KEY = {
     "invariant": MACHINE + '[[invariant]]\nname = "i"\ncommand = "true"\n',
     "test": MACHINE + '[test]\ncommand = "true"\n',
     "accept": MACHINE + '[[accept]]\npromise = "program"\ntext = "t"\nreason = "r"\n',
+    "blind_spot": MACHINE + '[[blind_spot]]\nreason = "r"\ncontrols = ["dead_server"] \n',
     "setup": MACHINE + '[[setup]]\ncommand = "true"\n',
     "action": MACHINE + '[[action]]\nname = "a"\ncommand = "true"\n',
     **{name: f"{MACHINE}[{name}]\n" for name in ("storm", "promises", "antithesis")},

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from tests.scenarios.programs.scenario_runs import IDLE_CLIENT, simulator  # noqa: F401
+from tests.scenarios.programs.scenario_runs import IDLE_CLIENT, shell, simulator  # noqa: F401
 from tests.scenarios.programs.small_cluster import CLUSTER, faults_of, storm
 from tests.support import commands
 
@@ -56,6 +56,22 @@ def test_a_replay_keeps_a_follow_up_and_its_machine_without_the_fault_before(sim
     assert trace.count("nemesis: ") == 2 and "nemesis: 1.000s: kill n3" in trace
 
 
+def test_in_some_default_storms_machines_are_cut_off_in_turn(sim):
+    trace = replay(sim, IDLE, "plan/tactics/rolling 0 4", "plan/rolling/1 0 3", "plan/rolling/2 0 1")
+    assert re.findall(r"nemesis: ([\d.]+)s: isolate (n.) for 600ms", trace) == [("0.600", "n3"), ("1.200", "n1")]
+    sim.trace_where(IDLE, lambda trace: len(trace.matching(": isolate n")) > 12)
+
+
+def test_a_blow_at_a_recovering_machine_is_repeated_at_the_others(sim):
+    script = "cd /srv; : >a; : >b; : >c; : >d; exec sleep 1000"
+    text = ('[[machine]]\nname = "n{{number}}"\ncount = 5\n' + shell(script) + IDLE_CLIENT
+            + '[storm]\nfaults = ["crash_all", "aimed_kill"]\nlength = "2s"\nevery = "2s"\n')
+    kills = [(seed, line.text.partition("aimed_kill n")[2].partition(",")[0])
+             for seed in range(1, 13) for line in sim.trace(text, seed).matching(": aimed_kill n")]
+    machines_by_site = collections.Counter((seed, kill[1:]) for seed, kill in set(kills))
+    assert sum(count >= 4 for count in machines_by_site.values()) >= 3
+
+
 # n1 prints the bytes of two connections in the order in which it reads them.
 LISTENER = r"""
 [[machine]]
@@ -102,12 +118,12 @@ def test_in_some_default_storms_threads_stop_often_and_briefly(sim):
 def aimed_faults(sim, keys):
     harmless = '"rot", "misdirected_write", "wiped_disk", "preemption"'
     text = CLUSTER + f'[storm]\nlength = "6s"\n{keys % harmless}\n'
-    struck = sim.report(text, "--seeds", "16")["evidence"]["faults"]
+    struck = sim.report(text, "--seeds", "16", "--no-controls")["evidence"]["faults"]
     return {name for name, count in struck.items() if name.startswith("aimed_") and count}
 
 
 def test_aimed_faults_join_the_default_storm_unless_their_plain_form_is_left_out(sim):
-    assert aimed_faults(sim, 'without = [%s, "pause", "aimed_crash"]') == {"aimed_kill"}
+    assert aimed_faults(sim, 'without = [%s, "pause", "aimed_crash", "reset_connections"]') == {"aimed_kill"}
     assert not aimed_faults(sim, 'without = [%s]\nfaults = ["kill", "crash", "pause"]')
 
 

@@ -183,8 +183,9 @@ def test_replicas_must_agree_after_healing(sim, command, words):
 def test_a_gate_whose_histories_decide_nothing_is_vacuous(sim):
     add = """printf '{"type":"%s","f":"add","value":%s}\\n' invoke $KEELSON_START ok $KEELSON_START"""
     sim.save(register_workload(add).replace("register", "set"))
-    report = sim.gate("--seeds", "1", expect=4)
-    without_faults, undecided = report["vacuities"]
+    report = sim.gate("--seeds", "1", "--no-controls", expect=4)
+    without_faults, unread, undecided = report["vacuities"]
+    assert "no acknowledged write was read again" in unread
     assert "no fault struck" in without_faults
     assert undecided == "my.toml: Sometimes 'the history of w is decided' was never true"
 
