@@ -40,7 +40,7 @@ std::string heading_of(const KeyTable& table) {
 std::string link_to(const KeyTable& table) {
   std::string anchor = "#keys-of-";
   for (const char letter : table.title) {
-    if (std::isalpha(letter & 0xff) != 0) anchor += letter;
+    if (std::isalpha(letter & 0xff) != 0 || letter == '_') anchor += letter;
     if (letter == ' ') anchor += '-';
   }
   return fmt::format("[{}]({})", heading_of(table), anchor);
