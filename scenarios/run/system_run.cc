@@ -20,6 +20,7 @@
 #include "scenarios/run/deployment/setup.h"
 #include "scenarios/run/deployment/storm/run_evidence.h"
 #include "scenarios/run/deployment/storm/system_storm.h"
+#include "scenarios/run/deployment/threads/service_threads.h"
 #include "scenarios/run/harness/antithesis.h"
 #include "scenarios/stage/clean_stop.h"
 #include "sim/disk/sim_disk.h"
@@ -62,6 +63,7 @@ class SystemRun : public Deployment {
     runner_.name_unsupported_calls();
     complete_evidence(context_, system_, storm_ ? storm_->tried_faults() : Counts());
     if (storm_) note_states_of_machines();
+    threads_.finish();
     if (scenarios::CleanStop::is_wanted(context_)) stop_cleanly();
   }
 
@@ -374,6 +376,7 @@ class SystemRun : public Deployment {
   Runner runner_{context_, system_, [this](const sim::Machine& host, packaged::Program& program) {
                    for (const auto& extension : extensions_) extension->prepare(host, program);
                    leader_watch_->prepare(host, program);
+                   threads_.prepare(host);
                  }};
   Supervision supervision_{context_, runner_,
                            [this](const Dependency& each) { return is_satisfied(each); }};
@@ -385,6 +388,8 @@ class SystemRun : public Deployment {
   std::shared_ptr<Roles> roles_;
   std::unique_ptr<LeaderWatch> leader_watch_;
   std::optional<SystemStorm> storm_;
+  ServiceThreads threads_{*this, supervision_, tactics_.slows_places,
+                          [this] { return storm_ ? &storm_->aimed_faults() : nullptr; }};
   sim::TrueTime held_until_;
   std::uint64_t first_preemption_rate_ = 0;
   bool is_storm_cut_short_ = false;

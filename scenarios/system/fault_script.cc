@@ -11,6 +11,7 @@
 #include "core/base/number.h"
 #include "core/base/text.h"
 #include "scenarios/system/fault_names.h"
+#include "scenarios/system/place_name.h"
 
 namespace keelson::programs {
 
@@ -161,6 +162,8 @@ std::string_view misfit_of_details(const ScriptStep& step) {
   }
   if (!is_aimed_fault(step.fault)) return step.site.empty() ? "" : "takes no site";
   if (step.site.empty()) return "needs a site, such as 'after fsync /data/log'";
+  if (place_of_step(step) && step.fault == kAimedError) return "needs a call, and not a place";
+  if (place_of_step(step) && step.is_after) return "can only strike before a place";
   return step.fault == kAimedError && step.is_after ? "can only strike before a call" : "";
 }
 

@@ -1,8 +1,9 @@
 # One library. Each folder is compiled by itself, so a change recompiles little.
 keelson_library(keelson_packaged keelson_sim keelson_tripwire ${CMAKE_DL_LIBS})
+target_link_libraries(keelson_packaged PRIVATE dw elf Zydis)
 file(GLOB start_sources CONFIGURE_DEPENDS start/*.cc)
 target_sources(keelson_packaged PRIVATE ${start_sources})
-foreach(folder calls core debugger descriptors files network processes time tracing)
+foreach(folder calls code core debugger descriptors files instruments network processes time tracing)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
   keelson_sort_by_name(sources)
   add_library(keelson_kernel_${folder} OBJECT ${sources})
@@ -36,3 +37,16 @@ add_custom_command(
   WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 target_sources(keelson_packaged PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/sdk_files.o)
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/sdk_files.o PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)
+# The agents for Python, Java and Node, too.
+set(agents ${CMAKE_CURRENT_SOURCE_DIR}/agents)
+set(scripts node_places.js python_places.py python_stacks.py)
+list(TRANSFORM scripts PREPEND ${agents}/ OUTPUT_VARIABLE script_paths)
+add_custom_command(
+  OUTPUT agents.o
+  COMMAND ${without_libc} -fPIC -shared -Wl,--hash-style=both,--no-undefined -o java_places.so ${agents}/java_places.cc
+  COMMAND ${CMAKE_COMMAND} -E copy ${script_paths} .
+  COMMAND ${CMAKE_LINKER} -r -z noexecstack -b binary -o agents.o java_places.so ${scripts}
+  DEPENDS ${agents}/java_places.cc ${script_paths}
+  WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+target_sources(keelson_packaged PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/agents.o)
+set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/agents.o PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)

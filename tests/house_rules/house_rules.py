@@ -39,11 +39,12 @@ CORE = RUNTIME + ["core/digest", "core/storage", "core/raft", "core/transport", 
                   "core/sns", "core/events", "core/placement", "core/recovery", "core/node"]
 STAGE = CORE + ["admin", "admin/backup", "sim"]
 # Each may include those before it.
-KERNEL = ["sim/kernel"] + [f"sim/kernel/{layer}" for layer in ("tracing", "core", "descriptors", "files", "network",
-                                                               "processes", "time", "calls", "debugger", "start")]
+KERNEL = ["sim/kernel"] + [f"sim/kernel/{layer}" for layer in ("tracing", "code", "core", "descriptors", "files", "network",
+                                                               "processes", "time", "calls", "instruments", "debugger", "start")]
 ANY_SYSTEM = ["sim", "scenarios/stage", "scenarios/faults", "scenarios/checker"]
 # The tester of other people's programs knows nothing of the node.
 TESTER = RUNTIME + ANY_SYSTEM + ["sim/kernel", "sim/kernel/files/root_folder.h", "sim/kernel/tracing/abilities.h",
+                                 "sim/kernel/code/authors.h", "sim/kernel/code/code_file.h",
                                  "scenarios/system", "core/aws_faults/fault.h"]
 PROTOCOLS = [f"scenarios/protocols/{folder.name}"
              for folder in sorted((pathlib.Path(__file__).resolve().parents[2] / "scenarios" / "protocols").iterdir())
@@ -82,6 +83,7 @@ MAY_INCLUDE = {
     "sim/posix": RUNTIME + ["sim", "sim/tripwire"],
     **{folder: RUNTIME + ["sim", "sim/tripwire", "sim/kernel/vdso", "sim/kernel/sdk", *KERNEL[:layer]]
        for layer, folder in enumerate(KERNEL)},
+    "sim/kernel/agents": [],
     "sim/kernel/sdk": [],
     "sim/kernel/vdso": [],
     "sim/tripwire": RUNTIME,
@@ -104,7 +106,7 @@ MAY_INCLUDE = {
     "scenarios/protocols/base": TESTER,
     **{folder: TESTER + ["core/digest", "core/http", "scenarios/protocols/base", "scenarios/protocols/http"] for folder in PROTOCOLS},
     "scenarios/protocols": TESTER + ["scenarios/protocols/base", *PROTOCOLS],
-    "scenarios/run/deployment": TESTER,
+    "scenarios/run/deployment": TESTER + ["sim/tripwire"],
     "scenarios/run/harness": TESTER + ["scenarios/run/deployment", "scenarios/protocols/base"],
     "scenarios/run/command": TESTER + ["scenarios/run/deployment", "scenarios/run/harness"],
     "scenarios/run/clients": TESTER + ["scenarios/protocols", "scenarios/protocols/base", "scenarios/protocols/http",
@@ -142,6 +144,7 @@ WRAPPED = {
     r"boost/beast": ["core/http"],
     r"pugixml": ["core/http", "scenarios/run/command"],
     r"nghttp2": ["scenarios/protocols/etcd"],
+    r"elfutils/|gelf\.h|dwarf\.h|Zydis/": ["sim/kernel/code"],
     r"archive": ["scenarios/system/images"],
     r"yaml\.h": ["scenarios/system/compose"],
 }

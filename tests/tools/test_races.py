@@ -121,4 +121,4 @@ def test_the_page_names_the_preempted_function(sim):
     compile_test(sim, *RACES["load and store"])
     [failure] = search(sim, 1000, "./test", expect=1)["failures"]
     sim("shrink", "--seed", str(failure["seed"]), "--out", "least.repro", "--", "./test")
-    assert " in work, " in sim("show", "least.repro", "--format", "text").stdout
+    assert ": in work" in sim("show", "least.repro", "--format", "text").stdout

@@ -117,6 +117,17 @@ std::size_t add_preemptions(std::vector<FailureStep>& steps, const Timeline& tim
   return found.size() - static_cast<std::size_t>(shown);
 }
 
+FailureStep step_of(const scenarios::Race& race) {
+  FailureStep step{.kind = Kind::fault,
+                   .at = race.stood.at.ns,
+                   .machine = race.machine,
+                   .title = race.sentence()};
+  for (const auto& line : {std::optional(race.stood), race.ran}) {
+    if (line && !line->text.empty()) step.details.push_back(line->place + ": " + line->text);
+  }
+  return step;
+}
+
 // A shrunk run needs all of its few faults. Among many, the likeliest are those that were at work
 // between the operations, struck a machine that the steps name, and changed a file.
 void keep_likeliest(std::vector<const ExplainedFault*>& faults, const Timeline& timeline,
@@ -161,7 +172,9 @@ FailureSteps steps_to_failure(const Timeline& timeline, const std::vector<Explai
   for (const ExplainedFault* const fault : earlier) {
     steps.insert(steps.end() - 1, step_of(*fault));
   }
-  const std::size_t left_out = all > 0 ? all - earlier.size() : add_preemptions(steps, timeline);
+  for (const scenarios::Race& race : timeline.races) steps.insert(steps.end() - 1, step_of(race));
+  const std::size_t left_out =
+      all > 0 || !timeline.races.empty() ? all - earlier.size() : add_preemptions(steps, timeline);
   std::ranges::stable_sort(steps, {}, &FailureStep::at);
   return {.steps = std::move(steps), .faults_left_out = left_out};
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "scenarios/stage/narrator.h"
+#include "scenarios/stage/thread_events.h"
 
 namespace keelson::show {
 
@@ -149,6 +150,7 @@ struct Timeline {
   std::vector<Fault> faults;
   std::vector<Operation> operations;
   std::vector<LinkTrouble> links;
+  std::vector<scenarios::Race> races;
 };
 
 // Returns the name of the program if a log line of this component is a program's output.

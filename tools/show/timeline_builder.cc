@@ -44,6 +44,24 @@ std::string_view http_line(BytesView bytes) {
   return is_http ? text.substr(0, text.find('\r')) : std::string_view();
 }
 
+// The page gives each source of output a row, so a thread of a race becomes one.
+void add_lanes_of_threads(Timeline& timeline) {
+  for (const scenarios::Race& race : timeline.races) {
+    const auto add = [&](const scenarios::ThreadAtLine& line, const std::string& verb) {
+      const std::string text =
+          fmt::format("{} {}{}{}", verb, line.place, line.text.empty() ? "" : ": ", line.text);
+      timeline.events.insert(std::ranges::upper_bound(timeline.events, line.at.ns, {}, &Event::at),
+                             {.at = line.at.ns,
+                              .machine = race.machine,
+                              .kind = EventKind::output,
+                              .text = timeline.texts.add(text),
+                              .program = timeline.texts.add(fmt::format("thread {}", line.thread))});
+    };
+    add(race.stood, fmt::format("stands for {} at", round_duration(race.length)));
+    if (race.ran) add(*race.ran, "runs");
+  }
+}
+
 }  // namespace
 
 TimelineBuilder::TimelineBuilder() {
@@ -62,6 +80,7 @@ Timeline TimelineBuilder::take() {
     timeline_.machines[index].is_node = !clients_.contains(static_cast<std::uint32_t>(index));
   }
   leave_out_the_end();
+  add_lanes_of_threads(timeline_);
   for (const scenarios::ContradictingOperation& each : contradiction_) label(each);
   return std::move(timeline_);
 }
@@ -174,6 +193,10 @@ void TimelineBuilder::on_event(const sim::TraceEvent& event) {
 void TimelineBuilder::on_note(const sim::TraceEvent& event) {
   if (const auto* const named = event.as<scenarios::ContradictingOperation>()) {
     return contradiction_.push_back(*named);
+  }
+  if (const auto* const found = event.as<scenarios::RacesEvent>()) {
+    timeline_.races = found->races;
+    return;
   }
   if (const auto* const fault = event.as<scenarios::FaultEvent>()) return on_fault(*fault);
   add_event(event, EventKind::note);

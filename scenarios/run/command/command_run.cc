@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "scenarios/run/command/hang_watch.h"
 #include "scenarios/run/command/stored_preemptions.h"
 #include "scenarios/run/command/verdict.h"
 #include "scenarios/run/harness/checks.h"
@@ -42,7 +43,7 @@ class CommandWatch final : public LastCrash {
   void after_call(packaged::Caller& caller) override {
     const CommandProcesses::Known& process = processes.meet(caller.process);
     if (on_call) on_call();
-    if (preemptions != nullptr) preemptions->after_call(caller, process);
+    if (races != nullptr) races->after_call(caller, process);
   }
   bool watches_file_calls() const override { return power_loss != nullptr; }
   void on_file_call(const packaged::FileCall& call, bool is_after) override {
@@ -54,7 +55,7 @@ class CommandWatch final : public LastCrash {
   }
 
   PowerLoss* power_loss = nullptr;
-  Preemptions* preemptions = nullptr;
+  RaceSearch* races = nullptr;
   std::function<void()> on_call;
   bool keeps_output = false;
 
@@ -75,14 +76,17 @@ bool has_only_shared_faults(const System& system) {
 
 class CommandRun final : public Extension {
  public:
-  CommandRun(Deployment& deployment, const TestedCommand& test, const RunOrders& orders,
+  CommandRun(Deployment& deployment, const TestedCommand& test, RunOrders& orders,
              RunRecord& record)
       : deployment_(deployment),
         context_(deployment.context()),
         test_(test),
         orders_(orders),
         record_(record),
-        machine_(deployment.machine(test.machine)) {
+        machine_(deployment.machine(test.machine)),
+        hang_watch_(machine_, test.program.working_directory),
+        self_timing_(context_, std::bind_front(&CommandRun::is_users, this), orders.timed_sites,
+                     deployment.system().search->chances().is_baseline()) {
     const System& system = deployment.system();
     scenarios::Chances& chances = system.search->chances();
     record.is_alone = has_only_shared_faults(system);
@@ -95,11 +99,25 @@ class CommandRun final : public Extension {
     if (orders.preempts_by_rate) {
       preemption_rate_ = falling_preemption_rate(context_);
     } else {
-      preemptions_.emplace(context_, chances, record.delays);
+      const auto is_subject = [this](const packaged::WatchedThread& thread) {
+        return thread.program == "command" && is_users(thread);
+      };
+      races_.emplace(context_, chances,
+                     PlaceScope{is_subject, std::bind_front(&CommandRun::may_race, this)},
+                     orders.threads, record.threads);
     }
   }
 
+  void prepare(const sim::Machine& machine, packaged::Program& /*program*/) override {
+    if (&machine != &machine_) return;
+    packaged::watch_places(machine, self_timing_);
+    packaged::keep_stacks_of_panics(machine, panic_stacks_);
+    if (races_) races_->watch(machine);
+  }
+
   void on_storm() override {
+    if (is_running_ && record_.is_alone)
+      hang_watch_.look([running = running_] { running->cancel(); });
     if (!watch_) draw_time_of_day();
     if (!is_running_ && !is_over_) start_command();
   }
@@ -119,6 +137,22 @@ class CommandRun final : public Extension {
   }
 
  private:
+  bool is_users(const packaged::WatchedThread& thread) const {
+    return watch_ &&
+           !watch_->processes.is_tool(thread.process.executable, thread.process.command_line);
+  }
+
+  // The user's own processes may share memory. Installed programs meet only in system calls.
+  bool may_race(const packaged::WatchedThread& thread) const {
+    const std::string_view path = thread.process.executable;
+    const bool has_siblings = thread.threads_of_process > 1;
+    const bool is_installed = path.starts_with("/usr/") || path.starts_with("/bin/");
+    if (!watch_ || thread.program != "command" || (is_installed && !has_siblings)) return false;
+    const CommandProcesses::Known& process = watch_->processes.meet(thread.process);
+    return !process.is_tool &&
+           (has_siblings || thread.processes_of_machine > 1 + process.waiting_ancestors);
+  }
+
   // A world begins at midnight. A test that starts a little earlier sees the second and the date
   // change, and on New Year's Eve the month and the year.
   void draw_time_of_day() {
@@ -144,7 +178,7 @@ class CommandRun final : public Extension {
     watch_ = std::make_shared<CommandWatch>(test_.program.working_directory);
     watch_->keeps_output = test_.check.has_value();
     if (power_loss_) watch_->power_loss = &*power_loss_;
-    if (preemptions_) watch_->preemptions = &*preemptions_;
+    if (races_) watch_->races = &*races_;
     if (orders_.is_void) {
       watch_->on_call = [this] {
         if (orders_.is_void(watch_->processes)) context_.fail("baseline", "it must be repeated");
@@ -153,7 +187,7 @@ class CommandRun final : public Extension {
     Command command = command_for(test_.program, "command", &CommandRun::command_ended);
     command.program.observer = watch_;
     command.program.preemptions_per_million = preemption_rate_;
-    (void)start_check(deployment_, test_.machine, std::move(command));
+    running_ = start_check(deployment_, test_.machine, std::move(command));
   }
 
   // The check must know what the command had promised when the power failed.
@@ -169,12 +203,17 @@ class CommandRun final : public Extension {
                       void (CommandRun::*ended)(const CommandResult&)) {
     is_running_ = true;
     program.name = name;
+    panic_stacks_.clear();
     return {.program = std::move(program),
             .timeout = test_.timeout,
-            .on_end = [this, ended](const CommandResult& result) {
-              is_running_ = false;
-              (this->*ended)(result);
-            }};
+            .on_end =
+                [this, ended](CommandResult result) {
+                  is_running_ = false;
+                  hang_ = hang_watch_.take();
+                  if (hang_) result.end = CommandResult::End::timed_out;
+                  (this->*ended)(result);
+                },
+            .before_timeout = [this] { hang_watch_.explain(); }};
   }
 
   void command_ended(const CommandResult& result) {
@@ -221,8 +260,10 @@ class CommandRun final : public Extension {
     take_verdict(ending);
   }
 
-  void take_verdict(const Ending& ending) {
+  void take_verdict(Ending ending) {
+    ending.hang = hang_.value_or(Hang{.threads = explain_panic(panic_stacks_)});
     report_ending(context_, test_, ending, orders_.failing_anyway, record_.findings);
+    if (races_ && context_.report.failed()) races_->explain_failure();
   }
 
   // Returns false if the run has failed. Every command has a timeout.
@@ -235,11 +276,16 @@ class CommandRun final : public Extension {
   Deployment& deployment_;
   scenarios::RunContext& context_;
   const TestedCommand& test_;
-  const RunOrders& orders_;
+  RunOrders& orders_;
   RunRecord& record_;
   sim::Machine& machine_;
+  HangWatch hang_watch_;
+  SelfTiming self_timing_;
   std::optional<PowerLoss> power_loss_;
-  std::optional<Preemptions> preemptions_;
+  std::optional<RaceSearch> races_;
+  std::shared_ptr<RunningCommand> running_;  // The last try of the command.
+  std::optional<Hang> hang_;                 // It is set if the last command or check has hung.
+  std::string panic_stacks_;
   std::function<std::uint32_t()> preemption_rate_;
   std::shared_ptr<CommandWatch> watch_;  // Null until the command starts.
   const std::shared_ptr<LastCrash> check_watch_ = std::make_shared<LastCrash>();
@@ -251,7 +297,7 @@ class CommandRun final : public Extension {
 }  // namespace
 
 std::unique_ptr<Extension> make_command_run(Deployment& deployment, const TestedCommand& test,
-                                            const RunOrders& orders, RunRecord& record) {
+                                            RunOrders& orders, RunRecord& record) {
   return std::make_unique<CommandRun>(deployment, test, orders, record);
 }
 

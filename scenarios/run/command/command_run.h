@@ -7,7 +7,8 @@
 #include <vector>
 
 #include "scenarios/run/command/power_loss.h"
-#include "scenarios/run/command/preemptions.h"
+#include "scenarios/run/command/race_search.h"
+#include "scenarios/run/command/self_timing.h"
 #include "scenarios/run/command/test_output.h"
 #include "scenarios/run/command/tested_command.h"
 #include "scenarios/run/deployment/extension.h"
@@ -24,6 +25,9 @@ struct RunOrders {
   AddedSyncs syncs = {};
   // Asked after each system call of the baseline. If it returns true, the run is given up.
   std::function<bool(const CommandProcesses&)> is_void = {};
+  // The baseline adds to these two.
+  RaceOrders threads = {};
+  TimedSites timed_sites = {};
 };
 
 // What a run tells the search.
@@ -37,12 +41,12 @@ struct RunRecord {
   bool seems_to_buffer = false;  // All lines of standard output came in one write.
   bool is_alone = false;         // No fault but those of chances.h and the conditions can strike.
   bool has_aws = false;
-  std::vector<ThreadDelay> delays = {};
+  RaceRecord threads = {};
   std::vector<FileLoss> losses = {};
 };
 
 // The arguments outlive the result.
 std::unique_ptr<Extension> make_command_run(Deployment& deployment, const TestedCommand& test,
-                                            const RunOrders& orders, RunRecord& record);
+                                            RunOrders& orders, RunRecord& record);
 
 }  // namespace keelson::programs

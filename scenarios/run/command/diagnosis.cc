@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "scenarios/run/command/needed_places.h"
+
 namespace keelson::programs {
 
 namespace {
@@ -116,7 +118,7 @@ class NeededDelay {
   }
 
   std::optional<Duration> find_for_threads() const {
-    std::vector<ThreadDelay> all = failed_.record.delays;
+    std::vector<ThreadDelay> all = failed_.record.threads.delays;
     std::ranges::stable_sort(all, {}, &ThreadDelay::stream);
     if (longest_of_one_thread(all) <= kLongDelay || !fails_with(all)) return std::nullopt;
     const std::span<const ThreadDelay> needed = narrow_down(all);
@@ -166,7 +168,10 @@ Diagnosis diagnose_failure(std::uint64_t seed, const std::string& fingerprint,
   if (found == failed.record.findings.failures.end()) return {};
   if (!failed.record.losses.empty()) return MissingSync(failed, run).find();
   // A deadlock or a crash is a bug, however long the delay that leads to it.
-  return found->second.is_unfinished ? Diagnosis() : NeededDelay(failed, fingerprint, run).find();
+  Diagnosis diagnosis =
+      found->second.is_unfinished ? Diagnosis() : NeededDelay(failed, fingerprint, run).find();
+  if (diagnosis.text.empty()) diagnosis.text = say_needed_places(failed, fingerprint, run);
+  return diagnosis;
 }
 
 }  // namespace keelson::programs

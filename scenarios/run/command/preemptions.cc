@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "sim/machine.h"
+
 namespace keelson::programs {
 
 namespace {
@@ -18,16 +20,22 @@ constexpr Duration kLongestStopOfWalk = std::chrono::microseconds(1600);
 // The choice of a plain delay is its length in microseconds.
 constexpr std::uint64_t kPlainDelays = 1'000'000'000;
 
+// A replay can have only a choice whose weight is not 0.
+Preemptions::Style draw_style(sim::Choices& choices, Preemptions::Style of_seed) {
+  std::vector<std::uint32_t> weights(static_cast<std::size_t>(Preemptions::Style::slow_places) + 1,
+                                     1);
+  weights[static_cast<std::size_t>(of_seed)] = UINT32_MAX;
+  return static_cast<Preemptions::Style>(choices.stream(kStyleStream).choose_weighted(weights));
+}
+
 }  // namespace
 
-Preemptions::Preemptions(scenarios::RunContext& context, scenarios::Chances& chances,
+Preemptions::Preemptions(scenarios::RunContext& context, scenarios::Chances& chances, Style of_seed,
                          std::vector<ThreadDelay>& delays)
     : context_(context),
       chances_(chances),
       delays_(delays),
-      // A replay can have only a choice whose weight is not 0.
-      style_(static_cast<Style>(context.choices.stream(kStyleStream)
-                                    .choose_weighted({2'000'000, 1'000'000, 1'000'000, 1}))),
+      style_(draw_style(context.choices, of_seed)),
       spares_first_threads_(context.choices.stream("plan/test/first").chance(500'000)) {}
 
 void Preemptions::after_call(Caller& caller, const CommandProcesses::Known& process) {
@@ -39,11 +47,13 @@ void Preemptions::after_call(Caller& caller, const CommandProcesses::Known& proc
   if (!has_rivals) return;
   Watched& thread = watch(caller, process);
   const std::uint64_t call = thread.calls++;
-  if (chances_.is_baseline()) return;
+  if (chances_.is_baseline() || style_ == Style::slow_places) return;
   const sim::TrueTime began = context_.world.now();
   if (style_ == Style::plain_delays) {
     const std::uint64_t length = draw(thread, 0, kPlainDelays);
     if (length > 0) caller.wait(std::chrono::microseconds(length));
+  } else if (style_ == Style::slow_threads) {
+    slow_down(caller, thread);
   } else if (style_ == Style::pauses || !thread.has_siblings) {
     pause(caller, thread);
   } else if (style_ == Style::walks) {
@@ -55,6 +65,12 @@ void Preemptions::after_call(Caller& caller, const CommandProcesses::Known& proc
   if (length > Duration::zero()) delays_.push_back({thread.name, call, length});
 }
 
+void Preemptions::note_delay(int thread_id, Duration length) {
+  const auto thread = threads_.find(thread_id);
+  if (thread != threads_.end())
+    delays_.push_back({thread->second.name, thread->second.calls - 1, length});
+}
+
 Preemptions::Watched& Preemptions::watch(const Caller& caller,
                                          const CommandProcesses::Known& process) {
   Watched& thread = threads_[caller.thread_id];
@@ -64,6 +80,7 @@ Preemptions::Watched& Preemptions::watch(const Caller& caller,
               .name = fmt::format("preempt/{}/{}", process.label, number)};
     thread.stream = &context_.choices.stream(thread.name);
   }
+  if (style_ == Style::slow_threads || style_ == Style::slow_places) return thread;
   const bool has_siblings = caller.threads_of_process > 1;
   if (thread.calls == thread.stretch_ends_at || has_siblings != thread.has_siblings) {
     using scenarios::ChanceKind;
@@ -137,13 +154,37 @@ void Preemptions::pause(Caller& caller, Watched& thread) {
   if (choice != 0) caller.pause(choice);
 }
 
+// The thread's one choice says how long each of its calls takes, from 10 us to 2.5 ms. On a busy
+// computer even a slow thread gets on, so the waits soon take no more than half of the time.
+void Preemptions::slow_down(Caller& caller, Watched& thread) {
+  constexpr std::uint64_t kSlownesses = 5;
+  constexpr Duration kFirstSlowSpan = std::chrono::milliseconds(50);
+  if (thread.calls == 1) thread.slowness = thread.stream->rarely(333'333, kSlownesses + 1);
+  const sim::TrueTime now = context_.world.now();
+  if (thread.slowness == 0 || (thread.slowed > kFirstSlowSpan && now < thread.rests_until)) return;
+  const std::chrono::microseconds wait(10 << 2 * (thread.slowness - 1));
+  if (thread.calls == 1) {
+    context_.world.ledger().injected("thread.preempt");
+    context_.world.ledger().effective("thread.preempt");
+    context_.world.trace().line(context_.world.running()->index(), sim::Kind::log, "preemption",
+                                fmt::format("thread {} of {} waits for {} us after each call",
+                                            caller.thread_id, thread.process, wait.count()));
+  }
+  thread.slowed += wait;
+  thread.rests_until = now + 2 * wait;
+  caller.wait(wait);
+}
+
 sim::ChoicesByStream Preemptions::with_plain_delays(sim::ChoicesByStream choices,
                                                     std::span<const ThreadDelay> delays) {
   std::erase_if(choices, [](const auto& each) { return each.first.starts_with("preempt"); });
   choices[kStyleStream] = {{0, static_cast<std::uint64_t>(Style::plain_delays)}};
   for (const ThreadDelay& delay : delays) {
     const auto length = static_cast<std::uint64_t>(delay.length / std::chrono::microseconds(1));
-    if (length > 0) choices[delay.stream].push_back({delay.call, length});
+    if (length == 0) continue;
+    std::vector<sim::Choice>& drawn = choices[delay.stream];
+    if (drawn.empty() || drawn.back().nth != delay.call) drawn.push_back({delay.call, 0});
+    drawn.back().value += length;
   }
   return choices;
 }

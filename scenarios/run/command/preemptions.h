@@ -25,9 +25,24 @@ struct ThreadDelay {
 
 class Preemptions {
  public:
-  // The arguments outlive this object, which adds to `delays`.
-  Preemptions(scenarios::RunContext& context, scenarios::Chances& chances,
+  // A run has one style. Only a diagnosis uses plain delays. With slow places, this class only
+  // counts the calls. .repro files store these numbers.
+  enum class Style : std::uint8_t {
+    walks,
+    far_stops,
+    pauses,
+    plain_delays,
+    slow_threads,
+    slow_places
+  };
+
+  // The references outlive this object, which adds to `delays`. A replay has a style of its own.
+  Preemptions(scenarios::RunContext& context, scenarios::Chances& chances, Style of_seed,
               std::vector<ThreadDelay>& delays);
+
+  Style style() const { return style_; }
+  // Counts a stop at a place as a delay after the last call of its thread.
+  void note_delay(int thread_id, Duration length);
 
   // Suspends if the thread is preempted.
   void after_call(packaged::Caller& caller, const CommandProcesses::Known& process);
@@ -38,8 +53,6 @@ class Preemptions {
                                                 std::span<const ThreadDelay> delays);
 
  private:
-  // A run has one style, since they would disturb each other. Only a diagnosis uses the last.
-  enum class Style : std::uint8_t { walks, far_stops, pauses, plain_delays };
   struct Watched {
     std::string process;  // Its label.
     std::string name;
@@ -49,6 +62,8 @@ class Preemptions {
     bool has_siblings = false;
     scenarios::Decision decision = {};
     sim::TrueTime rests_until = {};
+    std::uint64_t slowness = 0;
+    Duration slowed = {};
   };
 
   Watched& watch(const packaged::Caller& caller, const CommandProcesses::Known& process);
@@ -56,6 +71,7 @@ class Preemptions {
   void walk(packaged::Caller& caller, Watched& thread);
   void stop_far_away(packaged::Caller& caller, Watched& thread);
   void pause(packaged::Caller& caller, Watched& thread);
+  void slow_down(packaged::Caller& caller, Watched& thread);
 
   scenarios::RunContext& context_;
   scenarios::Chances& chances_;

@@ -35,31 +35,33 @@ bool matches_any(const std::string& name, std::span<const char* const> patterns)
       patterns, [&](const char* pattern) { return fnmatch(pattern, name.c_str(), 0) == 0; });
 }
 
-std::string plain_file_name(std::string_view path) {
-  std::string name(path.substr(path.rfind('/') + 1));
-  std::ranges::replace_if(
-      name, [](char each) { return each < ' ' || each > '~'; }, '?');
-  return name;
-}
-
 const CommandProcesses::Known& CommandProcesses::meet(const packaged::CallingProcess& process) {
   Known& known = known_[process.id];
   if (!known.label.empty() && known.command_line == process.command_line) return known;
-  const auto is_tool = [&](std::string_view path) {
-    const bool is_of_go = path.find("/pkg/tool/") != path.npos;
-    return !is_own(path) && (is_of_go || matches_any(plain_file_name(path), kToolNames));
-  };
   known.command_line = process.command_line;
   known.name = plain_file_name(process.executable);
-  known.is_tool = is_tool(process.executable) || (matches_any(known.name, kInterpreterNames) &&
-                                                  is_tool(first_argument_of(known.command_line)));
-  known.only_waits = known.is_tool || matches_any(known.name, kShellNames);
+  known.is_tool = is_tool(process.executable, process.command_line);
+  known.only_waits = only_waits(process.executable, process.command_line);
   known.label = fmt::format("{} {}", known.name, ++started_[known.name]);
   if (const auto parent = known_.find(process.parent); parent != known_.end()) {
     known.waiting_ancestors =
         parent->second.waiting_ancestors + (parent->second.only_waits ? 1 : 0);
   }
   return known;
+}
+
+bool CommandProcesses::is_tool(std::string_view executable, std::string_view command_line) const {
+  const auto names_tool = [&](std::string_view path) {
+    const bool is_of_go = path.find("/pkg/tool/") != path.npos;
+    return !is_own(path) && (is_of_go || matches_any(plain_file_name(path), kToolNames));
+  };
+  return names_tool(executable) || (matches_any(plain_file_name(executable), kInterpreterNames) &&
+                                    names_tool(first_argument_of(command_line)));
+}
+
+bool CommandProcesses::only_waits(std::string_view executable,
+                                  std::string_view command_line) const {
+  return is_tool(executable, command_line) || matches_any(plain_file_name(executable), kShellNames);
 }
 
 // Package managers keep tools below the project, in node_modules or in hidden folders.

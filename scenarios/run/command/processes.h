@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 
+#include "scenarios/run/deployment/file_name.h"
 #include "sim/kernel/caller.h"
 
 namespace keelson::programs {
@@ -28,6 +29,10 @@ class CommandProcesses {
   // The result is valid as long as this object.
   const Known& meet(const packaged::CallingProcess& process);
 
+  // These work like the fields of Known, for any program.
+  bool is_tool(std::string_view executable, std::string_view command_line) const;
+  bool only_waits(std::string_view executable, std::string_view command_line) const;
+
   bool has_run(const std::string& name) const { return started_.contains(name); }
   std::uint64_t count() const { return known_.size(); }
   std::uint64_t tools() const;
@@ -42,8 +47,5 @@ class CommandProcesses {
 
 // The patterns are those of a shell.
 bool matches_any(const std::string& name, std::span<const char* const> patterns);
-
-// Returns the last part of a path, fit for the name of a stream of choices.
-std::string plain_file_name(std::string_view path);
 
 }  // namespace keelson::programs

@@ -75,6 +75,19 @@ scenarios::Baseline summarize(const RunRecord& record, const scenarios::Chances&
   return baseline;
 }
 
+void add_warnings_about_code(const RunOrders& orders, scenarios::Baseline& baseline) {
+  std::vector<std::string> warnings = orders.timed_sites.warnings();
+  for (const std::string& path : orders.threads.known.unreadable_files) {
+    warnings.push_back(say_unreadable(path));
+  }
+  if (!orders.threads.uses_places) {
+    warnings.emplace_back(
+        "the command fails when its code is watched, so races are found only near system calls");
+  }
+  for (const std::string& each : warnings)
+    baseline.warnings.push_back(scenarios::printable_text(each));
+}
+
 class CommandSearch final : public scenarios::Search {
  public:
   CommandSearch(TestedCommand test, std::shared_ptr<CommandDate> date)
@@ -87,8 +100,10 @@ class CommandSearch final : public scenarios::Search {
          ++tries) {
       date_->advance();
     }
+    if (orders_.threads.known.count > 0 || orders_.threads.known.has_agent) try_without_places(run);
     chances_.end_baseline();
     baseline_ = summarize(record_, chances_, test_);
+    add_warnings_about_code(orders_, *baseline_);
     baseline_->date = date_->text();
     for (const auto& [fingerprint, test] : record_.findings.failures)
       orders_.failing_anyway.insert(fingerprint);
@@ -98,7 +113,8 @@ class CommandSearch final : public scenarios::Search {
   }
 
   void prepare(std::uint64_t seed, const sim::ChoicesByStream* replayed) override {
-    seed_ = seed;
+    seed_ = orders_.threads.seed = seed;
+    orders_.threads.traces = false;
     chances_.share_for(replayed == nullptr ? std::optional(seed) : std::nullopt);
     orders_.preempts_by_rate =
         replayed != nullptr && has_preemptions_by_rate(*replayed, test_.machine);
@@ -109,7 +125,7 @@ class CommandSearch final : public scenarios::Search {
   scenarios::Findings findings() const override {
     scenarios::Findings all = record_.findings;
     all.baseline = baseline_.value_or(scenarios::Baseline());
-    all.coverage = chances_.coverage();
+    all.coverage = coverage();
     for (auto& [fingerprint, test] : all.failures) test.seed = seed_;
     return all;
   }
@@ -119,6 +135,7 @@ class CommandSearch final : public scenarios::Search {
     return diagnose_failure(seed, fingerprint, [&](const Experiment& experiment) {
       prepare(experiment.seed, experiment.choices ? &*experiment.choices : nullptr);
       orders_.syncs = experiment.syncs;
+      orders_.threads.traces = experiment.traces_races;
       longest_request_delay_ = experiment.longest_request_delay;
       sim::Choices choices = experiment.choices
                                  ? sim::Choices(*experiment.choices)
@@ -141,6 +158,29 @@ class CommandSearch final : public scenarios::Search {
   }
 
  private:
+  // Only some seeds take their share of the stretches, so the number for all would be wrong.
+  std::map<std::string, scenarios::Coverage> coverage() const {
+    std::map<std::string, scenarios::Coverage> all = chances_.coverage();
+    for (const char* const kind : {"thread", "process"}) {
+      if (all.contains(kind)) all[kind].seeds_for_all = 0;
+    }
+    if (const std::uint64_t places = orders_.threads.known.count) {
+      all["place"] = {.wording = "threads were held at {} places in the code",
+                      .chances = places,
+                      .struck = record_.threads.struck};
+    }
+    return all;
+  }
+
+  // A program may notice breakpoints or an agent, and must not get the blame for that.
+  void try_without_places(const Run& run) {
+    const std::size_t failures = record_.findings.failures.size();
+    if (failures == 0) return;
+    const RaceOrders with_places = std::exchange(orders_.threads, {.uses_places = false});
+    (void)try_baseline(run, false);
+    if (record_.findings.failures.size() >= failures) orders_.threads = with_places;
+  }
+
   // Returns false if the baseline must be repeated.
   bool try_baseline(const Run& run, bool is_hasty) {
     packaged::Program adapted = test_.program;
@@ -149,8 +189,10 @@ class CommandSearch final : public scenarios::Search {
       is_adapted |= adapt_to_tools(processes, adapted);
       return is_hasty && (is_adapted || date_->has_met_future_file());
     };
-    sim::Choices no_faults{sim::ChoicesByStream()};
-    (void)run(no_faults);
+    do {
+      sim::Choices no_faults{sim::ChoicesByStream()};
+      (void)run(no_faults);
+    } while (orders_.timed_sites.end_try(!record_.findings.failures.empty()));
     orders_.is_void = {};
     test_.program = adapted;
     return !is_adapted && !date_->has_met_future_file();

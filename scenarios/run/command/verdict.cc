@@ -44,16 +44,19 @@ std::string losses_as_text(const std::vector<FileLoss>& losses) {
 
 OneFailure failure_of_whole(const Ending& ending, Duration timeout) {
   const CommandResult& result = ending.result;
-  const std::string how =
+  std::string how =
       is_late(result) ? "did not finish within " + scenarios::say(timeout) : describe(result);
+  if (const auto& at = ending.hang.deadlocked_at) {
+    how = "has been deadlocked since " + scenarios::say(sim::TrueTime{at->ns / 1000 * 1000});
+  }
   std::string reason = scenarios::stated_reason(result.output);
   if (reason.empty() && has_crashed(ending)) reason = ending.last_crash;
   LastLines output;
   output.add(result.output);
   return {is_late(result) ? "timeout" : how + scenarios::reason_suffix(result.output),
-          {.message = fmt::format("{}the {} {}{}{}{}{}", ending.prelude, ending.promise, how,
+          {.message = fmt::format("{}the {} {}{}{}{}{}{}", ending.prelude, ending.promise, how,
                                   reason.empty() ? "" : ": ", reason, losses_as_text(ending.losses),
-                                  output.show("the " + ending.promise)),
+                                  ending.hang.threads.lines, output.show("the " + ending.promise)),
            .is_unfinished = is_late(result) || has_crashed(ending)}};
 }
 
@@ -76,7 +79,16 @@ OneFailure failure_of_test(const TestResults::Test& test, const Ending& ending) 
 // A hang or a crash comes first, so that no failed assertion hides it.
 std::vector<OneFailure> failures_in(const Ending& ending, const OneFailure& whole) {
   std::vector<OneFailure> failures;
-  const TestResults& tests = ending.tests;
+  TestResults tests = ending.tests;
+  if (tests.unfinished.empty()) {
+    for (const std::string& name : ending.hang.threads.tests) {
+      // A test that panics by itself has been reported as failed.
+      const auto is_it = [&](const auto& each) {
+        return each.name.find(name) != std::string::npos;
+      };
+      if (std::ranges::none_of(tests.failed, is_it)) tests.unfinished.push_back({name});
+    }
+  }
   if (tests.unfinished.size() <= kMaxUnfinishedTests) {
     for (const TestResults::Test& test : tests.unfinished) {
       const std::string message =

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "scenarios/run/command/file_history.h"
+#include "scenarios/run/command/hang_watch.h"
 #include "scenarios/run/command/test_output.h"
 #include "scenarios/run/command/tested_command.h"
 #include "scenarios/run/deployment/command.h"
@@ -21,6 +22,7 @@ struct Ending {
   TestResults tests = {};
   std::string prelude = {};  // The message begins with it.
   std::vector<FileLoss> losses = {};
+  Hang hang = {};  // Its threads may also be those of a Go program that has panicked.
 };
 
 // Adds the failures that the scenario does not accept to `findings`, and fails the run with the

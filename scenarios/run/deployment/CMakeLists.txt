@@ -1,1 +1,1 @@
-keelson_library(keelson_deployment keelson_system PARTS storm output)
+keelson_library(keelson_deployment keelson_system PARTS storm output threads)

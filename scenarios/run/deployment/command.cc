@@ -31,6 +31,7 @@ class Execution {
     if (command.timeout) {
       timer.spawn("timeout", [&] {
         env.scheduler.sleep_for(*command.timeout);
+        if (command.before_timeout) command.before_timeout();
         kill_as(CommandResult::End::timed_out);
       });
     }

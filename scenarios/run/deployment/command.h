@@ -39,6 +39,8 @@ struct Command {
   // Called once, outside any fiber, unless the run ends first.
   std::function<void(const CommandResult&)> on_end = {};
   bool is_setup = false;  // The files that it makes count as the scenario's (provisions.h).
+  // Called in a fiber of the machine when the time is up. The kill waits until it returns.
+  std::function<void()> before_timeout = {};
 };
 
 class RunningCommand {

@@ -115,6 +115,18 @@ std::uint64_t next_patience(Duration used) {
   return (used < kPatience ? kPatience : kLongestTurn) / std::chrono::seconds(1);
 }
 
+void look_for_growing_work(Thread& thread, Duration total) {
+  GrowingWork& work = thread.process.growing_work;
+  const Duration used = work.on_look(total, thread.kernel.clocks.now());
+  for (const auto& each : thread.kernel.hooks) each->on_computing(thread, used);
+  if (!work.seems_endless()) return;
+  thread.kernel.give_up(fmt::format(
+      "{} seems to raise its work{} until that takes long enough, but computing takes no simulated "
+      "time; give it a fixed amount of work",
+      thread.process.executable, thread.kernel.upper.source_of(thread, true)));
+  thread.process.end_here(SIGKILL);
+}
+
 }  // namespace
 
 BusyWaits::BusyWaits(Thread& thread)
@@ -134,6 +146,7 @@ void BusyWaits::begin_turn() {
 bool BusyWaits::on_silence() {
   Tracee& tracee = thread_.tracee();
   const Duration used = real_time_of_turn();
+  look_for_growing_work(thread_, real_time_at_first_look_ + used);
   // The thread has left the loop without a call. It may compute a little after its wait.
   if (Trial* const trial = trial_of(hindsight_); trial != nullptr && experiment_) {
     if (!trial->is_last || used >= kPatience) {

@@ -17,6 +17,18 @@ using namespace std::chrono_literals;
 // Sums of times below this cannot overflow.
 constexpr Duration kFarFuture = Duration::max() / 2;
 
+// A timer that is stopped unwinds its fiber.
+class RunningTimer {
+ public:
+  explicit RunningTimer(Kernel& kernel) : count_(++kernel.running_timers) {}
+  ~RunningTimer() { --count_; }
+  RunningTimer(const RunningTimer&) = delete;
+  RunningTimer& operator=(const RunningTimer&) = delete;
+
+ private:
+  int& count_;
+};
+
 }  // namespace
 
 IntervalTimer::IntervalTimer(Kernel& kernel, std::function<void(std::uint64_t)> on_expiry,
@@ -48,6 +60,7 @@ itimerspec IntervalTimer::get() const {
 }
 
 void IntervalTimer::run() {
+  const RunningTimer running(kernel_);
   Clocks& clocks = kernel_.clocks;
   while (is_set_) {
     clocks.begin_turn();

@@ -1,6 +1,7 @@
 // Kernel: the simulated Linux kernel of one machine, from its start until it stops or loses power.
 #pragma once
 
+#include <list>
 #include <map>
 #include <memory>
 #include <set>
@@ -96,6 +97,8 @@ class Kernel {
   // The observer of the program whose call began last, while it lasts, if it watches changes.
   Observer* change_observer = nullptr;
   const UpperLayers& upper;
+  std::list<std::unique_ptr<ThreadHooks>> hooks;  // One may be added while another suspends.
+  int running_timers = 0;                         // So many IntervalTimers are going to expire.
 
  private:
   void adopt_children_of(const Process& process);

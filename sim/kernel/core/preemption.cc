@@ -94,9 +94,10 @@ std::optional<MemoryAccess> next_access(Thread& thread) {
 
 void log_wait(Thread& thread, Duration wait, std::uint64_t steps) {
   thread.kernel.env.log.event(
-      "preemption", fmt::format("thread {} waits for {} us, {} instructions after a call, at {}",
-                                thread.id, wait / std::chrono::microseconds(1), steps,
-                                place_of(thread, thread.tracee().registers().rip)));
+      "preemption",
+      fmt::format("thread {} waits for {} us{}, {} instructions after a call, at {}", thread.id,
+                  wait / std::chrono::microseconds(1), thread.kernel.upper.source_of(thread, false),
+                  steps, place_of(thread, thread.tracee().registers().rip)));
 }
 
 // On two processors even `n++` in one instruction can lose an update. The instruction gets the

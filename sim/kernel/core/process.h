@@ -11,6 +11,7 @@
 #include "core/runtime/task_group.h"
 #include "sim/kernel/core/credentials.h"
 #include "sim/kernel/core/descriptor_table.h"
+#include "sim/kernel/core/growing_work.h"
 #include "sim/kernel/core/path_context.h"
 #include "sim/kernel/core/signal_timers.h"
 #include "sim/kernel/core/thread.h"
@@ -134,6 +135,7 @@ class Process {
   const std::unique_ptr<MemoryUse> memory;
   int score_adjustment = 0;  // It is /proc/PID/oom_score_adj.
   IoCounts io;
+  GrowingWork growing_work;
 
   pid_t real_id = 0;  // The real kernel knows it by this.
   // The real descriptor that open_in_program() made last, with its flags and its file.

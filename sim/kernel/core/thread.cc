@@ -12,6 +12,7 @@
 #include "sim/kernel/core/injection.h"
 #include "sim/kernel/core/job.h"
 #include "sim/kernel/core/kernel.h"
+#include "sim/kernel/tracing/call_listener.h"
 #include "sim/machine.h"
 #include "sim/world.h"
 
@@ -60,6 +61,37 @@ bool only_passes_time(long number) {
   return reads_clock(number) || number == SYS_sched_yield || number == SYS_getcpu;
 }
 
+void account_for_time(Thread& thread, Instant began) {
+  Clocks& clocks = thread.kernel.clocks;
+  if (thread.clock_reads != clocks.page().reads) thread.process.growing_work.on_clock_read();
+  thread.clock_reads = clocks.page().reads;
+  const Duration used = clocks.now() - began;
+  thread.processor_time += used;
+  thread.process.processor_time += used;
+}
+
+void make_call_again(Tracee& tracee) {
+  tracee.answer(tracee.call_number());
+  user_regs_struct registers = tracee.registers();
+  registers.rip -= kCallInstructionBytes;
+  tracee.set_registers(registers);
+}
+
+// Marks a thread as waiting, however its wait ends.
+class WaitScope {
+ public:
+  WaitScope(Thread& thread, Deadline deadline) : thread_(thread) {
+    thread.waits_until = deadline;
+    thread.waits_since = thread.kernel.machine.world().now();
+  }
+  ~WaitScope() { thread_.waits_until.reset(); }
+  WaitScope(const WaitScope&) = delete;
+  WaitScope& operator=(const WaitScope&) = delete;
+
+ private:
+  Thread& thread_;
+};
+
 }  // namespace
 
 Thread::Thread(Process& its_process, std::unique_ptr<Tracee> its_tracee, int its_id)
@@ -92,9 +124,13 @@ void Thread::live() {
       kernel.clocks.page().reads = clock_reads;
       kernel.clocks.page().may_read_slowly = kernel.clocks.now() >= process.may_read_slowly_at;
     }
-    is_at_fixed_point = true;
-    switch (run_turn()) {
+    const Tracee::Stop stop = run_turn();
+    const ThreadHooks::Taken taken = offer_to_hooks(stop);
+    is_at_fixed_point = taken != ThreadHooks::Taken::unseen;
+    if (taken != ThreadHooks::Taken::no) continue;
+    switch (stop) {
       case Tracee::Stop::call:
+        spend_time_of_call();
         busy_waits_.on_call();
         answer_call();
         break;
@@ -121,17 +157,27 @@ void Thread::live() {
 
 Tracee::Stop Thread::run_turn() {
   if (DebugHooks* const debugger = DebugHooks::present()) debugger->before_run(*this);
-  Clocks& clocks = kernel.clocks;
-  const Instant began = clocks.now();
+  const Instant began = kernel.clocks.now();
   const Tracee::Stop stop = tracee_->run(busy_waits_.looks());
-  if (stop == Tracee::Stop::call) {
-    clocks.spend(Clocks::kTimeOfCall);
-    if (reads_clock(tracee_->call_number())) read_clock(clocks.page());
-  }
-  clock_reads = clocks.page().reads;
-  processor_time += clocks.now() - began;
-  process.processor_time += clocks.now() - began;
+  account_for_time(*this, began);
   return stop;
+}
+
+ThreadHooks::Taken Thread::offer_to_hooks(Tracee::Stop stop) {
+  using Taken = ThreadHooks::Taken;
+  if (stop != Tracee::Stop::call && stop != Tracee::Stop::signal) return Taken::no;
+  for (const auto& each : kernel.hooks) {
+    const Taken taken = stop == Tracee::Stop::call ? each->on_call(*this) : each->on_signal(*this);
+    if (taken != Taken::no) return taken;
+  }
+  return Taken::no;
+}
+
+void Thread::spend_time_of_call() {
+  const Instant began = kernel.clocks.now();
+  kernel.clocks.spend(Clocks::kTimeOfCall);
+  if (reads_clock(tracee_->call_number())) read_clock(kernel.clocks.page());
+  account_for_time(*this, began);
 }
 
 void Thread::answer_call() {
@@ -147,7 +193,9 @@ void Thread::answer_call() {
   const Outcome outcome = kernel.upper.dispatch(*this, call);
   present_call_ = -1;
   const bool is_interrupted = outcome == kInterrupted || outcome == kEndsWait;
-  if (is_interrupted && mask_address_ != 0) {
+  if (std::exchange(repeats_call_, false) && is_interrupted) {
+    make_call_again(*tracee_);
+  } else if (is_interrupted && mask_address_ != 0) {
     end_wait_with_mask();
   } else if (is_interrupted) {
     tracee_->interrupt(outcome == kInterrupted);
@@ -166,6 +214,7 @@ void Thread::answer_call() {
     empty_polls_ = !has_waited && weight > 0 ? empty_polls_ + weight : 0;
     slow_down_polling();
   }
+  for (const auto& each : kernel.hooks) each->after_call(*this);
   preemption_.after_call();
 }
 
@@ -204,19 +253,27 @@ Outcome Thread::wait(const std::function<Outcome()>& attempt, Deadline deadline,
     const Outcome outcome = attempt();
     if (outcome != -EAGAIN) return outcome;
     if (has_signal()) return kInterrupted;
-    if (kernel.wait_for_change(deadline)) continue;
+    if (const WaitScope scope(*this, deadline); kernel.wait_for_change(deadline)) continue;
     const Outcome last = attempt();
     return last == -EAGAIN ? when_late : last;
   }
 }
 
 Thread::Wakeup Thread::sleep(Deadline deadline) {
+  const WaitScope scope(*this, deadline);
   is_woken_ = false;
   while (!is_woken_) {
     if (has_signal()) return Wakeup::signal;
     if (!wakeups_.wait(deadline) && !is_woken_) return Wakeup::late;
   }
   return Wakeup::woken;
+}
+
+void Thread::repeat_call() {
+  CHECK(waits_until.has_value());
+  repeats_call_ = true;
+  look_at_signals();
+  kernel.changed();
 }
 
 void Thread::wake() {

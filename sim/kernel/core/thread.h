@@ -14,6 +14,7 @@
 #include "sim/kernel/core/calls.h"
 #include "sim/kernel/core/preemption.h"
 #include "sim/kernel/core/signals.h"
+#include "sim/kernel/core/thread_hooks.h"
 #include "sim/kernel/resources.h"
 #include "sim/kernel/tracing/tracee.h"
 
@@ -53,6 +54,8 @@ class Thread {
   enum class Wakeup { woken, late, signal };
   Wakeup sleep(Deadline deadline);
   void wake();
+  // Ends the present wait. The thread then makes the same call again.
+  void repeat_call();
 
   // --- signals (thread_signals.cc) ---
 
@@ -90,12 +93,16 @@ class Thread {
   int yields_in_a_row = 0;       // Calls of sched_yield() with no other call in between.
   std::int64_t clock_reads = 0;  // It has read a clock this often since its last other call.
   PendingSignals signals;
+  std::optional<Deadline> waits_until;  // It is set while the thread is in wait() or sleep().
+  sim::TrueTime waits_since;
   bool is_over = false;  // It has called exit(), with this status.
   int exit_status = 0;
   Fiber* fiber = nullptr;  // Null after live() has returned.
 
  private:
   Tracee::Stop run_turn();
+  ThreadHooks::Taken offer_to_hooks(Tracee::Stop stop);
+  void spend_time_of_call();
   void answer_call();
   void slow_down_polling();
   void end_clock_reads();
@@ -116,6 +123,7 @@ class Thread {
   std::uint64_t mask_ = 0;
   long present_call_ = -1;  // The number of the call that it makes; -1: none.
   bool is_woken_ = false;
+  bool repeats_call_ = false;
   int empty_polls_ = 0;  // This many calls in a row have found nothing, without waiting.
   BusyWaits busy_waits_;
   Preemption preemption_;

@@ -50,7 +50,7 @@ int Thread::next_signal() {
 }
 
 bool Thread::has_signal() {
-  return next_signal() != 0;
+  return repeats_call_ || next_signal() != 0;
 }
 
 void Thread::raise(int signal) {

@@ -29,6 +29,9 @@ class UpperLayers {
   // Returns nothing for private anonymous memory.
   virtual std::optional<MappedPlace> mapped_at(const Process& process,
                                                std::uint64_t address) const = 0;
+  // Returns where the thread is in the source, like " in deposit (bank.c:14)", or an empty text.
+  // With `unwinds`, that is the innermost frame of the user's code.
+  virtual std::string source_of(const Thread& thread, bool unwinds) const = 0;
 };
 
 }  // namespace keelson::packaged

@@ -47,6 +47,21 @@ pid_t spawn_gdb(const Process& process, const std::string& socket) {
   return error == 0 ? id : 0;
 }
 
+bool is_alive(const Thread* thread) {
+  return thread != nullptr && !thread->is_over && !thread->tracee().has_ended();
+}
+
+// Returns null if no thread is alive.
+Thread* youngest_thread(const Kernel& kernel) {
+  Thread* youngest = nullptr;
+  for (const auto& [id, process] : kernel.processes()) {
+    for (const auto& [thread_id, thread] : process->threads()) {
+      if (is_alive(thread.get())) youngest = thread.get();
+    }
+  }
+  return youngest;
+}
+
 }  // namespace
 
 Debugger::Debugger(Then then) : then_(then) {}
@@ -97,8 +112,10 @@ void Debugger::before_run(Thread& thread) {
 
 bool Debugger::step(Thread& thread) {
   Tracee& tracee = thread.tracee();
+  const auto owns_trap = [&](const auto& hooks) { return hooks->owns_trap(thread); };
   while (!tracee.step()) {
-    const bool is_breakpoint = is_watched(thread) && tracee.has_trapped();
+    const bool is_breakpoint = is_watched(thread) && tracee.has_trapped() &&
+                               std::ranges::none_of(thread.kernel.hooks, owns_trap);
     if (!is_breakpoint) {
       crosses_call_ = stepping_ == thread.id;
       return false;
@@ -138,8 +155,9 @@ bool Debugger::stop(const std::string& machine) {
       const auto kernel = std::ranges::find(kernels_, each->kernel);
       if (is_exact && (*kernel)->machine.name() != machine) continue;
       Process* const process = (*kernel)->find_process(each->process);
-      Thread* const thread = process == nullptr ? nullptr : process->find_thread(each->thread);
-      if (thread == nullptr || thread->is_over || thread->tracee().has_ended()) continue;
+      Thread* thread = process == nullptr ? nullptr : process->find_thread(each->thread);
+      if (!is_alive(thread)) thread = youngest_thread(**kernel);
+      if (thread == nullptr) continue;
       begin(*thread, SIGTRAP);
       return true;
     }
@@ -154,8 +172,8 @@ void Debugger::print_all(const Thread& chosen) const {
       fmt::print("  {}: process {}, {}\n", kernel->machine.name(), id, process->executable);
       for (const auto& [thread_id, thread] : process->threads()) {
         if (thread->is_over || thread->tracee().has_ended()) continue;
-        fmt::print("  {} thread {} {}\n", thread.get() == &chosen ? "=>" : "  ", thread_id,
-                   thread->occupation());
+        fmt::print("  {} thread {} {}{}\n", thread.get() == &chosen ? "=>" : "  ", thread_id,
+                   thread->occupation(), kernel->upper.source_of(*thread, true));
       }
     }
   }

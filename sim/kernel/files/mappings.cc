@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "sim/kernel/code/code_file.h"
 #include "sim/kernel/core/injection.h"
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/files/regular_file.h"
@@ -122,6 +123,7 @@ void Mappings::allow(Thread& thread, Area& area, int protection) {
   if (!area.is_shared && (protection & PROT_EXEC) != 0 && !std::exchange(area.is_code, true)) {
     const Outcome source = data.descriptor_for_mapping();
     if (source < 0) return;
+    area.code_number = ++code_count_;
     prepare_code(thread, area.begin, area.end - area.begin, static_cast<int>(source), area.offset);
   }
 }
@@ -214,6 +216,32 @@ std::optional<MappedPlace> Mappings::find(std::uint64_t address) const {
                      .is_shared = area.is_shared};
 }
 
+std::vector<CodeArea> Mappings::code_areas(std::uint64_t after) const {
+  std::vector<CodeArea> found;
+  if (after == code_count_) return found;
+  for (const auto& [end, area] : areas_) {
+    if (area.code_number <= after) continue;
+    found.push_back({area.begin, end, area.begin - area.offset, area.file->name()});
+  }
+  return found;
+}
+
+std::vector<CodeArea> Mappings::take_new_code(Breakpoints::Owner owner, std::uint64_t round) {
+  CHECK(round > 0);
+  const auto [last_round, count] = std::exchange(given_[owner], {round, code_count_});
+  return code_areas(last_round == round ? count : 0);
+}
+
+std::shared_ptr<CodeFile> Mappings::code_at(std::uint64_t address) {
+  const auto found = areas_.upper_bound(address);
+  if (found == areas_.end() || address < found->second.begin) return nullptr;
+  Area& area = found->second;
+  if (area.code_number == 0 || area.code) return area.code;
+  const Outcome source = area.file->data().descriptor_for_mapping();
+  CHECK(source >= 0);  // The file has been mapped through it.
+  return area.code = CodeFile::open(static_cast<int>(source));
+}
+
 std::vector<Mappings::Area> Mappings::within(std::uint64_t address, std::uint64_t size) const {
   std::vector<Area> parts;
   if (size == 0 || !is_address_range(address, size)) return parts;
@@ -233,6 +261,7 @@ void Mappings::forget(std::uint64_t address, std::uint64_t size) {
   for (const Area& part : within(address, size)) {
     const Area whole = std::move(areas_.extract(areas_.upper_bound(part.begin)).mapped());
     CHECK(whole.begin <= part.begin && part.end <= whole.end);
+    breakpoints.forget(part.begin, part.end);
     if (whole.begin < part.begin) (areas_[part.begin] = whole).end = part.begin;
     if (part.end < whole.end) {
       Area& rest = areas_[whole.end] = whole;

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/kernel/core/breakpoints.h"
 #include "sim/kernel/core/calls.h"
 #include "sim/kernel/core/description.h"
 #include "sim/kernel/files/file_system.h"
@@ -15,7 +16,16 @@
 
 namespace keelson::packaged {
 
+class CodeFile;
 class RegularFile;
+
+// A private and executable mapping of a file.
+struct CodeArea {
+  std::uint64_t begin = 0;
+  std::uint64_t end = 0;
+  std::uint64_t base = 0;  // An offset in the file plus this is its address.
+  std::string path;
+};
 
 struct MapRequest {
   std::uint64_t address = 0;
@@ -48,6 +58,15 @@ class Mappings {
   // Forgets what munmap() with these arguments removes. The caller lets the real kernel do that.
   void forget(std::uint64_t address, std::uint64_t size);
 
+  // Returns those that have become code after this many others.
+  std::vector<CodeArea> code_areas(std::uint64_t after = 0) const;
+  // Returns those that the owner has not been given in this round of its own.
+  std::vector<CodeArea> take_new_code(Breakpoints::Owner owner, std::uint64_t round);
+  // Returns null unless the address is in such an area.
+  std::shared_ptr<CodeFile> code_at(std::uint64_t address);
+
+  Breakpoints breakpoints;
+
  private:
   struct Area {
     std::uint64_t begin = 0;
@@ -57,17 +76,22 @@ class Mappings {
     bool is_shared = false;
     bool is_anonymous = false;  // The file is empty, and only gives the memory an identity.
     bool is_code = false;       // prepare_code() has seen it.
-    std::shared_ptr<void> writing = {};  // Set once programs may write to the file through it.
+    std::shared_ptr<void> writing = {};   // Set once programs may write to the file through it.
+    std::uint64_t code_number = 0;        // It has become code as the nth area, from 1.
+    std::shared_ptr<CodeFile> code = {};  // It is read at its first use.
   };
 
   // Returns the parts of areas that lie in the range.
   std::vector<Area> within(std::uint64_t address, std::uint64_t size) const;
   void put(Area area);
   // Does what it takes to use the area with this protection.
-  static void allow(Thread& thread, Area& area, int protection);
+  void allow(Thread& thread, Area& area, int protection);
 
   std::map<std::uint64_t, Area> areas_;  // By their ends.
   std::uint64_t heap_end_ = kHeapBegin;
+  std::uint64_t code_count_ = 0;
+  // The value is an owner's round, and the code_count_ at its last question.
+  std::map<Breakpoints::Owner, std::pair<std::uint64_t, std::uint64_t>> given_;
 };
 
 }  // namespace keelson::packaged

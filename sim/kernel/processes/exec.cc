@@ -216,6 +216,9 @@ Outcome execute(Thread& thread, Command command) {
   }
   if (found < 0) return found;
   switch_off_leak_check(thread, program, command);
+  for (const auto& each : thread.kernel.hooks) {
+    each->before_exec(thread, program.file()->name(), command.arguments);
+  }
   const std::size_t pointers = 8 * (command.arguments.size() + command.environment.size());
   if (pointers + joined(command.arguments).size() + joined(command.environment).size() >
       kMostArgumentBytes) {

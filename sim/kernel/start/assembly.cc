@@ -8,6 +8,7 @@
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/files/file_system.h"
 #include "sim/kernel/files/mappings.h"
+#include "sim/kernel/instruments/process_code.h"
 #include "sim/kernel/network/network_stack.h"
 #include "sim/kernel/processes/system_v.h"
 #include "sim/kernel/program.h"
@@ -37,6 +38,9 @@ class AllLayers final : public UpperLayers {
   std::optional<MappedPlace> mapped_at(const Process& process,
                                        std::uint64_t address) const override {
     return process.mappings->find(address);
+  }
+  std::string source_of(const Thread& thread, bool unwinds) const override {
+    return say_source(thread, unwinds);
   }
 };
 

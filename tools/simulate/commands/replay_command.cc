@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "scenarios/stage/thread_events.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/files.h"
 #include "tools/simulate/command.h"
@@ -63,7 +64,9 @@ class Stop {
       : moment_(moment), machine_(std::move(machine)), debugger_(std::move(debugger)) {}
 
   void look_at(const sim::TraceEvent& event) {
-    if (has_stopped_ || !moment_.has_come(event.number, event.at)) return;
+    // A hang would last for ever, so it stands for every later moment.
+    const bool is_hang = event.as<scenarios::HangEvent>() != nullptr;
+    if (has_stopped_ || !(is_hang || moment_.has_come(event.number, event.at))) return;
     has_stopped_ = true;
     const sim::TripwireLifted lifted;  // The run stands still, and sees nothing of this.
     fmt::print("stopped at {}.{:09}s, event {}: {} {}: {}\n", event.at.ns / 1'000'000'000,

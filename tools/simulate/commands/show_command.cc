@@ -1,8 +1,6 @@
 // `keelson-sim show`: one run, as a diagram or in words, for a person.
 #include <fmt/format.h>
 
-#include <cstdlib>
-#include <filesystem>
 #include <fstream>
 #include <memory>
 
@@ -15,7 +13,6 @@
 #include "tools/show/story.h"
 #include "tools/show/timeline_builder.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/crashes/places.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/command_scenario.h"
@@ -59,26 +56,6 @@ std::string written(const show::Timeline& timeline, const std::string& format,
   return show::to_perfetto(timeline);
 }
 
-// The trace gives the place of a preemption as "at PROGRAM+0x1234". A tested command's own file
-// can tell the function. Each look-up reads that file, so only the last preemptions get one.
-void name_preempted_functions(show::Timeline& timeline, const CommandScenario& command) {
-  constexpr std::size_t kMaxNamed = 8;
-  const std::filesystem::path program = std::filesystem::path(command.folder) / command.words[0];
-  const std::string before_offset = fmt::format(", at {}+", program.filename().string());
-  std::size_t named = 0;
-  for (std::size_t i = timeline.events.size(); i-- > 0 && named < kMaxNamed;) {
-    std::string text = timeline.texts.all()[timeline.events[i].text];
-    const std::size_t at = text.find(before_offset);
-    if (!show::is_preemption(timeline, timeline.events[i]) || at == std::string::npos) continue;
-    ++named;
-    const std::string function =
-        function_in(program, std::strtoull(text.c_str() + at + before_offset.size(), nullptr, 16));
-    if (function.empty()) continue;
-    text.insert(text.find(", "), " in " + scenarios::printable_text(function));
-    timeline.events[i].text = timeline.texts.add(text);
-  }
-}
-
 // Exits 0 also when the run failed: showing it is what was asked for.
 int show(const ShowCommand& command) {
   auto job = find_run(command.what, command.seed);
@@ -105,7 +82,6 @@ int show(const ShowCommand& command) {
   const auto finish = [&](const Outcome& outcome) {
     show::Timeline timeline = builder.take();
     timeline.scenario = scenarios::printable_text(outcome.scenario);
-    if (const auto tested = command_in(job->scenario)) name_preempted_functions(timeline, *tested);
     timeline.seed = outcome.seed;
     timeline.repeat =
         command.seed ? fmt::format("{} run {}", program_name(),

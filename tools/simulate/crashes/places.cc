@@ -155,20 +155,6 @@ bool is_terminating() {
   return std::ranges::count(symbols_of_stack(), "_ZSt9terminatev") > 0;
 }
 
-std::string function_in(const std::string& path, std::uint64_t offset) {
-  const std::string file = content_of(path);
-  const auto* const head = in<Elf64_Ehdr>(file, 0);
-  if (head == nullptr) return {};
-  const auto* const segments = in<Elf64_Phdr>(file, head->e_phoff, head->e_phnum);
-  for (std::size_t i = 0; segments != nullptr && i < head->e_phnum; ++i) {
-    const Elf64_Phdr& segment = segments[i];
-    if (segment.p_type == PT_LOAD && offset - segment.p_offset < segment.p_filesz) {
-      return name_in(file, offset - segment.p_offset + segment.p_vaddr);
-    }
-  }
-  return {};
-}
-
 std::uintptr_t interrupted_at(const void* context) {
   const auto& registers = static_cast<const ucontext_t*>(context)->uc_mcontext;
 #if defined(__x86_64__)

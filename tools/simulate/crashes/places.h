@@ -24,9 +24,6 @@ bool is_terminating();
 // Returns the name of a symbol or a type as people write it.
 std::string demangled(const char* name);
 
-// Returns the function whose code is at `offset` of an ELF file, or an empty text.
-std::string function_in(const std::string& path, std::uint64_t offset);
-
 // The address at which a signal has interrupted the program, of the context that its handler gets.
 std::uintptr_t interrupted_at(const void* context);
 

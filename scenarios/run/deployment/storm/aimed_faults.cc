@@ -62,7 +62,8 @@ void AimedFaults::attach(const Roles& roles, ScriptWriter& writer) {
   writer_ = &writer;
 }
 
-bool AimedFaults::visit(sim::Machine& machine, const packaged::Site& site, bool is_after) {
+bool AimedFaults::visit(sim::Machine& machine, const packaged::Site& site, bool is_after,
+                        Duration* own_park) {
   if (is_calm()) return false;
   const auto found = std::ranges::find_if(
       nodes_, [&](const Supervisor* each) { return &each->machine() == &machine; });
@@ -72,8 +73,7 @@ bool AimedFaults::visit(sim::Machine& machine, const packaged::Site& site, bool 
   Visits& visits = sites_[place];
   ++visits.count;
   const sim::TrueTime last_visit = std::exchange(visits.last_at, world_.now());
-  const std::optional<Blow> blow =
-      kinds_.empty() ? awaited_blow(call) : draw_blow(call, place, visits);
+  std::optional<Blow> blow = kinds_.empty() ? awaited_blow(call) : draw_blow(call, place, visits);
   if (!blow) return false;
 
   scenarios::record_fault(
@@ -90,6 +90,7 @@ bool AimedFaults::visit(sim::Machine& machine, const packaged::Site& site, bool 
                   .is_after = is_after},
                  last_visit);
   }
+  if (own_park != nullptr && blow->kind == kAimedPark) *own_park = std::exchange(blow->length, 0s);
   carry_out(*blow, call.node);
   return blow->kind == kAimedError;
 }

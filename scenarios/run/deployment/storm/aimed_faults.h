@@ -41,10 +41,12 @@ class AimedFaults {
     std::function<void(std::size_t node)> on_strike;
   };
   void await(Awaited awaited) { awaited_ = std::move(awaited); }
+  const ScriptStep* awaited_step() const { return awaited_ ? awaited_->step : nullptr; }
 
   // Called in the fiber of a thread of `machine`, which it may suspend. Returns true if the call
-  // must fail.
-  bool visit(sim::Machine& machine, const packaged::Site& site, bool is_after);
+  // must fail. With `own_park`, the caller parks the thread for the time that it gets there.
+  bool visit(sim::Machine& machine, const packaged::Site& site, bool is_after,
+             Duration* own_park = nullptr);
   bool has_failed_call_on(const std::string& machine) const { return failed_on_.contains(machine); }
   const std::map<std::string, std::uint64_t>& counts() const { return counts_; }
 

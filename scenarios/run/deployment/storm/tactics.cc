@@ -26,6 +26,10 @@ Tactics draw_tactics(sim::Choices& choices, const System& system) {
   if (system.has_fault(kPreemption) && !system.has_named_fault(kPreemption)) {
     tactics.skips_preemption = stream("no_preemption").chance(750'000);
   }
+  if (system.has_named_fault(kPreemption) || tactics.skips_preemption) {
+    tactics.slows_places = stream("places").chance(tactics.skips_preemption ? 166'666 : 500'000);
+    tactics.skips_preemption |= tactics.slows_places;
+  }
   // Long sleeps slow a program down, which the file must allow.
   if (system.has_fault("slow_machine") && stream("sleep").chance(875'000)) {
     tactics.shortest_sleep = std::chrono::milliseconds(1);

@@ -19,6 +19,7 @@ struct Tactics {
   bool skips_preemption = false;      // Single steps take much real time.
   Duration shortest_sleep = {};       // So do threads that poll.
   Duration shortest_calm_sleep = {};  // The same before and after the storm.
+  bool slows_places = false;          // Preemption is by slow_places.h, and not by single steps.
 };
 
 Tactics draw_tactics(sim::Choices& choices, const System& system);

@@ -1,0 +1,54 @@
+// RaceSearch: how one run of a tested command looks for races. Seeds take turns with three ways,
+// since they would disturb each other in one run:
+//
+// * Most make places slow (scenarios/run/deployment/threads/slow_places.h).
+// * Some make whole threads or processes slow.
+// * The others preempt threads near system calls (preemptions.h), which needs no places.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "scenarios/run/command/preemptions.h"
+#include "scenarios/run/deployment/threads/slow_places.h"
+
+namespace keelson::programs {
+
+// These outlast the runs.
+struct RaceOrders {
+  KnownPlaces known = {};  // The baseline fills it.
+  bool uses_places = true;
+  std::uint64_t seed = 0;
+  bool traces = false;
+};
+
+struct RaceRecord {
+  std::vector<ThreadDelay> delays = {};
+  std::set<std::uint64_t> struck = {};  // The numbers of the known places at which threads stood.
+  std::uint64_t calls = 0;
+  std::string races = {};  // As SlowPlaces::explain_failure().
+};
+
+class RaceSearch {
+ public:
+  // The references outlive this object.
+  RaceSearch(scenarios::RunContext& context, scenarios::Chances& chances, const PlaceScope& scope,
+             RaceOrders& orders, RaceRecord& record);
+
+  // REQUIRES: the machine's kernel runs.
+  void watch(const sim::Machine& machine);
+  // Suspends if the thread is preempted.
+  void after_call(packaged::Caller& caller, const CommandProcesses::Known& process);
+  void explain_failure();
+
+ private:
+  RaceRecord& record_;
+  Preemptions preemptions_;
+  std::optional<PlaceSurvey> survey_;
+  std::optional<SlowPlaces> places_;
+};
+
+}  // namespace keelson::programs

@@ -1,0 +1,114 @@
+// Tested by tests/tools/test_self_timing.py.
+#include "scenarios/run/command/self_timing.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/runtime/scheduler.h"
+#include "sim/kernel/code/code_file.h"
+#include "sim/machine.h"
+
+namespace keelson::programs {
+
+namespace {
+
+// Each wrong guess costs two more tries of the baseline.
+constexpr std::size_t kMaxRejectedSites = 2;
+constexpr std::uint64_t kMaxCountedReads = 50'000;
+constexpr Duration kSuspiciousComputing = std::chrono::seconds(1);
+
+std::string where_clock_is_read(const packaged::Visit& visit) {
+  const std::vector<packaged::SourceLine> stack = visit.stack();
+  const packaged::SourceLine frame = std::ranges::min(stack, {}, &packaged::SourceLine::author);
+  const std::string program(visit.thread().process.executable);
+  return frame.author == packaged::Author::runtime ? program : program + " at " + frame.brief();
+}
+
+}  // namespace
+
+bool TimedSites::end_try(bool has_failed) {
+  if (std::exchange(needs_another_try, false)) return true;
+  if (!has_failed || slow.empty()) return false;
+  for (const auto& [name, site] : std::exchange(slow, {})) rejected.insert(name);
+  return true;
+}
+
+std::vector<std::string> TimedSites::warnings() const {
+  std::vector<std::string> all;
+  all.reserve(slow.size());
+  for (const auto& [name, site] : slow) {
+    all.push_back(fmt::format(
+        "{} times its own work, so each read of the clock there takes 125 ms or more", site.where));
+  }
+  return all;
+}
+
+SelfTiming::SelfTiming(scenarios::RunContext& context, PlaceScope::Test is_subject,
+                       TimedSites& sites, bool is_baseline)
+    : context_(context),
+      is_subject_(std::move(is_subject)),
+      sites_(sites),
+      is_baseline_(is_baseline) {}
+
+std::uint64_t SelfTiming::round_for(const packaged::WatchedThread& thread) {
+  const bool is_needed = is_baseline_ ? sites_.are_counted : !sites_.slow.empty();
+  return is_needed && is_subject_(thread) ? 1 : 0;
+}
+
+bool SelfTiming::watches_file(const std::string& path) const {
+  const auto has = [&](const char* part) { return path.find(part) != std::string::npos; };
+  return !has(".so") || has("/libc.so") || has("/ld-musl");
+}
+
+packaged::Offsets SelfTiming::places_in(const packaged::MappedCode& code,
+                                        const packaged::Offsets& /*running*/) {
+  packaged::Offsets offsets;
+  for (const char* const name : {"clock_gettime", "getrusage", "times", "time.Now", "time.Since"}) {
+    if (const auto offset = code.file->find_function(name)) offsets.push_back(*offset);
+  }
+  return offsets;
+}
+
+SelfTiming::Next SelfTiming::on_visit(packaged::Visit& visit) {
+  constexpr std::uint64_t kDoublings = 7, kLeastReads = 6, kLeastRounds = 3;
+  const std::string site = visit.call_site();
+  Reads& reads = reads_[site];
+  ++reads.count;
+  const Duration computed = std::exchange(computed_[visit.thread().process.id], Duration());
+  if (const auto slow = sites_.slow.find(site); slow != sites_.slow.end()) {
+    if (is_baseline_ && reads.count >= slow->second.plain_reads) {
+      sites_.rejected.insert(sites_.slow.extract(slow).key());
+      give_up_try(visit.thread());
+    }
+    visit.compute_for(std::chrono::milliseconds(125 << (reads.count - 1) % kDoublings));
+    return Next::keep;
+  }
+  reads.computed += computed;
+  if (computed > Duration::zero()) ++reads.after_computing;
+  const bool may_guess = sites_.rejected.size() < kMaxRejectedSites;
+  if (may_guess && reads.computed >= kSuspiciousComputing && reads.count >= kLeastReads &&
+      reads.after_computing >= kLeastRounds && !sites_.rejected.contains(site)) {
+    sites_.slow[site] = {reads.count, where_clock_is_read(visit)};
+    give_up_try(visit.thread());
+  }
+  const bool goes_on = !sites_.slow.empty() || (may_guess && ++all_reads_ < kMaxCountedReads);
+  return goes_on ? Next::keep : Next::remove;
+}
+
+void SelfTiming::on_computing(const packaged::WatchedThread& thread, Duration used) {
+  if (!is_baseline_ || !is_subject_(thread)) return;
+  const Duration computed = computed_[thread.process.id] += used;
+  if (computed >= kSuspiciousComputing && !std::exchange(sites_.are_counted, true))
+    give_up_try(thread);
+}
+
+// The run ends only when the thread suspends.
+void SelfTiming::give_up_try(const packaged::WatchedThread& thread) {
+  sites_.needs_another_try = true;
+  context_.fail("baseline", "it must be repeated");
+  thread.machine.scheduler().sleep_for(std::chrono::hours(1));
+}
+
+}  // namespace keelson::programs

@@ -1,0 +1,27 @@
+// EnteredFunctions: gives a watcher all places that run, without reading the code that does not.
+// Each function has a breakpoint at its entry, and gets its places when a thread comes there.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+
+#include "sim/kernel/places.h"
+
+namespace keelson::programs {
+
+class EnteredFunctions {
+ public:
+  // As PlaceWatcher::places_in().
+  packaged::Offsets places_in(const packaged::MappedCode& code, const packaged::Offsets& running);
+  // Returns false if the visit is only to an entry, and not to a place.
+  bool on_visit(packaged::Visit& visit);
+
+ private:
+  std::map<std::uint64_t, std::set<std::uint64_t>> entries_;  // By the shape of the file.
+};
+
+// REQUIRES: a function has this offset.
+packaged::Author author_at(const packaged::MappedCode& code, std::uint64_t offset);
+
+}  // namespace keelson::programs

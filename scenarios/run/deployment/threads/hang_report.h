@@ -1,0 +1,46 @@
+// HangReport: says where each thread of a machine stands, and what it waits for.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "scenarios/run/deployment/threads/runtime_stacks.h"
+#include "sim/machine.h"
+
+namespace keelson::programs {
+
+struct ExplainedHang {
+  std::string lines = {};               // Each begins with a line end.
+  std::vector<std::string> tests = {};  // The stacks show that these are under way.
+  bool has_suspect = false;             // A thread waits for a lock, or to hand something over.
+};
+
+class HangReport {
+ public:
+  // Looks at the threads now. A process that does not matter gets one line. The machine outlives
+  // this object.
+  using Matters = std::function<bool(const packaged::ProcessState&)>;
+  HangReport(const sim::Machine& machine, const Matters& matters);
+
+  bool has_circle() const { return !circle_.empty(); }
+
+  // Asks Go, Java and Python for their own stacks, which spoils those processes. If it returns
+  // true, let the machine run for kTimeToAnswer.
+  bool ask_runtimes() const;
+  static constexpr Duration kTimeToAnswer = std::chrono::milliseconds(500);
+
+  ExplainedHang explain() const;
+
+ private:
+  const sim::Machine& machine_;
+  std::vector<packaged::ProcessState> processes_;
+  std::vector<packaged::ProcessState> bystanders_;
+  std::vector<std::string> circle_;
+};
+
+// Takes the dump of packaged::keep_stacks_of_panics(), which may be empty.
+ExplainedHang explain_panic(const std::string& dump);
+
+}  // namespace keelson::programs

@@ -1,0 +1,77 @@
+// RaceTracer: finds the second line of a race. While a thread stands at a slow place, it notes the
+// places that other threads pass, and later picks the one that uses the same memory. It only looks,
+// so the run is the same with and without it.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "scenarios/run/deployment/threads/entered_functions.h"
+#include "scenarios/run/deployment/threads/place_scope.h"
+#include "scenarios/stage/scenario.h"
+#include "scenarios/stage/thread_events.h"
+
+namespace keelson::programs {
+
+// A report is of no use with more places than this.
+inline constexpr std::size_t kMaxExplainedPlaces = 4;
+
+class RaceTracer final : public ScopedWatcher {
+ public:
+  RaceTracer(scenarios::RunContext& context, const PlaceScope& scope, bool is_on);
+
+  // Machine code has the first three, and an agent gives the line.
+  struct Spot {
+    packaged::MappedCode code = {};
+    std::uint64_t offset = 0;
+    std::optional<packaged::Touch> touch = {};
+    packaged::SourceLine line = {};
+  };
+  void begin_stop(const std::string& place, const packaged::WatchedThread& thread, Spot spot,
+                  Duration length);
+  // An agent's stop ends by itself.
+  void end_stop(const packaged::WatchedThread& thread);
+
+  // As SlowPlaces::explain_failure().
+  std::string explain_failure();
+
+  std::uint64_t round_for(const packaged::WatchedThread& thread) override;
+  packaged::Offsets places_in(const packaged::MappedCode& code,
+                              const packaged::Offsets& running) override {
+    return functions_.places_in(code, running);
+  }
+  Next on_visit(packaged::Visit& visit) override;
+  std::optional<Duration> on_agent(const packaged::WatchedThread& thread,
+                                   const packaged::AgentPlace& place) override;
+
+ private:
+  struct Passage {
+    int thread = 0;
+    sim::TrueTime at;
+    Spot spot;
+  };
+  struct Stop {
+    std::string place;
+    std::uint32_t machine = 0;
+    Passage own;
+    Duration length = {};
+    sim::TrueTime until;
+    std::vector<Passage> others = {};
+  };
+
+  // Returns false if no thread stands.
+  bool note(const packaged::WatchedThread& thread, const Spot& spot);
+  scenarios::Race race_at(const std::string& place) const;
+
+  scenarios::RunContext& context_;
+  bool is_on_;
+  bool has_begun_stop_ = false;  // The agent that asks now is about to wait, and has not passed.
+  EnteredFunctions functions_;
+  std::map<std::string, std::uint64_t> counts_;  // The number of stops, by place.
+  std::vector<Stop> stops_;                      // The first few of each place.
+};
+
+}  // namespace keelson::programs

@@ -1,0 +1,211 @@
+// Tested by tests/tools/test_places.py and test_races.py. bench/races measures it.
+#include "scenarios/run/deployment/threads/slow_places.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/bytes.h"
+#include "core/runtime/scheduler.h"
+#include "scenarios/run/deployment/file_name.h"
+#include "sim/kernel/code/code_file.h"
+#include "sim/machine.h"
+
+namespace keelson::programs {
+
+namespace {
+
+// These three are part of what a .repro file means.
+constexpr std::uint64_t kBlockBytes = 1024;
+constexpr std::uint64_t kSlowLevels = 7;  // The waits are from 12 us to 135 ms.
+constexpr std::uint64_t kLengthsOfLevel = 8;
+
+constexpr std::uint64_t kCertain = 1'000'000;
+
+// A replay can have only a choice whose rate is not 0.
+std::uint32_t possible_rate(std::uint64_t per_million) {
+  return static_cast<std::uint32_t>(std::clamp<std::uint64_t>(per_million, 1, kCertain));
+}
+
+bool is_short_replay(scenarios::RunContext& context) {
+  const std::uint64_t choices = context.choices.fixed_count();
+  return choices > 0 && choices <= (context.world.trace().is_told(sim::Kind::note) ? 2000 : 32);
+}
+
+}  // namespace
+
+SlowPlaces::SlowPlaces(scenarios::RunContext& context, const PlaceScope& scope,
+                       const KnownPlaces& known, bool traces)
+    : ScopedWatcher(scope),
+      context_(context),
+      known_(known),
+      plan_(draw_plan(context.choices, known)),
+      tracer_(context, scope, traces || is_short_replay(context)) {}
+
+void SlowPlaces::watch(const sim::Machine& machine) {
+  packaged::watch_places(machine, *this);
+  packaged::watch_places(machine, tracer_);
+}
+
+SlowPlaces::Plan SlowPlaces::draw_plan(sim::Choices& choices, const KnownPlaces& known) {
+  using Threads = Plan::Threads;
+  constexpr std::uint32_t kShares[] = {250'000, 120'000, 500'000, 60'000, 250'000, 800'000};
+  constexpr std::uint64_t kSlowest[] = {5, 5, 5, 3, 4, 6, kSlowLevels};
+  constexpr std::uint64_t kPlaces[] = {256, 512, 1024};
+  constexpr Threads kThreads[] = {Threads::all, Threads::all, Threads::not_first, Threads::half};
+  sim::ChoiceStream& stream = choices.stream("plan/places");
+  Plan plan;
+  plan.share = sim::pick(stream, kShares);
+  plan.slowest_level = sim::pick(stream, kSlowest);
+  // Such waits make timeouts expire, and a program survives only a few of them.
+  if (plan.slowest_level == kSlowLevels) plan.share = std::min(plan.share, 120'000U);
+  plan.budget = sim::pick(stream, kPlaces);
+  plan.has_libraries = stream.chance(200'000) || (known.of_user == 0 && known.count > 0);
+  plan.threads = sim::pick(stream, kThreads);
+  plan.salt = stream.choose(1 << 20);
+  return plan;
+}
+
+std::uint32_t SlowPlaces::rate_for(packaged::Author author) const {
+  const bool is_user = author == packaged::Author::user;
+  if (!is_user && !plan_.has_libraries) return 1;
+  const std::uint64_t listed = is_user ? known_.of_user : known_.count - known_.of_user;
+  // Without a survey, the places that have been met so far must do.
+  const std::uint64_t count = known_.count > 0 ? listed : of_agents_.size();
+  return possible_rate(kCertain * plan_.budget / (is_user ? 1 : 4) / (count + 1));
+}
+
+std::uint32_t SlowPlaces::rate_of_block(const packaged::MappedCode& code,
+                                        std::uint64_t begin) const {
+  const auto surveyed = known_.in_files.find(code.file->shape());
+  if (surveyed == known_.in_files.end()) return 0;
+  std::uint32_t rate = 0;
+  for (auto place = surveyed->second.lower_bound(begin);
+       place != surveyed->second.end() && place->first < begin + kBlockBytes; ++place) {
+    rate = std::max(rate, rate_for(place->second.author));
+  }
+  return rate;
+}
+
+packaged::Offsets SlowPlaces::places_in(const packaged::MappedCode& code,
+                                        const packaged::Offsets& /*running*/) {
+  packaged::CodeFile& file = *code.file;
+  const auto [chosen, is_new] = chosen_.try_emplace(file.shape());
+  if (!is_new) return chosen->second;
+  const bool is_surveyed = known_.in_files.contains(file.shape());
+  const bool is_users = packaged::author_of_binary(code.path) == packaged::Author::user;
+  if (file.functions().empty()) {
+    if (is_users && !is_surveyed) context_.report.warn(say_unreadable(code.path));
+    return {};
+  }
+  // Code that the baseline has not run gets some attention, as errors and retries lead there.
+  const std::uint64_t end = file.functions().back().end;
+  const std::uint64_t blocks = 1 + (end - file.functions().front().begin) / kBlockBytes;
+  const std::uint64_t blind_blocks = is_surveyed ? 4 : plan_.budget / (is_users ? 4 : 16);
+  const std::uint32_t blind_rate =
+      possible_rate(is_users || plan_.has_libraries ? kCertain * blind_blocks / blocks : 0);
+  sim::ChoiceStream& stream = context_.choices.stream("places/" + plain_file_name(code.path));
+  for (std::uint64_t begin = 0; begin < end; begin += kBlockBytes) {
+    if (!stream.chance(std::max(blind_rate, rate_of_block(code, begin)))) continue;
+    for (const auto& function : file.functions_between(begin, begin + kBlockBytes)) {
+      if (file.author_of(function) == packaged::Author::runtime) continue;
+      std::ranges::copy_if(file.places_in(function), std::back_inserter(chosen->second),
+                           [&](std::uint64_t place) { return place - begin < kBlockBytes; });
+    }
+  }
+  return chosen->second;
+}
+
+SlowPlaces::Next SlowPlaces::on_visit(packaged::Visit& visit) {
+  const std::uint64_t shape = visit.code.file->shape();
+  Place& place = in_files_[{shape, visit.offset}];
+  if (place.stream == nullptr) {
+    const bool is_wanted =
+        plan_.has_libraries || author_at(visit.code, visit.offset) == packaged::Author::user;
+    place = draw_place(fmt::format("{}+{:#x}", plain_file_name(visit.code.path), visit.offset),
+                       is_wanted ? plan_.share : 0);
+    const auto file = known_.in_files.find(shape);
+    if (file != known_.in_files.end() && file->second.contains(visit.offset)) {
+      place.number = file->second.at(visit.offset).number;
+    }
+  }
+  if (place.level == 0) return Next::remove;
+  const packaged::WatchedThread thread = visit.thread();
+  const Duration length = draw_stop(place, thread);
+  if (length == Duration::zero()) return Next::ration;
+  tracer_.begin_stop(place.name, thread, {visit.code, visit.offset, visit.touch()}, length);
+  visit.hold([&] { thread.machine.scheduler().sleep_for(length); });
+  tracer_.end_stop(thread);
+  return Next::ration;
+}
+
+std::optional<Duration> SlowPlaces::on_agent(const packaged::WatchedThread& thread,
+                                             const packaged::AgentPlace& asked) {
+  // The tracer must not change a run, so the first places report their visits in every run.
+  constexpr std::size_t kPlacesAlwaysReported = 200;
+  constexpr std::uint64_t kFirstVisits = 32, kVisitsOfThread = 8, kNsForVisit = 100'000'000;
+  const std::string name = name_of_place(asked);
+  Place& place = of_agents_[name];
+  if (place.stream == nullptr) {
+    place = draw_place(name, std::uint64_t{plan_.share} * rate_for(asked.line.author) / kCertain);
+    if (known_.of_agents.contains(name)) place.number = known_.of_agents.at(name).number;
+  }
+  const std::optional<Duration> go_on = Duration::zero();
+  if (asked.is_offer) {
+    return place.level > 0 || of_agents_.size() <= kPlacesAlwaysReported ? go_on : std::nullopt;
+  }
+  if (place.level == 0) return std::nullopt;
+  place.stood.try_emplace(thread.id);
+  const bool is_spent = place.visits > kFirstVisits + kVisitsOfThread * place.stood.size() +
+                                           context_.world.now().ns / kNsForVisit;
+  if (is_spent) return std::nullopt;
+  const Duration length = draw_stop(place, thread);
+  if (length > Duration::zero()) tracer_.begin_stop(name, thread, {.line = asked.line}, length);
+  return length;
+}
+
+SlowPlaces::Place SlowPlaces::draw_place(const std::string& name, std::uint32_t per_million) {
+  std::vector<std::uint32_t> weights(1 + kSlowLevels, 1);
+  weights[0] = possible_rate(kCertain - per_million);
+  std::fill_n(weights.begin() + 1, plan_.slowest_level,
+              possible_rate(per_million / plan_.slowest_level));
+  sim::ChoiceStream& stream = context_.choices.stream(std::string(kPlaceStreams) + name);
+  return {.name = name, .stream = &stream, .level = stream.choose_weighted(weights)};
+}
+
+std::uint32_t SlowPlaces::rate_of_stop(Place& place, const packaged::WatchedThread& thread) {
+  using namespace std::chrono_literals;
+  const bool is_first = thread.threads_of_process > 1 && thread.id == thread.process.id;
+  if (plan_.threads == Plan::Threads::not_first && is_first) return 1;
+  if (plan_.threads == Plan::Threads::half && hash64("thread", plan_.salt + thread.id) % 2 == 0)
+    return 1;
+  // Many long waits would add up to timeouts that no real computer causes.
+  constexpr std::uint64_t kLastShortLevel = 3;
+  const Duration allowed = 60ms + Duration(context_.world.now().ns) / 8;
+  if (place.level > kLastShortLevel && stood_[{thread.machine.index(), thread.id}] > allowed)
+    return 1;
+  constexpr std::uint64_t kRates[] = {kCertain, kCertain, 400'000, 400'000, 150'000};
+  return possible_rate(kRates[hash64(place.name, plan_.salt) % std::size(kRates)] >>
+                       std::min<std::int64_t>(place.stood[thread.id] / 8ms, 32));
+}
+
+Duration SlowPlaces::draw_stop(Place& place, const packaged::WatchedThread& thread) {
+  using namespace std::chrono_literals;
+  if (!scope_.may_race(thread)) return {};
+  ++place.visits;
+  const std::uint64_t choice =
+      place.stream->rarely(rate_of_stop(place, thread), 1 + kLengthsOfLevel);
+  if (choice == 0) return {};
+  const Duration length = std::chrono::microseconds(3 * (3 + choice) << 2 * (place.level - 1));
+  place.stood[thread.id] += length;
+  stood_[{thread.machine.index(), thread.id}] += length;
+  context_.world.ledger().injected("thread.preempt");
+  context_.world.ledger().effective("thread.preempt");
+  context_.world.trace().line(
+      thread.machine.index(), sim::Kind::log, "preemption",
+      fmt::format("thread {} waits for {} us, at {}", thread.id, length / 1us, place.name));
+  if (on_stop) on_stop(thread.id, length, place.number);
+  return length;
+}
+
+}  // namespace keelson::programs

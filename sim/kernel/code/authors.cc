@@ -1,0 +1,94 @@
+// Tested by tests/tools/test_places.py.
+#include "sim/kernel/code/authors.h"
+
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <initializer_list>
+
+namespace keelson::packaged {
+
+namespace {
+
+using Parts = std::initializer_list<std::string_view>;
+
+bool begins_with_any(std::string_view text, Parts parts) {
+  return std::ranges::any_of(parts, [&](std::string_view part) { return text.starts_with(part); });
+}
+
+bool has_any(std::string_view text, Parts parts) {
+  return std::ranges::any_of(parts,
+                             [&](std::string_view part) { return text.find(part) != text.npos; });
+}
+
+// The cryptographic libraries keep tables among their instructions, and some check their own code.
+// clang-format off
+constexpr const char* kRuntimeBinaries[] = {
+    "*/ld-*.so*", "*/libc.so*", "*/libc-2*", "*/libm.so*", "*/libpthread*", "*/libdl.so*",
+    "*/librt.so*", "*/libgcc_s*", "*/libstdc++*", "*/libc++*", "*/libunwind*", "*/libstd-*.so",
+    "*/lib[almt]san*", "*/libubsan*", "*/libclang_rt*", "*/lib[jt][ec]malloc*", "*/libvoidstar.so",
+    "*/libcrypto*", "*/libgcrypt*", "*/libgnutls*", "*/fips.so", "*/.keelson-*",
+    "*/python", "*/python[23]", "*/python[23].[0-9]", "*/python3.[0-9][0-9]", "*/libpython*",
+    "*/lib-dynload/*", "*/bin/node", "*/bin/nodejs", "*/libnode.so*", "*/libicu*", "*/bin/java",
+    "*/lib/jvm/*", "*/libjvm.so", "*/libjli.so", "*/libjava.so", "*/libjimage.so", "*/libnio.so",
+    "*/libruby*", "*/bin/ruby*", "*/libperl*", "*/bin/perl*", "*/beam.smp", "*/libcoreclr.so",
+    "*/libclrjit.so", "*/bin/sh", "*/bin/dash", "*/bin/bash", "*/bin/busybox"};
+// clang-format on
+
+}  // namespace
+
+Author author_of_binary(const std::string& path) {
+  for (const char* const pattern : kRuntimeBinaries) {
+    if (fnmatch(pattern, path.c_str(), 0) == 0) return Author::runtime;
+  }
+  const bool is_installed =
+      begins_with_any(path, {"/usr/lib", "/lib"}) || author_of_source(path) != Author::user;
+  return is_installed && has_any(path, {".so"}) ? Author::library : Author::user;
+}
+
+Author author_of_source(std::string_view path) {
+  const bool is_library =
+      begins_with_any(path, {"/usr/include/", "/usr/lib/", "/rustc/", "/rust/deps/", "<frozen"}) ||
+      has_any(path, {"/include/c++/", "/.cargo/registry/", "/rustlib/", "/pkg/mod/", "/vendor/",
+                     "/googletest/", "/lib/python", "/site-packages/", "/node_modules/"});
+  return is_library ? Author::library : Author::user;
+}
+
+Author author_of_symbol(std::string_view symbol) {
+  if (has_any(symbol, {"__sanitizer", "__tsan", "__asan", "__msan", "__lsan", "__ubsan",
+                       "__interceptor", "_cgo_"})) {
+    return Author::runtime;
+  }
+  // The body of a lambda is inlined into these.
+  if (has_any(symbol, {"6_M_run", "9_M_invoke", "__thread_proxy"})) return Author::user;
+  const bool is_reserved = symbol.starts_with('_') && !begins_with_any(symbol, {"_Z", "_R"});
+  const bool is_library =
+      begins_with_any(symbol, {"_ZSt", "_ZNSt", "_ZNKSt", "_ZN9__gnu_cxx", "_ZN7testing",
+                               "_ZNK7testing", "_ZN5Catch", "_ZN7doctest", "_ZN4test"});
+  return is_reserved || is_library ? Author::library : Author::user;
+}
+
+Author author_of_go(std::string_view function, std::string_view path, std::string_view root) {
+  // Packages are initialised before any goroutine of theirs runs.
+  if (!path.ends_with(".go") || function.ends_with(".init") || path.ends_with("_testmain.go")) {
+    return Author::runtime;
+  }
+  if (begins_with_any(function, {"sync.", "context."})) return Author::library;
+  const bool is_standard =
+      root.empty()
+          ? begins_with_any(
+                path, {"runtime/", "internal/", "syscall/",  "reflect/",  "os/",    "testing/",
+                       "time/",    "fmt/",      "strconv/",  "strings/",  "bytes/", "unicode/",
+                       "math/",    "crypto/",   "encoding/", "regexp/",   "sort/",  "flag/",
+                       "net/",     "io/",       "bufio/",    "compress/", "hash/",  "text/",
+                       "log/",     "vendor/"})
+          : path.starts_with(root);
+  return is_standard ? Author::runtime : author_of_source(path);
+}
+
+bool is_same_source(std::string_view path, std::string_view wanted) {
+  if (wanted.starts_with("./")) wanted.remove_prefix(2);
+  return path == wanted || (path.ends_with(wanted) && path[path.size() - wanted.size() - 1] == '/');
+}
+
+}  // namespace keelson::packaged

@@ -1,0 +1,22 @@
+// Guesses who wrote a piece of code, from its names. A wrong guess only makes a search slower.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "sim/kernel/source_line.h"
+
+namespace keelson::packaged {
+
+// Takes the path of a program or a shared library.
+Author author_of_binary(const std::string& path);
+Author author_of_source(std::string_view path);
+// Takes a symbol of C, C++ or Rust as it stands in the file.
+Author author_of_symbol(std::string_view symbol);
+// `root` is the folder of Go's standard library. It is empty in a build with -trimpath.
+Author author_of_go(std::string_view function, std::string_view path, std::string_view root);
+
+// True if `path` is `wanted`, or ends with it after a slash.
+bool is_same_source(std::string_view path, std::string_view wanted);
+
+}  // namespace keelson::packaged

@@ -1,0 +1,14 @@
+// The line table of C, C++ and Rust. It wraps libdw, and reads a compilation unit at its first use.
+#pragma once
+
+#include <memory>
+
+#include "sim/kernel/code/elf_image.h"
+#include "sim/kernel/code/line_table.h"
+
+namespace keelson::packaged {
+
+// The image outlives the result. Without debug information, the table covers nothing.
+std::unique_ptr<LineTable> read_dwarf_lines(const ElfImage& image);
+
+}  // namespace keelson::packaged

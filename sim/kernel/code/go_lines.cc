@@ -1,0 +1,164 @@
+// Tested by tests/tools/test_places.py.
+#include "sim/kernel/code/go_lines.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "core/base/check.h"
+#include "sim/kernel/code/authors.h"
+
+namespace keelson::packaged {
+
+namespace {
+
+constexpr std::uint64_t kFilesField = 16, kLinesField = 20, kUnitField = 28;
+constexpr char kGo116 = '\xfa', kGo118 = '\xf0', kGo120 = '\xf1';
+
+// An external linker may merge the table into another section.
+std::string_view find_go_table(const ElfImage& image) {
+  using namespace std::string_view_literals;
+  for (const char* const name : {".gopclntab", ".data.rel.ro.gopclntab", ".data.rel.ro"}) {
+    const std::string_view bytes = image.section(name).value_or(ElfImage::Part()).bytes;
+    const std::size_t at = bytes.find("\xff\xff\xff\0\0\x01\x08"sv, 1);
+    if (at == bytes.npos) continue;
+    const char version = bytes[at - 1];
+    if (version == kGo116 || version == kGo118 || version == kGo120) return bytes.substr(at - 1);
+  }
+  return {};
+}
+
+// Returns 0 if it is not known. An external linker puts code of its own first.
+std::uint64_t start_of_go_code(const ElfImage& image) {
+  for (const CodeFunction& function : image.function_symbols()) {
+    if (function.symbol == "runtime.text") return function.begin;
+  }
+  return image.section(".init") ? 0 : image.section(".text").value_or(ElfImage::Part()).address;
+}
+
+int value_at(const std::vector<std::pair<std::uint64_t, int>>& values, std::uint64_t address) {
+  const auto after = std::ranges::upper_bound(values, std::pair(address, INT32_MAX));
+  return after == values.begin() ? 0 : std::prev(after)->second;
+}
+
+}  // namespace
+
+bool GoLines::is_go(const ElfImage& image) {
+  return image.section(".go.buildinfo") || image.section(".gopclntab");
+}
+
+GoLines::GoLines(const ElfImage& image) : table_(find_go_table(image)) {
+  if (table_.empty()) return;
+  const bool is_old = table_.front() == kGo116;
+  const std::size_t width = is_old ? 8 : 4;
+  const auto header = [&](std::uint64_t field) {
+    return number_at((is_old ? 24 : 32) + 8 * field, 8);
+  };
+  const std::uint64_t count = number_at(8, 8), names = header(0), index = header(4);
+  units_ = header(1);
+  paths_ = header(2);
+  values_ = header(3);
+  std::uint64_t text = is_old ? 0 : number_at(24, 8);
+  if (!is_old && text == 0) text = start_of_go_code(image);
+  if ((!is_old && text == 0) || count > table_.size() / (2 * width)) return;
+  for (std::uint64_t at = index; at < index + 2 * width * count; at += 2 * width) {
+    records_.push_back(index + number_at(at + width, width) + width);
+    functions_.push_back({text + number_at(at, width), text + number_at(at + 2 * width, width),
+                          text_at(names + number_at(records_.back(), 4))});
+    if (functions_.back().symbol != "runtime.main") continue;
+    root_ = path_at(functions_.size() - 1, functions_.back().begin);
+    root_ = root_.substr(0, root_.rfind("runtime/"));
+  }
+  if (!std::ranges::is_sorted(functions_, {}, &CodeFunction::begin)) functions_.clear();
+}
+
+// The compiler marks each inlined call with an instruction of the caller's line.
+std::optional<SourceLine> GoLines::line_at(std::uint64_t address) {
+  const std::optional<std::size_t> function = function_at(address);
+  if (!function) return std::nullopt;
+  const CodeFunction& whole = functions_[*function];
+  const auto author_at = [&](std::uint64_t at) {
+    return author_of_go(whole.symbol, path_at(*function, at), root_);
+  };
+  const Author author = author_at(whole.begin);
+  while (author == Author::user && author_at(address) != Author::user) --address;
+  CHECK(address >= whole.begin);
+  return SourceLine{.file = std::string(path_at(*function, address)),
+                    .number = value_at(values_of(*function, kLinesField), address),
+                    .author = author};
+}
+
+std::optional<Author> GoLines::author_of(const CodeFunction& function) {
+  const std::optional<std::size_t> found = function_at(function.begin);
+  if (!found) return std::nullopt;
+  return author_of_go(function.symbol, path_at(*found, function.begin), root_);
+}
+
+std::vector<std::uint64_t> GoLines::addresses_of(std::string_view file, int line) {
+  CHECK(line > 0);
+  std::vector<std::uint64_t> addresses;
+  for (std::size_t function = 0; function < functions_.size(); ++function) {
+    for (const auto& [address, number] : values_of(function, kLinesField)) {
+      if (number == line && is_same_source(path_at(function, address), file)) {
+        addresses.push_back(address);
+      }
+    }
+  }
+  return addresses;
+}
+
+std::uint64_t GoLines::number_at(std::uint64_t position, std::size_t bytes) const {
+  std::uint64_t number = 0;
+  CHECK(bytes <= sizeof number);
+  if (position < table_.size() && bytes <= table_.size() - position) {
+    std::memcpy(&number, &table_[position], bytes);
+  }
+  return number;
+}
+
+std::string_view GoLines::text_at(std::uint64_t position) const {
+  const std::string_view rest = table_.substr(std::min(position, table_.size()));
+  return rest.substr(0, rest.find('\0'));
+}
+
+std::uint64_t GoLines::take_varint(std::uint64_t& position) const {
+  std::uint64_t number = 0;
+  for (int shift = 0; shift < 35; shift += 7) {
+    const std::uint64_t byte = number_at(position++, 1);
+    number |= (byte & 0x7f) << shift;
+    if (byte < 0x80) break;
+  }
+  return number;
+}
+
+std::optional<std::size_t> GoLines::function_at(std::uint64_t address) const {
+  const auto found = std::ranges::upper_bound(functions_, address, {}, &CodeFunction::end);
+  if (found == functions_.end() || address < found->begin) return std::nullopt;
+  return found - functions_.begin();
+}
+
+GoLines::Values GoLines::values_of(std::size_t function, std::uint64_t field) const {
+  Values values;
+  std::uint64_t position = values_ + number_at(records_.at(function) + field, 4);
+  if (position == values_) return values;
+  std::uint64_t value = ~std::uint64_t{0};
+  for (std::uint64_t address = functions_[function].begin; address < functions_[function].end;) {
+    const std::uint64_t change = take_varint(position);
+    if (change == 0 && !values.empty()) break;
+    value += change % 2 == 0 ? change / 2 : ~(change / 2);
+    values.emplace_back(address, static_cast<int>(value));
+    address += take_varint(position);
+  }
+  return values;
+}
+
+std::string_view GoLines::path_of(std::size_t function, int file) const {
+  const std::uint64_t first = number_at(records_.at(function) + kUnitField, 4);
+  return text_at(paths_ + number_at(units_ + 4 * (first + file), 4));
+}
+
+std::string_view GoLines::path_at(std::size_t function, std::uint64_t address) const {
+  const Values files = values_of(function, kFilesField);
+  return files.empty() ? "" : path_of(function, value_at(files, address));
+}
+
+}  // namespace keelson::packaged

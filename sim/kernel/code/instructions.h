@@ -1,0 +1,25 @@
+// Finds the x86-64 instructions whose order another thread can notice. It wraps Zydis.
+#pragma once
+
+#include <sys/user.h>
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "sim/kernel/code/elf_image.h"
+#include "sim/kernel/places.h"
+
+namespace keelson::packaged {
+
+// Returns the addresses of the function's calls, and of its accesses to memory other than its own
+// frame and constants. Returns none if the function has bytes that are no instructions.
+// REQUIRES: the function lies in the image's code.
+std::vector<std::uint64_t> find_places(const ElfImage& image, const CodeFunction& function,
+                                       bool is_go);
+
+// `code` begins with the instruction that a thread with these registers is about to execute.
+std::optional<Touch> touch_of(std::string_view code, const user_regs_struct& registers, bool is_go);
+
+}  // namespace keelson::packaged

@@ -1,0 +1,32 @@
+// LineTable: maps the addresses of one file to source lines, and back.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "sim/kernel/source_line.h"
+
+namespace keelson::packaged {
+
+struct CodeFunction {
+  std::uint64_t begin = 0;
+  std::uint64_t end = 0;
+  std::string_view symbol = {};  // It may be empty.
+};
+
+// Each method returns nothing for code that the table does not cover.
+class LineTable {
+ public:
+  virtual ~LineTable() = default;
+
+  // For a library's code that was inlined into the user's, it returns the user's line.
+  virtual std::optional<SourceLine> line_at(std::uint64_t address) = 0;
+  // A function is the user's if any of its lines is.
+  virtual std::optional<Author> author_of(const CodeFunction& function) = 0;
+  // Returns where the line's instructions begin. `file` may be the end of a path.
+  virtual std::vector<std::uint64_t> addresses_of(std::string_view file, int line) = 0;
+};
+
+}  // namespace keelson::packaged

@@ -1,0 +1,36 @@
+// Tested by tests/tools/test_self_timing.py.
+#include "sim/kernel/core/growing_work.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace keelson::packaged {
+
+Duration GrowingWork::on_look(Duration total, Instant now) {
+  using namespace std::chrono_literals;
+  constexpr Duration kLongestBetweenLooks = 400ms;
+  const Duration used =
+      std::clamp<Duration>(total - std::exchange(total_, total), 0s, kLongestBetweenLooks);
+  if (now - began_ > 200ms) {
+    began_ = now;
+    computed_ = round_ = longest_round_ = {};
+    rounds_ = records_ = 0;
+  }
+  if (std::exchange(has_read_clock_, false)) {
+    ++rounds_;
+    if (round_ > longest_round_) ++records_;
+    longest_round_ = std::max(longest_round_, std::exchange(round_, 0s));
+  }
+  round_ += used;
+  computed_ += used;
+  return rounds_ > 1 ? used : 0s;
+}
+
+bool GrowingWork::seems_endless() const {
+  using namespace std::chrono_literals;
+  constexpr int kLeastRecords = 6;
+  return computed_ >= 20s && records_ >= kLeastRecords &&
+         round_ > std::max<Duration>(longest_round_, 1s);
+}
+
+}  // namespace keelson::packaged

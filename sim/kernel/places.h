@@ -1,0 +1,118 @@
+// A *place* is a point in a program's code at which a thread can be held while others run. In
+// machine code it is an instruction with a breakpoint. In Python, Java and Node, an agent inside
+// the runtime reports it (sim/kernel/agents).
+//
+// A program cannot tell a breakpoint at which it is not held from no breakpoint at all. So a
+// watcher that only looks never changes a run.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/kernel/caller.h"
+#include "sim/kernel/source_line.h"
+
+namespace keelson::sim {
+class Machine;
+}  // namespace keelson::sim
+
+namespace keelson::packaged {
+
+class CodeFile;
+
+using Offsets = std::vector<std::uint64_t>;  // They count bytes of a CodeFile.
+
+// The views are valid until the thread suspends.
+struct WatchedThread {
+  sim::Machine& machine;
+  std::string_view program;  // As Program::name.
+  CallingProcess process;
+  int id = 0;
+  std::size_t threads_of_process = 0;
+  std::size_t processes_of_machine = 0;
+};
+
+struct MappedCode {
+  std::string path;
+  std::shared_ptr<CodeFile> file;
+};
+
+// The memory that an instruction is about to use. For a call it is the first argument, which is
+// often a lock or a channel.
+struct Touch {
+  enum class Kind : std::uint8_t { load, store, argument };
+  Kind kind = Kind::load;
+  std::uint64_t address = 0;
+  std::uint64_t size = 1;
+  bool has_halves = false;  // It loads and stores, and another processor can store in between.
+};
+
+// A thread at a breakpoint. It has not executed the instruction there yet.
+class Visit {
+ public:
+  virtual ~Visit() = default;
+
+  virtual WatchedThread thread() const = 0;
+  virtual std::optional<Touch> touch() const = 0;
+  // Tells callers apart, in the same way in each run. REQUIRES: a function begins here.
+  virtual std::string call_site() const = 0;
+  virtual std::vector<SourceLine> stack() const = 0;
+
+  // Adds breakpoints in the same file. Those that the watcher has had before stay as they are.
+  virtual void add_places(std::span<const std::uint64_t> offsets) = 0;
+  // Other threads run while `wait` suspends.
+  virtual void hold(const std::function<void()>& wait) = 0;
+  // Holds the thread, and counts the span as its processor time.
+  virtual void compute_for(Duration span) = 0;
+
+  MappedCode code;
+  std::uint64_t offset = 0;
+};
+
+// What an agent says about a place.
+struct AgentPlace {
+  SourceLine line;
+  std::string part;       // Tells the places of one line apart.
+  bool is_offer = false;  // No thread is there yet. The agent asks whether to report visits.
+};
+
+class PlaceWatcher {
+ public:
+  virtual ~PlaceWatcher() = default;
+
+  // Asked after each system call. With 0, the process gets no breakpoints now. When the number
+  // changes, places_in() is asked again for all its files.
+  virtual std::uint64_t round_for(const WatchedThread& thread) = 0;
+  // Reading a file takes time, so the kernel asks first.
+  virtual bool watches_file(const std::string& path) const = 0;
+  // Returns where to set breakpoints. `running` lie in functions that the thread may be in.
+  virtual Offsets places_in(const MappedCode& code, const Offsets& running) = 0;
+
+  // A rationed breakpoint rests after some visits, so that a hot loop stays fast.
+  enum class Next : std::uint8_t { remove, ration, keep };
+  virtual Next on_visit(Visit& visit) = 0;
+
+  // For Java and Node, `thread.process` has the program that is about to be executed.
+  virtual bool wants_agent(const WatchedThread& /*thread*/) { return false; }
+  // Returns how long the thread is to wait. Without a result, the agent asks ever more rarely.
+  virtual std::optional<Duration> on_agent(const WatchedThread& /*thread*/,
+                                           const AgentPlace& /*place*/) {
+    return std::nullopt;
+  }
+
+  // The thread has used this much real processor time without a system call. That differs from run
+  // to run, so nothing in a run that counts may depend on it.
+  virtual void on_computing(const WatchedThread& /*thread*/, Duration /*used*/) {}
+};
+
+// Adds the watcher to the machine's kernel, unless that has it. Watchers hear of a visit in the
+// order in which they were added. REQUIRES: the kernel runs, and the watcher outlives its threads.
+void watch_places(const sim::Machine& machine, PlaceWatcher& watcher);
+
+}  // namespace keelson::packaged
