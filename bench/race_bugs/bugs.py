@@ -1,18 +1,17 @@
 """Races and deadlocks in Python. "bugs.py NAME" runs one, and "bugs.py NAME fixed" its corrected form."""
 
-import contextlib
 import sys
 import threading
 from collections.abc import Callable
 
-FIX = threading.Lock() if len(sys.argv) > 2 else contextlib.nullcontext()
+GATE = threading.Semaphore(1 if len(sys.argv) > 2 else 2)
 
 
 def both(*jobs: Callable[[], object]) -> None:
     results = []
 
     def run(job: Callable[[], object]) -> None:
-        with FIX:
+        with GATE:
             results.append(job())
 
     threads = [threading.Thread(target=run, args=[job]) for job in jobs]

@@ -63,6 +63,8 @@ class Visit {
   // Tells callers apart, in the same way in each run. REQUIRES: a function begins here.
   virtual std::string call_site() const = 0;
   virtual std::vector<SourceLine> stack() const = 0;
+  // Returns the process's real processor time. No run that counts may depend on it.
+  virtual Duration real_time() const = 0;
 
   // Adds breakpoints in the same file. Those that the watcher has had before stay as they are.
   virtual void add_places(std::span<const std::uint64_t> offsets) = 0;

@@ -65,7 +65,7 @@ ALLOWED = [
     Allowed("mutable_static", "sim/kernel/core/busy_waits.cc", "ever_waited", "it only makes an experiment begin sooner"),
     Allowed("mutable_static", "sim/kernel/core/busy_waits.cc", "ever_endless", "it saves later runs 20 s for each loop"),
     Allowed("mutable_static", "sim/kernel/core/busy_waits.cc", "latest", "only a void attempt reads it, which sets it"),
-    Allowed("banned_name", "sim/kernel/core/busy_waits.cc", "clock_gettime", "busy_waits.h says why no run depends on it"),
+    Allowed("banned_name", "sim/kernel/core/growing_work.cc", "clock_gettime", "busy_waits.h says why no run depends on it"),
     Allowed("mutable_static", "sim/kernel/tracing/cpuid.cc", "own_trap", "what a signal's handler can reach"),
     Allowed("mutable_static", "sim/kernel/tracing/cpuid.cc", "kept", "answers of the processor, which never change"),
     Allowed("mutable_static", "sim/kernel/tracing/call_listener.cc", "reception", "what a signal's handler can reach"),

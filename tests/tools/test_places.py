@@ -81,7 +81,8 @@ def test_a_file_without_sections_is_searched_by_steps(project):
     with open(project.folder / "bugs", "r+b") as file:
         file.seek(0x28)
         file.write(struct.pack("<Q", 1 << 40))
-    report = project.search("./bugs two_locks")
+    report = project.search("./bugs two_locks fixed", seeds=2, expect=0)
+    assert "Preemption was tried" in report
     assert "cannot be read, so races there are found only near system calls" in report
 
 
@@ -110,7 +111,8 @@ def test_a_wrong_place_in_a_script_is_named(project):
 def test_a_server_has_slow_places_in_a_storm(project):
     project.write("server.c", SERVER)
     project.build("cc -g -pthread server.c -o server")
-    project.save('[[machine]]\nname = "n1"\nprogram = "./server"\n[storm]\nlength = "1s"\nfaults = ["preemption"]\n')
+    project.save('[[machine]]\nname = "n1"\nprogram = "./server"\n[[workload]]\nname = "w"\nprogram = "/bin/true"\n'
+                 '[storm]\nlength = "1s"\nfaults = ["preemption"]\n')
     seed = failed_seed(project("run", "my.toml", "--jobs", "1", "--seeds", "60", "--until-failure", expect=1).stdout)
     said = project("shrink", "my.toml", "--jobs", "1", "--seed", seed, "--out", "least.repro").stdout
     assert re.search(r"stood at server.c:\d+ while thread \d+ ran server.c:\d+", said), said

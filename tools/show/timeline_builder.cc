@@ -50,12 +50,13 @@ void add_lanes_of_threads(Timeline& timeline) {
     const auto add = [&](const scenarios::ThreadAtLine& line, const std::string& verb) {
       const std::string text =
           fmt::format("{} {}{}{}", verb, line.place, line.text.empty() ? "" : ": ", line.text);
+      const std::string lane = fmt::format("thread {}", line.thread);
       timeline.events.insert(std::ranges::upper_bound(timeline.events, line.at.ns, {}, &Event::at),
                              {.at = line.at.ns,
                               .machine = race.machine,
                               .kind = EventKind::output,
                               .text = timeline.texts.add(text),
-                              .program = timeline.texts.add(fmt::format("thread {}", line.thread))});
+                              .program = timeline.texts.add(lane)});
     };
     add(race.stood, fmt::format("stands for {} at", round_duration(race.length)));
     if (race.ran) add(*race.ran, "runs");

@@ -39,12 +39,14 @@ Preemptions::Preemptions(scenarios::RunContext& context, scenarios::Chances& cha
       spares_first_threads_(context.choices.stream("plan/test/first").chance(500'000)) {}
 
 void Preemptions::after_call(Caller& caller, const CommandProcesses::Known& process) {
-  if (process.is_tool) return;
+  // A short job can end before the next one starts, and even a compiler's job can come too late.
+  const bool is_job = process.is_job && !process.is_parallel;
+  if (process.is_tool && !(is_job && style_ == Style::slow_threads)) return;
   // A shell does not race with its only child.
   const std::size_t harmless =
       1 + process.waiting_ancestors + (process.only_waits && caller.has_child() ? 1 : 0);
   const bool has_rivals = caller.threads_of_process > 1 || caller.processes_of_machine > harmless;
-  if (!has_rivals) return;
+  if (!has_rivals && !is_job) return;
   Watched& thread = watch(caller, process);
   const std::uint64_t call = thread.calls++;
   if (chances_.is_baseline() || style_ == Style::slow_places) return;

@@ -28,6 +28,14 @@ std::string_view first_argument_of(std::string_view command_line) {
   return command_line.substr(0, command_line.find('\0'));
 }
 
+bool runs_jobs_at_once(const std::string& name, std::string_view command_line) {
+  using namespace std::string_view_literals;
+  const auto has = [&](std::string_view part) {
+    return command_line.find(part) != command_line.npos;
+  };
+  return name == "ninja" || has("\0-j"sv) || has("\0--jobs"sv) || has("\0--parallel"sv);
+}
+
 }  // namespace
 
 bool matches_any(const std::string& name, std::span<const char* const> patterns) {
@@ -42,8 +50,10 @@ const CommandProcesses::Known& CommandProcesses::meet(const packaged::CallingPro
   known.name = plain_file_name(process.executable);
   known.is_tool = is_tool(process.executable, process.command_line);
   known.only_waits = only_waits(process.executable, process.command_line);
+  known.is_parallel = known.is_tool && runs_jobs_at_once(known.name, known.command_line);
   known.label = fmt::format("{} {}", known.name, ++started_[known.name]);
   if (const auto parent = known_.find(process.parent); parent != known_.end()) {
+    known.is_job = parent->second.is_job || parent->second.is_parallel;
     known.waiting_ancestors =
         parent->second.waiting_ancestors + (parent->second.only_waits ? 1 : 0);
   }

@@ -21,6 +21,8 @@ class CommandProcesses {
     bool only_waits = false;            // It is a tool or a shell, which waits for its children.
     std::size_t waiting_ancestors = 0;  // They cannot race with it.
     std::string command_line = {};
+    bool is_parallel = false;  // It is a tool that runs jobs at once, such as make -j.
+    bool is_job = false;       // It descends from such a tool.
   };
 
   // A program in `folder` is the user's own, whatever its name.

@@ -15,8 +15,8 @@ std::string_view turns_of_styles(const KnownPlaces& known, const scenarios::Chan
   if (known.count == 0) return has_threads ? "WWFATWFWA" : "ATA";
   if (!has_threads) return "PAT";
   if (!known.unreadable_files.empty() || known.of_user == 0) return "WPFATWP";
-  if (known.has_agent) return "PPPTPPAPPWPPPPF";
-  return "PPPPPTPPPAPPPPPPPTPPPAPPPPPPPPW";
+  if (known.has_agent) return "PPPPPTPPPAPPPPPPPTPPPAPWPPPPPPF";
+  return "PPPPPTPPPAPPPPPPPTPPPAPPPPPPPPPTPPPAPPPPPPPPPPW";
 }
 
 Preemptions::Style style_of_seed(const RaceOrders& orders, const scenarios::Chances& chances) {
@@ -45,7 +45,8 @@ RaceSearch::RaceSearch(scenarios::RunContext& context, scenarios::Chances& chanc
   if (chances.is_baseline()) orders.known = {};
   if (chances.is_baseline() && orders.uses_places) survey_.emplace(scope, orders.known);
   if (preemptions_.style() != Preemptions::Style::slow_places) return;
-  places_.emplace(context, scope, orders.known, orders.traces);
+  places_.emplace(context, scope, orders.known, draw_place_plan(context.choices, orders.seed),
+                  orders.traces);
   places_->on_stop = [this](int thread, Duration length, std::optional<std::uint64_t> place) {
     preemptions_.note_delay(thread, length);
     if (place) record_.struck.insert(*place);

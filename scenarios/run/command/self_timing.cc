@@ -76,7 +76,7 @@ SelfTiming::Next SelfTiming::on_visit(packaged::Visit& visit) {
   const std::string site = visit.call_site();
   Reads& reads = reads_[site];
   ++reads.count;
-  const Duration computed = std::exchange(computed_[visit.thread().process.id], Duration());
+  const Duration computed = is_baseline_ ? computed_since_last_read(visit) : Duration();
   if (const auto slow = sites_.slow.find(site); slow != sites_.slow.end()) {
     if (is_baseline_ && reads.count >= slow->second.plain_reads) {
       sites_.rejected.insert(sites_.slow.extract(slow).key());
@@ -102,6 +102,17 @@ void SelfTiming::on_computing(const packaged::WatchedThread& thread, Duration us
   const Duration computed = computed_[thread.process.id] += used;
   if (computed >= kSuspiciousComputing && !std::exchange(sites_.are_counted, true))
     give_up_try(thread);
+}
+
+// Returns 0 if the process has mostly waited or made calls, since the clock then moves by itself.
+Duration SelfTiming::computed_since_last_read(const packaged::Visit& visit) {
+  constexpr int kLeastRatio = 50;
+  const std::pair now(visit.real_time(), context_.world.now());
+  const auto last = std::exchange(last_reads_[visit.thread().process.id], now);
+  const Duration used = now.first - last.first;
+  const bool is_round =
+      used > std::chrono::microseconds(200) && used / kLeastRatio > now.second - last.second;
+  return is_round ? used : Duration();
 }
 
 // The run ends only when the thread suspends.

@@ -58,6 +58,7 @@ class SelfTiming final : public packaged::PlaceWatcher {
     Duration computed = {};
   };
 
+  Duration computed_since_last_read(const packaged::Visit& visit);
   void give_up_try(const packaged::WatchedThread& thread);
 
   scenarios::RunContext& context_;
@@ -66,7 +67,9 @@ class SelfTiming final : public packaged::PlaceWatcher {
   const bool is_baseline_;
   std::map<std::string, Reads> reads_;  // By site.
   std::uint64_t all_reads_ = 0;
-  std::map<int, Duration> computed_;  // By process, since its last counted read.
+  std::map<int, Duration> computed_;  // By process.
+  // The real and the simulated time of the last read, by process.
+  std::map<int, std::pair<Duration, sim::TrueTime>> last_reads_;
 };
 
 }  // namespace keelson::programs

@@ -163,6 +163,7 @@ class CommandSearch final : public scenarios::Search {
     std::map<std::string, scenarios::Coverage> all = chances_.coverage();
     for (const char* const kind : {"thread", "process"}) {
       if (all.contains(kind)) all[kind].seeds_for_all = 0;
+      if (orders_.threads.known.count > 0 && all[kind].struck.empty()) all.erase(kind);
     }
     if (const std::uint64_t places = orders_.threads.known.count) {
       all["place"] = {.wording = "threads were held at {} places in the code",

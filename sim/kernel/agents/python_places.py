@@ -99,6 +99,6 @@ def trace() -> None:
     sys.settrace(tracer)
 
 
-if type(allocate_lock) is type(len):  # gevent replaces it.
+if type(allocate_lock).__name__ == "builtin_function_or_method":  # gevent replaces it.
     sys.__dict__["_keelson_trace"] = trace
     trace()

@@ -11,7 +11,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ctime>
 #include <functional>
 #include <iterator>
 #include <set>
@@ -22,7 +21,6 @@
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/tracing/spins.h"
 #include "sim/machine.h"
-#include "sim/tripwire/tripwire.h"
 #include "sim/world.h"
 
 namespace keelson::packaged {
@@ -175,11 +173,7 @@ bool BusyWaits::on_silence() {
 // Only this thread of its process runs, so the process's clock measures it. The time before the
 // first look is left out, as reading that clock in every turn would cost too much.
 Duration BusyWaits::real_time_of_turn() {
-  const sim::TripwireLifted lifted;
-  clockid_t clock = 0;
-  timespec time = {};
-  if (clock_getcpuclockid(thread_.process.real_id, &clock) == 0) (void)clock_gettime(clock, &time);
-  const Duration now = std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec);
+  const Duration now = real_processor_time(thread_.process.real_id);
   if (looks_ == 0) real_time_at_first_look_ = now;
   return now - real_time_at_first_look_;
 }

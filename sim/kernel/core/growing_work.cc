@@ -2,9 +2,20 @@
 #include "sim/kernel/core/growing_work.h"
 
 #include <algorithm>
+#include <ctime>
 #include <utility>
 
+#include "sim/tripwire/tripwire.h"
+
 namespace keelson::packaged {
+
+Duration real_processor_time(pid_t process) {
+  const sim::TripwireLifted lifted;
+  clockid_t clock = 0;
+  timespec time = {};
+  if (clock_getcpuclockid(process, &clock) == 0) (void)clock_gettime(clock, &time);
+  return std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec);
+}
 
 Duration GrowingWork::on_look(Duration total, Instant now) {
   using namespace std::chrono_literals;

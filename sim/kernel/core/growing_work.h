@@ -5,11 +5,14 @@
 // timer finds a thread that makes no call.
 #pragma once
 
-#include <cstdint>
+#include <sys/types.h>
 
 #include "core/runtime/clock.h"
 
 namespace keelson::packaged {
+
+// Returns 0 if the real process has ended.
+Duration real_processor_time(pid_t process);
 
 class GrowingWork {
  public:

@@ -95,6 +95,8 @@ class ThreadVisit final : public Visit {
     return Unwinder(loaded_code(thread_.process)).stack_of(thread_.tracee());
   }
 
+  Duration real_time() const override { return real_processor_time(thread_.process.real_id); }
+
   void add_places(std::span<const std::uint64_t> offsets) override {
     Mappings& mappings = *thread_.process.mappings;
     for (const std::uint64_t each : offsets) {

@@ -5,6 +5,8 @@
 
 #include <charconv>
 
+#include "scenarios/stage/thread_events.h"
+
 namespace keelson::simulate {
 
 namespace {
@@ -22,6 +24,7 @@ bool is_number(std::string_view text) {
 
 // What tells of the harness itself comes after the failure.
 bool is_of_the_run(const EventTrace::Event& event) {
+  if (event.text.ends_with(sentence_of(scenarios::HangEvent()))) return true;
   return !event.text.empty() && event.text.find(" machine: ") == std::string::npos &&
          !event.text.starts_with("world ");
 }

@@ -7,6 +7,8 @@
 #include <functional>
 #include <numeric>
 
+#include "scenarios/system/place_name.h"
+
 namespace keelson::programs {
 
 ScriptPlayer::ScriptPlayer(Deployment& deployment, Means means)
@@ -23,6 +25,8 @@ void ScriptPlayer::schedule_next() {
   if (struck_.size() == script_.size()) return;
   const sim::TrueTime now = context_.world.now();
   Duration wait = step().is_relative ? step().time : began_ + step().time - now;
+  // A short test can pass its place before any time has gone by.
+  if (wait <= Duration::zero() && place_of_step(step())) return play_aimed();
   wait = std::max(wait, Duration(1));  // An aimed fault of this instant comes first.
   const auto shift = static_cast<std::int64_t>(stream().rarely(500'000, 201));
   wait += wait / 1000 * (shift <= 100 ? shift : 100 - shift);

@@ -24,7 +24,9 @@ ServiceThreads::ServiceThreads(Deployment& deployment, const Supervision& superv
     return supervision_.phase == Phase::storm && !deployment_.are_faults_held() &&
            thread.threads_of_process + thread.processes_of_machine > 2 && is_subject(thread);
   };
-  slow_.emplace(deployment.context(), PlaceScope{is_subject, may_race}, none_known_, false);
+  sim::Choices& choices = deployment.context().choices;
+  const PlacePlan plan = draw_place_plan(choices, choices.stream("plan/places/way").choose(1000));
+  slow_.emplace(deployment.context(), PlaceScope{is_subject, may_race}, none_known_, plan, false);
 }
 
 void ServiceThreads::prepare(const sim::Machine& machine) {

@@ -15,9 +15,8 @@ namespace keelson::programs {
 
 namespace {
 
-// These three are part of what a .repro file means.
+// These two are part of what a .repro file means.
 constexpr std::uint64_t kBlockBytes = 1024;
-constexpr std::uint64_t kSlowLevels = 7;  // The waits are from 12 us to 135 ms.
 constexpr std::uint64_t kLengthsOfLevel = 8;
 
 constexpr std::uint64_t kCertain = 1'000'000;
@@ -35,35 +34,18 @@ bool is_short_replay(scenarios::RunContext& context) {
 }  // namespace
 
 SlowPlaces::SlowPlaces(scenarios::RunContext& context, const PlaceScope& scope,
-                       const KnownPlaces& known, bool traces)
+                       const KnownPlaces& known, const PlacePlan& plan, bool traces)
     : ScopedWatcher(scope),
       context_(context),
       known_(known),
-      plan_(draw_plan(context.choices, known)),
-      tracer_(context, scope, traces || is_short_replay(context)) {}
+      plan_(plan),
+      tracer_(context, scope, traces || is_short_replay(context)) {
+  if (known.count > 0 && known.of_user == 0) plan_.has_libraries = true;
+}
 
 void SlowPlaces::watch(const sim::Machine& machine) {
   packaged::watch_places(machine, *this);
   packaged::watch_places(machine, tracer_);
-}
-
-SlowPlaces::Plan SlowPlaces::draw_plan(sim::Choices& choices, const KnownPlaces& known) {
-  using Threads = Plan::Threads;
-  constexpr std::uint32_t kShares[] = {250'000, 120'000, 500'000, 60'000, 250'000, 800'000};
-  constexpr std::uint64_t kSlowest[] = {5, 5, 5, 3, 4, 6, kSlowLevels};
-  constexpr std::uint64_t kPlaces[] = {256, 512, 1024};
-  constexpr Threads kThreads[] = {Threads::all, Threads::all, Threads::not_first, Threads::half};
-  sim::ChoiceStream& stream = choices.stream("plan/places");
-  Plan plan;
-  plan.share = sim::pick(stream, kShares);
-  plan.slowest_level = sim::pick(stream, kSlowest);
-  // Such waits make timeouts expire, and a program survives only a few of them.
-  if (plan.slowest_level == kSlowLevels) plan.share = std::min(plan.share, 120'000U);
-  plan.budget = sim::pick(stream, kPlaces);
-  plan.has_libraries = stream.chance(200'000) || (known.of_user == 0 && known.count > 0);
-  plan.threads = sim::pick(stream, kThreads);
-  plan.salt = stream.choose(1 << 20);
-  return plan;
 }
 
 std::uint32_t SlowPlaces::rate_for(packaged::Author author) const {
@@ -124,6 +106,7 @@ SlowPlaces::Next SlowPlaces::on_visit(packaged::Visit& visit) {
         plan_.has_libraries || author_at(visit.code, visit.offset) == packaged::Author::user;
     place = draw_place(fmt::format("{}+{:#x}", plain_file_name(visit.code.path), visit.offset),
                        is_wanted ? plan_.share : 0);
+    place.has_main_thread = !visit.code.file->is_go();
     const auto file = known_.in_files.find(shape);
     if (file != known_.in_files.end() && file->second.contains(visit.offset)) {
       place.number = file->second.at(visit.offset).number;
@@ -148,6 +131,7 @@ std::optional<Duration> SlowPlaces::on_agent(const packaged::WatchedThread& thre
   Place& place = of_agents_[name];
   if (place.stream == nullptr) {
     place = draw_place(name, std::uint64_t{plan_.share} * rate_for(asked.line.author) / kCertain);
+    place.has_main_thread = asked.line.file.ends_with(".py");
     if (known_.of_agents.contains(name)) place.number = known_.of_agents.at(name).number;
   }
   const std::optional<Duration> go_on = Duration::zero();
@@ -167,26 +151,27 @@ std::optional<Duration> SlowPlaces::on_agent(const packaged::WatchedThread& thre
 SlowPlaces::Place SlowPlaces::draw_place(const std::string& name, std::uint32_t per_million) {
   std::vector<std::uint32_t> weights(1 + kSlowLevels, 1);
   weights[0] = possible_rate(kCertain - per_million);
-  std::fill_n(weights.begin() + 1, plan_.slowest_level,
-              possible_rate(per_million / plan_.slowest_level));
+  const std::uint64_t levels = 1 + plan_.slowest_level - plan_.fastest_level;
+  std::fill_n(&weights[plan_.fastest_level], levels, possible_rate(per_million / levels));
   sim::ChoiceStream& stream = context_.choices.stream(std::string(kPlaceStreams) + name);
   return {.name = name, .stream = &stream, .level = stream.choose_weighted(weights)};
 }
 
 std::uint32_t SlowPlaces::rate_of_stop(Place& place, const packaged::WatchedThread& thread) {
   using namespace std::chrono_literals;
-  const bool is_first = thread.threads_of_process > 1 && thread.id == thread.process.id;
-  if (plan_.threads == Plan::Threads::not_first && is_first) return 1;
-  if (plan_.threads == Plan::Threads::half && hash64("thread", plan_.salt + thread.id) % 2 == 0)
+  const bool is_first =
+      place.has_main_thread && thread.threads_of_process > 1 && thread.id == thread.process.id;
+  if (plan_.threads == PlacePlan::Threads::not_first && is_first) return 1;
+  if (plan_.threads == PlacePlan::Threads::half &&
+      hash64("thread", plan_.salt + thread.id) % 2 == 0)
     return 1;
   // Many long waits would add up to timeouts that no real computer causes.
   constexpr std::uint64_t kLastShortLevel = 3;
   const Duration allowed = 60ms + Duration(context_.world.now().ns) / 8;
   if (place.level > kLastShortLevel && stood_[{thread.machine.index(), thread.id}] > allowed)
     return 1;
-  constexpr std::uint64_t kRates[] = {kCertain, kCertain, 400'000, 400'000, 150'000};
-  return possible_rate(kRates[hash64(place.name, plan_.salt) % std::size(kRates)] >>
-                       std::min<std::int64_t>(place.stood[thread.id] / 8ms, 32));
+  if (plan_.is_exclusive && last_stop_ != &place && context_.world.now() < stops_end_at_) return 1;
+  return possible_rate(plan_.stops >> std::min<std::int64_t>(place.stood[thread.id] / 8ms, 32));
 }
 
 Duration SlowPlaces::draw_stop(Place& place, const packaged::WatchedThread& thread) {
@@ -198,6 +183,8 @@ Duration SlowPlaces::draw_stop(Place& place, const packaged::WatchedThread& thre
   if (choice == 0) return {};
   const Duration length = std::chrono::microseconds(3 * (3 + choice) << 2 * (place.level - 1));
   place.stood[thread.id] += length;
+  last_stop_ = &place;
+  stops_end_at_ = std::max(stops_end_at_, context_.world.now() + length);
   stood_[{thread.machine.index(), thread.id}] += length;
   context_.world.ledger().injected("thread.preempt");
   context_.world.ledger().effective("thread.preempt");

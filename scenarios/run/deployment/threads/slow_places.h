@@ -6,7 +6,7 @@
 //   places/FILE        the nth says whether the file's nth KiB gets breakpoints
 //   preempt/at/PLACE   the first says how slow the place is, and each later one decides a visit
 //
-// The baseline's survey and the streams "plan/places" only set the probabilities. So a .repro file
+// The baseline's survey and the plan only set the probabilities. So a .repro file
 // needs neither, and shrinks to three choices for each stop.
 #pragma once
 
@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/run/deployment/threads/place_plan.h"
 #include "scenarios/run/deployment/threads/place_survey.h"
 #include "scenarios/run/deployment/threads/race_tracer.h"
 #include "scenarios/stage/scenario.h"
@@ -30,7 +31,7 @@ class SlowPlaces final : public ScopedWatcher {
   // The references outlive this object. Files that `known` lacks are searched blindly. A replay
   // with few choices traces its races even without `traces`.
   SlowPlaces(scenarios::RunContext& context, const PlaceScope& scope, const KnownPlaces& known,
-             bool traces);
+             const PlacePlan& plan, bool traces);
 
   // REQUIRES: the machine's kernel runs.
   void watch(const sim::Machine& machine);
@@ -47,25 +48,16 @@ class SlowPlaces final : public ScopedWatcher {
                                    const packaged::AgentPlace& place) override;
 
  private:
-  // Each way to search finds some races and hides others, so seeds differ in these.
-  struct Plan {
-    std::uint32_t share = 0;  // So many of a million places are slow.
-    std::uint64_t slowest_level = 0;
-    std::uint64_t budget = 0;  // About so many places that run get a breakpoint.
-    bool has_libraries = false;
-    enum class Threads : std::uint8_t { all, not_first, half } threads = Threads::all;
-    std::uint64_t salt = 0;
-  };
   struct Place {
     std::string name;
     sim::ChoiceStream* stream = nullptr;
-    std::uint64_t level = 0;  // 0: it is not slow. Each level waits four times as long.
+    std::uint64_t level = 0;  // 0: it is not slow.
     std::optional<std::uint64_t> number = {};
     std::uint64_t visits = 0;
+    bool has_main_thread = false;        // In Go and Node, the first thread does ordinary work.
     std::map<int, Duration> stood = {};  // By thread.
   };
 
-  static Plan draw_plan(sim::Choices& choices, const KnownPlaces& known);
   // These return a probability in a million.
   std::uint32_t rate_for(packaged::Author author) const;
   std::uint32_t rate_of_block(const packaged::MappedCode& code, std::uint64_t begin) const;
@@ -77,12 +69,14 @@ class SlowPlaces final : public ScopedWatcher {
 
   scenarios::RunContext& context_;
   const KnownPlaces& known_;
-  const Plan plan_;
+  PlacePlan plan_;
   RaceTracer tracer_;
   std::map<std::uint64_t, packaged::Offsets> chosen_;  // By the shape of the file.
   std::map<std::pair<std::uint64_t, std::uint64_t>, Place> in_files_;
   std::map<std::string, Place> of_agents_;
   std::map<std::pair<std::uint32_t, int>, Duration> stood_;  // By machine and thread.
+  const Place* last_stop_ = nullptr;
+  sim::TrueTime stops_end_at_;
 };
 
 }  // namespace keelson::programs
