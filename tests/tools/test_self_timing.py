@@ -31,7 +31,8 @@ def run(project, body):
 
 
 @pytest.mark.parametrize("body", ["for (long rounds = 100000; timed(rounds) < 500;) rounds *= 2",
-                                  "for (long spent = 0; spent < 2000;) spent += timed(2000000)"])
+                                  "for (long spent = 0; spent < 2000;) spent += timed(2000000)",
+                                  "timed(2000000L * 2000 / (timed(2000000) + 1))"])
 def test_work_that_times_itself_ends(project, body):
     assert "tune at tune.c:5 times its own work" in run(project, body)
 

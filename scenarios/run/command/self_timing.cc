@@ -29,8 +29,11 @@ std::string where_clock_is_read(const packaged::Visit& visit) {
 }  // namespace
 
 bool TimedSites::end_try(bool has_failed) {
+  const bool is_no_help =
+      std::exchange(had_long_round, false) &&
+      std::ranges::any_of(slow, [](const auto& each) { return each.second.scales; });
   if (std::exchange(needs_another_try, false)) return true;
-  if (!has_failed || slow.empty()) return false;
+  if (!(has_failed || is_no_help) || slow.empty()) return false;
   for (const auto& [name, site] : std::exchange(slow, {})) rejected.insert(name);
   return true;
 }
@@ -77,20 +80,26 @@ SelfTiming::Next SelfTiming::on_visit(packaged::Visit& visit) {
   Reads& reads = reads_[site];
   ++reads.count;
   const Duration computed = is_baseline_ ? computed_since_last_read(visit) : Duration();
+  const int process = visit.thread().process.id;
+  computed_[process] = {};
+  if (computed > Duration::zero()) last_rounds_[process] = site;
   if (const auto slow = sites_.slow.find(site); slow != sites_.slow.end()) {
+    const std::chrono::milliseconds span(125 << (reads.count + (slow->second.scales ? 2 : -1)) %
+                                                    kDoublings);
     if (is_baseline_ && reads.count >= slow->second.plain_reads) {
       sites_.rejected.insert(sites_.slow.extract(slow).key());
       give_up_try(visit.thread());
     }
-    visit.compute_for(std::chrono::milliseconds(125 << (reads.count - 1) % kDoublings));
+    visit.compute_for(span);
     return Next::keep;
   }
   reads.computed += computed;
-  if (computed > Duration::zero()) ++reads.after_computing;
+  if (computed > Duration::zero() && ++reads.after_computing == 1)
+    reads.where = where_clock_is_read(visit);
   const bool may_guess = sites_.rejected.size() < kMaxRejectedSites;
   if (may_guess && reads.computed >= kSuspiciousComputing && reads.count >= kLeastReads &&
       reads.after_computing >= kLeastRounds && !sites_.rejected.contains(site)) {
-    sites_.slow[site] = {reads.count, where_clock_is_read(visit)};
+    sites_.slow[site] = {reads.count, reads.where};
     give_up_try(visit.thread());
   }
   const bool goes_on = !sites_.slow.empty() || (may_guess && ++all_reads_ < kMaxCountedReads);
@@ -100,19 +109,33 @@ SelfTiming::Next SelfTiming::on_visit(packaged::Visit& visit) {
 void SelfTiming::on_computing(const packaged::WatchedThread& thread, Duration used) {
   if (!is_baseline_ || !is_subject_(thread)) return;
   const Duration computed = computed_[thread.process.id] += used;
-  if (computed >= kSuspiciousComputing && !std::exchange(sites_.are_counted, true))
-    give_up_try(thread);
+  if (computed < kSuspiciousComputing) return;
+  if (!std::exchange(sites_.are_counted, true)) return give_up_try(thread);
+  sites_.had_long_round = true;
+  const std::string site = last_rounds_[thread.process.id];
+  if (computed < 2 * kSuspiciousComputing || site.empty() || sites_.rejected.contains(site) ||
+      sites_.rejected.size() >= kMaxRejectedSites) {
+    return;
+  }
+  if (!sites_.slow.contains(site)) {
+    sites_.slow[site] = {UINT64_MAX, reads_[site].where, true};
+  } else if (sites_.slow[site].scales) {
+    sites_.rejected.insert(sites_.slow.extract(site).key());
+  } else {
+    return;
+  }
+  give_up_try(thread);
 }
 
 // Returns 0 if the process has mostly waited or made calls, since the clock then moves by itself.
 Duration SelfTiming::computed_since_last_read(const packaged::Visit& visit) {
-  constexpr int kLeastRatio = 50;
+  constexpr int kLeastRatio = 20;
   const std::pair now(visit.real_time(), context_.world.now());
   const auto last = std::exchange(last_reads_[visit.thread().process.id], now);
   const Duration used = now.first - last.first;
   const bool is_round =
       used > std::chrono::microseconds(200) && used / kLeastRatio > now.second - last.second;
-  return is_round ? used : Duration();
+  return is_round && last.first > Duration::zero() ? used : Duration();
 }
 
 // The run ends only when the thread suspends.

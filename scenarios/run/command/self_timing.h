@@ -8,6 +8,9 @@
 // 3. Each read there now takes 125 ms, then twice that, and so on. The rule stays for all seeds if
 //    the command now passes with fewer reads, which proves that its work depends on the clock.
 //
+// Other programs time one round, and scale the next from it. That round then never ends. Their read
+// takes a second, and the rule stays if the long round is gone.
+//
 // Real time decides only when a try is given up. An endless loop gives the same site on any host.
 #pragma once
 
@@ -27,11 +30,13 @@ struct TimedSites {
   struct Site {
     std::uint64_t plain_reads = 0;  // The command had not ended after so many ordinary reads.
     std::string where;
+    bool scales = false;  // The program scales its next round by this read.
   };
   std::map<std::string, Site> slow;
   std::set<std::string> rejected;
   bool are_counted = false;
   bool needs_another_try = false;
+  bool had_long_round = false;  // In the last try.
 
   // Returns true if the baseline must be repeated.
   bool end_try(bool has_failed);
@@ -56,6 +61,7 @@ class SelfTiming final : public packaged::PlaceWatcher {
     std::uint64_t count = 0;
     std::uint64_t after_computing = 0;
     Duration computed = {};
+    std::string where = {};
   };
 
   Duration computed_since_last_read(const packaged::Visit& visit);
@@ -67,7 +73,8 @@ class SelfTiming final : public packaged::PlaceWatcher {
   const bool is_baseline_;
   std::map<std::string, Reads> reads_;  // By site.
   std::uint64_t all_reads_ = 0;
-  std::map<int, Duration> computed_;  // By process.
+  std::map<int, Duration> computed_;        // By process, since its last counted read.
+  std::map<int, std::string> last_rounds_;  // The site that has ended its last round, by process.
   // The real and the simulated time of the last read, by process.
   std::map<int, std::pair<Duration, sim::TrueTime>> last_reads_;
 };

@@ -34,7 +34,7 @@ Duration GrowingWork::on_look(Duration total, Instant now) {
   }
   round_ += used;
   computed_ += used;
-  return rounds_ > 1 ? used : 0s;
+  return rounds_ > 0 ? used : 0s;
 }
 
 bool GrowingWork::seems_endless() const {

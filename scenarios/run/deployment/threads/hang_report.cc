@@ -54,7 +54,7 @@ bool is_suspect(const packaged::ThreadState& thread) {
 }
 
 std::string threads_as_text(std::vector<packaged::ThreadState> threads) {
-  std::ranges::stable_partition(threads, is_suspect);
+  std::stable_partition(threads.begin(), threads.end(), is_suspect);
   SourceTexts texts;
   std::vector<std::pair<std::string, std::string>> firsts;  // A name and a stack.
   std::map<std::string, std::size_t> counts;
@@ -90,8 +90,9 @@ HangReport::HangReport(const sim::Machine& machine, const Matters& matters) : ma
   for (packaged::ProcessState& process : packaged::inspect_processes(machine)) {
     (matters(process) ? processes_ : bystanders_).push_back(std::move(process));
   }
-  std::ranges::stable_partition(
-      processes_, [](const auto& each) { return std::ranges::any_of(each.threads, is_suspect); });
+  std::stable_partition(processes_.begin(), processes_.end(), [](const auto& each) {
+    return std::ranges::any_of(each.threads, is_suspect);
+  });
   for (; processes_.size() > kMaxShownProcesses; processes_.pop_back()) {
     bystanders_.push_back(processes_.back());
   }

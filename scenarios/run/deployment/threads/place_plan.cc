@@ -8,19 +8,20 @@ namespace keelson::programs {
 
 PlacePlan draw_place_plan(sim::Choices& choices, std::uint64_t turn) {
   constexpr PlacePlan kWays[] = {
-      {150'000, 1, 5},
+      {200'000, 2, 6},
       {1'000'000, 3, 3},  // Threads go in step, which finds lost updates and circles of locks.
-      {300'000, 3, 5, 1'000'000, true},  // A crowd gathers at one place, and another thread passes.
+      {300'000, 5, 6, 1'000'000, true},  // A crowd gathers at one place, and another thread passes.
       {300'000, 1, 5},
       {1'000'000, 1, 4, 300'000},  // Single visits wait, as a race in a loop needs.
       {500'000, 4, 4},
-      {120'000, 3, 5, 1'000'000, true},
+      {150'000, 5, 6, 1'000'000, true},
       {120'000, 1, kSlowLevels, 600'000},  // Timeouts expire.
       {1'000'000, 1, 5},
       {250'000, 4, 5},
       {500'000, 1, 6, 500'000}};
   using Threads = PlacePlan::Threads;
   constexpr Threads kThreads[] = {Threads::all,       Threads::all,       Threads::all,
+                                  Threads::all,       Threads::all,       Threads::not_first,
                                   Threads::not_first, Threads::not_first, Threads::not_first,
                                   Threads::half};
   constexpr std::uint64_t kPlaces[] = {256, 512, 1024};
@@ -31,6 +32,7 @@ PlacePlan draw_place_plan(sim::Choices& choices, std::uint64_t turn) {
   plan.has_libraries = stream.chance(200'000);
   plan.threads = sim::pick(stream, kThreads);
   plan.salt = stream.choose(1 << 20);
+  plan.spares_starters = stream.chance(800'000);
   return plan;
 }
 

@@ -21,6 +21,7 @@ struct PlacePlan {
   std::uint64_t budget = 0;  // About so many places that run get a breakpoint.
   bool has_libraries = false;
   // If the thread that starts the others is held up, they may not overlap any more.
+  bool spares_starters = false;
   enum class Threads : std::uint8_t { all, not_first, half } threads = Threads::all;
   std::uint64_t salt = 0;  // It picks that half.
 };

@@ -4,9 +4,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "scenarios/run/deployment/file_name.h"
-#include "sim/kernel/code/code_file.h"
+#include "sim/kernel/code/go_statements.h"
 
 namespace keelson::programs {
 
@@ -21,6 +22,17 @@ std::string say_unreadable(const std::string& path) {
 
 PlaceSurvey::PlaceSurvey(PlaceScope scope, KnownPlaces& known)
     : ScopedWatcher(std::move(scope)), known_(known) {}
+
+// A thread that was alone meanwhile has finished one test, and starts the threads of the next.
+std::uint64_t PlaceSurvey::round_for(const packaged::WatchedThread& thread) {
+  const std::size_t before = std::exchange(threads_[thread.process.id], thread.threads_of_process);
+  if (thread.threads_of_process > before) {
+    for (KnownPlaces::Place* const place : std::exchange(recent_[thread.id], {})) {
+      place->starts_threads = before > 1;
+    }
+  }
+  return ScopedWatcher::round_for(thread);
+}
 
 packaged::Offsets PlaceSurvey::places_in(const packaged::MappedCode& code,
                                          const packaged::Offsets& running) {
@@ -40,7 +52,10 @@ PlaceSurvey::Next PlaceSurvey::on_visit(packaged::Visit& visit) {
     return author == packaged::Author::user ? Next::ration : Next::remove;
   }
   const auto [place, is_new] = known_.in_files[visit.code.file->shape()].try_emplace(visit.offset);
-  if (is_new) place->second = count(author);
+  if (!is_new) return Next::remove;
+  // The threads of Go have nothing to do with its goroutines.
+  count(place->second, author, visit.code.file->is_go() ? 0 : visit.thread().id);
+  place->second.starts_threads = packaged::precedes_go_statement(*visit.code.file, visit.offset);
   return Next::remove;
 }
 
@@ -50,16 +65,20 @@ bool PlaceSurvey::wants_agent(const packaged::WatchedThread& thread) {
   return wants;
 }
 
-std::optional<Duration> PlaceSurvey::on_agent(const packaged::WatchedThread& /*thread*/,
+std::optional<Duration> PlaceSurvey::on_agent(const packaged::WatchedThread& thread,
                                               const packaged::AgentPlace& place) {
   const auto [known, is_new] = known_.of_agents.try_emplace(name_of_place(place));
-  if (is_new) known->second = count(place.line.author);
+  if (is_new)
+    count(known->second, place.line.author, place.line.file.ends_with(".py") ? thread.id : 0);
   return std::nullopt;
 }
 
-KnownPlaces::Place PlaceSurvey::count(packaged::Author author) {
+void PlaceSurvey::count(KnownPlaces::Place& place, packaged::Author author, int thread) {
+  constexpr std::size_t kMaxRecentPlaces = 256;
   if (author == packaged::Author::user) ++known_.of_user;
-  return {known_.count++, author};
+  place = {known_.count++, author};
+  recent_[thread].push_back(&place);
+  if (recent_[thread].size() > kMaxRecentPlaces) recent_[thread].pop_front();
 }
 
 }  // namespace keelson::programs

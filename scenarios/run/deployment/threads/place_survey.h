@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <set>
 #include <string>
@@ -16,6 +17,7 @@ struct KnownPlaces {
   struct Place {
     std::uint64_t number = 0;  // In the order in which they ran.
     packaged::Author author = packaged::Author::user;
+    bool starts_threads = false;  // Its thread went on to start another one.
   };
   // The keys are the shape of a file, and an offset in it.
   std::map<std::uint64_t, std::map<std::uint64_t, Place>> in_files;
@@ -35,6 +37,7 @@ class PlaceSurvey final : public ScopedWatcher {
   // `known` outlives this object, which fills it.
   PlaceSurvey(PlaceScope scope, KnownPlaces& known);
 
+  std::uint64_t round_for(const packaged::WatchedThread& thread) override;
   packaged::Offsets places_in(const packaged::MappedCode& code,
                               const packaged::Offsets& running) override;
   Next on_visit(packaged::Visit& visit) override;
@@ -43,10 +46,12 @@ class PlaceSurvey final : public ScopedWatcher {
                                    const packaged::AgentPlace& place) override;
 
  private:
-  KnownPlaces::Place count(packaged::Author author);
+  void count(KnownPlaces::Place& place, packaged::Author author, int thread);
 
   KnownPlaces& known_;
   EnteredFunctions functions_;
+  std::map<int, std::size_t> threads_;                     // How many each process had last.
+  std::map<int, std::deque<KnownPlaces::Place*>> recent_;  // Each thread's last new places.
 };
 
 }  // namespace keelson::programs

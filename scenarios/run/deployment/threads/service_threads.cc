@@ -79,7 +79,8 @@ void ServiceThreads::explain_silence() {
     if (ExplainedHang hang = report.explain(); !hang.lines.empty())
       hangs.emplace_back(name, std::move(hang));
   }
-  std::ranges::stable_partition(hangs, [](const auto& each) { return each.second.has_suspect; });
+  std::stable_partition(hangs.begin(), hangs.end(),
+                        [](const auto& each) { return each.second.has_suspect; });
   hangs.resize(std::min(hangs.size(), kMaxShownMachines));
   for (const auto& [name, hang] : hangs) {
     context.report.add_to_failure(fmt::format("\n  the threads of {}:{}", name, hang.lines));

@@ -109,7 +109,7 @@ SlowPlaces::Next SlowPlaces::on_visit(packaged::Visit& visit) {
     place.has_main_thread = !visit.code.file->is_go();
     const auto file = known_.in_files.find(shape);
     if (file != known_.in_files.end() && file->second.contains(visit.offset)) {
-      place.number = file->second.at(visit.offset).number;
+      place.known = &file->second.at(visit.offset);
     }
   }
   if (place.level == 0) return Next::remove;
@@ -132,7 +132,7 @@ std::optional<Duration> SlowPlaces::on_agent(const packaged::WatchedThread& thre
   if (place.stream == nullptr) {
     place = draw_place(name, std::uint64_t{plan_.share} * rate_for(asked.line.author) / kCertain);
     place.has_main_thread = asked.line.file.ends_with(".py");
-    if (known_.of_agents.contains(name)) place.number = known_.of_agents.at(name).number;
+    if (known_.of_agents.contains(name)) place.known = &known_.of_agents.at(name);
   }
   const std::optional<Duration> go_on = Duration::zero();
   if (asked.is_offer) {
@@ -159,6 +159,7 @@ SlowPlaces::Place SlowPlaces::draw_place(const std::string& name, std::uint32_t 
 
 std::uint32_t SlowPlaces::rate_of_stop(Place& place, const packaged::WatchedThread& thread) {
   using namespace std::chrono_literals;
+  if (plan_.spares_starters && place.known != nullptr && place.known->starts_threads) return 1;
   const bool is_first =
       place.has_main_thread && thread.threads_of_process > 1 && thread.id == thread.process.id;
   if (plan_.threads == PlacePlan::Threads::not_first && is_first) return 1;
@@ -191,7 +192,9 @@ Duration SlowPlaces::draw_stop(Place& place, const packaged::WatchedThread& thre
   context_.world.trace().line(
       thread.machine.index(), sim::Kind::log, "preemption",
       fmt::format("thread {} waits for {} us, at {}", thread.id, length / 1us, place.name));
-  if (on_stop) on_stop(thread.id, length, place.number);
+  if (on_stop)
+    on_stop(thread.id, length,
+            place.known != nullptr ? std::optional(place.known->number) : std::nullopt);
   return length;
 }
 

@@ -52,7 +52,7 @@ class SlowPlaces final : public ScopedWatcher {
     std::string name;
     sim::ChoiceStream* stream = nullptr;
     std::uint64_t level = 0;  // 0: it is not slow.
-    std::optional<std::uint64_t> number = {};
+    const KnownPlaces::Place* known = nullptr;
     std::uint64_t visits = 0;
     bool has_main_thread = false;        // In Go and Node, the first thread does ordinary work.
     std::map<int, Duration> stood = {};  // By thread.

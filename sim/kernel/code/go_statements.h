@@ -1,0 +1,13 @@
+// Finds the code with which Go starts goroutines. No system call shows that.
+#pragma once
+
+#include <cstdint>
+
+#include "sim/kernel/code/code_file.h"
+
+namespace keelson::packaged {
+
+// True if a `go` statement is at this place, or later in its function.
+bool precedes_go_statement(CodeFile& file, std::uint64_t place);
+
+}  // namespace keelson::packaged
