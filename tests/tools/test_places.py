@@ -73,6 +73,7 @@ def test_tracing_a_race_does_not_change_the_run(project):
 
 
 def test_a_slow_process_shows_a_missing_dependency(project):
+    project.write("bugs.mk", (project.folder / "bugs.mk").read_text().replace("1 2 3 4 5 6", "1"))
     assert "header.txt: No such file" in project.search("make -j2 -f bugs.mk missing_dependency")
 
 

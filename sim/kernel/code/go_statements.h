@@ -7,7 +7,7 @@
 
 namespace keelson::packaged {
 
-// True if a `go` statement is at this place, or later in its function.
-bool precedes_go_statement(CodeFile& file, std::uint64_t place);
+// REQUIRES: the file has this place.
+bool is_go_statement(CodeFile& file, std::uint64_t place);
 
 }  // namespace keelson::packaged

@@ -55,7 +55,12 @@ PlaceSurvey::Next PlaceSurvey::on_visit(packaged::Visit& visit) {
   if (!is_new) return Next::remove;
   // The threads of Go have nothing to do with its goroutines.
   count(place->second, author, visit.code.file->is_go() ? 0 : visit.thread().id);
-  place->second.starts_threads = packaged::precedes_go_statement(*visit.code.file, visit.offset);
+  if (packaged::is_go_statement(*visit.code.file, visit.offset)) {
+    const packaged::CodeFunction& function = *visit.code.file->function_at(visit.offset);
+    auto& seen = known_.in_files[visit.code.file->shape()];
+    std::for_each(seen.lower_bound(function.begin), seen.lower_bound(function.end),
+                  [](auto& earlier) { earlier.second.starts_threads = true; });
+  }
   return Next::remove;
 }
 
