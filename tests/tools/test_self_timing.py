@@ -39,3 +39,18 @@ def test_work_that_times_itself_ends(project, body):
 
 def test_a_fixed_amount_of_work_keeps_its_clock(project):
     assert "times its own work" not in run(project, "for (int i = 0; i < 20; ++i) if (timed(15000000) > 100) return 1")
+
+
+def test_a_goroutine_that_times_itself_ends(project):
+    project.write("tune.go", """package main
+import "time"
+var hash = 1
+func main() {
+    for rounds, took := 100000, time.Duration(0); took < time.Second / 5; rounds *= 2 {
+        began := time.Now()
+        for i := 0; i < rounds; i++ { hash = hash * hash % 1000003 + 7 }
+        took = time.Since(began)
+    }
+}""")
+    project.build("go build -o tune tune.go")
+    assert "tune.go:8 times its own work" in project.search("./tune", "--limit", "30", seeds=1, expect=0)

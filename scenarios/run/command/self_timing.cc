@@ -69,14 +69,31 @@ packaged::Offsets SelfTiming::places_in(const packaged::MappedCode& code,
                                         const packaged::Offsets& /*running*/) {
   packaged::Offsets offsets;
   for (const char* const name : {"clock_gettime", "getrusage", "times", "time.Now", "time.Since"}) {
-    if (const auto offset = code.file->find_function(name)) offsets.push_back(*offset);
+    const auto offset = code.file->find_function(name);
+    if (!offset) continue;
+    offsets.push_back(*offset);
+    const packaged::Offsets& body = code.file->places_in(*code.file->function_at(*offset));
+    // The last place of a function in Go is the call that makes it start again.
+    if (code.file->is_go() && !body.empty())
+      offsets.insert(offsets.end(), body.begin(), body.end() - 1);
   }
   return offsets;
 }
 
+// Go preempts a goroutine that was held at a function's entry, and would bring it there for ever.
 SelfTiming::Next SelfTiming::on_visit(packaged::Visit& visit) {
+  std::string& site = entered_from_[visit.thread().id];
+  const bool is_entry = visit.code.file->function_at(visit.offset)->begin == visit.offset;
+  if (is_entry) site = visit.call_site();
+  if (!site.empty() && is_entry != visit.code.file->is_go())
+    on_read(visit, std::exchange(site, ""));
+  const bool may_guess =
+      sites_.rejected.size() < kMaxRejectedSites && ++all_reads_ < kMaxCountedReads;
+  return may_guess || !sites_.slow.empty() ? Next::keep : Next::remove;
+}
+
+void SelfTiming::on_read(packaged::Visit& visit, const std::string& site) {
   constexpr std::uint64_t kDoublings = 7, kLeastReads = 6, kLeastRounds = 3;
-  const std::string site = visit.call_site();
   Reads& reads = reads_[site];
   ++reads.count;
   const Duration computed = is_baseline_ ? computed_since_last_read(visit) : Duration();
@@ -90,8 +107,7 @@ SelfTiming::Next SelfTiming::on_visit(packaged::Visit& visit) {
       sites_.rejected.insert(sites_.slow.extract(slow).key());
       give_up_try(visit.thread());
     }
-    visit.compute_for(span);
-    return Next::keep;
+    return visit.compute_for(span);
   }
   reads.computed += computed;
   if (computed > Duration::zero() && ++reads.after_computing == 1)
@@ -102,8 +118,6 @@ SelfTiming::Next SelfTiming::on_visit(packaged::Visit& visit) {
     sites_.slow[site] = {reads.count, reads.where};
     give_up_try(visit.thread());
   }
-  const bool goes_on = !sites_.slow.empty() || (may_guess && ++all_reads_ < kMaxCountedReads);
-  return goes_on ? Next::keep : Next::remove;
 }
 
 void SelfTiming::on_computing(const packaged::WatchedThread& thread, Duration used) {

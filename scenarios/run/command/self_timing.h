@@ -64,6 +64,7 @@ class SelfTiming final : public packaged::PlaceWatcher {
     std::string where = {};
   };
 
+  void on_read(packaged::Visit& visit, const std::string& site);
   Duration computed_since_last_read(const packaged::Visit& visit);
   void give_up_try(const packaged::WatchedThread& thread);
 
@@ -71,7 +72,8 @@ class SelfTiming final : public packaged::PlaceWatcher {
   const PlaceScope::Test is_subject_;
   TimedSites& sites_;
   const bool is_baseline_;
-  std::map<std::string, Reads> reads_;  // By site.
+  std::map<std::string, Reads> reads_;       // By site.
+  std::map<int, std::string> entered_from_;  // The site of a read that has begun, by thread.
   std::uint64_t all_reads_ = 0;
   std::map<int, Duration> computed_;        // By process, since its last counted read.
   std::map<int, std::string> last_rounds_;  // The site that has ended its last round, by process.
