@@ -11,6 +11,7 @@
 #include "core/base/number.h"
 #include "core/base/text.h"
 #include "scenarios/system/fault_names.h"
+#include "scenarios/system/place_name.h"
 
 namespace keelson::programs {
 
@@ -163,6 +164,8 @@ std::string_view misfit_of_details(const ScriptStep& step) {
   if (step.site.empty() && step.fault == kAimedReset)
     return "needs a request, as in 'after COMMIT'";
   if (step.site.empty()) return "needs a site, such as 'after fsync /data/log'";
+  if (place_of_step(step) && step.fault == kAimedError) return "needs a call, and not a place";
+  if (place_of_step(step) && step.is_after) return "can only strike before a place";
   return step.fault == kAimedError && step.is_after ? "can only strike before a call" : "";
 }
 

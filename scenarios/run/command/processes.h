@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 
+#include "scenarios/run/deployment/file_name.h"
 #include "sim/kernel/caller.h"
 
 namespace keelson::programs {
@@ -20,6 +21,8 @@ class CommandProcesses {
     bool only_waits = false;            // It is a tool or a shell, which waits for its children.
     std::size_t waiting_ancestors = 0;  // They cannot race with it.
     std::string command_line = {};
+    bool is_parallel = false;  // It is a tool that runs jobs at once, such as make -j.
+    bool is_job = false;       // It descends from such a tool.
   };
 
   // A program in `folder` is the user's own, whatever its name.
@@ -27,6 +30,10 @@ class CommandProcesses {
 
   // The result is valid as long as this object.
   const Known& meet(const packaged::CallingProcess& process);
+
+  // These work like the fields of Known, for any program.
+  bool is_tool(std::string_view executable, std::string_view command_line) const;
+  bool only_waits(std::string_view executable, std::string_view command_line) const;
 
   bool has_run(const std::string& name) const { return started_.contains(name); }
   std::uint64_t count() const { return known_.size(); }
@@ -42,8 +49,5 @@ class CommandProcesses {
 
 // The patterns are those of a shell.
 bool matches_any(const std::string& name, std::span<const char* const> patterns);
-
-// Returns the last part of a path, fit for the name of a stream of choices.
-std::string plain_file_name(std::string_view path);
 
 }  // namespace keelson::programs

@@ -11,7 +11,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ctime>
 #include <functional>
 #include <iterator>
 #include <set>
@@ -22,7 +21,6 @@
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/tracing/spins.h"
 #include "sim/machine.h"
-#include "sim/tripwire/tripwire.h"
 #include "sim/world.h"
 
 namespace keelson::packaged {
@@ -115,6 +113,18 @@ std::uint64_t next_patience(Duration used) {
   return (used < kPatience ? kPatience : kLongestTurn) / std::chrono::seconds(1);
 }
 
+void look_for_growing_work(Thread& thread, Duration total) {
+  GrowingWork& work = thread.process.growing_work;
+  const Duration used = work.on_look(total, thread.kernel.clocks.now());
+  for (const auto& each : thread.kernel.hooks) each->on_computing(thread, used);
+  if (!work.seems_endless()) return;
+  thread.kernel.give_up(fmt::format(
+      "{} seems to raise its work{} until that takes long enough, but computing takes no simulated "
+      "time; give it a fixed amount of work",
+      thread.process.executable, thread.kernel.upper.source_of(thread, true)));
+  thread.process.end_here(SIGKILL);
+}
+
 }  // namespace
 
 BusyWaits::BusyWaits(Thread& thread)
@@ -134,6 +144,7 @@ void BusyWaits::begin_turn() {
 bool BusyWaits::on_silence() {
   Tracee& tracee = thread_.tracee();
   const Duration used = real_time_of_turn();
+  look_for_growing_work(thread_, real_time_at_first_look_ + used);
   // The thread has left the loop without a call. It may compute a little after its wait.
   if (Trial* const trial = trial_of(hindsight_); trial != nullptr && experiment_) {
     if (!trial->is_last || used >= kPatience) {
@@ -162,11 +173,7 @@ bool BusyWaits::on_silence() {
 // Only this thread of its process runs, so the process's clock measures it. The time before the
 // first look is left out, as reading that clock in every turn would cost too much.
 Duration BusyWaits::real_time_of_turn() {
-  const sim::TripwireLifted lifted;
-  clockid_t clock = 0;
-  timespec time = {};
-  if (clock_getcpuclockid(thread_.process.real_id, &clock) == 0) (void)clock_gettime(clock, &time);
-  const Duration now = std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec);
+  const Duration now = real_processor_time(thread_.process.real_id);
   if (looks_ == 0) real_time_at_first_look_ = now;
   return now - real_time_at_first_look_;
 }

@@ -21,6 +21,7 @@ struct Tactics {
   Duration shortest_calm_sleep = {};  // The same before and after the storm.
   bool aims_at_requests = false;      // Single requests and replies are lost (aimed_resets.h).
   Duration rolling_period = {};  // If not 0, machines are cut off in turn (rolling_isolation.h).
+  bool slows_places = false;     // Preemption is by slow_places.h, and not by single steps.
 };
 
 Tactics draw_tactics(sim::Choices& choices, const System& system);
