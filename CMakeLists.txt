@@ -172,7 +172,7 @@ foreach(folder core admin sim net scenarios tools)
 endforeach()
 keelson_optimise_more(base runtime storage raft transport kv state coordinator http probe aws s3 node net
                       sim stage http_clients clients model oracles workloads)
-keelson_optimise_less(scenarios system deployment programs harness aws_promises aws_extension kernel_debugger)
+keelson_optimise_less(scenarios system deployment programs harness aws_promises aws_referee aws_extension kernel_debugger)
 if(KEELSON_TESTS)
   add_subdirectory(bench)
   add_subdirectory(tests)

@@ -40,12 +40,25 @@ bool is_named_like_a_read(std::string_view operation) {
 
 void use_plain_s3_domain(api::HttpRequest& request) {
   const std::string host = "." + api::to_lower(request.headers.get("Host"));
-  if (!host.substr(0, host.rfind(':')).ends_with(".amazonaws.com")) return;
+  const std::string name = host.substr(0, host.rfind(':'));
+  if (!name.ends_with(".amazonaws.com") && !name.ends_with(".localstack.cloud") &&
+      !name.ends_with(".localhost")) {
+    return;
+  }
   // The last such label counts, because a bucket's name may have one too.
   const std::size_t at = host.rfind(".s3");
   if (at == std::string::npos || host.substr(at).starts_with(".s3-control.")) return;
   if (host[at + 3] != '.' && host[at + 3] != '-') return;
   request.headers.set("Host", host.substr(1, at) + kS3Domain);
+}
+
+// Returns the region of the signature, or else that of a host such as sqs.eu-west-1.amazonaws.com.
+std::string region_named_by(const api::HttpRequest& request) {
+  std::string region = api::signed_region(request);
+  const std::string host = api::to_lower(request.headers.get("Host"));
+  const std::size_t end = std::min(host.find(".amazonaws.com"), host.find(".localhost.localstack"));
+  if (region.empty() && end != std::string::npos) region = after_last('.', host.substr(0, end));
+  return std::ranges::count(region, '-') >= 2 ? api::to_lower(region) : "";
 }
 
 void parse_s3(Call& call, const std::vector<std::string>& domains) {
@@ -74,12 +87,6 @@ void parse_s3(Call& call, const std::vector<std::string>& domains) {
   if (keys.size() > 1) call.detail += " and " + std::to_string(keys.size() - 1) + " more";
 }
 
-bool is_select(const json::value& statement) {
-  const std::string text = api::to_lower(text_in(statement, "Statement"));
-  const std::size_t found = text.find("select");
-  return found != std::string::npos && found == text.find_first_not_of(" \t\r\n");
-}
-
 void parse_dynamodb(Call& call) {
   const json::value document = object_of(call.document);
   call.service = Service::dynamodb;
@@ -95,6 +102,9 @@ void parse_dynamodb(Call& call) {
     call.detail.replace(end, std::string::npos, "...");
   }
   call.is_write = !is_named_like_a_read(call.operation) && !is_select(document);
+  const json::array& statements =
+      array_in(document, call.is_transaction() ? "TransactStatements" : "Statements");
+  call.only_selects = !statements.empty() && is_select(statements.front());
   call.is_conditional =
       has_member(document, "ConditionExpression") || has_member(document, "Expected");
 }
@@ -143,6 +153,13 @@ std::string_view Call::parameter(std::string_view name) const {
   return found == parameters.end() ? std::string_view() : found->value;
 }
 
+bool Call::creates_or_deletes_resource() const {
+  constexpr std::string_view kOperations[] = {
+      "CreateBucket", "CreateQueue", "CreateTable", "CreateTopic", "Subscribe",
+      "DeleteBucket", "DeleteQueue", "DeleteTable", "DeleteTopic", "Unsubscribe"};
+  return std::ranges::count(kOperations, std::string_view(operation)) > 0;
+}
+
 std::string Call::label() const {
   std::string text = operation;
   if (is("DeleteObjects") && !detail.empty()) return text + " " + resource + "/" + detail;
@@ -156,6 +173,7 @@ Call parse_call(const api::HttpRequest& request, const std::vector<std::string>&
   Call call{.http = request, .client = request.peer.substr(0, request.peer.rfind(':'))};
   call.parameters = api::parse_query(request.query, /*plus_is_space=*/true)
                         .value_or(std::vector<api::QueryParameter>());
+  call.region = region_named_by(request);
   if (!s3_domains.empty()) use_plain_s3_domain(call.http);
   const std::string named = api::named_service(call.http);
   const api::Service adapter =
@@ -205,6 +223,12 @@ std::int64_t number_in(const json::value& owner, std::string_view name, std::int
 bool has_member(const json::value& owner, std::string_view name) {
   const json::value* const member = member_in(owner, name);
   return member != nullptr && !member->is_null();
+}
+
+bool is_select(const json::value& statement) {
+  const std::string text = api::to_lower(text_in(statement, "Statement"));
+  const std::size_t found = text.find("select");
+  return found != std::string::npos && found == text.find_first_not_of(" \t\r\n");
 }
 
 std::vector<std::string> keys_to_delete(const Call& call) {

@@ -23,13 +23,21 @@ struct Call {
   std::string detail = {};     // For people: the source of a copy, or the keys that it names.
   bool is_write = false;
   bool is_conditional = false;  // It is a write that depends on the state of its object or item.
+  bool only_selects = false;    // It is a batch or a transaction of PartiQL that writes nothing.
   bool speaks_json = false;
   std::vector<api::QueryParameter> parameters = {};  // From the query and from a form.
   // For DynamoDB and SQS: the request as a JSON object, whichever protocol the client speaks.
   std::string document = {};
+  std::string region = {};  // Empty if the request names none, or a made-up one such as "local".
 
   bool is(std::string_view name) const { return operation == name; }
   bool is_on_fifo() const { return resource.ends_with(".fifo"); }
+  bool is_partiql() const { return operation.find("Execute") != std::string::npos; }
+  bool is_transaction() const { return operation.find("Transact") != std::string::npos; }
+  bool is_on_items() const {
+    return operation.find("Item") != std::string::npos || is_partiql() || is("Query") || is("Scan");
+  }
+  bool creates_or_deletes_resource() const;
   // Returns an empty text if there is no such parameter.
   std::string_view parameter(std::string_view name) const;
   // Returns "CopyObject photos/a to photos/z".
@@ -50,6 +58,9 @@ std::string text_in(const boost::json::value& owner, std::string_view name);
 std::int64_t number_in(const boost::json::value& owner, std::string_view name,
                        std::int64_t otherwise);
 bool has_member(const boost::json::value& owner, std::string_view name);
+
+// True if the member Statement is a SELECT.
+bool is_select(const boost::json::value& statement);
 
 // Returns the keys in the body of a DeleteObjects.
 std::vector<std::string> keys_to_delete(const Call& call);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "core/aws_faults/old_reads.h"
 #include "core/aws_faults/replies.h"
 #include "core/base/check.h"
 
@@ -32,21 +33,34 @@ void add_batch_entry(json::object& tables, const json::key_value_pair& table,
 
 // Returns 0 for a batch that the node must refuse as a whole. A part of it might be valid.
 std::size_t count_valid_batch(const Call& call, const json::object& tables, ItemHistory& history) {
-  std::vector<std::string> names;
-  for (const ItemHistory::ItemName& item : history.items_written_by(call)) {
-    if (item.key.empty()) return 0;
-    names.push_back(item.table + item.key);
-  }
+  std::vector<ItemHistory::ItemName> names = history.items_named_by(call);
+  if (std::ranges::any_of(names, [](const auto& name) { return name.key.empty(); })) return 0;
   for (const auto& table : tables) {
     if (entries_of_table(table.value()).empty()) return 0;
     if (table.value().is_array() != call.is_write) return 0;
-    for (const json::value& key : array_in(table.value(), "Keys")) {
-      names.push_back(table.key_c_str() + json::serialize(key));
-    }
   }
   std::ranges::sort(names);
   const bool has_duplicates = std::ranges::adjacent_find(names) != names.end();
   return has_duplicates || names.size() > (call.is_write ? 25U : 100U) ? 0 : names.size();
+}
+
+void reverse_responses(json::object& result) {
+  for (auto& table : result["Responses"].as_object()) {
+    json::array& items = table.value().as_array();
+    std::reverse(items.begin(), items.end());
+  }
+}
+
+// Returns true if it has changed the order of the items of a BatchGetItem.
+bool reorder_responses(Exchange& exchange, json::object& result) {
+  if (!exchange.call.is("BatchGetItem")) return false;
+  const json::object& tables = result["Responses"].as_object();
+  const auto has_several = [](const auto& table) { return table.value().as_array().size() > 1; };
+  if (std::none_of(tables.begin(), tables.end(), has_several) || !exchange.draw(Fault::reorder))
+    return false;
+  reverse_responses(result);
+  exchange.strike(Fault::reorder, "its items are in reverse order");
+  return true;
 }
 
 std::optional<api::HttpResponse> do_part_of_batch(Exchange& exchange, const Upstream& node,
@@ -80,15 +94,49 @@ std::optional<api::HttpResponse> do_part_of_batch(Exchange& exchange, const Upst
   const std::string member = call.is_write ? "UnprocessedItems" : "UnprocessedKeys";
   for (const auto& [table, entry] : left)
     add_batch_entry(result[member].as_object(), *table, *entry);
-  if (!call.is_write) {
-    for (auto& table : result["Responses"].as_object()) {
-      json::array& items = table.value().as_array();
-      std::reverse(items.begin(), items.end());
-    }
-  }
+  if (!call.is_write) reverse_responses(result);
   exchange.strike(Fault::partial_batch, say_share(left.size(), count) +
                                             " entries were not done; the reply is a 200 that has " +
                                             member);
+  return result_reply(call, result);
+}
+
+std::optional<api::HttpResponse> do_part_of_statements(Exchange& exchange, const Upstream& node,
+                                                       ItemHistory& history) {
+  constexpr const char* kCodes[] = {"ThrottlingError", "InternalServerError",
+                                    "ProvisionedThroughputExceeded", "RequestLimitExceeded"};
+  const Call& call = exchange.call;
+  if (!exchange.may_meet(Fault::partial_batch)) return std::nullopt;
+  json::object request = object_of(call.document);
+  const json::array statements = array_in(request, "Statements");
+  const std::size_t count = statements.size();
+  const std::size_t reads = std::count_if(statements.begin(), statements.end(), is_select);
+  const bool is_valid =
+      count > 0 && count_valid_batch(call, {}, history) == count && reads % count == 0;
+  auto dice = is_valid ? exchange.draw(Fault::partial_batch) : std::nullopt;
+  if (!dice) return std::nullopt;
+  const std::vector<bool> fails = dice->pick(count, count, /*only_last=*/false);
+  const std::vector<ItemHistory::ItemName> names = history.items_named_by(call);
+  json::array& rest = request["Statements"].emplace_array();
+  for (std::size_t i = 0; i < count; ++i) {
+    if (!fails[i]) rest.push_back(statements[i]);
+  }
+  api::HttpResponse reply{.body = R"({"Responses": []})"};
+  if (!rest.empty()) reply = node.ask(call, call.operation, request);
+  if (reply.status != 200) return reply;
+  json::object result = object_of(reply.body);
+  json::array& responses = result["Responses"].as_array();
+  const std::string code = kCodes[dice->roll(std::size(kCodes))];
+  const json::object error{{"Code", code}, {"Message", "Please try again."}};
+  for (std::size_t i = 0; i < count; ++i) {
+    if (fails[i])
+      responses.emplace(responses.begin() + i,
+                        json::object{{"Error", error}, {"TableName", names[i].table}});
+  }
+  exchange.strike(
+      Fault::partial_batch,
+      say_share(count - rest.size(), count) +
+          " statements were not done; the reply is a 200 in which they have the error " + code);
   return result_reply(call, result);
 }
 
@@ -98,19 +146,28 @@ struct PagedRead {
   std::string_view operation;
   const char* entries;
   const char* continuation;
+  const char* within = nullptr;  // The member of the result that has those two.
+
+  json::value page_in(const json::object& result) const {
+    if (within == nullptr) return result;
+    return object_in(result, within);
+  }
 };
-constexpr PagedRead kPagedReads[] = {{"Query", "Items", "LastEvaluatedKey"},
-                                     {"Scan", "Items", "LastEvaluatedKey"},
-                                     {"ExecuteStatement", "Items", "NextToken"},
-                                     {"ListTables", "TableNames", "LastEvaluatedTableName"},
-                                     {"GetRecords", "Records", "NextShardIterator"}};
+constexpr PagedRead kPagedReads[] = {
+    {"Query", "Items", "LastEvaluatedKey"},
+    {"Scan", "Items", "LastEvaluatedKey"},
+    {"ExecuteStatement", "Items", "NextToken"},
+    {"ListTables", "TableNames", "LastEvaluatedTableName"},
+    {"ListStreams", "Streams", "LastEvaluatedStreamArn"},
+    {"DescribeStream", "Shards", "LastEvaluatedShardId", "StreamDescription"},
+    {"GetRecords", "Records", "NextShardIterator"}};
 
 // Returns true if it has replaced the result with a shorter one.
 bool shorten_page(Exchange& exchange, const Upstream& node, json::object& result) {
   const Call& call = exchange.call;
   const auto* const read = std::ranges::find(kPagedReads, call.operation, &PagedRead::operation);
   if (read == std::end(kPagedReads) || !exchange.may_meet(Fault::short_page)) return false;
-  const json::value whole = result;
+  const json::value whole = read->page_in(result);
   const std::size_t entries = array_in(whole, read->entries).size();
   // The limit counts the items before the filter, so a page may have none.
   const auto count = static_cast<std::size_t>(
@@ -128,7 +185,7 @@ bool shorten_page(Exchange& exchange, const Upstream& node, json::object& result
   json::object page{{"Records", json::array()},
                     {"NextShardIterator", text_in(request, "ShardIterator")}};
   if (limit > 0) page = object_of(node.ask(call, call.operation, request).body);
-  if (!page.contains(read->continuation)) return false;
+  if (!has_member(read->page_in(page), read->continuation)) return false;
   result = std::move(page);
   exchange.strike(Fault::short_page, "the page ends after " + say_share(limit, count) +
                                          " entries, and has a " + read->continuation);
@@ -141,19 +198,22 @@ api::HttpResponse perform_dynamodb(Exchange& exchange, const Upstream& node, Ite
   const Call& call = exchange.call;
   if (call.is("BatchWriteItem") || call.is("BatchGetItem")) {
     if (auto reply = do_part_of_batch(exchange, node, history)) return *std::move(reply);
+  } else if (call.is("BatchExecuteStatement")) {
+    if (auto reply = do_part_of_statements(exchange, node, history)) return *std::move(reply);
   }
   api::HttpResponse reply = node.send(call.http);
-  if (reply.status != 200 || call.is_write) return reply;
+  if (reply.status != 200 || (call.is_write && !call.only_selects)) return reply;
   json::object result = object_of(reply.body);
-  const bool is_changed =
-      shorten_page(exchange, node, result) || history.make_older(exchange, result);
+  const bool is_changed = shorten_page(exchange, node, result) ||
+                          make_older(exchange, node, history, result) ||
+                          reorder_responses(exchange, result);
   if (is_changed) return result_reply(call, result);
   return reply;
 }
 
 api::HttpResponse transaction_conflict_reply(const Call& call, const std::vector<bool>& is_busy) {
   constexpr const char* kOngoing = "Transaction is ongoing for the item";
-  if (!call.is("TransactWriteItems")) {
+  if (!call.is_transaction()) {
     return error_reply(call, 400, "TransactionConflictException", kOngoing);
   }
   json::array reasons;

@@ -2,6 +2,7 @@
 // partial.
 #pragma once
 
+#include "core/aws_faults/exchange.h"
 #include "core/aws_faults/item_history.h"
 
 namespace keelson::aws_faults {

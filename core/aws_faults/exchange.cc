@@ -8,15 +8,7 @@
 
 namespace keelson::aws_faults {
 
-namespace {
-
-bool creates_or_deletes_resource(const Call& call) {
-  constexpr std::string_view kResources[] = {"Bucket", "Queue", "Table", "Topic"};
-  return call.is_write &&
-         std::ranges::any_of(kResources, [&](auto each) { return call.operation.ends_with(each); });
-}
-
-}  // namespace
+using namespace std::chrono_literals;
 
 std::size_t Dice::roll(std::size_t sides) {
   CHECK(sides > 0);
@@ -53,6 +45,7 @@ std::uint32_t usual_rate(Fault fault) {
     case Fault::slow:
       return 40'000;
     case Fault::late:
+    case Fault::stalled_body:
       return 120'000;
     case Fault::unconfirmed:
       return 180'000;
@@ -61,23 +54,34 @@ std::uint32_t usual_rate(Fault fault) {
   }
 }
 
-std::optional<Dice> Sites::draw(Fault fault, const Call& call) {
-  constexpr const char* kServiceNames[] = {"s3", "dynamodb", "sqs", "sns"};
-  constexpr std::uint64_t kVariants = 1024;
+std::optional<Dice> Sites::draw(const Opportunity& opportunity) {
   constexpr std::uint64_t kVisitsToHalve = 4;
   constexpr std::uint64_t kDivisorMax = 20;
   constexpr std::uint64_t kDivisorOfResources = 4;
-  CHECK(call.service != Service::other && is_enabled(fault));
-  const std::string site = std::string(name_of(fault)) + "/" +
-                           kServiceNames[static_cast<std::size_t>(call.service)] + "/" +
-                           api::percent_encode(call.operation) + (call.is_conditional ? "-if" : "");
-  std::uint64_t divisor = std::min(1 + visits_[site]++ / kVisitsToHalve, kDivisorMax);
+  const Fault fault = opportunity.fault;
+  CHECK(is_enabled(fault));
+  std::uint64_t divisor = std::min(1 + visits_[opportunity.site]++ / kVisitsToHalve, kDivisorMax);
   // These mostly come from a test's fixtures, whose failures would hide those of the program.
-  if (creates_or_deletes_resource(call)) divisor *= kDivisorOfResources;
+  if (opportunity.call.creates_or_deletes_resource() && fault != Fault::not_ready) {
+    divisor *= kDivisorOfResources;
+  }
   // The least is not 0, so that a replay can strike at any visit.
   const auto rate = std::max<std::uint64_t>(rates_[index_of(fault)] / divisor, 1);
-  const std::uint64_t drawn = draws_.rarely(site, static_cast<std::uint32_t>(rate), kVariants);
+  const bool is_extended = fault == Fault::refused || fault == Fault::short_page;
+  const std::uint64_t bound = 1 + Dice::kFirstExtended * (is_extended ? 2 : 1);
+  const std::uint64_t drawn = draws_.rarely(opportunity, static_cast<std::uint32_t>(rate), bound);
   return drawn == 0 ? std::nullopt : std::optional(Dice(drawn - 1));
+}
+
+// Short delays make races, and long ones make timeouts.
+Duration Delays::draw(Dice& dice) const {
+  constexpr Duration kDelays[] = {1s, 20ms, 100ms, 300ms, 1s, 3s, 3s, 10s, 30s, 60s};
+  return std::min(kDelays[dice.roll(std::size(kDelays))], longest);
+}
+
+void Delays::wait(Duration span) const {
+  const Instant end = now() + span;
+  while (!is_over(end)) env_.scheduler.sleep_until(std::min(end, now() + 100ms));
 }
 
 Exchange::Exchange(std::uint64_t its_number, const Call& its_call, Connection& its_connection,
@@ -98,8 +102,15 @@ bool Exchange::may_meet(Fault fault) const {
   return sites_ != nullptr && !is_struck_ && sites_->is_enabled(fault) && !sites_->is_calm();
 }
 
-std::optional<Dice> Exchange::draw(Fault fault) {
-  return may_meet(fault) ? sites_->draw(fault, call) : std::nullopt;
+std::optional<Dice> Exchange::draw(Fault fault, std::string_view variant) {
+  constexpr const char* kServiceNames[] = {"s3", "dynamodb", "sqs", "sns"};
+  CHECK(call.service != Service::other);
+  if (!may_meet(fault)) return std::nullopt;
+  std::string site = std::string(name_of(fault)) + "/" +
+                     kServiceNames[static_cast<std::size_t>(call.service)] + "/" +
+                     api::percent_encode(call.operation) + (call.is_conditional ? "-if" : "") +
+                     std::string(variant);
+  return sites_->draw({std::move(site), fault, call, number, first_try});
 }
 
 void Exchange::strike(Fault fault, const std::string& what) {
@@ -116,6 +127,11 @@ void Exchange::end(const api::HttpResponse* reply) {
 
 std::string say_share(std::size_t part, std::size_t whole) {
   return std::to_string(part) + " of " + std::to_string(whole);
+}
+
+std::string say_delay(Duration span) {
+  if (span >= 1s && span % 1s == 0s) return std::to_string(span / 1s) + " s";
+  return std::to_string(span / 1ms) + " ms";
 }
 
 }  // namespace keelson::aws_faults

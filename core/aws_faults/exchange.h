@@ -11,18 +11,27 @@
 
 #include "core/aws_faults/call.h"
 #include "core/aws_faults/fault.h"
+#include "core/runtime/env.h"
 #include "core/runtime/network.h"
 
 namespace keelson::aws_faults {
+
+// A request that a fault could strike.
+struct Opportunity {
+  std::string site;  // "late/s3/PutObject". Each site has draws of its own.
+  Fault fault;
+  const Call& call;
+  std::uint64_t request;    // Its number in the journal.
+  std::uint64_t first_try;  // The number of the struck request that it repeats, or its own.
+};
 
 // Decides when faults strike. A simulation draws choices of the run, and `keelson dev` has a seed.
 class Draws {
  public:
   virtual ~Draws() = default;
 
-  // Returns a number in [1, bound) in `per_million` of the calls, and otherwise 0. Each site, such
-  // as "late/s3/PutObject", has draws of its own.
-  virtual std::uint64_t rarely(std::string_view site, std::uint32_t per_million,
+  // Returns a number in [1, bound) in `per_million` of the calls, and otherwise 0.
+  virtual std::uint64_t rarely(const Opportunity& opportunity, std::uint32_t per_million,
                                std::uint64_t bound) = 0;
   // While this is true, no fault begins, and delays end.
   virtual bool is_calm() const = 0;
@@ -45,8 +54,13 @@ class Journal {
 // The details of a fault all come from the number that was drawn, so a fault is a single choice.
 class Dice {
  public:
-  explicit Dice(std::uint64_t number) : number_(number) {}
+  // Stored runs have the numbers below this one, so those must keep their meaning.
+  static constexpr std::uint64_t kFirstExtended = 1023;
 
+  explicit Dice(std::uint64_t number) : number_(number), is_extended_(number >= kFirstExtended) {}
+
+  // True for half of the dice of `refused` and `short_page`, which have gained more forms.
+  bool is_extended() const { return is_extended_; }
   // Returns a number below `sides`. With the simplest dice it is always 0. REQUIRES: sides > 0.
   std::size_t roll(std::size_t sides);
   // Returns the length of a short page: from `least` up to, but not including, `count`. The ends
@@ -58,6 +72,7 @@ class Dice {
 
  private:
   std::uint64_t number_;
+  bool is_extended_;
 };
 
 // The probability, in a million, that a fault strikes the first request that it could. 0 is off.
@@ -72,12 +87,33 @@ class Sites {
 
   bool is_enabled(Fault fault) const { return rates_[index_of(fault)] > 0; }
   bool is_calm() const { return draws_.is_calm(); }
-  std::optional<Dice> draw(Fault fault, const Call& call);
+  std::optional<Dice> draw(const Opportunity& opportunity);
 
  private:
   Draws& draws_;
   const Rates rates_;
   std::map<std::string, std::uint64_t> visits_;
+};
+
+// The time that faults take.
+class Delays {
+ public:
+  // The references outlive this object.
+  Delays(Env& env, const Draws& draws, Duration its_longest)
+      : longest(its_longest), env_(env), draws_(draws) {}
+
+  Duration draw(Dice& dice) const;
+  Instant now() const { return env_.clock.now(); }
+  // Every delay is over as soon as it is calm.
+  bool is_over(Instant end) const { return now() >= end || draws_.is_calm(); }
+  // Suspends until the delay is over.
+  void wait(Duration span) const;
+
+  const Duration longest;
+
+ private:
+  Env& env_;
+  const Draws& draws_;
 };
 
 class Exchange {
@@ -93,7 +129,9 @@ class Exchange {
   // False if draw() would certainly return nothing. It saves the work of preparing a fault.
   bool may_meet(Fault fault) const;
   // Call it only where the fault would have an effect. If it returns dice, call strike().
-  std::optional<Dice> draw(Fault fault);
+  // A stored run names a fault by its site and its visit there. So a fault that comes to strike
+  // more requests of an operation needs a `variant` for them, which makes a site of its own.
+  std::optional<Dice> draw(Fault fault, std::string_view variant = "");
   // REQUIRES: !is_struck().
   void strike(Fault fault, const std::string& what);
   bool is_struck() const { return is_struck_; }
@@ -102,6 +140,7 @@ class Exchange {
   void end(const api::HttpResponse* reply);
 
   const std::uint64_t number;
+  std::uint64_t first_try = number;  // As in Opportunity.
   const Call& call;
   Connection& connection;  // It also outlives the body of the reply.
 
@@ -114,5 +153,7 @@ class Exchange {
 
 // Returns "2 of 5".
 std::string say_share(std::size_t part, std::size_t whole);
+// Returns "3 s" or "20 ms".
+std::string say_delay(Duration span);
 
 }  // namespace keelson::aws_faults

@@ -25,12 +25,14 @@ enum class Fault : std::uint8_t {
   duplicate,
   reorder,
   slow,
+  stalled_body,
+  not_ready,
 };
 
 inline constexpr std::string_view kFaultNames[] = {
-    "refused",       "outage",     "unconfirmed", "late",     "error_in_200",
-    "partial_batch", "short_page", "cut_body",    "conflict", "old_read",
-    "duplicate",     "reorder",    "slow"};
+    "refused",       "outage",     "unconfirmed", "late",         "error_in_200",
+    "partial_batch", "short_page", "cut_body",    "conflict",     "old_read",
+    "duplicate",     "reorder",    "slow",        "stalled_body", "not_ready"};
 inline constexpr std::size_t kFaultCount = std::size(kFaultNames);
 
 constexpr std::size_t index_of(Fault fault) {
@@ -39,7 +41,8 @@ constexpr std::size_t index_of(Fault fault) {
 constexpr std::string_view name_of(Fault fault) {
   return kFaultNames[index_of(fault)];
 }
-static_assert(name_of(Fault::slow) == "slow" && index_of(Fault::slow) + 1 == kFaultCount);
+static_assert(name_of(Fault::not_ready) == "not_ready" &&
+              index_of(Fault::not_ready) + 1 == kFaultCount);
 
 inline std::vector<std::string> all_fault_names() {
   return {std::begin(kFaultNames), std::end(kFaultNames)};

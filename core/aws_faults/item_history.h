@@ -5,60 +5,62 @@
 #include <boost/json/fwd.hpp>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "core/aws_faults/exchange.h"
 #include "core/aws_faults/upstream.h"
+#include "core/dynamodb/partiql/partiql_parser.h"
+#include "core/dynamodb/store/table.h"
 
 namespace keelson::aws_faults {
 
-// All methods but forget_table() suspend.
+// Returns the item's key as JSON that is the same however the client spelt its values, or an empty
+// text if the item has no valid key.
+std::string key_text(const api::dynamodb::Table& table, const api::dynamodb::Item& item);
+// Returns an empty item if the JSON is not a valid one.
+api::dynamodb::Item item_of(const boost::json::value& attributes);
+// Reads the members Statement and Parameters.
+std::optional<api::dynamodb::PartiqlStatement> statement_in(const boost::json::value& entry);
+
+// The methods that take a call suspend.
 class ItemHistory {
  public:
   struct ItemName {
     std::string table;
-    std::string key;  // A JSON object with the key attributes, in the order of the table's schema.
+    std::string key;  // From key_text().
 
-    bool operator==(const ItemName&) const = default;
+    auto operator<=>(const ItemName&) const = default;
+  };
+  struct State {
+    ItemName name;
+    Instant replaced_at;
+    api::dynamodb::Item item;  // Empty: the item did not exist.
+    bool is_from_partiql;
   };
 
   // The references outlive this object.
   ItemHistory(const Clock& clock, const Upstream& node) : clock_(clock), node_(node) {}
 
-  // Returns the items that the call writes or, in a transaction, checks. An entry that lacks its
-  // table or its key has an empty name. PartiQL statements name no items here.
-  std::vector<ItemName> items_written_by(const Call& call);
+  // Returns a table that has only its name, keys and indexes, or nothing if it does not exist.
+  std::optional<api::dynamodb::Table> schema_of(const Call& call, const std::string& table);
+  // Returns one name for each entry of the call. Its key is empty unless it names one valid item.
+  std::vector<ItemName> items_named_by(const Call& call);
   // Call this before the write is carried out.
   void remember_items_of(const Call& call);
   // Call this when a table is created, changed or deleted.
   void forget_table(const std::string& table);
 
-  // May change one item of a read's result to an earlier state. Returns true if it has struck.
-  bool make_older(Exchange& exchange, boost::json::object& result);
+  // The oldest is first.
+  const std::deque<State>& recent_states();
 
  private:
-  struct Schema {
-    std::vector<std::string> key;
-    std::string description;  // The JSON of DescribeTable.
-  };
-  struct State {
-    ItemName name;
-    Instant replaced_at;
-    std::string item;  // JSON. Empty: the item did not exist.
-  };
-  struct Change;
-  class Read;
-
-  Schema schema_of(const Call& call, const std::string& table);
-  void drop_old_states();
-  void add_changes(const Call& call, const std::string& table, const boost::json::value& request,
-                   boost::json::array& items, std::vector<Change>& changes);
+  ItemName item_named_by(const Call& call, const api::dynamodb::PartiqlStatement& statement);
 
   const Clock& clock_;
   const Upstream& node_;
-  std::map<std::string, Schema> schemas_;
-  std::deque<State> states_;  // The oldest is first.
+  std::map<std::string, api::dynamodb::Table> schemas_;
+  std::deque<State> states_;
 };
 
 }  // namespace keelson::aws_faults

@@ -50,10 +50,12 @@ std::optional<api::HttpResponse> do_part_for_queue(Exchange& exchange, const Ups
   for (const json::value& entry : entries) {
     if (!failed_ids.contains(text_in(entry, "Id"))) rest.push_back(entry);
   }
-  api::HttpResponse reply;
-  if (!rest.empty()) reply = node.ask(call, call.operation, request);
+  // A batch for a queue that does not exist fails as a whole.
+  api::HttpResponse reply = rest.empty()
+                                ? node.ask(call, "GetQueueUrl", {{"QueueName", call.resource}})
+                                : node.ask(call, call.operation, request);
   if (reply.status != 200) return in_protocol_of(call, std::move(reply));
-  json::object result = object_of(reply.body);
+  json::object result = rest.empty() ? json::object() : object_of(reply.body);
   json::array failed = array_in(result, "Failed");
   for (const std::string& id : failed_ids) {
     failed.push_back(json::object{{"Id", id},
@@ -115,14 +117,17 @@ std::optional<api::HttpResponse> do_part_for_topic(Exchange& exchange, const Ups
     if (!failed_ids.contains(ids[i])) continue;
     std::erase_if(rest, [&](const auto& each) { return each.name.starts_with(prefix_of(i)); });
   }
+  // A batch for a topic that does not exist fails as a whole.
+  for (api::QueryParameter& each : rest) {
+    if (each.name == "Action" && failed_ids.size() == ids.size()) each.value = "GetTopicAttributes";
+  }
   api::HttpRequest request = call.http;
   request.method = "POST";
   request.query.clear();
   request.body = encode_parameters(rest);
   remove_headers(request, {"content-"});
   request.headers.add("Content-Type", "application/x-www-form-urlencoded");
-  api::HttpResponse reply{.headers = {{"Content-Type", "text/xml"}}};
-  if (failed_ids.size() < ids.size()) reply = node.send(request);
+  api::HttpResponse reply = node.send(request);
   if (reply.status != 200) return reply;
   reply.body = publish_batch_result(reply.body, failed_ids);
   strike_batch(exchange, failed_ids.size(), ids.size());

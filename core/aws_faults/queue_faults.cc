@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "core/aws_faults/lagging_counts.h"
 #include "core/aws_faults/message_batches.h"
 #include "core/aws_faults/replies.h"
 #include "core/aws_faults/resource_lists.h"
@@ -19,6 +20,10 @@ constexpr Duration kDeliveriesKeptFor = std::chrono::seconds(60);
 constexpr std::size_t kDeliveriesMax = 32;
 constexpr std::int64_t kMessagesMax = 10;
 constexpr std::chrono::seconds kLongestEmptyPoll(2);
+// A duplicate's handle is the mark, a number, and the node's handle. It is still base64, and the
+// first two are spelt the same in every protocol.
+constexpr std::string_view kMarkOfDuplicate = "AQEBduplicate";
+constexpr std::size_t kDigitsOfDuplicate = 11;
 
 std::string attributes_asked_by(const Call& call) {
   const json::value request = object_of(call.document);
@@ -36,24 +41,23 @@ std::size_t messages_wanted_by(const json::value& request) {
   return most < 1 || most > kMessagesMax ? 0 : static_cast<std::size_t>(most);
 }
 
-// Returns true if a fault has changed the messages of a standard queue.
-bool disturb_messages(Exchange& exchange, json::array& messages, std::size_t wanted) {
-  const bool has_room = !messages.empty() && messages.size() < wanted;
-  if (auto dice = has_room ? exchange.draw(Fault::duplicate) : std::nullopt) {
-    const json::value copy = messages[dice->roll(messages.size())];
-    messages.push_back(copy);
-    exchange.strike(Fault::duplicate,
-                    "the reply has the message " + text_in(copy, "MessageId") + " twice");
-    return true;
+void remove_marks_of_duplicates(std::string& text) {
+  for (auto at = text.find(kMarkOfDuplicate); at != std::string::npos;
+       at = text.find(kMarkOfDuplicate, at)) {
+    text.erase(at, kMarkOfDuplicate.size() + kDigitsOfDuplicate);
   }
-  if (messages.size() < 2 || !exchange.draw(Fault::reorder)) return false;
-  std::reverse(messages.begin(), messages.end());
-  exchange.strike(Fault::reorder,
-                  "its " + std::to_string(messages.size()) + " messages are in reverse order");
-  return true;
 }
 
 }  // namespace
+
+void restore_receipt_handles(Call& call) {
+  if (!call.operation.starts_with("DeleteMessage") &&
+      !call.operation.starts_with("ChangeMessageVisibility"))
+    return;
+  for (std::string* const text : {&call.http.body, &call.http.query, &call.document}) {
+    remove_marks_of_duplicates(*text);
+  }
+}
 
 api::HttpResponse QueueFaults::perform(Exchange& exchange) {
   const Call& call = exchange.call;
@@ -61,11 +65,15 @@ api::HttpResponse QueueFaults::perform(Exchange& exchange) {
   if (call.operation.starts_with("List")) return list_resources(exchange, node_);
   if (call.service != Service::sqs) return node_.send(call.http);
   if (call.is("ReceiveMessage")) return receive(exchange);
-  if (call.is("GetQueueAttributes")) return get_attributes(exchange);
   if (auto reply = delay_message(exchange)) return *std::move(reply);
-  api::HttpResponse reply = node_.send(call.http);
-  if (call.is("PurgeQueue") || call.is("DeleteQueue")) queues_.erase(call.resource);
-  return reply;
+  return node_.send(call.http);
+}
+
+api::HttpResponse QueueFaults::receive_plainly(const Call& call) {
+  if (!deliveries_.contains(call.resource)) return node_.send(call.http);
+  api::HttpResponse reply = node_.ask(call, call.operation, object_of(call.document));
+  renew_handles(call, array_in(object_of(reply.body), "Messages"));
+  return in_protocol_of(call, std::move(reply));
 }
 
 api::HttpResponse QueueFaults::receive(Exchange& exchange) {
@@ -88,10 +96,45 @@ api::HttpResponse QueueFaults::receive(Exchange& exchange) {
   return in_protocol_of(call, std::move(reply));
 }
 
-void QueueFaults::remember(const Call& call, const json::array& messages) {
+// Returns true if a fault has changed the messages of a standard queue.
+bool QueueFaults::disturb_messages(Exchange& exchange, json::array& messages, std::size_t wanted) {
+  const bool has_room = !messages.empty() && messages.size() < wanted;
+  if (auto dice = has_room ? exchange.draw(Fault::duplicate) : std::nullopt) {
+    const json::value copy = messages[dice->roll(messages.size())];
+    messages.push_back(duplicate_of(copy.as_object(), text_in(copy, "ReceiptHandle")));
+    exchange.strike(Fault::duplicate,
+                    "the reply has the message " + text_in(copy, "MessageId") + " twice");
+    return true;
+  }
+  if (messages.size() < 2 || !exchange.draw(Fault::reorder)) return false;
+  std::reverse(messages.begin(), messages.end());
+  exchange.strike(Fault::reorder,
+                  "its " + std::to_string(messages.size()) + " messages are in reverse order");
+  return true;
+}
+
+json::object QueueFaults::duplicate_of(json::object message, const std::string& handle) {
+  std::string number = std::to_string(++duplicates_);
+  number.insert(0, kDigitsOfDuplicate - number.size(), '0');
+  message["ReceiptHandle"] = std::string(kMarkOfDuplicate) + number + handle;
+  return message;
+}
+
+void QueueFaults::renew_handles(const Call& call, const json::array& messages) {
   for (const json::value& message : messages) {
-    std::deque<Delivery>& deliveries = queues_[call.resource].deliveries;
-    deliveries.push_back({clock_.now(), attributes_asked_by(call), json::serialize(message)});
+    for (Delivery& earlier : deliveries_[call.resource]) {
+      if (earlier.id == text_in(message, "MessageId"))
+        earlier.handle = text_in(message, "ReceiptHandle");
+    }
+  }
+}
+
+void QueueFaults::remember(const Call& call, const json::array& messages) {
+  renew_handles(call, messages);
+  for (const json::value& message : messages) {
+    std::deque<Delivery>& deliveries = deliveries_[call.resource];
+    deliveries.push_back({clock_.now(), attributes_asked_by(call), json::serialize(message),
+                          text_in(message, "MessageId"), text_in(message, "ReceiptHandle")});
     if (deliveries.size() > kDeliveriesMax) deliveries.pop_front();
   }
 }
@@ -99,11 +142,11 @@ void QueueFaults::remember(const Call& call, const json::array& messages) {
 // A copy on another of SQS's servers knows nothing of the visibility timeout, or of a delete.
 std::optional<api::HttpResponse> QueueFaults::deliver_again(Exchange& exchange) {
   const Call& call = exchange.call;
-  const auto queue = queues_.find(call.resource);
-  if (queue == queues_.end() || !exchange.may_meet(Fault::duplicate)) return std::nullopt;
+  const auto queue = deliveries_.find(call.resource);
+  if (queue == deliveries_.end() || !exchange.may_meet(Fault::duplicate)) return std::nullopt;
   const std::string asked = attributes_asked_by(call);
   std::vector<const Delivery*> recent;
-  for (const Delivery& each : queue->second.deliveries) {
+  for (const Delivery& each : queue->second) {
     const bool is_recent = clock_.now() - each.at < kDeliveriesKeptFor;
     if (is_recent && each.attributes_asked == asked) recent.push_back(&each);
   }
@@ -111,7 +154,8 @@ std::optional<api::HttpResponse> QueueFaults::deliver_again(Exchange& exchange) 
   if (!dice) return std::nullopt;
   CHECK(!call.is_on_fifo());
   json::array messages;
-  messages.push_back(object_of(recent[recent.size() - 1 - dice->roll(recent.size())]->message));
+  const Delivery& original = *recent[recent.size() - 1 - dice->roll(recent.size())];
+  messages.push_back(duplicate_of(object_of(original.message), original.handle));
   exchange.strike(Fault::duplicate,
                   "the message " + text_in(messages[0], "MessageId") + " is delivered again");
   return result_reply(call, {{"Messages", std::move(messages)}});
@@ -124,11 +168,12 @@ bool QueueFaults::shorten_receive(Exchange& exchange, json::object& request) {
   if (!exchange.may_meet(Fault::short_page) || request.contains("ReceiveRequestAttemptId")) {
     return false;
   }
-  const std::int64_t waiting = attribute_of_queue(call, "ApproximateNumberOfMessages");
+  const std::int64_t waiting = attribute_of_queue(node_, call, "ApproximateNumberOfMessages");
   if (waiting <= 0) return false;
   const auto full = std::min(static_cast<std::size_t>(waiting), messages_wanted_by(request));
-  const std::chrono::seconds wait(number_in(
-      request, "WaitTimeSeconds", attribute_of_queue(call, "ReceiveMessageWaitTimeSeconds")));
+  const std::chrono::seconds wait(
+      number_in(request, "WaitTimeSeconds",
+                attribute_of_queue(node_, call, "ReceiveMessageWaitTimeSeconds")));
   // A long poll asks all of SQS's servers. It misses messages only if its time is short.
   const std::size_t least = wait.count() >= 0 && wait <= kLongestEmptyPoll ? 0 : 1;
   auto dice = full > least ? exchange.draw(Fault::short_page) : std::nullopt;
@@ -159,7 +204,7 @@ std::optional<api::HttpResponse> QueueFaults::delay_message(Exchange& exchange) 
       std::min<std::int64_t>(kDelaySeconds[dice->roll(std::size(kDelaySeconds))],
                              std::chrono::ceil<std::chrono::seconds>(longest_delay_).count());
   const std::int64_t asked =
-      number_in(*entry, "DelaySeconds", attribute_of_queue(call, "DelaySeconds"));
+      number_in(*entry, "DelaySeconds", attribute_of_queue(node_, call, "DelaySeconds"));
   if (asked < 0 || asked > kDelaySecondsMax - more) return std::nullopt;
   (*entry)["DelaySeconds"] = asked + more;
   api::HttpResponse reply = node_.ask(call, call.operation, request);
@@ -168,37 +213,6 @@ std::optional<api::HttpResponse> QueueFaults::delay_message(Exchange& exchange) 
                                         " s late, so later ones overtake it");
   }
   return in_protocol_of(call, std::move(reply));
-}
-
-// The counts are those of the previous reply, or of the new queue.
-api::HttpResponse QueueFaults::get_attributes(Exchange& exchange) {
-  const Call& call = exchange.call;
-  api::HttpResponse reply = node_.ask(call, call.operation, object_of(call.document));
-  const json::object current = object_in(object_of(reply.body), "Attributes");
-  if (current.empty()) return in_protocol_of(call, std::move(reply));
-  std::string& counts = queues_[call.resource].counts;
-  json::object known = object_of(counts);
-  json::object older = current;
-  for (auto& attribute : older) {
-    if (!attribute.key().starts_with("ApproximateNumberOf")) continue;
-    json::value& last = known[attribute.key()];
-    if (last.is_null()) last = "0";
-    std::swap(last, attribute.value());
-  }
-  if (older == current || !exchange.draw(Fault::old_read)) {
-    counts = json::serialize(known);
-    return in_protocol_of(call, std::move(reply));
-  }
-  exchange.strike(Fault::old_read, "the numbers of messages are those of an earlier moment");
-  return result_reply(call, {{"Attributes", std::move(older)}});
-}
-
-std::int64_t QueueFaults::attribute_of_queue(const Call& call, const char* name) const {
-  json::object request;
-  request["QueueUrl"] = call.resource;
-  request["AttributeNames"].emplace_array().emplace_back(name);
-  const api::HttpResponse reply = node_.ask(call, "GetQueueAttributes", request);
-  return number_in(object_in(object_of(reply.body), "Attributes"), name, -1);
 }
 
 }  // namespace keelson::aws_faults

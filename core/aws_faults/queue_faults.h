@@ -14,6 +14,9 @@
 
 namespace keelson::aws_faults {
 
+// A duplicate has a receipt handle that the node does not know. This turns it into the node's.
+void restore_receipt_handles(Call& call);
+
 class QueueFaults {
  public:
   // The references outlive this object.
@@ -23,16 +26,17 @@ class QueueFaults {
 
   // Carries out a call to SQS or SNS, perhaps with a fault. Suspends.
   api::HttpResponse perform(Exchange& exchange);
+  // Carries out a ReceiveMessage without faults. Suspends.
+  api::HttpResponse receive_plainly(const Call& call);
+  void forget(const std::string& queue) { deliveries_.erase(queue); }
 
  private:
   struct Delivery {
     Instant at;
     std::string attributes_asked;  // Only a receive that asks for the same can get a copy.
     std::string message;           // JSON.
-  };
-  struct QueueMemory {
-    std::deque<Delivery> deliveries;  // The oldest is first.
-    std::string counts;               // The attributes of the last true reply with counts, as JSON.
+    std::string id;
+    std::string handle;  // Only the handle of the latest delivery deletes a message.
   };
 
   api::HttpResponse receive(Exchange& exchange);
@@ -40,15 +44,16 @@ class QueueFaults {
   bool shorten_receive(Exchange& exchange, boost::json::object& request);
   void remember(const Call& call, const boost::json::array& messages);
   std::optional<api::HttpResponse> delay_message(Exchange& exchange);
-  api::HttpResponse get_attributes(Exchange& exchange);
-  // Returns -1 if the node does not tell.
-  std::int64_t attribute_of_queue(const Call& call, const char* name) const;
+  void renew_handles(const Call& call, const boost::json::array& messages);
+  bool disturb_messages(Exchange& exchange, boost::json::array& messages, std::size_t wanted);
+  boost::json::object duplicate_of(boost::json::object message, const std::string& handle);
 
   const Clock& clock_;
   Scheduler& scheduler_;
   const Upstream& node_;
   const Duration longest_delay_;
-  std::map<std::string, QueueMemory> queues_;
+  std::map<std::string, std::deque<Delivery>> deliveries_;  // By queue. The oldest is first.
+  std::uint64_t duplicates_ = 0;
 };
 
 }  // namespace keelson::aws_faults

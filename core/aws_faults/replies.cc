@@ -82,6 +82,21 @@ api::HttpResponse throttled_reply(const Call& call) {
                      "Rate exceeded");
 }
 
+std::vector<PassingError> other_passing_errors(const Call& call) {
+  std::vector<PassingError> errors = {
+      {503, "ServiceUnavailable", "The service is unavailable. Please try again."}};
+  if (call.service == Service::sqs) errors.push_back({403, "RequestThrottled", "Rate exceeded"});
+  if (call.service != Service::dynamodb) return errors;
+  if (call.is("GetRecords")) errors.push_back({400, "LimitExceededException", "Rate exceeded"});
+  if (!call.is_on_items()) return errors;
+  errors.push_back({400, "RequestLimitExceeded", "Throughput exceeds the limit of your account."});
+  if (!call.is("BatchExecuteStatement")) {
+    errors.push_back({400, "ProvisionedThroughputExceededException",
+                      "Throughput exceeds the capacity of the table."});
+  }
+  return errors;
+}
+
 api::HttpResponse result_reply(const Call& call, const json::object& result, int status) {
   CHECK(call.service == Service::dynamodb || call.service == Service::sqs);
   if (!call.speaks_json) {

@@ -3,6 +3,7 @@
 
 #include <boost/json/fwd.hpp>
 #include <string_view>
+#include <vector>
 
 #include "core/aws_faults/call.h"
 #include "core/http/xml.h"
@@ -24,6 +25,14 @@ api::HttpResponse error_reply(const Call& call, int status, std::string_view cod
                               std::string_view message);
 api::HttpResponse internal_error_reply(const Call& call);
 api::HttpResponse throttled_reply(const Call& call);
+
+struct PassingError {
+  int status;
+  const char* code;
+  const char* message;
+};
+// Returns the errors beside those two that the call can get through no fault of its own.
+std::vector<PassingError> other_passing_errors(const Call& call);
 
 // REQUIRES: the call is for DynamoDB or SQS.
 api::HttpResponse result_reply(const Call& call, const boost::json::object& result,

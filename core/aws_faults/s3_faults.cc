@@ -39,6 +39,14 @@ XmlElement failed_deletion(const XmlElement& object) {
   return error;
 }
 
+bool has_bucket(const Upstream& node, api::HttpRequest request) {
+  request.method = "HEAD";
+  request.query.clear();
+  request.body.clear();
+  remove_headers(request, {"content-", "x-amz-"});
+  return node.send(request).status == 200;
+}
+
 api::HttpResponse delete_objects(Exchange& exchange, const Upstream& node) {
   constexpr std::size_t kKeysMax = 1000;
   const Call& call = exchange.call;
@@ -46,7 +54,7 @@ api::HttpResponse delete_objects(Exchange& exchange, const Upstream& node) {
   const auto count = static_cast<std::size_t>(
       asked ? std::ranges::count(asked->children, "Object", &XmlElement::name) : 0);
   auto dice = count > 0 && count <= kKeysMax ? exchange.draw(Fault::partial_batch) : std::nullopt;
-  if (!dice) return node.send(call.http);
+  if (!dice || !has_bucket(node, call.http)) return node.send(call.http);
   const std::vector<bool> fails = dice->pick(count, count, /*only_last=*/false);
   XmlElement rest{asked->name, "", {}};
   std::vector<XmlElement> errors;
@@ -91,22 +99,27 @@ bool is_listed_entry(const XmlElement& element) {
   return std::ranges::count(kNames, std::string_view(element.name)) > 0;
 }
 
-// Returns the token of a page that begins with the one entry of `page`.
-std::string token_of_only_entry(const XmlElement& page) {
+std::string name_of_only_entry(const XmlElement& page) {
   const auto entry = std::ranges::find_if(page.children, is_listed_entry);
   if (entry == page.children.end()) return "";
   std::string name(entry->get(entry->name == "Contents" ? "Key" : "Prefix"));
-  if (page.get("EncodingType") != "url") return api::s3::page_token(name);
+  if (page.get("EncodingType") != "url") return name;
   std::ranges::replace(name, '+', ' ');
-  return api::s3::page_token(api::percent_decode(name).value_or(""));
+  return api::percent_decode(name).value_or("");
 }
 
-// Returns false if the page cannot be made empty. The SDKs' paginators refuse a repeated token.
-bool make_page_empty(const Call& call, XmlElement& page) {
-  const std::string token = token_of_only_entry(page);
-  if (token.empty() || token == call.parameter("continuation-token")) return false;
-  // A common prefix can begin before the key that the listing starts after.
-  if (page.find("CommonPrefixes") != nullptr) return false;
+// Returns false if the page cannot be made empty.
+bool make_page_empty(const Call& call, const Dice& dice, XmlElement& page) {
+  std::string next = name_of_only_entry(page);
+  if (next.empty() || (page.find("CommonPrefixes") != nullptr && !dice.is_extended())) return false;
+  const std::string_view given = call.parameter("continuation-token");
+  if (given.empty()) {
+    // A common prefix can begin before the key that the listing starts after.
+    next = std::max(next, api::s3::behind(call.parameter("start-after")));
+  } else if (const auto from = api::s3::next_of_token(given); !from || next <= *from) {
+    return false;  // The SDKs' paginators refuse a repeated token.
+  }
+  const std::string token = api::s3::page_token(next);
   std::erase_if(page.children, is_listed_entry);
   set_child(page, "KeyCount", "0");
   set_child(page, "IsTruncated", "true");
@@ -134,7 +147,7 @@ api::HttpResponse list_entries(Exchange& exchange, const Upstream& node, const L
   api::HttpResponse reply = node.send(request);
   auto page = api::parse_xml(reply.body);
   if (reply.status != 200 || !page) return full;
-  const std::size_t given = wanted == 0 && !make_page_empty(call, *page) ? 1 : wanted;
+  const std::size_t given = wanted == 0 && !make_page_empty(call, *dice, *page) ? 1 : wanted;
   if (page->get("IsTruncated") != "true") return full;
   set_child(*page, listing.limit_element, std::string(whole->get(listing.limit_element)));
   reply.body = document_of(*page, kS3Namespace);
@@ -170,14 +183,58 @@ class CutBody : public api::BodySource {
   Bytes part_;
 };
 
-api::HttpResponse get_object(Exchange& exchange, const Upstream& node, Scheduler& scheduler) {
+class StalledBody : public api::BodySource {
+ public:
+  StalledBody(const Delays& delays, Duration pause, const Bytes& body, std::size_t sent)
+      : delays_(delays),
+        pause_(pause),
+        size_(body.size()),
+        part_(body.substr(0, sent)),
+        rest_(body.substr(sent)) {}
+
+  std::optional<std::uint64_t> size() const override { return size_; }
+  Result<Bytes> next(Deadline) override {
+    if (!part_.empty()) return std::exchange(part_, {});
+    if (!rest_.empty()) delays_.wait(pause_);
+    return std::exchange(rest_, {});
+  }
+
+ private:
+  const Delays& delays_;
+  const Duration pause_;
+  const std::uint64_t size_;
+  Bytes part_;
+  Bytes rest_;
+};
+
+std::size_t draw_bytes_sent(Dice& dice, std::size_t size) {
   constexpr std::size_t kEighthsSent[] = {4, 0, 1, 7};
+  return size * kEighthsSent[dice.roll(std::size(kEighthsSent))] / 8;
+}
+
+void stall_body(Exchange& exchange, const Delays& delays, api::HttpResponse& reply) {
+  constexpr int kSeconds[] = {10, 3, 30, 55};
+  auto dice = exchange.draw(Fault::stalled_body);
+  if (!dice) return;
+  const std::size_t sent = draw_bytes_sent(*dice, reply.body.size());
+  const auto pause = std::min<Duration>(
+      std::chrono::seconds(kSeconds[dice->roll(std::size(kSeconds))]), delays.longest);
+  exchange.strike(Fault::stalled_body, "the download stalls for " + say_delay(pause) + " after " +
+                                           say_share(sent, reply.body.size()) + " bytes");
+  reply.source = std::make_unique<StalledBody>(delays, pause, std::exchange(reply.body, {}), sent);
+}
+
+api::HttpResponse get_object(Exchange& exchange, const Upstream& node, Scheduler& scheduler,
+                             const Delays& delays) {
   api::HttpResponse reply = node.send(exchange.call.http);
   const std::size_t size = reply.body.size();
-  auto dice = reply.status < 300 && size > 0 ? exchange.draw(Fault::cut_body) : std::nullopt;
-  if (!dice) return reply;
-  const std::size_t sent = size * kEighthsSent[dice->roll(std::size(kEighthsSent))] / 8;
-  CHECK(sent < size);
+  if (reply.status >= 300 || size == 0) return reply;
+  auto dice = exchange.draw(Fault::cut_body);
+  if (!dice) {
+    stall_body(exchange, delays, reply);
+    return reply;
+  }
+  const std::size_t sent = draw_bytes_sent(*dice, size);
   // Only a client that counts the bytes notices a connection that is closed cleanly.
   const bool is_reset = dice->roll(3) == 1;
   exchange.strike(Fault::cut_body, std::string("the connection was ") +
@@ -190,7 +247,8 @@ api::HttpResponse get_object(Exchange& exchange, const Upstream& node, Scheduler
 
 }  // namespace
 
-api::HttpResponse perform_s3(Exchange& exchange, const Upstream& node, Scheduler& scheduler) {
+api::HttpResponse perform_s3(Exchange& exchange, const Upstream& node, Scheduler& scheduler,
+                             const Delays& delays) {
   const Call& call = exchange.call;
   const bool is_copy = call.is("CopyObject") || call.is("UploadPartCopy");
   if ((is_copy || call.is("CompleteMultipartUpload")) && exchange.draw(Fault::error_in_200)) {
@@ -200,7 +258,7 @@ api::HttpResponse perform_s3(Exchange& exchange, const Upstream& node, Scheduler
     return error_reply(call, 200, "InternalError", kTryAgainMessage);
   }
   if (call.is("DeleteObjects")) return delete_objects(exchange, node);
-  if (call.is("GetObject")) return get_object(exchange, node, scheduler);
+  if (call.is("GetObject")) return get_object(exchange, node, scheduler, delays);
   if (call.is("ListBuckets")) return list_resources(exchange, node);
   for (const Listing& listing : kListings) {
     if (call.is(listing.operation)) return list_entries(exchange, node, listing);

@@ -8,6 +8,7 @@
 namespace keelson::aws_faults {
 
 // Carries out the call, perhaps with a fault. Suspends.
-api::HttpResponse perform_s3(Exchange& exchange, const Upstream& node, Scheduler& scheduler);
+api::HttpResponse perform_s3(Exchange& exchange, const Upstream& node, Scheduler& scheduler,
+                             const Delays& delays);
 
 }  // namespace keelson::aws_faults

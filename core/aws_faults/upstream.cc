@@ -95,7 +95,9 @@ api::HttpResponse Upstream::ask(const Call& call, std::string_view operation,
                                 const boost::json::object& document) const {
   CHECK(call.service == Service::dynamodb || call.service == Service::sqs);
   std::string prefix = call.service == Service::sqs ? "AmazonSQS." : "DynamoDB_20120810.";
-  if (operation == "GetRecords") prefix = "DynamoDBStreams_20120810.";
+  if (operation == "GetRecords" || operation == "ListStreams" || operation == "DescribeStream") {
+    prefix = "DynamoDBStreams_20120810.";
+  }
   api::HttpRequest request;
   request.method = "POST";
   request.raw_path = call.http.raw_path;  // The query protocol may name the queue there.

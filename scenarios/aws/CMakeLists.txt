@@ -1,5 +1,6 @@
 keelson_library(keelson_simulated_aws keelson_aws_faults keelson_node keelson_faults keelson_tripwire keelson_tls_chance OpenSSL::SSL)
 add_subdirectory(promises)
+add_subdirectory(referee)
 if(KEELSON_LINUX_PROGRAMS)
   add_subdirectory(extension)
 endif()

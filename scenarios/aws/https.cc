@@ -7,6 +7,7 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
 #include <utility>
@@ -105,10 +106,17 @@ Bytes drain_bio(BIO* bio) {
 // The handshake is a part of the first read.
 class HttpsConnection : public Connection {
  public:
-  HttpsConnection(Env& env, SSL* ssl, std::unique_ptr<Connection> stream)
-      : env_(env), ssl_(ssl), stream_(std::move(stream)) {}
+  HttpsConnection(Env& env, std::function<SSL*()> make_session, std::unique_ptr<Connection> stream)
+      : env_(env), make_session_(std::move(make_session)), stream_(std::move(stream)) {}
 
   Result<std::size_t> read(std::span<char> into, Deadline deadline) override {
+    if (ssl_ == nullptr) {
+      TRY(std::size_t received, stream_->read(into, deadline));
+      const bool is_first = !std::exchange(has_read_, true);
+      if (!is_first || received == 0 || into[0] != SSL3_RT_HANDSHAKE) return received;
+      ssl_.reset(make_session_());
+      CHECK(BIO_write_ex(SSL_get_rbio(ssl_.get()), into.data(), received, &received) == 1);
+    }
     while (true) {
       std::size_t count = 0;
       const int state = decrypt(into, count);
@@ -122,11 +130,13 @@ class HttpsConnection : public Connection {
   }
 
   Result<void> write(BytesView bytes, Deadline deadline) override {
+    if (ssl_ == nullptr) return stream_->write(bytes, deadline);
     if (!encrypt(bytes)) return Error{ErrorCode::connection_lost, "TLS has failed"};
     return flush(deadline);
   }
 
   void shutdown_write() override {
+    if (ssl_ == nullptr) return stream_->shutdown_write();
     {
       const InOpenSsl scope(env_.random);
       SSL_shutdown(ssl_.get());
@@ -156,7 +166,9 @@ class HttpsConnection : public Connection {
   }
 
   Env& env_;
-  const Owned<SSL, SSL_free> ssl_;
+  const std::function<SSL*()> make_session_;
+  bool has_read_ = false;
+  Owned<SSL, SSL_free> ssl_;  // Null unless the client has begun a handshake.
   const std::unique_ptr<Connection> stream_;
 };
 
@@ -190,16 +202,21 @@ class HttpsNetwork::Server {
       : env_(env), keys_(*authority.keys_), ip_address_(std::move(ip_address)) {}
 
   std::unique_ptr<Connection> secure(std::unique_ptr<Connection> stream) {
+    return std::make_unique<HttpsConnection>(
+        env_, [this] { return make_session(); }, std::move(stream));
+  }
+
+ private:
+  SSL* make_session() {
     const InOpenSsl scope(env_.random);
     if (context_ == nullptr) make_context();
     SSL* const ssl = SSL_new(context_.get());
     CHECK(ssl != nullptr);
     SSL_set_bio(ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
     SSL_set_accept_state(ssl);
-    return std::make_unique<HttpsConnection>(env_, ssl, std::move(stream));
+    return ssl;
   }
 
- private:
   // A ticket would contain this computer's time.
   void make_context() {
     context_.reset(SSL_CTX_new(TLS_server_method()));
@@ -217,6 +234,8 @@ class HttpsNetwork::Server {
     std::string names = "IP:" + ip_address_;
     if (asked != nullptr && *asked != '\0' && api::has_only_letters_digits_and("-_.", asked)) {
       names += std::string(",DNS:") + asked;
+    } else {
+      names += ",IP:127.0.0.1,IP:::1";
     }
     Certificate& certificate = certificates_[names];
     if (certificate == nullptr) {

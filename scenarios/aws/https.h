@@ -29,7 +29,8 @@ class CertificateAuthority {
   std::string certificate_;
 };
 
-// Its listeners show a certificate for whichever name the client asks for, and for `ip_address`.
+// Its listeners show a certificate for whichever name the client asks for, or else for `ip_address`
+// and localhost. As LocalStack does, they also serve clients that speak no TLS.
 class HttpsNetwork : public Network {
  public:
   // The references outlive this object, which outlives its connections.

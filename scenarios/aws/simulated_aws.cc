@@ -7,10 +7,9 @@
 #include <optional>
 #include <utility>
 
-#include "core/aws/region.h"
 #include "core/base/check.h"
-#include "core/node/node.h"
 #include "scenarios/aws/memory_network.h"
+#include "scenarios/aws/region_nodes.h"
 #include "scenarios/stage/search.h"
 
 namespace keelson::scenarios {
@@ -19,7 +18,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr const char* kNodeAddress = "127.0.0.1:4566";
 constexpr Duration kStartsWithin = 30s;
 
 // The node's lines would be noise among those of the programs under test.
@@ -28,54 +26,16 @@ class SilentLog : public EventLog {
   void event(std::string_view, std::string_view) override {}
 };
 
-NodeConfig lone_node_config(const SimulatedAwsOptions& options) {
-  NodeConfig config;
-  config.node_id = NodeId(1);
-  config.cluster_id = "aws";
-  config.bootstrap = true;
-  config.bootstrap_wait = Duration::zero();
-  config.raft_listen = "127.0.0.1:7000";
-  config.peers = {{config.node_id, config.raft_listen}};
-  config.s3_listen = "127.0.0.1:9000";
-  config.dynamodb_listen = "127.0.0.1:9001";
-  config.sqs_listen = "127.0.0.1:9002";
-  config.shared_listen = kNodeAddress;
-  config.region = api::kAnyRegion;
-  config.s3_domains = options.layer.s3_domains;
-  config.s3_part_bytes_min = options.s3_part_bytes_min;
-  config.encrypted_at_rest = true;  // Clients may then ask for server-side encryption.
-  config.connections_max = 1 << 16;
-  config.scrub_interval = Duration::zero();
-  config.wal_preallocate_bytes = 4 << 10;
-  // A lone node has no peer to notice, and rare ticks make idle time cheap.
-  config.heartbeat_interval = 500ms;
-  config.election_timeout = 1s;
-  return config;
-}
-
-Result<void> send_first_requests(Env& env, const std::vector<api::HttpRequest>& requests) {
-  const aws_faults::Upstream node(env.network, kNodeAddress);
-  api::HttpRequest list_buckets;
-  list_buckets.method = "GET";
-  list_buckets.set_target("/");
-  list_buckets.headers.add("Host", kNodeAddress);
-  while (node.send(list_buckets).status != 200) env.scheduler.sleep_for(10ms);
+Result<void> send_first_requests(aws_faults::FaultLayer& layer,
+                                 const std::vector<api::HttpRequest>& requests) {
   for (const api::HttpRequest& request : requests) {
-    const api::HttpResponse reply = node.send(request);
+    const api::HttpResponse reply = layer.send_plainly(request);
     if (reply.status == 200) continue;
     return Error{ErrorCode::invalid_argument,
                  fmt::format("{} {} {} was refused: {}", request.method, request.raw_path,
                              request.body, reply.body)};
   }
   return {};
-}
-
-// These requests mostly come from a test's fixtures, whose failures would hide the program's.
-bool is_site_of_fixture(std::string_view site) {
-  const std::string_view operation = site.substr(site.rfind('/') + 1);
-  constexpr std::string_view kResources[] = {"Bucket", "Queue", "Table", "Topic"};
-  return (operation.starts_with("Create") || operation.starts_with("Delete")) &&
-         std::ranges::any_of(kResources, [&](auto each) { return operation.ends_with(each); });
 }
 
 }  // namespace
@@ -85,8 +45,8 @@ SimulatedAws::SimulatedAws(RunContext& context, SimulatedAwsOptions options,
     : context_(context),
       options_(std::move(options)),
       machine_(context.world.add_machine(options_.machine)),
-      log_(context, machine_, names) {
-  options_.layer.node = kNodeAddress;
+      log_(context, machine_, names,
+           options_.search != nullptr ? &options_.search->requests() : nullptr) {
   if (options_.search != nullptr) {
     Duration& longest = options_.layer.longest_delay;
     longest = std::min(longest, options_.search->longest_request_delay().value_or(longest));
@@ -112,8 +72,7 @@ SimulatedAws::~SimulatedAws() {
   machine_.set_on_ended({});
   const bool fails_anyway =
       options_.search != nullptr && options_.search->findings().seeds_failing_anyway > 0;
-  if (!fails_anyway) context_.report.add_to_failure(log_.last_faults());
-  context_.report.add_to_failure(log_.missing_operations());
+  if (context_.report.failed()) log_.explain_failure(/*may_need_faults=*/!fails_anyway);
 }
 
 void SimulatedAws::settle() {
@@ -123,14 +82,37 @@ void SimulatedAws::settle() {
                            context_.world.now() + 1s);
 }
 
-std::uint64_t SimulatedAws::rarely(std::string_view site, std::uint32_t per_million,
-                                   std::uint64_t bound) {
-  if (options_.search != nullptr) {
-    const Chance chance{
-        .kind = ChanceKind::request, .series = site, .is_last_resort = is_site_of_fixture(site)};
-    per_million = options_.search->chances().meet(chance).rate(per_million);
-  }
-  return context_.choices.stream(concat({"aws/", site})).rarely(per_million, bound);
+std::uint64_t SimulatedAws::rarely(const aws_faults::Opportunity& opportunity,
+                                   std::uint32_t per_million, std::uint64_t bound) {
+  Visits& visits = visits_[opportunity.site];
+  const bool is_retry = !visits.first_tries.insert(opportunity.first_try).second;
+  RequestRecord::Draw draw{.stream = "aws/" + opportunity.site,
+                           .nth = visits.count++,
+                           .nth_without_retries = visits.first_tries.size() - 1,
+                           .is_of_retry = is_retry};
+  draw.value = context_.choices.stream(draw.stream)
+                   .rarely(rate_of(opportunity, is_retry, per_million), bound);
+  log_.on_draw(opportunity, draw);
+  return draw.value;
+}
+
+std::uint32_t SimulatedAws::rate_of(const aws_faults::Opportunity& opportunity, bool is_retry,
+                                    std::uint32_t if_blind) {
+  // These requests mostly come from a test's fixtures, whose failures would hide the program's.
+  const bool is_of_fixture = opportunity.call.creates_or_deletes_resource() &&
+                             opportunity.fault != aws_faults::Fault::not_ready;
+  // A stored run may have struck one, and a replay can strike only where the rate is not 0.
+  if (is_of_fixture && options_.spares_resources) return context_.choices.fixed_count() > 0 ? 1 : 0;
+  context_.report.reached(kRequestChancePath);
+  if (options_.search == nullptr) return if_blind;
+  Chances& chances = options_.search->chances();
+  // The baseline has no retries. If they counted, later faults would strike too early.
+  if (is_retry && !chances.is_blind(ChanceKind::request)) return 0;
+  return chances
+      .meet({.kind = ChanceKind::request,
+             .series = opportunity.site,
+             .is_last_resort = is_of_fixture})
+      .rate(if_blind);
 }
 
 // Each run has some of the faults, so that a common one does not hide a rare one. The others keep
@@ -170,34 +152,33 @@ Result<void> SimulatedAws::serve(Env& machine_env) {
           machine_env.stop_requested,
           log,
           marks};
-  Node node(env, lone_node_config(options_), options_.observer);
-  TRY(node.start());
-  TRY(send_first_requests(env, options_.first_requests));
+  RegionNodes nodes(env,
+                    {options_.layer.s3_domains, options_.s3_part_bytes_min, options_.observer});
+  options_.layer.node = nodes.address_of("");
+  options_.layer.node_of_region = [&](const std::string& region) {
+    log_.on_further_region(region);
+    return nodes.address_of(region);
+  };
   std::optional<HttpsNetwork> https;
   if (options_.authority != nullptr) {
     https.emplace(machine_env, *options_.authority, options_.ip_address);
   }
   aws_faults::FaultLayer layer(env, options_.layer, *this, log_);
-  TRY(open_ports(layer, machine_env.network, https ? &*https : nullptr));
+  TRY(send_first_requests(layer, options_.first_requests));
+  TRY(open_ports(layer, https ? *https : machine_env.network));
   layer_ = &layer;
   (void)env.stop_requested.wait(Deadline::never());
   return {};
 }
 
-Result<void> SimulatedAws::open_ports(aws_faults::FaultLayer& layer, Network& network,
-                                      Network* https) const {
-  using Port = aws_faults::FaultLayer::Port;
-  constexpr std::uint16_t kHttpsPort = 443;
+Result<void> SimulatedAws::open_ports(aws_faults::FaultLayer& layer, Network& network) const {
   const auto at = [this](std::uint16_t port) {
     return fmt::format("{}:{}", machine_.name(), port);
   };
-  if (https != nullptr) TRY(layer.listen(*https, at(kHttpsPort), Port::with_faults));
-  if (options_.port_without_faults != 0) {
-    TRY(layer.listen(network, at(options_.port_without_faults), Port::without_faults));
-  }
+  TRY(layer.listen(network, at(kAwsPort)));
+  TRY(layer.listen(network, at(kAwsTruePort), at(kAwsPort)));
   for (const std::uint16_t port : options_.ports) {
-    if (https != nullptr && port == kHttpsPort) continue;
-    TRY(layer.listen(network, at(port), Port::with_faults));
+    if (port != kAwsPort && port != kAwsTruePort) TRY(layer.listen(network, at(port)));
   }
   return {};
 }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -20,14 +21,17 @@ namespace keelson::scenarios {
 
 class Search;
 
+inline constexpr std::uint16_t kAwsPort = 4566;
+inline constexpr std::uint16_t kAwsTruePort = 4665;  // Requests to it meet no fault.
+
 struct SimulatedAwsOptions {
   std::string machine;
   std::vector<std::string> faults;      // Each run draws which of these strike, and how often.
   std::function<bool()> is_calm;        // No fault strikes while it returns true.
   aws_faults::LayerOptions layer = {};  // Its node and its rates are set here.
-  std::set<std::uint16_t> ports = {};
-  std::uint16_t port_without_faults = 0;  // 0: there is none.
-  // If set, port 443 speaks HTTPS. It outlives the service.
+  std::set<std::uint16_t> ports = {};   // It also listens on these.
+  bool spares_resources = false;        // As in AwsSettings.
+  // If set, all ports also speak HTTPS. It outlives the service.
   const CertificateAuthority* authority = nullptr;
   std::string ip_address = {};
   // The node gets these before any client is served. Each must succeed.
@@ -49,20 +53,30 @@ class SimulatedAws : private aws_faults::Draws {
 
   // Lets the world run until late writes have been carried out. REQUIRES: it is calm.
   void settle();
+  // True if a request for this host, such as "10.0.0.254:4566", has come to a port with faults.
+  bool was_called_as(const std::string& host) const { return log_.has_seen_host(host); }
 
  private:
-  std::uint64_t rarely(std::string_view site, std::uint32_t per_million,
+  struct Visits {
+    std::uint64_t count = 0;
+    std::set<std::uint64_t> first_tries;
+  };
+
+  std::uint64_t rarely(const aws_faults::Opportunity& opportunity, std::uint32_t per_million,
                        std::uint64_t bound) override;
   bool is_calm() const override { return options_.is_calm(); }
 
+  std::uint32_t rate_of(const aws_faults::Opportunity& opportunity, bool is_retry,
+                        std::uint32_t if_blind);
   aws_faults::Rates draw_rates();
   Result<void> serve(Env& machine_env);
-  Result<void> open_ports(aws_faults::FaultLayer& layer, Network& network, Network* https) const;
+  Result<void> open_ports(aws_faults::FaultLayer& layer, Network& network) const;
 
   RunContext& context_;
   SimulatedAwsOptions options_;
   sim::Machine& machine_;
   RequestLog log_;
+  std::map<std::string, Visits> visits_;           // By site.
   const aws_faults::FaultLayer* layer_ = nullptr;  // Set once it serves.
 };
 

@@ -31,7 +31,7 @@ struct SharingRule {
 // In the order of ChanceKind. Many bugs with requests need a second fault in the retry.
 constexpr SharingRule kSharingRules[kChanceKinds] = {
     {"power_loss", "the power failed at {} points", "aslasaab", 1, 1, kOutcomesOfPowerLoss},
-    {"request", "requests met {} possible faults", "bsab", 1, 24},
+    {"request", "requests met {} possible faults", "bsab", 1, 24, 1, true},
     {"thread", "preemption was tried in {} stretches of threads", "sasasaab", 24, 96, 1, true},
     {"process", "preemption was tried in {} stretches of processes", "sasasaab", 24, 96, 1, true}};
 

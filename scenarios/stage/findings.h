@@ -35,6 +35,8 @@ struct Coverage {
 struct Diagnosis {
   std::string text = {};
   std::int64_t delay_ns = 0;  // If not 0, a delay this long is all that the failure needs.
+  // What AWS did that the failure may need. Further runs shorten this list.
+  std::vector<std::string> suspects = {};
 };
 
 struct FailedTest {

@@ -11,6 +11,7 @@
 
 #include "scenarios/stage/chances.h"
 #include "scenarios/stage/findings.h"
+#include "scenarios/stage/request_record.h"
 #include "scenarios/stage/run.h"
 
 namespace keelson::scenarios {
@@ -40,6 +41,7 @@ class Search {
   virtual Chances& chances() = 0;
   // A diagnosis may limit how long a request is delayed.
   virtual std::optional<Duration> longest_request_delay() const = 0;
+  virtual RequestRecord& requests() = 0;
 };
 
 // A scenario with a search has this as its `run`.

@@ -43,6 +43,7 @@ namespace keelson::packaged {
 
 class Channel;
 struct Container;
+class PortForwarding;
 class SharedVolumes;
 
 struct Program {
@@ -98,6 +99,8 @@ struct Program {
   // device number of its own, and no rename or hard link crosses its border.
   std::vector<std::string> mount_points = {};
   Resources resources = {};  // Those of the program that boots a machine hold for all there.
+  // Only that of the program that boots a machine is used. It may be null.
+  std::shared_ptr<PortForwarding> port_forwarding = {};
 };
 
 // Returns the observer that the kernel uses: it calls the program's callbacks and its `observer`.

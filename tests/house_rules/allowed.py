@@ -83,6 +83,8 @@ ALLOWED = [
             "the functions of a template, for the two .cc files that instantiate it"),
     Allowed("header_shape", "core/s3/former_names.h", "using namespace s3;",
             "programs of earlier releases know all of it without the namespace"),
+    Allowed("machine_path", "scenarios/system/compose/localstack_scripts.cc", "tmp",
+            "LocalStack keeps its state there, inside its container."),
     Allowed("macros", "core/aws/credentials.cc", "TOML_EXCEPTIONS",
             "how toml++ is told to return errors and throw nothing"),
     Allowed("macros", "scenarios/system/toml/toml_keys.h", "TOML_EXCEPTIONS", "the same"),

@@ -115,6 +115,8 @@ MAY_INCLUDE = {
                                     "scenarios/run", "scenarios/run/clients"],
     "scenarios/aws": CORE + ["core/aws_faults", "net/tls", "sim", "sim/tripwire", "scenarios/stage", "scenarios/faults"],
     "scenarios/aws/extension": TESTER + ["core/aws", "core/http", "scenarios/aws", "scenarios/run/deployment"],
+    # The referee shares no code with the faults that it checks.
+    "scenarios/aws/referee": RUNTIME + ["core/digest", "core/http", "sim", "scenarios/stage", "scenarios/aws/simulated_aws.h"],
     "scenarios/aws/promises": STORMS + ["core/aws_faults", "scenarios/aws", "scenarios/node/oracles", "scenarios/node/workloads"],
     "scenarios/node/clients": STORMS,
     "scenarios/node/oracles": STORMS + ["scenarios/node/clients"],

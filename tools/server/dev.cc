@@ -31,13 +31,13 @@ void print_addresses(const std::vector<Node*>& nodes, const FaultyAddresses& fau
     const bool has_shared = !node->config().shared_listen.empty();
     if (has_shared) entry[kSharedListener] = address("shared");
     const bool has_faults = has_shared && !faulty.empty();
-    if (has_faults) entry["without_faults"] = node->address("shared");
+    if (has_faults) entry["without_faults"] = address("without_faults");
     if (!as_json) {
       fmt::print("{}  s3 http://{}  dynamodb http://{}  sqs http://{}  admin http://{}/admin\n",
                  to_string(node->config().node_id), address("s3"), address("dynamodb"),
                  address("sqs"), address("admin"));
       if (has_shared) fmt::print("    s3, dynamodb and sqs http://{}\n", address("shared"));
-      if (has_faults) fmt::print("    without faults http://{}\n", node->address("shared"));
+      if (has_faults) fmt::print("    without faults http://{}\n", address("without_faults"));
     }
     list.push_back(std::move(entry));
   }
@@ -100,6 +100,8 @@ Result<FaultyAddresses> put_faults_in_front(RealNodes& nodes, const DevOptions& 
   }
   TRY(const Address shared, faults->listen(options.listen.empty() ? kFreePort : options.listen));
   faulty[{NodeId(1), "shared"}] = shared;
+  TRY(const Address plain, faults->listen(kFreePort, shared));
+  faulty[{NodeId(1), "without_faults"}] = plain;
   nodes.config(0).shared_listen = held->address();
   return faulty;
 }

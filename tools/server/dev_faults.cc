@@ -29,15 +29,15 @@ DevFaults::DevFaults(Env& env, const Address& node, std::uint64_t seed,
   env_.log.event("aws", fmt::format("faults are on, with --aws-seed {}", seed_));
 }
 
-Result<Address> DevFaults::listen(const Address& address) {
-  return layer_.listen(env_.network, address, aws_faults::FaultLayer::Port::with_faults);
+Result<Address> DevFaults::listen(const Address& address, const Address& stands_for) {
+  return layer_.listen(env_.network, address, stands_for);
 }
 
-std::uint64_t DevFaults::rarely(std::string_view site, std::uint32_t per_million,
-                                std::uint64_t bound) {
+std::uint64_t DevFaults::rarely(const aws_faults::Opportunity& opportunity,
+                                std::uint32_t per_million, std::uint64_t bound) {
   constexpr std::uint64_t kMillion = 1'000'000;
   const std::uint64_t drawn =
-      hash64(fmt::format("{} {}", site, ++draws_[std::string(site)]), seed_);
+      hash64(fmt::format("{} {}", opportunity.site, ++draws_[opportunity.site]), seed_);
   return drawn % kMillion < per_million ? 1 + drawn / kMillion % (bound - 1) : 0;
 }
 

@@ -18,11 +18,11 @@ class DevFaults : private aws_faults::Draws, private aws_faults::Journal {
   DevFaults(Env& env, const Address& node, std::uint64_t seed,
             const std::vector<std::string>& faults);
 
-  // Returns the address with the port that was chosen. Errors: those of Network::listen.
-  Result<Address> listen(const Address& address);
+  // See FaultLayer::listen().
+  Result<Address> listen(const Address& address, const Address& stands_for = {});
 
  private:
-  std::uint64_t rarely(std::string_view site, std::uint32_t per_million,
+  std::uint64_t rarely(const aws_faults::Opportunity& opportunity, std::uint32_t per_million,
                        std::uint64_t bound) override;
   bool is_calm() const override { return env_.stop_requested.is_set(); }
 

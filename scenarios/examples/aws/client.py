@@ -7,6 +7,7 @@ import time
 from typing import Any
 
 TARGETS = {"dynamodb": "DynamoDB_20120810", "sqs": "AmazonSQS"}
+PASSING = ("Throttl", "ThroughputExceeded", "RequestLimitExceeded", "TransactionConflict", "TransactionInProgress")
 
 
 class Refused(Exception):
@@ -32,6 +33,6 @@ def call(service: str, operation: str, true: bool = False, **request: Any) -> An
             status = 500
         if status == 200:
             return reply
-        if status < 500 and "Throttling" not in reply["__type"] and "TransactionConflict" not in str(reply):
+        if status < 500 and not any(error in str(reply) for error in PASSING):
             raise Refused(reply)
         time.sleep(0.3)

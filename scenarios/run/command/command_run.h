@@ -11,6 +11,7 @@
 #include "scenarios/run/command/test_output.h"
 #include "scenarios/run/command/tested_command.h"
 #include "scenarios/run/deployment/extension.h"
+#include "scenarios/stage/request_record.h"
 
 namespace keelson::programs {
 
@@ -39,6 +40,7 @@ struct RunRecord {
   bool has_aws = false;
   std::vector<ThreadDelay> delays = {};
   std::vector<FileLoss> losses = {};
+  scenarios::RequestRecord requests = {};
 };
 
 // The arguments outlive the result.

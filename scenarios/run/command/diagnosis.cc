@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "scenarios/run/command/needed_requests.h"
+
 namespace keelson::programs {
 
 namespace {
@@ -164,9 +166,19 @@ Diagnosis diagnose_failure(std::uint64_t seed, const std::string& fingerprint,
   const ExperimentResult failed = run({.seed = seed});
   const auto found = failed.record.findings.failures.find(fingerprint);
   if (found == failed.record.findings.failures.end()) return {};
-  if (!failed.record.losses.empty()) return MissingSync(failed, run).find();
-  // A deadlock or a crash is a bug, however long the delay that leads to it.
-  return found->second.is_unfinished ? Diagnosis() : NeededDelay(failed, fingerprint, run).find();
+  const ExperimentResult needed = with_needed_requests(failed, fingerprint, run);
+  Diagnosis diagnosis;
+  if (!needed.record.losses.empty()) {
+    diagnosis = MissingSync(needed, run).find();
+  } else if (!found->second.is_unfinished) {
+    // A deadlock or a crash is a bug, however long the delay that leads to it.
+    diagnosis = NeededDelay(needed, fingerprint, run).find();
+  }
+  const std::string requests = say_needed_requests(needed.record, fingerprint);
+  diagnosis.text =
+      requests + (requests.empty() || diagnosis.text.empty() ? "" : " ") + diagnosis.text;
+  diagnosis.suspects = needed.record.requests.suspects;
+  return diagnosis;
 }
 
 }  // namespace keelson::programs

@@ -25,7 +25,8 @@ struct ExperimentResult {
 
 using RunExperiment = std::function<ExperimentResult(const Experiment&)>;
 
-// For a check, it looks for the missing sync. For a test, it looks for a delay that is enough.
+// It first drops the faults of AWS that are not needed. For a check, it then looks for the missing
+// sync. For a test, it looks for a delay that is enough.
 scenarios::Diagnosis diagnose_failure(std::uint64_t seed, const std::string& fingerprint,
                                       const RunExperiment& run);
 

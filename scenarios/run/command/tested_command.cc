@@ -110,7 +110,10 @@ class CommandSearch final : public scenarios::Search {
     scenarios::Findings all = record_.findings;
     all.baseline = baseline_.value_or(scenarios::Baseline());
     all.coverage = chances_.coverage();
-    for (auto& [fingerprint, test] : all.failures) test.seed = seed_;
+    for (auto& [fingerprint, test] : all.failures) {
+      test.seed = seed_;
+      if (!test.fails_anyway) test.diagnosis.suspects = record_.requests.suspects;
+    }
     return all;
   }
 
@@ -135,6 +138,7 @@ class CommandSearch final : public scenarios::Search {
   }
   scenarios::Chances& chances() override { return chances_; }
   std::optional<Duration> longest_request_delay() const override { return longest_request_delay_; }
+  scenarios::RequestRecord& requests() override { return record_.requests; }
 
   std::unique_ptr<Extension> join(Deployment& deployment) {
     return make_command_run(deployment, test_, orders_, record_);
@@ -147,13 +151,17 @@ class CommandSearch final : public scenarios::Search {
     bool is_adapted = false;
     orders_.is_void = [&](const CommandProcesses& processes) {
       is_adapted |= adapt_to_tools(processes, adapted);
-      return is_hasty && (is_adapted || date_->has_met_future_file());
+      return is_hasty && (is_adapted || is_baseline_outdated());
     };
     sim::Choices no_faults{sim::ChoicesByStream()};
     (void)run(no_faults);
     orders_.is_void = {};
     test_.program = adapted;
-    return !is_adapted && !date_->has_met_future_file();
+    return !is_adapted && !is_baseline_outdated();
+  }
+
+  bool is_baseline_outdated() const {
+    return date_->has_met_future_file() || record_.requests.needs_another_baseline;
   }
 
   TestedCommand test_;

@@ -85,6 +85,10 @@ InputDigests digests_of(const Translation& read, const images::Path& folder) {
   }
   for (const programs::Host& host : read.system.machines) add_host(host, digests);
   for (const programs::Client& client : read.system.clients) add_host(client.host, digests);
+  if (const auto& aws = read.system.aws; aws && !aws->initialization.scripts.empty()) {
+    digests["files of LocalStack"] =
+        images::digest_of_bytes(fmt::format("{}", aws->initialization.files));
+  }
   return digests;
 }
 
@@ -110,10 +114,14 @@ Result<Translation> read_compose_files(const Words& files, const Variables& envi
   TRY(Project project, read_project(files, environment));
   if (emulators.items.empty()) emulators = project.document["x-keelson"]["aws"]["replace"];
   TRY(const auto aws, replace_emulators(emulators, project));
-  TRY(images::ImageStore store, image_store(project, environment));
-  TRY(Translation read, translate(project, store));
+  Translation read;
+  // Many projects have only an emulator in their Compose file, and run their tests beside it.
+  if (!aws || !project.document["services"].items.empty()) {
+    TRY(images::ImageStore store, image_store(project, environment));
+    TRY(read, translate(project, store));
+    programs::allow_occasional_faults(read.system);
+  }
   read.system.aws = aws;
-  programs::allow_occasional_faults(read.system);
   if (is_whole || !project.document["x-keelson"].is_null()) {
     TRY(apply_own_section(project, read.system));
   }

@@ -8,6 +8,7 @@
 
 #include "core/aws_faults/fault.h"
 #include "core/base/number.h"
+#include "scenarios/system/compose/localstack_scripts.h"
 #include "scenarios/system/compose/values.h"
 
 namespace keelson::compose {
@@ -34,6 +35,10 @@ Result<void> add_emulator_ports(const Node& name, const Node& service, programs:
       const std::string target = split_at(text.substr(text.rfind(':') + 1) + "/", '/').front();
       const std::uint16_t port = parse_number<std::uint16_t>(target).value_or(0);
       if (port != 0) aws.ports.insert(port);
+      const Words parts = split_at(entry.text, ':');
+      const auto published = parse_number<std::uint16_t>(
+          parts.size() > 1 ? parts[parts.size() - 2] : entry["published"].text);
+      if (published && *published != 0) aws.published_ports.insert(*published);
     }
   }
   return {};
@@ -71,6 +76,7 @@ Result<std::optional<programs::AwsSettings>> replace_emulators(const Node& names
       return refusal(name, fmt::format("has '{}', which is not a service", name.text));
     }
     TRY(add_emulator_ports(name, *service, aws));
+    TRY(add_localstack_scripts(project, *service, aws.initialization));
     add_emulator_names(*service, aws);
     services->erase(name.text);
     for (Node& other : services->items) drop_references(name.text, other, aws);

@@ -42,7 +42,7 @@ Result<void> set_health_check(Replica& replica) {
   if (const Node& port = replica.service["x-keelson"]["ready"]; !port.is_null()) {
     const Result<std::uint32_t> number = as_count(port);
     if (!number || *number < 1 || *number > UINT16_MAX) return refusal(port, "must be a TCP port");
-    service.check = programs::HealthCheck{.port = static_cast<std::uint16_t>(*number)};
+    service.check.emplace().port = static_cast<std::uint16_t>(*number);
     return {};
   }
   const Words words = check_words(replica);

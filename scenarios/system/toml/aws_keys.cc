@@ -87,6 +87,18 @@ void read_aws_topic(const Keys& keys, AwsSettings& aws) {
   aws.topics.push_back(std::move(topic));
 }
 
+std::set<std::uint16_t> read_local_ports(const Keys& keys) {
+  std::set<std::uint16_t> ports;
+  const toml::array* const list = keys.node("local_ports")->as_array();
+  for (std::size_t i = 0; list != nullptr && i < list->size(); ++i) {
+    const std::int64_t port = (*list)[i].value_exact<std::int64_t>().value_or(0);
+    ports.insert(port > 0 && port <= UINT16_MAX ? static_cast<std::uint16_t>(port) : 0);
+  }
+  if (list == nullptr || ports.contains(0))
+    keys.refuse("local_ports", "must be a list of ports, such as [4566]");
+  return ports;
+}
+
 void refuse_names_of_aws(const Keys& file, const Host& host) {
   if (host.name != kAwsMachine && host.address != kAwsAddress &&
       std::ranges::count(host.aliases, std::string(kAwsMachine)) == 0) {
@@ -113,6 +125,8 @@ void read_aws(const Keys& file, System& system) {
   aws.faults = keys.words("faults", aws.faults);
   for (const std::string& name : keys.words("without")) std::erase(aws.faults, name);
   aws.longest_delay = keys.time("longest_delay", aws.longest_delay);
+  aws.spares_resources = keys.flag("spare_resources", aws.spares_resources);
+  if (keys.has("local_ports")) aws.local_ports = read_local_ports(keys);
   if (!keys.texts("replace").empty() && aws.aliases.empty()) {
     keys.refuse("replace", "names services of a Compose file, but there is none");
   }

@@ -459,7 +459,7 @@ const KeyTable& aws_topic_table() {
 const KeyTable& aws_table() {
   static const KeyTable kTable{"aws", "[aws]",
       "Gives every machine a [simulated AWS](aws.md).", {}, {
-    text("region", "`\"us-east-1\"`", "The region in `AWS_REGION` and in host names."),
+    text("region", "`\"us-east-1\"`", "The region of `AWS_REGION` and of the resources below."),
     texts("buckets", "none", "S3 buckets that exist from the start."),
     texts("queues", "none", "SQS queues. A name that ends in `.fifo` makes a FIFO queue with "
           "content-based deduplication."),
@@ -468,7 +468,12 @@ const KeyTable& aws_table() {
     words("faults", aws_faults::all_fault_names(), "all", "What AWS may do during the storm."),
     words("without", aws_faults::all_fault_names(), "none", "Takes faults out of that list."),
     span("longest_delay", AwsSettings{}.longest_delay,
-         "The limit for slow replies, late writes and outages."),
+         "The limit for the time that a fault takes."),
+    flag("spare_resources", AwsSettings{}.spares_resources, "Requests that create or delete a "
+         "bucket, table, queue, topic or subscription meet no fault but `not_ready`."),
+    other("local_ports", "list of ports",
+          "{ type = 'array', items = { type = 'integer', minimum = 1, maximum = 65535 } }", nullptr,
+          "those of the emulators", "The ports of `localhost` that lead to the simulated AWS."),
     texts("replace", "none", "Services of the Compose file that run an emulator of AWS. The "
           "simulated AWS answers under their names and ports."),
   }};

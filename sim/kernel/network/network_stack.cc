@@ -118,6 +118,7 @@ NetworkStack::NetworkStack(Kernel& kernel, const Program* program)
       icmp_(std::make_unique<Icmp>(kernel, *interfaces_)),
       unix_sockets_(std::make_unique<UnixSockets>()) {
   if (program == nullptr) return;
+  if (interfaces_->is_online()) tcp_->forwarding = program->port_forwarding;
   if (NameServer::is_needed_for_wildcards(*program)) {
     name_server_ = std::make_unique<NameServer>(*program, kernel.machine.name());
   }

@@ -11,6 +11,7 @@
 #include "sim/kernel/network/interfaces.h"
 #include "sim/kernel/network/network_stack.h"
 #include "sim/kernel/network/tcp_socket.h"
+#include "sim/kernel/port_forwarding.h"
 #include "sim/machine.h"
 #include "sim/network/sim_network.h"
 #include "sim/world.h"
@@ -64,6 +65,7 @@ Outcome Tcp::add_listener(TcpSocket& socket) {
                           [this, &own = *entrance, port] { admit_connections(own, port); });
   }
   listeners_[port].push_back(&socket);
+  if (forwarding) forwarding->on_listen(port);
   return 0;
 }
 

@@ -12,6 +12,7 @@
 namespace keelson::packaged {
 
 class Interfaces;
+class PortForwarding;
 class TcpSocket;
 
 class Tcp {
@@ -32,6 +33,7 @@ class Tcp {
   void cancel_timer(const TcpSocket& socket);
 
   PortTable ports;
+  std::shared_ptr<PortForwarding> forwarding;  // It may be null.
 
  private:
   // Listens on a port of the simulated network for the sockets that other machines can reach.

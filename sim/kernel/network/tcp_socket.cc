@@ -10,6 +10,7 @@
 #include "sim/kernel/network/interfaces.h"
 #include "sim/kernel/network/network_stack.h"
 #include "sim/kernel/network/tcp.h"
+#include "sim/kernel/port_forwarding.h"
 #include "sim/machine.h"
 
 namespace keelson::packaged {
@@ -159,9 +160,12 @@ void TcpSocket::try_to_open() {
     return on_opened();
   }
   if (!path_ && listener == nullptr && !interfaces_.is_isolated(remote_.address)) {
-    if (is_local && !tcp_.has_foreign_listener(remote_.port)) return on_reset();
-    const auto machine =
-        is_local ? kernel_.machine.name() : interfaces_.machine_at(remote_.address);
+    auto machine = is_local ? kernel_.machine.name() : interfaces_.machine_at(remote_.address);
+    if (is_local && !tcp_.has_foreign_listener(remote_.port)) {
+      const bool may_forward = tcp_.forwarding && remote_.address.is_loopback();
+      machine = may_forward ? tcp_.forwarding->machine_for(remote_.port) : std::nullopt;
+      if (!machine) return on_reset();
+    }
     if (!machine) return fail(EHOSTUNREACH);
     auto& network = static_cast<sim::SimEndpoint&>(kernel_.env.network);
     use_path(make_wire_path(*this, kernel_.env.scheduler,

@@ -132,7 +132,7 @@ def test_a_refused_request_does_nothing_and_a_third_try_succeeds(start):
     key = until(lambda n: error_of(s3.put_object, Bucket="bucket", Key=f"k{n}") and f"k{n}")
     assert key not in aws.keys()
     errors = [until(lambda _: error_of(call)) for call in (dynamodb.list_tables, sqs.list_queues, sns.list_topics)]
-    assert all(re.match("Internal|Throttling", error.response["Error"]["Code"]) for error in errors)
+    assert all(re.search("Internal|Throttl|Unavailable", error.response["Error"]["Code"]) for error in errors)
     statuses = "".join("." if aws.request("GET", "/bucket")[0] == 200 else "x" for _ in range(100))
     assert "xxx" not in statuses
 
@@ -422,6 +422,42 @@ def test_only_a_standard_queue_delivers_twice_or_out_of_order(start):
     seen = []
     until(lambda n: seen.extend(round_trip(aws.queue, n)) or len(set(seen)) < len(seen))
     until(lambda n: f"x{n}.0" not in round_trip(aws.queue, f"x{n}") and "s late" in "".join(aws.logged()))
+
+
+def test_a_duplicate_has_a_handle_of_its_own_that_deletes_the_message(start):
+    aws = start("duplicate")
+    sqs, true = aws.client("sqs"), aws.true("sqs")
+    assert aws.node["shared"] in aws.queue
+    sqs.send_message(QueueUrl=aws.queue, MessageBody="m")
+
+    def twice(_):
+        messages = sqs.receive_message(QueueUrl=aws.queue, MaxNumberOfMessages=2, VisibilityTimeout=0)["Messages"]
+        return len(messages) == 2 and [each["ReceiptHandle"] for each in messages]
+    first, second = until(twice)
+    true.change_message_visibility(QueueUrl=aws.queue, ReceiptHandle=second, VisibilityTimeout=0)
+    assert aws.form(Action="DeleteMessage", QueueUrl=aws.queue, ReceiptHandle=second)[0] == 200
+    assert first != second and aws.drain(aws.queue) == []
+
+
+def test_the_name_of_a_deleted_queue_is_not_free_at_once(start):
+    sqs = start("not_ready").client("sqs")
+
+    def make_again(n):
+        sqs.delete_queue(QueueUrl=sqs.create_queue(QueueName=f"q{n}")["QueueUrl"])
+        return error_of(sqs.create_queue, QueueName=f"q{n}")
+    assert isinstance(until(make_again), sqs.exceptions.QueueDeletedRecently)
+
+
+def test_streams_and_their_shards_come_in_short_pages(start):
+    aws = start("short_page")
+    for is_enabled in (True, False, True):
+        view = {"StreamViewType": "KEYS_ONLY"} if is_enabled else {}
+        aws.true("dynamodb").update_table(TableName="table", StreamSpecification={"StreamEnabled": is_enabled, **view})
+    streams, true = aws.client("dynamodbstreams"), aws.true("dynamodbstreams")
+    arn = until(lambda _: streams.list_streams().get("LastEvaluatedStreamArn"))
+    assert len(true.list_streams(ExclusiveStartStreamArn=arn)["Streams"]) == 1
+    shard = until(lambda _: streams.describe_stream(StreamArn=arn)["StreamDescription"].get("LastEvaluatedShardId"))
+    assert true.describe_stream(StreamArn=arn, ExclusiveStartShardId=shard)["StreamDescription"]["Shards"]
 
 
 def test_the_same_seed_gives_the_same_faults(start):

@@ -107,6 +107,8 @@ def test_links_to_the_service_can_be_cut(sim):
     ('without = ["meteor"]', "meteor"),
     ('buckets = ["Photos"]', "small letters"),
     ('queues = ["a b"]', "'a b'"),
+    ('local_ports = [4566, 70000]', "list of ports"),
+    ('local_ports = 4566', "list of ports"),
     ('region = "moon"', "must be a region"),
     ('table = [{ name = "people", partition_key = "id:X" }]', "partition_key"),
     ('table = [{ name = "people" }]', "partition_key"),

@@ -1,6 +1,6 @@
 add_executable(keelson-sim main.cc explore_command.cc replay_recording.cc resemble_command.cc)
 target_link_libraries(keelson-sim PRIVATE keelson_main keelson_scenarios keelson_explored_cluster keelson_server
-                      keelson_aws_promises)
+                      keelson_aws_promises keelson_aws_referee)
 if(KEELSON_LINUX_PROGRAMS)
   target_sources(keelson-sim PRIVATE keys_command.cc packaged_debugger.cc refused_command.cc scenario_files.cc
                  doctor_command.cc init_command.cc scenario_text.cc)

@@ -1,6 +1,7 @@
 // keelson-sim: Keelson's own scenarios. docs/testing/keelson-sim.md is the manual.
 #include "core/base/version.h"
 #include "scenarios/aws/promises/aws_promises.h"
+#include "scenarios/aws/referee/aws_referee.h"
 #include "scenarios/node/oracles/stale_probes.h"
 #include "scenarios/node/storms/catalogue.h"
 #include "tools/simulate/command.h"
@@ -20,6 +21,7 @@ int main(int argc, char** argv) {
                                .more_commands = {simulate::add_explore, simulate::add_resemble},
                                .replay_other = simulate::replay_recording};
   parts.scenarios.push_back(keelson::scenarios::aws_promises());
+  parts.scenarios.push_back(keelson::scenarios::aws_referee());
   parts.claim = {.sentence = "a stale leader never answers 200 on a leader probe",
                  .scenarios = {"leader_probe", "replaced_leader"},
                  .trials = keelson::scenarios::kStaleProbes,

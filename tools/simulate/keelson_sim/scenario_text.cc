@@ -40,6 +40,7 @@ constexpr const char* kAwsOfCommands = R"(
 [aws]
 # With AWS, threads are preempted only if 'with' of [storm] has "preemption".
 # An outage outlasts the retries of the SDKs, so a correct command would fail in it.
+# Fixtures create and delete resources, and their failures would hide those of the tests.
 {}# buckets = ["photos"]
 )";
 
@@ -112,7 +113,13 @@ std::string aws_table(const CommandScenario& command) {
   if (!command.has_aws && named.empty()) return "";
   std::vector<std::string> without = faults_in(command.without, true);
   if (std::ranges::count(named, "outage") == 0) without.emplace_back("outage");
-  std::string lines = list_line("without", without);
+  // "aws_resources" is no fault of its own. It lets the others strike more requests.
+  bool spares_resources = std::erase(named, "resources") == 0;
+  spares_resources |= std::erase(without, "resources") > 0;
+  if (spares_resources && std::ranges::count(named, "not_ready") == 0)
+    without.emplace_back("not_ready");
+  std::string lines =
+      list_line("without", without) + fmt::format("spare_resources = {}\n", spares_resources);
   if (!command.faults.empty() || !named.empty()) {
     std::vector<std::string> all = command.faults.empty() ? aws_faults::all_fault_names() : named;
     for (const std::string& name : named) {

@@ -8,6 +8,7 @@
 #include <functional>
 #include <utility>
 
+#include "scenarios/stage/request_record.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/command_scenario.h"
 
@@ -65,6 +66,13 @@ std::string why_no_fault(const Summary& summary) {
                  : "");
 }
 
+bool is_aws_unused(const Summary& summary) {
+  Evidence::Counts faults = summary.evidence.faults;
+  std::erase_if(faults, [](const auto& each) { return !each.first.starts_with("aws_"); });
+  return !faults.empty() && sum_of(faults) == 0 &&
+         !summary.reached.contains(std::string(scenarios::kRequestChancePath));
+}
+
 std::string why_unchecked(const std::string& promise) {
   const char* const cause = promise == "one leader"
                                 ? "no probe saw the leader change; run more seeds, or allow faults "
@@ -106,6 +114,7 @@ std::vector<std::string> missing_evidence(const Summary& summary) {
   if (evidence.operations == 0 && evidence.health_checks == 0) {
     missing.push_back(fmt::format("no client or health check used the system; {}", kAddClient));
   }
+  if (is_aws_unused(summary)) missing.emplace_back("AWS got no request that a fault could strike");
   if (sum_of(evidence.faults) == 0) missing.push_back(why_no_fault(summary));
   if (evidence.promises.empty()) {
     missing.emplace_back(

@@ -132,6 +132,7 @@ void FailurePrinter::take(const Outcome& outcome) {
 // command gets none, since a table with the rates follows.
 void FailurePrinter::print(const Outcome& outcome) {
   Outcome shown = outcome;
+  replace_suspects(shown, {});  // The table has those that the failure needs.
   if (!fingerprints_.insert(outcome.failure->fingerprint).second) {
     const bool is_in_table = outcome.findings && !outcome.findings->failures.empty();
     if (is_in_table || printed_ >= Summary::kFailuresKept) return;

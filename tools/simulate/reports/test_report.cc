@@ -8,6 +8,7 @@
 #include <boost/json.hpp>
 #include <cctype>
 
+#include "scenarios/stage/request_record.h"
 #include "tools/simulate/reports/wording.h"
 
 // These names are the members of "command" in the output of --json.
@@ -16,7 +17,7 @@ BOOST_DESCRIBE_STRUCT(Baseline, (),
                       (date, tests, may_have_passing_tests, processes, tool_processes, vacuities,
                        warnings))
 BOOST_DESCRIBE_STRUCT(Coverage, (), (wording, chances, outcomes, seeds_for_all, struck))
-BOOST_DESCRIBE_STRUCT(Diagnosis, (), (text, delay_ns))
+BOOST_DESCRIBE_STRUCT(Diagnosis, (), (text, delay_ns, suspects))
 BOOST_DESCRIBE_STRUCT(FailedTest, (),
                       (name, message, fails_anyway, is_unfinished, seeds, seed, is_first,
                        diagnosis))
@@ -106,11 +107,28 @@ std::string tests_as_text(const Summary& summary) {
     }
     table += fmt::format("    {}: {}\n", title_of(*test), rate_of(*test, summary));
     if (!test->diagnosis.text.empty()) table += fmt::format("      {}\n", test->diagnosis.text);
+    for (const std::string& line : test->diagnosis.suspects)
+      table += fmt::format("      {}\n", line);
     if (test->is_first) continue;
     outputs += fmt::format("  in seed {}, {}\n  repeat: {}\n", test->seed, test->message,
                            repeat_of_test(*test, summary));
   }
   return outputs + baseline_as_text(summary.findings->baseline) + table;
+}
+
+void replace_suspects(Outcome& outcome, const std::vector<std::string>& suspects) {
+  if (!outcome.failure || !outcome.findings) return;
+  const auto test = outcome.findings->failures.find(outcome.failure->fingerprint);
+  if (test == outcome.findings->failures.end()) return;
+  const auto as_text = [](const std::vector<std::string>& lines) {
+    std::string text;
+    for (const std::string& line : lines) text += scenarios::RequestRecord::kLineStart + line;
+    return text;
+  };
+  const std::string old = as_text(std::exchange(test->second.diagnosis.suspects, suspects));
+  std::string& message = outcome.failure->message;
+  const std::size_t at = message.rfind(old);
+  if (at != std::string::npos) message.replace(at, old.size(), as_text(suspects));
 }
 
 std::string say_coverage(const Summary& summary) {

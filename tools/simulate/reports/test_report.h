@@ -13,6 +13,8 @@ namespace keelson::simulate {
 // Returns indented lines about the baseline, and one for each failed test. It shows a test's
 // output unless that was a run's own failure, which is printed elsewhere.
 std::string tests_as_text(const Summary& summary);
+// Replaces the lines about AWS in the message of a tested command's failure.
+void replace_suspects(Outcome& outcome, const std::vector<std::string>& suspects);
 
 // Returns sentences such as " The power failed at 38 of 38 points.", each after a blank.
 std::string say_coverage(const Summary& summary);

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "tools/simulate/reports/test_report.h"
+
 namespace keelson::simulate {
 
 namespace {
@@ -45,6 +47,11 @@ void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times
       if (!outcome.findings) return;  // One of the runs has ended its worker.
       for (const auto& [fingerprint, test] : outcome.findings->failures) {
         summary.findings->failures.at(fingerprint).diagnosis = test.diagnosis;
+        for (Outcome& kept : summary.failures) {
+          const bool is_it =
+              kept.seed == outcome.seed && kept.failure && kept.failure->fingerprint == fingerprint;
+          if (is_it) replace_suspects(kept, test.diagnosis.suspects);
+        }
       }
     });
   }

@@ -1,0 +1,1 @@
+keelson_library(keelson_aws_referee keelson_simulated_aws)

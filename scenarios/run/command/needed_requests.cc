@@ -1,0 +1,158 @@
+// A fault is stored as the nth draw of its stream, and the retries after earlier faults add draws.
+// So later faults can be cut off exactly, but without earlier ones a fault must be aimed anew.
+// Tested by tests/scenarios/aws/test_verdict.py.
+#include "scenarios/run/command/needed_requests.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <algorithm>
+#include <span>
+#include <tuple>
+
+namespace keelson::programs {
+
+namespace {
+
+using RequestDraw = scenarios::RequestRecord::Draw;
+
+constexpr std::size_t kAimsTried = 8;
+constexpr std::size_t kRemovalsTried = 12;
+constexpr std::size_t kEffectsNamed = 3;
+
+std::vector<RequestDraw> struck_in(const RunRecord& record) {
+  std::vector<RequestDraw> struck;
+  for (const RequestDraw& draw : record.requests.draws) {
+    if (draw.value != 0) struck.push_back(draw);
+  }
+  return struck;
+}
+
+class NeededRequests {
+ public:
+  NeededRequests(ExperimentResult failed, const std::string& fingerprint, const RunExperiment& run)
+      : smallest_(std::move(failed)), fingerprint_(fingerprint), run_(run) {}
+
+  ExperimentResult find() && {
+    const std::vector<RequestDraw> all = struck_in(smallest_.record);
+    if (all.empty() || !fails_with(all)) {
+      keep_other_choices(all);
+      if (all.empty() || fails_with({})) return std::move(smallest_);
+    }
+    cut_off_later_faults();
+    if (!fails_with_last_alone()) remove_earlier_faults();
+    return std::move(smallest_);
+  }
+
+ private:
+  ExperimentResult run_with(std::span<const RequestDraw> faults) const {
+    sim::ChoicesByStream choices = other_choices_;
+    for (const RequestDraw& each : faults) choices[each.stream].push_back({each.nth, each.value});
+    return run_({.choices = std::move(choices)});
+  }
+
+  bool fails_with(std::span<const RequestDraw> faults) {
+    ExperimentResult result = run_with(faults);
+    if (!result.record.findings.failures.contains(fingerprint_)) return false;
+    smallest_ = std::move(result);
+    return true;
+  }
+
+  // The failure needs more than requests. A wrong clock stays only if it is needed.
+  void keep_other_choices(std::span<const RequestDraw> faults) {
+    sim::ChoicesByStream others = smallest_.choices;
+    for (const RequestDraw& each : faults) others.erase(each.stream);
+    other_choices_ = others;
+    const std::size_t clocks =
+        other_choices_.erase("plan/clocks") + other_choices_.erase("plan/test/midnight");
+    if (clocks > 0 && !fails_with(faults)) other_choices_ = std::move(others);
+  }
+
+  void cut_off_later_faults() {
+    const std::vector<RequestDraw> all = struck_in(smallest_.record);
+    for (std::size_t passing = 0, failing = all.size(); passing + 1 < failing;) {
+      const std::size_t middle = (passing + failing) / 2;
+      (fails_with(std::span(all).first(middle)) ? failing : passing) = middle;
+    }
+  }
+
+  // It tries the requests of a run without faults that are most like the struck one.
+  bool fails_with_last_alone() {
+    const std::vector<RequestDraw> all = struck_in(smallest_.record);
+    if (all.size() <= 1) return true;
+    const RequestDraw& last = all.back();
+    std::vector<RequestDraw> aims = run_with({}).record.requests.draws;
+    std::erase_if(aims, [&](const RequestDraw& each) { return each.stream != last.stream; });
+    std::ranges::stable_sort(aims, {}, [&](const RequestDraw& each) {
+      const auto [low, high] = std::minmax(each.nth, last.nth_without_retries);
+      return std::tuple(each.label != last.label, each.shape != last.shape, high - low);
+    });
+    aims.resize(std::min(aims.size(), kAimsTried));
+    return std::ranges::any_of(aims, [&](RequestDraw aim) {
+      aim.value = last.value;
+      return fails_with({&aim, 1});
+    });
+  }
+
+  // The faults that a failure needs mostly lie close together, so the earliest go first.
+  void remove_earlier_faults() {
+    std::vector<RequestDraw> kept = struck_in(smallest_.record);
+    std::size_t needed = 0;
+    std::size_t step = std::max<std::size_t>(kept.size(), 3) - 2;
+    for (std::size_t tries = 0; tries < kRemovalsTried && needed + 1 < kept.size(); ++tries) {
+      step = std::min(step, kept.size() - 1 - needed);
+      if (fails_with(without(kept, needed, needed + step))) {
+        kept = struck_in(smallest_.record);
+      } else if (step > 1) {
+        step /= 2;
+      } else {
+        ++needed;
+      }
+    }
+  }
+
+  // Leaves out the faults in [from, to), and moves later ones back by the retries of those.
+  std::vector<RequestDraw> without(std::vector<RequestDraw> faults, std::size_t from,
+                                   std::size_t to) const {
+    std::map<std::string, std::uint64_t> retries;
+    std::size_t passed = 0;
+    for (const RequestDraw& draw : smallest_.record.requests.draws) {
+      if (passed > from && passed <= to && draw.is_of_retry) ++retries[draw.stream];
+      if (draw.value == 0) continue;
+      // A fault in a retry keeps its place, so that the draws of a stream stay in order.
+      if (passed == to && draw.is_of_retry) --retries[draw.stream];
+      ++passed;
+    }
+    for (std::size_t i = to; i < faults.size(); ++i) faults[i].nth -= retries[faults[i].stream];
+    faults.erase(faults.begin() + from, faults.begin() + to);
+    return faults;
+  }
+
+  ExperimentResult smallest_;
+  const std::string& fingerprint_;
+  const RunExperiment& run_;
+  sim::ChoicesByStream other_choices_;
+};
+
+}  // namespace
+
+ExperimentResult with_needed_requests(const ExperimentResult& failed,
+                                      const std::string& fingerprint, const RunExperiment& run) {
+  if (failed.record.requests.suspects.empty()) return failed;
+  return NeededRequests(failed, fingerprint, run).find();
+}
+
+std::string say_needed_requests(const RunRecord& record, const std::string& fingerprint) {
+  std::vector<std::string> effects;
+  for (const RequestDraw& draw : record.requests.draws) {
+    if (!draw.effect.empty()) effects.push_back(draw.effect);
+  }
+  if (effects.empty()) return "";
+  if (effects.size() > kEffectsNamed) {
+    effects = {fmt::format("{}, after {} other faults", effects.back(), effects.size() - 1)};
+  }
+  const std::string& name = record.findings.failures.at(fingerprint).name;
+  return fmt::format("{} fails when {}.", name.empty() ? "It" : name,
+                     fmt::join(effects, ", and then "));
+}
+
+}  // namespace keelson::programs
