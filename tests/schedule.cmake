@@ -38,6 +38,7 @@ keelson_lane(background 1
   mutants_self_test:18 packaged_test:30 ci:14 house_rules:13 tools_changed:8 scenarios_test:9 hermetic_self_test:8 described_stores:8
   scenarios_programs_workloads:15 scenarios_programs_antithesis:15 scenarios_programs_computing:35
   scenarios_aws_examples:20 scenarios_aws_scenario_files:6 scenarios_aws_aws_flag:2
+  scenarios_aws_referee:8 scenarios_aws_verdict:10 scenarios_aws_reaching_it:6
   scenarios_programs_tactics:14 scenarios_programs_scripts:9 scenarios_programs_roles:2 scenarios_programs_etcd_grpc:1
   described_faults:7 storage_test:5 debugger:5 lint:4 placement_test:4 package_tutorial:40 release_check:3
   scenarios_programs_generated_workloads:40 scenarios_programs_zookeeper:24 house_rules_self_test:2 hermetic:2)

@@ -67,7 +67,8 @@ std::optional<Dice> Sites::draw(const Opportunity& opportunity) {
   }
   // The least is not 0, so that a replay can strike at any visit.
   const auto rate = std::max<std::uint64_t>(rates_[index_of(fault)] / divisor, 1);
-  const bool is_extended = fault == Fault::refused || fault == Fault::short_page;
+  const bool is_extended =
+      fault == Fault::refused || fault == Fault::outage || fault == Fault::short_page;
   const std::uint64_t bound = 1 + Dice::kFirstExtended * (is_extended ? 2 : 1);
   const std::uint64_t drawn = draws_.rarely(opportunity, static_cast<std::uint32_t>(rate), bound);
   return drawn == 0 ? std::nullopt : std::optional(Dice(drawn - 1));
@@ -79,7 +80,7 @@ Duration Delays::draw(Dice& dice) const {
   return std::min(kDelays[dice.roll(std::size(kDelays))], longest);
 }
 
-void Delays::wait(Duration span) const {
+void Delays::wait_unseen(Duration span) const {
   const Instant end = now() + span;
   while (!is_over(end)) env_.scheduler.sleep_until(std::min(end, now() + 100ms));
 }

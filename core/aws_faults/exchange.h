@@ -56,10 +56,12 @@ class Dice {
  public:
   // Stored runs have the numbers below this one, so those must keep their meaning.
   static constexpr std::uint64_t kFirstExtended = 1023;
+  // With the numbers below this one, `unconfirmed` lets no client wait.
+  static constexpr std::uint64_t kFirstWithoutReply = 5;
 
   explicit Dice(std::uint64_t number) : number_(number), is_extended_(number >= kFirstExtended) {}
 
-  // True for half of the dice of `refused` and `short_page`, which have gained more forms.
+  // True for half of the dice of `refused`, `outage` and `short_page`. They gained more forms.
   bool is_extended() const { return is_extended_; }
   // Returns a number below `sides`. With the simplest dice it is always 0. REQUIRES: sides > 0.
   std::size_t roll(std::size_t sides);
@@ -106,14 +108,20 @@ class Delays {
   Instant now() const { return env_.clock.now(); }
   // Every delay is over as soon as it is calm.
   bool is_over(Instant end) const { return now() >= end || draws_.is_calm(); }
-  // Suspends until the delay is over.
-  void wait(Duration span) const;
+  // These suspend until the delay is over. Only the first keeps a client waiting.
+  void wait(Duration span) const {
+    total_ += span;
+    wait_unseen(span);
+  }
+  void wait_unseen(Duration span) const;
+  Duration total() const { return total_; }
 
   const Duration longest;
 
  private:
   Env& env_;
   const Draws& draws_;
+  mutable Duration total_ = {};
 };
 
 class Exchange {

@@ -230,18 +230,19 @@ FaultLayer::Reply FaultLayer::disturb(Exchange& exchange, Region& region) {
 
 std::optional<api::HttpResponse> FaultLayer::refuse(Exchange& exchange, Region& region) {
   const Call& call = exchange.call;
-  const auto outage = region.outage_ends.find(call.service);
-  if (outage != region.outage_ends.end() && !delays_.is_over(outage->second)) {
-    return throttled_reply(call);
+  const auto outage = region.outages.find(call.service);
+  if (outage != region.outages.end() && !delays_.is_over(outage->second.end)) {
+    return outage->second.refuse(call);
   }
-  const bool is_too_soon = outage != region.outage_ends.end() &&
-                           env_.clock.now() < outage->second + kPauseBetweenOutages;
+  const bool is_too_soon = outage != region.outages.end() &&
+                           env_.clock.now() < outage->second.end + kPauseBetweenOutages;
   if (auto dice = is_too_soon ? std::nullopt : exchange.draw(Fault::outage)) {
     const Duration length = std::min<Duration>((1 + dice->roll(8)) * 1s, options_.longest_delay);
-    region.outage_ends[call.service] = env_.clock.now() + length;
+    const auto refusal = dice->is_extended() ? over_quota_reply : throttled_reply;
+    region.outages[call.service] = {env_.clock.now() + length, refusal};
     exchange.strike(Fault::outage,
                     "the service throttles every request during the next " + say_delay(length));
-    return throttled_reply(call);
+    return refusal(call);
   }
   auto dice = exchange.draw(Fault::refused);
   if (!dice) return std::nullopt;
@@ -269,7 +270,7 @@ void FaultLayer::do_late(Exchange& exchange, Region& region, std::vector<std::st
                       " later");
   held_writes_.emplace_back(*this, exchange, region, std::move(targets), follows);
   late_writes_.spawn("late write", [this, number = exchange.number, delay] {
-    delays_.wait(delay);
+    delays_.wait_unseen(delay);
     carry_out(number);
   });
 }
@@ -295,6 +296,7 @@ FaultLayer::Reply FaultLayer::leave_unconfirmed(Exchange& exchange, Dice dice) {
   enum class Told : std::uint8_t { error, reset, nothing };
   constexpr Told kTold[] = {Told::error, Told::error, Told::reset,
                             Told::error, Told::reset, Told::nothing};
+  static_assert(std::ranges::find(kTold, Told::nothing) - kTold == Dice::kFirstWithoutReply);
   constexpr const char* kWords[] = {"the client got a 500", "the connection was reset",
                                     "the client got no reply"};
   const Told told = kTold[dice.roll(std::size(kTold))];

@@ -56,6 +56,8 @@ class FaultLayer {
 
   // True while a write is under way or late, so the node's state may still change.
   bool has_pending_writes() const { return conflicts_.has_writes(); }
+  // Returns for how long faults have kept clients waiting, in all.
+  Duration time_delayed() const { return delays_.total(); }
 
  private:
   class Front;

@@ -40,11 +40,13 @@ api::HttpResponse LaggingCounts::get_attributes(Exchange& exchange) {
   const Counts current = counts_in(reply);
   if (current.empty()) return in_protocol_of(call, std::move(reply));
   History& history = recent_history(call.resource);
+  // A program that polls must not fill the history.
+  std::erase_if(history.samples, [&](const Sample& each) { return each.counts == current; });
   history.samples.push_back({clock_.now(), current});
   Counts shown = current;
   for (auto& [name, count] : shown) count = history.reported.try_emplace(name, "0").first->second;
   const bool lags = shown != current && exchange.draw(Fault::old_read);
-  shown = lags ? recent_counts_like(call, shown) : current;
+  shown = lags ? recent_counts_like(call, shown) : draw_sample(exchange, current);
   if (shown == current || shown.empty()) {
     for (const auto& [name, count] : current) queues_[call.resource].reported[name] = count;
     return in_protocol_of(call, std::move(reply));
@@ -72,6 +74,17 @@ LaggingCounts::History& LaggingCounts::recent_history(const std::string& queue) 
     history.samples.pop_front();
   }
   return history;
+}
+
+LaggingCounts::Counts LaggingCounts::draw_sample(Exchange& exchange, const Counts& current) {
+  std::vector<Counts> others;
+  for (Sample sample : recent_history(exchange.call.resource).samples) {
+    std::erase_if(sample.counts, [&](const auto& each) { return !current.contains(each.first); });
+    if (sample.counts.size() == current.size() && sample.counts != current)
+      others.push_back(std::move(sample.counts));
+  }
+  auto dice = others.empty() ? std::nullopt : exchange.draw(Fault::old_read, "-sample");
+  return dice ? others[dice->roll(others.size())] : current;
 }
 
 LaggingCounts::Counts LaggingCounts::recent_counts_like(const Call& call, Counts wanted) {

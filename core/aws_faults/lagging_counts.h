@@ -35,6 +35,8 @@ class LaggingCounts {
 
   static Counts counts_in(const api::HttpResponse& reply);
   History& recent_history(const std::string& queue);
+  // Returns the counts of some recent sample if a fault strikes, and otherwise `current`.
+  Counts draw_sample(Exchange& exchange, const Counts& current);
   // Returns `wanted` if the queue had these counts recently, or else the oldest that it had.
   Counts recent_counts_like(const Call& call, Counts wanted);
 

@@ -25,7 +25,11 @@ class Region {
   ItemHistory& items() { return items_; }
   Transitions& transitions() { return transitions_; }
 
-  std::map<Service, Instant> outage_ends;
+  struct Outage {
+    Instant end;
+    api::HttpResponse (*refuse)(const Call& call);
+  };
+  std::map<Service, Outage> outages;  // The last one of each service.
 
  private:
   api::HttpResponse perform_in_service(Exchange& exchange);

@@ -82,15 +82,18 @@ api::HttpResponse throttled_reply(const Call& call) {
                      "Rate exceeded");
 }
 
+api::HttpResponse over_quota_reply(const Call& call) {
+  if (!call.is_on_items() && !call.is("GetRecords")) return throttled_reply(call);
+  return error_reply(call, 400,
+                     call.is_on_items() ? "RequestLimitExceeded" : "LimitExceededException",
+                     "Throughput exceeds the limit of your account.");
+}
+
 std::vector<PassingError> other_passing_errors(const Call& call) {
   std::vector<PassingError> errors = {
       {503, "ServiceUnavailable", "The service is unavailable. Please try again."}};
   if (call.service == Service::sqs) errors.push_back({403, "RequestThrottled", "Rate exceeded"});
-  if (call.service != Service::dynamodb) return errors;
-  if (call.is("GetRecords")) errors.push_back({400, "LimitExceededException", "Rate exceeded"});
-  if (!call.is_on_items()) return errors;
-  errors.push_back({400, "RequestLimitExceeded", "Throughput exceeds the limit of your account."});
-  if (!call.is("BatchExecuteStatement")) {
+  if (call.is_on_items() && !call.is("BatchExecuteStatement")) {
     errors.push_back({400, "ProvisionedThroughputExceededException",
                       "Throughput exceeds the capacity of the table."});
   }

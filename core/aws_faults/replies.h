@@ -25,13 +25,15 @@ api::HttpResponse error_reply(const Call& call, int status, std::string_view cod
                               std::string_view message);
 api::HttpResponse internal_error_reply(const Call& call);
 api::HttpResponse throttled_reply(const Call& call);
+// By default boto3 does not retry these errors, so only an outage gives them.
+api::HttpResponse over_quota_reply(const Call& call);
 
 struct PassingError {
   int status;
   const char* code;
   const char* message;
 };
-// Returns the errors beside those two that the call can get through no fault of its own.
+// Returns the other errors that a correct call can get, and that the SDKs retry.
 std::vector<PassingError> other_passing_errors(const Call& call);
 
 // REQUIRES: the call is for DynamoDB or SQS.

@@ -19,6 +19,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kStartsWithin = 30s;
+constexpr std::uint64_t kChancesOfShortProgram = 200;
+// Without a limit, the delays in a long suite would add up to its timeout.
+constexpr Duration kDelaysOfCommand = 5min;
 
 // The node's lines would be noise among those of the programs under test.
 class SilentLog : public EventLog {
@@ -36,6 +39,12 @@ Result<void> send_first_requests(aws_faults::FaultLayer& layer,
                              request.body, reply.body)};
   }
   return {};
+}
+
+std::uint64_t bound_without_delay(aws_faults::Fault fault, std::uint64_t bound) {
+  using aws_faults::Fault;
+  if (fault == Fault::unconfirmed) return 1 + aws_faults::Dice::kFirstWithoutReply;
+  return fault == Fault::slow || fault == Fault::stalled_body ? 1 : bound;
 }
 
 }  // namespace
@@ -90,8 +99,12 @@ std::uint64_t SimulatedAws::rarely(const aws_faults::Opportunity& opportunity,
                            .nth = visits.count++,
                            .nth_without_retries = visits.first_tries.size() - 1,
                            .is_of_retry = is_retry};
-  draw.value = context_.choices.stream(draw.stream)
-                   .rarely(rate_of(opportunity, is_retry, per_million), bound);
+  const std::uint32_t rate = rate_of(opportunity, is_retry, per_million);
+  const bool is_hurried = options_.search != nullptr && context_.choices.fixed_count() == 0 &&
+                          layer_->time_delayed() > kDelaysOfCommand;
+  draw.value =
+      context_.choices.stream(draw.stream)
+          .rarely(rate, is_hurried ? bound_without_delay(opportunity.fault, bound) : bound);
   log_.on_draw(opportunity, draw);
   return draw.value;
 }
@@ -106,13 +119,14 @@ std::uint32_t SimulatedAws::rate_of(const aws_faults::Opportunity& opportunity, 
   context_.report.reached(kRequestChancePath);
   if (options_.search == nullptr) return if_blind;
   Chances& chances = options_.search->chances();
+  // A short program gets a share of only a few faults, so it keeps the random ones, too.
+  const std::uint32_t if_spared =
+      chances.count(ChanceKind::request) <= kChancesOfShortProgram ? if_blind : 0;
   // The baseline has no retries. If they counted, later faults would strike too early.
-  if (is_retry && !chances.is_blind(ChanceKind::request)) return 0;
-  return chances
-      .meet({.kind = ChanceKind::request,
-             .series = opportunity.site,
-             .is_last_resort = is_of_fixture})
-      .rate(if_blind);
+  if (is_retry && !chances.is_blind(ChanceKind::request)) return if_spared;
+  const Chance chance{
+      .kind = ChanceKind::request, .series = opportunity.site, .is_last_resort = is_of_fixture};
+  return std::max(chances.meet(chance).rate(if_blind), if_spared);
 }
 
 // Each run has some of the faults, so that a common one does not hide a rare one. The others keep

@@ -106,7 +106,11 @@ bool AwsJsonClient::is_answered(const CallResult& result, AwsJsonAnswer& answer)
   if (response.status != 200 && answer.error.empty()) {
     answer.violation = fmt::format("{} without a type: {}", response.status, response.body);
   }
-  if (answer.error == "ThrottlingException") {
+  // The node gives only the first of these. The simulated AWS gives them all.
+  for (const char* const passing :
+       {"ThrottlingException", "ProvisionedThroughputExceededException", "RequestLimitExceeded",
+        "RequestThrottled", "TransactionInProgressException"}) {
+    if (answer.error != passing) continue;
     --answer.sendings;  // It promises that nothing was done.
     return false;
   }

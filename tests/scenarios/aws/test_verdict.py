@@ -59,6 +59,16 @@ assert int(message["Attributes"]["SentTimestamp"]) < time.time() * 1000 + 100
     assert re.search(r"AWS: the clock of test was \d+ ms behind that of AWS", output) and output.count("AWS: ") == 1
 
 
+def test_delays_do_not_add_up_to_the_timeout_of_a_long_suite(python):
+    patient = """
+connect = socket.create_connection
+socket.create_connection = lambda address, timeout: connect(address)
+for number in range(1000):
+    put(str(number))
+"""
+    assert "Held" in python(CREATE + patient, "--faults", "aws_slow,aws_unconfirmed", "--timeout", "7m", "--seeds", "2")
+
+
 def test_requests_for_resources_are_spared(python):
     output = python(CREATE + 'call("dynamodb", "DeleteTable", TableName="orders")', "--seeds", "10")
     assert "vacuous: AWS got no request" in output and "Held" not in output
@@ -86,10 +96,10 @@ for more in {"Limit": 1}, {"Select": "COUNT"}, {}:
 
 @pytest.mark.parametrize("choice, effect", [
     ("aws/unconfirmed/dynamodb/CreateTable 0 1", "ResourceInUseException"),
-    ("aws/old_read/dynamodb/Scan 0 1", "empty with {}"),
+    ("aws/old_read/dynamodb/Scan 0 1", "AssertionError: empty with {}"),
     ("aws/refused/dynamodb/PutItem 0 1023", "the client got a 500")])
 def test_a_choice_means_what_it_meant_in_0_5_0(python, programs, tmp_path, choice, effect):
     scenario = json.loads(python(STORED_PROGRAM, "--json", expect=None))["scenario"]
     (tmp_path / "old.repro").write_text(f"keelson-repro 1\nscenario: {scenario}\n\n{choice}\n")
-    assert effect in commands.run(programs / "keelson-sim", "replay", "old.repro", "--trace", "-", cwd=tmp_path,
-                                  expect=None).stdout
+    commands.run(programs / "keelson-sim", "replay", "old.repro", "--trace", "trace", cwd=tmp_path, expect=None)
+    assert effect in (tmp_path / "trace").read_text()
