@@ -12,6 +12,7 @@
 #include "scenarios/run/command/test_output.h"
 #include "scenarios/run/command/tested_command.h"
 #include "scenarios/run/deployment/extension.h"
+#include "scenarios/stage/request_record.h"
 
 namespace keelson::programs {
 
@@ -43,6 +44,7 @@ struct RunRecord {
   bool has_aws = false;
   RaceRecord threads = {};
   std::vector<FileLoss> losses = {};
+  scenarios::RequestRecord requests = {};
 };
 
 // The arguments outlive the result.
