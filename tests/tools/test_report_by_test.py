@@ -67,8 +67,8 @@ def test_failures_are_sorted_by_what_they_need(sim):
     text = run(sim, "--timeout", "5s", "--", "./suite", "broken", "hasty", "fine", "race", "hang")
     table = re.search(r"""  baseline: 5 tests in 1 process.*
   failed under faults:
-    S.hang \(did not finish\): \d+ of 40 seeds, .*
-    S.race: \d+ of 40 seeds, .*
+    S.hang \(did not finish\): \d+ of 40 seeds, .*(?:\n      .*)*
+    S.race: \d+ of 40 seeds, .*(?:\n      .*)*
   only need a long delay:
     S.hasty: .*
       It only needs a thread to be delayed by about (\d+) ms.
