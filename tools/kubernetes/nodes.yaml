@@ -69,7 +69,7 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 2
           resources:
-            requests: {cpu: 250m, memory: 512Mi}
+            requests: {cpu: 250m, memory: 768Mi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
