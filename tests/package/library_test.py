@@ -93,7 +93,8 @@ class Library(unittest.TestCase):
     def test_a_project_fetches_the_sources(self):
         commit = output_of("git", "-c", "safe.directory=*", "-C", ROOT, "rev-parse", "HEAD").strip()
         fetched = self.build_example("fetched", ["all"], f"-DKEELSON_URL=file://{ROOT}", f"-DKEELSON_COMMIT={commit}",
-                                     "-DCMAKE_DISABLE_FIND_PACKAGE_OpenSSL=ON", "-DCMAKE_DISABLE_FIND_PACKAGE_Protobuf=ON")
+                                     "-DCMAKE_DISABLE_FIND_PACKAGE_OpenSSL=ON",
+                                     "-DCMAKE_DISABLE_FIND_PACKAGE_Protobuf=ON")
         self.assertEqual(*(output_of("ninja", "-C", fetched, "-t", "commands", target).count(" -c ")
                            for target in ("all", "counter")))
         output_of("cmake", "--install", fetched, "--prefix", os.path.join(self.folder, "unused"))

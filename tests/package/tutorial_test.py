@@ -47,7 +47,8 @@ class Tutorial(unittest.TestCase):
         self.folder = self.home / "tutorial"
 
     def run_command(self, command, expect=None):
-        return run("bash", "-c", command, cwd=self.folder, env={**os.environ, "HOME": str(self.home)}, expect=expect).output
+        return run("bash", "-c", command, cwd=self.folder, env={**os.environ, "HOME": str(self.home)},
+                   expect=expect).output
 
     def prepare(self, tutorial):
         run("cmake", "--install", self.build, "--component", "development", "--prefix", self.home / "keelson")
