@@ -152,7 +152,7 @@ void RaftNode::CatchUp::extend_backlog(LogIndex last) {
     if (!pushed) give_up_backlog(pushed.error().message);
     node_.env_.scheduler.sleep_for(Duration(1));  // Raft gets a turn.
   }
-  // What the core has sent from the log need not be sent again.
+  // The backlog skips the entries that the core has already sent from the log.
   if (progress() != nullptr && progress()->next_index() > sent_to_.next()) {
     sent_to_ = progress()->next_index().previous();
     sent_in_ = group_.core.sent_round();

@@ -134,7 +134,7 @@ class StateBodies {
   // those of `make_durable`, io_error, corrupt.
   Result<void> give_back_unneeded(const std::function<Result<void>()>& make_durable,
                                   const std::size_t& open_snapshots);
-  // Whether rows were saved since that was last done, or it left some for later. Never suspends.
+  // Returns true if give_back_unneeded() may find something to free. Never suspends.
   bool may_give_back() const { return (has_bodies_ && has_saved_) || !postponed_.empty(); }
   void note_saved() { has_saved_ = true; }
 
@@ -144,7 +144,7 @@ class StateBodies {
 
  private:
   using Parts = std::vector<storage::KeptSegments::Part>;
-  // What the rows needed of a segment. Readers from `first_reader` on need no more than that.
+  // Rows refer to these parts of a segment. Only readers before `first_reader` may need others.
   struct Needed {
     Parts parts;
     std::uint64_t first_reader = 0;

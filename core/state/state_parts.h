@@ -37,7 +37,7 @@ class StateStore::Parts {
   // Makes the database and its -wal file shorter, as far as that is worth it and the disk has the
   // space for it. REQUIRES: all that is committed is durable; the lock of `durability` is held.
   Result<void> shorten_files();
-  // Whether the -wal file has grown beyond its limit, or is large for the free space.
+  // Returns true if the -wal file has grown beyond its limit, or is large for the free space.
   // Never suspends.
   bool has_long_wal() const;
 

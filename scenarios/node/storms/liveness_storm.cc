@@ -231,7 +231,8 @@ class LivenessStorm {
 
   RunContext& context_;
   sim::ChoiceStream& choices_ = context_.choices.stream("liveness/shape");
-  const std::size_t nodes_ = choices_.chance(150'000) ? 5 : 3;  // Of five, one more stays down.
+  // A cluster of five loses a second node besides the victim.
+  const std::size_t nodes_ = choices_.chance(150'000) ? 5 : 3;
   const std::size_t victim_ = 1 + choices_.choose(nodes_);
   const Fate fate_ = static_cast<Fate>(choices_.choose_weighted({1, 2, 2}));
   const std::uint64_t link_bytes_per_second_ = (500 + choices_.choose(500)) << 10;
