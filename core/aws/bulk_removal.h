@@ -124,21 +124,15 @@ class IndependentChanges {
 template <typename Refusal>
 Result<bool, Refusal> execute_all(Scheduler& scheduler, ServiceStore<Refusal>& store,
                                   std::vector<kv::Batch> batches, const NextDeadline& deadline) {
-  Result<bool, Refusal> result = true;
-  std::size_t next = 0;
-  const auto execute_next = [&] {
-    while (next < batches.size() && result && *result) {
-      const auto outcome = store.execute(std::move(batches[next++]), deadline());
-      if (!outcome) result = outcome.error();
-      if (outcome && !outcome->applied && result) result = false;
-    }
+  bool have_held = true;
+  const auto execute = [&](std::size_t i) -> Result<void, Refusal> {
+    if (!have_held) return {};
+    TRY(const kv::BatchOutcome outcome, store.execute(std::move(batches[i]), deadline()));
+    have_held = have_held && outcome.applied;
+    return {};
   };
-  TaskGroup fibers(scheduler);
-  for (std::size_t i = 0; i < kBatchesAtOnce && i < batches.size(); ++i) {
-    fibers.spawn("removal", execute_next);
-  }
-  (void)fibers.join(Deadline::never());
-  return result;
+  TRY(for_each_at_once(scheduler, batches.size(), kBatchesAtOnce, execute));
+  return have_held;
 }
 
 // Removes all rows of a range. Suspends. REQUIRES: nobody writes there any more.

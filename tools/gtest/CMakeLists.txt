@@ -1,4 +1,4 @@
 # Only test.h knows GoogleTest, so a project links the version that it already has.
 keelson_library(keelson_gtest keelson_property)
 target_link_libraries(keelson_gtest PRIVATE keelson_crashes keelson_files keelson_show)
-target_compile_options(keelson_gtest PRIVATE $<$<CONFIG:Release>:-O1>)  # Nothing in it runs often.
+keelson_optimise_less(gtest)  # Nothing in it runs often.

@@ -11,4 +11,4 @@ add_library(keelson_show STATIC ${sources} ${page_files})
 target_link_libraries(keelson_show PUBLIC keelson_faults keelson_stage boost_json)
 keelson_options(keelson_show)
 keelson_install_library(keelson_show)
-target_compile_options(keelson_show PRIVATE $<$<CONFIG:Release>:-O1>)  # It runs once for a page.
+keelson_optimise_less(show)  # It runs once for a page.

@@ -1,3 +1,3 @@
 # Reports of runs that crash or hang. Scenario programs and GoogleTest programs share them.
 keelson_library(keelson_crashes keelson_sim keelson_tripwire ${CMAKE_DL_LIBS})
-target_compile_options(keelson_crashes PRIVATE $<$<CONFIG:Release>:-O1>)
+keelson_optimise_less(crashes)
