@@ -46,11 +46,6 @@ void RaftNode::compact_loop() {
     const Instant begun = env_.clock.now();
     // It will be tried again: without space there is nothing that could be cut by it.
     if (auto done = compact(false); !done) look_for_space(true);
-    for (const auto& [id, group] : groups_) {
-      if (group->is_log_far_too_long(options_)) continue;
-      const auto held = std::exchange(group->held_acknowledgement, std::nullopt);
-      if (held) sender_.send(held->to, id, held->message);
-    }
     env_.scheduler.sleep_until(begun + options_.compaction_interval);
   }
 }
@@ -100,6 +95,9 @@ Result<void> RaftNode::compact(bool everything) {
     SOMETIMES(env_.marks, "raft: log compacted");
     group.core.compact(last);
     persistence_.compact(id, group.core.log_start());
+    if (group.is_log_far_too_long(options_)) continue;
+    const auto held = std::exchange(group.held_acknowledgement, std::nullopt);
+    if (held) sender_.send(held->to, id, held->message);
   }
   if (everything || outweighs) begin_new_part();
   const auto give_back = [&]() -> Result<void> {
