@@ -79,7 +79,9 @@ class Shipped(unittest.TestCase):
                                        "SEEDS": str(8 // int(shards)), "BASE": "c0ffee"})
             self.assertIn(done.returncode, (0, 4), done.stdout + done.stderr)
             self.assertRegex(done.stdout, r"(?m)^8 seeds, ")
-            digests.add(done.stdout.split("digest ")[1].split()[0])
+            reports = [os.path.join(out, f"shard-{each}.json") for each in range(int(shards))]
+            merged = subprocess.run([PROGRAM, "merge", "--json", *reports], capture_output=True, timeout=60)
+            digests.add(json.loads(merged.stdout)["digest"])
         self.assertEqual(len(digests), 1, digests)
 
     def test_the_manifest_gives_each_completion_a_shard_of_its_own(self):
