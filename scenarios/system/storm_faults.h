@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/faults/fault_names.h"
 #include "scenarios/faults/fault_plan.h"
-#include "scenarios/system/fault_names.h"
 
 namespace keelson::programs {
 

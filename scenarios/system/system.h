@@ -13,10 +13,10 @@
 #include <string_view>
 #include <vector>
 
+#include "scenarios/faults/fault_names.h"
+#include "scenarios/faults/fault_script.h"
 #include "scenarios/system/antithesis_settings.h"
 #include "scenarios/system/aws_settings.h"
-#include "scenarios/system/fault_names.h"
-#include "scenarios/system/fault_script.h"
 #include "scenarios/system/s3_keys.h"
 #include "scenarios/system/storm_faults.h"
 #include "sim/disk/file_system_type.h"

@@ -7,7 +7,7 @@
 #include <functional>
 #include <numeric>
 
-#include "scenarios/system/place_name.h"
+#include "scenarios/faults/place_name.h"
 
 namespace keelson::programs {
 

@@ -1,4 +1,4 @@
-// ScriptPlayer: carries out the script of a system (scenarios/system/fault_script.h), line by line.
+// ScriptPlayer: carries out the script of a system (scenarios/faults/fault_script.h), line by line.
 //
 // The seed draws what a line leaves open, and moves half of the lines by up to a tenth of the time
 // before them. Many seeds thus search the surroundings of one failure.

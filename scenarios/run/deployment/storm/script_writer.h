@@ -1,4 +1,4 @@
-// ScriptWriter: writes the faults of a run down as a script (scenarios/system/fault_script.h). It
+// ScriptWriter: writes the faults of a run down as a script (scenarios/faults/fault_script.h). It
 // names replicas by their roles, since another seed or build may elect another leader.
 #pragma once
 
@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/faults/fault_script.h"
 #include "scenarios/run/deployment/roles.h"
-#include "scenarios/system/fault_script.h"
 
 namespace keelson::programs {
 

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "scenarios/system/place_name.h"
+#include "scenarios/faults/place_name.h"
 #include "sim/kernel/code/authors.h"
 #include "sim/kernel/code/code_file.h"
 

@@ -1,5 +1,5 @@
 // Tested by tests/scenarios/programs/test_scripts.py.
-#include "scenarios/system/fault_script.h"
+#include "scenarios/faults/fault_script.h"
 
 #include <fmt/format.h>
 
@@ -10,8 +10,8 @@
 
 #include "core/base/number.h"
 #include "core/base/text.h"
-#include "scenarios/system/fault_names.h"
-#include "scenarios/system/place_name.h"
+#include "scenarios/faults/fault_names.h"
+#include "scenarios/faults/place_name.h"
 
 namespace keelson::programs {
 

@@ -1,4 +1,4 @@
-#include "scenarios/system/fault_names.h"
+#include "scenarios/faults/fault_names.h"
 
 #include <algorithm>
 

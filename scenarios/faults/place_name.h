@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "scenarios/system/fault_script.h"
+#include "scenarios/faults/fault_script.h"
 
 namespace keelson::programs {
 
