@@ -98,7 +98,7 @@ Choices::Choices(std::uint64_t seed, Recording recording)
     : seed_(seed), replaying_(false), recording_(recording == Recording::on) {}
 
 Choices::Choices(ChoicesByStream fixed, Redraw redraw) : Choices(std::move(fixed)) {
-  redraw_ = first_redraw_ = redraw;
+  redraw_ = first_redraw_ = std::move(redraw);
   time_is({});
 }
 
@@ -120,7 +120,7 @@ ChoiceStream& Choices::stream(std::string_view name) {
   auto made = std::make_unique<ChoiceStream>();
   made->owner_ = this;
   made->origin_ = made->state_ = hash64(name, seed_);
-  made->replaying_ = replaying_;
+  made->replaying_ = replaying_ || is_kept(name);
   made->recording_ = recording_;
   if (const auto fixed = fixed_.find(name); fixed != fixed_.end()) made->replayed_ = fixed->second;
   return *streams_.emplace(name, std::move(made)).first->second;
@@ -141,9 +141,14 @@ void Choices::draw_anew() {
   redraw_.reset();
   replaying_ = false;
   for (auto& [name, stream] : streams_) {
-    stream->replaying_ = false;
+    stream->replaying_ = is_kept(name);
     stream->origin_ = stream->state_ = hash64(name, seed_);
   }
+}
+
+bool Choices::is_kept(std::string_view stream) const {
+  const auto begins_it = [&](const std::string& prefix) { return stream.starts_with(prefix); };
+  return first_redraw_ && std::ranges::any_of(first_redraw_->kept, begins_it);
 }
 
 ChoicesByStream Choices::recorded() const {

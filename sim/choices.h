@@ -109,6 +109,7 @@ class Choices {
   struct Redraw {
     TrueTime from;
     std::uint64_t seed = 0;
+    std::vector<std::string> kept = {};  // Streams whose names begin like this stay fixed.
   };
   Choices(ChoicesByStream fixed, Redraw redraw);
   Choices(const Choices&) = delete;
@@ -143,6 +144,7 @@ class Choices {
  private:
   friend class ChoiceStream;
   void draw_anew();
+  bool is_kept(std::string_view stream) const;
 
   TrueTime now_;
   std::uint64_t seed_;

@@ -10,6 +10,8 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
+#include <iostream>
 #include <memory>
 
 namespace keelson::files {
@@ -31,10 +33,18 @@ Result<void> check_access(std::string_view action, const std::string& path, int 
   return {};
 }
 
+// A socket, or another user's pipe, cannot be opened anew by such a name.
+std::ostream* standard_stream_named(const std::string& path) {
+  if (path == "/dev/stdout" || path == "/dev/fd/1") return &std::cout;
+  return path == "/dev/stderr" || path == "/dev/fd/2" ? &std::cerr : nullptr;
+}
+
 }  // namespace
 
 Result<std::string> read(const std::string& path) {
-  const File file(std::fopen(path.c_str(), "re"), &std::fclose);
+  const File file(
+      path == "/dev/stdin" ? fdopen(dup(STDIN_FILENO), "r") : std::fopen(path.c_str(), "re"),
+      &std::fclose);
   if (file == nullptr) return cannot("read", path, errno);
   std::string text;
   char part[4096];
@@ -45,17 +55,22 @@ Result<std::string> read(const std::string& path) {
   return text;
 }
 
+Result<std::unique_ptr<std::ostream>> create(const std::string& path) {
+  const std::ostream* const standard = standard_stream_named(path);
+  if (standard != nullptr) return std::make_unique<std::ostream>(standard->rdbuf());
+  std::unique_ptr<std::ostream> file = std::make_unique<std::ofstream>(path);
+  if (!*file) return cannot("write", path, errno);
+  return file;
+}
+
 Result<void> write(const std::string& path, std::string_view text) {
-  const File file(std::fopen(path.c_str(), "we"), &std::fclose);
-  if (file == nullptr || std::fwrite(text.data(), 1, text.size(), file.get()) != text.size() ||
-      std::fflush(file.get()) != 0) {
-    return cannot("write", path, errno);
-  }
+  TRY(const std::unique_ptr<std::ostream> file, create(path));
+  if (!(*file << text << std::flush)) return cannot("write", path, errno);
   return {};
 }
 
 Result<void> check_writable(const std::string& path) {
-  if (path.empty()) return {};
+  if (path.empty() || standard_stream_named(path) != nullptr) return {};
   const int created = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (created < 0) {
     return errno == EEXIST ? check_access("write", path, W_OK) : cannot("write", path, errno);

@@ -2,6 +2,8 @@
 // is invalid_argument, and its message has the path and the operating system's reason.
 #pragma once
 
+#include <memory>
+#include <ostream>
 #include <string>
 #include <string_view>
 
@@ -11,6 +13,8 @@ namespace keelson::files {
 
 Result<std::string> read(const std::string& path);
 Result<void> write(const std::string& path, std::string_view text);
+// Opens the file for output that comes bit by bit.
+Result<std::unique_ptr<std::ostream>> create(const std::string& path);
 
 // Checks that write() would succeed, without changing the file. A command calls this before long
 // work, so that the result is not lost. An empty path means "no file" and passes.

@@ -1,4 +1,4 @@
-// Tells the shrinker which choices make up one fault, by the names of their streams.
+// Knows which choices make up a fault, by the names of their streams.
 #pragma once
 
 #include <optional>
@@ -9,5 +9,16 @@ namespace keelson::scenarios {
 
 // Returns nothing for a choice that is not part of a single fault.
 std::optional<sim::PartOfFault> part_of_fault(const sim::DrawnChoice& choice);
+
+// True if the choice helps to make a fault strike. Preemptions and the faults of AWS count here.
+bool causes_fault(const sim::DrawnChoice& choice);
+
+// A neighbour of a run has the same faults. They are a little longer, earlier or later, or all else
+// is drawn anew.
+struct Neighbour {
+  sim::ChoicesByStream fixed;
+  std::optional<sim::Choices::Redraw> redraw = {};
+};
+Neighbour draw_neighbour(const sim::ChoicesByStream& run, std::uint64_t seed);
 
 }  // namespace keelson::scenarios

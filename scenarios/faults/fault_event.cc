@@ -35,10 +35,6 @@ void record_healing(sim::World& world) {
   world.trace().note(0, HealingEvent{});
 }
 
-void record_script_line(sim::World& world, const std::string& line) {
-  world.trace().note(hash64(line), ScriptLineEvent{line});
-}
-
 std::string identity_of(const FaultEvent& fault) {
   std::string text = fault.name;
   if (!fault.action.empty()) text += " " + fault.action + " on";

@@ -39,17 +39,11 @@ struct FaultEvent {
 // All faults are undone.
 struct HealingEvent {};
 
-// A failed run writes its faults down as a script. This is one line of it.
-struct ScriptLineEvent {
-  std::string line;
-};
-
 // Nodes have their `names`, by position, or are n1, n2, ...
 FaultEvent event_of(const FaultAction& action, const std::vector<std::string>& names);
 
 void record_fault(sim::World& world, FaultEvent fault);
 void record_healing(sim::World& world);
-void record_script_line(sim::World& world, const std::string& line);
 
 // Returns what a .repro file stores of a fault, such as "aimed_kill n1 after fsync /data/log". It
 // has no times, because harmless edits of a program change them. This is a stored format.

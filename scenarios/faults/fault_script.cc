@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstdint>
 #include <deque>
 #include <utility>
@@ -22,8 +23,10 @@ using scenarios::FaultRow;
 using ScriptWords = std::deque<std::string_view>;
 
 constexpr std::pair<std::string_view, sim::Duration> kScriptUnits[] = {
-    {"us", 1us}, {"ms", 1ms}, {"s", 1s}, {"m", 1min}, {"h", 1h}, {"d", 24h}};
+    {"ns", 1ns}, {"us", 1us}, {"\u00b5s", 1us}, {"\u03bcs", 1us}, {"ms", 1ms},
+    {"s", 1s},   {"m", 1min}, {"min", 1min},    {"h", 1h},        {"d", 24h}};
 constexpr sim::Duration kLongestScriptTime = 24h * 1000;
+constexpr const char* kTimeTooLong = "a time must be at most 1000d";
 
 bool has_trait(const ScriptStep& step, unsigned traits) {
   const FaultRow* const row = scenarios::find_fault(step.fault);
@@ -63,17 +66,20 @@ std::string_view take_word(ScriptWords& words) {
   return word;
 }
 
+const auto* find_unit(std::string_view word) {
+  return std::ranges::find(kScriptUnits, word, &std::pair<std::string_view, sim::Duration>::first);
+}
+
 Result<sim::Duration> parse_script_time(std::string_view word) {
   Error wrong = bad_step(fmt::format("'{}' is not a time such as 0.7s or 20ms", word));
   const bool is_negative = word.starts_with('-');
   if (is_negative || word.starts_with('+')) word.remove_prefix(1);
   const std::string_view number = word.substr(0, word.find_first_not_of("0123456789."));
-  const auto* const unit = std::ranges::find(kScriptUnits, word.substr(number.size()),
-                                             &std::pair<std::string_view, sim::Duration>::first);
+  const auto* const unit = find_unit(word.substr(number.size()));
   const std::size_t point = std::min(number.find('.'), number.size());
   const auto whole = parse_number<std::int64_t>(number.substr(0, point));
   if (unit == std::end(kScriptUnits) || !whole) return wrong;
-  if (*whole > kLongestScriptTime / unit->second) return bad_step("a time must be at most 1000d");
+  if (*whole > kLongestScriptTime / unit->second) return bad_step(kTimeTooLong);
   sim::Duration time = *whole * unit->second;
   sim::Duration place = unit->second;
   for (const char digit : number.substr(std::min(point + 1, number.size()))) {
@@ -84,9 +90,25 @@ Result<sim::Duration> parse_script_time(std::string_view word) {
   return is_negative ? -time : time;
 }
 
+// Reports also print times like "2.5 s" and "-12d 5h".
+Result<sim::Duration> take_time(ScriptWords& words) {
+  const bool is_negative = !words.empty() && words.front().starts_with('-');
+  sim::Duration size = {};
+  do {
+    std::string word(take_word(words));
+    if (!words.empty() && find_unit(words.front()) != std::end(kScriptUnits))
+      word += take_word(words);
+    TRY(const sim::Duration part, parse_script_time(word));
+    size += std::chrono::abs(part);
+    if (size > kLongestScriptTime) return bad_step(kTimeTooLong);
+  } while (!words.empty() && std::isdigit(words.front().front() & 0xff) != 0);
+  return is_negative ? -size : size;
+}
+
 // Keeps whole milliseconds, or microseconds of a short time.
 std::string script_time(sim::Duration time) {
   if (time < 0s) return "-" + script_time(-time);
+  if (time < 1us) return "0s";
   if (time < 10ms && time % 1ms >= 1us) return fmt::format("{}us", time / 1us);
   if (time < 1s) return fmt::format("{}ms", time / 1ms);
   std::string digits = fmt::format("{}.{:03}", time / 1s, time % 1s / 1ms);
@@ -96,12 +118,16 @@ std::string script_time(sim::Duration time) {
 }
 
 Result<void> parse_when(std::string_view text, ScriptStep& step) {
-  const ScriptWords words = script_words(text);
-  step.is_relative = words.size() == 2 && words[1] == "later";
-  if (words.size() != 2 || (!step.is_relative && words[0] != "at")) {
-    return bad_step("it must begin like 'at 2s:' or '700ms later:'");
-  }
-  TRY(step.time, parse_script_time(words[step.is_relative ? 0 : 1]));
+  std::string plain(text);  // A trace has its times in brackets.
+  std::erase_if(plain, [](char each) { return each == '[' || each == ']'; });
+  ScriptWords words = script_words(plain);
+  Error wrong = bad_step("it must begin like 'at 2s:' or '700ms later:'");
+  if (words.size() < 2) return wrong;
+  step.is_relative = words.back() == "later";
+  if (step.is_relative) words.pop_back();
+  if (!step.is_relative && take_word(words) != "at") return wrong;
+  TRY(step.time, take_time(words));
+  if (!words.empty()) return wrong;
   if (step.time < 0s) return bad_step("its time must not be negative");
   return {};
 }
@@ -135,7 +161,7 @@ Result<void> parse_details(ScriptWords words, std::string_view line, ScriptStep&
     if ((word != "by" && word != "for") || time) {
       return bad_step(fmt::format("'{}' is not expected there", word));
     }
-    TRY(time, parse_script_time(take_word(words)));
+    TRY(time, take_time(words));
   }
   return {};
 }

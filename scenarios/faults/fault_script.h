@@ -4,7 +4,8 @@
 //             [ ( "before" | "after" ) site ]
 //   machine = name | "leader" | "former_leader" | "follower" | "last_started" | "same"
 //             | "same_as_" number
-//   time    = [ "+" | "-" ] number [ "." digits ] ( "us" | "ms" | "s" | "m" | "h" | "d" )
+//   time    = [ "+" | "-" ] part { part }
+//   part    = number [ "." digits ] ( "ns" | "us" | "ms" | "s" | "m" | "min" | "h" | "d" )
 //
 // The fault "action" has the action's name before its machine.
 #pragma once

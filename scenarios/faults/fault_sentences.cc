@@ -58,8 +58,4 @@ std::string sentence_of(const HealingEvent& /*healing*/) {
   return "nemesis: everything is healed";
 }
 
-std::string sentence_of(const ScriptLineEvent& script) {
-  return "script: " + script.line;
-}
-
 }  // namespace keelson::scenarios

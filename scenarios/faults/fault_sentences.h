@@ -19,6 +19,5 @@ std::string timeline_line_of(const FaultEvent& fault, SayDuration say_duration);
 // These return the lines of a trace: "nemesis: 3.200s: crash n1 for 12500us".
 std::string sentence_of(const FaultEvent& fault);
 std::string sentence_of(const HealingEvent& healing);
-std::string sentence_of(const ScriptLineEvent& script);
 
 }  // namespace keelson::scenarios

@@ -11,6 +11,7 @@
 #include "scenarios/run/system_run.h"
 #include "scenarios/stage/scenario_name.h"
 #include "scenarios/stage/search.h"
+#include "scenarios/system/scripted_storm.h"
 #include "scenarios/system/short_forms.h"
 #include "scenarios/system/toml/system_file.h"
 #include "scenarios/system/variants.h"
@@ -28,13 +29,28 @@ struct Described {
   PreparedDisks disks = {};
 
   void run(scenarios::RunContext& context) {
+    scenarios::ScriptedRun* const script = context.script;
+    if (script != nullptr) script->record = {.bounds = bounds_of(system)};
+    if (script == nullptr || script->given.empty()) return run_variant(context, system);
+    const Result<System> scripted = with_script(system, script->given);
+    if (scripted) return run_variant(context, *scripted);
+    script->record.refusal = scripted.error().message;
+    context.report.warn("the stored script cannot be played: " + script->record.refusal);
+  }
+
+  void run_variant(scenarios::RunContext& context, const System& base) {
     using scenarios::given_choice;
     const bool is_former = given_choice(context.choices, scenarios::kFormerRulesStream, 2) != 0;
     const std::uint64_t control =
         given_choice(context.choices, scenarios::kControlStream, controls.size() + 1);
     const bool is_baseline = system.search && system.search->chances().is_baseline();
-    if (!is_former && control == 0 && !is_baseline) return run_system(context, system, disks);
-    System variant = is_former ? with_former_rules(system) : system;
+    const bool is_cut =
+        !base.script.empty() && given_choice(context.choices, scenarios::kScriptCutStream, 2) != 0;
+    if (!is_former && control == 0 && !is_baseline && !is_cut) {
+      return run_system(context, base, disks);
+    }
+    System variant = is_former ? with_former_rules(base) : base;
+    if (is_cut) variant.script.pop_back();
     if (is_baseline) variant.script.clear();  // Its faults would strike without a choice.
     if (control != 0) {
       variant = with_control(std::move(variant), controls[control - 1]);

@@ -9,7 +9,6 @@
 #include <optional>
 #include <sstream>
 
-#include "scenarios/faults/fault_event.h"
 #include "scenarios/run/clients/clients.h"
 #include "scenarios/run/clients/leader_watch.h"
 #include "scenarios/run/deployment/accepted_failures.h"
@@ -25,6 +24,7 @@
 #include "scenarios/run/deployment/threads/service_threads.h"
 #include "scenarios/run/harness/antithesis.h"
 #include "scenarios/stage/clean_stop.h"
+#include "scenarios/stage/scripted_run.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::programs {
@@ -70,12 +70,9 @@ class SystemRun : public Deployment {
     if (scenarios::CleanStop::is_wanted(context_)) stop_cleanly();
   }
 
-  // `keelson-sim shrink` prints these lines.
   void note_script() {
-    if (!storm_ || !context_.report.failed()) return;
-    for (const std::string& line : storm_->script()) {
-      scenarios::record_script_line(context_.world, line);
-    }
+    if (context_.script == nullptr || !storm_ || storm_->script().empty()) return;
+    context_.script->record.drafts = {storm_->script()};
   }
 
   RunContext& context() override { return context_; }
@@ -307,6 +304,7 @@ class SystemRun : public Deployment {
 
   void begin_storm() {
     supervision_.phase = Phase::storm;
+    if (context_.script != nullptr) context_.script->storm_began_at = context_.world.now();
     sabotage_.before_storm();
     SystemStorm::Targets targets{
         .nodes = nodes_with_faults(),

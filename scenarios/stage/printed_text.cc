@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <boost/locale/utf.hpp>
+#include <cctype>
 #include <span>
 #include <vector>
 
@@ -89,25 +90,46 @@ std::string_view place_in(std::string_view word) {
   return {};
 }
 
-// Python names the innermost call last, and then the exception.
+// Returns "`d[k]`". The words of a raised error or of an assertion name their statement better.
+std::string quoted_statement(std::string_view statement, std::string_view exception) {
+  const std::string_view words = exception.substr(std::min(exception.find(':'), exception.size()));
+  const bool is_deliberate = statement.starts_with("raise ") || statement.starts_with("assert");
+  if (statement.empty() || (is_deliberate && !gist_of(words).empty())) return "";
+  return fmt::format(" `{}`", statement);
+}
+
+// Python names the innermost call last, with its statement below, and then the exception.
 std::string reason_in_traceback(std::span<const std::string_view> lines) {
   std::string place;
+  std::string_view statement;
   for (const std::string_view line : lines) {
     const std::vector<std::string_view> parts = parts_of(line, "\",");
     if (parts.size() >= 3 && parts[0] == "File" && parts[2].starts_with("line ")) {
       place = fmt::format(" at {}:{}", parts[1], parts[2].substr(5));
+      if (parts.size() > 3) place += fmt::format(" {}", parts[3]);
+      statement = {};
       continue;
     }
     const std::string_view name = line.substr(0, line.find(':'));
     const auto is_capital = [](char letter) { return letter >= 'A' && letter <= 'Z'; };
     const bool is_class =
         name.find_first_of(" ([=") == kNone && std::ranges::any_of(name, is_capital);
-    if (is_class) return fmt::format("{}{}", line, place);
+    if (is_class) return fmt::format("{}{}{}", line, place, quoted_statement(statement, line));
+    if (statement.empty()) statement = line;
   }
   return "";
 }
 
-// Go and Java name the innermost call first, below the reason.
+// Returns " in Shop.add" for "at Shop.add(Shop.java:7)", and " in shop.Add" for "a/shop.Add(0x1)".
+std::string function_in(std::string_view call) {
+  if (call.starts_with("at ")) call.remove_prefix(3);
+  const std::size_t arguments = call.rfind('(');
+  if (arguments == kNone) return "";
+  call = without_margins(call.substr(0, arguments));
+  return fmt::format(" in {}", call.substr(call.rfind('/') + 1));
+}
+
+// Go, Java and Node name the innermost call first, below the reason.
 std::string with_place(std::span<const std::string_view> lines) {
   const std::string_view reason = lines.front();
   if (!place_in(reason).empty()) {
@@ -115,10 +137,17 @@ std::string with_place(std::span<const std::string_view> lines) {
     const bool goes_on = reason.ends_with(':') && lines.size() > 1;
     return goes_on ? fmt::format("{} {}", reason, lines[1]) : std::string(reason);
   }
-  for (const std::string_view line : lines.subspan(1)) {
-    const bool is_frame = line.starts_with("at ") || has_text(line, ".go:");
-    if (!is_frame || has_text(line, "runtime/") || place_in(line).empty()) continue;
-    return fmt::format("{} at {}", reason, place_in(line));
+  for (std::size_t i = 1; i < lines.size(); ++i) {
+    const std::string_view line = lines[i];
+    const bool is_go = has_text(line, ".go:");
+    if (!is_go && !line.starts_with("at ")) continue;
+    if (has_text(line, "runtime/") || place_in(line).empty()) continue;
+    std::string function = function_in(is_go ? lines[i - 1] : line);
+    // All errors of Go's runtime read alike, so only the instruction tells them apart.
+    if (!function.empty() && has_text(reason, "runtime error") && has_text(line, " +0x")) {
+      function += parts_of(line.substr(line.rfind(" +0x")), " ").front();
+    }
+    return fmt::format("{} at {}{}", reason, place_in(line), function);
   }
   return std::string(reason);
 }
@@ -138,6 +167,52 @@ std::string without_quoted(std::string_view line) {
     }
   }
   return rest;
+}
+
+// Returns the condition of a failed assertion. It is source text, so its numbers are no values.
+std::string_view condition_in(std::string_view line) {
+  constexpr std::pair<std::string_view, std::string_view> kMarks[] = {
+      {"Assertion `", "' failed"}, {"Assertion '", "' failed"}, {"`assert", "`"}};
+  for (const auto& [opening, closing] : kMarks) {
+    const std::size_t begin = line.find(opening);
+    const std::size_t close = begin == kNone ? kNone : line.find(closing, begin + opening.size());
+    if (close != kNone) return line.substr(begin, line.find(' ', close + closing.size()) - begin);
+  }
+  return {};
+}
+
+bool has_letter(std::string_view word) {
+  return std::ranges::any_of(
+      word, [](unsigned char each) { return each >= 0x80 || std::isalpha(each) != 0; });
+}
+
+// Returns "server.c:*:7" for "src/server.c:41:7". New lines above a place do not change its column.
+std::string without_line(std::string_view word, std::string_view place) {
+  const std::string_view rest = word.substr(place.data() + place.size() - word.data());
+  const std::string_view column = rest.substr(0, rest.find_first_not_of(kDigits, 1));
+  const bool has_column = column.size() > 1 && column.starts_with(':');
+  return fmt::format("{}:*{}", place.substr(0, place.rfind(':')), has_column ? column : "");
+}
+
+// `has_condition` says that the line identifies its statement without the place.
+std::vector<std::string> lasting_words(const std::vector<std::string_view>& words,
+                                       bool has_condition) {
+  constexpr std::string_view kMethods[] = {"GET", "PUT", "POST", "DELETE", "PATCH", "HEAD"};
+  std::vector<std::string> kept;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::string_view word = words[i];
+    if (const std::string_view place = place_in(word); !place.empty()) {
+      const bool has_function = i + 2 < words.size() && words[i + 1] == "in" &&
+                                !has_text(kDigits, words[i + 2].substr(0, 1));
+      if (has_function) kept.emplace_back(words[i += 2]);
+      if (!has_function && !has_condition) kept.push_back(without_line(word, place));
+      continue;
+    }
+    const bool is_route = i > 0 && std::ranges::count(kMethods, words[i - 1]) > 0;
+    const bool is_value = word.find_first_of(kDigits) != kNone || !has_letter(word);
+    if (!is_value && (is_route || !looks_like_path(word))) kept.emplace_back(word);
+  }
+  return kept;
 }
 
 }  // namespace
@@ -183,15 +258,27 @@ std::string last_line_of(std::string_view output) {
   return lines.empty() ? "" : std::string(lines.back());
 }
 
+bool looks_like_path(std::string_view word) {
+  const std::size_t slash = word.find('/');
+  if (slash == kNone) return false;
+  return slash == 0 || std::isalnum(word[slash - 1] & 0xff) == 0 ||
+         word.find('.', slash) < word.size() - 1;
+}
+
 std::string gist_of(std::string_view line) {
-  std::string text = printable_text(line);
-  const bool is_json = text.starts_with('{');
-  if (!is_json && !has_text(text, "ssert")) text = without_quoted(text);
+  const std::string whole = printable_text(line);
+  const bool is_json = whole.starts_with('{');
+  const std::string_view condition = is_json ? "" : condition_in(whole);
+  std::string text = whole;
+  if (!condition.empty()) text.erase(condition.data() - whole.data(), condition.size());
+  const bool may_quote_source = has_text(text, "ssert") && !has_text(text, "AssertionError");
+  if (!is_json && !may_quote_source) text = without_quoted(text);
+  std::vector<std::string> words =
+      lasting_words(parts_of(text, is_json ? " \t\n,\"" : " \t\n"), !condition.empty());
+  for (const std::string_view word : parts_of(condition, " \t\n")) words.emplace_back(word);
   std::string gist;
-  for (std::string_view word : parts_of(text, is_json ? " \t\n,\"" : " \t\n")) {
-    if (word.find_first_of(kDigits) != kNone) word = place_in(word);
-    if (word.empty() || gist.size() + word.size() > kMaxGistBytes) continue;
-    gist += fmt::format("{}{}", gist.empty() ? "" : " ", word);
+  for (const std::string& word : words) {
+    if (gist.size() + word.size() <= kMaxGistBytes) gist += (gist.empty() ? "" : " ") + word;
   }
   return gist;
 }

@@ -18,8 +18,12 @@ std::string stated_reason(std::string_view output);
 // Returns the last line of `output` that is not blank, as printable text.
 std::string last_line_of(std::string_view output);
 
-// Returns `line` without what varies between runs with the same bug: numbers, times, addresses and
-// quoted values. Places in the source, such as "server.c:41", and an assertion's condition stay.
+// True for "/srv/state" and "data/log.txt", but not for "I/O".
+bool looks_like_path(std::string_view word);
+
+// Returns `line` without what varies between runs and builds with the same bug: numbers, times,
+// addresses, paths, quoted values and line numbers. An assertion's condition stays. A place in the
+// source becomes its function, if the line names that, or else is like "server.c:*".
 std::string gist_of(std::string_view line);
 
 // Returns ": " and the gist of the stated reason, or else of the last line. Empty if there is no

@@ -70,7 +70,8 @@ RunResult attempt_run(const Scenario& scenario, sim::Choices& choices, const Run
                      .choices = choices,
                      .report = report,
                      .watcher = options.watcher,
-                     .limits = options.limits};
+                     .limits = options.limits,
+                     .script = options.script};
   scenario.run(context);
   stop_machines(world);
 

@@ -28,6 +28,7 @@ struct RunOptions {
   // Told of the world when it begins, and of none when it is about to end: for whoever has to say
   // something of a run that ends its process.
   std::function<void(sim::World* world)> on_world = {};
+  ScriptedRun* script = nullptr;  // It becomes RunContext::script.
 };
 
 struct RunResult {

@@ -20,6 +20,7 @@
 namespace keelson::scenarios {
 
 class ConditionTrial;
+struct ScriptedRun;
 
 // Where a run is cut off, whatever becomes of it: choices that were changed may make it go on for
 // ever. It fails then, by oracle "limits".
@@ -35,6 +36,7 @@ struct RunContext {
   Watcher* watcher = nullptr;  // Null: nobody looks on.
   RunLimits limits = {};
   ConditionTrial* trial = nullptr;  // For the nodes of the run (condition_trial.h).
+  ScriptedRun* script = nullptr;    // Null if the caller neither gives nor wants a script.
 
   // A promise is broken, now; as Report::fail.
   void fail(std::string_view oracle, std::string_view kind, std::string message) {

@@ -248,6 +248,7 @@ struct System {
   std::optional<AwsSettings> aws = {};
   std::shared_ptr<scenarios::Search> search = {};  // Set if the system has a tested command.
   std::vector<BlindSpot> blind_spots = {};
+  bool has_storm_length = false;  // The file sets `storm`, so a script does not prolong it.
 
   // These belong to variants.h.
   std::string control = {};  // The name of the control that this run is, if any.

@@ -4,18 +4,21 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/text.h"
 
 namespace keelson::sim {
 
 namespace {
 
 constexpr std::string_view kFirstLine = "keelson-repro 1";
+constexpr std::string_view kPassesWith = "passes with";
 
 std::optional<std::uint64_t> parse_number(std::string_view text) {
   std::uint64_t number = 0;
@@ -26,104 +29,152 @@ std::optional<std::uint64_t> parse_number(std::string_view text) {
 
 // Splits off the last word; nothing when there is no other.
 std::optional<std::pair<std::string_view, std::string_view>> split_last(std::string_view text) {
-  const std::size_t space = text.rfind(' ');
+  const std::size_t space = text.find_last_of(" \t");
   if (space == std::string_view::npos) return std::nullopt;
   return std::pair{text.substr(0, space), text.substr(space + 1)};
 }
 
+// These two return the names of headers, with their fields. `repro` may be constant.
+auto single_fields(auto& repro) {
+  return std::array{std::pair{"scenario", &repro.scenario},
+                    std::pair{"location", &repro.location},
+                    std::pair{"folder", &repro.folder},
+                    std::pair{"build", &repro.build_id},
+                    std::pair{"oracle", &repro.oracle},
+                    std::pair{"fingerprint", &repro.fingerprint},
+                    std::pair{"rules", &repro.rules}};
+}
+
+auto list_fields(auto& repro) {
+  return std::array{std::pair{"landmark", &repro.landmarks},
+                    std::pair{"fault", &repro.faults},
+                    std::pair{"played script", &repro.played.lines},
+                    std::pair{"played with", &repro.played.with},
+                    std::pair{"played without", &repro.played.without},
+                    std::pair{"script", &repro.script.lines},
+                    std::pair{"with", &repro.script.with},
+                    std::pair{"without", &repro.script.without}};
+}
+
 class Parser {
  public:
-  explicit Parser(std::string_view text) : rest_(text) {}
+  explicit Parser(std::string_view text)
+      : rest_(text), line_end_(without_margins(text).find('\n') == text.npos ? '\r' : '\n') {}
 
   Result<Repro> parse() {
     if (!next_line() || line_ != kFirstLine) {
       return bad(fmt::format("a repro file begins with \"{}\"", kFirstLine));
     }
-    while (next_line() && !line_.empty()) {
-      if (is_comment()) continue;
-      TRY(parse_header());
-    }
-    if (repro_.scenario.empty()) return bad("the headers end without a scenario");
-    while (next_line()) {
-      if (line_.empty() || is_comment()) continue;
-      TRY(parse_choice());
-    }
-    for (const auto& [stream, choices] : choices_) {
-      for (const auto& [nth, value] : choices) repro_.choices[stream].push_back({nth, value});
-    }
+    while (next_line()) TRY(parse_line());
+    if (repro_.scenario.empty()) return lacks_scenario();
     return std::move(repro_);
   }
 
  private:
+  // Skips empty lines and comments.
   bool next_line() {
-    ++number_;
-    if (rest_.empty()) return false;
-    const std::size_t end = std::min(rest_.find('\n'), rest_.size());
-    line_ = rest_.substr(0, end);
-    rest_.remove_prefix(std::min(end + 1, rest_.size()));
-    if (line_.ends_with('\r')) line_.remove_suffix(1);
-    return true;
+    while (!rest_.empty()) {
+      ++number_;
+      const std::size_t end = std::min(rest_.find(line_end_), rest_.size());
+      line_ = without_margins(rest_.substr(0, end));
+      rest_.remove_prefix(std::min(end + 1, rest_.size()));
+      if (line_.empty()) has_met_empty_line_ = true;
+      if (!line_.empty() && !line_.starts_with('#')) return true;
+    }
+    return false;
   }
-
-  bool is_comment() const { return line_.starts_with('#'); }
 
   Error bad(std::string_view what) const {
-    return {ErrorCode::invalid_argument, fmt::format("line {}: {}", number_, what)};
+    return {ErrorCode::invalid_argument,
+            fmt::format("line {}: {}", std::max<std::size_t>(number_, 1), what)};
+  }
+  Error lacks_scenario() const { return bad("the headers end without a scenario"); }
+
+  // Mail and chat add and drop empty lines, so the first choice is what ends the headers.
+  Result<void> parse_line() {
+    if (!repro_.choices.empty()) return parse_choice(line_, repro_.choices);
+    const std::size_t colon = line_.find(": ");
+    const std::string_view name = line_.substr(0, colon);
+    if (colon != line_.npos) {
+      const auto parsed = parse_header(name, without_margins(line_.substr(colon + 1)));
+      if (parsed) return *parsed;
+    }
+    const Result<void> choice =
+        repro_.scenario.empty() ? lacks_scenario() : parse_choice(line_, repro_.choices);
+    if (choice) return {};
+    if (colon != line_.npos) return bad(fmt::format("unknown header \"{}\"", name));
+    if (has_met_empty_line_) return choice.error();
+    return bad("neither a header (\"name: value\") nor the empty line that ends them");
   }
 
-  Result<void> parse_header() {
-    const std::size_t colon = line_.find(": ");
-    if (colon == std::string_view::npos) {
-      return bad("neither a header (\"name: value\") nor the empty line that ends them");
-    }
-    const std::string_view name = line_.substr(0, colon);
-    const std::string_view value = line_.substr(colon + 2);
-    if (name == "input") {
-      const auto input = split_last(value);
-      if (!input) return bad("an input is \"name digest\"");
-      repro_.inputs[std::string(input->first)] = input->second;
-      return {};
-    }
-    if (name == "fault") {
-      repro_.faults.emplace_back(value);
-      return {};
+  // Returns nothing if no header has this name.
+  std::optional<Result<void>> parse_header(std::string_view name, std::string_view value) {
+    if (name == "input") return parse_input(value);
+    if (name == "rate") return parse_rate(value);
+    if (name == kPassesWith) return parse_choice(value, repro_.passes_with);
+    for (const auto& [known, list] : list_fields(repro_)) {
+      if (name != known) continue;
+      list->emplace_back(value);
+      return Result<void>();
     }
     if (!headers_.emplace(name).second) return bad(fmt::format("a second \"{}\"", name));
-    if (name == "seed") {
-      const auto seed = parse_number(value);
-      if (!seed) return bad("the seed is not a number");
-      repro_.seed = *seed;
-      return {};
+    if (name == "seed") return parse_seed(value);
+    for (const auto& [known, field] : single_fields(repro_)) {
+      if (name != known) continue;
+      *field = value;
+      return Result<void>();
     }
-    std::string* const field = name == "scenario"      ? &repro_.scenario
-                               : name == "location"    ? &repro_.location
-                               : name == "build"       ? &repro_.build_id
-                               : name == "rules"       ? &repro_.rules
-                               : name == "oracle"      ? &repro_.oracle
-                               : name == "fingerprint" ? &repro_.fingerprint
-                                                       : nullptr;
-    if (field == nullptr) return bad(fmt::format("unknown header \"{}\"", name));
-    *field = value;
+    return std::nullopt;
+  }
+
+  Result<void> parse_seed(std::string_view value) {
+    const auto seed = parse_number(value);
+    if (!seed) return bad("the seed is not a number");
+    repro_.seed = *seed;
     return {};
   }
 
-  Result<void> parse_choice() {
-    const auto before_value = split_last(line_);
+  Result<void> parse_input(std::string_view value) {
+    const auto input = split_last(value);
+    if (!input) return bad("an input is \"name digest\"");
+    repro_.inputs[std::string(input->first)] = input->second;
+    return {};
+  }
+
+  Result<void> parse_rate(std::string_view value) {
+    const auto [name, share] = split_last(value).value_or(std::pair{value, std::string_view()});
+    const std::size_t slash = share.find('/');
+    const auto failed = parse_number(share.substr(0, slash));
+    const auto runs = parse_number(share.substr(slash + 1));
+    if (slash == share.npos || !failed || !runs || *failed > *runs || *runs > UINT32_MAX) {
+      return bad("a rate is like \"script 14/20\"");
+    }
+    repro_.rates[std::string(name)] = {*failed, *runs};
+    return {};
+  }
+
+  Result<void> parse_choice(std::string_view text, ChoicesByStream& all) const {
+    const auto before_value = split_last(text);
     const auto before_nth = before_value ? split_last(before_value->first) : std::nullopt;
     if (!before_nth || before_nth->first.empty()) return bad("a choice is \"stream nth value\"");
     const auto nth = parse_number(before_nth->second);
     const auto value = parse_number(before_value->second);
     if (!nth || !value) return bad("nth and value of a choice are decimal numbers");
-    const auto [at, is_new] = choices_[std::string(before_nth->first)].emplace(*nth, *value);
-    if (!is_new) return bad(fmt::format("a second choice \"{} {}\"", before_nth->first, at->first));
+    std::vector<Choice>& choices = all[std::string(before_nth->first)];
+    const auto place = std::ranges::lower_bound(choices, *nth, {}, &Choice::nth);
+    if (place != choices.end() && place->nth == *nth) {
+      return bad(fmt::format("a second choice \"{} {}\"", before_nth->first, *nth));
+    }
+    choices.insert(place, {*nth, *value});
     return {};
   }
 
   std::string_view rest_;
+  const char line_end_;
   std::string_view line_;
   std::size_t number_ = 0;
+  bool has_met_empty_line_ = false;
   std::set<std::string, std::less<>> headers_;
-  std::map<std::string, std::map<std::uint64_t, std::uint64_t>> choices_;  // By stream and nth.
   Repro repro_;
 };
 
@@ -137,17 +188,22 @@ void append_header(std::string& text, std::string_view name, std::string_view va
 std::string to_text(const Repro& repro) {
   CHECK(!repro.scenario.empty());
   std::string text = fmt::format("{}\n", kFirstLine);
-  append_header(text, "scenario", repro.scenario);
-  append_header(text, "location", repro.location);
-  append_header(text, "build", repro.build_id);
-  append_header(text, "oracle", repro.oracle);
-  append_header(text, "fingerprint", repro.fingerprint);
+  for (const auto& [name, field] : single_fields(repro)) append_header(text, name, *field);
   append_header(text, "seed", fmt::format("{}", repro.seed));
-  append_header(text, "rules", repro.rules);
   for (const auto& [name, digest] : repro.inputs) {
     append_header(text, "input", fmt::format("{} {}", name, digest));
   }
-  for (const std::string& fault : repro.faults) append_header(text, "fault", fault);
+  for (const auto& [name, list] : list_fields(repro)) {
+    for (const std::string& value : *list) append_header(text, name, value);
+  }
+  for (const auto& [name, rate] : repro.rates) {
+    append_header(text, "rate", fmt::format("{} {}/{}", name, rate.failed, rate.runs));
+  }
+  for (const auto& [stream, choices] : repro.passes_with) {
+    for (const auto& [nth, value] : choices) {
+      append_header(text, kPassesWith, fmt::format("{} {} {}", stream, nth, value));
+    }
+  }
   text += '\n';
   for (const auto& [stream, choices] : repro.choices) {
     CHECK(!stream.empty() && stream.front() != '#' && stream.find('\n') == std::string::npos);
@@ -161,7 +217,8 @@ std::string to_text(const Repro& repro) {
 }
 
 Result<Repro> parse_repro(std::string_view text) {
-  return Parser(text).parse();
+  TRY(const std::string plain, plain_text(std::string(text)));
+  return Parser(plain).parse();
 }
 
 }  // namespace keelson::sim

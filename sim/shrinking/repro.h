@@ -1,16 +1,19 @@
 // Repro: a run as a text file that a person can read, shorten by hand, and attach to a report.
 //
-//   file    = "keelson-repro 1" LF  { header | input | fault }  LF  { choice }
-//   header  = ( "scenario" | "location" | "build" | "oracle" | "fingerprint" | "seed" | "rules" )
-//             ":" SP value LF
-//   input   = "input:" SP name SP digest LF
-//   fault   = "fault:" SP value LF
-//   choice  = stream SP nth SP value LF
+//   file    = "keelson-repro 1" LF  { header | list }  LF  { choice LF }
+//   header  = ( "scenario" | "location" | "folder" | "build" | "oracle" | "fingerprint" | "seed"
+//             | "rules" ) ":" SP value LF
+//   list    = ( "input:" SP name SP digest
+//             | ( "fault" | "landmark" ) ":" SP value
+//             | [ "played" SP ] ( "script" | "with" | "without" ) ":" SP value
+//             | "rate:" SP name SP failed "/" runs
+//             | "passes with:" SP choice ) LF
+//   choice  = stream SP nth SP value
 //
-// Headers come in that order when written, in any order and at most once each when read; only the
-// scenario must be there. A stream's name may have spaces in it: the last two words of a choice are
-// its numbers, decimal. Choices that are not listed are 0. Written sorted by stream and nth. Empty
-// lines among the choices and lines that begin with "#" are skipped.
+// A header may come once, and the line of a list many times. Their order does not matter, and only
+// the scenario must be there. A stream's name may have spaces in it: the last two words of a choice
+// are its numbers, decimal. Choices that are not listed are 0. Written sorted by stream and nth.
+// Empty lines, blanks around a line, and lines that begin with "#" are skipped.
 #pragma once
 
 #include <cstdint>
@@ -21,6 +24,7 @@
 
 #include "core/base/result.h"
 #include "sim/choices.h"
+#include "sim/shrinking/script.h"
 
 namespace keelson::sim {
 
@@ -41,6 +45,15 @@ struct Repro {
   std::vector<std::string> faults = {};
   // The edition of the rules by which a scenario file was run. Files of 0.5.0 and before have none.
   std::string rules = {};
+  // Some names in the folder of a tested command. They identify that folder in another checkout.
+  std::vector<std::string> landmarks = {};
+  std::string folder = {};  // The absolute path of that folder, if the command spells it out.
+  Script played = {};       // It has replaced the scenario's storm in this run.
+  Script script = {};       // It brings the failure back with other seeds.
+  // The failure came this often in each kind of new run: "script", "neighbours" or "seeds".
+  std::map<std::string, Rate> rates = {};
+  // The nearest run that passes has these values in the place of those in `choices`.
+  ChoicesByStream passes_with = {};
 
   bool operator==(const Repro&) const = default;
 };

@@ -74,5 +74,24 @@ TEST(ReproTest, ErrorsNameTheLine) {
   EXPECT_EQ(complaint(head + "a 0 1\nb 0 1\na 0 2\n"), "line 6: a second choice \"a 0\"");
 }
 
+TEST(ReproTest, AllHeadersSurviveOtherLineEndsBlanksAndEmptyLines) {
+  Repro repro{.scenario = "a b.toml", .seed = 3, .choices = {{"plan/a: b", {{1, 2}}}}};
+  repro.landmarks = {"Makefile", "my src"};
+  repro.folder = "/app";
+  repro.played = {{"at 1s: kill n1"}, {"bad_disk"}, {"preemption"}};
+  repro.script = {{"at 2s: kill n1", "0s later: kill n2"}, {"bad_clocks"}, {"bad_network"}};
+  repro.rates = {{"script", {14, 20}}};
+  repro.passes_with = {{"plan/a: b", {{1, 0}}}};
+  for (const std::string end : {"\n", "\r\n", "\r", "\r\r\n", " \t\n", "\n\n", "\n    "}) {
+    std::string text = "\xef\xbb\xbf" + end;
+    for (const char each : to_text(repro)) text += each == '\n' ? end : std::string(1, each);
+    const Result<Repro> parsed = parse_repro(text);
+    ASSERT_TRUE(parsed) << parsed.error().message;
+    EXPECT_EQ(*parsed, repro) << text;
+  }
+  EXPECT_EQ(complaint("keelson-repro 1\nrate: script 21/20\n"),
+            "line 2: a rate is like \"script 14/20\"");
+}
+
 }  // namespace
 }  // namespace keelson::sim

@@ -20,8 +20,4 @@ std::string sentence_of(const HealingEvent& /*healing*/) {
   return "nemesis: 1s: REWORDED kill n1 for 1s";
 }
 
-std::string sentence_of(const ScriptLineEvent& /*script*/) {
-  return "nemesis: REWORDED";
-}
-
 }  // namespace keelson::scenarios

@@ -140,7 +140,7 @@ def test_a_stored_failure_holds_only_if_its_faults_strike(sim, stored, old, new,
         repro = sim.folder / "stored" / "empty.repro"
         repro.write_text(re.sub(r"(?m)^(fault|location|input|rules): .*\n", "", repro.read_text()))
     sim.save(SAVER.replace(old, new))
-    done = sim(*GATE, "--seeds", "1", "--regressions", "stored", expect=None)
+    done = sim(*GATE, "--seeds", "1", "--regressions", "stored", "--search", "0", expect=None)
     assert f"regression stored/empty.repro: {verdict}" in done.stdout
     assert not verdict[0].isupper() or done.returncode in (1, 4)
 

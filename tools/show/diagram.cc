@@ -94,6 +94,19 @@ json::array rows(const std::vector<CausePoint>& cause) {
   return rows;
 }
 
+// The page lists the parts as it lists faults.
+json::object to_object(const Comparison& comparison) {
+  json::array shown;
+  for (const Comparison::Part& part : comparison.parts) {
+    shown.push_back(json::object{{"at", part.at},
+                                 {"until", part.at},
+                                 {"what", part.title},
+                                 {"effects", json::array()},
+                                 {"output", json::value_from(part.lines)}});
+  }
+  return {{"heading", comparison.heading}, {"count", shown.size()}, {"shown", shown}};
+}
+
 json::object to_object(const std::vector<ExplainedFault>& faults) {
   json::array shown;
   for (std::size_t i = faults.size() - std::min(faults.size(), kFaultsExplained); i < faults.size();
@@ -193,6 +206,7 @@ std::string to_json(const Timeline& timeline, const std::vector<CausePoint>& cau
                          {"groups", timeline.groups},
                          {"violation", std::move(violation)},
                          {"faults", to_object(faults)},
+                         {"comparison", to_object(timeline.comparison.value_or(Comparison()))},
                          {"steps", to_object(steps_to_failure(timeline, faults))},
                          {"messageKinds", names_of_kinds()},
                          {"eventKinds", names_of_events()},

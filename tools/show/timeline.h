@@ -12,6 +12,7 @@
 
 #include "scenarios/stage/narrator.h"
 #include "scenarios/stage/thread_events.h"
+#include "tools/show/comparison.h"
 
 namespace keelson::show {
 
@@ -151,6 +152,7 @@ struct Timeline {
   std::vector<Operation> operations;
   std::vector<LinkTrouble> links;
   std::vector<scenarios::Race> races;
+  std::optional<Comparison> comparison;
 };
 
 // Returns the name of the program if a log line of this component is a program's output.

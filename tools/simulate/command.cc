@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "tools/files.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/runs/faults_flag.h"
 #include "tools/simulate/this_program.h"
@@ -21,6 +22,12 @@ Result<void> check_flags(std::initializer_list<std::pair<const char*, Result<voi
     return Error{checked.error().code, fmt::format("{}: {}", flag, checked.error().message)};
   }
   return {};
+}
+
+Result<std::unique_ptr<std::ostream>> open_trace(const std::string& path) {
+  auto file = files::create(path == "-" ? "/dev/stdout" : path);
+  if (!file) return Error{file.error().code, "--trace: " + file.error().message};
+  return file;
 }
 
 cli::Option add_time(cli::Command& command, const std::string& flag, std::chrono::seconds& time,
@@ -47,7 +54,7 @@ void add_study_flags(cli::Command& command, StudyOptions& options) {
   command.add("run RUN", options.what, "A .repro file, or a scenario with --seed").required();
   command.add("--seed N", options.seed, "Seed with which the scenario fails").by_default("none");
   add_faults_flag(command);
-  add_time(command, "--budget", options.budget, "Time limit");
+  add_time(command, "--budget", options.budget, "Processor time for each worker");
   command.add("--jobs N", options.workers, "Number of worker processes").range(1, 64);
   command.add("--program FILE", options.program, "Build of this program that executes the runs")
       .by_default("this one");

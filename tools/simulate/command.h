@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
+#include <memory>
 #include <optional>
+#include <ostream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -63,6 +65,9 @@ int usage(const std::string& what);
 
 // Returns the first failure among these checks, with its flag in front of the message.
 Result<void> check_flags(std::initializer_list<std::pair<const char*, Result<void>>> checks);
+
+// Opens the file of --trace, where "-" means the standard output.
+Result<std::unique_ptr<std::ostream>> open_trace(const std::string& path);
 
 // A flag that takes a time: "90", "60s" or "5m". It is 0 only where `least` is.
 cli::Option add_time(cli::Command& command, const std::string& flag, std::chrono::seconds& time,

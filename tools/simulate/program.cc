@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
 #include <iostream>
 #include <sstream>
 #include <thread>
@@ -78,14 +77,11 @@ void print_summary(const Summary& summary, const RunCommand& command) {
 // One seed in this process, with its trace.
 int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
                const RunTimes& times) {
-  std::ofstream file;
-  if (command.trace_file != "-") {
-    const auto usable = check_flags({{"--trace", files::check_writable(command.trace_file)}});
-    if (!usable) return usage(usable.error().message);
-    file.open(command.trace_file);
-  }
+  const auto opened = open_trace(command.trace_file);
+  if (!opened) return usage(opened.error().message);
+  std::ostream& file = **opened;
   scenarios::RunOptions options;
-  options.listener = sim::print_to(command.trace_file == "-" ? std::cout : file);
+  options.listener = sim::print_to(file);
   options.detail = sim::Trace::Detail::all;
   sim::Choices choices(command.seed);
   const auto report = [&](const Outcome& outcome) {

@@ -2,6 +2,7 @@
 #include "scenarios/run/command/needed_places.h"
 
 #include <algorithm>
+#include <optional>
 #include <sstream>
 #include <vector>
 
@@ -32,14 +33,32 @@ std::string indented_for_table(const std::string& races) {
   return text;
 }
 
+// Many short stops can keep threads in step, so that none of them can go. One long stop may do.
+std::optional<sim::ChoicesByStream> with_one_long_stop(const sim::ChoicesByStream& choices,
+                                                       const std::string& fingerprint,
+                                                       std::uint64_t runs,
+                                                       const RunExperiment& run) {
+  constexpr std::uint64_t kLevelOfMilliseconds = 5;
+  sim::ChoicesByStream calm = choices;
+  std::erase_if(calm, [](const auto& each) { return each.first.starts_with(kPlaceStreams); });
+  for (const std::string& place : places_with_stops(choices)) {
+    if (runs-- == 0) break;
+    sim::ChoicesByStream one = calm;
+    one[place] = {{0, kLevelOfMilliseconds}, choices.at(place)[1]};
+    if (run({.choices = one}).record.findings.failures.contains(fingerprint)) return one;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::string say_needed_places(const ExperimentResult& failed, const std::string& fingerprint,
                               const RunExperiment& run) {
   sim::ChoicesByStream choices = failed.choices;
   std::vector<std::string> places = places_with_stops(choices);
-  std::uint64_t runs =
+  const std::uint64_t budget =
       std::min(kRunsForPlaces, kCallsForPlaces / (failed.record.threads.calls + 1));
+  std::uint64_t runs = budget;
   if (places.size() >> runs / 2 > kMaxExplainedPlaces) return "";
   for (std::size_t cut = (places.size() + 1) / 2; cut > 0; cut = cut == 1 ? 0 : (cut + 1) / 2) {
     for (std::size_t first = 0; first < places.size() && runs > 0;) {
@@ -56,6 +75,10 @@ std::string say_needed_places(const ExperimentResult& failed, const std::string&
         first += cut;
       }
     }
+  }
+  if (places.size() > kMaxExplainedPlaces) {
+    choices = with_one_long_stop(choices, fingerprint, budget / 2, run).value_or(choices);
+    places = places_with_stops(choices);
   }
   if (places.empty() || places.size() > kMaxExplainedPlaces) return "";
   return indented_for_table(run({.choices = choices, .traces_races = true}).record.threads.races);

@@ -23,8 +23,11 @@ std::string signal_of(const Crash& crash) {
   return before_place.substr(before_place.rfind(' ') + 1);
 }
 
-// Returns "server+0x1139". A bare address, as in generated code, may differ in each run.
+// Returns "deposit+0x1f", which edits of other functions do not change, or else "server+0x1139". A
+// bare address, as in generated code, may differ in each run.
 std::string instruction_of(const Crash& crash) {
+  const std::size_t function = crash.how.find(" in ", crash.how.find('+'));
+  if (function != std::string::npos) return crash.how.substr(function + 4);
   const std::size_t at = crash.how.find(" at ");
   const bool is_in_file = at != std::string::npos && crash.how.find('+', at) != std::string::npos;
   return is_in_file ? crash.how.substr(at + 4) : "";

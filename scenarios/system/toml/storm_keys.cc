@@ -80,6 +80,7 @@ void read_lengths(const Keys& keys, System& system) {
   const bool are_faults_set = keys.has("longest_fault") || keys.has("shortest_fault");
   if (are_faults_set) system.storm = std::max(system.storm, 3 * system.longest_fault);
   system.storm = keys.time("length", system.storm);
+  system.has_storm_length = keys.has("length");
   if (system.shortest_fault > system.longest_fault) {
     keys.refuse("shortest_fault", "must not be longer than 'longest_fault'");
   } else if (are_faults_set && system.longest_fault > system.storm) {

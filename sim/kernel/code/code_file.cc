@@ -133,6 +133,13 @@ bool CodeFile::is_place(std::uint64_t offset) {
   return function != nullptr && std::ranges::binary_search(places_in(*function), offset);
 }
 
+bool CodeFile::begins_instruction(std::uint64_t offset) const {
+  const CodeFunction* const function = function_at(offset);
+  if (function == nullptr) return false;
+  const std::string_view code = code_at(function->begin).substr(0, function->end - function->begin);
+  return is_start_of_instruction(code, offset - function->begin);
+}
+
 std::string_view CodeFile::code_at(std::uint64_t offset) const {
   CHECK(offset - image_.code().offset < image_.code().bytes.size());
   return image_.code().bytes.substr(offset - image_.code().offset);

@@ -41,6 +41,7 @@ class CodeFile {
   // They are sorted. instructions.h says which instructions are places.
   const Offsets& places_in(const CodeFunction& function);
   bool is_place(std::uint64_t offset);
+  bool begins_instruction(std::uint64_t offset) const;
   // REQUIRES: a function has this offset.
   std::string_view code_at(std::uint64_t offset) const;
 

@@ -98,6 +98,16 @@ std::vector<std::uint64_t> find_places(const ElfImage& image, const CodeFunction
   return places;
 }
 
+bool is_start_of_instruction(std::string_view function, std::uint64_t offset) {
+  bool is_start = false;
+  Instruction next;
+  for (std::uint64_t at = 0; at < function.size(); at += next.size()) {
+    if ((at > offset && !is_start) || !next.decode(function.substr(at))) return false;
+    is_start |= at == offset;
+  }
+  return is_start;
+}
+
 std::optional<Touch> touch_of(std::string_view code, const user_regs_struct& registers,
                               bool is_go) {
   Instruction next;

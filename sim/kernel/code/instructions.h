@@ -19,6 +19,10 @@ namespace keelson::packaged {
 std::vector<std::uint64_t> find_places(const ElfImage& image, const CodeFunction& function,
                                        bool is_go);
 
+// `function` has all the code of one function. Returns false if that has bytes which are no
+// instructions, since these may be data.
+bool is_start_of_instruction(std::string_view function, std::uint64_t offset);
+
 // `code` begins with the instruction that a thread with these registers is about to execute.
 std::optional<Touch> touch_of(std::string_view code, const user_regs_struct& registers, bool is_go);
 

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "sim/kernel/code/code_file.h"
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/tracing/address_space.h"
 #include "sim/kernel/tracing/call_listener.h"
@@ -30,7 +31,6 @@ namespace {
 using namespace std::string_view_literals;
 
 constexpr std::string_view kTrap = "\x0f\x0b"sv;  // ud2
-constexpr std::string_view kCpuid = "\x0f\xa2"sv;
 
 void give_time(Thread& thread, user_regs_struct& registers, bool names_processor) {
   Clocks& clocks = thread.kernel.clocks;
@@ -76,6 +76,12 @@ void give_random(Thread& thread, user_regs_struct& all, BytesView prefixes, char
   all.eflags = (all.eflags & ~kArithmeticFlags) | kCarry;
 }
 
+// glibc asks cpuid at each start, which would be slow, and uses no core's number.
+bool needs_cpuid_replaced(std::string_view path) {
+  const std::string_view name = path.substr(path.rfind('/') + 1);
+  return !host_traps_cpuid() && !name.starts_with("ld-linux") && !name.starts_with("libc.so");
+}
+
 }  // namespace
 
 std::vector<Region> regions_of(const Process& process) {
@@ -97,7 +103,7 @@ std::vector<Region> regions_of(const Process& process) {
 }
 
 void prepare_code(Thread& thread, std::uint64_t begin, std::uint64_t size, int descriptor,
-                  std::uint64_t offset) {
+                  std::uint64_t offset, std::string_view path) {
   FileRange range = {.offset = offset, .size = size};
   CHECK(begin % kPageBytes == 0 && fstat(descriptor, &range.file) == 0);
   const auto length = static_cast<std::uint64_t>(range.file.st_size);
@@ -108,10 +114,15 @@ void prepare_code(Thread& thread, std::uint64_t begin, std::uint64_t size, int d
     code.resize(static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
     return code;
   };
+  std::shared_ptr<CodeFile> file;
+  const BeginsInstruction is_cpuid = [&](std::uint64_t at) {
+    if (!file && needs_cpuid_replaced(path)) file = CodeFile::open(descriptor);
+    return file && file->begins_instruction(offset + at);
+  };
   // A file in memory has no name, and may change without a trace in its times.
   const std::vector<TimeInstruction> found = range.file.st_nlink != 0
-                                                 ? find_time_instructions(range, read)
-                                                 : find_time_instructions(read());
+                                                 ? find_time_instructions(range, read, is_cpuid)
+                                                 : find_time_instructions(read(), is_cpuid);
   for (const TimeInstruction& instruction : found) {
     const std::uint64_t address = begin + instruction.offset;
     Bytes code(instruction.size, '\0');
@@ -149,6 +160,8 @@ bool emulate_instruction(Thread& thread) {
   }
   registers.rip += prefixes.size() + size;
   tracee.set_registers(registers);
+  // Stored runs from hosts that cannot trap cpuid have no change of threads there.
+  if (signal == SIGILL && code == kCpuid) return true;
   thread.kernel.clocks.end_turn();  // A loop may wait for another thread while it reads the time.
   return true;
 }

@@ -22,7 +22,7 @@ long open_in_program(Thread& thread, int descriptor, int flags);
 // Code was mapped at `begin` from `offset` of the file that the simulator has open as `descriptor`.
 // Replaces the instructions whose results do not come from the seed.
 void prepare_code(Thread& thread, std::uint64_t begin, std::uint64_t size, int descriptor,
-                  std::uint64_t offset);
+                  std::uint64_t offset, std::string_view path = {});
 
 // Does the work of an instruction that trapped. False: the signal is the program's own.
 bool emulate_instruction(Thread& thread);

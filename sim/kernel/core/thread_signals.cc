@@ -134,8 +134,9 @@ void Thread::on_real_signal() {
   if (!means_crash(signal)) return;
   if (process.disposition(signal).handler > Disposition::kIgnore) return deliver(about);
   if (DebugHooks* const debugger = DebugHooks::present()) debugger->on_crash(*this, signal);
-  process.crash_here(signal, fmt::format("ended by {} at {}", name_of_signal(signal),
-                                         place_of(*this, tracee_->registers().rip)));
+  process.crash_here(signal, fmt::format("ended by {} at {}{}", name_of_signal(signal),
+                                         place_of(*this, tracee_->registers().rip),
+                                         kernel.upper.function_of(*this)));
 }
 
 void Thread::deliver(const siginfo_t& about) {

@@ -32,6 +32,8 @@ class UpperLayers {
   // Returns where the thread is in the source, like " in deposit (bank.c:14)", or an empty text.
   // With `unwinds`, that is the innermost frame of the user's code.
   virtual std::string source_of(const Thread& thread, bool unwinds) const = 0;
+  // Returns the thread's instruction, like " in deposit+0x1f", or an empty text without symbols.
+  virtual std::string function_of(const Thread& thread) const = 0;
 };
 
 }  // namespace keelson::packaged

@@ -124,7 +124,8 @@ void Mappings::allow(Thread& thread, Area& area, int protection) {
     const Outcome source = data.descriptor_for_mapping();
     if (source < 0) return;
     area.code_number = ++code_count_;
-    prepare_code(thread, area.begin, area.end - area.begin, static_cast<int>(source), area.offset);
+    prepare_code(thread, area.begin, area.end - area.begin, static_cast<int>(source), area.offset,
+                 area.file->name());
   }
 }
 

@@ -1,11 +1,14 @@
 // Tested by tests/tools/test_hangs.py and test_places.py.
 #include "sim/kernel/instruments/process_code.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
 #include "sim/kernel/code/code_file.h"
+#include "sim/kernel/code/symbol_names.h"
 #include "sim/kernel/files/mappings.h"
 #include "sim/kernel/tracing/stops.h"
 
@@ -42,6 +45,16 @@ std::vector<LoadedCode> loaded_code(const Process& process) {
     }
   }
   return all;
+}
+
+std::string say_function(const Thread& thread) {
+  const std::uint64_t address = thread.tracee().registers().rip;
+  const std::optional<MappedPlace> place = thread.process.mappings->find(address);
+  const std::shared_ptr<CodeFile> file = thread.process.mappings->code_at(address);
+  const CodeFunction* const function = place && file ? file->function_at(place->offset) : nullptr;
+  if (function == nullptr || function->symbol.empty()) return "";
+  return fmt::format(" in {}+{:#x}", readable_name(function->symbol),
+                     place->offset - function->begin);
 }
 
 std::string say_source(const Thread& thread, bool unwinds) {

@@ -15,8 +15,9 @@
 namespace keelson::packaged {
 
 std::vector<LoadedCode> loaded_code(const Process& process);
-// As UpperLayers::source_of().
+// These two implement source_of() and function_of() of UpperLayers.
 std::string say_source(const Thread& thread, bool unwinds);
+std::string say_function(const Thread& thread);
 
 Runtime runtime_of(const Process& process);
 // Looks in the executable, and in the shared library of CPython. Returns an address.

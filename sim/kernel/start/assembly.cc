@@ -42,6 +42,7 @@ class AllLayers final : public UpperLayers {
   std::string source_of(const Thread& thread, bool unwinds) const override {
     return say_source(thread, unwinds);
   }
+  std::string function_of(const Thread& thread) const override { return say_function(thread); }
 };
 
 const AllLayers kUpperLayers;

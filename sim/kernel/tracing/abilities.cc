@@ -148,8 +148,8 @@ std::vector<Ability> check_abilities() {
       {.name = "trapping cpuid",
        .is_there = can_trap_cpuid(),
        .is_needed = false,
-       .consequence = "programs that ask cpuid for their core's number repeat only on one core, as "
-                      "under `taskset -c 0`"},
+       .consequence = "its uses in files are replaced; code that is made at run time and asks for "
+                      "its core's number repeats only on one core, as under `taskset -c 0`"},
       {.name = "trapping rdtsc",
        .is_there = can_trap_clock_instructions(),
        .is_needed = false,

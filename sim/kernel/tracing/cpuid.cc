@@ -74,6 +74,11 @@ CpuidAnswer ask_processor(std::uint32_t leaf, std::uint32_t subleaf) {
 
 }  // namespace
 
+bool host_traps_cpuid() {
+  static const bool kTraps = syscall(SYS_arch_prctl, ARCH_SET_CPUID, own_trap.is_set ? 0 : 1) == 0;
+  return kTraps;
+}
+
 void set_own_cpuid_trap(bool is_wanted) {
   if (is_wanted == own_trap.is_set || !own_trap.is_possible) return;
   if (!is_wanted) return lift_own_trap();

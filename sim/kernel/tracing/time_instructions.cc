@@ -57,8 +57,8 @@ bool is_rdpid(std::string_view code, std::size_t at) {
 std::size_t next_candidate(std::string_view code, std::size_t from) {
   using Block = char __attribute__((vector_size(16)));
   const auto is_candidate = [](auto first, auto second) {
-    return first == kRdtsc[0] &&
-           (second == kRdtsc[1] || second == kRdtscp[1] || second == kRandom[1]);
+    return first == kRdtsc[0] && (second == kRdtsc[1] || second == kRdtscp[1] ||
+                                  second == kRandom[1] || second == kCpuid[1]);
   };
   for (; from + sizeof(Block) < code.size(); from += sizeof(Block)) {
     Block first, second;
@@ -93,7 +93,8 @@ std::size_t size_of_time_instruction(std::string_view code) {
   return code.starts_with(kRdtscp) ? kRdtscp.size() : 0;
 }
 
-std::vector<TimeInstruction> find_time_instructions(std::string_view code) {
+std::vector<TimeInstruction> find_time_instructions(std::string_view code,
+                                                    const BeginsInstruction& begins_instruction) {
   std::vector<TimeInstruction> found;
   for (std::size_t at = next_candidate(code, 0); at < code.size();
        at = next_candidate(code, at + 1)) {
@@ -101,7 +102,9 @@ std::vector<TimeInstruction> find_time_instructions(std::string_view code) {
     const auto matches = [&](const Pattern& pattern) {
       return at >= pattern.offset && code.substr(at - pattern.offset).starts_with(pattern.bytes);
     };
-    if (rest.starts_with(kRandom)) {
+    if (rest.starts_with(kCpuid)) {
+      if (begins_instruction && begins_instruction(at)) found.push_back({at, kCpuid.size()});
+    } else if (rest.starts_with(kRandom)) {
       if (!is_random_instruction(rest) && !is_rdpid(code, at)) continue;
       found.push_back({.offset = at, .size = kRandom.size() + 1});
     } else if (std::ranges::any_of(kPatterns, matches)) {
@@ -113,12 +116,13 @@ std::vector<TimeInstruction> find_time_instructions(std::string_view code) {
 }
 
 std::vector<TimeInstruction> find_time_instructions(const FileRange& range,
-                                                    const std::function<std::string()>& read) {
+                                                    const std::function<std::string()>& read,
+                                                    const BeginsInstruction& begins_instruction) {
   static std::map<RangeKey, std::vector<TimeInstruction>> searched;
   const RangeKey key = key_of(range);
   if (const auto known = searched.find(key); known != searched.end()) return known->second;
   const std::string code = read();
-  std::vector<TimeInstruction> found = find_time_instructions(code);
+  std::vector<TimeInstruction> found = find_time_instructions(code, begins_instruction);
   if (code.size() == range.size) searched.emplace(key, found);
   return found;
 }

@@ -1,5 +1,5 @@
 // Finds the instructions in a program's code whose results do not come from the seed: rdtsc and
-// rdtscp, which read the processor's time, rdrand and rdseed, and rdpid.
+// rdtscp, which read the processor's time, rdrand and rdseed, and rdpid and cpuid.
 #pragma once
 
 #include <sys/stat.h>
@@ -14,6 +14,7 @@ namespace keelson::packaged {
 
 // This prefix turns rdseed into rdpid, which reads the number of the core.
 inline constexpr char kRdpidPrefix = '\xf3';
+inline constexpr std::string_view kCpuid = "\x0f\xa2";
 
 struct TimeInstruction {
   std::uint64_t offset = 0;
@@ -24,8 +25,13 @@ struct TimeInstruction {
 // The size of the instruction that `code` begins with, or 0 if that does not read the time.
 std::size_t size_of_time_instruction(std::string_view code);
 
+// Takes an offset in the code, and returns true if an instruction begins there.
+using BeginsInstruction = std::function<bool(std::uint64_t offset)>;
+
 // Finds only the forms that compilers emit: two bytes alone are often part of another instruction.
-std::vector<TimeInstruction> find_time_instructions(std::string_view code);
+// cpuid has no such form, so it is found only with `begins_instruction`.
+std::vector<TimeInstruction> find_time_instructions(
+    std::string_view code, const BeginsInstruction& begins_instruction = {});
 
 // A range of a file on this computer.
 struct FileRange {
@@ -36,7 +42,8 @@ struct FileRange {
 
 // The same for code from a file. `read` is called only the first time, or if the file has changed:
 // a storm starts a program many times, and a search of its libraries takes longer than the start.
-std::vector<TimeInstruction> find_time_instructions(const FileRange& range,
-                                                    const std::function<std::string()>& read);
+std::vector<TimeInstruction> find_time_instructions(
+    const FileRange& range, const std::function<std::string()>& read,
+    const BeginsInstruction& begins_instruction = {});
 
 }  // namespace keelson::packaged

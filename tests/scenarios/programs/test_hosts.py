@@ -42,13 +42,29 @@ def test_the_host_does_not_change_a_run(sim, built, host):
               "soft limits": ["prlimit", "--nofile=256:", "--as=8000000000:", "--data=4000000000:"],
               "first core": ["taskset", "-c", str(cores[0])],
               "last core": ["taskset", "-c", str(cores[-1])]}[host]
-    # The program prints its core's number, which the simulator can hide only by trapping cpuid.
-    one_core = []
-    if "optional  trapping cpuid" in commands.run(sim.program, "doctor").stdout:
-        if "core" in host:
-            pytest.skip("this host cannot trap cpuid")
-        one_core = ["taskset", "-c", str(cores[0])]
-    assert run_on([*one_core, *prefix], sim, built) == (run_on(one_core, sim, built)[0], "")
+    assert run_on(prefix, sim, built) == (run_on([], sim, built)[0], "")
+
+
+# The constant has the two bytes of cpuid in it.
+ASKS_FOR_CORE = r"""
+#include <cpuid.h>
+#include <stdio.h>
+int main(void) {
+  unsigned a, b, c, d;
+  __cpuid(1, a, b, c, d);
+  printf("core %u, constant %x\n", b >> 24, 0x11a20f22);
+}
+"""
+
+
+@pytest.mark.parametrize("flags", ["-O0", "-O2 -s", "-O2 -static"])
+def test_cpuid_is_replaced_where_it_cannot_be_trapped(sim, built, flags):
+    (sim.folder / "core.c").write_text(ASKS_FOR_CORE)
+    commands.run("cc", *flags.split(), "-o", "core", "core.c", cwd=sim.folder)
+    for core in sorted(os.sched_getaffinity(0))[-2:]:
+        done = commands.run("taskset", "-c", str(core), built / "without", "cpuid", sim.program, "logs", "--seed", "1",
+                            "--", "./core", cwd=sim.folder)
+        assert "core 0, constant 11a20f22\n" in done.stdout
 
 
 @pytest.mark.parametrize("lacks", ["cpuid", "rdtsc", "listener", "cpuid,rdtsc,listener"])

@@ -37,23 +37,23 @@ TEST(PrintedTextTest, EveryPairOfBytesSurvivesJson) {
 TEST(PrintedTextTest, TheReasonIsFoundInTheLastWordsOfEachLanguage) {
   const std::pair<std::string_view, std::string_view> table[] = {
       {"up\nserver: src/a.c:5: check: Assertion `n > 0' failed.\n",
-       ": server: a.c:5 check: Assertion `n > failed."},
+       ": server: check: Assertion `n > 0' failed."},
       {"terminate called after throwing an instance of 'E'\n  what():  no index\n",
        ": what(): no index"},
       {"panic: index out of range [5]\n\ngoroutine 1 [running]:\n\t/go/src/runtime/panic.go:9\n"
        "main.f()\n\t/src/shop.go:12 +0x1d\nexit status 2\n",
-       ": panic: index out of range at shop.go:12"},
+       ": panic: index out of range at main.f"},
       {"thread 'main' panicked at src/main.rs:2:5:\nno index\nnote: run with a backtrace\n",
-       ": thread panicked at main.rs:2 no index"},
+       ": thread panicked at main.rs:*:5 no index"},
       {"Traceback (most recent call last):\n  File \"/a/b.py\", line 9, in <module>\n    f()\n"
        "  File \"/a/b.py\", line 3, in f\n    d[k]\n    ~^^^\nKeyError: 'abc'\nbye\n",
-       ": KeyError: at b.py:3"},
+       ": KeyError: at f `d[k]`"},
       {"Traceback (most recent call last):\n  File \"b.py\", line 4, in f\n    assert x\n"
        "AssertionError\n",
-       ": AssertionError at b.py:4"},
+       ": AssertionError at f `assert x`"},
       {"Exception in thread \"main\" java.lang.IllegalStateException: full\n"
        "\tat Shop.add(Shop.java:7)\n\tat Shop.main(Shop.java:2)\n",
-       ": Exception in thread java.lang.IllegalStateException: full at Shop.java:7"},
+       ": Exception in thread java.lang.IllegalStateException: full at Shop.add"},
       {"starting\n12:00:01 cannot reach 10.0.0.2:80\n\n", ": cannot reach"},
       {"42\n", ""},
       {"", ""}};

@@ -14,7 +14,8 @@ Outcome failing(const std::string& oracle, const std::string& fingerprint) {
 
 TEST(TrialsTest, OnlyTheFailureThatIsShrunkCounts) {
   WorkerPool none(0);
-  const WorkerTrials trials(none, failing("vote", "vote/given twice"), {});
+  OrderedRuns runs(none);
+  const WorkerTrials trials(runs, failing("vote", "vote/given twice"), {});
   Outcome same = failing("vote", "vote/given twice");
   same.failure->message = "by another node, in another term";
   EXPECT_TRUE(trials.fails_as_demanded(same));

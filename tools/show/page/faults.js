@@ -1,13 +1,17 @@
 "use strict";
-// The faults below the diagram, in the words of the text format (explanation.h).
+// The faults and the comparison below the diagram, in the words of the text format (explanation.h, comparison.h).
 
 function element(tag, properties) {
   return Object.assign(document.createElement(tag), properties);
 }
 
 function listFaults(page) {
-  const {heading, shown, count} = page.model.faults;
-  const section = document.getElementById("faults");
+  for (const name of ["faults", "comparison"]) listMoments(page, name);
+}
+
+function listMoments(page, name) {
+  const {heading, shown, count} = page.model[name];
+  const section = document.getElementById(name);
   section.hidden = count === 0;
   section.querySelector("summary").textContent = heading;
   for (const fault of shown) {

@@ -57,7 +57,7 @@ class Model {
       scenario: run.scenario, seed: run.seed, repeat: run.repeat, digest: run.digest,
       end: Math.max(run.end, 1), groups: run.groups,
       violation: run.violation && {...run.violation, message: withoutFilling(run.violation.message)},
-      faults: run.faults, messageKinds: run.messageKinds, eventKinds: run.eventKinds,
+      faults: run.faults, comparison: run.comparison, messageKinds: run.messageKinds, eventKinds: run.eventKinds,
     });
     const text = (number) => run.texts[number];
     this.machines = run.machines.map(([name, isNode], index) => ({index, name, isNode}));

@@ -14,8 +14,9 @@
 
 #include "scenarios/stage/thread_events.h"
 #include "sim/tripwire/tripwire.h"
-#include "tools/files.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/failures/new_runs.h"
+#include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/faults_flag.h"
@@ -140,26 +141,38 @@ std::string repeat_of(const ReplayCommand& command, const Outcome& outcome) {
                      shell_word(command.what), this_program().images_flag);
 }
 
-// Earlier releases recorded fingerprints without the reason that may follow a colon.
-bool is_as_recorded(const Outcome& outcome, const std::string& fingerprint) {
-  if (outcome.failure && outcome.findings &&
-      (outcome.findings->failures.contains(fingerprint) ||
-       outcome.findings->fingerprint_of_command == fingerprint)) {
-    return true;
-  }
-  return outcome.failure && (outcome.failure->fingerprint == fingerprint ||
-                             outcome.failure->fingerprint.starts_with(fingerprint + ": "));
+std::string say_likeness(const ReplayCommand& command, const sim::Repro& recorded,
+                         const Outcome& outcome) {
+  using scenarios::Likeness;
+  const Likeness likeness = likeness_to(recorded, outcome);
+  if (likeness == Likeness::same) return "the same failure as recorded";
+  if (likeness == Likeness::moved) return "the same failure as recorded, at a changed place";
+  return fmt::format(
+      "NOT the failure that was recorded: {}\nThis proves nothing about a fix: any change of the "
+      "programs or the simulator can make these choices another run.\n  search: {} --search 2m",
+      recorded.fingerprint, repeat_of(command, outcome));
 }
 
-int run_again(const ReplayCommand& command, const Job& job, const std::string& fingerprint,
+int search_again(const ReplayCommand& command) {
+  const auto result = run_regression(command.what, {.budget_ms = command.search.count() * 1000});
+  if (!result) return usage(result.error().message);
+  if (!is_well(*result) || result->answer.empty()) fmt::print("{}\n", verdict(*result));
+  if (!result->answer.empty()) fmt::print("{}\n", result->answer);
+  if (result->failure) return static_cast<int>(ExitCode::broken);
+  if (!result->is_deterministic) return static_cast<int>(ExitCode::not_deterministic);
+  return static_cast<int>(result->is_stale() ? ExitCode::vacuous : ExitCode::held);
+}
+
+// `recorded` is empty unless the run comes from a file.
+int run_again(const ReplayCommand& command, const Job& job, const sim::Repro& recorded,
               Stop* stop) {
-  std::ofstream trace;
+  std::unique_ptr<std::ostream> trace;
   sim::Trace::Listener write;
   if (!command.trace_file.empty()) {
-    const auto usable = check_flags({{"--trace", files::check_writable(command.trace_file)}});
-    if (!usable) return usage(usable.error().message);
-    trace.open(command.trace_file);
-    write = sim::print_to(trace);
+    auto opened = open_trace(command.trace_file);
+    if (!opened) return usage(opened.error().message);
+    trace = *std::move(opened);
+    write = sim::print_to(*trace);
   }
   scenarios::RunOptions options;
   options.detail = sim::Trace::Detail::all;
@@ -174,7 +187,7 @@ int run_again(const ReplayCommand& command, const Job& job, const std::string& f
   const RunTimes times =
       stop != nullptr ? RunTimes{.run_ms = kDayMs, .event_ms = kDayMs} : RunTimes{};
   const auto report = [&](const Outcome& outcome) {
-    trace.flush();
+    if (trace) trace->flush();
     Summary summary;
     summary.scenario = outcome.scenario;
     summary.add(outcome);
@@ -191,11 +204,7 @@ int run_again(const ReplayCommand& command, const Job& job, const std::string& f
     fmt::print("choices asked for: {} of {} in the file\n", choices.matched(),
                choices.fixed_count());
   }
-  if (!fingerprint.empty()) {
-    const bool is_same = is_as_recorded(outcome, fingerprint);
-    fmt::print("{}\n", is_same ? "the same failure as recorded"
-                               : "NOT the failure that was recorded: " + fingerprint);
-  }
+  if (!recorded.fingerprint.empty()) fmt::print("{}\n", say_likeness(command, recorded, outcome));
   if (stop != nullptr && stop->is_due()) {
     fmt::print("it ended before --stop-at {}\n", command.stop_at);
   }
@@ -210,6 +219,8 @@ void ReplayCommand::add_to(cli::Command& command) {
   add_faults_flag(command);
   command.add("--trace FILE", trace_file, "Write the run's trace").by_default("none");
   command.add_switch("--verbose", verbose, "Also print the counters of faults and paths");
+  add_time(command, "--search", search, "If the run passes, search this long for its failure")
+      .by_default("no search");
   const cli::Option stop =
       command.add("--stop-at MOMENT", stop_at, "Stop at a time (3.2s), an event number, or failure")
           .by_default("run to the end");
@@ -223,23 +234,29 @@ void ReplayCommand::add_to(cli::Command& command) {
 }
 
 int replay(const ReplayCommand& command) {
-  std::string fingerprint;
+  sim::Repro recorded;
   if (!command.seed && !is_scenario_file(command.what)) {
     const auto repro = read_repro(command.what);
     if (!repro) return usage(repro.error().message);
-    fingerprint = repro->fingerprint;
+    recorded = *repro;
+  }
+  if (command.search.count() > 0) {
+    if (recorded.fingerprint.empty()) return usage("--search needs the .repro file of a failure");
+    const bool is_of_one_run = !command.stop_at.empty() || !command.trace_file.empty();
+    return is_of_one_run ? usage("--search cannot go with --stop-at or --trace")
+                         : search_again(command);
   }
   auto job = find_run(command.what, command.seed);
   if (!job) return usage(job.error().message);
   job->wants_choices = false;
-  if (command.stop_at.empty()) return run_again(command, *job, fingerprint, nullptr);
+  if (command.stop_at.empty()) return run_again(command, *job, recorded, nullptr);
   // The debugger must not see the processes of the baseline.
   run_baseline(*find_scenario(job->scenario), *job, [&](const Outcome& outcome) {
     fmt::print(stderr, "{}", failure_as_text(outcome, repeat_of(command, outcome)));
   });
   const auto stop = prepare_stop(command, job->scenario);
   if (!stop) return usage(stop.error().message);
-  return run_again(command, *job, fingerprint, stop->get());
+  return run_again(command, *job, recorded, stop->get());
 }
 
 }  // namespace keelson::simulate

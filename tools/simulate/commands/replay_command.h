@@ -1,6 +1,7 @@
 // `keelson-sim replay`: a run again, to its end or to a moment at which it stops.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -18,6 +19,7 @@ struct ReplayCommand {
   std::string machine = {};
   bool gdb = false;
   bool verbose = false;
+  std::chrono::seconds search{0};
 
   void add_to(cli::Command& command);
 };

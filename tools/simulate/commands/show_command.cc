@@ -1,7 +1,6 @@
 // `keelson-sim show`: one run, as a diagram or in words, for a person.
 #include <fmt/format.h>
 
-#include <fstream>
 #include <memory>
 
 #include "scenarios/stage/printed_text.h"
@@ -13,6 +12,7 @@
 #include "tools/show/story.h"
 #include "tools/show/timeline_builder.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/failures/passing_run.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/command_scenario.h"
@@ -51,9 +51,16 @@ std::string written(const show::Timeline& timeline, const std::string& format,
     const std::vector<show::ExplainedFault> faults = show::explain_faults(timeline);
     const std::string head =
         show::to_text(faults) + show::to_text(show::steps_to_failure(timeline, faults));
-    return head + (head.empty() ? "" : "  the run:\n") + show::to_story(timeline, kStoryLines);
+    return head + (head.empty() ? "" : "  the run:\n") + show::to_story(timeline, kStoryLines) +
+           (timeline.comparison ? show::to_text(*timeline.comparison) : "");
   }
   return show::to_perfetto(timeline);
+}
+
+std::optional<show::Comparison> comparison_for(const ShowCommand& command) {
+  if (command.seed || command.format == "perfetto") return std::nullopt;
+  const Result<sim::Repro> repro = read_repro(command.what);
+  return repro ? compare_with_passing_run(*repro) : std::nullopt;
 }
 
 // Exits 0 also when the run failed: showing it is what was asked for.
@@ -73,8 +80,10 @@ int show(const ShowCommand& command) {
   const std::string path = file_of(command, scenario, job->seed);
   const auto usable = check_flags({{"--out", files::check_writable(command.out_file)}});
   if (!usable) return usage(usable.error().message);
-  std::ofstream file(path);
-  if (!file) return usage("cannot write " + path);
+  const auto opened = files::create(path);
+  if (!opened) return usage(opened.error().message);
+  std::ostream& file = **opened;
+  const std::optional<show::Comparison> comparison = comparison_for(command);
 
   show::TimelineBuilder builder;
   scenarios::RunOptions options;
@@ -90,6 +99,7 @@ int show(const ShowCommand& command) {
                                    this_program().images_flag);
     timeline.repeat = scenarios::printable_text(timeline.repeat);
     timeline.digest = outcome.digest;
+    timeline.comparison = comparison;
     if (outcome.failure) {
       // A failed CHECK says nothing about time: it ends the run where it is.
       const bool has_time = outcome.failure->at_ns != 0;
@@ -99,7 +109,7 @@ int show(const ShowCommand& command) {
                              .verdict = verdict_of(*outcome.failure)};
     }
     file << written(timeline, command.format, cause);
-    file.close();
+    file.flush();
     if (path == kStandardOutput) return;
     fmt::print("{}: {} messages, {} operations, {} events; digest {:016x}\n", path,
                timeline.messages.size(), timeline.operations.size(), timeline.events.size(),

@@ -7,15 +7,16 @@
 #include <memory>
 #include <optional>
 
-#include "scenarios/faults/fault_table.h"
 #include "tools/files.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/failures/new_runs.h"
+#include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/run_source.h"
-#include "tools/simulate/runs/trials.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/json_forms.h"
 
 namespace keelson::simulate {
 
@@ -46,10 +47,12 @@ void print_choices(const std::vector<sim::DrawnChoice>& choices) {
 
 // The lines of a file's own script strike without a choice, so choices alone would miss them.
 std::size_t faults_of(const Outcome& outcome) {
-  return outcome.script.empty() ? count_faults(outcome.choices) : outcome.script.size();
+  const auto& drafts = outcome.script.drafts;
+  return drafts.empty() ? count_faults(outcome.choices) : drafts.front().size();
 }
 
 void print_json(const Shrunk& shrunk, std::int64_t took_ms, const std::string& out_file) {
+  const sim::Script& script = shrunk.repro.script;
   const boost::json::object object{{"scenario", shrunk.outcome.scenario},
                                    {"seed", shrunk.outcome.seed},
                                    {"oracle", shrunk.outcome.failure->oracle},
@@ -58,7 +61,10 @@ void print_json(const Shrunk& shrunk, std::int64_t took_ms, const std::string& o
                                    {"choices", shrunk.outcome.choices.size()},
                                    {"faults_before", faults_of(shrunk.failing)},
                                    {"faults", faults_of(shrunk.outcome)},
-                                   {"script", boost::json::value_from(shrunk.outcome.script)},
+                                   {"script", boost::json::value_from(script.lines)},
+                                   {"with", boost::json::value_from(script.with)},
+                                   {"without", boost::json::value_from(script.without)},
+                                   {"rates", boost::json::value_from(shrunk.repro.rates)},
                                    {"seconds", seconds_number(took_ms * 1'000'000)},
                                    {"runs", shrunk.runs},
                                    {"file", out_file}};
@@ -72,21 +78,40 @@ void print_story(const std::string& out_file, const std::string& program) {
 }
 
 // A JSON string is a string of TOML, too.
-void print_script(const Outcome& left) {
-  if (left.script.empty()) return;
+void print_script(const sim::Script& script) {
+  if (script.empty()) return;
   fmt::print("to try these faults with many seeds, add to [storm]:\n  script = [\n");
-  for (const std::string& line : left.script) {
+  for (const std::string& line : script.lines) {
     fmt::print("    {},\n", boost::json::serialize(boost::json::string(line)));
   }
   fmt::print("  ]\n");
-  std::vector<std::string> conditions;
-  for (const auto& [fault, count] : left.evidence.faults) {
-    const scenarios::FaultRow* const row = scenarios::find_fault(fault);
-    if (count > 0 && row != nullptr && row->agent == scenarios::FaultRow::Agent::condition) {
-      conditions.push_back(fault);
-    }
+  const auto print_list = [](const char* key, const std::vector<std::string>& names) {
+    if (!names.empty()) fmt::print("  {} = [\"{}\"]\n", key, fmt::join(names, "\", \""));
+  };
+  print_list("with", script.with);
+  print_list("without", script.without);
+}
+
+void print_rates(const sim::Repro& repro) {
+  constexpr std::pair<const char*, const char*> kKinds[] = {
+      {kScriptRuns, "new seeds with this script"},
+      {kNeighbourRuns, "runs near this one"},
+      {kPlainRuns, "plain seeds"}};
+  std::vector<std::string> parts;
+  for (const auto& [kind, words] : kKinds) {
+    if (!repro.rates.contains(kind)) continue;
+    const sim::Rate rate = repro.rates.at(kind);
+    parts.push_back(
+        fmt::format("in {} of {} {} ({} %)", rate.failed, rate.runs, words, rate.percent()));
   }
-  if (!conditions.empty()) fmt::print("  with = [\"{}\"]\n", fmt::join(conditions, "\", \""));
+  if (parts.empty()) return fmt::print("how often it fails again was not measured\n");
+  fmt::print("it fails again {}\n", listed(parts));
+}
+
+void print_failing(const Outcome& failing) {
+  fmt::print("{} choices break '{}': {}\n", failing.choices.size(), failing.failure->oracle,
+             failing.failure->message);
+  std::fflush(stdout);
 }
 
 void print_progress(std::size_t faults, std::uint64_t runs) {
@@ -102,7 +127,8 @@ void print_text(const Shrunk& shrunk, std::int64_t took_ms, const std::string& o
              took_ms / 1000, took_ms % 1000, shrunk.runs, left.failure->message);
   print_choices(left.choices);
   print_story(out_file, program);
-  print_script(left);
+  print_script(shrunk.repro.script);
+  print_rates(shrunk.repro);
   fmt::print("  repeat: {} replay {}{}\n", shell_word(this_program().called_as),
              shell_word(out_file), this_program().images_flag);
 }
@@ -117,14 +143,12 @@ int shrink_run(const ShrinkOptions& options) {
                                    {"--out", files::check_writable(out_file)}});
   if (!usable) return usage(usable.error().message);
   WorkerPool pool(options.workers, options.program);
-  TrialOptions limits{.budget_ms = std::chrono::milliseconds(options.budget).count()};
-  if (!options.json) limits.on_fewer_faults = print_progress;
-  const auto shrunk = shrink_job(pool, *job, limits, out_file, [&](const Outcome& failing) {
-    if (options.json) return;
-    fmt::print("{} choices break '{}': {}\n", failing.choices.size(), failing.failure->oracle,
-               failing.failure->message);
-    std::fflush(stdout);
-  });
+  ShrinkSettings settings{.budget_ms = std::chrono::milliseconds(options.budget).count()};
+  if (!options.json) {
+    settings.on_failing = print_failing;
+    settings.on_fewer_faults = print_progress;
+  }
+  const auto shrunk = shrink_job(pool, *job, settings, out_file);
   if (!shrunk) return usage(shrunk.error().message);
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(
       std::chrono::steady_clock::now() - start);

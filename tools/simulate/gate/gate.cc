@@ -12,12 +12,12 @@
 #include "scenarios/stage/search.h"
 #include "tools/files.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
 #include "tools/simulate/gate/shares.h"
 #include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"
-#include "tools/simulate/runs/trials.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 
@@ -163,7 +163,12 @@ Result<std::vector<Regression>> run_stored_failures(const GateOptions& options) 
   if (!options.are_regressions_named && !std::filesystem::exists(options.regressions, ignored)) {
     return std::vector<Regression>();
   }
-  TRY(auto regressions, run_regressions(options.regressions));
+  const SearchSettings search{.budget_ms = options.search_ms,
+                              .base = fmt::format("{}/{}", options.base, options.shard),
+                              .workers = options.workers,
+                              .out_directory = options.out_directory,
+                              .scenarios = options.scenarios};
+  TRY(auto regressions, run_regressions(options.regressions, search));
   if (regressions.empty() && options.are_regressions_named) {
     fmt::print(stderr, "{}: warning: '{}' has no .repro file\n", program_name(),
                options.regressions);
@@ -206,6 +211,9 @@ int run_gate(const GateOptions& options) {
       campaign, [&] { return source.next(); }, options.seeds,
       [&](const Outcome& outcome) { source.on_outcome(outcome); });
   report.artifacts = look_closer(options, report.scenarios);
+  for (const Regression& each : report.regressions) {
+    if (!each.new_file.empty()) report.artifacts.push_back(each.new_file);
+  }
 
   fmt::print("{}", options.json ? to_json(report) + "\n" : to_text(report, options.verbose));
   shares->learn(report.scenarios);

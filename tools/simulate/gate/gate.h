@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,7 @@ struct GateOptions {
   bool json = false;
   bool verbose = false;
   bool skips_controls = false;
+  std::optional<std::int64_t> search_ms;  // It becomes SearchSettings::budget_ms.
 };
 
 // Returns the exit code.

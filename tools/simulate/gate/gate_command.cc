@@ -25,12 +25,14 @@ struct GateFlags {
   std::string shard;
   std::chrono::seconds shrink{20};
   std::chrono::seconds limit{600};
+  std::chrono::seconds search{-1};  // It is negative unless it is given.
 };
 
 int gate(GateFlags flags) {
   GateOptions& options = flags.options;
   options.time_ms = std::chrono::milliseconds(flags.time).count();
   options.shrink_ms = std::chrono::milliseconds(flags.shrink).count();
+  if (flags.search.count() >= 0) options.search_ms = flags.search.count() * 1000;
   options.times = times_within(flags.limit);
   if (options.time_ms == 0 && options.seeds == 0) options.time_ms = 60'000;
   if (!flags.shard.empty()) {
@@ -107,7 +109,10 @@ void add_gate(cli::Command& app, Command& chosen) {
            "Keep past results in this file, and give more time to scenarios that found failures")
       .by_default("equal time for all");
   add_time(command, "--shrink", flags->shrink,
-           "Time limit for shrinking each kind of failure, or 0 not to shrink", 0);
+           "Processor time of each worker for shrinking a failure, or 0 not to shrink", 0);
+  add_time(command, "--search", flags->search,
+           "Processor time to search for each stored failure that passes, or 0 not to search", 0)
+      .by_default("2m, or 1s for a built-in scenario's file without a rate");
   add_limit(command, flags->limit);
   add_faults_flag(command);
   if (this_program().read_scenario != nullptr) {

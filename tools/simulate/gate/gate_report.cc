@@ -52,6 +52,11 @@ json::object to_object(const Regression& regression) {
                       {"deterministic", regression.is_deterministic},
                       {"missed_faults", json::value_from(regression.missed_faults)},
                       {"accepted", regression.is_accepted},
+                      {"struck_in_search", regression.has_struck_in_search},
+                      {"searched_runs", regression.searched_runs},
+                      {"answer", regression.answer},
+                      {"undecided", regression.is_undecided},
+                      {"new_file", regression.new_file},
                       {"verdict", verdict(regression)}};
   if (!regression.failure) return object;
   object["failure"] = json::object{{"oracle", regression.failure->oracle},
@@ -69,6 +74,13 @@ Regression regression_from(const json::object& object) {
   if (const json::value* const missed = object.if_contains("missed_faults")) {
     regression.missed_faults = json::value_to<std::vector<std::string>>(*missed);
     regression.is_accepted = object.at("accepted").as_bool();
+  }
+  if (const json::value* const answer = object.if_contains("answer")) {
+    regression.answer = answer->as_string();
+    regression.has_struck_in_search = object.at("struck_in_search").as_bool();
+    regression.searched_runs = object.at("searched_runs").to_number<std::uint64_t>();
+    regression.is_undecided = object.at("undecided").as_bool();
+    regression.new_file = object.at("new_file").as_string();
   }
   if (const json::value* const failure = object.if_contains("failure")) {
     regression.failure = Outcome::Failure{
@@ -303,8 +315,10 @@ std::string to_junit(const GateReport& report) {
   suite.append_attribute("name") = (program_name() + " gate").c_str();
   for (const Summary& each : report.scenarios) add_cases_of(suite, "gate", each);
   for (const Regression& each : report.regressions) {
-    const pugi::xml_node test = add_case(suite, "regression", each.file);
+    pugi::xml_node test = add_case(suite, "regression", each.file);
     if (!is_well(each)) add_failure(test, verdict(each), verdict(each));
+    const std::string answer = scenarios::printable_text(each.answer);
+    if (!answer.empty()) test.append_child("system-out").text() = answer.c_str();
   }
   const Summary all = judge(report);
   const pugi::xml_node whole = add_case(suite, "gate", "the gate sees");

@@ -85,6 +85,22 @@ std::string say_claim(const Summary& all) {
                      claim->words_for_violations);
 }
 
+std::string say_answer(const Regression& regression) {
+  return regression.answer.empty() ? "" : "  " + regression.answer + "\n";
+}
+
+std::string say_stored_failures(const std::vector<Regression>& all) {
+  std::string text = fmt::format("stored failures: {} of {} no longer fail",
+                                 std::ranges::count_if(all, is_well), all.size());
+  std::uint64_t runs = 0;
+  for (const Regression& each : all) runs += is_well(each) ? each.searched_runs : 0;
+  if (runs > 0) text += fmt::format(", and were not found in {} like them", counted(runs, "run"));
+  const auto undecided = std::ranges::count(all, true, &Regression::is_undecided);
+  if (undecided > 0)
+    text += fmt::format("; for {}, the gate could not tell how likely a find was", undecided);
+  return text + "\n";
+}
+
 std::string full_text(const GateReport& report, const Summary& all, ExitCode code) {
   // Evidence belongs to a scenario, and is shown below.
   Summary totals = all;
@@ -108,6 +124,7 @@ std::string full_text(const GateReport& report, const Summary& all, ExitCode cod
   for (const Regression& each : report.regressions) {
     text += fmt::format("regression {}: {}; {} % of its {} choices were asked for\n", each.file,
                         verdict(each), each.match_percent(), each.listed);
+    text += say_answer(each);
   }
   for (const std::string& file : report.artifacts) text += fmt::format("written: {}\n", file);
   // What follows is still to be seen when all that is above has scrolled away.
@@ -135,8 +152,9 @@ std::vector<std::string> problems_of(const GateReport& report, const Summary& al
                                    repeat_line(*each)));
   }
   for (const Regression& each : report.regressions) {
-    if (!is_well(each))
-      problems.push_back("regression " + each.file + ": " + head_of(verdict(each)));
+    if (is_well(each)) continue;
+    problems.push_back("regression " + each.file + ": " + head_of(verdict(each)) +
+                       say_answer(each));
   }
   for (const std::string& each : all.divergences) {
     problems.push_back("NOT DETERMINISTIC: " + head_of(each));
@@ -169,11 +187,7 @@ std::string short_text(const GateReport& report, const Summary& all, ExitCode co
   text += say_faults(all);
   text += fmt::format("paths: {} of {} taken\n", std::ranges::count_if(all.reached, was_taken),
                       all.reached.size());
-  if (!report.regressions.empty()) {
-    text +=
-        fmt::format("stored failures: {} of {} no longer fail\n",
-                    std::ranges::count_if(report.regressions, is_well), report.regressions.size());
-  }
+  if (!report.regressions.empty()) text += say_stored_failures(report.regressions);
   if (!report.canary.empty()) text += "canary: this planted bug " + report.canary + "\n";
   return text + say_claim(all) + say_seeds(all, bound(all, report, code)) +
          say_problems(problems_of(report, all));

@@ -1,26 +1,38 @@
-// Tested by tests/tools/test_verdicts.py.
+// Tested by tests/tools/test_verdicts.py and test_lasting_failures.py.
 #include "tools/simulate/gate/regressions.h"
 
 #include <fmt/format.h>
+#include <strings.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <utility>
 
+#include "core/base/bytes.h"
 #include "sim/shrinking/shrink.h"
+#include "tools/files.h"
+#include "tools/simulate/failures/failure_search.h"
+#include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/struck_faults.h"
+#include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {
 
 namespace {
+
+constexpr std::int64_t kSearchMs = 120'000;
+// Without a rate no search is conclusive, and every gate of the node has a dozen such files.
+constexpr std::int64_t kSearchMsOfBuiltInWithoutRate = 1'000;
 
 Result<std::vector<std::string>> repro_files_in(const std::string& folder) {
   std::vector<std::string> files;
   std::error_code failure;
   for (std::filesystem::recursive_directory_iterator entry(folder, failure), end;
        !failure && entry != end; entry.increment(failure)) {
-    if (entry->path().extension() == ".repro") files.push_back(entry->path().string());
+    const bool is_repro = strcasecmp(entry->path().extension().c_str(), ".repro") == 0;
+    if (is_repro) files.push_back(entry->path().string());
   }
   if (failure) {
     return Error{ErrorCode::invalid_argument,
@@ -46,28 +58,110 @@ std::vector<std::string> missed_sites(const sim::Repro& repro, const Outcome& ou
   return missed;
 }
 
-Result<Regression> run_regression(const std::string& file, WorkerPool& one, WorkerPool& other) {
-  TRY(const sim::Repro repro, read_repro(file));
-  TRY(Job job, find_run(file, std::nullopt));
-  job.wants_faults = true;
-  const Outcome outcome = run_one(one, job);
-  Regression regression{.file = file,
-                        .scenario = job.scenario,
-                        .matched = outcome.matched,
-                        .failure = outcome.failure,
-                        .is_deterministic = outcome.digest == run_one(other, job).digest};
-  for (const auto& [stream, choices] : repro.choices) regression.listed += choices.size();
-  if (outcome.failure) return regression;
-  regression.missed_faults = repro.faults.empty() ? missed_sites(repro, outcome)
-                                                  : missed_faults(repro.faults, outcome.struck);
-  regression.is_accepted = std::ranges::any_of(outcome.evidence.accepted,
-                                               [](const auto& entry) { return entry.second > 0; });
-  return regression;
+std::int64_t search_budget_of(const sim::Repro& repro, const SearchSettings& settings) {
+  if (repro.fingerprint.empty()) return 0;
+  if (is_scenario_file(repro.scenario)) return settings.budget_ms.value_or(kSearchMs);
+  const std::vector<std::string>& named = settings.scenarios;
+  if (!named.empty() && std::ranges::count(named, repro.scenario) == 0) return 0;
+  const bool has_rate = best_rate_of(repro) != nullptr;
+  return settings.budget_ms.value_or(has_rate ? kSearchMs : kSearchMsOfBuiltInWithoutRate);
 }
+
+std::string say_not_found(const Regression& regression, const sim::Repro& repro) {
+  std::string text = "not found in " + counted(regression.searched_runs, "run");
+  if (regression.is_stale()) return "can no longer strike, so the gate could not tell; " + text;
+  const auto* const best = best_rate_of(repro);
+  if (best == nullptr) {
+    return text + ", but the gate could not tell whether it is fixed: the file has no rate";
+  }
+  text += fmt::format("; it used to fail in {} %", best->second.percent());
+  if (regression.is_undecided) {
+    return text + ", but the gate could not tell from these runs; raise --search";
+  }
+  if (regression.missed_faults.empty()) return text;
+  return text + fmt::format("; faults like '{}' were tried in its place",
+                            regression.missed_faults.front());
+}
+
+// The run is made once more, to record its choices.
+Result<void> store_anew(OrderedRuns& runs, Job job, const sim::Repro& stored,
+                        const std::string& folder, Regression& regression) {
+  job.wants_choices = true;
+  const Outcome outcome = runs.run_alone(job);
+  regression.failure = outcome.failure;
+  regression.is_deterministic = outcome.failure.has_value();
+  if (!outcome.failure) return {};
+  regression.new_file = fmt::format("{}/{}.repro", folder, file_stem(job.scenario, job.seed));
+  sim::Repro found = repro_of(outcome, sim::by_stream(outcome.choices), regression.new_file);
+  const bool is_it = likeness_to(stored, outcome) != scenarios::Likeness::different;
+  if (is_it && job.played == stored.script && stored.rates.contains(kScriptRuns)) {
+    found.script = stored.script;
+    found.rates[kScriptRuns] = stored.rates.at(kScriptRuns);
+  }
+  const std::string count = counted(regression.searched_runs, "run");
+  regression.answer = is_it ? "still there: found again in " + count
+                            : "not found in " + count + ", but another failure was";
+  regression.answer += "; the new file is " + regression.new_file;
+  return files::write(regression.new_file, sim::to_text(found));
+}
+
+class RegressionRuns {
+ public:
+  explicit RegressionRuns(const SearchSettings& settings)
+      : settings_(settings), pool_(settings.workers) {}
+
+  Result<Regression> run(const std::string& file) {
+    TRY(const sim::Repro repro, read_repro(file));
+    TRY(Job job, find_run(file, std::nullopt));
+    job.wants_faults = true;
+    const Outcome outcome = run_one(pool_, job);
+    Regression regression{.file = file,
+                          .scenario = job.scenario,
+                          .matched = outcome.matched,
+                          .failure = outcome.failure,
+                          .is_deterministic = outcome.digest == run_one(other_, job).digest};
+    for (const auto& [stream, choices] : repro.choices) regression.listed += choices.size();
+    if (likeness_to(repro, outcome) != scenarios::Likeness::different) {
+      regression.answer = "still there: the stored run fails as it did";
+    }
+    if (outcome.failure) return regression;
+    regression.missed_faults = repro.faults.empty() ? missed_sites(repro, outcome)
+                                                    : missed_faults(repro.faults, outcome.struck);
+    regression.is_accepted = std::ranges::any_of(
+        outcome.evidence.accepted, [](const auto& entry) { return entry.second > 0; });
+    if (regression.is_deterministic) TRY(search(repro, outcome, regression));
+    return regression;
+  }
+
+ private:
+  Result<void> search(const sim::Repro& repro, const Outcome& replayed, Regression& regression) {
+    OrderedRuns runs(pool_);
+    runs.set_budget(search_budget_of(repro, settings_));
+    if (runs.is_over()) return {};
+    runs.set_activity("searching for " + regression.file);
+    const std::string name = std::filesystem::path(regression.file).filename();
+    const std::uint64_t first_seed = hash64(settings_.base + "/" + name, repro.seed) >> 32;
+    const SearchResult result = search_for_failure(runs, repro, replayed, first_seed);
+    regression.searched_runs = result.runs;
+    if (result.failing) {
+      return store_anew(runs, *result.failing, repro, settings_.out_directory, regression);
+    }
+    regression.has_struck_in_search = result.has_struck;
+    regression.is_undecided = !result.is_conclusive;
+    // The accepted failure may be the stored one, which no run would then report.
+    if (!regression.is_accepted) regression.answer = say_not_found(regression, repro);
+    return {};
+  }
+
+  const SearchSettings& settings_;
+  WorkerPool pool_;
+  WorkerPool other_{1};
+};
 
 }  // namespace
 
 std::string Regression::staleness() const {
+  if (failure || has_struck_in_search) return "";
   if (!missed_faults.empty()) {
     const std::size_t more = missed_faults.size() - 1;
     return fmt::format("its fault '{}' no longer strikes{}", missed_faults.front(),
@@ -77,14 +171,18 @@ std::string Regression::staleness() const {
   return fmt::format("the run asked for {} of its {} choices", matched, listed);
 }
 
-Result<std::vector<Regression>> run_regressions(const std::string& folder) {
+Result<Regression> run_regression(const std::string& file, const SearchSettings& settings) {
+  return RegressionRuns(settings).run(file);
+}
+
+Result<std::vector<Regression>> run_regressions(const std::string& folder,
+                                                const SearchSettings& settings) {
   TRY(const std::vector<std::string> files, repro_files_in(folder));
   std::vector<Regression> all;
   if (files.empty()) return all;
-  WorkerPool one(1);
-  WorkerPool other(1);
+  RegressionRuns runs(settings);
   for (const std::string& file : files) {
-    TRY(Regression regression, run_regression(file, one, other));
+    TRY(Regression regression, runs.run(file));
     all.push_back(std::move(regression));
   }
   return all;

@@ -20,6 +20,12 @@ struct Regression {
   bool is_deterministic = true;
   std::vector<std::string> missed_faults = {};  // They struck when the failure was stored.
   bool is_accepted = false;                     // The run met a failure that its file accepts.
+  bool has_struck_in_search = false;            // Another run has met the faults that this missed.
+  std::uint64_t searched_runs = 0;
+  // This sentence says whether the bug is still there. It is empty if there was no search.
+  std::string answer = {};
+  bool is_undecided = false;  // The search found nothing, but may well have missed the failure.
+  std::string new_file = {};  // It has the run in which the search found `failure`.
 
   // Returns why the run no longer tests what it was stored for, or an empty string.
   std::string staleness() const;
@@ -27,8 +33,23 @@ struct Regression {
   std::uint64_t match_percent() const { return listed == 0 ? 100 : 100 * matched / listed; }
 };
 
-// Runs every .repro file in the folder and below it, in the order of their names, each in two
-// processes. Errors: invalid_argument: the folder or a file cannot be read.
-Result<std::vector<Regression>> run_regressions(const std::string& folder);
+struct SearchSettings {
+  // Each file gets this much processor time. Without it, the defaults of regressions.cc apply.
+  std::optional<std::int64_t> budget_ms = {};
+  std::string base = {};  // The seeds derive from it.
+  std::size_t workers = 2;
+  std::string out_directory = ".";
+  // If it is not empty, the files of other built-in scenarios are only replayed.
+  std::vector<std::string> scenarios = {};
+};
+
+// Replays the file in two processes, and searches for its failure if that run passes.
+// Errors: invalid_argument: the file cannot be read.
+Result<Regression> run_regression(const std::string& file, const SearchSettings& settings);
+
+// Runs every .repro file in the folder and below it, in the order of their names.
+// Errors: invalid_argument: the folder or a file cannot be read.
+Result<std::vector<Regression>> run_regressions(const std::string& folder,
+                                                const SearchSettings& settings);
 
 }  // namespace keelson::simulate

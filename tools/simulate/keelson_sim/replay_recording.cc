@@ -5,7 +5,6 @@
 
 #include <chrono>
 #include <cstdlib>
-#include <fstream>
 #include <iostream>
 
 #include "admin/console_files.h"
@@ -90,15 +89,12 @@ Result<PlayedNode> play(const std::string& file, recorder::Replay::Trace trace) 
 
 std::optional<int> replay_recording(const std::string& file, const std::string& trace) {
   if (!recorder::is_recording(file)) return std::nullopt;
-  std::ofstream trace_file;
-  if (!trace.empty() && trace != "-") {
-    trace_file.open(trace);
-    if (!trace_file) return usage("cannot write " + trace);
-  }
   recorder::Replay::Trace write;
   if (!trace.empty()) {
-    write = [&out = trace == "-" ? std::cout : trace_file](const std::string& line) {
-      out << line << '\n';
+    auto opened = open_trace(trace);
+    if (!opened) return usage(opened.error().message);
+    write = [out = std::shared_ptr(*std::move(opened))](const std::string& line) {
+      *out << line << '\n';
     };
   }
 

@@ -1,7 +1,6 @@
 #include "tools/simulate/runs/inevitability.h"
 
 #include <algorithm>
-#include <chrono>
 #include <map>
 #include <optional>
 #include <set>
@@ -14,8 +13,6 @@
 namespace keelson::simulate {
 
 namespace {
-
-using WallClock = std::chrono::steady_clock;
 
 class Curve {
  public:
@@ -49,7 +46,7 @@ class Curve {
   }
 
   bool is_over() const {
-    return WallClock::now() - start_ >= std::chrono::milliseconds(options_.budget_ms);
+    return spent_ns_ / 1'000'000 >= options_.budget_ms * static_cast<std::int64_t>(pool_.size());
   }
 
   bool halve_steepest() {
@@ -85,6 +82,7 @@ class Curve {
       (void)pool_.wait(200, [&](std::size_t worker, const Outcome& outcome) {
         CurvePoint& point = points_.at(at[worker]);
         ++point.runs;
+        spent_ns_ += outcome.processor_ns;
         if (outcome.failure && outcome.failure->fingerprint == failing_.failure->fingerprint) {
           ++point.failed;
         }
@@ -98,14 +96,15 @@ class Curve {
                             .seed = failing_.seed,
                             .fixed = fixed_,
                             .redraw = sim::Choices::Redraw{.from = {time}, .seed = ++runs_},
-                            .limits = limits_});
+                            .limits = limits_,
+                            .played = failing_.played});
   }
 
   WorkerPool& pool_;
   const Outcome& failing_;
   const CurveOptions& options_;
   const std::function<void(std::uint64_t)>& on_progress_;
-  const WallClock::time_point start_ = WallClock::now();
+  std::int64_t spent_ns_ = 0;
   const sim::ChoicesByStream fixed_;
   const scenarios::RunLimits limits_;
   std::set<std::int64_t> times_;  // Where a point may be.

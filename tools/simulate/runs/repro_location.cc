@@ -1,10 +1,13 @@
-// Tested by tests/tools/test_verdicts.py.
+// Tested by tests/tools/test_verdicts.py and test_repro_files.py.
 #include "tools/simulate/runs/repro_location.h"
 
+#include <algorithm>
 #include <filesystem>
+#include <set>
 #include <vector>
 
 #include "scenarios/stage/scenario_name.h"
+#include "tools/files.h"
 #include "tools/simulate/runs/command_scenario.h"
 #include "tools/simulate/this_program.h"
 
@@ -24,16 +27,52 @@ fs::path whole_path(const std::string& file) {
   return folder_of_file(file) / fs::path(file).filename();
 }
 
+bool is_in_folder(const fs::path& path, const fs::path& folder) {
+  return std::mismatch(folder.begin(), folder.end(), path.begin(), path.end()).first ==
+         folder.end();
+}
+
+// Returns `folder` and those above it, the nearest first. A folder that also holds `original` is
+// no copy of its tree, and ends the list.
+std::vector<fs::path> possible_trees(fs::path folder, const fs::path& original) {
+  std::vector<fs::path> folders;
+  for (; folder.has_relative_path() && !is_in_folder(original, folder);
+       folder = folder.parent_path()) {
+    folders.push_back(folder);
+  }
+  return folders;
+}
+
+std::vector<fs::path> places_in_trees(const fs::path& named, const std::vector<fs::path>& trees) {
+  std::vector<fs::path> places;
+  for (const fs::path& above : trees) {
+    fs::path end = named.relative_path();
+    places.push_back(above / end);
+    // An absolute path does not say where its checkout began.
+    while (named.is_absolute() && end.has_parent_path()) {
+      end = end.lexically_relative(*end.begin());
+      places.push_back(above / end);
+    }
+  }
+  return places;
+}
+
 // The likeliest place comes first. The later ones serve a .repro file that was moved by itself, or
 // that an earlier release wrote.
 std::vector<fs::path> places_of(const fs::path& named, const std::string& location,
                                 const fs::path& folder) {
   std::vector<fs::path> places;
-  if (!location.empty()) places.push_back((folder / location).lexically_normal());
-  places.push_back(named);
-  for (fs::path above = folder; above.has_relative_path(); above = above.parent_path()) {
-    places.push_back(above / named);
+  const fs::path located = (folder / location).lexically_normal();
+  if (const Result<std::string> text = files::read(located)) {
+    // After a move into another checkout, the location can still lead to the first one.
+    places = places_in_trees(named, possible_trees(folder, located));
+    std::erase_if(places,
+                  [&](const fs::path& each) { return files::read(each).value_or("") != *text; });
+    places.push_back(located);
   }
+  std::ranges::copy(places_in_trees(named, possible_trees(folder, named)),
+                    std::back_inserter(places));
+  places.push_back(named);
   places.push_back(folder / named.filename());
   return places;
 }
@@ -43,34 +82,95 @@ fs::path folder_of_command(const CommandScenario& command) {
   return fs::canonical(command.folder.empty() ? "." : command.folder, ignored);
 }
 
-// The path ends with the folder's own name. Otherwise "." would lead to some other folder once the
-// .repro file is moved by itself.
-std::string location_of_command(const CommandScenario& command, const std::string& repro_path) {
-  const fs::path folder = folder_of_command(command);
-  return folder.parent_path().lexically_relative(folder_of_file(repro_path)) / folder.filename();
+std::vector<std::string> landmarks_in(const fs::path& folder, const fs::path& repro_folder) {
+  constexpr std::size_t kLandmarks = 8;
+  std::set<std::string> names;
+  std::error_code error;
+  for (fs::directory_iterator entry(folder, error), end; !error && entry != end;
+       entry.increment(error)) {
+    const std::string name = entry->path().filename();
+    const bool is_result = name.starts_with("keelson-seed-") || name.ends_with(".repro") ||
+                           is_in_folder(repro_folder, entry->path());
+    if (!is_result && !name.starts_with('.') && name.find_first_of("\r\n") == name.npos)
+      names.insert(name);
+  }
+  return {names.begin(), std::next(names.begin(), std::min(names.size(), kLandmarks))};
+}
+
+// Files of 0.5.0 have no landmarks, so the original folder or the command's own files must do.
+std::vector<std::string> landmarks_of(const sim::Repro& repro, const fs::path& recorded) {
+  if (!repro.rules.empty()) return repro.landmarks;
+  std::vector<std::string> names = landmarks_in(recorded, {});
+  if (!names.empty()) return names;
+  constexpr std::string_view kFile = "file ";
+  for (const auto& [name, digest] : repro.inputs) {
+    if (name.starts_with(kFile) && name[kFile.size()] != '/')
+      names.push_back(name.substr(kFile.size()));
+  }
+  return names;
+}
+
+// Returns an empty path if no folder is known to be that of the command.
+fs::path find_folder_of_command(const sim::Repro& repro, const fs::path& repro_folder) {
+  std::error_code ignored;
+  const fs::path recorded = fs::canonical(repro_folder / repro.location, ignored);
+  const std::vector<std::string> landmarks = landmarks_of(repro, recorded);
+  const auto count_in = [&](const fs::path& folder) {
+    return std::ranges::count_if(
+        landmarks, [&](const auto& name) { return fs::exists(folder / name, ignored); });
+  };
+  const bool is_above = !recorded.empty() && is_in_folder(repro_folder, recorded);
+  // A location such as ".." leads somewhere even after the file has been moved by itself.
+  fs::path best = is_above && !landmarks.empty() && count_in(recorded) == 0 ? fs::path() : recorded;
+  std::ptrdiff_t most = std::max(is_above ? count_in(recorded) : 0, std::ssize(landmarks) / 2);
+  for (const fs::path& above : possible_trees(repro_folder, is_above ? fs::path() : recorded)) {
+    if (count_in(above) <= most) continue;
+    most = count_in(above);
+    best = above;
+  }
+  return best;
+}
+
+void replace_folder(std::string& text, const std::string& old, const std::string& present) {
+  for (std::size_t at = text.find(old); at != text.npos; at = text.find(old, at)) {
+    const std::size_t end = at + old.size();
+    const bool is_whole = end == text.size() || text.find_first_of("/: '\";", end) == end;
+    if (is_whole) text.replace(at, old.size(), present);
+    at += is_whole ? present.size() : old.size();
+  }
 }
 
 std::string locate_command(CommandScenario command, const sim::Repro& repro,
                            const std::string& repro_path) {
-  std::error_code error;
-  const fs::path found = fs::canonical(folder_of_file(repro_path) / repro.location, error);
-  if (repro.location.empty() || error || found == folder_of_command(command)) return repro.scenario;
-  command.folder = found.lexically_proximate(fs::current_path(error));
+  if (repro.location.empty()) return repro.scenario;
+  const fs::path found = find_folder_of_command(repro, folder_of_file(repro_path));
+  if (found.empty()) return repro.scenario;
+  std::error_code ignored;
+  if (found != folder_of_command(command))
+    command.folder = found.lexically_proximate(fs::current_path(ignored));
+  if (!repro.folder.empty()) {
+    replace_folder(command.check, repro.folder, found);
+    for (std::string& word : command.words) replace_folder(word, repro.folder, found);
+    for (std::string& variable : command.environment) replace_folder(variable, repro.folder, found);
+  }
   return name_of(command) +
          repro.scenario.substr(scenarios::file_of_scenario(repro.scenario).size());
 }
 
 }  // namespace
 
-std::string location_of(const std::string& scenario, const std::string& repro_path) {
-  if (!is_scenario_file(scenario)) return "";
-  const std::optional<CommandScenario> command = command_in(scenario);
-  const std::string location = command
-                                   ? location_of_command(*command, repro_path)
-                                   : whole_path(std::string(scenarios::file_of_scenario(scenario)))
-                                         .lexically_relative(folder_of_file(repro_path))
-                                         .string();
-  return location.find('\n') == std::string::npos ? location : "";
+void record_location(sim::Repro& repro, const std::string& repro_path) {
+  if (!is_scenario_file(repro.scenario)) return;
+  const std::optional<CommandScenario> command = command_in(repro.scenario);
+  const fs::path place = command
+                             ? folder_of_command(*command)
+                             : whole_path(std::string(scenarios::file_of_scenario(repro.scenario)));
+  const std::string location = place.lexically_relative(folder_of_file(repro_path));
+  if (location.find('\n') == location.npos) repro.location = location;
+  if (!command) return;
+  repro.landmarks = landmarks_in(place, folder_of_file(repro_path));
+  if (place.has_relative_path() && repro.scenario.find(place) != std::string::npos)
+    repro.folder = place;
 }
 
 std::string locate_scenario(const sim::Repro& repro, const std::string& repro_path) {

@@ -1,4 +1,5 @@
-// Finds the scenario file of a .repro file from any folder, and in a checkout at any path.
+// Finds the scenario file of a .repro file from any folder, and in a checkout at any path. A
+// file means the tree that it lies in, even if the tree that it was recorded in is still there.
 #pragma once
 
 #include <string>
@@ -7,9 +8,9 @@
 
 namespace keelson::simulate {
 
-// Returns the path from the folder of `repro_path` to the scenario's file. Empty for a scenario
-// that is part of this program.
-std::string location_of(const std::string& scenario, const std::string& repro_path);
+// Sets the location, the landmarks and the folder of `repro`, which is to be written to
+// `repro_path`. A scenario that is part of this program has none.
+void record_location(sim::Repro& repro, const std::string& repro_path);
 
 // Returns the name under which the scenario of `repro`, read from `repro_path`, is found from the
 // working directory. If its file is not found, that is the recorded name.

@@ -1,5 +1,6 @@
 #include "tools/simulate/runs/run_source.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
@@ -51,7 +52,8 @@ Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed)
   return Job{.scenario = repro.scenario,
              .seed = repro.seed,
              .fixed = std::move(repro.choices),
-             .wants_choices = true};
+             .wants_choices = true,
+             .played = repro.played};
 }
 
 Outcome run_one(WorkerPool& pool, Job job) {
@@ -69,6 +71,11 @@ scenarios::RunLimits limits_beyond(const Outcome& failing) {
   // several times.
   return {.events = 2 * failing.events + 10'000,
           .time = {failing.failure->at_ns / 4 * 5 + 2'000'000'000}};
+}
+
+RunTimes times_beyond(const Outcome& like, std::int64_t least_ms) {
+  const std::int64_t run_ms = least_ms + 20 * like.processor_ns / 1'000'000;
+  return {.run_ms = run_ms, .event_ms = std::min(run_ms, RunTimes().event_ms)};
 }
 
 }  // namespace keelson::simulate

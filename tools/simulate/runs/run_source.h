@@ -26,5 +26,7 @@ Outcome run_one(WorkerPool& pool, Job job);
 // Runs that are like a failing one are cut off when they take much longer than it did until it
 // failed. REQUIRES: it failed.
 scenarios::RunLimits limits_beyond(const Outcome& failing);
+// Returns a limit of processor time far above that of `like`, and at least `least_ms`.
+RunTimes times_beyond(const Outcome& like, std::int64_t least_ms);
 
 }  // namespace keelson::simulate

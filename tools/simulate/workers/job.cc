@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "tools/simulate/workers/json_forms.h"
 
 namespace keelson::simulate {
 
@@ -50,10 +51,13 @@ std::string to_json_line(const Job& job) {
                       {"wants_choices", job.wants_choices},
                       {"wants_faults", job.wants_faults}};
   if (!job.diagnoses.empty()) object["diagnoses"] = job.diagnoses;
+  if (!job.played.empty()) object["played"] = json::value_from(job.played);
+  if (job.wants_lines) object["wants_lines"] = true;
   if (job.fixed) object["fixed"] = to_object(*job.fixed);
   if (job.redraw) {
     object["redraw_from_ns"] = job.redraw->from.ns;
     object["redraw_seed"] = job.redraw->seed;
+    object["redraw_kept"] = json::value_from(job.redraw->kept);
   }
   return json::serialize(object);
 }
@@ -89,6 +93,13 @@ Result<Job> job_from_json(const std::string& line) {
     job.redraw = {.from = {object.at("redraw_from_ns").to_number<std::int64_t>()},
                   .seed = seed->to_number<std::uint64_t>()};
   }
+  if (const json::value* const kept = object.if_contains("redraw_kept")) {
+    job.redraw->kept = json::value_to<std::vector<std::string>>(*kept);
+  }
+  if (const json::value* const played = object.if_contains("played")) {
+    job.played = json::value_to<sim::Script>(*played);
+  }
+  job.wants_lines = object.contains("wants_lines");
   return job;
 }
 

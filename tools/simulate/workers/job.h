@@ -8,6 +8,7 @@
 #include "core/base/result.h"
 #include "scenarios/stage/scenario.h"
 #include "sim/choices.h"
+#include "sim/shrinking/script.h"
 #include "tools/simulate/crashes/watchdog.h"
 
 namespace keelson::simulate {
@@ -26,6 +27,8 @@ struct Job {
   bool wants_faults = false;   // The outcome is to list the faults that struck.
   // If set, the outcome has only a diagnosis of the seed's failure with this fingerprint.
   std::string diagnoses = {};
+  sim::Script played = {};   // Unless it is empty, it replaces the storm of a scenario file.
+  bool wants_lines = false;  // The outcome is to have the logs, faults and notes of the trace.
 };
 
 // Without an end of line.

@@ -4,6 +4,7 @@
 
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/test_report.h"
+#include "tools/simulate/workers/json_forms.h"
 
 namespace keelson::simulate {
 
@@ -45,7 +46,10 @@ std::string to_json_line(const Outcome& outcome) {
                       {"matched", outcome.matched},
                       {"evidence", evidence_as_json(outcome.evidence)},
                       {"struck", json::value_from(outcome.struck)},
-                      {"script", json::value_from(outcome.script)},
+                      {"script_record", json::value_from(outcome.script)},
+                      {"played", json::value_from(outcome.played)},
+                      {"lines", json::value_from(outcome.lines)},
+                      {"processor_ns", outcome.processor_ns},
                       {"command", findings_as_json(outcome.findings)},
                       {"is_last", outcome.is_last}};
   json::object faults;
@@ -86,8 +90,12 @@ Result<Outcome> outcome_from_json(const std::string& line) {
   if (const json::value* const struck = object.if_contains("struck")) {
     outcome.struck = json::value_to<std::vector<std::string>>(*struck);
   }
-  if (const json::value* const script = object.if_contains("script")) {
-    outcome.script = json::value_to<std::vector<std::string>>(*script);
+  outcome.processor_ns = outcome.wall_ns;  // A worker of 0.5.0 or before gives only this.
+  if (const json::value* const script = object.if_contains("script_record")) {
+    outcome.script = json::value_to<scenarios::ScriptRecord>(*script);
+    outcome.played = json::value_to<sim::Script>(object.at("played"));
+    outcome.lines = json::value_to<std::vector<show::TraceLine>>(object.at("lines"));
+    outcome.processor_ns = object.at("processor_ns").to_number<std::int64_t>();
   }
   for (const auto& [kind, count] : object.at("faults").as_object()) {
     outcome.faults[std::string(kind)] = {

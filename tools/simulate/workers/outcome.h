@@ -11,7 +11,9 @@
 #include "core/base/result.h"
 #include "scenarios/stage/evidence.h"
 #include "scenarios/stage/findings.h"
+#include "scenarios/stage/scripted_run.h"
 #include "sim/choices.h"
+#include "tools/show/comparison.h"
 
 namespace keelson::simulate {
 
@@ -48,9 +50,11 @@ struct Outcome {
   scenarios::Evidence evidence = {};
   // The faults that struck (struck_faults.h), if the job asked for them or for a .repro file.
   std::vector<std::string> struck = {};
-  // The same faults as the lines of a script, if a scenario file has failed.
-  std::vector<std::string> script = {};
+  scenarios::ScriptRecord script = {};  // It has the same faults as the lines of a script.
   std::optional<scenarios::Findings> findings = {};  // Set for a tested command.
+  sim::Script played = {};                           // It is that of the job.
+  std::vector<show::TraceLine> lines = {};           // They are there if the job asked for them.
+  std::int64_t processor_ns = 0;                     // It includes the time of the run's programs.
 };
 
 // Without an end of line.

@@ -22,9 +22,6 @@ bool is_stored_as(const std::string& fault, const std::string& stored) {
 }  // namespace
 
 void StruckFaults::hear(const sim::TraceEvent& event) {
-  if (const auto* const script = event.as<scenarios::ScriptLineEvent>()) {
-    script_.push_back(scenarios::printable_text(script->line));
-  }
   if (const auto* const fault = event.as<scenarios::FaultEvent>()) begun_.push_back(*fault);
 }
 

@@ -17,12 +17,9 @@ class StruckFaults {
   // Returns texts such as "crash n1" and "aimed_kill n1 after fsync /data/log", in the run's order.
   // They have no times, which harmless edits of a program change.
   std::vector<std::string> list(const scenarios::Evidence& evidence) const;
-  // Returns the lines of the script that a failed run has written down.
-  const std::vector<std::string>& script() const { return script_; }
 
  private:
   std::vector<scenarios::FaultEvent> begun_;
-  std::vector<std::string> script_;
 };
 
 // Returns the faults of `recorded` that `struck` has less often.

@@ -1,6 +1,7 @@
 #include "tools/simulate/workers/worker.h"
 
 #include <fmt/format.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -114,15 +115,53 @@ Outcome to_outcome(const scenarios::Scenario& scenario, std::uint64_t seed,
   return with_printable_texts(std::move(outcome));
 }
 
+// Returns the processor time of this process, and of the programs that have ended.
+std::int64_t processor_ns_so_far() {
+  std::int64_t sum = 0;
+  for (const auto who : {RUSAGE_SELF, RUSAGE_CHILDREN}) {
+    rusage used = {};
+    getrusage(who, &used);
+    for (const timeval& time : {used.ru_utime, used.ru_stime}) {
+      sum += time.tv_sec * 1'000'000'000 + time.tv_usec * 1000;
+    }
+  }
+  return sum;
+}
+
+// A site has a path, which may hold any bytes.
+scenarios::ScriptRecord with_printable_lines(scenarios::ScriptRecord record) {
+  for (std::vector<std::string>& draft : record.drafts) {
+    for (std::string& line : draft) {
+      line = scenarios::printable_text(line);
+      std::ranges::replace(line, '\n', '?');
+    }
+  }
+  return record;
+}
+
 // Tells who gave the job how it went, with all that the job asks for.
 struct AnswerTo {
   const Job& job;
   const sim::Choices& choices;
   StruckFaults faults = {};
+  std::vector<show::TraceLine> lines = {};
+  const std::int64_t processor_ns_before = processor_ns_so_far();
+
+  bool lists_faults() const {
+    return (job.wants_faults || !job.repro_path.empty()) && is_scenario_file(job.scenario);
+  }
+
+  void hear(const sim::TraceEvent& event) {
+    if (!job.wants_lines) return faults.hear(event);
+    lines.push_back({event.at.ns, std::string(event.machine_name), std::string(event.detail),
+                     event.kind == sim::Kind::log});
+  }
 
   void give(Outcome outcome) const {
     outcome.struck = faults.list(outcome.evidence);
-    outcome.script = faults.script();
+    outcome.played = job.played;
+    outcome.lines = lines;
+    outcome.processor_ns = processor_ns_so_far() - processor_ns_before;
     if (!job.repro_path.empty()) write_repro(job.repro_path, outcome, choices);
     if (job.wants_choices) outcome.choices = choices.history();
     outcome.matched = choices.matched();
@@ -191,8 +230,11 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
   if (search != nullptr) search->prepare(job.seed, job.fixed ? &*job.fixed : nullptr);
   RunInProgress in_progress{
       .scenario = scenario, .seed = job.seed, .choices = choices, .on_end = on_end};
+  scenarios::ScriptedRun script{.given = job.played};
+  options.script = &script;
   Outcome outcome =
       to_outcome(scenario, job.seed, run_guarded(in_progress, choices, std::move(options), times));
+  outcome.script = with_printable_lines(std::move(script.record));
   if (search != nullptr) outcome.findings = search->findings();
   if (outcome.findings && job.fixed) outcome.findings->coverage.clear();
   outcome.wall_ns = in_progress.wall_ns();
@@ -211,8 +253,8 @@ int run_worker() {
     sim::Choices choices = choices_of(*job);
     AnswerTo answer{.job = *job, .choices = choices};
     scenarios::RunOptions options{.stacks = &stacks, .listener = {}, .limits = job->limits};
-    if ((job->wants_faults || !job->repro_path.empty()) && is_scenario_file(job->scenario)) {
-      options.listener = [&answer](const sim::TraceEvent& event) { answer.faults.hear(event); };
+    if (answer.lists_faults() || job->wants_lines) {
+      options.listener = [&answer](const sim::TraceEvent& event) { answer.hear(event); };
     }
     const OnEnd give = [&answer](const Outcome& outcome) { answer.give(outcome); };
     give(job->diagnoses.empty() ? run_seed(*scenario, *job, choices, options, give, job->times)
@@ -222,7 +264,7 @@ int run_worker() {
   return 0;
 }
 
-void write_repro(const std::string& path, const Outcome& outcome, const sim::Choices& choices) {
+sim::Repro repro_of(const Outcome& outcome, sim::ChoicesByStream choices, const std::string& path) {
   sim::Repro repro;
   repro.scenario = outcome.scenario;
   repro.build_id = build_id();
@@ -232,11 +274,18 @@ void write_repro(const std::string& path, const Outcome& outcome, const sim::Cho
     repro.fingerprint = outcome.failure->fingerprint;
   }
   repro.inputs = inputs_of(outcome.scenario);
-  repro.location = location_of(outcome.scenario, path);
+  record_location(repro, path);
+  repro.played = outcome.played;
+  if (!outcome.script.drafts.empty()) repro.script.lines = outcome.script.drafts.front();
   repro.faults = outcome.struck;
   if (is_scenario_file(outcome.scenario)) repro.rules = sim::kPresentRules;
-  repro.choices = choices.recorded();
-  const auto written = files::write(path, sim::to_text(repro));
+  repro.choices = std::move(choices);
+  return repro;
+}
+
+void write_repro(const std::string& path, const Outcome& outcome, const sim::Choices& choices) {
+  const auto written =
+      files::write(path, sim::to_text(repro_of(outcome, choices.recorded(), path)));
   if (!written) fmt::print(stderr, "{}\n", written.error().message);
 }
 

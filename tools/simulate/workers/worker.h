@@ -7,6 +7,7 @@
 #include "scenarios/stage/run.h"
 #include "scenarios/stage/scenario.h"
 #include "sim/choices.h"
+#include "sim/shrinking/repro.h"
 #include "tools/simulate/crashes/watchdog.h"
 #include "tools/simulate/workers/job.h"
 #include "tools/simulate/workers/outcome.h"
@@ -26,6 +27,8 @@ void run_baseline(const scenarios::Scenario& scenario, const Job& job,
 // Reads jobs, a line each, and answers each with an outcome, until its input ends.
 int run_worker();
 
+// Returns what a file at `path` holds of the run.
+sim::Repro repro_of(const Outcome& outcome, sim::ChoicesByStream choices, const std::string& path);
 // Writes the run's choices. REQUIRES: they were recorded, or are being replayed.
 void write_repro(const std::string& path, const Outcome& outcome, const sim::Choices& choices);
 

@@ -10,6 +10,7 @@
 
 #include "scenarios/run/deployment/threads/source_texts.h"
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/scripted_run.h"
 #include "sim/kernel/code/code_file.h"
 #include "sim/machine.h"
 
@@ -19,6 +20,7 @@ namespace {
 
 constexpr std::uint64_t kTracedStopsOfPlace = 3;
 constexpr std::size_t kMaxPassages = 4096;
+constexpr std::size_t kMaxStopsOfScript = 12;
 
 packaged::SourceLine line_of_spot(const RaceTracer::Spot& spot) {
   return spot.code.file ? spot.code.file->line_at(spot.offset, spot.code.path) : spot.line;
@@ -68,12 +70,20 @@ std::string race_as_text(const scenarios::Race& race) {
 }  // namespace
 
 RaceTracer::RaceTracer(scenarios::RunContext& context, const PlaceScope& scope, bool is_on)
-    : ScopedWatcher(scope), context_(context), is_on_(is_on) {}
+    : ScopedWatcher(scope),
+      context_(context),
+      is_on_(is_on),
+      writes_script_(is_on && context.script != nullptr) {}
 
 void RaceTracer::begin_stop(const std::string& place, const packaged::WatchedThread& thread,
                             Spot spot, Duration length) {
   const std::uint64_t nth = ++counts_[place];
   has_begun_stop_ = !spot.code.file;
+  if (writes_script_ && nth <= kTracedStopsOfPlace && script_stops_.size() < kMaxStopsOfScript) {
+    const std::string line = line_of_spot(spot).brief();
+    script_stops_.push_back({thread.machine.name(), line, spot.code.file ? place : line,
+                             context_.world.now() - context_.script->storm_began_at, length});
+  }
   if (counts_.size() > kMaxExplainedPlaces) is_on_ = false;
   if (!is_on_ || nth > kTracedStopsOfPlace) return;
   // An interpreter takes a while to wake up. Node's timers count whole milliseconds.
@@ -159,6 +169,7 @@ scenarios::Race RaceTracer::race_at(const std::string& place) const {
 
 std::string RaceTracer::explain_failure() {
   if (counts_.empty()) return "";
+  if (writes_script_) context_.script->record.drafts = scripts_of_stops(script_stops_);
   scenarios::RacesEvent event;
   for (const auto& [place, count] : counts_) {
     if (is_on_) event.races.push_back(race_at(place));

@@ -11,6 +11,7 @@
 
 #include "scenarios/run/deployment/threads/entered_functions.h"
 #include "scenarios/run/deployment/threads/place_scope.h"
+#include "scenarios/run/deployment/threads/race_script.h"
 #include "scenarios/stage/scenario.h"
 #include "scenarios/stage/thread_events.h"
 
@@ -68,6 +69,8 @@ class RaceTracer final : public ScopedWatcher {
 
   scenarios::RunContext& context_;
   bool is_on_;
+  const bool writes_script_;
+  std::vector<ThreadStop> script_stops_;
   bool has_begun_stop_ = false;  // The agent that asks now is about to wait, and has not passed.
   EnteredFunctions functions_;
   std::map<std::string, std::uint64_t> counts_;  // The number of stops, by place.

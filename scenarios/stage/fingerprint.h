@@ -1,0 +1,22 @@
+// Decides whether a failure is one that was recorded before, perhaps with another build.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace keelson::scenarios {
+
+enum class Likeness : std::uint8_t {
+  different,
+  moved,  // Only a place in the code differs, as it may after an edit.
+  same,
+};
+
+// Both are fingerprints. Replicas that fail in the same way have the same failure.
+Likeness likeness_of(std::string_view recorded, std::string_view present);
+
+// The same for a fingerprint of 0.5.0 or before. It has line numbers and paths, and may lack the
+// function and the reason.
+Likeness likeness_to_former(std::string_view recorded, std::string_view present);
+
+}  // namespace keelson::scenarios

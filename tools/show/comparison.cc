@@ -1,0 +1,77 @@
+// Tested by tests/tools/show/comparison_test.cc.
+#include "tools/show/comparison.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <span>
+
+#include "scenarios/stage/printed_text.h"
+#include "tools/show/timeline.h"
+
+namespace keelson::show {
+
+namespace {
+
+using TraceLines = std::span<const TraceLine>;
+
+// Of more lines than twice this, the first are nearest to the cause, and the last to the failure.
+constexpr std::ptrdiff_t kLinesAtEachEnd = 5;
+constexpr std::size_t kBytesOfLine = 200;
+
+std::string say_line(const TraceLine& line) {
+  const std::string head = line.text.substr(0, std::min(line.text.find('\n'), kBytesOfLine));
+  return scenarios::printable_text(fmt::format("{} {}: {}{}", time_stamp(line.at), line.machine,
+                                               head, head == line.text ? "" : " ..."));
+}
+
+// Returns the first log line of each key that `passing` lacks.
+Comparison::Part lines_only_in(TraceLines failing, TraceLines passing,
+                               std::string (*key_of)(std::string_view)) {
+  std::set<std::string> seen;
+  for (const TraceLine& line : passing) seen.insert(key_of(line.text));
+  Comparison::Part part{"only the failure prints these lines"};
+  std::vector<std::string>& lines = part.lines;
+  for (const TraceLine& line : failing) {
+    if (!line.is_log || !seen.insert(key_of(line.text)).second) continue;
+    if (lines.empty()) part.at = line.at;
+    lines.push_back(say_line(line));
+  }
+  const std::ptrdiff_t between = std::ssize(lines) - 2 * kLinesAtEachEnd;
+  if (between < 2) return part;
+  lines[kLinesAtEachEnd] = fmt::format("... {} more ...", between);
+  lines.erase(lines.begin() + kLinesAtEachEnd + 1, lines.end() - kLinesAtEachEnd);
+  return part;
+}
+
+}  // namespace
+
+Comparison compare_runs(const std::vector<TraceLine>& failing,
+                        const std::vector<TraceLine>& passing, const Change& change) {
+  const auto [own, other] =
+      std::mismatch(failing.begin(), failing.end(), passing.begin(), passing.end());
+  Comparison::Part parting{"the two runs part here", own == failing.end() ? change.at : own->at};
+  if (other != passing.end()) parting.at = std::min(parting.at, other->at);
+  parting.lines = {"failing: " + (own == failing.end() ? "it ends" : say_line(*own)),
+                   "passing: " + (other == passing.end() ? "it ends" : say_line(*other))};
+  Comparison comparison{scenarios::printable_text("the nearest run that passes " + change.words),
+                        {parting}};
+  // Times and counters make most lines unique, so values count only if no words differ.
+  const TraceLines rest(own, failing.end());
+  Comparison::Part only = lines_only_in(rest, passing, scenarios::gist_of);
+  if (only.lines.empty()) only = lines_only_in(rest, passing, scenarios::printable_text);
+  if (!only.lines.empty()) comparison.parts.push_back(only);
+  return comparison;
+}
+
+std::string to_text(const Comparison& comparison) {
+  std::string text = fmt::format("  {}:\n", comparison.heading);
+  for (const Comparison::Part& part : comparison.parts) {
+    text += fmt::format("  {} {}\n", time_stamp(part.at), part.title);
+    for (const std::string& line : part.lines) text += fmt::format("      {}\n", line);
+  }
+  return text;
+}
+
+}  // namespace keelson::show

@@ -1,0 +1,33 @@
+// Searches for a stored failure whose own run passes.
+//
+// Such a run proves little: any edit of a program shifts its timing, and the same choices then make
+// another run. So the search takes turns with the run's neighbours, its script, variants of that
+// script, and plain seeds. Each kind gets as many runs as its stored rate calls for.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "tools/simulate/failures/new_runs.h"
+
+namespace keelson::simulate {
+
+struct SearchResult {
+  std::uint64_t runs = 0;
+  // This run has the stored failure. If no run has, it is the first that failed in another way.
+  std::optional<Job> failing = {};
+  // True if the runs would have shown the failure at its stored rate, in 99 of 100 searches.
+  bool is_conclusive = false;
+  // True if some run has met the stored faults, or, in a conclusive search, faults like them.
+  bool has_struck = false;
+};
+
+// `replayed` is the outcome of the file's own choices, with the faults that struck.
+SearchResult search_for_failure(OrderedRuns& runs, sim::Repro repro, const Outcome& replayed,
+                                std::uint64_t first_seed);
+
+// Returns the kind of runs in which the failure came most often, or null if it never came again.
+const std::pair<const std::string, sim::Rate>* best_rate_of(const sim::Repro& repro);
+
+}  // namespace keelson::simulate

@@ -1,0 +1,64 @@
+// Tested by tests/tools/test_lasting_failures.py.
+#include "tools/simulate/failures/new_runs.h"
+
+#include <algorithm>
+
+#include "scenarios/faults/fault_choices.h"
+#include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/this_program.h"
+
+namespace keelson::simulate {
+
+scenarios::Likeness likeness_to(const sim::Repro& recorded, const Outcome& outcome) {
+  if (!outcome.failure) return scenarios::Likeness::different;
+  const bool is_former = recorded.rules.empty() && is_scenario_file(recorded.scenario);
+  const auto compare = is_former ? scenarios::likeness_to_former : scenarios::likeness_of;
+  scenarios::Likeness best = compare(recorded.fingerprint, outcome.failure->fingerprint);
+  if (!outcome.findings) return best;
+  for (const auto& [fingerprint, test] : outcome.findings->failures) {
+    best = std::max(best, compare(recorded.fingerprint, fingerprint));
+  }
+  return std::max(best, compare(recorded.fingerprint, outcome.findings->fingerprint_of_command));
+}
+
+// A shrunk run is far cheaper than one with all its noise, hence the high floor of the limit.
+NewRuns::NewRuns(const sim::Repro& repro, const Outcome& replayed)
+    : repro_(repro),
+      times_(times_beyond(replayed, 60'000)),
+      is_of_command_(replayed.findings.has_value()) {}
+
+Job NewRuns::plain(std::uint64_t seed) const {
+  return {.scenario = repro_.scenario, .seed = seed, .times = times_};
+}
+
+Job NewRuns::scripted(const sim::Script& script, std::uint64_t seed) const {
+  Job job = plain(seed);
+  job.played = script;
+  return job;
+}
+
+Job NewRuns::neighbour(std::uint64_t seed) const {
+  scenarios::Neighbour near = scenarios::draw_neighbour(repro_.choices, seed);
+  Job job = scripted(repro_.played, seed);
+  job.fixed = std::move(near.fixed);
+  job.redraw = std::move(near.redraw);
+  return job;
+}
+
+Job NewRuns::of_kind(std::string_view kind, std::uint64_t seed) const {
+  if (kind == kScriptRuns) return scripted(repro_.script, seed);
+  return kind == kNeighbourRuns ? neighbour(seed) : plain(seed);
+}
+
+sim::Rate NewRuns::measure(OrderedRuns& runs, const OrderedRuns::Jobs& jobs,
+                           const std::function<bool(sim::Rate)>& goes_on) const {
+  sim::Rate rate;
+  runs.run(jobs, [&](std::size_t, const Outcome& outcome) {
+    ++rate.runs;
+    if (likeness_to(repro_, outcome) == scenarios::Likeness::same) ++rate.failed;
+    return goes_on(rate);
+  });
+  return rate;
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,138 @@
+// Tested by tests/tools/test_lasting_failures.py and keelson_sim_test.py.
+#include "tools/simulate/failures/shrinking.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "scenarios/faults/fault_choices.h"
+#include "tools/files.h"
+#include "tools/simulate/failures/passing_run.h"
+#include "tools/simulate/failures/script_tuning.h"
+#include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/worker.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+// A phase ends, at the latest, when this percentage of the budget is spent.
+constexpr std::int64_t kEndOfFirstShrinking = 35;
+constexpr std::int64_t kEndOfShrinkingWithoutScript = 65;
+constexpr std::int64_t kEndOfEdits = 80;
+constexpr std::int64_t kEndOfPassingRun = 85;
+
+// The seeds that have chosen a script would flatter it, so others measure it.
+constexpr std::uint64_t kFirstSeedOfRates = 1'000'001;
+constexpr std::uint64_t kRunsOfRate = 20;
+constexpr std::uint64_t kRunsOfLowRate = 60;
+
+class Shrinking {
+ public:
+  Shrinking(OrderedRuns& runs, const Outcome& failing, const ShrinkSettings& settings,
+            std::int64_t budget_ms, const std::string& out_file)
+      : runs_(runs),
+        trials_(runs, failing, settings.on_fewer_faults),
+        budget_ms_(budget_ms),
+        out_file_(out_file),
+        shrunk_{failing, failing} {}
+
+  Result<Shrunk> run() {
+    sim::Repro& repro = shrunk_.repro;
+    const scenarios::ScriptRecord& record = shrunk_.outcome.script;
+    sim::Script script;
+    if (is_scenario_file(shrunk_.failing.scenario)) {
+      TRY(shrink_choices(kEndOfFirstShrinking));
+      // A race has a script only when few of its stops are left.
+      if (record.drafts.empty()) TRY(shrink_choices(kEndOfShrinkingWithoutScript));
+      allow(kEndOfEdits);
+      if (!record.drafts.empty()) script = tune_script(runs_, new_runs_, record);
+    }
+    TRY(shrink_choices(kEndOfEdits));
+    if (!script.empty() && !record.drafts.empty()) repro.script = script;
+    // Each run that is stuck takes its whole limit.
+    if (shrunk_.failing.failure->oracle != "stuck") {
+      runs_.set_budget(std::max(budget_ms_ * kEndOfPassingRun / 100, runs_.spent_ms() + 1));
+      repro.passes_with = find_passing_run(runs_, shrunk_.outcome);
+      measure_rates();
+    }
+    shrunk_.runs = runs_.count();
+    TRY(files::write(out_file_, sim::to_text(repro)));
+    return shrunk_;
+  }
+
+ private:
+  void allow(std::int64_t percent) { runs_.set_budget(budget_ms_ * percent / 100); }
+
+  Result<void> shrink_choices(std::int64_t until_percent) {
+    allow(until_percent);
+    if (is_minimal_ || runs_.is_over()) return {};
+    Outcome& left = shrunk_.outcome;
+    const sim::ChoicesByStream choices =
+        sim::by_stream(sim::shrink(left.choices, trials_, scenarios::part_of_fault));
+    is_minimal_ = !runs_.is_over();
+    left = runs_.run_alone({.scenario = left.scenario,
+                            .seed = left.seed,
+                            .fixed = choices,
+                            .wants_choices = true,
+                            .wants_faults = true,
+                            .played = left.played});
+    if (!trials_.fails_as_demanded(left)) {
+      return Error{ErrorCode::corrupt, "the shrunk run does not fail again: not deterministic"};
+    }
+    shrunk_.repro = repro_of(left, sim::by_stream(left.choices), out_file_);
+    return {};
+  }
+
+  void measure_rates() {
+    runs_.set_activity("measuring how often it fails");
+    const sim::Repro& repro = shrunk_.repro;
+    allow(100);
+    const bool has_good_script = !repro.script.empty() && measure(kScriptRuns).percent() >= 50;
+    if (!has_good_script) (void)measure(kNeighbourRuns);
+    // The places of a race do not survive an edit, but its seeds search them all.
+    if (new_runs_.is_of_command() || repro.script.empty()) (void)measure(kPlainRuns);
+  }
+
+  sim::Rate measure(const char* kind) {
+    const bool is_patient = new_runs_.is_of_command() && kind == std::string_view(kPlainRuns);
+    const auto job = [&](std::size_t number) -> std::optional<Job> {
+      if (number == (is_patient ? kRunsOfLowRate : kRunsOfRate)) return std::nullopt;
+      return new_runs_.of_kind(kind, kFirstSeedOfRates + number);
+    };
+    const sim::Rate rate = new_runs_.measure(runs_, job, [](sim::Rate so_far) {
+      return so_far.runs < kRunsOfRate || so_far.failed < 2;
+    });
+    if (rate.runs > 0) shrunk_.repro.rates[kind] = rate;
+    return rate;
+  }
+
+  OrderedRuns& runs_;
+  WorkerTrials trials_;
+  const std::int64_t budget_ms_;
+  const std::string& out_file_;
+  Shrunk shrunk_;
+  const NewRuns new_runs_{shrunk_.repro, shrunk_.failing};
+  bool is_minimal_ = false;
+};
+
+}  // namespace
+
+Result<Shrunk> shrink_job(WorkerPool& pool, Job job, const ShrinkSettings& settings,
+                          const std::string& out_file) {
+  OrderedRuns runs(pool);
+  job.wants_choices = true;
+  const Outcome failing = runs.run_alone(job);
+  if (!failing.failure) {
+    return Error{ErrorCode::invalid_argument, "this run holds: there is nothing to shrink"};
+  }
+  if (failing.failure->oracle == "process") {
+    return Error{
+        ErrorCode::invalid_argument,
+        "this run ended its process, so its choices are unknown: " + failing.failure->message};
+  }
+  if (settings.on_failing) settings.on_failing(failing);
+  const std::int64_t budget_ms = settings.budget_ms * static_cast<std::int64_t>(pool.size());
+  return Shrinking(runs, failing, settings, budget_ms, out_file).run();
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,81 @@
+// Tested by tests/tools/test_lasting_failures.py.
+#include "tools/simulate/runs/ordered_runs.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace keelson::simulate {
+
+OrderedRuns::~OrderedRuns() {
+  erase_progress();
+  for (std::size_t worker = 0; worker < pool_.size(); ++worker) {
+    if (pool_.is_busy(worker)) pool_.abandon(worker);
+  }
+}
+
+void OrderedRuns::run(const Jobs& jobs, const Take& take) {
+  // A worker that has died reports no time, and the budget must still run out.
+  constexpr std::int64_t kNsOfDeadWorker = 100'000'000;
+  std::ranges::fill(numbers_, std::nullopt);
+  std::map<std::size_t, Outcome> done;
+  std::size_t given = 0;
+  bool has_more = true;
+  for (std::size_t next = 0; true;) {
+    has_more = has_more && !is_over();
+    for (std::size_t worker = 0; worker < pool_.size() && has_more; ++worker) {
+      if (pool_.is_busy(worker)) continue;
+      std::optional<Job> job = jobs(given);
+      has_more = job.has_value();
+      if (!job) break;
+      pool_.begin(worker, *std::move(job));
+      numbers_[worker] = given++;
+    }
+    if (next == given && !has_more) return;
+    (void)pool_.wait(200, [&](std::size_t worker, Outcome outcome) {
+      ++count_;
+      const bool has_died = outcome.failure && outcome.failure->oracle == "process";
+      spent_ns_ += has_died ? kNsOfDeadWorker : outcome.processor_ns;
+      if (numbers_[worker]) done.emplace(*numbers_[worker], std::move(outcome));
+    });
+    show_progress();
+    for (; done.contains(next); ++next) {
+      if (!take(next, std::move(done.extract(next).mapped()))) return;
+    }
+  }
+}
+
+Outcome OrderedRuns::run_alone(const Job& job) {
+  const std::int64_t budget_ms = std::exchange(budget_ms_, INT64_MAX);
+  Outcome result;
+  run([&](std::size_t number) { return number == 0 ? std::optional(job) : std::nullopt; },
+      [&](std::size_t, Outcome outcome) {
+        result = std::move(outcome);
+        return false;
+      });
+  spent_ns_ -= result.processor_ns;
+  --count_;
+  budget_ms_ = budget_ms;
+  return result;
+}
+
+void OrderedRuns::erase_progress() const {
+  if (!activity_.empty() && isatty(STDERR_FILENO) == 1) fmt::print(stderr, "\r\033[K");
+}
+
+// A terminal has one line that is rewritten. A log gets a new line now and then.
+void OrderedRuns::show_progress() {
+  using namespace std::chrono_literals;
+  const bool rewrites = isatty(STDERR_FILENO) == 1;
+  const auto now = std::chrono::steady_clock::now();
+  if (activity_.empty() || now - last_shown_ < (rewrites ? 200ms : 60'000ms)) return;
+  last_shown_ = now;
+  erase_progress();
+  fmt::print(stderr, "{}: {} runs in {} processor seconds{}", activity_, count_, spent_ms() / 1000,
+             rewrites ? "" : "\n");
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,55 @@
+// OrderedRuns: runs a row of jobs on all workers, and hands their outcomes back in the row's order.
+// A result thus does not depend on the number of workers. The budget counts processor time, so a
+// busy host gets as far as an idle one.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/simulate/workers/worker_pool.h"
+
+namespace keelson::simulate {
+
+class OrderedRuns {
+ public:
+  // REQUIRES: no worker is busy, and only this object uses the pool while it exists.
+  explicit OrderedRuns(WorkerPool& pool) : pool_(pool), numbers_(pool.size()) {}
+  ~OrderedRuns();
+  OrderedRuns(const OrderedRuns&) = delete;
+  OrderedRuns& operator=(const OrderedRuns&) = delete;
+
+  // No job begins once all runs together, since the first, have taken this long.
+  void set_budget(std::int64_t ms) { budget_ms_ = ms; }
+  std::int64_t spent_ms() const { return spent_ns_ / 1'000'000; }
+  bool is_over() const { return spent_ms() >= budget_ms_; }
+  std::uint64_t count() const { return count_; }
+
+  // It is asked for job 0, 1, ... until it has none. Some jobs are asked for ahead, and in vain.
+  using Jobs = std::function<std::optional<Job>(std::size_t number)>;
+  // It returns false to end the row.
+  using Take = std::function<bool(std::size_t number, Outcome outcome)>;
+  void run(const Jobs& jobs, const Take& take);
+  // Runs the job outside the budget.
+  Outcome run_alone(const Job& job);
+
+  // These words begin the line of progress on stderr. Without them there is no such line.
+  void set_activity(std::string words) { activity_ = std::move(words); }
+  void erase_progress() const;
+
+ private:
+  void show_progress();
+
+  WorkerPool& pool_;
+  std::vector<std::optional<std::size_t>> numbers_;  // By worker. A job of an ended row has none.
+  std::int64_t budget_ms_ = 0;
+  std::int64_t spent_ns_ = 0;
+  std::uint64_t count_ = 0;
+  std::string activity_;
+  std::chrono::steady_clock::time_point last_shown_ = std::chrono::steady_clock::now();
+};
+
+}  // namespace keelson::simulate
