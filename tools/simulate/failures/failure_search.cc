@@ -76,7 +76,6 @@ class FailureSearch {
       return take(turns_[number], outcome);
     });
     result_.is_conclusive = is_conclusive();
-    result_.has_struck |= result_.is_conclusive && !repro_.faults.empty();
     return result_;
   }
 
@@ -97,7 +96,8 @@ class FailureSearch {
     if (kind == kPlainRuns && new_runs_.is_of_command()) return 2 * kManyRuns;
     const bool is_blind =
         best_rate_of(repro_) == nullptr || (has_missed_faults_ && kind != kNeighbourRuns);
-    return is_blind ? kManyRuns : kFewRuns;
+    if (is_blind) return kManyRuns;
+    return kind == kVariantRuns ? kLeastRatedRuns : kFewRuns;
   }
 
   Job job_of(const Turn& turn) const {

@@ -18,9 +18,9 @@ struct SearchResult {
   // This run has the stored failure. If no run has, it is the first that failed in another way.
   std::optional<Job> failing = {};
   // True if the runs would have shown the failure at its stored rate, in 99 of 100 searches.
+  // They may have had faults like the stored ones, at other sites.
   bool is_conclusive = false;
-  // True if some run has met the stored faults, or, in a conclusive search, faults like them.
-  bool has_struck = false;
+  bool has_struck = false;  // True if some run has met all the stored faults.
 };
 
 // `replayed` is the outcome of the file's own choices, with the faults that struck.

@@ -21,7 +21,6 @@ constexpr std::uint64_t kGoodScore = 10;
 constexpr std::uint64_t kSureRow = 8;  // So many failures without a pass get the full score.
 constexpr std::uint64_t kLeastTarget =
     3;  // A variant gets at most four seeds for its first failure.
-constexpr std::size_t kLinesOfShortScript = 3;
 constexpr int kRandomVariants = 12;
 
 class ScriptTuner {

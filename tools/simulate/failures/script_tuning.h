@@ -8,6 +8,8 @@
 
 namespace keelson::simulate {
 
+inline constexpr std::size_t kLinesOfShortScript = 3;
+
 // Stops when no edit helps, or the budget of `runs` is spent. REQUIRES: the record has a draft.
 sim::Script tune_script(OrderedRuns& runs, const NewRuns& new_runs,
                         const scenarios::ScriptRecord& record);

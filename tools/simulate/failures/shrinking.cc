@@ -17,7 +17,7 @@ namespace {
 
 // A phase ends, at the latest, when this percentage of the budget is spent.
 constexpr std::int64_t kEndOfFirstShrinking = 35;
-constexpr std::int64_t kEndOfShrinkingWithoutScript = 65;
+constexpr std::int64_t kEndOfLongShrinking = 60;
 constexpr std::int64_t kEndOfEdits = 80;
 constexpr std::int64_t kEndOfPassingRun = 85;
 
@@ -42,8 +42,10 @@ class Shrinking {
     sim::Script script;
     if (is_scenario_file(shrunk_.failing.scenario)) {
       TRY(shrink_choices(kEndOfFirstShrinking));
-      // A race has a script only when few of its stops are left.
-      if (record.drafts.empty()) TRY(shrink_choices(kEndOfShrinkingWithoutScript));
+      // Dropping a fault takes one run here, and several in a script.
+      if (record.drafts.empty() || record.drafts.front().size() > kLinesOfShortScript) {
+        TRY(shrink_choices(kEndOfLongShrinking));
+      }
       allow(kEndOfEdits);
       if (!record.drafts.empty()) script = tune_script(runs_, new_runs_, record);
     }

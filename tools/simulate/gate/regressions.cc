@@ -79,7 +79,7 @@ std::string say_not_found(const Regression& regression, const sim::Repro& repro)
     return text + ", but the gate could not tell from these runs; raise --search";
   }
   if (regression.missed_faults.empty()) return text;
-  return text + fmt::format("; faults like '{}' were tried in its place",
+  return text + fmt::format("; '{}' can no longer strike, so faults like it were tried",
                             regression.missed_faults.front());
 }
 
@@ -146,7 +146,9 @@ class RegressionRuns {
     if (result.failing) {
       return store_anew(runs, *result.failing, repro, settings_.out_directory, regression);
     }
-    regression.has_struck_in_search = result.has_struck;
+    regression.has_struck_in_search =
+        result.has_struck || (result.is_conclusive && !repro.faults.empty());
+    if (result.has_struck) regression.missed_faults.clear();
     regression.is_undecided = !result.is_conclusive;
     // The accepted failure may be the stored one, which no run would then report.
     if (!regression.is_accepted) regression.answer = say_not_found(regression, repro);

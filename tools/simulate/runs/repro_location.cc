@@ -66,8 +66,10 @@ std::vector<fs::path> places_of(const fs::path& named, const std::string& locati
   if (const Result<std::string> text = files::read(located)) {
     // After a move into another checkout, the location can still lead to the first one.
     places = places_in_trees(named, possible_trees(folder, located));
-    std::erase_if(places,
-                  [&](const fs::path& each) { return files::read(each).value_or("") != *text; });
+    std::erase_if(places, [&](const fs::path& each) {
+      const auto own = files::read(each);
+      return !own || *own != *text;
+    });
     places.push_back(located);
   }
   std::ranges::copy(places_in_trees(named, possible_trees(folder, named)),
