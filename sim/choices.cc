@@ -137,6 +137,7 @@ void Choices::rewind() {
 }
 
 void Choices::draw_anew() {
+  CHECK(redraw_.has_value());
   seed_ = redraw_->seed;
   redraw_.reset();
   replaying_ = false;

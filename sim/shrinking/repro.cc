@@ -197,6 +197,7 @@ std::string to_text(const Repro& repro) {
     for (const std::string& value : *list) append_header(text, name, value);
   }
   for (const auto& [name, rate] : repro.rates) {
+    CHECK(rate.failed <= rate.runs);
     append_header(text, "rate", fmt::format("{} {}/{}", name, rate.failed, rate.runs));
   }
   for (const auto& [stream, choices] : repro.passes_with) {

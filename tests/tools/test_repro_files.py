@@ -23,7 +23,7 @@ def record(programs, tree, scenario, out):
 
 @pytest.mark.parametrize("scenario", [COMMAND, ["--", "sh", "TREE/test.sh"], ["--folder", "TREE", *COMMAND],
                                       ["my.toml"], ["TREE/my.toml"]], ids=" ".join)
-@pytest.mark.parametrize("out, kept_in", [(".", "."), ("found", "found"), (".", "tests/stored"), ("out/gate", "."),
+@pytest.mark.parametrize("out, kept_in", [(".", "."), ("found", "found"), (".", "checks/stored"), ("out/gate", "."),
                                           ("../found", ".")])
 def test_a_file_tests_the_checkout_that_it_lies_in(programs, tmp_path, scenario, out, kept_in):
     first, second = tmp_path / "app", tmp_path / "app branch"
