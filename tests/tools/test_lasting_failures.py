@@ -110,7 +110,7 @@ def test_a_file_of_an_earlier_release_is_searched_for(edited, lacks, is_fixed):
 
 def test_a_built_in_scenario_is_searched_near_its_stored_run(programs, tmp_path):
     sim = CommandLine(programs, tmp_path)
-    sim("shrink", "canary", "--seed", "10", "--out", "my.repro")
+    assert re.search(r"passing: .*giver>left", sim("shrink", "canary", "--seed", "10", "--out", "my.repro").stdout)
     text = (tmp_path / "my.repro").read_text()
     (tmp_path / "my.repro").write_text(re.sub(r"\d+\n$", lambda delay: f"{int(delay[0]) - 100}\n", text))
     assert "still there: found again" in sim("replay", "my.repro", "--search", "2m", expect=1).stdout

@@ -29,8 +29,10 @@ std::string say_line(const TraceLine& line) {
 // Returns the first log line of each key that `passing` lacks.
 Comparison::Part lines_only_in(TraceLines failing, TraceLines passing,
                                std::string (*key_of)(std::string_view)) {
-  std::set<std::string> seen;
-  for (const TraceLine& line : passing) seen.insert(key_of(line.text));
+  std::set<std::string> seen = {""};
+  for (const TraceLine& line : passing) {
+    if (line.is_log) seen.insert(key_of(line.text));
+  }
   Comparison::Part part{"only the failure prints these lines"};
   std::vector<std::string>& lines = part.lines;
   for (const TraceLine& line : failing) {
@@ -48,14 +50,16 @@ Comparison::Part lines_only_in(TraceLines failing, TraceLines passing,
 }  // namespace
 
 Comparison compare_runs(const std::vector<TraceLine>& failing,
-                        const std::vector<TraceLine>& passing, const Change& change) {
+                        const std::vector<TraceLine>& passing, const std::string& change) {
   const auto [own, other] =
       std::mismatch(failing.begin(), failing.end(), passing.begin(), passing.end());
-  Comparison::Part parting{"the two runs part here", own == failing.end() ? change.at : own->at};
+  Comparison::Part parting{"the two runs part here", INT64_MAX};
+  if (own != failing.end()) parting.at = own->at;
   if (other != passing.end()) parting.at = std::min(parting.at, other->at);
+  if (parting.at == INT64_MAX) parting.at = failing.empty() ? 0 : failing.back().at;
   parting.lines = {"failing: " + (own == failing.end() ? "it ends" : say_line(*own)),
                    "passing: " + (other == passing.end() ? "it ends" : say_line(*other))};
-  Comparison comparison{scenarios::printable_text("the nearest run that passes " + change.words),
+  Comparison comparison{scenarios::printable_text("the nearest run that passes " + change),
                         {parting}};
   // Times and counters make most lines unique, so values count only if no words differ.
   const TraceLines rest(own, failing.end());

@@ -16,12 +16,6 @@ struct TraceLine {
   bool operator==(const TraceLine&) const = default;
 };
 
-// The passing run differs from the failing one in this.
-struct Change {
-  std::string words;  // "lacks one fault".
-  std::int64_t at = 0;
-};
-
 struct Comparison {
   struct Part {
     std::string title;
@@ -32,9 +26,10 @@ struct Comparison {
   std::vector<Part> parts = {};
 };
 
-// Shows where the runs part, and the log lines that only the failure has.
+// Shows where the runs part, and the log lines that only the failure has. `change` says how
+// the passing run differs, such as "lacks one fault".
 Comparison compare_runs(const std::vector<TraceLine>& failing,
-                        const std::vector<TraceLine>& passing, const Change& change);
+                        const std::vector<TraceLine>& passing, const std::string& change);
 
 std::string to_text(const Comparison& comparison);
 

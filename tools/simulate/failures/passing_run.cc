@@ -52,17 +52,11 @@ bool has_passed(const Outcome& outcome) {
   return !outcome.failure || (outcome.findings && outcome.findings->seeds_failing_anyway > 0);
 }
 
-show::Change say_change(const sim::Repro& repro, const Outcome& failing) {
-  const auto& [stream, changed] = *repro.passes_with.begin();
-  for (const sim::DrawnChoice& each : failing.choices) {
-    if (each.stream != stream || each.choice.nth != changed.front().nth) continue;
-    if (scenarios::causes_fault(each)) return {"lacks one fault", each.at.ns};
-    return {fmt::format("lacks the choice {} {} {}", stream, each.choice.nth, each.choice.value),
-            each.at.ns};
-  }
-  return {stream == scenarios::kScriptCutStream ? "lacks the last line of the script"
-                                                : "has another choice",
-          0};
+std::string say_change(const sim::ChoicesByStream& changes) {
+  const auto& [stream, changed] = *changes.begin();
+  if (stream == scenarios::kScriptCutStream) return "lacks the last line of the script";
+  if (scenarios::causes_fault({stream, changed.front(), {}})) return "lacks one fault";
+  return fmt::format("lacks the choice {} {}", stream, changed.front().nth);
 }
 
 }  // namespace
@@ -92,7 +86,6 @@ std::optional<show::Comparison> compare_with_passing_run(const sim::Repro& repro
   Job job{.scenario = repro.scenario,
           .seed = repro.seed,
           .fixed = repro.choices,
-          .wants_choices = true,
           .played = repro.played,
           .wants_lines = true};
   const Outcome failing = run_one(pool, job);
@@ -100,7 +93,7 @@ std::optional<show::Comparison> compare_with_passing_run(const sim::Repro& repro
   job.fixed = with_changes(repro.choices, repro.passes_with);
   const Outcome passing = run_one(pool, job);
   if (!has_passed(passing)) return std::nullopt;
-  return show::compare_runs(failing.lines, passing.lines, say_change(repro, failing));
+  return show::compare_runs(failing.lines, passing.lines, say_change(repro.passes_with));
 }
 
 }  // namespace keelson::simulate

@@ -47,7 +47,7 @@ class ScriptTuner {
 
   void shorten_to(std::size_t lines) {
     while (score_ > 0 && best_.lines.size() > lines &&
-           take_first(programs::shorter_scripts(best_), score_)) {
+           take_first(programs::shorter_scripts(best_), std::min(score_, kSeedsOfTuning - 1))) {
     }
   }
 

@@ -28,7 +28,7 @@ struct Job {
   // If set, the outcome has only a diagnosis of the seed's failure with this fingerprint.
   std::string diagnoses = {};
   sim::Script played = {};   // Unless it is empty, it replaces the storm of a scenario file.
-  bool wants_lines = false;  // The outcome is to have the logs, faults and notes of the trace.
+  bool wants_lines = false;  // The outcome is to have the trace, without system calls.
 };
 
 // Without an end of line.

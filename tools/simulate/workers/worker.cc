@@ -19,6 +19,7 @@
 #include "sim/shrinking/repro.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/files.h"
+#include "tools/show/timeline.h"
 #include "tools/simulate/crashes/crashes.h"
 #include "tools/simulate/runs/repro_location.h"
 #include "tools/simulate/this_program.h"
@@ -146,15 +147,20 @@ struct AnswerTo {
   StruckFaults faults = {};
   std::vector<show::TraceLine> lines = {};
   const std::int64_t processor_ns_before = processor_ns_so_far();
+  const bool is_of_file = is_scenario_file(job.scenario);
 
-  bool lists_faults() const {
-    return (job.wants_faults || !job.repro_path.empty()) && is_scenario_file(job.scenario);
-  }
+  bool lists_faults() const { return (job.wants_faults || !job.repro_path.empty()) && is_of_file; }
 
   void hear(const sim::TraceEvent& event) {
     if (!job.wants_lines) return faults.hear(event);
-    lines.push_back({event.at.ns, std::string(event.machine_name), std::string(event.detail),
-                     event.kind == sim::Kind::log});
+    // A long run has millions of messages, and its faults and logs must do.
+    constexpr std::size_t kLinesWithMessages = 100'000;
+    const bool is_rare = event.kind == sim::Kind::log || event.kind == sim::Kind::note;
+    if (!is_rare && (event.kind == sim::Kind::call || lines.size() > kLinesWithMessages)) return;
+    const bool is_printed =
+        event.kind == sim::Kind::log && (!is_of_file || show::program_in(event.component));
+    lines.push_back(
+        {event.at.ns, std::string(event.machine_name), std::string(event.detail), is_printed});
   }
 
   void give(Outcome outcome) const {
@@ -256,6 +262,7 @@ int run_worker() {
     if (answer.lists_faults() || job->wants_lines) {
       options.listener = [&answer](const sim::TraceEvent& event) { answer.hear(event); };
     }
+    if (job->wants_lines) options.detail = sim::Trace::Detail::all;
     const OnEnd give = [&answer](const Outcome& outcome) { answer.give(outcome); };
     give(job->diagnoses.empty() ? run_seed(*scenario, *job, choices, options, give, job->times)
                                 : diagnose(*scenario, *job, give));
