@@ -148,7 +148,7 @@ class Exchange {
   void end(const api::HttpResponse* reply);
 
   const std::uint64_t number;
-  std::uint64_t first_try = number;  // As in Opportunity.
+  std::uint64_t first_try = number;  // See Opportunity.
   const Call& call;
   Connection& connection;  // It also outlives the body of the reply.
 

@@ -30,7 +30,7 @@ class LaggingCounts {
   };
   struct History {
     std::deque<Sample> samples;  // The oldest is first.
-    Counts reported;             // What the last true replies said.
+    Counts reported;             // The last true replies had these.
   };
 
   static Counts counts_in(const api::HttpResponse& reply);

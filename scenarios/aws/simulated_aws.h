@@ -30,7 +30,7 @@ struct SimulatedAwsOptions {
   std::function<bool()> is_calm;        // No fault strikes while it returns true.
   aws_faults::LayerOptions layer = {};  // Its node and its rates are set here.
   std::set<std::uint16_t> ports = {};   // It also listens on these.
-  bool spares_resources = false;        // As in AwsSettings.
+  bool spares_resources = false;        // See AwsSettings.
   // If set, all ports also speak HTTPS. It outlives the service.
   const CertificateAuthority* authority = nullptr;
   std::string ip_address = {};

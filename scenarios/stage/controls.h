@@ -24,9 +24,9 @@ inline std::uint64_t given_choice(sim::Choices& choices, const char* stream, std
 inline constexpr const char* kControlStruck = "controls that struck";
 
 struct Control {
-  std::string name;          // As a scenario file has it: "lost_data".
+  std::string name;          // A scenario file uses it: "lost_data".
   std::string damage;        // A clause that can follow "if": "all data were lost".
-  std::string advice;        // What a scenario that does not notice it lacks.
+  std::string advice;        // It says what to add to a scenario that is blind to it.
   bool restarts = false;     // It tests nothing unless the servers come back.
   std::string machine = {};  // Empty: it strikes all servers.
   std::string excuse = {};   // If set, the blind spot is intended for this reason.

@@ -35,7 +35,7 @@ struct Coverage {
 struct Diagnosis {
   std::string text = {};
   std::int64_t delay_ns = 0;  // If not 0, a delay this long is all that the failure needs.
-  // What AWS did that the failure may need. Further runs shorten this list.
+  // The failure may need these faults of AWS. Further runs shorten this list.
   std::vector<std::string> suspects = {};
 };
 

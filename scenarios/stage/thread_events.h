@@ -19,7 +19,7 @@ struct ThreadAtLine {
 
 // A thread stood at one place while another went on.
 struct Race {
-  std::uint32_t machine = 0;  // As Machine::index().
+  std::uint32_t machine = 0;  // It is Machine::index().
   ThreadAtLine stood;
   sim::Duration length = {};
   std::optional<ThreadAtLine> ran = {};

@@ -33,7 +33,7 @@ struct AwsSettings {
     std::string name;
     std::vector<std::string> queues = {};  // These are subscribed to it.
   };
-  // What a replaced LocalStack runs when it starts.
+  // A replaced LocalStack runs these when it starts.
   struct Initialization {
     std::vector<std::string> scripts = {};          // Their paths, in the order in which they run.
     std::map<std::string, std::string> files = {};  // All that its container mounts, by path.

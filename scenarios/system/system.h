@@ -156,7 +156,7 @@ struct StoreRequests {
   bool uses_grpc = false;                          // etcd: and not the JSON gateway.
   std::optional<std::uint32_t> read_percent = {};  // kv and register. Default: four in nine.
   bool has_default_sessions = false;
-  bool has_former_rules = false;  // As in System.
+  bool has_former_rules = false;  // See System.
 };
 
 // It asks in one of three ways: by its command (the program of `host`), `request` or `store`.

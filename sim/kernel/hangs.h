@@ -1,4 +1,4 @@
-// What a scenario can learn about the threads of a machine that does not get on.
+// Tells a scenario about the threads of a machine that does not get on.
 #pragma once
 
 #include <cstdint>
@@ -40,7 +40,7 @@ enum class Runtime : std::uint8_t { native, go, java, python };
 
 struct ProcessState {
   int id = 0;
-  std::string program;  // As Program::name.
+  std::string program;  // It is Program::name.
   std::string executable;
   std::string command_line;  // Each argument ends with a zero byte.
   Runtime runtime = Runtime::native;

@@ -31,7 +31,7 @@ using Offsets = std::vector<std::uint64_t>;  // They count bytes of a CodeFile.
 // The views are valid until the thread suspends.
 struct WatchedThread {
   sim::Machine& machine;
-  std::string_view program;  // As Program::name.
+  std::string_view program;  // It is Program::name.
   CallingProcess process;
   int id = 0;
   std::size_t threads_of_process = 0;
@@ -77,7 +77,7 @@ class Visit {
   std::uint64_t offset = 0;
 };
 
-// What an agent says about a place.
+// An agent describes a place like this.
 struct AgentPlace {
   SourceLine line;
   std::string part;       // Tells the places of one line apart.

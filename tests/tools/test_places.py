@@ -10,7 +10,7 @@ from tests.tools.race_support import failed_seed, project_with_bugs  # noqa: F40
 
 pytestmark = NEEDS_X86
 PLAIN = "cc -g -pthread bugs.c -o bugs"
-# How a program is built and run, and what the report must say.
+# Each row builds a program, runs it, and has the words that the report must say.
 KINDS = {
     "optimised": ("cc -g -O2 -pthread bugs.c -o bugs", "./bugs two_locks", r"bugs.c:\d+: \*to = \*to \+ 1;"),
     "clang": ("clang -g -O1 -pthread bugs.c -o bugs", "./bugs two_locks", r"bugs.c:\d+: \*to = \*to \+ 1;"),

@@ -16,7 +16,7 @@ namespace {
 
 using TraceLines = std::span<const TraceLine>;
 
-// Of more lines than twice this, the first are nearest to the cause, and the last to the failure.
+// A long list keeps its first lines, which are near the cause, and its last, near the failure.
 constexpr std::ptrdiff_t kLinesAtEachEnd = 5;
 constexpr std::size_t kBytesOfLine = 200;
 

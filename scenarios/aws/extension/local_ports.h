@@ -31,7 +31,7 @@ class LocalPorts final : public packaged::PortForwarding {
 
  private:
   std::set<std::uint16_t> candidates_;
-  std::map<std::uint16_t, bool> is_forwarded_;  // What the baseline has learnt.
+  std::map<std::uint16_t, bool> is_forwarded_;  // The baseline has learnt this.
 
   // These belong to the present run.
   const sim::World* world_ = nullptr;

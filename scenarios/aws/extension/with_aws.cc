@@ -30,7 +30,7 @@ constexpr std::pair<const char*, std::string_view> kMocks[] = {{"moto", "/moto/c
                                                                {"MSW", "/node_modules/msw/lib/"},
                                                                {"WebMock", "/lib/webmock/"}};
 
-// What the machines' kernels report to. It lasts over all runs.
+// The machines' kernels report to this. It lasts over all runs.
 struct Surroundings {
   scenarios::CertificateAuthority authority;
   std::map<std::string, std::shared_ptr<LocalPorts>> local_ports;  // By machine.

@@ -1,4 +1,4 @@
-// What S3 may answer about a bucket with four keys.
+// Models S3's answers about a bucket with four keys.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// What SQS and SNS may answer about a queue, and a topic that feeds it.
+// Models the answers of SQS and SNS about a queue, and a topic that feeds it.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// What DynamoDB may answer about a table with four keys and a global index.
+// Models DynamoDB's answers about a table with four keys and a global index.
 #pragma once
 
 #include <memory>

@@ -29,7 +29,7 @@ struct RaceRecord {
   std::vector<ThreadDelay> delays = {};
   std::set<std::uint64_t> struck = {};  // The numbers of the known places at which threads stood.
   std::uint64_t calls = 0;
-  std::string races = {};  // As SlowPlaces::explain_failure().
+  std::string races = {};  // See SlowPlaces::explain_failure().
 };
 
 class RaceSearch {

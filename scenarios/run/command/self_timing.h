@@ -25,7 +25,7 @@
 
 namespace keelson::programs {
 
-// What the tries of the baseline have shown.
+// Holds the results of the baseline's tries.
 struct TimedSites {
   struct Site {
     std::uint64_t plain_reads = 0;  // The command had not ended after so many ordinary reads.

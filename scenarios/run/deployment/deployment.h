@@ -41,7 +41,7 @@ class Deployment {
 
   // True while the span of hold_faults() lasts.
   virtual bool are_faults_held() const { return false; }
-  // How long the system may take to answer after the storm.
+  // Returns how long the system may take to answer after the storm.
   virtual Duration time_to_recover() const { return system().answer_within; }
   // Returns null unless a storm has begun.
   virtual const AimedResets* aimed_resets() const { return nullptr; }

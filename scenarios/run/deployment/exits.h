@@ -33,7 +33,7 @@ struct ErrorExit {
   bool follows_fault = false;  // A fault has had an effect somewhere in the system.
 };
 
-// As reason_suffix(). If a program names its error and then says goodbye, it has both lines.
+// Works like reason_suffix(), but has both lines if a program names its error and then says bye.
 std::string cause_suffix(std::string_view last_words);
 
 // True if the output ends with an error of a connection, and has no failed assertion or panic.

@@ -47,7 +47,7 @@ class GoLines final : public LineTable {
   std::uint64_t paths_ = 0;
   std::uint64_t values_ = 0;
   std::vector<CodeFunction> functions_;
-  std::vector<std::uint64_t> records_;  // Where the fields after each function's entry begin.
+  std::vector<std::uint64_t> records_;  // The fields after each function's entry begin here.
   std::string_view root_;
 };
 

@@ -29,7 +29,7 @@ class ThreadHooks {
   virtual void after_call(Thread& /*thread*/) {}
   virtual void before_exec(Thread& /*thread*/, const std::string& /*executable*/,
                            std::vector<std::string>& /*arguments*/) {}
-  // As PlaceWatcher::on_computing().
+  // See PlaceWatcher::on_computing().
   virtual void on_computing(Thread& /*thread*/, Duration /*used*/) {}
 };
 

@@ -12,7 +12,7 @@ struct ControlResult {
   enum class Kind : std::uint8_t { noticed, blind, intended, undecided };
 
   std::string name;
-  std::string damage;  // As in Control.
+  std::string damage;  // See Control.
   Kind kind = Kind::undecided;
   // By kind: the promise that broke, what to add, the file's reason, or what went wrong.
   std::string detail = {};

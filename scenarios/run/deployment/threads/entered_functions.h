@@ -12,7 +12,7 @@ namespace keelson::programs {
 
 class EnteredFunctions {
  public:
-  // As PlaceWatcher::places_in().
+  // See PlaceWatcher::places_in().
   packaged::Offsets places_in(const packaged::MappedCode& code, const packaged::Offsets& running);
   // Returns false if the visit is only to an entry, and not to a place.
   bool on_visit(packaged::Visit& visit);

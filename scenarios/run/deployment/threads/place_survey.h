@@ -50,7 +50,7 @@ class PlaceSurvey final : public ScopedWatcher {
 
   KnownPlaces& known_;
   EnteredFunctions functions_;
-  std::map<int, std::size_t> threads_;                     // How many each process had last.
+  std::map<int, std::size_t> threads_;                     // Each process last had so many.
   std::map<int, std::deque<KnownPlaces::Place*>> recent_;  // Each thread's last new places.
 };
 

@@ -159,7 +159,7 @@ scenarios::Race RaceTracer::race_at(const std::string& place) const {
                             std::ranges::count_if(names_in_line(told.text), [&](const auto& each) {
                               return conflict < 2 && names.contains(each);
                             }));
-      // Of two accesses the first has raced. Of two guesses the last is nearer to the failure.
+      // The first of two accesses has raced. The last of two guesses is nearer to the failure.
       if (rank < best_rank || (rank == best_rank && conflict > 0)) continue;
       std::tie(best_rank, best, ran) = std::tuple(rank, &stop, told);
     }

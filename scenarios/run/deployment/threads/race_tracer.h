@@ -36,7 +36,7 @@ class RaceTracer final : public ScopedWatcher {
   // An agent's stop ends by itself.
   void end_stop(const packaged::WatchedThread& thread);
 
-  // As SlowPlaces::explain_failure().
+  // See SlowPlaces::explain_failure().
   std::string explain_failure();
 
   std::uint64_t round_for(const packaged::WatchedThread& thread) override;
