@@ -52,6 +52,11 @@ def test_a_race_is_found_and_named(project, kind):
     project.search(f"{command} fixed", seeds=3, expect=0)
 
 
+def test_the_waits_of_many_threads_under_one_lock_do_not_add_up_to_a_timeout(project):
+    project.build(PLAIN)
+    project.search("./bugs one_of_100 fixed", "--timeout", "2s", seeds=20, expect=0)
+
+
 def test_a_shrunk_race_has_two_lines_and_two_lanes(project):
     project.build(PLAIN)
     seed = failed_seed(project.search("./bugs two_stores"))

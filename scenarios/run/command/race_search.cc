@@ -14,6 +14,7 @@ std::string_view turns_of_styles(const KnownPlaces& known, const scenarios::Chan
   const bool has_threads = chances.count(ChanceKind::thread) > 0;
   if (known.count == 0) return has_threads ? "WWFATWFWA" : "ATA";
   if (!has_threads) return "PAT";
+  if (known.has_shared_arrays) return "WPFWWPFWPAT";
   if (!known.unreadable_files.empty() || known.of_user == 0) return "WPFATWP";
   if (known.has_agent) return "PPPPPTPPPAPPPPPPPTPPPAPWPPPPPPF";
   return "PPPPPTPPPAPPPPPPPTPPPAPPPPPPPPPTPPPAPPPPPPPPPPW";

@@ -70,7 +70,7 @@ wrap(fs, OPERATIONS, (site, operation, values) => {
 });
 
 wrap(Atomics, ATOMICS, (site, operation, values) => {
-  const span = ask(site, "");
+  const span = ask(site, "atomic");
   if (span > 0) wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, span);
   return operation(...values);
 });

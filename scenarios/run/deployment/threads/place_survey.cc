@@ -72,6 +72,7 @@ bool PlaceSurvey::wants_agent(const packaged::WatchedThread& thread) {
 
 std::optional<Duration> PlaceSurvey::on_agent(const packaged::WatchedThread& thread,
                                               const packaged::AgentPlace& place) {
+  known_.has_shared_arrays |= place.part.ends_with("atomic");
   const auto [known, is_new] = known_.of_agents.try_emplace(name_of_place(place));
   if (is_new)
     count(known->second, place.line.author, place.line.file.ends_with(".py") ? thread.id : 0);

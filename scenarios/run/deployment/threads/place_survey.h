@@ -25,7 +25,8 @@ struct KnownPlaces {
   std::uint64_t count = 0;
   std::uint64_t of_user = 0;
   std::set<std::string> unreadable_files;
-  bool has_agent = false;  // A process got one.
+  bool has_agent = false;          // A process got one.
+  bool has_shared_arrays = false;  // Node's threads use Atomics. Plain accesses are no places.
 };
 
 // Returns a name like "bank.py:14:return", which is fit for a stream of choices.

@@ -166,11 +166,13 @@ std::uint32_t SlowPlaces::rate_of_stop(Place& place, const packaged::WatchedThre
   if (plan_.threads == PlacePlan::Threads::half &&
       hash64("thread", plan_.salt + thread.id) % 2 == 0)
     return 1;
-  // Many long waits would add up to timeouts that no real computer causes.
+  // Many long waits would add up to timeouts that no real computer causes. Under a lock, even the
+  // waits of different threads add up.
   constexpr std::uint64_t kLastShortLevel = 3;
-  const Duration allowed = 60ms + Duration(context_.world.now().ns) / 8;
-  if (place.level > kLastShortLevel && stood_[{thread.machine.index(), thread.id}] > allowed)
-    return 1;
+  const Duration age(context_.world.now().ns);
+  const bool has_stood_enough =
+      stood_[{thread.machine.index(), thread.id}] > 60ms + age / 8 || any_stood_ > 250ms + age / 2;
+  if (place.level > kLastShortLevel && has_stood_enough) return 1;
   if (plan_.is_exclusive && last_stop_ != &place && context_.world.now() < stops_end_at_) return 1;
   return possible_rate(plan_.stops >> std::min<std::int64_t>(place.stood[thread.id] / 8ms, 32));
 }
@@ -185,7 +187,9 @@ Duration SlowPlaces::draw_stop(Place& place, const packaged::WatchedThread& thre
   const Duration length = std::chrono::microseconds(3 * (3 + choice) << 2 * (place.level - 1));
   place.stood[thread.id] += length;
   last_stop_ = &place;
+  const sim::TrueTime covered_until = std::max(stops_end_at_, context_.world.now());
   stops_end_at_ = std::max(stops_end_at_, context_.world.now() + length);
+  any_stood_ += stops_end_at_ - covered_until;
   stood_[{thread.machine.index(), thread.id}] += length;
   context_.world.ledger().injected("thread.preempt");
   context_.world.ledger().effective("thread.preempt");

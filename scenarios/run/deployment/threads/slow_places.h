@@ -77,6 +77,7 @@ class SlowPlaces final : public ScopedWatcher {
   std::map<std::pair<std::uint32_t, int>, Duration> stood_;  // By machine and thread.
   const Place* last_stop_ = nullptr;
   sim::TrueTime stops_end_at_;
+  Duration any_stood_ = {};  // Stops that overlap count once.
 };
 
 }  // namespace keelson::programs
