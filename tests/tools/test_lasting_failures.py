@@ -84,6 +84,13 @@ def test_the_gate_passes_after_the_fix(edited, name):
     assert re.search(r"not found in \d+ runs; it used to fail in \d+ %", said) and "could not tell" not in said
 
 
+def test_a_sure_script_does_not_settle_a_race_whose_plain_seeds_were_cut_short(edited):
+    sim = edited("race", BUGS["race"].fix)
+    path = sim.folder / STORED
+    path.write_text(re.sub(r"rate: seeds .*", "rate: seeds 1/1000", path.read_text()))
+    assert "could not tell" in sim("replay", STORED, "--search", "1", expect=None).stdout
+
+
 @pytest.mark.parametrize("edit", [{'"aimed_kill"': '"pause"'}, {"echo saved > /srv/state;": ""}])
 def test_a_fault_that_is_gone_can_no_longer_strike(edited, edit):
     assert "can no longer strike" in edited("truncated", edit)("replay", STORED, "--search", "2", expect=4).stdout

@@ -143,14 +143,14 @@ class FailureSearch {
            std::ranges::includes(kinds_of_faults(outcome.struck), kinds_of_faults(repro_.faults));
   }
 
-  // A rate was measured at the stored sites. Once those are gone, the other kinds must finish too.
+  // A rate was measured at the stored sites. Once those are gone, the plain seeds must finish too.
   bool is_conclusive() {
     const auto* const best = best_rate_of(repro_);
     if (best == nullptr || !has_struck_alike_ || done_[best->first] < runs_called_for(best->second))
       return false;
     const bool may_have_moved =
         new_runs_.is_of_command() || (has_missed_faults_ && !result_.has_struck);
-    return !may_have_moved || done_[kPlainRuns] >= kLeastRatedRuns;
+    return !may_have_moved || done_[kPlainRuns] >= runs_of_kind(kPlainRuns);
   }
 
   const sim::Repro& repro_;
