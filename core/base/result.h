@@ -5,10 +5,12 @@
 // death of a node is no value at all: its fibers unwind.
 #pragma once
 
+#include <new>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
-#include <variant>
+#include <variant>  // Programs that were written for earlier releases may rely on it.
 
 #include "core/base/check.h"
 
@@ -46,6 +48,9 @@ template <typename E>
   ::keelson::fail_without_value(text);
 }
 
+template <typename T, typename E>
+concept BothCopyable = std::is_copy_constructible_v<T> && std::is_copy_constructible_v<E>;
+
 // A value, or why there is none. `E` is another type than Error where a protocol has errors of its
 // own.
 template <typename T, typename E = Error>
@@ -54,33 +59,64 @@ class [[nodiscard]] Result {
   using Value = T;
 
   // These take references, because a parameter would be one more copy on the caller's stack.
-  Result(const T& value) : state_(std::in_place_index<0>, value) {}
-  Result(T&& value) : state_(std::in_place_index<0>, std::move(value)) {}
-  Result(const E& error) : state_(std::in_place_index<1>, error) {}
-  Result(E&& error) : state_(std::in_place_index<1>, std::move(error)) {}
+  Result(const T& value) : value_(value), has_value_(true) {}
+  Result(T&& value) : value_(std::move(value)), has_value_(true) {}
+  Result(const E& error) : error_(error), has_value_(false) {}
+  Result(E&& error) : error_(std::move(error)), has_value_(false) {}
   // Holds a T with its defaults, for a function that fills a large value in place.
-  explicit Result(std::in_place_t) : state_(std::in_place_index<0>) {}
+  explicit Result(std::in_place_t) : value_(), has_value_(true) {}
 
-  bool has_value() const { return state_.index() == 0; }
-  explicit operator bool() const { return has_value(); }
+  Result(const Result& other) requires BothCopyable<T, E> { construct_from(other); }
+  Result(Result&& other) noexcept { construct_from(std::move(other)); }
+  Result& operator=(const Result& other) requires BothCopyable<T, E> {
+    return *this = Result(other);
+  }
+  Result& operator=(Result&& other) noexcept {
+    if (this == &other) return *this;
+    destroy();
+    construct_from(std::move(other));
+    return *this;
+  }
+  ~Result() { destroy(); }
+
+  bool has_value() const { return has_value_; }
+  explicit operator bool() const { return has_value_; }
 
   // REQUIRES: has_value().
-  T& operator*() & { require_value(); return *std::get_if<0>(&state_); }
-  const T& operator*() const& { require_value(); return *std::get_if<0>(&state_); }
-  T&& operator*() && { require_value(); return std::move(*std::get_if<0>(&state_)); }
+  T& operator*() & { require_value(); return value_; }
+  const T& operator*() const& { require_value(); return value_; }
+  T&& operator*() && { require_value(); return std::move(value_); }
   T* operator->() { return &**this; }
   const T* operator->() const { return &**this; }
 
   // REQUIRES: !has_value().
-  const E& error() const& { CHECK(!has_value()); return *std::get_if<1>(&state_); }
-  E&& error() && { CHECK(!has_value()); return std::move(*std::get_if<1>(&state_)); }
+  const E& error() const& { CHECK(!has_value()); return error_; }
+  E&& error() && { CHECK(!has_value()); return std::move(error_); }
 
  private:
   void require_value() const {
-    if (!has_value()) [[unlikely]] ::keelson::fail_without_value(std::get_if<1>(&state_));
+    if (!has_value_) [[unlikely]] ::keelson::fail_without_value(&error_);
   }
 
-  std::variant<T, E> state_;
+  template <typename Other>
+  void construct_from(Other&& other) {
+    has_value_ = other.has_value_;
+    if (has_value_) {
+      new (&value_) T(std::forward<Other>(other).value_);
+    } else {
+      new (&error_) E(std::forward<Other>(other).error_);
+    }
+  }
+
+  void destroy() { has_value_ ? value_.~T() : error_.~E(); }
+
+  // A std::variant would make the compiler generate dozens of functions for each T. They would be
+  // a third of all functions in a typical file.
+  union {
+    std::remove_const_t<T> value_;
+    E error_;
+  };
+  bool has_value_;
 };
 
 template <typename E>
