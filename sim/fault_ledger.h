@@ -5,10 +5,10 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
-#include <utility>
 
 namespace keelson::sim {
 
@@ -17,6 +17,15 @@ class FaultLedger {
   struct Count {
     std::uint64_t injected = 0;
     std::uint64_t effective = 0;
+  };
+
+  // What the run's fault plans intended, so that a verdict can tell if nothing came of them.
+  struct Plans {
+    std::vector<std::string> machines;  // Those of the latest plan, by position.
+    // How often each planned fault has begun, by its name in the table of faults. It may be 0.
+    std::map<std::string_view, std::uint64_t> begun;
+    std::uint64_t made = 0;
+    std::uint64_t started = 0;
   };
 
   FaultLedger() = default;
@@ -28,6 +37,7 @@ class FaultLedger {
   void effective(std::string_view kind) { ++count_of(kind).effective; }
 
   const std::map<std::string_view, Count>& counts() const { return counts_; }
+  Plans& plans() { return plans_; }
 
  private:
   // A slow link counts a few kinds for every message, so a literal is found by its address.
@@ -40,6 +50,7 @@ class FaultLedger {
 
   std::map<std::string_view, Count> counts_;
   std::vector<std::pair<std::string_view, Count*>> literals_;
+  Plans plans_;
 };
 
 }  // namespace keelson::sim

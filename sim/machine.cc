@@ -121,6 +121,7 @@ void Machine::restart() {
     program(*incarnation.env);
     end_by(EndReason::returned, "");
   });
+  waits_to_begin_ = true;
   touch();
 }
 
@@ -135,6 +136,7 @@ void Machine::spawn(std::string name, Program body) {
   incarnation_->scheduler.spawn(std::move(name), [this, body = std::move(body)] {
     body(*incarnation_->env);
   });
+  waits_to_begin_ = true;
   touch();
 }
 
@@ -252,10 +254,12 @@ void Machine::touch() {
 void Machine::run() {
   CHECK(!in_turn_);
   touched_ = false;
+  waits_to_begin_ = false;
   if (!is_running()) return;
   Scheduler& scheduler = incarnation_->scheduler;
   if (scheduler.has_ready() && !paused_ && !waits_because_slow()) {
     in_turn_ = true;
+    has_run_ = true;
     world_.running_ = this;
     scheduler.run_ready();
     world_.running_ = nullptr;

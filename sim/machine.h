@@ -94,6 +94,10 @@ class Machine : public EventTarget {
   bool is_paused() const { return paused_; }
   // How often it was started.
   std::uint64_t incarnation() const { return starts_; }
+  // True once any of its fibers has had a turn.
+  bool has_run() const { return has_run_; }
+  // True if it got a program or a fiber, and the world has not run since.
+  bool waits_to_begin() const { return waits_to_begin_; }
   std::size_t fiber_count() const;
   const std::string& name() const { return name_; }
   // From 1, in the order of add_machine.
@@ -143,6 +147,8 @@ class Machine : public EventTarget {
   bool touched_ = false;  // In the world's list of machines to run.
   bool in_turn_ = false;  // run() is on the stack.
   bool paused_ = false;
+  bool has_run_ = false;
+  bool waits_to_begin_ = false;
   Duration slowness_{0};
   TrueTime busy_until_;
 

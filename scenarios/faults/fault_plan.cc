@@ -231,7 +231,9 @@ std::string describe(const FaultAction& action, const std::vector<std::string>& 
   return fmt::format("{}: {}", say(sim::TrueTime{action.at.count()}), phrase_of(fault, say));
 }
 
-std::string describe(const FaultPlan& plan) {
+std::string describe(const FaultPlan& plan) { return describe(plan, {}); }
+
+std::string describe(const FaultPlan& plan, const std::vector<std::string>& names) {
   const sim::LinkConditions& links = plan.conditions.links;
   const sim::DiskConditions& disks = plan.conditions.disks;
   std::string text = fmt::format(
@@ -241,10 +243,11 @@ std::string describe(const FaultPlan& plan) {
       disks.tail_per_million, say(disks.tail_unit));
   for (std::size_t node = 0; node < plan.conditions.clocks.size(); ++node) {
     const NodeClock& clock = plan.conditions.clocks[node];
-    text += fmt::format("n{}: clock drifts {} ppm, wall clock off by {}ms\n", node + 1,
+    text += fmt::format("{}: clock drifts {} ppm, wall clock off by {}ms\n",
+                        node < names.size() ? names[node] : fmt::format("n{}", node + 1),
                         clock.drift_ppm, clock.wall_offset_ms);
   }
-  for (const FaultAction& action : plan.actions) text += describe(action) + "\n";
+  for (const FaultAction& action : plan.actions) text += describe(action, names) + "\n";
   return text;
 }
 

@@ -132,6 +132,7 @@ struct FaultPlan {
 
 // Several lines.
 std::string describe(const FaultPlan& plan);
+std::string describe(const FaultPlan& plan, const std::vector<std::string>& names);
 
 // How a scenario shifts the draw towards what it is about.
 struct FaultProfile {
