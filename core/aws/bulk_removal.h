@@ -89,14 +89,14 @@ class IndependentChanges {
     auto sets = std::exchange(sets_, {});
     const auto execute_set = [&](std::size_t i) -> Result<void, Refusal> {
       for (std::vector<kv::Batch>& set = sets[i]; !set.empty();) {
-        TRY(const kv::BatchOutcome outcome, store.execute(merged(set), deadline()));
+        KEELSON_TRY(const kv::BatchOutcome outcome, store.execute(merged(set), deadline()));
         if (outcome.applied) break;
         drop_failed(set, outcome.failed_condition);
       }
       applied += sets[i].size();
       return {};
     };
-    TRY(for_each_at_once(scheduler, sets.size(), at_once, execute_set));
+    KEELSON_TRY(for_each_at_once(scheduler, sets.size(), at_once, execute_set));
     return applied;
   }
 
@@ -127,11 +127,11 @@ Result<bool, Refusal> execute_all(Scheduler& scheduler, ServiceStore<Refusal>& s
   bool have_held = true;
   const auto execute = [&](std::size_t i) -> Result<void, Refusal> {
     if (!have_held) return {};
-    TRY(const kv::BatchOutcome outcome, store.execute(std::move(batches[i]), deadline()));
+    KEELSON_TRY(const kv::BatchOutcome outcome, store.execute(std::move(batches[i]), deadline()));
     have_held = have_held && outcome.applied;
     return {};
   };
-  TRY(for_each_at_once(scheduler, batches.size(), kBatchesAtOnce, execute));
+  KEELSON_TRY(for_each_at_once(scheduler, batches.size(), kBatchesAtOnce, execute));
   return have_held;
 }
 
@@ -142,17 +142,17 @@ Result<void, Refusal> remove_range(Scheduler& scheduler, ServiceStore<Refusal>& 
   constexpr std::size_t kRowsRead = 256;
   constexpr std::size_t kValueBytesRead = 16 << 10;  // A longer value may have any size.
   while (range.from < range.to) {
-    TRY(kv::ScanReply reply, store.scan({.from = range.from,
-                                         .to = range.to,
-                                         .rows_limit = kRowsRead,
-                                         .value_octets = kValueBytesRead},
-                                        deadline()));
+    KEELSON_TRY(kv::ScanReply reply, store.scan({.from = range.from,
+                                                 .to = range.to,
+                                                 .rows_limit = kRowsRead,
+                                                 .value_octets = kValueBytesRead},
+                                                deadline()));
     Removals removals;
     for (kv::ScannedRow& row : reply.rows) {
       const std::size_t bytes = row.value.value.size();
       removals.add(std::move(row.key), bytes < kValueBytesRead ? bytes : kRemovedBytesMax);
     }
-    TRY(execute_all(scheduler, store, removals.take(), deadline));
+    KEELSON_TRY(execute_all(scheduler, store, removals.take(), deadline));
     range.from = std::move(reply.covered_to);
   }
   return {};

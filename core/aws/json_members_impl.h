@@ -63,7 +63,7 @@ Result<std::vector<Members>, Refusal> JsonMembers<Members, Refusal>::objects(
   if (found == nullptr) return all;
   if (!found->is_array()) return Members::wrong_type(name, "a list");
   for (const boost::json::value& element : found->get_array()) {
-    TRY(const Members members, of(element, "each element of " + std::string(name)));
+    KEELSON_TRY(const Members members, of(element, "each element of " + std::string(name)));
     all.push_back(members);
   }
   return all;

@@ -35,7 +35,7 @@ void append_number(Bytes& key, Number value) {
 // REQUIRES: `octets` begins with a whole number.
 template <std::unsigned_integral Number>
 Number read_number(BytesView octets) {
-  CHECK(octets.size() >= sizeof(Number));
+  KEELSON_CHECK(octets.size() >= sizeof(Number));
   Number value = 0;
   for (const char octet : octets.substr(0, sizeof value)) {
     value = static_cast<Number>(value << 8 | static_cast<unsigned char>(octet));

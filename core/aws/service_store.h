@@ -128,7 +128,7 @@ class RecordStore : public ServiceStore<Refusal> {
 
   // The record as it is now. Errors: the service's for a name that does not exist.
   Outcome<Record> read(const std::string& name, Deadline deadline) {
-    TRY(const auto found, this->get({key_of_(name)}, deadline));
+    KEELSON_TRY(const auto found, this->get({key_of_(name)}, deadline));
     if (!found[0]) {
       forget(name);
       return missing_(name);

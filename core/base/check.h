@@ -3,6 +3,9 @@
 // The failure handler prints the expression and the place and ends the process. A simulated run
 // installs its own handler (tools/simulate/workers/worker.cc), which adds the line that repeats the
 // run.
+//
+// CHECK, TRY and SOMETIMES are short for KEELSON_CHECK and so on. A short name is left alone if the
+// including project has defined it, or KEELSON_NO_SHORT_MACROS. So headers use the long names.
 #pragma once
 
 #include <string_view>
@@ -19,10 +22,19 @@ void set_check_handler(CheckHandler handler, void* context);
 
 [[noreturn]] void check_failed(const char* expression, const char* file, int line);
 
+// The caller has broken a rule of the library. This fails like a CHECK, but with a sentence for
+// somebody who does not know our code. The handler gets it as the expression, with line 0.
+[[noreturn, gnu::cold]] void misuse(std::string_view sentence, const char* file = __builtin_FILE());
+
 }  // namespace keelson
 
-#define CHECK(condition)                                                  \
-  do {                                                                    \
-    if (!(condition)) [[unlikely]]                                        \
-      ::keelson::check_failed(#condition, __FILE__, __LINE__);            \
+#define KEELSON_CHECK_AS(text, condition)                \
+  do {                                                   \
+    if (!(condition)) [[unlikely]]                       \
+      ::keelson::check_failed(text, __FILE__, __LINE__); \
   } while (false)
+#define KEELSON_CHECK(condition) KEELSON_CHECK_AS(#condition, condition)
+
+#if !defined(CHECK) && !defined(KEELSON_NO_SHORT_MACROS)
+#define CHECK(condition) KEELSON_CHECK_AS(#condition, condition)
+#endif

@@ -35,4 +35,8 @@ class Marks {
 
 // SOMETIMES(env.marks, "raft: conflicting suffix truncated"): a path that a gate must have taken.
 // Scenarios list the marks they demand (scenarios/stage/scenario.h).
-#define SOMETIMES(marks, path) (marks).reached(path)
+#define KEELSON_SOMETIMES(marks, path) (marks).reached(path)
+
+#if !defined(SOMETIMES) && !defined(KEELSON_NO_SHORT_MACROS)
+#define SOMETIMES(marks, path) KEELSON_SOMETIMES(marks, path)
+#endif

@@ -62,7 +62,7 @@ void append_field(Bytes& out, const T& field) {
   } else if constexpr (requires { std::tuple_size<T>::value; }) {
     std::apply([&](const auto&... each) { (append_field(out, each), ...); }, field);
   } else if constexpr (requires { field.octets; }) {
-    CHECK(field.size == BytesView::npos || field.size == field.octets.size());
+    KEELSON_CHECK(field.size == BytesView::npos || field.size == field.octets.size());
     out.append(field.octets);
   } else if constexpr (std::is_convertible_v<T, BytesView>) {
     append_u32(out, static_cast<std::uint32_t>(field.size()));
@@ -147,7 +147,7 @@ void append_number(Bytes& key, Number value) {
 // REQUIRES: `octets` begins with a whole number.
 template <std::unsigned_integral Number>
 Number read_number(BytesView octets) {
-  CHECK(octets.size() >= sizeof(Number));
+  KEELSON_CHECK(octets.size() >= sizeof(Number));
   Number value = 0;
   for (const char octet : octets.substr(0, sizeof value)) {
     value = static_cast<Number>(value << 8 | static_cast<unsigned char>(octet));

@@ -90,7 +90,7 @@ std::uint64_t to_number(const T& value) {
     return to_number(value.*kForm<T>);
   } else if constexpr (Enumeration<T>) {
     const auto found = std::find(kForm<T>.begin(), kForm<T>.end(), value);
-    CHECK(found != kForm<T>.end());
+    KEELSON_CHECK(found != kForm<T>.end());
     return static_cast<std::uint64_t>(found - kForm<T>.begin()) + 1;
   } else {
     return static_cast<std::uint64_t>(value);
@@ -318,7 +318,7 @@ template <typename T>
 std::size_t size_of_fields(const T& record) {
   FieldCounter counter;
   write_fields(counter, record);
-  CHECK(counter.size() <= INT_MAX);  // Callers bound what they send.
+  KEELSON_CHECK(counter.size() <= INT_MAX);  // Callers bound what they send.
   return counter.size();
 }
 
@@ -355,7 +355,7 @@ template <typename T>
   FieldAppender appender(out);
   write_fields(appender, record);
   appender.flush();
-  CHECK(out.size() == end);
+  KEELSON_CHECK(out.size() == end);
 }
 
 // Behind what `out` has.
@@ -382,7 +382,7 @@ Result<void> decode_record(BytesView bytes, const char* what, T& record) {
 template <typename T>
 Result<T> decode_record(BytesView bytes, const char* what) {
   T record{};
-  TRY(decode_record(bytes, what, record));
+  KEELSON_TRY(decode_record(bytes, what, record));
   return record;
 }
 

@@ -90,8 +90,8 @@ class [[nodiscard]] Result {
   const T* operator->() const { return &**this; }
 
   // REQUIRES: !has_value().
-  const E& error() const& { CHECK(!has_value()); return error_; }
-  E&& error() && { CHECK(!has_value()); return std::move(error_); }
+  const E& error() const& { KEELSON_CHECK(!has_value()); return error_; }
+  E&& error() && { KEELSON_CHECK(!has_value()); return std::move(error_); }
 
  private:
   void require_value() const {
@@ -138,8 +138,8 @@ class [[nodiscard]] Result<void, E> {
   }
 
   // REQUIRES: !has_value().
-  const E& error() const& { CHECK(!has_value()); return *error_; }
-  E&& error() && { CHECK(!has_value()); return std::move(*error_); }
+  const E& error() const& { KEELSON_CHECK(!has_value()); return *error_; }
+  E&& error() && { KEELSON_CHECK(!has_value()); return std::move(*error_); }
 
  private:
   std::optional<E> error_;
@@ -168,4 +168,8 @@ class [[nodiscard]] Result<void, E> {
 // TRY(expression) and TRY(declaration, expression) return the error to the caller, if there is one:
 //   TRY(disk.sync_directory(path, deadline));
 //   TRY(auto file, disk.open(path, OpenMode::existing, deadline));
-#define TRY(...) KEELSON_TRY_PICK(__VA_ARGS__, KEELSON_TRY_2, KEELSON_TRY_1, )(__VA_ARGS__)
+#define KEELSON_TRY(...) KEELSON_TRY_PICK(__VA_ARGS__, KEELSON_TRY_2, KEELSON_TRY_1, )(__VA_ARGS__)
+
+#if !defined(TRY) && !defined(KEELSON_NO_SHORT_MACROS)
+#define TRY(...) KEELSON_TRY(__VA_ARGS__)
+#endif

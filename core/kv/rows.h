@@ -54,13 +54,13 @@ class Rows {
   // Finds the same rows as scan(), and cuts each value to `value_bytes`.
   virtual Result<std::vector<Row>> scan_heads(BytesView from, BytesView to, std::size_t limit,
                                               std::size_t value_bytes) {
-    TRY(std::vector<Row> rows, scan(from, to, limit));
+    KEELSON_TRY(std::vector<Row> rows, scan(from, to, limit));
     for (Row& row : rows) row.value.value = row.value.value.substr(0, value_bytes);
     return rows;
   }
   // Finds the same rows as scan(). A store need not read large values for it.
   virtual Result<std::vector<RowSize>> scan_sizes(BytesView from, BytesView to, std::size_t limit) {
-    TRY(const std::vector<Row> rows, scan(from, to, limit));
+    KEELSON_TRY(const std::vector<Row> rows, scan(from, to, limit));
     std::vector<RowSize> sizes;
     for (const Row& row : rows) sizes.push_back({row.key, row.key.size() + row.value.value.size()});
     return sizes;
@@ -72,7 +72,7 @@ class Rows {
   // Puts what is under the key `from` under `to`, too. A store that keeps large values apart needs
   // no second place for them.
   virtual Result<void> copy(BytesView from, BytesView to) {
-    TRY(std::optional<VersionedValue> value, get(from));
+    KEELSON_TRY(std::optional<VersionedValue> value, get(from));
     if (value) put(to, *std::move(value));
     return {};
   }

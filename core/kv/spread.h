@@ -18,7 +18,7 @@ inline constexpr std::uint64_t kSpreads = 255 * 256;
 
 // Two octets, in the order of the numbers. REQUIRES: number < kSpreads.
 inline std::array<char, 2> nth_spread_bytes(std::uint64_t number) {
-  CHECK(number < kSpreads);
+  KEELSON_CHECK(number < kSpreads);
   return {static_cast<char>(1 + number / 256), static_cast<char>(number % 256)};
 }
 inline Bytes nth_spread(std::uint64_t number) {

@@ -21,7 +21,7 @@ constexpr std::size_t majority_of(std::size_t voters) { return voters / 2 + 1; }
 // one.
 template <typename Value>
 Value reached_by_majority(std::vector<Value>& reached) {
-  CHECK(!reached.empty());
+  KEELSON_CHECK(!reached.empty());
   const auto nth = reached.begin() + static_cast<std::ptrdiff_t>(majority_of(reached.size()) - 1);
   std::nth_element(reached.begin(), nth, reached.end(),
                    [](const Value& a, const Value& b) { return a > b; });

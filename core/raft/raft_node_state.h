@@ -160,7 +160,7 @@ struct RaftNode::Group {
 inline RaftNode::Proposal::Proposal(Scheduler& scheduler, Group& owner, LogIndex at, Term in,
                                     std::size_t size)
     : group(owner), index(at), term(in), bytes(size), decided(scheduler) {
-  CHECK(group.proposals.empty() || group.proposals.back().index < index);
+  KEELSON_CHECK(group.proposals.empty() || group.proposals.back().index < index);
   group.proposals.push_back(*this);
   group.proposals_bytes += bytes;
 }

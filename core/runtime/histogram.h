@@ -15,7 +15,7 @@ class Histogram {
   // REQUIRES: the bounds ascend.
   explicit Histogram(std::vector<Duration> bounds)
       : bounds_(std::move(bounds)), counts_(bounds_.size() + 1) {
-    CHECK(std::is_sorted(bounds_.begin(), bounds_.end()));
+    KEELSON_CHECK(std::is_sorted(bounds_.begin(), bounds_.end()));
   }
 
   void observe(Duration span) {

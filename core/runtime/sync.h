@@ -17,7 +17,7 @@ namespace keelson {
 class WaitQueue {
  public:
   explicit WaitQueue(Scheduler& scheduler) : scheduler_(scheduler) {}
-  ~WaitQueue() { CHECK(first_ == nullptr); }
+  ~WaitQueue() { KEELSON_CHECK(first_ == nullptr); }
   WaitQueue(const WaitQueue&) = delete;
   WaitQueue& operator=(const WaitQueue&) = delete;
 

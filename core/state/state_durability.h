@@ -34,7 +34,7 @@ class StateDurability {
   Result<void> forget(GroupId group);
   // Copies the -wal file to the database file as far as readers let it. Errors: as above, corrupt.
   Result<SqliteDatabase::Checkpoint> checkpoint() {
-    CHECK(lock.is_held());
+    KEELSON_CHECK(lock.is_held());
     return connection_->checkpoint();
   }
 

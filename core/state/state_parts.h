@@ -20,7 +20,7 @@ class StateStore::Parts {
   Parts(Env& the_env, StateStoreOptions the_options, std::unique_ptr<SqliteFiles> the_files)
       : env(the_env), options(std::move(the_options)), files(std::move(the_files)) {}
   ~Parts() {
-    CHECK(open_snapshots == 0);
+    KEELSON_CHECK(open_snapshots == 0);
     files->abandon();
   }
   Parts(const Parts&) = delete;

@@ -48,7 +48,7 @@ class GrowingWriter {
   // See StateWriter::in_transaction.
   Result<void> in_transaction(const StateWriter::Work& work) const {
     return writer_.in_transaction([&]() -> Result<void> {
-      TRY(work());
+      KEELSON_TRY(work());
       return takes_room_first_ ? writer_.make_room_for_checkpoint() : Result<void>();
     });
   }

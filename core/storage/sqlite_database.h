@@ -141,12 +141,12 @@ template <typename Visit>
 Result<void> for_each_row(SqliteStatement& rows, const Visit& visit) {
   const StatementUse use(rows);
   while (true) {
-    TRY(const bool is_row, rows.step());
+    KEELSON_TRY(const bool is_row, rows.step());
     if (!is_row) return {};
     if constexpr (std::is_void_v<decltype(visit())>) {
       visit();
     } else {
-      TRY(visit());
+      KEELSON_TRY(visit());
     }
   }
 }

@@ -12,7 +12,7 @@ namespace keelson::storage {
 class Wal::Turn {
  public:
   explicit Turn(Wal& wal) : wal_(wal) {
-    CHECK(!wal_.turn_taken_);
+    KEELSON_CHECK(!wal_.turn_taken_);
     wal_.turn_taken_ = true;
   }
   ~Turn() {

@@ -65,7 +65,7 @@ class Tape {
   template <typename Real>
   Result<void> ask(const Call& call, const Real& real) {
     const auto really = [&real]() -> Result<bool> {
-      TRY(real());
+      KEELSON_TRY(real());
       return true;
     };
     auto done = ask<bool>(call, really, [](bool) {});

@@ -44,9 +44,9 @@ template <typename Change>
 Outcome<Table> change_table(const Context& context, const std::string& name, const Change& change,
                             Deadline deadline) {
   while (true) {
-    TRY(Table table, context.store.read(name, deadline));
-    TRY(change(table));
-    TRY(const bool is_done, replace_table(context, table, {}, deadline));
+    KEELSON_TRY(Table table, context.store.read(name, deadline));
+    KEELSON_TRY(change(table));
+    KEELSON_TRY(const bool is_done, replace_table(context, table, {}, deadline));
     if (is_done) return table;
   }
 }

@@ -21,7 +21,7 @@ class EventDestinations {
   // Checks the destination with this ARN in the same way, and returns the owner of its rules
   // (core/sqs/store/feeds.h). REQUIRES: Destination::of_arn() accepts the ARN.
   virtual Outcome<std::string> admit(const Call& call, const std::string& arn, bool must_exist) {
-    TRY(check(call, *Destination::of_arn(arn), must_exist));
+    KEELSON_TRY(check(call, *Destination::of_arn(arn), must_exist));
     return std::string();
   }
 };

@@ -41,12 +41,12 @@ Result<void> PeerStream::take(BytesView bytes, OnFrame&& on_frame) {
   if (ignored_) return {};
   if (partial_.empty()) {
     // The usual case: whole frames, which need not be copied.
-    TRY(const std::size_t taken, take_frames(bytes, on_frame));
+    KEELSON_TRY(const std::size_t taken, take_frames(bytes, on_frame));
     if (!ignored_) partial_.assign(bytes.substr(taken));
     return {};
   }
   partial_.append(bytes);
-  TRY(const std::size_t taken, take_frames(partial_, on_frame));
+  KEELSON_TRY(const std::size_t taken, take_frames(partial_, on_frame));
   partial_.erase(0, taken);
   return {};
 }
@@ -56,7 +56,7 @@ Result<std::size_t> PeerStream::take_frames(BytesView bytes, OnFrame&& on_frame)
   std::size_t taken = 0;
   while (taken < bytes.size()) {
     std::size_t consumed = 0;
-    TRY(const auto frame, next_frame(bytes.substr(taken), consumed));
+    KEELSON_TRY(const auto frame, next_frame(bytes.substr(taken), consumed));
     if (!frame) break;
     taken += consumed;
     position_ += consumed;

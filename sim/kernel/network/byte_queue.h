@@ -14,7 +14,7 @@ class ByteQueue {
 
   void append(BytesView bytes) { bytes_ += bytes; }
   void consume(std::size_t count) {
-    CHECK(count <= size());
+    KEELSON_CHECK(count <= size());
     begin_ += count;
     if (begin_ < size()) return;  // Moving the rest only now keeps the cost linear.
     bytes_.erase(0, begin_);
