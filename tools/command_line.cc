@@ -226,11 +226,6 @@ Option& Option::one_of_any_case(const std::vector<std::string>& words) {
   return one_of(words);
 }
 
-Option& Option::units(const std::map<std::string, std::int64_t>& factors) {
-  option_->transform(CLI::AsNumberWithUnit(factors).description(""));
-  return *this;
-}
-
 Option& Option::size_units(int kilobyte) {
   CHECK(kilobyte == 1000 || kilobyte == 1024);
   option_->transform(CLI::AsSizeValue(kilobyte == 1000).description(""));
@@ -281,6 +276,17 @@ Option Command::add_number(const std::string& declaration,
       app_->add_option_function<std::uint32_t>(name, store, help)->type_name(value_name);
   check_is_number<std::uint32_t>(*option);
   return Option(option);
+}
+
+Option Command::add_parsed(const std::string& declaration,
+                           const std::function<Result<void>(const std::string&)>& store,
+                           const std::string& help) {
+  const auto [name, value_name] = split_declaration(declaration);
+  const auto parse = [store, flag = std::string(name)](const std::string& value) {
+    const Result<void> stored = store(value);
+    if (!stored) throw CLI::ValidationError(flag, stored.error().message);
+  };
+  return Option(app_->add_option_function<std::string>(name, parse, help)->type_name(value_name));
 }
 
 Option Command::add_switch(const std::string& name, bool& target, const std::string& help) {

@@ -45,8 +45,6 @@ class Option {
   Option& one_of(const std::vector<std::string>& words);
   Option& one_of_any_case(const std::vector<std::string>& words);
 
-  // A number may end in a unit, which multiplies it.
-  Option& units(const std::map<std::string, std::int64_t>& factors);
   // A number may end in kB, KiB, MB, MiB and so on. `kilobyte` is 1000 or 1024.
   Option& size_units(int kilobyte);
 
@@ -84,6 +82,10 @@ class Command {
   Option add(const std::string& declaration, T& target, const std::string& help);
   // Declares a number that `store` converts, for example to a duration.
   Option add_number(const std::string& declaration, const std::function<void(std::uint32_t)>& store,
+                    const std::string& help);
+  // Declares a value with a grammar of its own. An error of `store` is one of usage.
+  Option add_parsed(const std::string& declaration,
+                    const std::function<Result<void>(const std::string&)>& store,
                     const std::string& help);
   // Declares a flag without a value.
   Option add_switch(const std::string& name, bool& target, const std::string& help);

@@ -13,6 +13,7 @@
 #include "core/base/text.h"
 #include "scenarios/faults/fault_names.h"
 #include "scenarios/faults/place_name.h"
+#include "scenarios/stage/time_grammar.h"
 
 namespace keelson::programs {
 
@@ -22,11 +23,7 @@ using namespace std::chrono_literals;
 using scenarios::FaultRow;
 using ScriptWords = std::deque<std::string_view>;
 
-constexpr std::pair<std::string_view, sim::Duration> kScriptUnits[] = {
-    {"ns", 1ns}, {"us", 1us}, {"\u00b5s", 1us}, {"\u03bcs", 1us}, {"ms", 1ms},
-    {"s", 1s},   {"m", 1min}, {"min", 1min},    {"h", 1h},        {"d", 24h}};
 constexpr sim::Duration kLongestScriptTime = 24h * 1000;
-constexpr const char* kTimeTooLong = "a time must be at most 1000d";
 
 bool has_trait(const ScriptStep& step, unsigned traits) {
   const FaultRow* const row = scenarios::find_fault(step.fault);
@@ -66,42 +63,16 @@ std::string_view take_word(ScriptWords& words) {
   return word;
 }
 
-const auto* find_unit(std::string_view word) {
-  return std::ranges::find(kScriptUnits, word, &std::pair<std::string_view, sim::Duration>::first);
-}
-
-Result<sim::Duration> parse_script_time(std::string_view word) {
-  Error wrong = bad_step(fmt::format("'{}' is not a time such as 0.7s or 20ms", word));
-  const bool is_negative = word.starts_with('-');
-  if (is_negative || word.starts_with('+')) word.remove_prefix(1);
-  const std::string_view number = word.substr(0, word.find_first_not_of("0123456789."));
-  const auto* const unit = find_unit(word.substr(number.size()));
-  const std::size_t point = std::min(number.find('.'), number.size());
-  const auto whole = parse_number<std::int64_t>(number.substr(0, point));
-  if (unit == std::end(kScriptUnits) || !whole) return wrong;
-  if (*whole > kLongestScriptTime / unit->second) return bad_step(kTimeTooLong);
-  sim::Duration time = *whole * unit->second;
-  sim::Duration place = unit->second;
-  for (const char digit : number.substr(std::min(point + 1, number.size()))) {
-    if (digit == '.') return wrong;
-    place /= 10;
-    time += place * (digit - '0');
-  }
-  return is_negative ? -time : time;
-}
-
-// Reports also print times like "2.5 s" and "-12d 5h".
 Result<sim::Duration> take_time(ScriptWords& words) {
-  const bool is_negative = !words.empty() && words.front().starts_with('-');
-  sim::Duration size = {};
-  do {
-    std::string word(take_word(words));
-    if (!words.empty() && find_unit(words.front()) != std::end(kScriptUnits))
-      word += take_word(words);
-    TRY(const sim::Duration part, parse_script_time(word));
-    size += std::chrono::abs(part);
-    if (size > kLongestScriptTime) return bad_step(kTimeTooLong);
-  } while (!words.empty() && std::isdigit(words.front().front() & 0xff) != 0);
+  std::string text(take_word(words));
+  const bool is_negative = text.starts_with('-');
+  if (is_negative || text.starts_with('+')) text.erase(0, 1);
+  while (!words.empty() && (scenarios::is_time_unit(words.front()) ||
+                            std::isdigit(words.front().front() & 0xff) != 0)) {
+    text.append(" ").append(take_word(words));
+  }
+  TRY(const sim::Duration size, scenarios::parse_time(text));
+  if (size > kLongestScriptTime) return bad_step("a time must be at most 1000d");
   return is_negative ? -size : size;
 }
 

@@ -56,7 +56,7 @@ def test_every_flag_has_help_with_its_unit_and_default(programs, name):
     ("keelsonctl user lst", "did you mean 'list'?"),
     ("keelsonctl growth pause all", "'all' is not one of balance, repair"),
     ("keelson-sim run", "Run `keelson-sim run --help` for usage."),
-    ("keelson-sim gate --time 0", "--time: '0' is not in the range"),
+    ("keelson-sim gate --time 0", "--time: '0' must be at least 1ms"),
     ("keelson-check history", "--model is required"),
 ])
 def test_a_usage_error_names_the_mistake(programs, command, message):

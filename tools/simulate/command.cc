@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 
+#include "scenarios/stage/time_grammar.h"
 #include "tools/files.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/runs/faults_flag.h"
@@ -30,22 +32,28 @@ Result<std::unique_ptr<std::ostream>> open_trace(const std::string& path) {
   return file;
 }
 
-cli::Option add_time(cli::Command& command, const std::string& flag, std::chrono::seconds& time,
-                     const std::string& help, std::int64_t least) {
-  const auto store = [&time](std::uint32_t seconds) { time = std::chrono::seconds(seconds); };
-  return command.add_number(flag + " TIME", store, help + "; in seconds (90, 90s) or minutes (5m)")
-      .units({{"s", 1}, {"m", 60}})
-      .range(least, UINT32_MAX)
-      .by_default(fmt::format("{}s", time.count()));
+cli::Option add_time(cli::Command& command, const std::string& flag,
+                     std::chrono::milliseconds& time, const std::string& help,
+                     std::int64_t least_ms) {
+  const auto store = [&time, least_ms](std::string text) -> Result<void> {
+    for (char& each : text) each = static_cast<char>(std::tolower(each & 0xff));
+    TRY(const sim::Duration given, scenarios::parse_time_or_seconds(text));
+    time = std::chrono::ceil<std::chrono::milliseconds>(given);
+    if (time.count() >= least_ms) return {};
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("'{}' must be at least {}ms", text, least_ms)};
+  };
+  return command.add_parsed(flag + " TIME", store, help + "; such as 90s, 5m or 1.5h")
+      .by_default(fmt::format("{}s", time.count() / 1000));
 }
 
-void add_limit(cli::Command& command, std::chrono::seconds& limit) {
+void add_limit(cli::Command& command, std::chrono::milliseconds& limit) {
   add_time(command, "--limit", limit,
-           "Processor time after which a run fails; a single event may take at most 20s");
+           "Processor time after which a run fails; a single event may take at most 20s", 10);
 }
 
-RunTimes times_within(std::chrono::seconds limit) {
-  RunTimes times{.run_ms = std::chrono::milliseconds(limit).count()};
+RunTimes times_within(std::chrono::milliseconds limit) {
+  RunTimes times{.run_ms = limit.count()};
   times.event_ms = std::min(times.event_ms, times.run_ms);
   return times;
 }

@@ -69,18 +69,19 @@ Result<void> check_flags(std::initializer_list<std::pair<const char*, Result<voi
 // Opens the file of --trace, where "-" means the standard output.
 Result<std::unique_ptr<std::ostream>> open_trace(const std::string& path);
 
-// A flag that takes a time: "90", "60s" or "5m". It is 0 only where `least` is.
-cli::Option add_time(cli::Command& command, const std::string& flag, std::chrono::seconds& time,
-                     const std::string& help, std::int64_t least = 1);
+// A flag that takes a time (scenarios/stage/time_grammar.h), or a number of seconds.
+cli::Option add_time(cli::Command& command, const std::string& flag,
+                     std::chrono::milliseconds& time, const std::string& help,
+                     std::int64_t least_ms = 1);
 // How a command lets people bound a run: --limit.
-void add_limit(cli::Command& command, std::chrono::seconds& limit);
-RunTimes times_within(std::chrono::seconds limit);
+void add_limit(cli::Command& command, std::chrono::milliseconds& limit);
+RunTimes times_within(std::chrono::milliseconds limit);
 
 // What people say of a run that is run again many times: by `shrink` and by `cause`.
 struct StudyOptions {
   std::string what;
   std::optional<std::uint64_t> seed = {};
-  std::chrono::seconds budget{60};
+  std::chrono::milliseconds budget{60'000};
   std::size_t workers = 2;
   std::string program = kThisProgram;
   bool json = false;

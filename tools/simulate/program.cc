@@ -49,7 +49,7 @@ struct RunCommand {
   std::string trace_file;
   std::string out_directory;
   std::string junit_file;
-  std::chrono::seconds limit{600};
+  std::chrono::milliseconds limit{600'000};
 };
 
 int list() {

@@ -22,7 +22,7 @@ constexpr std::string_view kPageHead = R"(# The keys of a scenario file
 `keelson-sim keys` prints this page, and [the scenario file](scenario-file.md) explains the ideas.
 An unknown key is refused, with its line and the nearest valid key.
 
-* A *time* is a string such as `"500ms"`, `"10s"`, `"2m"`, `"6h"` or `"30d"`.
+* A *time* is a string such as `"500ms"`, `"1.5s"`, `"1h30m"` or `"30d"`, as in flags and scripts.
 * A *command* is a list of a program and its arguments, or a string for `/bin/sh`.
 
 An editor can complete and check the keys. Save the output of `keelson-sim keys --schema` as
@@ -173,7 +173,9 @@ std::string key_reference() {
 std::string key_schema() {
   toml::table definitions = inline_table(
       "{ text = { type = ['string', 'integer'] }, "
-      "time = { type = 'string', pattern = '^0*[1-9][0-9]*(ms|s|m|h|d)$' }, "
+      "time = { type = 'string', "
+      "pattern = '^(?=.*[1-9]) *(([0-9]+[.]?[0-9]*|[.][0-9]+) *"
+      "([nu\u00b5\u03bcm]?s|min|[mhd]) *)+$' }, "
       "command = { type = ['string', 'array'], items = { type = ['string', 'integer'] } } }");
   for (const KeyTable* table : all_key_tables()) {
     if (table != &top_level_keys()) definitions.insert(table->id, schema_of(*table));

@@ -5,10 +5,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "core/base/check.h"
 #include "core/base/text.h"
+#include "scenarios/stage/time_grammar.h"
 
 namespace keelson::programs {
 
@@ -16,20 +16,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// "500ms", "10s", "2m", "6h" or "30d"; nothing if it is no such time, or none at all.
+// A storm divides its times by hundreds, and adds them up, so neither end of the range is safe.
 std::optional<Duration> to_time(std::string_view text) {
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  constexpr std::int64_t kMost = 1'000'000;
-  if (error != std::errc() || number <= 0 || number > kMost) return std::nullopt;
-  const std::string_view unit = text.substr(static_cast<std::size_t>(end - text.data()));
-  if (unit == "ms") return number * 1ms;
-  if (unit == "s") return number * 1s;
-  if (unit == "m") return number * 1min;
-  constexpr std::int64_t kMostDays = 10'000;  // More would soon overflow.
-  if (unit == "h" && number <= kMostDays * 24) return number * 1h;
-  if (unit == "d" && number <= kMostDays) return number * 24h;
-  return std::nullopt;
+  const Result<Duration> time = scenarios::parse_time(text);
+  return time && *time >= 1ms && *time <= 24h * 10'000 ? std::optional(*time) : std::nullopt;
 }
 
 // Arguments may be numbers, too.
@@ -257,7 +247,7 @@ std::string Keys::needed_text(std::string_view key) const {
 
 Duration Keys::time(std::string_view key, Duration otherwise) const {
   return take<Duration>(
-      key, R"(must be a time such as "500ms", "10s" or "2m")", otherwise,
+      key, R"(must be a time such as "500ms", "10s" or "2m", from 1ms to 10000d)", otherwise,
       [](const toml::node& node) { return to_time(node.value_or(std::string_view())); });
 }
 

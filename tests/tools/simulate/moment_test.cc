@@ -1,3 +1,4 @@
+#include "scenarios/stage/time_grammar.h"
 #include "tools/simulate/workers/moment.h"
 
 #include <gtest/gtest.h>
@@ -23,11 +24,20 @@ TEST(MomentTest, ASpanHasAUnitAndMayHaveAPoint) {
                         {"s", {}},
                         {"1.2.3s", {}},
                         {"-1s", {}},
-                        {"1 s", {}},
+                        {"1 s", 1s},
+                        {"1h30m", 90min},
+                        {"12d 5h", 293h},
+                        {"1.5min", 90s},
+                        {"1h30", {}},
+                        {".s", {}},
+                        {"50000d 1ns", {}},
                         {"99999999999999s", {}},
                         {"2 minutes", {}},
                         {"", {}}};
-  for (const Case& each : cases) EXPECT_EQ(parse_span(each.text), each.span) << each.text;
+  for (const Case& each : cases) {
+    const auto time = scenarios::parse_time(each.text);
+    EXPECT_EQ(time ? std::optional(*time) : std::nullopt, each.span) << each.text;
+  }
 }
 
 // Events 1 to 5; the last is the verdict.

@@ -79,7 +79,7 @@ int find_cause(const CauseOptions& options) {
   if (failing.choices.empty()) return usage("this run fails without any random choice");
   const bool shows = isatty(STDERR_FILENO) == 1;
   const CurveOptions limits{.runs = options.runs,
-                            .budget_ms = std::chrono::milliseconds(options.budget).count()};
+                            .budget_ms = options.budget.count()};
   const auto curve = inevitability(pool, failing, limits, [shows](std::uint64_t runs) {
     if (shows) fmt::print(stderr, "\r\033[K{} runs", runs);
   });

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "scenarios/stage/thread_events.h"
+#include "scenarios/stage/time_grammar.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/failures/new_runs.h"
@@ -97,11 +98,8 @@ Result<std::unique_ptr<Stop>> prepare_stop(const ReplayCommand& command,
                                            const std::string& scenario) {
   sim::Duration back = {};
   if (!command.back.empty()) {
-    const auto given = parse_span(command.back);
-    if (!given) {
-      return Error{ErrorCode::invalid_argument,
-                   "--back: '" + command.back + "' is not a time such as 10ms or 2s"};
-    }
+    const auto given = scenarios::parse_time(command.back);
+    if (!given) return Error{ErrorCode::invalid_argument, "--back: " + given.error().message};
     back = *given;
   }
   std::string failure;
@@ -154,7 +152,7 @@ std::string say_likeness(const ReplayCommand& command, const sim::Repro& recorde
 }
 
 int search_again(const ReplayCommand& command) {
-  const auto result = run_regression(command.what, {.budget_ms = command.search.count() * 1000});
+  const auto result = run_regression(command.what, {.budget_ms = command.search.count()});
   if (!result) return usage(result.error().message);
   if (!is_well(*result) || result->answer.empty()) fmt::print("{}\n", verdict(*result));
   if (!result->answer.empty()) fmt::print("{}\n", result->answer);

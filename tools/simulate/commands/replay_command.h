@@ -19,7 +19,7 @@ struct ReplayCommand {
   std::string machine = {};
   bool gdb = false;
   bool verbose = false;
-  std::chrono::seconds search{0};
+  std::chrono::milliseconds search{0};
 
   void add_to(cli::Command& command);
 };

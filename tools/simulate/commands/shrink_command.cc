@@ -143,7 +143,7 @@ int shrink_run(const ShrinkOptions& options) {
                                    {"--out", files::check_writable(out_file)}});
   if (!usable) return usage(usable.error().message);
   WorkerPool pool(options.workers, options.program);
-  ShrinkSettings settings{.budget_ms = std::chrono::milliseconds(options.budget).count()};
+  ShrinkSettings settings{.budget_ms = options.budget.count()};
   if (!options.json) {
     settings.on_failing = print_failing;
     settings.on_fewer_faults = print_progress;

@@ -21,18 +21,18 @@ constexpr const char* kVerboseHelp = "Also print each scenario, fault, path and 
 
 struct GateFlags {
   GateOptions options;
-  std::chrono::seconds time{0};
+  std::chrono::milliseconds time{0};
   std::string shard;
-  std::chrono::seconds shrink{20};
-  std::chrono::seconds limit{600};
-  std::chrono::seconds search{-1};  // It is negative unless it is given.
+  std::chrono::milliseconds shrink{20'000};
+  std::chrono::milliseconds limit{600'000};
+  std::chrono::milliseconds search{-1};  // It is negative unless it is given.
 };
 
 int gate(GateFlags flags) {
   GateOptions& options = flags.options;
-  options.time_ms = std::chrono::milliseconds(flags.time).count();
-  options.shrink_ms = std::chrono::milliseconds(flags.shrink).count();
-  if (flags.search.count() >= 0) options.search_ms = flags.search.count() * 1000;
+  options.time_ms = flags.time.count();
+  options.shrink_ms = flags.shrink.count();
+  if (flags.search.count() >= 0) options.search_ms = flags.search.count();
   options.times = times_within(flags.limit);
   if (options.time_ms == 0 && options.seeds == 0) options.time_ms = 60'000;
   if (!flags.shard.empty()) {

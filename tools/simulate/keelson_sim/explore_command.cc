@@ -28,7 +28,7 @@ using Milliseconds = std::chrono::milliseconds;
 struct ExploreOptions {
   std::string bound;             // Empty: list them.
   std::uint32_t depth = 0;       // The most events of a schedule; 0: as many as the bound allows.
-  std::chrono::seconds time{0};  // Then it stops. 0: when the bound is exhausted.
+  std::chrono::milliseconds time{0};  // Then it stops. 0: when the bound is exhausted.
   std::string state_file;        // Where a search that was stopped is kept, and goes on from.
   std::string schedule;          // Repeat this one instead.
 };

@@ -6,16 +6,12 @@
 #include <charconv>
 
 #include "scenarios/stage/thread_events.h"
+#include "scenarios/stage/time_grammar.h"
 
 namespace keelson::simulate {
 
 namespace {
 
-struct Unit {
-  std::string_view name;
-  int digits;  // Of a nanosecond behind the point.
-};
-constexpr Unit kUnits[] = {{"ns", 0}, {"us", 3}, {"ms", 6}, {"s", 9}};
 constexpr std::string_view kDigits = "0123456789";
 
 bool is_number(std::string_view text) {
@@ -31,35 +27,12 @@ bool is_of_the_run(const EventTrace::Event& event) {
 
 }  // namespace
 
-std::optional<sim::Duration> parse_span(std::string_view text) {
-  const std::size_t end = text.find_first_not_of("0123456789.");
-  if (end == std::string_view::npos || end == 0) return std::nullopt;
-  for (const Unit& unit : kUnits) {
-    if (text.substr(end) != unit.name) continue;
-    const std::size_t point = std::min(text.find('.'), end);
-    std::string digits(text.substr(0, point));
-    std::string_view fraction =
-        text.substr(std::min(point + 1, end), end - std::min(point + 1, end));
-    // What is finer than a nanosecond says nothing.
-    for (int i = 0; i < unit.digits; ++i) {
-      digits += fraction.empty() ? '0' : fraction.front();
-      if (!fraction.empty()) fraction.remove_prefix(1);
-    }
-    std::int64_t ns = 0;
-    const char* const last = digits.data() + digits.size();
-    const auto parsed = std::from_chars(digits.data(), last, ns);
-    if (parsed.ec != std::errc() || parsed.ptr != last) return std::nullopt;
-    return sim::Duration(ns);
-  }
-  return std::nullopt;
-}
-
 Result<Moment> find_moment(const std::string& text, sim::Duration back,
                            const std::function<EventTrace()>& make_trace) {
   const auto earlier = [back](sim::Duration time) {
     return sim::TrueTime{(time > back ? time - back : sim::Duration::zero()).count()};
   };
-  if (const auto time = parse_span(text)) return Moment{.time = earlier(*time)};
+  if (const auto time = scenarios::parse_time(text)) return Moment{.time = earlier(*time)};
   if (text != "failure" && !is_number(text)) {
     return Error{ErrorCode::invalid_argument,
                  fmt::format("--stop-at: '{}' is not a time (3.2s, 750ms), an event number "

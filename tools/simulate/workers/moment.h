@@ -13,9 +13,6 @@
 
 namespace keelson::simulate {
 
-// "3.2s", "750ms", "10us" or "5ns"; nothing: it is no such time.
-std::optional<sim::Duration> parse_span(std::string_view text);
-
 // The first event with this number or a later one that is not before this time.
 struct Moment {
   std::uint64_t event = 0;
