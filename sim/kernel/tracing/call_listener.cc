@@ -164,7 +164,6 @@ std::uint64_t traced_instruction() {
 
 bool filter_calls(bool listens, int socket) {
   prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-  // Linux refuses a second listener, and some container runtimes have the first.
   const long listener = listens ? listening_filter().install(SECCOMP_FILTER_FLAG_NEW_LISTENER) : -1;
   if (listener >= 0) return send_descriptor(socket, static_cast<int>(listener));
   Filter filter = without_foreign_calls();

@@ -164,10 +164,12 @@ Result<Started> start_process(int program_file, int clock_file) {
   if (syscall(SYS_socketpair, AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets) != 0) {
     return refused(errno);
   }
+  // The refusal of another filter, such as Docker's, would win over our listener.
+  const bool has_host_filter = prctl(PR_GET_SECCOMP) != 0;
   Orders orders = {.program_file = program_file,
                    .clock_file = clock_file,
                    .socket = sockets[0],
-                   .listens = CallListener::has_room_for_another()};
+                   .listens = !has_host_filter && CallListener::has_room_for_another()};
   // With the simulator's memory instead of a copy: that would cost more the larger it is.
   const auto stack = std::make_unique_for_overwrite<char[]>(kStackBytes);
   const pid_t id = clone(begin, stack.get() + kStackBytes, CLONE_VM | SIGCHLD, &orders);

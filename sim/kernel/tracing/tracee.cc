@@ -23,7 +23,8 @@ namespace keelson::packaged {
 
 using namespace stops;
 
-Tracee::Tracee(pid_t id, const Tracee& parent) : id_(id), listener_(parent.listener_) {
+Tracee::Tracee(pid_t id, const Tracee& parent)
+    : id_(id), listener_(parent.listener_), stops_early_(parent.stops_early_) {
   load_registers();
 }
 
@@ -40,7 +41,7 @@ void Tracee::trap_like_thread() const {
 void Tracee::resume(int request) {
   CHECK(!has_ended_ && !listened_call_);
   trap_like_thread();
-  blocked_signals_.reset();
+  if (!std::exchange(is_at_early_stop_, false)) blocked_signals_.reset();
   const int signal = std::exchange(given_signal_, 0);
   const long done = ptrace(static_cast<__ptrace_request>(request), id_, nullptr, signal);
   // A process that is being killed by the real kernel cannot be resumed, and its end comes next.
@@ -127,15 +128,16 @@ Tracee::Stop Tracee::run(int looks) {
 }
 
 int Tracee::run_under_watch(int looks) {
+  if (is_at_early_stop_ && registers_.orig_rax != kNoCall) stop_for_ptrace();
   const bool is_running = leave_listener();
   if (!is_running && listener_ != nullptr && has_listened_call_to_execute()) finish_call();
   if (has_ended_) return 0;
   is_at_call_ = false;
   Watch watch(id_, looks);
-  if (!is_running) resume(PTRACE_CONT);
-  const int status = wait_for_call_or_stop();
+  const int status = is_running ? wait_for_call_or_stop() : run_program(false);
   // An interruption that is under way could swallow the answer.
   if (watch.end()) stop_for_ptrace();
+  if (is_at_early_stop_ && is_always_traced(registers_.orig_rax)) stop_for_ptrace();
   return status;
 }
 
@@ -251,13 +253,12 @@ bool Tracee::step_once() {
     finish_call();
     return !has_ended_;
   }
-  is_at_call_ = false;
   int status = 0;
   do {
-    resume(PTRACE_SINGLESTEP);
-    status = wait_for_call_or_stop();
+    status = run_program(true);
   } while (!has_ended_ && event_of(status) == PTRACE_EVENT_STOP);
-  if (listened_call_) {
+  is_at_call_ = false;
+  if (listened_call_ || is_at_early_stop_) {
     stop_for_ptrace();
     status = kSeccompStop;
   }

@@ -6,6 +6,10 @@
 //
 // Most calls come through a listener (call_listener.h). The thread moves into a ptrace stop at the
 // same place when somebody needs more than the call's arguments.
+//
+// A thread without a listener stops early, before any seccomp filter sees its call (PTRACE_SYSEMU).
+// So a filter of the host cannot answer in the simulator's place. The real kernel cannot execute a
+// call from an early stop, and the thread leaves that stop as it would leave the listener.
 #pragma once
 
 #include <sys/types.h>
@@ -49,7 +53,8 @@ class Tracee {
 
   // Waits for the first stop of a thread that was running when it became traced. run() tells it.
   void wait_for_begin();
-  void listen_with(std::shared_ptr<CallListener> listener) { listener_ = std::move(listener); }
+  // With a null listener, the thread stops early from now on.
+  void listen_with(std::shared_ptr<CallListener> listener);
   // Runs it until it stops. `looks` is how often it was silent since its last call.
   Stop run(int looks = 0);
   // It gets this signal when it runs. REQUIRES: it has stopped for a signal.
@@ -147,11 +152,16 @@ class Tracee {
 
   // --- tracee_listener.cc ---
 
-  // Returns 0 if the thread has made a call, and waits at the listener.
+  // Runs the program's own code, or one instruction of it. Returns as wait_for_call_or_stop() does.
+  int run_program(bool is_step);
+  int run_to_early_stop(bool is_step);
+  // Returns 0 if the thread has made a call, and waits at the listener or at an early stop.
   int wait_for_call_or_stop();
   // Lets a thread that waits at the listener go on. False: it is in a ptrace stop.
   bool leave_listener();
   void move_to_ptrace_stop();
+  // Puts the thread at the beginning of a call that the real kernel can execute.
+  void enter_call_with(user_regs_struct registers);
   // True if the real kernel is to execute the present call, and the listener could get it again.
   bool has_listened_call_to_execute() const;
 
@@ -166,6 +176,8 @@ class Tracee {
   int given_signal_ = 0;
   int kept_status_ = 0;      // A stop that run() has yet to tell; 0: there is none.
   bool is_at_call_ = false;  // At the beginning of a call, which the real kernel could execute.
+  bool stops_early_ = false;
+  bool is_at_early_stop_ = false;
   bool has_ended_ = false;
   int end_signal_ = 0;
 };

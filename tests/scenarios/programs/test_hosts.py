@@ -19,7 +19,7 @@ IDLE_MACHINE = '[[machine]]\nname = "n1"\nprogram = "/bin/sleep"\narguments = ["
 @pytest.fixture(scope="module")
 def built(tmp_path_factory):
     folder = tmp_path_factory.mktemp("hosts")
-    for name in ("faults_in_handler", "host_facts", "with_random_addresses"):
+    for name in ("faults_in_handler", "host_facts", "refused_calls", "with_random_addresses"):
         commands.run("cc", "-pthread", "-o", folder / name, HERE / f"{name}.c")
     commands.run("cc", "-o", folder / "without", pathlib.Path(ROOT, "tests", "support", "without.c"))
     (folder / "my.toml").write_text(
@@ -121,11 +121,19 @@ BUSY_SYSTEM = (f"[[machine]]\nname = 'n1'\nprogram = '/usr/bin/python3'\nargumen
                'faults = ["preemption", "pause", "kill"]\n')
 
 
-def test_a_run_is_the_same_whether_or_not_the_host_allows_a_listener(sim, built):
+def test_the_simulator_answers_the_calls_that_the_host_refuses(sim, built):
+    def output_under(*host):
+        return commands.run(*host, sim.program, "logs", "--seed", "1", "--", built / "refused_calls", cwd=sim.folder)
+
+    usual = output_under().stdout
+    assert "425: -1 38" in usual and output_under(built / "without", "privileges").stdout == usual
+
+
+def test_a_run_is_the_same_under_a_filter_of_the_host(sim, built):
     usual = sim.passes(BUSY_SYSTEM % "1s", "--seeds", "3")
     assert usual["evidence"]["faults"]["preemption"] > 0
-    done = commands.run(built / "without", "listener", sim.program, "run", "my.toml", "--seeds", "3", "--json",
-                        cwd=sim.folder)
+    done = commands.run(built / "without", "listener,privileges", sim.program, "run", "my.toml", "--seeds", "3",
+                        "--json", cwd=sim.folder)
     assert json.loads(done.stdout)["digest"] == usual["digest"]
 
 
@@ -140,7 +148,7 @@ def test_the_simulator_listens_for_calls(sim):
             return False
 
     if "Seccomp:\t0" not in pathlib.Path("/proc/self/status").read_text():
-        pytest.skip("this host has a seccomp filter, which may hold the only listener")
+        pytest.skip("this host has a seccomp filter, so the simulator does without a listener")
     with subprocess.Popen([sim.program, "run", "my.toml"], cwd=sim.folder, stdout=subprocess.DEVNULL) as parent:
         try:
             wait_until(lambda: has_listener(parent.pid))
