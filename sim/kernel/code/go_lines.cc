@@ -1,6 +1,8 @@
 // Tested by tests/tools/test_places.py.
 #include "sim/kernel/code/go_lines.h"
 
+#include <elf.h>
+
 #include <algorithm>
 #include <cstring>
 
@@ -27,11 +29,28 @@ std::string_view find_go_table(const ElfImage& image) {
   return {};
 }
 
+// Since Go 1.26, only the runtime's `moduledata` says where the code begins. Returns 0 without it.
+std::uint64_t start_in_go_module(const ElfImage& image) {
+  constexpr std::size_t kTextField = 176;
+  std::uint64_t start = 0;
+  const auto data = image.section(".go.module");
+  if (!data || data->bytes.size() < kTextField + sizeof start) return 0;
+  std::memcpy(&start, &data->bytes[kTextField], sizeof start);
+  // Some linkers leave the field of a position-independent program to the loader.
+  std::string_view rest = image.section(".rela.dyn").value_or(ElfImage::Part()).bytes;
+  for (Elf64_Rela each; start == 0 && rest.size() >= sizeof each; rest.remove_prefix(sizeof each)) {
+    std::memcpy(&each, rest.data(), sizeof each);
+    if (each.r_offset == data->address + kTextField) start = each.r_addend;
+  }
+  return start - image.code().address < image.code().bytes.size() ? start : 0;
+}
+
 // Returns 0 if it is not known. An external linker puts code of its own first.
 std::uint64_t start_of_go_code(const ElfImage& image) {
   for (const CodeFunction& function : image.function_symbols()) {
     if (function.symbol == "runtime.text") return function.begin;
   }
+  if (const std::uint64_t start = start_in_go_module(image); start != 0) return start;
   return image.section(".init") ? 0 : image.section(".text").value_or(ElfImage::Part()).address;
 }
 

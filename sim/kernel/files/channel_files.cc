@@ -13,6 +13,7 @@
 #include "sim/kernel/core/job.h"
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/files/names.h"
+#include "sim/kernel/files/terminal_settings.h"
 #include "sim/kernel/files/volume.h"
 #include "sim/kernel/tracing/memory.h"
 
@@ -87,10 +88,9 @@ Outcome ChannelFile::write_at(Thread& thread, BytesView bytes, std::uint64_t) {
 // The order of a history's lines is the order in time. So that device claims to be a terminal, to
 // which C, Python and Perl write each line at once.
 Outcome ChannelFile::ioctl(Thread& thread, std::uint64_t request, std::uint64_t argument) {
-  constexpr std::size_t kTermiosBytes = 36;
   if (path_of_device(inode()) != kHistoryDevice) return -ENOTTY;
-  if (request == TCGETS) {
-    return write_value(thread.tracee(), argument, std::array<char, kTermiosBytes>{});
+  if (request == TCGETS || request == kTcGets2) {
+    return TerminalSettings().get(thread.tracee(), request, argument);
   }
   return request == TIOCGWINSZ ? write_value(thread.tracee(), argument, winsize{}) : -ENOTTY;
 }

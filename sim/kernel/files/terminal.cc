@@ -15,19 +15,10 @@
 #include "sim/kernel/files/file_system.h"
 #include "sim/kernel/files/mounts.h"
 #include "sim/kernel/files/names.h"
+#include "sim/kernel/files/terminal_settings.h"
 #include "sim/kernel/tracing/memory.h"
 
 namespace keelson::packaged {
-
-// The kernel's own `struct termios`, which is shorter than that of the C library.
-struct TerminalSettings {
-  std::uint32_t input = ICRNL | IXON;
-  std::uint32_t output = OPOST | ONLCR;
-  std::uint32_t control = B38400 | CS8 | CREAD;
-  std::uint32_t local = ISIG | ICANON | ECHO | ECHOE | ECHOK | ECHOCTL | ECHOKE | IEXTEN;
-  std::uint8_t discipline = 0;
-  std::array<char, 19> characters = {3, 28, 127, 21, 4, 0, 1, 0, 17, 19, 26, 0, 18, 15, 23, 22};
-};
 
 // Both ends share this state.
 struct Terminal {
@@ -172,13 +163,17 @@ Outcome TerminalEnd::ioctl(Thread& thread, std::uint64_t request, std::uint64_t 
   if (!terminal.name) return -EIO;
   switch (request) {
     case TCGETS:
-      return write_value(tracee, argument, terminal.settings);
+    case kTcGets2:
+      return terminal.settings.get(tracee, request, argument);
     case TCSETSF:
+    case kTcSetsF2:
       terminal.drop_input();
       [[fallthrough]];
     case TCSETS:
     case TCSETSW:
-      return set(terminal.settings);
+    case kTcSets2:
+    case kTcSetsW2:
+      return terminal.settings.set(tracee, request, argument);
     case TIOCGWINSZ:
       return write_value(tracee, argument, terminal.window);
     case TIOCSWINSZ:

@@ -3,9 +3,11 @@ import errno
 import fcntl
 import os
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
+import termios
 import threading
 import unittest
 
@@ -107,6 +109,23 @@ class Proc(unittest.TestCase):
         with open(master, "rb") as echo:
             self.assertEqual(echo.read(10), b"one\r\ntwo\r\n")
             self.assertRaises(OSError, echo.read, 1)
+
+    def test_both_forms_of_a_terminals_settings_agree(self):
+        tcgets2, other_speed, layout = 0x802c542a, 0o10000, struct.Struct("4I20s2I")
+        _, terminal = os.openpty()
+
+        def settings():
+            return list(layout.unpack(fcntl.ioctl(terminal, tcgets2, bytes(layout.size))))
+
+        self.assertEqual(settings()[5:], [38400, 38400])
+        for request, code, speed in [(0x402c542b, other_speed, 12345), (0x402c542c, 0o15, 9600),
+                                     (0x402c542d, 0o10002, 115200), (termios.TCSETS, 0o16, 19200)]:
+            wanted = settings()
+            wanted[2] = wanted[2] & ~termios.CBAUD | code
+            wanted[3] ^= termios.ECHO
+            fcntl.ioctl(terminal, request, layout.pack(*wanted[:5], 1, 12345))
+            self.assertEqual(settings(), [*wanted[:5], speed, speed])
+            self.assertEqual(fcntl.ioctl(terminal, termios.TCGETS, bytes(layout.size)), layout.pack(*wanted[:5], 0, 0))
 
 
 if __name__ == "__main__":
