@@ -1,5 +1,6 @@
 """A web service, PostgreSQL, redis and a migration, in images that umoci makes from Debian's packages."""
 
+import glob
 import json
 import os
 import pathlib
@@ -12,7 +13,7 @@ from tests.support.commands import run
 from tests.support.images import Layer, write_with_umoci
 from tests.support.processes import find_program, require_programs
 
-POSTGRES = "/usr/lib/postgresql/15"
+POSTGRES = min(glob.glob("/usr/lib/postgresql/*"), default="/usr/lib/postgresql")
 COMPOSE = """
 x-check: &check {interval: 1s, timeout: 5s, retries: 20}
 services:
@@ -80,7 +81,8 @@ def write_images(folder):
     database = Layer().text("/entry", ENTRY, 0o755).program(find_program("gosu"), "/bin/gosu")
     for name in ["postgres", "psql", "pg_isready"]:
         database.program(f"{POSTGRES}/bin/{name}")
-    database.folder(f"{POSTGRES}/lib").copy("/usr/share/postgresql/15/timezonesets").copy("/usr/share/zoneinfo/UTC")
+    shared = POSTGRES.replace("/lib/", "/share/")
+    database.folder(f"{POSTGRES}/lib").copy(f"{shared}/timezonesets").copy("/usr/share/zoneinfo/UTC")
     write_with_umoci(folder / "postgres", "15", [base, database, make_database(folder.parent / "db")], path,
                      "--config.env=PGDATA=/var/lib/db", "--config.entrypoint=/entry", "--config.cmd=postgres",
                      "--config.stopsignal=SIGINT")

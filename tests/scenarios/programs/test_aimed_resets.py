@@ -60,7 +60,7 @@ def test_a_request_is_named_where_its_bytes_are_plain(sim, sent, name):
     assert sim.trace(server + client + losing("before *")).matching(f": {name} from c never reached n1")
 
 
-@pytest.mark.skipif(not pathlib.Path("/usr/lib/postgresql/15").exists(), reason="PostgreSQL is not installed")
+@pytest.mark.skipif(not pathlib.Path("/usr/lib/postgresql").exists(), reason="PostgreSQL is not installed")
 def test_the_example_pays_twice_unless_the_order_is_unique(sim):
     def example(name):
         text = pathlib.Path(ROOT, "scenarios", "examples", name).read_text()

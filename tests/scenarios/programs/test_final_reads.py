@@ -109,7 +109,7 @@ def test_the_replicas_that_redis_names_are_read(sim, model, write):
     assert "a replica has not caught up: n2:6379" in sim.failure(forgetful)["message"]
 
 
-@pytest.mark.skipif(not pathlib.Path("/usr/lib/postgresql/15").exists(), reason="PostgreSQL is not installed")
+@pytest.mark.skipif(not pathlib.Path("/usr/lib/postgresql").exists(), reason="PostgreSQL is not installed")
 @pytest.mark.parametrize("model", ["kv", "list-append"])
 def test_a_standby_of_postgres_is_read(sim, model):
     example = (pathlib.Path(ROOT) / "scenarios/examples/postgres.toml").read_text()

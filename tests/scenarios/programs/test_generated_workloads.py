@@ -7,7 +7,7 @@ import pytest
 from tests.scenarios.programs.scenario_runs import simulator  # noqa: F401
 from tests.support import ROOT
 
-SERVERS = ["/usr/bin/redis-server", "/usr/bin/etcd", "/usr/sbin/mariadbd", "/usr/lib/postgresql/15"]
+SERVERS = ["/usr/bin/redis-server", "/usr/bin/etcd", "/usr/sbin/mariadbd", "/usr/lib/postgresql"]
 MISSING = [path for path in SERVERS if not pathlib.Path(path).exists()]
 pytestmark = pytest.mark.skipif(bool(MISSING), reason=f"not installed: {MISSING}")
 

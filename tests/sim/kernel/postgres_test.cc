@@ -1,6 +1,7 @@
 // Debian's PostgreSQL in a storm: what it has committed is never undone. Its own initdb makes the
 // database, on a simulated machine too.
 #include <fmt/format.h>
+#include <glob.h>
 
 #include <charconv>
 
@@ -18,10 +19,19 @@ using namespace std::string_view_literals;
 
 constexpr std::string_view kReady = "Z\0\0\0\5I"sv;
 
+std::string postgres_program(const std::string& name) {
+  const std::string pattern = "/usr/lib/postgresql/*/bin/" + name;
+  glob_t found = {};
+  EXPECT_EQ(glob(pattern.c_str(), GLOB_NOCHECK, nullptr, &found), 0);
+  std::string path = found.gl_pathv[0];
+  globfree(&found);
+  return path;
+}
+
 // The content of a disk with a new database.
 sim::DiskContent make_database() {
   SmallWorld small(1);
-  small.start(small.n1, {.path = "/usr/lib/postgresql/15/bin/initdb",
+  small.start(small.n1, {.path = postgres_program("initdb"),
                          .arguments = {"-D", "/srv/data", "--auth=trust", "-U", "postgres", "-N"},
                          .user = "postgres"});
   small.run_for(60s);
@@ -32,7 +42,7 @@ sim::DiskContent make_database() {
 }
 
 Program postgres() {
-  return {.path = "/usr/lib/postgresql/15/bin/postgres",
+  return {.path = postgres_program("postgres"),
           .arguments = {"-D", "/srv/data", "-c", "listen_addresses=10.0.0.1", "-c",
                         "unix_socket_directories=", "-c", "hba_file=/srv/hba", "-c",
                         "shared_buffers=1MB"},
