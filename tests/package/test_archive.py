@@ -71,6 +71,11 @@ def test_an_ordinary_user_with_only_busybox_finds_shrinks_and_draws_a_bug(releas
     assert "10 tickets were drawn" in page and "preemption: thread" in page
 
 
+@pytest.mark.parametrize("words", ["gperftools", "CLI11", "Gillard", "Yann Collet", "Zverovich", "Boost Software"])
+def test_the_code_inside_the_programs_has_its_notice(unpacked, words):
+    assert any(words in path.read_text() for path in unpacked.glob("share/doc/*/copyright"))
+
+
 def test_the_image_runs_an_example_as_its_user(release, tmp_path):
     with tarfile.open(release / "keelson-sim-image.tar") as image:
         image.extractall(tmp_path / "layout")

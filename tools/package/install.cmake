@@ -23,7 +23,14 @@ function(keelson_install_program name component)
   add_custom_target(${name}-man ALL DEPENDS ${page})
   install(FILES ${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT ${component})
 endfunction()
+file(STRINGS tools/package/compiled_in.txt compiled_in REGEX "^[^#]")
 foreach(component keelson keelson-sim)
+  foreach(licence ${compiled_in})
+    string(REGEX REPLACE "^.*/([^/]+)/[^/]+$" "copyright.\\1" name ${licence})
+    # Only Debian's family has these files, and a build may lack the console.
+    install(FILES ${licence} DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/${component} RENAME ${name}
+            COMPONENT ${component} OPTIONAL)
+  endforeach()
   install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/${component} RENAME copyright COMPONENT ${component})
 endforeach()
 
