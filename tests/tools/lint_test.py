@@ -3,6 +3,7 @@
 
 import importlib.machinery
 import importlib.util
+import json
 import os
 import shutil
 import subprocess
@@ -39,6 +40,11 @@ class Lint(unittest.TestCase):
         with open(os.path.join(self.folder, name), "w", encoding="utf-8") as file:
             file.write(text)
 
+    def configure(self, file, flags=""):
+        os.makedirs(os.path.join(self.folder, "build"), exist_ok=True)
+        entry = {"file": os.path.join(self.folder, file), "command": f"c++ {flags} -c {file}"}
+        self.write("build/compile_commands.json", json.dumps([entry]))
+
     def git(self, *arguments):
         identity = ["-c", "user.name=a", "-c", "user.email=a@b.invalid"]
         return subprocess.run(["git", *identity, *arguments], cwd=self.folder, check=True, capture_output=True,
@@ -60,11 +66,12 @@ class Lint(unittest.TestCase):
         lint.ROOT = self.folder
         names = ["a.cc", "b.cc", "old.cc"]
         for name in names:
-            self.write(name, OFFENDERS["clang-tidy"][1].replace("f()", f"{name[0]}()"))
+            self.write(name, OFFENDERS["clang-tidy"][1].replace("f()", f"{name[0]}()").replace("nullptr", "OF_THE_BUILD"))
         os.makedirs(os.path.join(self.folder, "build", "Unity"))
         self.write("build/Unity/unity_0_cxx.cxx",
                    "".join(f'#include "{os.path.join(self.folder, name)}"\n' for name in names))
         self.write(".clang-tidy", "Checks: '-*,clang-analyzer-core.*'\n")
+        self.configure("build/Unity/unity_0_cxx.cxx", "-DOF_THE_BUILD=nullptr -include missing.hxx --param=only-gcc")
         check = next(one for one in lint.CHECKS if one.command[0] == "clang-tidy")
         passed, told = check.run(["a.cc", "b.cc"])
         self.assertFalse(passed)
@@ -81,16 +88,31 @@ class Lint(unittest.TestCase):
             lint.ROOT = self.folder = self.enterContext(tempfile.TemporaryDirectory())
             for name, text in {**files, **changes}.items():
                 self.write(name, text)
+            self.configure("a.cc", f"-I{self.folder} " + changes.get("flags", ""))
             check = next(one for one in lint.CHECKS if one.command[0] == "clang-tidy")
             with mock.patch.object(lint.ClangTidy, "call", wraps=check.call) as call:
                 return check.run(["a.cc"])[0], call.called
 
         zero = {"b.h": "inline int g() { return 0; }\n"}
         for changes, expected in (({}, (True, True)), ({}, (True, False)), ({"other.h": "?"}, (True, False)),
-                                  (zero, (False, True)), (zero, (False, True)),
+                                  (zero, (False, True)), (zero, (False, True)), ({"flags": "-Dg="}, (False, True)),
                                   ({"a.cc": files["a.cc"] + "// More.\n"}, (True, True)),
                                   ({".clang-tidy": "Checks: '-*,modernize-use-trailing-*'\n"}, (False, True))):
             self.assertEqual(check_in_fresh_checkout(changes), expected, changes)
+
+    def test_a_file_of_the_last_release_is_checked_again_if_it_or_its_rules_change(self):
+        self.git("init", "-q")
+        os.mkdir(os.path.join(self.folder, "sub"))
+        files = ["new.cc", "a.cc", "sub/b.cc", "c.cc"]
+        for name in (*files[1:], ".clang-tidy"):
+            self.write(name, "")
+        self.git("add", ".")
+        self.git("commit", "-qm", "a release")
+        lint = load_lint()
+        lint.ROOT, lint.RELEASES = self.folder, [self.git("rev-parse", "HEAD")]
+        for count, changed in enumerate(["README", "new.cc", "a.cc", "sub/.clang-tidy", ".clang-tidy"]):
+            self.write(changed, "changed\n")
+            self.assertEqual(lint.changed_since_release(files), files[:count], changed)
 
     def test_what_moves_is_as_old_as_it_was(self):
         self.git("init", "-q")
