@@ -80,6 +80,9 @@ class HttpRequestParser::Grammar : public http::basic_parser<true> {
     }
   }
 
+  // Newer versions of Beast report those fields here. Older ones have no function to override.
+  void on_trailer_field_impl(http::field, beast::string_view, beast::string_view, error_code&) {}
+
   void on_header_impl(error_code&) override {}
   void on_body_init_impl(const boost::optional<std::uint64_t>& length, error_code&) override {
     // A head alone must not cost the memory that it announces.
