@@ -27,7 +27,7 @@ if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
   set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
   # CHECK is on in every build, and so is assert() in the libraries we include.
-  set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
+  set(CMAKE_CXX_FLAGS_RELEASE "-O1 -g1")  # tools/compile/levels.cmake says which files get more.
   set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
   enable_testing()
 elseif(NOT KEELSON_INSTALL AND NOT KEELSON_TESTS)
@@ -65,13 +65,15 @@ if(CCACHE)
   endwhile()
   set(huge_pages GLIBC_TUNABLES=glibc.malloc.hugetlb=1)  # The compiler has fewer page faults with them.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${base}
-      CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=--param=ggc-* ${huge_pages} ${CCACHE})
+      CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=--param=ggc-* CCACHE_SLOPPINESS=pch_defines,time_macros
+      ${huge_pages} ${CCACHE})
 endif()
 # Linked by GNU ld: tests/hermetic/unwinding.py says what LLD does to killed fibers.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=${PROJECT_BINARY_DIR}/=)
 
 include(tools/package/dependencies.cmake)
 include(tools/package/install.cmake)
+include(tools/compile/levels.cmake)
 
 # Sorts a list of paths by their last part, so that a file keeps its neighbours in a unity file when it moves.
 function(keelson_sort_by_name paths)
@@ -91,48 +93,27 @@ function(keelson_library name)
     list(APPEND sources ${part_sources})
   endforeach()
   keelson_sort_by_name(sources)
-  add_library(${name} STATIC ${sources})
+  add_library(${name} STATIC)
   target_link_libraries(${name} PUBLIC ${library_UNPARSED_ARGUMENTS})
+  keelson_sources(${name} ${sources})
   keelson_options(${name})
   keelson_install_library(${name})
 endfunction()
 
-# What every target of ours is compiled with. Generated code is not ours.
+# keelson_options(NAME [LEVEL]): what every target of ours is compiled with. Generated code is not ours.
 function(keelson_options name)
+  set(levels ${ARGN} usual)
+  list(GET levels 0 level)
   target_include_directories(${name} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>
                                             $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/generated>
                                             $<INSTALL_INTERFACE:${KEELSON_HEADERS}>)
   target_compile_features(${name} PUBLIC cxx_std_20)
   target_compile_options(${name} PRIVATE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor
                          $<$<BOOL:${KEELSON_WERROR}>:-Werror>)
+  keelson_use_level(${name} ${level})
   set_target_properties(${name} PROPERTIES UNITY_BUILD ${KEELSON_UNITY} UNITY_BUILD_BATCH_SIZE 16)
   foreach(file ${KEELSON_ALONE})
     keelson_alone(${PROJECT_SOURCE_DIR}/${file})
-  endforeach()
-endfunction()
-
-# keelson_optimise_more(NAME...): for the libraries that every request or simulated event passes through. In a unity
-# file GCC soon uses up its budget for inlining, and then calls even string_view::substr(). These flags save about a
-# tenth of the instructions, and make the libraries slower to compile.
-function(keelson_optimise_more)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT KEELSON_SANITIZE)
-    foreach(name ${ARGN})
-      target_compile_options(keelson_${name} PRIVATE -fno-plt --param=early-inlining-insns=24
-                             --param=inline-unit-growth=100 --param=max-inline-insns-auto=40
-                             --param=max-inline-insns-single=200)
-      # GCC 12 gives these two warnings wrongly for inlined code of std::string and std::variant.
-      target_compile_options(keelson_${name} PRIVATE -Wno-restrict -Wno-maybe-uninitialized)
-    endforeach()
-  endif()
-endfunction()
-
-# keelson_optimise_less(NAME...): for the libraries that set a run up or steer it. Little time is spent in them, and
-# they compile faster so. Some exist only on x86-64.
-function(keelson_optimise_less)
-  foreach(name ${ARGN})
-    if(TARGET keelson_${name})
-      target_compile_options(keelson_${name} PRIVATE $<$<CONFIG:Release>:-O1>)
-    endif()
   endforeach()
 endfunction()
 
@@ -145,7 +126,7 @@ endfunction()
 # A program that ships or is measured: it allocates by tcmalloc, which costs a put a fifth less of the
 # processor than glibc. Not with sanitizers, which bring their own.
 function(keelson_program name)
-  keelson_options(${name})
+  keelson_options(${name} ${ARGN})
   if(NOT KEELSON_SANITIZE)
     target_link_libraries(${name} PRIVATE ${TCMALLOC})
   endif()
@@ -170,9 +151,6 @@ endfunction()
 foreach(folder core admin sim net scenarios tools)
   add_subdirectory(${folder})
 endforeach()
-keelson_optimise_more(base runtime storage raft transport kv state coordinator http probe aws s3 node net
-                      sim stage http_clients clients model oracles workloads)
-keelson_optimise_less(system deployment programs harness aws_promises aws_referee aws_extension kernel_debugger)
 if(KEELSON_TESTS)
   add_subdirectory(bench)
   add_subdirectory(tests)

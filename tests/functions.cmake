@@ -1,4 +1,5 @@
 # How test programs are built and registered.
+include(basic.cmake)
 include(schedule.cmake)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 # The python3 in PATH may be a version manager's script, which is slow to start.
@@ -6,30 +7,12 @@ execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executab
                 OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 
 # Test code is not optimized, which nearly halves its compile time. The libraries under test are optimized.
-function(keelson_unoptimized name)
-  keelson_options(${name})
-  target_compile_options(${name} PRIVATE -O0 $<$<AND:$<CONFIG:Release>,$<NOT:$<BOOL:${KEELSON_SANITIZE}>>>:-g0>)
-  target_link_libraries(${name} PRIVATE GTest::gtest GTest::gmock fmt::fmt)
-endfunction()
-
-# The large headers that most tests include are parsed once. ccache can share the result between checkouts for GCC only.
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  if(CCACHE)
-    list(INSERT CMAKE_CXX_COMPILER_LAUNCHER 3 CCACHE_SLOPPINESS=pch_defines,time_macros)
-  endif()
-  file(CONFIGURE OUTPUT test_headers.cc CONTENT "")
-  add_library(test_headers OBJECT ${CMAKE_CURRENT_BINARY_DIR}/test_headers.cc)
-  keelson_unoptimized(test_headers)
-  target_precompile_headers(test_headers PRIVATE <gmock/gmock.h> <gtest/gtest.h> <fmt/format.h> <boost/json.hpp>
-                            <chrono> <deque> <filesystem> <fstream> <span>)
-endif()
+keelson_level(test OPTIONS -O0 $<$<AND:$<CONFIG:Release>,$<NOT:$<BOOL:${KEELSON_SANITIZE}>>>:-g0>
+              HEADERS <gmock/gmock.h> <gtest/gtest.h> <filesystem> <fstream> LIBRARIES GTest::gtest GTest::gmock)
 
 function(keelson_test_options name)
-  keelson_unoptimized(${name})
-  if(TARGET test_headers)
-    target_precompile_headers(${name} REUSE_FROM test_headers)
-    target_compile_options(${name} PRIVATE -fpch-preprocess)
-  endif()
+  keelson_options(${name} test)
+  target_link_libraries(${name} PRIVATE GTest::gtest GTest::gmock fmt::fmt)
   # Copying the libraries' line tables takes much of the link time. The debug and asan presets keep them.
   target_link_options(${name} PRIVATE $<$<AND:$<CONFIG:Release>,$<NOT:$<BOOL:${KEELSON_SANITIZE}>>>:LINKER:--strip-debug>)
 endfunction()
@@ -49,10 +32,16 @@ function(keelson_tests name folder)
   keelson_add_test(${name} $<TARGET_FILE:${name}> --gtest_brief=1)
 endfunction()
 
+# keelson_split_test(PROGRAM NAME FILTER): the tests of a program that match the filter become a test of their own.
+function(keelson_split_test program name filter)
+  set_tests_properties(${program} PROPERTIES ENVIRONMENT GTEST_FILTER=-${filter})
+  keelson_add_test(${name} $<TARGET_FILE:${program}> --gtest_brief=1 --gtest_filter=${filter})
+endfunction()
+
 # keelson_optimized(NAME...): test programs that spend their time in their own code, such as a model or a slow oracle.
 function(keelson_optimized)
   foreach(name ${ARGN})
-    target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
+    target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1> $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
     set_target_properties(${name} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   endforeach()
 endfunction()

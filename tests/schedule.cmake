@@ -36,7 +36,7 @@ keelson_lane(background 1
   scenarios_compose_web_shop:12 scenarios_compose_manual:12 scenarios_compose_failures:6
   proof:8 proof_traces:15 scenarios_programs_one_leader:8
   guest:58 described_programs:52 package_library:51 linux_guests:41 state_test:27 properties_test:24
-  mutants_self_test:18 packaged_test:30 ci:14 house_rules:13 tools_changed:8 scenarios_test:9 hermetic_self_test:8 described_stores:8
+  mutants_self_test:18 packaged_test:15 packaged_servers:15 ci:14 house_rules:13 tools_changed:8 scenarios_test:9 hermetic_self_test:8 described_stores:8
   scenarios_programs_workloads:15 scenarios_programs_antithesis:15 scenarios_programs_computing:35
   scenarios_aws_examples:20 scenarios_aws_scenario_files:6 scenarios_aws_aws_flag:2
   scenarios_aws_referee:8 scenarios_aws_verdict:10 scenarios_aws_reaching_it:6
@@ -71,6 +71,9 @@ function(keelson_add_test name)
   set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS ${lane}:${slots} COST ${seconds})
   if(name MATCHES "^(real|package)_")
     set_tests_properties(${name} PROPERTIES LABELS ${CMAKE_MATCH_1})
+  endif()
+  if(name IN_LIST KEELSON_BASIC_SCRIPTS OR NOT (Python3_EXECUTABLE IN_LIST ARGN OR name IN_LIST KEELSON_FURTHER_PROGRAMS))
+    set_property(TEST ${name} APPEND PROPERTY LABELS basic)
   endif()
   if(name MATCHES "^real_")
     set_tests_properties(${name} PROPERTIES TIMEOUT 600)

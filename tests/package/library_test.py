@@ -46,7 +46,7 @@ class Library(unittest.TestCase):
         build = os.path.join(cls.folder, "build-" + how)
         # Without optimisation, as that halves the time that all sources take.
         output_of("cmake", "-S", os.path.join(cls.folder, "example", how), "-B", build, "-G", "Ninja",
-                  "-DCMAKE_BUILD_TYPE=Release", "-DCMAKE_CXX_FLAGS_RELEASE=-O0", *options)
+                  "-DCMAKE_BUILD_TYPE=None", *options)
         output_of("cmake", "--build", build, "--target", *targets)
         return build
 

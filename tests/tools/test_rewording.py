@@ -70,5 +70,5 @@ def test_a_failure_is_stored_drawn_and_gated_alike_in_other_words(programs, tmp_
     assert "fault: aimed_kill n1 after fsync /srv\n" in usual["stored"][0] and len(usual["steps"]) == 4
     (tmp_path / "my.toml").write_text(SYSTEM.replace("start 3", "start 9"))
     gate = run(programs / "reworded-sim", "gate", "--scenario", "my.toml", "--seeds", "1", "--regressions", "found",
-               "--json", cwd=tmp_path, expect=None)
+               "--search", "1s", "--json", cwd=tmp_path, expect=None)
     assert [each["verdict"] for each in json.loads(gate.stdout)["regressions"]] == ["held"]

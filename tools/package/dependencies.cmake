@@ -1,5 +1,13 @@
 # Finds the libraries of others. Keelson's own build needs them all. A project that fetches Keelson needs only those of
 # the targets that it links, so there a missing one fails no sooner than the build of such a target.
+
+# keelson_leave_out(PART REASON): says that an optional part is not built. tools/test repeats it in its summary.
+file(WRITE ${PROJECT_BINARY_DIR}/left_out.txt "")
+function(keelson_leave_out part reason)
+  message(STATUS "Keelson leaves out ${part}: ${reason}")
+  file(APPEND ${PROJECT_BINARY_DIR}/left_out.txt "${part}: ${reason}\n")
+endfunction()
+
 find_package(fmt REQUIRED)
 find_package(Threads REQUIRED)
 set(libraries xxhash boost_context)
@@ -23,9 +31,15 @@ else()
 endif()
 if(KEELSON_TESTS)
   find_package(GTest REQUIRED)
-  find_package(benchmark REQUIRED)
+  find_package(benchmark QUIET)
   list(APPEND libraries rapidcheck)
 endif()
 foreach(library ${libraries})  # They are linked by their names, as in -lxxhash.
   find_library(KEELSON_LIBRARY_${library} ${library} REQUIRED)
 endforeach()
+if(PROJECT_IS_TOP_LEVEL)
+  foreach(header boost/beast/http.hpp CLI/CLI.hpp toml++/toml.h)
+    string(MAKE_C_IDENTIFIER ${header} name)
+    find_path(KEELSON_HEADER_${name} ${header} REQUIRED)
+  endforeach()
+endif()

@@ -11,4 +11,3 @@ add_library(keelson_show STATIC ${sources} ${page_files})
 target_link_libraries(keelson_show PUBLIC keelson_faults keelson_stage boost_json)
 keelson_options(keelson_show)
 keelson_install_library(keelson_show)
-keelson_optimise_less(show)  # It runs once for a page.

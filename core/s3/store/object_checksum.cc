@@ -13,7 +13,7 @@ namespace {
 constexpr std::string_view kAlgorithmHeader = "x-amz-checksum-algorithm";
 constexpr std::string_view kTypeHeader = "x-amz-checksum-type";
 
-Refusal invalid_request(std::string message) {
+Refusal invalid_checksum(std::string message) {
   return {error::invalid_request, std::move(message)};
 }
 
@@ -78,7 +78,7 @@ Outcome<std::optional<DigestKind>> asked_algorithm(const HttpHeaders& headers) {
   if (name == nullptr) return std::optional<DigestKind>();
   const auto kind = checksum_of_algorithm(*name);
   if (!kind) {
-    return invalid_request(
+    return invalid_checksum(
         "Checksum algorithm provided is unsupported. Please try again with any of the valid "
         "types: [CRC32, CRC32C, CRC64NVME, SHA1, SHA256, SHA512, XXHASH64, XXHASH3, XXHASH128]");
   }
@@ -89,7 +89,7 @@ Outcome<std::optional<ChecksumChoice>> asked_checksum(const HttpHeaders& headers
   TRY(const auto kind, asked_algorithm(headers));
   const std::string* const type = headers.find(kTypeHeader);
   if (!kind && type != nullptr) {
-    return invalid_request(
+    return invalid_checksum(
         "The x-amz-checksum-type header can only be used with the x-amz-checksum-algorithm "
         "header.");
   }
@@ -97,13 +97,13 @@ Outcome<std::optional<ChecksumChoice>> asked_checksum(const HttpHeaders& headers
   ChecksumChoice choice{*kind, usual_type(*kind)};
   if (type != nullptr) {
     const auto asked = checksum_type_of(*type);
-    if (!asked) return invalid_request("Value for x-amz-checksum-type header is invalid.");
+    if (!asked) return invalid_checksum("Value for x-amz-checksum-type header is invalid.");
     choice.type = *asked;
   }
   const bool fits = choice.type == ChecksumType::full_object ? can_combine(choice.kind)
                                                              : choice.kind != DigestKind::crc64nvme;
   if (fits) return std::optional(choice);
-  return invalid_request("The " + std::string(checksum_type(choice.type)) +
+  return invalid_checksum("The " + std::string(checksum_type(choice.type)) +
                          " checksum type cannot be used with the " +
                          to_lower(checksum_algorithm(choice.kind)) + " checksum algorithm.");
 }
@@ -162,7 +162,7 @@ Outcome<void> check_claims(const HttpHeaders& headers, const std::optional<Check
                            const Fields& checksums) {
   const std::string* const type = headers.find(kTypeHeader);
   if (type != nullptr && !checksum_type_of(*type)) {
-    return invalid_request("Value for x-amz-checksum-type header is invalid.");
+    return invalid_checksum("Value for x-amz-checksum-type header is invalid.");
   }
   if (type != nullptr && (!choice || *type != checksum_type(choice->type))) {
     return Refusal{error::bad_digest,
@@ -172,7 +172,7 @@ Outcome<void> check_claims(const HttpHeaders& headers, const std::optional<Check
     const auto kind = checksum_of_header(header);
     if (!kind) continue;
     if (!choice || *kind != choice->kind) {
-      return invalid_request("Checksum Type mismatch occurred, expected checksum Type: " +
+      return invalid_checksum("Checksum Type mismatch occurred, expected checksum Type: " +
                              (choice ? to_lower(checksum_algorithm(choice->kind)) : "null") +
                              ", actual checksum Type: " + to_lower(checksum_algorithm(*kind)));
     }

@@ -33,6 +33,26 @@ Result<int> half_if(bool wanted, int number) {
   return result;
 }
 
+TEST(ResultTest, CopiesAndMovesKeepEachObjectOnce) {
+  using Shared = Result<std::shared_ptr<int>, std::shared_ptr<char>>;
+  static_assert(!std::is_copy_constructible_v<Result<std::unique_ptr<int>>>);
+  const auto value = std::make_shared<int>();
+  const auto error = std::make_shared<char>();
+  for (const bool was_value : {false, true}) {
+    for (const bool is_value : {false, true}) {
+      Shared source = is_value ? Shared(value) : Shared(error);
+      Shared copied = was_value ? Shared(value) : Shared(error);
+      Shared moved = copied;
+      copied = source;
+      moved = std::move(source);
+      EXPECT_EQ(copied.has_value(), is_value);
+      EXPECT_EQ(moved.has_value(), is_value);
+      EXPECT_EQ(value.use_count(), is_value ? 3 : 1);
+      EXPECT_EQ(error.use_count(), is_value ? 1 : 3);
+    }
+  }
+}
+
 TEST(ResultTest, HoldsAValueOrAnError) {
   EXPECT_TRUE(half(4));
   EXPECT_EQ(*half(4), 2);

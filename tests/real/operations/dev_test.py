@@ -36,7 +36,7 @@ def make_tree(folder, binary):
     os.symlink(binary, os.path.join(tree, "build", "bin", "keelson"))
     shutil.copy(os.path.join(TOOLS, "dev"), os.path.join(tree, "tools"))
     shutil.copytree(os.path.join(TOOLS, "balancers"), os.path.join(tree, "tools", "balancers"))
-    for program in ("tools/setup", "cmake"):
+    for program in ("tools/setup", "tools/build"):
         path = os.path.join(tree, program)
         with open(path, "w", encoding="ascii") as file:
             file.write(f'#!/bin/sh\necho "asked for {os.path.basename(program)} $*"\n')

@@ -1,10 +1,6 @@
 // keelson-sim: Keelson's own scenarios. docs/testing/keelson-sim.md is the manual.
-#include "core/base/version.h"
-#include "scenarios/aws/promises/aws_promises.h"
-#include "scenarios/aws/referee/aws_referee.h"
-#include "scenarios/node/oracles/stale_probes.h"
-#include "scenarios/node/storms/catalogue.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/keelson_sim/built_in_storms.h"
 #include "tools/simulate/keelson_sim/doctor_command.h"
 #include "tools/simulate/keelson_sim/init_command.h"
 #include "tools/simulate/keelson_sim/keys_command.h"
@@ -14,21 +10,10 @@
 
 int main(int argc, char** argv) {
   namespace simulate = keelson::simulate;
-  simulate::ProgramParts parts{.about = "Tests your programs under simulated faults",
-                               .version = "keelson-sim " KEELSON_VERSION,
-                               .scenarios = keelson::scenarios::all_scenarios(),
-                               .feels_conditions = true,
-                               .more_commands = {simulate::add_explore, simulate::add_resemble},
-                               .replay_other = simulate::replay_recording};
-  parts.scenarios.push_back(keelson::scenarios::aws_promises());
-  parts.scenarios.push_back(keelson::scenarios::aws_referee());
-  parts.claim = {.sentence = "a stale leader never answers 200 on a leader probe",
-                 .scenarios = {"leader_probe", "replaced_leader"},
-                 .trials = keelson::scenarios::kStaleProbes,
-                 .violations = keelson::scenarios::kStaleProbesWith200,
-                 .words_for_trials =
-                     "probes reached a node that believed itself leader after another was elected",
-                 .words_for_violations = "of them got 200"};
+  simulate::ProgramParts parts = simulate::built_in_storms();
+  parts.about = "Tests your programs under simulated faults";
+  parts.more_commands = {simulate::add_explore, simulate::add_resemble};
+  parts.replay_other = simulate::replay_recording;
 #if defined(__x86_64__)
   parts.about += R"(
 

@@ -1,0 +1,81 @@
+"""tools/setup, tools/build and tools/fuzz, with stand-ins for the package manager and for CMake."""
+
+import json
+import pathlib
+import runpy
+import shutil
+
+import pytest
+
+from tests.support import ROOT
+from tests.support.commands import run
+
+
+class Host:
+    """A copy of the scripts, and a PATH that has only common tools and the stand-ins."""
+
+    def __init__(self, folder):
+        self.folder = folder
+        for name in ("tools", "bin", "build/bin"):
+            (folder / name).mkdir(parents=True)
+        for name in ("setup", "fuzz", "build"):
+            shutil.copy(pathlib.Path(ROOT, "tools", name), folder / "tools")
+        for name in ("bash", "python3", "dirname", "readlink", "awk", "grep", "rm", "mkdir"):
+            (folder / "bin" / name).symlink_to(shutil.which(name, path="/usr/bin:/bin"))
+
+    def stand_in(self, path, script):
+        (self.folder / path).write_text(f"#!/bin/sh\n{script}\n")
+        (self.folder / path).chmod(0o755)
+
+    def run(self, script, *arguments, expect=0):
+        return run(self.folder / "tools" / script, *arguments, env={"PATH": f"{self.folder}/bin"}, expect=expect).output
+
+
+@pytest.fixture
+def host(tmp_path):
+    return Host(tmp_path)
+
+
+def test_without_apt_cmake_decides_what_is_missing(host):
+    assert "CMake will name what is missing" in host.run("setup", "--tests")
+
+
+@pytest.mark.parametrize("package, is_offered, code, words", [
+    ("awscli", False, 0, "left out awscli"), ("awscli", True, 1, "missing: awscli"),
+    ("libfmt-dev", False, 1, "missing: libfmt-dev")])
+def test_only_an_optional_package_that_is_not_offered_is_left_out(host, package, is_offered, code, words):
+    host.stand_in("bin/npm", 'for each; do case $each in *@*) mkdir -p "$3/node_modules/${each%@*}";; esac; done')
+    wanted = host.run("setup", "--all").splitlines()[0].split("are: ")[1].split()
+    host.stand_in("bin/dpkg-query", "\n".join(f"echo ii {each}" for each in wanted if each != package))
+    host.stand_in("bin/apt-cache", f'case $2 in cmake|{package if is_offered else "cmake"}) echo "$2 | 1";; esac')
+    host.stand_in("bin/apt-get", "exit 9")
+    assert words in host.run("setup", "--all", "--check", expect=code)
+
+
+@pytest.mark.parametrize("arguments, program", [
+    ("", "keelson-gate"), ("--scenario pause --time 5s", "keelson-gate"), ("--scenario=MY.TOML", "keelson-sim"),
+    ("--scenario compose.yml", "keelson-sim"), ("--regressions stored", "keelson-sim")])
+def test_fuzz_builds_the_smallest_program_that_will_do(host, arguments, program):
+    host.stand_in("bin/cmake", 'echo "$@"')
+    host.stand_in(f"build/bin/{program}", "exit 0")
+    said = host.run("fuzz", *arguments.split())
+    assert f"--target {program}\n" in said and said.splitlines()[-1].startswith("HELD")
+
+
+def test_a_failed_build_shows_the_compilers_message(host):
+    host.stand_in("bin/cmake", '[ "$1" = --preset ] || { echo "[1/2] Building a.o"; echo "a.cc:1: error"; exit 1; }')
+    assert host.run("build", expect=1) == "a.cc:1: error\n"
+
+
+@pytest.mark.parametrize("done, seconds, ending", [(0, 99, "steps"), (5, 10, "steps"), (25, 120, "6 minutes left"),
+                                                   (99, 400, "less than a minute left")])
+def test_the_build_estimates_the_time_that_is_left(done, seconds, ending):
+    assert runpy.run_path(f"{ROOT}/tools/build")["progress"](done, 100, seconds).endswith(ending)
+
+
+def test_keelson_gate_has_the_storms_of_keelson_sim(programs):
+    def storms_of(program):
+        report = run(programs / program, "run", "replaced_leader", "--json").stdout
+        return run(programs / program, "list").stdout, json.loads(report)["digest"]
+
+    assert storms_of("keelson-gate") == storms_of("keelson-sim")

@@ -1,0 +1,80 @@
+# How hard the compiler works on each file. There is one build, so CI tests what ships.
+#
+#   usual  Most code sets something up or runs rarely. -O1 compiles it in two thirds of the time of -O2.
+#   hot    The files of hot_files.txt, in which profiles of the real node and of the storms show time.
+#   test   Test code is not optimised. tests/functions.cmake defines this level.
+
+set(KEELSON_COMMON_HEADERS <algorithm> <array> <charconv> <chrono> <cstring> <deque> <functional> <map> <memory> <optional>
+                           <set> <span> <string> <variant> <vector> <fmt/format.h>)
+if(KEELSON_LIBRARY_boost_json)
+  list(APPEND KEELSON_COMMON_HEADERS <boost/json.hpp>)
+endif()
+
+# keelson_level(LEVEL OPTIONS OPTION... [HEADERS HEADER...] [LIBRARIES LIBRARY...]): defines a level. Each has its own
+# precompiled header, because GCC takes the options of optimisation from that header.
+function(keelson_level level)
+  cmake_parse_arguments(PARSE_ARGV 1 its "" "" "OPTIONS;HEADERS;LIBRARIES")
+  set_property(GLOBAL PROPERTY KEELSON_OPTIONS_${level} ${its_OPTIONS})
+  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU OR CMAKE_DISABLE_PRECOMPILE_HEADERS)
+    return()  # ccache can share only GCC's precompiled headers between checkouts.
+  endif()
+  set(name keelson_headers_${level})
+  file(CONFIGURE OUTPUT ${name}.cc CONTENT "")
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc)
+  target_link_libraries(${name} PRIVATE fmt::fmt ${its_LIBRARIES})
+  target_compile_options(${name} PRIVATE ${its_OPTIONS} -Wpedantic)  # This warning changes a predefined macro.
+  target_precompile_headers(${name} PRIVATE ${its_HEADERS} ${KEELSON_COMMON_HEADERS})
+endfunction()
+
+function(keelson_use_level name level)
+  get_property(options GLOBAL PROPERTY KEELSON_OPTIONS_${level})
+  target_compile_options(${name} PRIVATE ${options})
+  if(TARGET keelson_headers_${level})
+    target_link_libraries(${name} PRIVATE $<BUILD_INTERFACE:fmt::fmt>)
+    target_precompile_headers(${name} REUSE_FROM keelson_headers_${level})
+    target_compile_options(${name} PRIVATE -fpch-preprocess)
+  endif()
+endfunction()
+
+set(usual_options $<$<CONFIG:Release>:-O1>)
+set(hot_options $<$<CONFIG:Release>:-O2>)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # GCC 12 gives these warnings wrongly for inlined code of the standard library, above all from a precompiled header.
+  set(quiet -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds)
+  list(APPEND usual_options -fno-plt ${quiet})
+  list(APPEND hot_options -fno-plt ${quiet})
+  if(NOT KEELSON_SANITIZE)
+    # In a unity file GCC soon uses up its budget for inlining, and then calls even string_view::substr(). These flags
+    # save about a tenth of the instructions.
+    list(APPEND hot_options --param=early-inlining-insns=24 --param=inline-unit-growth=100
+                            --param=max-inline-insns-auto=40 --param=max-inline-insns-single=200)
+  endif()
+endif()
+keelson_level(usual OPTIONS ${usual_options})
+keelson_level(hot OPTIONS ${hot_options})
+
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/hot_files.txt)
+file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/hot_files.txt KEELSON_HOT_FILES REGEX "^[^#]")
+list(TRANSFORM KEELSON_HOT_FILES PREPEND ${PROJECT_SOURCE_DIR}/)
+foreach(file ${KEELSON_HOT_FILES})
+  if(NOT EXISTS ${file})
+    message(FATAL_ERROR "tools/compile/hot_files.txt names ${file}, which does not exist")
+  endif()
+endforeach()
+
+# keelson_sources(NAME FILE...): adds files, by their full paths, to a library that already has its dependencies.
+# The hot ones are compiled in the target NAME_hot, because a unity file has one set of options.
+function(keelson_sources name)
+  set(usual ${ARGN})
+  list(REMOVE_ITEM usual ${KEELSON_HOT_FILES})
+  set(hot ${ARGN})
+  list(REMOVE_ITEM hot ${usual})
+  if(hot)
+    add_library(${name}_hot OBJECT ${hot})
+    get_target_property(dependencies ${name} LINK_LIBRARIES)
+    target_link_libraries(${name}_hot PRIVATE ${dependencies})
+    keelson_options(${name}_hot hot)
+    target_sources(${name} PRIVATE $<TARGET_OBJECTS:${name}_hot>)
+  endif()
+  target_sources(${name} PRIVATE ${usual})
+endfunction()

@@ -1,0 +1,6 @@
+// keelson-gate: keelson-sim with only its built-in storms. It is built sooner, for tools/fuzz.
+#include "tools/simulate/keelson_sim/built_in_storms.h"
+
+int main(int argc, char** argv) {
+  return keelson::simulate::run_program(argc, argv, keelson::simulate::built_in_storms());
+}
