@@ -8,6 +8,7 @@ import unittest
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 # Task -> where it is described. Each is at most two clicks from the README.
 TASKS = {
+    "test my own command": "docs/testing/your-command.md#test-your-own-command",
     "test my own server": "docs/testing/your-program.md#test-your-own-server",
     "reproduce a seed from CI": "docs/testing/seed-to-cause.md#from-a-seed-to-its-cause",
     "run three nodes behind HAProxy": "docs/node/load-balancers.md#three-nodes-behind-haproxy",
