@@ -34,12 +34,14 @@ def test_every_script_is_in_the_clone():
 
 
 @NEEDS_X86
-def test_the_commands_need_only_what_tools_fuzz_leaves(programs, tmp_path):
+def test_the_commands_need_only_what_the_readme_builds(programs, tmp_path):
     require_programs("cc", "redis-server", "s3cmd")
     shutil.copytree(pathlib.Path(ROOT, "scenarios/examples"), tmp_path / "scenarios/examples")
     (tmp_path / "out").mkdir()
     (tmp_path / "build/bin").mkdir(parents=True)
     (tmp_path / "build/bin/keelson-sim").symlink_to(pathlib.Path(programs, "keelson-sim"))
+    (tmp_path / "build/bin/keelson-gate").symlink_to(pathlib.Path(programs, "keelson-gate"))
+    assert README.index("    tools/build keelson-sim") < README.index("$ build/bin/keelson-sim")
     finds = dict(FINDS)
     for command, lines in commands_of(README):
         done = run("bash", "-c", command, cwd=tmp_path, expect=None)

@@ -74,7 +74,7 @@ def main() -> int:
     selection = select(project, changed, options.budget)
     print("tests:", *selection.tests)
     print("scenarios:", *(["none"] if selection.scenarios is None else selection.scenarios or ["all"]))
-    print("left to tools/test or a larger --budget:", *selection.left_out or ["none"], flush=True)
+    print("left to tools/test --all or a larger --budget:", *selection.left_out or ["none"], flush=True)
     if options.list:
         return 0
     targets = build_targets(project, selection, changed)
