@@ -43,6 +43,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   set(quiet -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds)
   list(APPEND usual_options -fno-plt ${quiet})
   list(APPEND hot_options -fno-plt ${quiet})
+  # These passes take a tenth of the compiler's time, and gain little in code that is not hot.
+  list(APPEND usual_options -fno-inline-functions-called-once -fno-tree-pta -fno-tree-dominator-opts -fno-ipa-modref)
   if(NOT KEELSON_SANITIZE)
     # In a unity file GCC soon uses up its budget for inlining, and then calls even string_view::substr(). These flags
     # save about a tenth of the instructions.
