@@ -66,12 +66,12 @@ class Lint(unittest.TestCase):
         lint.ROOT = self.folder
         names = ["a.cc", "b.cc", "old.cc"]
         for name in names:
-            self.write(name, OFFENDERS["clang-tidy"][1].replace("f()", f"{name[0]}()").replace("nullptr", "OF_THE_BUILD"))
+            self.write(name, OFFENDERS["clang-tidy"][1].replace("f()", f"{name[0]}()").replace("nullptr", "OF_BUILD"))
         os.makedirs(os.path.join(self.folder, "build", "Unity"))
         self.write("build/Unity/unity_0_cxx.cxx",
                    "".join(f'#include "{os.path.join(self.folder, name)}"\n' for name in names))
         self.write(".clang-tidy", "Checks: '-*,clang-analyzer-core.*'\n")
-        self.configure("build/Unity/unity_0_cxx.cxx", "-DOF_THE_BUILD=nullptr -include missing.hxx --param=only-gcc")
+        self.configure("build/Unity/unity_0_cxx.cxx", "-DOF_BUILD=nullptr -include missing.hxx --param=only-gcc")
         check = next(one for one in lint.CHECKS if one.command[0] == "clang-tidy")
         passed, told = check.run(["a.cc", "b.cc"])
         self.assertFalse(passed)
