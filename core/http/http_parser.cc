@@ -287,6 +287,10 @@ class HttpResponseParser::Grammar : public http::basic_parser<false> {
                      error_code&) override {
     response_.headers.add(view(name), std::string(view(value)));
   }
+  void on_trailer_field_impl(http::field field, beast::string_view name, beast::string_view value,
+                             error_code& code) {
+    on_field_impl(field, name, value, code);
+  }
   void on_header_impl(error_code&) override {}
   void on_body_init_impl(const boost::optional<std::uint64_t>&, error_code&) override {}
   std::size_t on_body_impl(beast::string_view piece, error_code&) override {
