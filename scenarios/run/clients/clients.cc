@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "scenarios/protocols/protocols.h"
+#include "scenarios/run/clients/leader_promise.h"
 #include "scenarios/run/clients/probe_pace.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/words.h"
@@ -80,22 +81,27 @@ void Clients::converse(Env& env, Dialogue& dialogue, const Ask& ask) {
       const bool is_early = is_last_look_ && !was_last_look;
       if (!is_early || dialogue.client.store.protocol.empty()) dialogue.answered = begin;
       ++context_.report.evidence().operations;
-      check_only_one({.client = &dialogue.client, .begin = begin, .end = context_.world.now()});
     }
     context_.report.count(dialogue.trouble.empty() ? "answered as expected" : "not answered");
     if (dialogue.client.request.only_one.empty()) {
       env.scheduler.sleep_for(dialogue.client.every);
     } else {
-      pause_between_probes(env, dialogue.client.every, [&] { return is_contested(dialogue); });
+      report_to_group(env, dialogue, begin);
     }
   }
 }
 
-bool Clients::is_contested(const Dialogue& dialogue) const {
-  return dialogue.trouble.empty() && std::ranges::any_of(dialogues_, [&](const Dialogue& other) {
-           return &other != &dialogue && other.trouble.empty() &&
-                  other.client.request.only_one == dialogue.client.request.only_one;
-         });
+void Clients::report_to_group(Env& env, const Dialogue& dialogue, sim::TrueTime begin) {
+  const Request& asked = dialogue.client.request;
+  const std::string& name = dialogue.client.host.name;
+  std::shared_ptr<LeaderPromise>& promise = groups_[asked.only_one];
+  if (!promise) promise = std::make_shared<LeaderPromise>(context_, LeaderSign(), asked.only_one);
+  if (dialogue.trouble.empty()) {
+    promise->leads(scenarios::host_of(asked.to), name, begin, "");
+  } else {
+    promise->does_not_lead(name);
+  }
+  pause_between_probes(env, dialogue.client.every, [&] { return promise->is_contested(name); });
 }
 
 std::string Clients::request(RequestClient& requester, Dialogue& dialogue) {
@@ -139,30 +145,6 @@ void Clients::note_wrong_reply(Dialogue& dialogue, const std::string& reply) {
         "{} got a reply without '{}'{}{}; if that is a bug, give the client 'strict = true'", name,
         printable(asked.expect), gist.empty() ? "" : ": ", gist));
   }
-}
-
-void Clients::check_only_one(const GoodReply& reply) {
-  const std::string& group = reply.client->request.only_one;
-  if (group.empty()) return;
-  context_.report.evidence().promises.try_emplace("only one", 0);
-  if (reply.end - reply.begin <= kSlowestProbe) context_.report.checked("only one");
-  std::deque<GoodReply>& recent = recent_[group];
-  while (!recent.empty() && recent.front().begin + kShortestReigns < reply.end) recent.pop_front();
-  for (const GoodReply& first : recent) {
-    if (first.client != reply.client) continue;
-    for (const GoodReply& other : recent) {
-      const bool is_between = first.end < other.begin && other.end < reply.begin;
-      if (other.client == reply.client || !is_between) continue;
-      scenarios::fail_with_contradiction(
-          context_, "only one", group,
-          fmt::format("{} was answered as expected at {} and at {}, and {} in between",
-                      reply.client->host.name, scenarios::say_rounded(first.end),
-                      scenarios::say_rounded(reply.end), other.client->host.name),
-          {labelled(first, "answered as expected"), labelled(other, "answered as expected, too"),
-           labelled(reply, "answered as expected again")});
-    }
-  }
-  recent.push_back(reply);
 }
 
 scenarios::ContradictingOperation Clients::labelled(const GoodReply& reply,

@@ -16,6 +16,8 @@
 
 namespace keelson::programs {
 
+class LeaderPromise;
+
 class Clients {
  public:
   // The arguments outlive this object.
@@ -66,11 +68,8 @@ class Clients {
   void start_sessions(sim::Machine& machine, const Client& client, GeneratedWorkload& workload);
   std::string request(RequestClient& requester, Dialogue& dialogue);
   void note_wrong_reply(Dialogue& dialogue, const std::string& reply);
-  // Fails the run if another client of its group was answered as expected just before, and this one
-  // just before that.
-  void check_only_one(const GoodReply& reply);
-  // True if the last replies to this client and to another of its group were both as expected.
-  bool is_contested(const Dialogue& dialogue) const;
+  // Tells the client's group how the request from `begin` has ended, and pauses.
+  void report_to_group(Env& env, const Dialogue& dialogue, sim::TrueTime begin);
   // `words` say what the server did: "answered 7".
   static scenarios::ContradictingOperation labelled(const GoodReply& reply, std::string_view words);
   // Whether the client, or another one in its place, was answered since then.
@@ -84,7 +83,7 @@ class Clients {
   // Fibers refer to them.
   std::deque<Dialogue> dialogues_;
   std::vector<std::unique_ptr<GeneratedWorkload>> workloads_;
-  std::map<std::string, std::deque<GoodReply>> recent_;  // By Request::only_one.
+  std::map<std::string, std::shared_ptr<LeaderPromise>> groups_;  // By Request::only_one.
   bool is_last_look_ = false;
   FinalSteps final_steps_{context_};
 };

@@ -12,8 +12,6 @@ namespace keelson::programs {
 
 namespace {
 
-constexpr const char* kOneLeader = "one leader";
-
 bool is_part_of_name(char c) {
   return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '-';
 }
@@ -65,9 +63,9 @@ std::optional<std::uint64_t> number_named(std::string_view name, std::string_vie
   return std::nullopt;
 }
 
-LeaderPromise::LeaderPromise(scenarios::RunContext& context, const LeaderSign& sign)
-    : context_(context), sign_(sign) {
-  context_.report.evidence().promises[kOneLeader] = 0;  // It is unchecked until the leader changes.
+LeaderPromise::LeaderPromise(scenarios::RunContext& context, LeaderSign sign, std::string group)
+    : context_(context), sign_(std::move(sign)), group_(std::move(group)) {
+  context_.report.evidence().promises.try_emplace(promise(), 0);  // Until the leader changes.
 }
 
 LeaderPromise::~LeaderPromise() {
@@ -78,7 +76,6 @@ LeaderPromise::~LeaderPromise() {
 
 void LeaderPromise::leads(const std::string& machine, const std::string& client,
                           sim::TrueTime begin, std::string_view reply) {
-  ++context_.report.evidence().operations;
   const auto term = sign_.term.empty() ? std::nullopt : number_named(sign_.term, reply);
   if (!sign_.term.empty() && !term) {
     context_.report.warn(fmt::format(
@@ -93,39 +90,39 @@ void LeaderPromise::leads(const std::string& machine, const std::string& client,
                              (term ? fmt::format(" of term {}", *term) : "")};
   const Reign& reign = add_to_reign(probe, term);
   for (const Reign& other : reigns_) {
-    if (other.machine() == machine) continue;
+    if (candidate_of(other.probes.front()) == candidate_of(probe)) continue;
     if (other.term > term) check_stale(probe, other);
     if (other.term == term) {
       check_overlap(reign, other);
       check_overlap(other, reign);
     }
     // Equal terms show a change only once the other machine has stopped leading.
-    if (other.term != term || (is_quick(probe) && !is_contested(machine)))
-      context_.report.checked(kOneLeader);
+    if (other.term != term || (is_quick(probe) && !is_contested(candidate_of(probe))))
+      context_.report.checked(promise());
   }
 }
 
-void LeaderPromise::does_not_lead(const std::string& machine) {
-  if (open_reigns_.erase(machine) == 0) return;
+void LeaderPromise::does_not_lead(const std::string& candidate) {
+  if (open_reigns_.erase(candidate) == 0) return;
   for (const auto& [successor, position] : open_reigns_) {
-    if (is_quick(reigns_[position].probes.back())) context_.report.checked(kOneLeader);
+    if (is_quick(reigns_[position].probes.back())) context_.report.checked(promise());
   }
 }
 
-bool LeaderPromise::is_contested(const std::string& machine) const {
-  return open_reigns_.size() > 1 && open_reigns_.contains(machine);
+bool LeaderPromise::is_contested(const std::string& candidate) const {
+  return open_reigns_.size() > 1 && open_reigns_.contains(candidate);
 }
 
 const LeaderPromise::Reign& LeaderPromise::add_to_reign(const Probe& probe,
                                                         std::optional<std::uint64_t> term) {
-  if (const auto open = open_reigns_.find(probe.server); open != open_reigns_.end()) {
+  if (const auto open = open_reigns_.find(candidate_of(probe)); open != open_reigns_.end()) {
     Reign& reign = reigns_[open->second];
     if (reign.term == term && probe.returned <= reign.probes.back().called + kShortestReigns) {
       reign.probes.push_back(probe);
       return reign;
     }
   }
-  open_reigns_[probe.server] = reigns_.size();
+  open_reigns_[candidate_of(probe)] = reigns_.size();
   return reigns_.emplace_back(Reign{term, {probe}});
 }
 
@@ -133,7 +130,7 @@ void LeaderPromise::check_stale(const Probe& probe, const Reign& successor) {
   const Probe& first = successor.probes.front();
   if (probe.called <= first.returned || is_allowed(probe.called - first.returned)) return;
   scenarios::fail_with_contradiction(
-      context_, kOneLeader, "stale leader",
+      context_, promise(), "stale leader",
       fmt::format("{} had been stale for {} when it was asked: {}", probe.server,
                   say_overlap(probe.called - first.returned),
                   scenarios::say_in_order({first, probe})),
@@ -152,7 +149,7 @@ void LeaderPromise::check_overlap(const Reign& outer, const Reign& inner) {
   const auto next = std::ranges::lower_bound(outer.probes, first->called, {}, &Probe::returned);
   const scenarios::Contradiction replies = {*(next - 1), *first, outer.probes.back()};
   scenarios::fail_with_contradiction(
-      context_, kOneLeader, "overlap",
+      context_, promise(), group_.empty() ? "overlap" : group_,
       fmt::format("{} and {} both led for {}: {}", outer.machine(), inner.machine(),
                   say_overlap(overlap), scenarios::say_in_order(replies)),
       replies);

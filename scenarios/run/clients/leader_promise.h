@@ -1,4 +1,5 @@
-// LeaderPromise: checks the replies to the probes of [leader] for stale and overlapping leaders.
+// LeaderPromise: checks for stale and overlapping leaders. It gets the replies to the probes of
+// [leader], or those to a group of clients with `only_one`.
 //
 // With terms the check is exact. A machine is stale if it answers as the leader of a term although
 // another had answered for a higher one before the probe began.
@@ -27,18 +28,19 @@ std::optional<std::uint64_t> number_named(std::string_view name, std::string_vie
 
 class LeaderPromise {
  public:
-  // The arguments outlive this object.
-  LeaderPromise(scenarios::RunContext& context, const LeaderSign& sign);
+  // `context` outlives this object. `group` is the clients' label, and empty for [leader].
+  LeaderPromise(scenarios::RunContext& context, LeaderSign sign, std::string group = "");
   // Reports the longest overlap that was allowed.
   ~LeaderPromise();
 
   // `machine` has just answered as the leader. `client` began that probe at `begin`.
   void leads(const std::string& machine, const std::string& client, sim::TrueTime begin,
              std::string_view reply);
-  // It has denied that, or has not answered.
-  void does_not_lead(const std::string& machine);
-  // True if this machine and another one have both answered their last probes as the leader.
-  bool is_contested(const std::string& machine) const;
+  // The candidate has denied that, or has not answered. A candidate is a machine. In a group it is
+  // a client, because two clients may ask different services of one machine.
+  void does_not_lead(const std::string& candidate);
+  // True if this candidate and another one have both answered their last probes as the leader.
+  bool is_contested(const std::string& candidate) const;
 
  private:
   using Probe = scenarios::ContradictingOperation;
@@ -49,15 +51,20 @@ class LeaderPromise {
     const std::string& machine() const { return probes.front().server; }
   };
 
+  const char* promise() const { return group_.empty() ? "one leader" : "only one"; }
+  const std::string& candidate_of(const Probe& probe) const {
+    return group_.empty() ? probe.server : probe.client;
+  }
   const Reign& add_to_reign(const Probe& probe, std::optional<std::uint64_t> term);
   void check_stale(const Probe& probe, const Reign& successor);
   void check_overlap(const Reign& outer, const Reign& inner);
   bool is_allowed(Duration overlap);
 
   scenarios::RunContext& context_;
-  const LeaderSign& sign_;
+  const LeaderSign sign_;
+  const std::string group_;
   std::vector<Reign> reigns_;
-  std::map<std::string, std::size_t> open_reigns_;  // By machine: a position in `reigns_`.
+  std::map<std::string, std::size_t> open_reigns_;  // By candidate: a position in `reigns_`.
   std::optional<Duration> longest_overlap_;
 };
 

@@ -109,6 +109,7 @@ void LeaderWatch::probe_and_pause(Env& env, sim::Machine& machine, const std::st
   reply ? roles_.claim(name, name) : roles_.withdraw(name);
   if (!promise_) return env.scheduler.sleep_for(every);
   LeaderPromise& promise = *promise_;
+  if (reply) ++deployment_.context().report.evidence().operations;
   reply ? promise.leads(name, client, begin, *reply) : promise.does_not_lead(name);
   pause_between_probes(env, every, [&] { return promise.is_contested(name); });
 }
