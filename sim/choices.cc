@@ -33,19 +33,19 @@ std::uint64_t ChoiceStream::next_raw() {
 }
 
 std::uint64_t ChoiceStream::choose(std::uint64_t bound) {
-  CHECK(bound > 0);
+  if (bound == 0) misuse("no number is below 0, so none can be drawn");
   return replaying_ ? replay(bound) : note(scaled(next_raw(), bound));
 }
 
 bool ChoiceStream::chance(std::uint32_t per_million) {
-  CHECK(per_million <= kMillion);
+  if (per_million > kMillion) misuse("a share per million must be at most 1,000,000");
   if (replaying_) return replay(per_million == 0 ? 1 : 2) != 0;
   return note(scaled(next_raw(), kMillion) < per_million ? 1 : 0) != 0;
 }
 
 std::uint64_t ChoiceStream::rarely(std::uint32_t per_million, std::uint64_t bound) {
   CHECK(bound > 0);
-  CHECK(per_million <= kMillion);
+  if (per_million > kMillion) misuse("a share per million must be at most 1,000,000");
   if (replaying_) return replay(per_million == 0 ? 1 : bound);
   const bool departs = scaled(next_raw(), kMillion) < per_million && bound > 1;
   return note(departs ? 1 + scaled(next_raw(), bound - 1) : 0);

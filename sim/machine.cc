@@ -22,6 +22,15 @@
 
 namespace keelson::sim {
 
+namespace {
+
+void require_running(const Machine& machine, const char* call) {
+  if (machine.is_running()) [[likely]] return;
+  misuse(fmt::format("{} needs a running machine, but '{}' is down", call, machine.name()));
+}
+
+}  // namespace
+
 const char* name_of(EndReason reason) {
   switch (reason) {
     case EndReason::returned: return "returned";
@@ -43,7 +52,7 @@ struct Machine::Incarnation : Process, EventLog {
 
   void fail_stop(std::string_view why) override {
     Unwinding::stop_if_dying();
-    CHECK(Fiber::current() != nullptr);
+    if (Fiber::current() == nullptr) misuse("only a machine's own fiber can call fail_stop()");
     event("process", fmt::format("fail-stop: {}", why));
     machine.end_by(EndReason::fail_stopped, std::string(why));
     while (true) scheduler.park();  // Halted: it comes back as an unwinding.
@@ -87,15 +96,13 @@ Machine::Machine(World& world, std::string name, std::uint32_t index)
 Machine::~Machine() { CHECK(!is_running()); }
 
 void Machine::start(Program program) {
-  CHECK(!is_running());
-  CHECK(program != nullptr);
   program_ = std::move(program);
   restart();
 }
 
 void Machine::restart() {
-  CHECK(!is_running());
-  CHECK(program_ != nullptr);
+  if (is_running()) misuse("machine '" + name_ + "' is running already; crash or kill it first");
+  if (program_ == nullptr) misuse("machine '" + name_ + "' has no program; give one to start()");
   ++starts_;
   world_.trace().record(index_, Kind::start, starts_,
                         [&] { return fmt::format("starts, incarnation {}", starts_); });
@@ -126,13 +133,14 @@ void Machine::restart() {
 }
 
 void Machine::request_stop() {
-  CHECK(is_running());
+  require_running(*this, "request_stop()");
   incarnation_->stop_requested.set();
   touch();
 }
 
 void Machine::spawn(std::string name, Program body) {
-  CHECK(is_running());
+  require_running(*this, "spawn()");
+  if (body == nullptr) misuse("spawn() needs a function");
   incarnation_->scheduler.spawn(std::move(name), [this, body = std::move(body)] {
     body(*incarnation_->env);
   });
@@ -220,14 +228,14 @@ void Machine::resume() {
 }
 
 void Machine::set_slowness(Duration span) {
-  CHECK(span >= Duration::zero());
+  if (span < Duration::zero()) misuse("set_slowness() got a negative time");
   slowness_ = span;
   if (span > Duration::zero()) world_.ledger().injected("machine.slow");
   touch();
 }
 
 void Machine::occupy(Duration span) {
-  CHECK(span >= Duration::zero());
+  if (span < Duration::zero()) misuse("occupy() got a negative time");
   busy_until_ = std::max(busy_until_, world_.now()) + span;
 }
 
@@ -236,12 +244,12 @@ std::size_t Machine::fiber_count() const {
 }
 
 Scheduler& Machine::scheduler() {
-  CHECK(is_running());
+  require_running(*this, "scheduler()");
   return incarnation_->scheduler;
 }
 
 Heap& Machine::heap() {
-  CHECK(is_running());
+  require_running(*this, "heap()");
   return incarnation_->heap;
 }
 

@@ -95,7 +95,9 @@ void SimClock::boot(Instant boot_origin) {
 }
 
 void SimClock::set_drift_ppm(std::int32_t ppm) {
-  CHECK(-kDriftPpmLimit <= ppm && ppm <= kDriftPpmLimit);
+  if (ppm < -kDriftPpmLimit || ppm > kDriftPpmLimit) {
+    misuse(fmt::format("a clock drifts by at most {} ppm, and not by {}", kDriftPpmLimit, ppm));
+  }
   read_at_ = kNotRead;
   base_oscillator_ = unfrozen_oscillator();
   base_at_ = events_.now();
@@ -121,7 +123,7 @@ void SimClock::step_wall(std::int64_t ms) {
 }
 
 void SimClock::freeze(Duration span) {
-  CHECK(span >= Duration::zero());
+  if (span < Duration::zero()) misuse("freeze() got a negative time");
   read_at_ = kNotRead;
   frozen_oscillator_ = oscillator();
   thaw_at_ = std::max(thaw_at_, events_.now() + span);

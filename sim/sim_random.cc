@@ -40,7 +40,7 @@ Bytes SimRandomSource::identifier() {
 }
 
 std::unique_ptr<Random> SimRandomSource::stream(std::string_view purpose) {
-  CHECK(!purpose.empty());
+  if (purpose.empty()) misuse("a stream of random numbers needs a name");
   return std::make_unique<StreamRandom>(choices_.stream(prefix_ + std::string(purpose)), zero_);
 }
 

@@ -12,6 +12,12 @@ std::string sentence_of(const WipeEvent& /*wipe*/) {
   return "wiped";
 }
 
+std::string sentence_of(const PowerLossEvent& loss) {
+  std::string text = loss.summary;
+  for (const auto& [path, fate] : loss.files) text += fmt::format("; {} {}", path, fate);
+  return text;
+}
+
 std::string sentence_of(const ResetEvent& reset) {
   return fmt::format("#{} breaks at {}", reset.connection, reset.host);
 }

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace keelson::sim {
 
@@ -14,6 +16,12 @@ struct SyncEvent {
 
 struct WipeEvent {};
 
+struct PowerLossEvent {
+  std::string summary;
+  // The path of each file that has changed, and words such as "lost its name".
+  std::vector<std::pair<std::string, std::string>> files = {};
+};
+
 // One end learns that its connection is broken.
 struct ResetEvent {
   std::uint64_t connection = 0;
@@ -22,6 +30,7 @@ struct ResetEvent {
 
 std::string sentence_of(const SyncEvent& sync);
 std::string sentence_of(const WipeEvent& wipe);
+std::string sentence_of(const PowerLossEvent& loss);
 std::string sentence_of(const ResetEvent& reset);
 
 }  // namespace keelson::sim

@@ -49,8 +49,10 @@ World::~World() {
 }
 
 Machine& World::add_machine(std::string name) {
-  CHECK(!name.empty() && name.find_first_of(":> \t\r\n") == std::string::npos);
-  CHECK(find_machine(name) == nullptr);
+  if (name.empty() || name.find_first_of(":> \t\r\n") != std::string::npos) {
+    misuse("'" + name + "' cannot name a machine; use a word without ':' and '>'");
+  }
+  if (find_machine(name) != nullptr) misuse("two machines are named '" + name + "'");
   trace_.add_machine_name(name);
   const auto index = static_cast<std::uint32_t>(machines_.size() + 1);
   machines_.push_back(std::make_unique<Machine>(*this, std::move(name), index));
@@ -66,7 +68,7 @@ Machine* World::find_machine(std::string_view name) {
 
 Machine& World::machine(std::string_view name) {
   Machine* const found = find_machine(name);
-  CHECK(found != nullptr);
+  if (found == nullptr) misuse("no machine is named '" + std::string(name) + "'");
   return *found;
 }
 
@@ -75,8 +77,12 @@ void World::run_until(TrueTime time) {
 }
 
 bool World::run_until(const std::function<bool()>& condition, TrueTime limit) {
-  CHECK(!in_loop_ && Fiber::current() == nullptr);
-  CHECK(limit >= now());
+  if (in_loop_ || Fiber::current() != nullptr) {
+    misuse(
+        "run_for() and run_until() cannot be called while the world runs; a machine waits "
+        "with env.scheduler.sleep_for()");
+  }
+  if (limit < now()) misuse("the world cannot run until a time that has passed");
   in_loop_ = true;
   run_touched();  // By what the harness did since the last loop.
   bool holds = condition();
@@ -113,7 +119,8 @@ void World::run_touched() {
 }
 
 void World::at(TrueTime time, std::function<void()> action) {
-  CHECK(action != nullptr);
+  if (action == nullptr) misuse("World::at() needs an action");
+  if (time < now()) misuse("World::at() got a time that has passed");
   events_.schedule(time, actions_, actions_.add(std::move(action)));
 }
 

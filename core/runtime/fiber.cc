@@ -8,18 +8,15 @@
 
 #include "core/base/check.h"
 #include "core/runtime/unwinding.h"
+#include "core/runtime/waiting_fiber.h"
 
-#if defined(__SANITIZE_ADDRESS__)
-#define KEELSON_ASAN 1
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define KEELSON_ASAN 1
-#endif
-#endif
-#ifdef KEELSON_ASAN
-#include <sanitizer/asan_interface.h>
-#include <sanitizer/common_interface_defs.h>
-#endif
+// These are null in a program without AddressSanitizer. A program may have it although this file
+// was compiled without it.
+extern "C" {
+[[gnu::weak]] void __sanitizer_start_switch_fiber(void** saved, const void* bottom, size_t size);
+[[gnu::weak]] void __sanitizer_finish_switch_fiber(void* saved, const void** bottom, size_t* size);
+[[gnu::weak]] void __asan_unpoison_memory_region(const volatile void* begin, size_t size);
+}
 
 namespace keelson {
 
@@ -47,18 +44,14 @@ constexpr std::size_t kGuardSize = 4096;
 
 // Tells AddressSanitizer that the stack is about to change. `saved` keeps the fake stack of the
 // side that is left; nullptr when that side ends.
-void leave_stack([[maybe_unused]] void** saved, [[maybe_unused]] const void* bottom,
-                 [[maybe_unused]] std::size_t size) {
-#ifdef KEELSON_ASAN
+void leave_stack(void** saved, const void* bottom, std::size_t size) {
+  if (__sanitizer_start_switch_fiber == nullptr) [[likely]] return;
   __sanitizer_start_switch_fiber(saved, bottom, size);
-#endif
 }
 
-void arrive_on_stack([[maybe_unused]] void* saved, [[maybe_unused]] const void** left_bottom,
-                     [[maybe_unused]] std::size_t* left_size) {
-#ifdef KEELSON_ASAN
+void arrive_on_stack(void* saved, const void** left_bottom, std::size_t* left_size) {
+  if (__sanitizer_finish_switch_fiber == nullptr) [[likely]] return;
   __sanitizer_finish_switch_fiber(saved, left_bottom, left_size);
-#endif
 }
 
 // Gives Boost.Context a stack that is already there.
@@ -107,10 +100,10 @@ boost::context::stack_context StackPool::take() {
 }
 
 void StackPool::give_back(boost::context::stack_context stack) {
-#ifdef KEELSON_ASAN
   // A stack that was unwound may still carry the poison of its last frames.
-  __asan_unpoison_memory_region(bottom_of(stack), stack.size);
-#endif
+  if (__asan_unpoison_memory_region != nullptr) {
+    __asan_unpoison_memory_region(bottom_of(stack), stack.size);
+  }
   free_.push_back(stack);
 }
 
@@ -184,8 +177,7 @@ void Fiber::kill() {
 }
 
 void Fiber::suspend() {
-  Fiber* const self = current_fiber;
-  CHECK(self != nullptr);
+  Fiber* const self = &waiting_fiber(current_fiber);
   const auto switch_back = [self]() __attribute__((always_inline)) {
     self->state_ = State::suspended;
     const auto depth = reinterpret_cast<std::uintptr_t>(self->stack_.sp) -

@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/runtime/task_group.h"
 #include "core/runtime/unwinding.h"
+#include "core/runtime/waiting_fiber.h"
 
 namespace keelson {
 
@@ -138,9 +139,7 @@ void Scheduler::kill_all() {
 }
 
 void Scheduler::yield() {
-  Fiber* const self = Fiber::current();
-  CHECK(self != nullptr);
-  wake(*self);
+  wake(waiting_fiber(Fiber::current()));
   Fiber::suspend();
 }
 
@@ -152,7 +151,7 @@ namespace {
 class ArmedTimer {
  public:
   ArmedTimer(Scheduler& scheduler, Instant at) : scheduler_(scheduler) {
-    scheduler_.arm(timer_, at, *Fiber::current());
+    scheduler_.arm(timer_, at, waiting_fiber(Fiber::current()));
   }
   ~ArmedTimer() { scheduler_.disarm(timer_); }
 

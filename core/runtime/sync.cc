@@ -1,11 +1,13 @@
 // Tested by tests/core/runtime/scheduler_test.cc and tests/conformance/scheduler_properties.cc.
 #include "core/runtime/sync.h"
 
+#include "core/runtime/waiting_fiber.h"
+
 namespace keelson {
 
 // Lives on the stack of the fiber that waits, and leaves the queue with it, however it leaves.
 struct WaitQueue::Waiter {
-  Waiter(WaitQueue& q, Deadline deadline) : queue(q), fiber(*Fiber::current()) {
+  Waiter(WaitQueue& q, Deadline deadline) : queue(q), fiber(waiting_fiber(Fiber::current())) {
     previous = queue.last_;
     (previous != nullptr ? previous->next : queue.first_) = this;
     queue.last_ = this;
@@ -31,7 +33,6 @@ void WaitQueue::unlink(Waiter& waiter) {
 
 // The waiter needs a frame of its own, because the caller's frame may be abandoned.
 [[gnu::noinline]] bool WaitQueue::wait(Deadline deadline) {
-  CHECK(Fiber::current() != nullptr);
   Waiter waiter(*this, deadline);
   while (!waiter.notified) {
     if (!deadline.is_never() && scheduler_.clock().now() >= deadline.at) return false;

@@ -16,6 +16,8 @@ extern "C" _Unwind_Reason_Code __gxx_personality_v0(int, _Unwind_Action, _Unwind
                                                     _Unwind_Exception*, _Unwind_Context*);
 // This is null in a program without LeakSanitizer.
 extern "C" [[gnu::weak]] void __lsan_ignore_object(const void* object);
+// This is null in a program without AddressSanitizer.
+extern "C" [[gnu::weak]] void __asan_handle_no_return();
 
 namespace keelson {
 
@@ -93,6 +95,7 @@ void Unwinding::let_die(Fiber& fiber) {
 void Unwinding::proceed() {
   if (!is_dying()) throw FiberKilled{};
   ++ExceptionState::of_thread().uncaught;  // A scope guard must not take this for a success.
+  if (__asan_handle_no_return != nullptr) __asan_handle_no_return();  // It only sees a throw.
   _Unwind_ForcedUnwind(header_of(kills.dying.death), before_frame, nullptr);
   abandon();
 }

@@ -14,7 +14,7 @@ FaultBudget::FaultBudget(std::size_t nodes, std::size_t harmed_most, IsWhole is_
       is_whole_(std::move(is_whole)),
       groups_(std::move(groups)),
       is_harmed_(nodes, false) {
-  CHECK(harmed_most <= minority_of(nodes));
+  if (harmed_most > minority_of(nodes)) misuse("harmed_most must be a minority of the nodes");
 }
 
 bool FaultBudget::may_harm(std::size_t node) {

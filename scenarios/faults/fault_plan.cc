@@ -122,6 +122,32 @@ std::optional<FaultAction> draw_slot(sim::Choices& choices, std::size_t slot, co
   return action;
 }
 
+// Returns a line for each of the rarer conditions that is not as in a healthy world.
+std::string describe_unusual(const Conditions& conditions) {
+  const auto lines_of = [](const Conditions& each) {
+    const sim::LossShares& loss = each.disks.at_power_loss;
+    return std::vector{
+        fmt::format("links: {} ppm of writes arrive in pieces\n", each.links.segment_per_million),
+        fmt::format("links: {} ppm of reads are short\n", each.links.short_read_per_million),
+        fmt::format("links: {} ppm of connections are refused\n", each.links.refuse_per_million),
+        fmt::format("links: {} bytes a second\n", each.links.bytes_per_second),
+        fmt::format("links: a window of {} bytes\n", each.links.window_bytes),
+        fmt::format("links: a lost write is resent after {}\n", say(each.links.retransmit_after)),
+        fmt::format("links: a stalled stream breaks after {}\n", say(each.links.give_up_after)),
+        fmt::format("disks: a write takes {}\n", say(each.disks.write_latency)),
+        fmt::format("disks: of unsynced data, a power loss takes {} ppm of files, {} of writes "
+                    "and {} of names, and tears {} of writes\n",
+                    loss.lose_all_per_million, loss.lose_write_per_million,
+                    loss.lose_entry_per_million, loss.tear_write_per_million)};
+  };
+  const std::vector<std::string> healthy = lines_of({});
+  std::string text;
+  for (const std::string& line : lines_of(conditions)) {
+    if (std::ranges::count(healthy, line) == 0) text += line;
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string_view name_of(FaultKind kind) { return row_of(kind).name; }
@@ -160,10 +186,12 @@ FaultProfile whole_fault_model() {
 
 FaultPlan draw_fault_plan_in_time(sim::Choices& choices, std::size_t nodes, Duration span,
                                   const FaultProfile& profile) {
-  CHECK(nodes >= 1);
+  if (nodes == 0) misuse("a plan of faults needs at least one machine");
   CHECK(profile.on_per_thousand.size() == kFaultKinds);
   CHECK(profile.slot > Duration::zero());
-  CHECK(!profile.places.empty() && !profile.written_places.empty());
+  if (profile.places.empty() || profile.written_places.empty()) {
+    misuse("the places of a plan must not be empty; \"\" stands for any file");
+  }
   FaultPlan plan;
   plan.strike_leaders_per_thousand = profile.strike_leaders_per_thousand;
   plan.election_timeout = profile.election_timeout;
@@ -241,8 +269,10 @@ std::string describe(const FaultPlan& plan, const std::vector<std::string>& name
       say(links.base_delay_least), say(links.base_delay_most), links.tail_per_million,
       say(links.tail_unit), links.loss_per_million, say(disks.sync_latency),
       disks.tail_per_million, say(disks.tail_unit));
+  text += describe_unusual(plan.conditions);
   for (std::size_t node = 0; node < plan.conditions.clocks.size(); ++node) {
     const NodeClock& clock = plan.conditions.clocks[node];
+    if (clock.drift_ppm == 0 && clock.wall_offset_ms == 0) continue;
     text += fmt::format("{}: clock drifts {} ppm, wall clock off by {}ms\n",
                         node < names.size() ? names[node] : fmt::format("n{}", node + 1),
                         clock.drift_ppm, clock.wall_offset_ms);

@@ -2,6 +2,8 @@
 // Tested by tests/scenarios/faults/nemesis_test.cc.
 #include "scenarios/faults/nemesis.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -23,19 +25,38 @@ constexpr Duration kSupervisorDelay = 100ms;
 // How long a crash loop leaves the machine without power.
 constexpr Duration kCrashLoopDown = 10ms;
 
+void require_valid(const FaultAction& action, std::size_t nodes) {
+  if (is_valid(action, nodes)) return;
+  misuse(fmt::format("the fault '{}' does not fit the {} machine{} that the nemesis was given",
+                     describe(action), nodes, nodes == 1 ? "" : "s"));
+}
+
+NemesisTargets checked_targets(NemesisTargets targets, const FaultPlan& plan) {
+  if (std::ranges::count(targets.nodes, nullptr) > 0) misuse("a node of the nemesis is null");
+  if (plan.strike_leaders_per_thousand > 0 && !targets.leader) {
+    misuse("a plan that strikes leaders needs NemesisTargets::leader");
+  }
+  for (const FaultAction& action : plan.actions) require_valid(action, targets.nodes.size());
+  return targets;
+}
+
 }  // namespace
 
 Nemesis::Nemesis(sim::World& world, NemesisTargets targets, FaultPlan plan)
     : world_(world),
-      targets_(std::move(targets)),
+      targets_(checked_targets(std::move(targets), plan)),
       plan_(std::move(plan)),
       states_(targets_.nodes.size()),
       budget_(targets_.nodes.size(),
               targets_.harmed_most.value_or(FaultBudget::minority_of(targets_.nodes.size())),
               [this](std::size_t position) { return is_whole(position); },
               targets_.replica_groups) {
-  for (const FaultAction& action : plan_.actions) {
-    CHECK(is_valid(action, targets_.nodes.size()));
+  sim::FaultLedger::Plans& plans = world_.ledger().plans();
+  for (const FaultAction& action : plan_.actions) plans.begun.try_emplace(name_of(action.kind));
+  if (!plan_.actions.empty() || plan_.slots > 0) ++plans.made;
+  plans.machines.clear();
+  for (const sim::Machine* const machine : targets_.nodes) {
+    plans.machines.push_back(machine->name());
   }
   for (std::size_t position = 0; position < targets_.nodes.size(); ++position) {
     node(position).set_on_ended([this, position](sim::EndReason reason, const std::string& why) {
@@ -50,6 +71,7 @@ Nemesis::~Nemesis() {
 
 void Nemesis::start() {
   began_ = world_.now();
+  ++world_.ledger().plans().started;
   set_conditions();
   for (const FaultAction& action : plan_.actions) {
     later_even_if_over(action.at, [this, action] {
@@ -74,7 +96,7 @@ void Nemesis::schedule_slots(std::size_t count) {
       if (over_ || is_held()) return;
       const auto action = plan_.draw_later(slot);
       if (!action) return;
-      CHECK(is_valid(*action, states_.size()));
+      require_valid(*action, states_.size());
       later(action->at - begins, [this, action = *action] { begin(settle_targets(action)); });
     });
   }
@@ -121,12 +143,12 @@ void Nemesis::set_conditions() {
 }
 
 void Nemesis::strike(const FaultAction& action) {
-  CHECK(is_valid(action, states_.size()));
+  require_valid(action, states_.size());
   if (!over_ && !is_held()) begin(action);
 }
 
 void Nemesis::hold(Duration span) {
-  CHECK(plan_.strike_leaders_per_thousand == 0);
+  if (plan_.strike_leaders_per_thousand > 0) misuse("a plan that strikes leaders cannot be held");
   if (over_) return;
   ++holds_;
   held_until_ = std::max(held_until_, world_.now() + span);
@@ -155,7 +177,7 @@ void Nemesis::undo_all() {
 }
 
 void Nemesis::heal_core(const std::vector<std::size_t>& core) {
-  CHECK(core.size() * 2 > states_.size());
+  if (core.size() * 2 <= states_.size()) misuse("heal_core() needs a majority of the nodes");
   for (std::size_t position = 0; position < states_.size(); ++position) {
     const bool is_left_out = std::find(core.begin(), core.end(), position) == core.end();
     if (!is_left_out) continue;
@@ -169,7 +191,7 @@ void Nemesis::heal_core(const std::vector<std::size_t>& core) {
 }
 
 void Nemesis::part(std::size_t one, std::size_t other) {
-  CHECK(over_ && one != other);
+  if (!over_ || one == other) misuse("part() takes two nodes, after heal_everything()");
   record_fault(world_,
                {.name = FaultEvent::kParted, .machines = {node(one).name(), node(other).name()}});
   cut(node(one), node(other));
@@ -216,6 +238,7 @@ FaultAction Nemesis::settle_targets(FaultAction action) const {
 
 void Nemesis::begin(const FaultAction& action) {
   ++begun_[action.kind];
+  ++world_.ledger().plans().begun[name_of(action.kind)];
   std::vector<std::string> names;
   for (const sim::Machine* const machine : targets_.nodes) names.push_back(machine->name());
   record_fault(world_, event_of(action, names));

@@ -15,11 +15,9 @@ const void* identity_of(const Entry& entry) {
   return entry.directory.get();
 }
 
-std::string describe_lost_writes(const std::string& path, const FileBytes& before,
-                                 const FileBytes& after) {
-  if (before.size() == after.size()) return path + " lost writes";
-  return fmt::format("{} lost writes: it has {} bytes instead of {}", path, after.size(),
-                     before.size());
+std::string describe_lost_writes(const FileBytes& before, const FileBytes& after) {
+  if (before.size() == after.size()) return "lost writes";
+  return fmt::format("lost writes: it has {} bytes instead of {}", after.size(), before.size());
 }
 
 }  // namespace
@@ -44,30 +42,36 @@ void PowerLossReport::record(const std::string& path, const DirectoryImage& dire
 
 std::vector<std::string> PowerLossReport::differences(const DirectoryImage& root) const {
   std::vector<std::string> sentences;
-  compare("", root, sentences);
+  for (const auto& [path, fate] : fates(root)) sentences.push_back(path + " " + fate);
   return sentences;
 }
 
+PowerLossReport::Fates PowerLossReport::fates(const DirectoryImage& root) const {
+  Fates found;
+  compare("", root, found);
+  return found;
+}
+
 void PowerLossReport::compare(const std::string& path, const DirectoryImage& directory,
-                              std::vector<std::string>& sentences) const {
+                              Fates& found) const {
   CHECK(before_.contains(path));
   for (const std::string& name : before_.at(path).names) {
     if (directory.find(name) == nullptr) {
-      sentences.push_back(fmt::format("{}/{} lost its name", path, name));
+      found.emplace_back(path + "/" + name, "lost its name");
     }
   }
   for (const auto& [name, entry] : directory.visible()) {
     const std::string inner = fmt::format("{}/{}", path, name);
     const auto seen = before_.find(inner);
     if (seen == before_.end()) {
-      sentences.push_back(inner + " is back");
+      found.emplace_back(inner, "is back");
     } else if (seen->second.image != identity_of(entry)) {
-      sentences.push_back(inner + " is the older file of that name again");
+      found.emplace_back(inner, "is the older file of that name again");
     } else if (entry.directory != nullptr) {
-      compare(inner, *entry.directory, sentences);
+      compare(inner, *entry.directory, found);
     } else if (const auto& content = seen->second.unsynced) {
       if (*content == entry.file->visible()) continue;
-      sentences.push_back(describe_lost_writes(inner, *content, entry.file->visible()));
+      found.emplace_back(inner, describe_lost_writes(*content, entry.file->visible()));
     }
   }
 }

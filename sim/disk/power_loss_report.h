@@ -17,6 +17,9 @@ class PowerLossReport {
 
   // Returns a sentence for each path that differs now, such as "/data/log lost its name".
   std::vector<std::string> differences(const DirectoryImage& root) const;
+  // The same, with each path apart from the words about it.
+  using Fates = std::vector<std::pair<std::string, std::string>>;
+  Fates fates(const DirectoryImage& root) const;
 
  private:
   struct Seen {
@@ -26,8 +29,7 @@ class PowerLossReport {
   };
 
   void record(const std::string& path, const DirectoryImage& directory);
-  void compare(const std::string& path, const DirectoryImage& directory,
-               std::vector<std::string>& sentences) const;
+  void compare(const std::string& path, const DirectoryImage& directory, Fates& found) const;
 
   std::map<std::string, Seen> before_;
 };

@@ -112,8 +112,7 @@ void SimDisk::power_loss() {
   // The files are named only for a listener, so they stay out of the digest.
   const std::uint64_t lost = losses.lost_changes + losses.torn_writes + losses.lost_entries;
   world_.trace().record(machine_.index(), Kind::disk_fault, lost, [&] {
-    for (const std::string& sentence : report->differences(tree_.root())) text += "; " + sentence;
-    return text;
+    return PowerLossEvent{text, report->fates(tree_.root())};
   });
   if (tap_ != nullptr) tap_->on_power_loss(machine_);
 }
@@ -144,7 +143,7 @@ void SimDisk::note_fault(std::string_view text) {
 }
 
 void SimDisk::slow_down(Duration extra) {
-  CHECK(extra.count() >= 0);
+  if (extra.count() < 0) misuse("slow_down() got a negative time");
   note_fault(fmt::format("slower by {} ns", extra.count()));
   if (extra.count() > 0) world_.ledger().injected("disk.slow");
   slowness_ = extra;

@@ -66,6 +66,10 @@ const DiskRule* rule_for(const DiskConditions& conditions, const std::string& pa
 // --- faults of single operations ---
 
 void SimDisk::set_conditions(const DiskConditions& conditions) {
+  for (const Duration time : {conditions.read_latency, conditions.write_latency,
+                              conditions.sync_latency, conditions.tail_unit}) {
+    if (time.count() < 0) misuse("the latencies of a disk must not be negative");
+  }
   conditions_ = conditions;
   look_for_strikes();
 }

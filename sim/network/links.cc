@@ -58,10 +58,14 @@ Link::Link(const std::string& from, const std::string& to, Choices& choices, Fau
 }
 
 void Link::set_conditions(const LinkConditions& conditions) {
-  CHECK(conditions.base_delay_least.count() > 0);
-  CHECK(conditions.base_delay_least <= conditions.base_delay_most);
-  CHECK(conditions.window_bytes > 0);
-  CHECK(conditions.give_up_after.count() > 0);
+  if (conditions.base_delay_least.count() <= 0) misuse("base_delay_least must be positive");
+  if (conditions.base_delay_least > conditions.base_delay_most) {
+    misuse("base_delay_least must not be above base_delay_most");
+  }
+  if (conditions.window_bytes == 0) misuse("window_bytes must be positive");
+  if (conditions.give_up_after.count() <= 0) misuse("give_up_after must be positive");
+  if (conditions.tail_unit.count() < 0) misuse("tail_unit must not be negative");
+  if (conditions.retransmit_after.count() < 0) misuse("retransmit_after must not be negative");
   conditions_ = conditions;
   if (is_loopback_) {
     base_delay_ = kLoopbackDelay;
@@ -74,7 +78,7 @@ void Link::set_conditions(const LinkConditions& conditions) {
 }
 
 void Link::cut(Cut reason) {
-  CHECK(!is_loopback_);
+  if (is_loopback_) misuse("a fault of a link needs two different machines");
   cuts_ = static_cast<std::uint8_t>(cuts_ | static_cast<std::uint8_t>(reason));
 }
 
@@ -85,8 +89,8 @@ bool Link::heal() {
 }
 
 void Link::clog(Duration extra_delay) {
-  CHECK(!is_loopback_);
-  CHECK(extra_delay.count() >= 0);
+  if (is_loopback_) misuse("a fault of a link needs two different machines");
+  if (extra_delay.count() < 0) misuse("clog() got a negative time");
   if (extra_delay.count() > 0) faults_.injected("net.clog");
   clog_ = extra_delay;
 }

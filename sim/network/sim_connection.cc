@@ -95,7 +95,7 @@ Result<void> SimConnection::finish_opening(Deadline deadline) {
 }
 
 Result<std::size_t> SimConnection::read(std::span<char> into, Deadline deadline) {
-  CHECK(!into.empty());
+  if (into.empty()) misuse("read() needs a buffer of at least one byte");
   while (true) {
     if (is_broken_) return lost();
     Pipe& in = wire_->into(end_);

@@ -467,7 +467,7 @@ def check_density(tree):
         for path, text in tree.cpp(folders, endings=(".cc",)):
             if is_in(path, kernel) == (folders == kernel):
                 lines += text.count("\n")
-                checks += len(re.findall(r"\b(?:KEELSON_)?CHECK\s*\(", tree.code(path)))
+                checks += len(re.findall(r"\b(?:KEELSON_CHECK|CHECK|misuse)\s*\(", tree.code(path)))
         least = KERNEL_CHECKS_PER_1000_LINES if folders == kernel else CHECKS_PER_1000_LINES
         if lines >= 200 and checks * 1000 < lines * least:
             yield folders[0], 0, f"{checks} CHECKs in {lines} lines; at least {least} per 1000"
