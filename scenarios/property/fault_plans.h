@@ -29,7 +29,7 @@ namespace keelson::scenarios {
 struct PlanBounds {
   Duration span = std::chrono::seconds(3);  // Actions begin and end within it.
   std::size_t actions_most = 14;
-  std::vector<FaultKind> kinds = {};  // Empty: all.
+  std::vector<FaultKind> kinds = {};  // Empty: all that leave synced data alone.
   bool bad_conditions = true;         // Of links, disks and clocks.
   std::int32_t drift_ppm_most = 1'000;
   int leader_aim_percent = 50;  // Of actions that can aim.
@@ -40,8 +40,8 @@ struct PlanBounds {
 
 rc::Gen<FaultPlan> fault_plans(std::size_t nodes, const PlanBounds& bounds = {});
 
-// For cases that draw the number of nodes as well, at most five: the plan is finished when the
-// number is known, and each shrinks without the other.
+// For cases that draw the number of nodes as well: the plan is finished when the number is known,
+// and each shrinks without the other. Its faults aim at the first 60 nodes.
 rc::Gen<std::function<FaultPlan(std::size_t nodes)>> open_fault_plans(
     const PlanBounds& bounds = {});
 

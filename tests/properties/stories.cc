@@ -32,6 +32,7 @@ rc::Gen<Shape> shapes(const StoryBounds& bounds) {
 
 rc::Gen<Story> stories(const StoryBounds& bounds) {
   scenarios::PlanBounds plan = bounds.plan;
+  if (plan.kinds.empty()) plan.kinds = scenarios::kinds_by_simplicity();
   plan.places = {"wal/", "state/"};
   return rc::gen::apply(
       [](const auto& plan_for, const Shape& shape, std::size_t s3_clients, std::uint64_t seed) {

@@ -117,6 +117,23 @@ TEST(PropertyTest, ABoxThatDoesNotIsShownByOneLossOfPowerAndTwoRequests) {
   EXPECT_EQ(requests_left, 2u) << broken->told;
 }
 
+TEST(PropertyTest, DefaultPlansFitAnyNumberOfNodesSplitMessagesAndSpareSyncedData) {
+  for (const std::size_t nodes : {1, 2, 7, 70}) {
+    bool splits = false;
+    std::set<std::size_t> targets;
+    for (std::uint64_t seed = 0; seed < 300; ++seed) {
+      const FaultPlan plan = fault_plans(nodes)(rc::Random(seed), 100).value();
+      splits = splits || plan.conditions.links.segment_per_million > 0;
+      for (const FaultAction& action : plan.actions) {
+        ASSERT_TRUE(is_valid(action, nodes) && !damages_durable_data(action.kind));
+        if (!action.targets.empty()) targets.insert(action.targets[0]);
+      }
+    }
+    EXPECT_TRUE(splits);
+    EXPECT_EQ(targets.size(), nodes);
+  }
+}
+
 TEST(PropertyTest, AWorkloadIsInOrderAndWithinItsBounds) {
   std::set<std::size_t> clients;
   EXPECT_TRUE(holds("a workload is in order and within its bounds", 200, [&] {
