@@ -286,7 +286,8 @@ Option Command::add_parsed(const std::string& declaration,
     const Result<void> stored = store(value);
     if (!stored) throw CLI::ValidationError(flag, stored.error().message);
   };
-  return Option(app_->add_option_function<std::string>(name, parse, help)->type_name(value_name));
+  CLI::Option* const option = app_->add_option_function<std::string>(name, parse, help);
+  return Option(option->type_name(value_name)->trigger_on_parse());  // The flag may be repeated.
 }
 
 Option Command::add_switch(const std::string& name, bool& target, const std::string& help) {

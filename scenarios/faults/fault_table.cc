@@ -125,6 +125,12 @@ static_assert(kRows[kFaultKinds - 1].agent == nemesis && kRows[kFaultKinds].agen
 }  // namespace table
 }  // namespace
 
+bool FaultRow::had_effect(const sim::FaultLedger& ledger) const {
+  return effects[0].empty() || std::ranges::any_of(effects, [&](std::string_view kind) {
+           return ledger.counts().contains(kind) && ledger.counts().at(kind).effective > 0;
+         });
+}
+
 std::size_t FaultRow::targets_among(std::size_t nodes) const {
   return machines == Machines::many ? nodes : static_cast<std::size_t>(machines);
 }

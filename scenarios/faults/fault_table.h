@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "scenarios/faults/fault_plan.h"
+#include "sim/fault_ledger.h"
 
 namespace keelson::scenarios {
 
@@ -57,6 +58,7 @@ struct FaultRow {
 
   // True if it has any of these traits.
   bool has(unsigned wanted) const { return (traits & wanted) != 0; }
+  bool had_effect(const sim::FaultLedger& ledger) const;
   // Returns how many machines a plan lists for it.
   std::size_t targets_among(std::size_t nodes) const;
 };

@@ -12,6 +12,7 @@
 #include "scenarios/stage/scenario_name.h"
 #include "scenarios/stage/search.h"
 #include "scenarios/system/scripted_storm.h"
+#include "scenarios/system/selected_faults.h"
 #include "scenarios/system/short_forms.h"
 #include "scenarios/system/toml/system_file.h"
 #include "scenarios/system/variants.h"
@@ -74,15 +75,8 @@ Result<scenarios::Scenario> read_scenario(const std::string& name, const SystemR
     return Error{ErrorCode::unsupported, path + ": only keelson-sim can run a file with [aws]"};
   }
   system = without_short_forms(std::move(system));
-  if (path != name) {
-    if (!system.script.empty()) {
-      return Error{ErrorCode::invalid_argument, path + ": --faults cannot limit a script"};
-    }
-    system.occasional_faults.clear();
-    system.former_faults.clear();
-    std::erase_if(system.faults, [kept = antithesis_faults()](const std::string& fault) {
-      return std::ranges::count(kept, fault) == 0;
-    });
+  if (const auto selected = select_faults(scenarios::selection_in(name), system); !selected) {
+    return Error{ErrorCode::invalid_argument, path + ": " + selected.error().message};
   }
   const auto abilities = packaged::check_abilities();
   if (!packaged::are_enough(abilities)) {

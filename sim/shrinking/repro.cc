@@ -42,7 +42,8 @@ auto single_fields(auto& repro) {
                     std::pair{"build", &repro.build_id},
                     std::pair{"oracle", &repro.oracle},
                     std::pair{"fingerprint", &repro.fingerprint},
-                    std::pair{"rules", &repro.rules}};
+                    std::pair{"rules", &repro.rules},
+                    std::pair{"shrunk", &repro.shrunk}};
 }
 
 auto list_fields(auto& repro) {

@@ -2,7 +2,7 @@
 //
 //   file    = "keelson-repro 1" LF  { header | list }  LF  { choice LF }
 //   header  = ( "scenario" | "location" | "folder" | "build" | "oracle" | "fingerprint" | "seed"
-//             | "rules" ) ":" SP value LF
+//             | "rules" | "shrunk" ) ":" SP value LF
 //   list    = ( "input:" SP name SP digest
 //             | ( "fault" | "landmark" ) ":" SP value
 //             | [ "played" SP ] ( "script" | "with" | "without" ) ":" SP value
@@ -29,6 +29,8 @@
 namespace keelson::sim {
 
 inline constexpr const char* kPresentRules = "2";
+inline constexpr const char* kFullyShrunk = "fully";
+inline constexpr const char* kPartlyShrunk = "partly";
 
 struct Repro {
   std::string scenario = {};
@@ -54,6 +56,8 @@ struct Repro {
   std::map<std::string, Rate> rates = {};
   // The nearest run that passes has these values in the place of those in `choices`.
   ChoicesByStream passes_with = {};
+  // "fully", or "partly" if the budget ran out. Files of 0.6.0 and before do not say.
+  std::string shrunk = {};
 
   bool operator==(const Repro&) const = default;
 };

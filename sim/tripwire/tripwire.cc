@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
+#include <spawn.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,13 +19,14 @@
 #include <time.h>
 #include <unistd.h>
 
-#if defined(__SANITIZE_ADDRESS__)
-#define KEELSON_ASAN 1
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define KEELSON_ASAN 1
-#endif
-#endif
+#include "sim/tripwire/system_calls.h"
+
+// These are null in a program without AddressSanitizer.
+extern "C" {
+[[gnu::weak]] int __asan_report_present();
+[[gnu::weak]] int __interceptor_pthread_create(pthread_t*, const pthread_attr_t*, void* (*)(void*),
+                                               void*);
+}
 
 namespace {
 
@@ -51,6 +53,7 @@ constinit const char* tripping_call = nullptr;
 
 void trip(const char* name) {
   if (armed_depth == 0) [[likely]] return;
+  if (__asan_report_present != nullptr && __asan_report_present() != 0) return;
   armed_depth = 0;
   allow_rdtsc();
   tripping_call = name;
@@ -81,6 +84,20 @@ auto pass(const char* name, Arguments... arguments) {
   return real(arguments...);
 }
 
+// sim/kernel starts real processes while a world runs, so this trips only where it is not linked.
+template <auto ours, typename... Arguments>
+auto pass_start(const char* name, Arguments... arguments) {
+  if (keelson::sim::are_system_calls_watched()) trip(name);
+  static const auto real = behind(ours, name);
+  return real(arguments...);
+}
+
+// GCC's sanitizers open the program's file to name its functions.
+bool is_in_sanitizer(const void* code) {
+  Dl_info found = {};
+  return dladdr(code, &found) != 0 && strstr(found.dli_fname, "san.so") != nullptr;
+}
+
 bool has_mode(int flags) { return (flags & O_CREAT) != 0 || (flags & O_TMPFILE) == O_TMPFILE; }
 
 }  // namespace
@@ -98,12 +115,13 @@ TripwireLifted::TripwireLifted() : depth_(armed_depth) {
 TripwireLifted::~TripwireLifted() { armed_depth = depth_; }
 
 void forbid_rdtsc_while_armed() {
-#ifndef KEELSON_ASAN  // Its allocator reads the clock.
+  if (__asan_report_present != nullptr) return;  // The sanitizer's allocator reads the clock.
   if (armed_depth == 0 || is_rdtsc_forbidden) return;
   is_rdtsc_forbidden = true;
   prctl(PR_SET_TSC, PR_TSC_SIGSEGV);
-#endif
 }
+
+void trip_if_armed(const char* call) { trip(call); }
 
 const char* tripped_by() { return tripping_call; }
 
@@ -123,6 +141,14 @@ int gettimeofday(struct timeval* __restrict out, void* __restrict zone) noexcept
 
 time_t time(time_t* out) noexcept {
   return pass<&time>("time", out);
+}
+
+clock_t clock() noexcept {
+  return pass<&clock>("clock");
+}
+
+int timespec_get(struct timespec* out, int base) noexcept {
+  return pass<&timespec_get>("timespec_get", out, base);
 }
 
 ssize_t getrandom(void* into, size_t size, unsigned flags) {
@@ -165,6 +191,10 @@ int open(const char* path, int flags, ...) {
   va_start(arguments, flags);
   const mode_t mode = has_mode(flags) ? va_arg(arguments, mode_t) : 0;
   va_end(arguments);
+  if (armed_depth > 0 && is_in_sanitizer(__builtin_return_address(0))) {
+    const keelson::sim::TripwireLifted lifted;
+    return open(path, flags, mode);
+  }
   return pass<&open>("open", path, flags, mode);
 }
 
@@ -224,11 +254,37 @@ int select(int limit, fd_set* __restrict readable, fd_set* __restrict writable,
 
 // AddressSanitizer has to see each thread begin: its own function must not be jumped over, as it
 // would be where it is linked statically (Clang).
-#ifndef KEELSON_ASAN
 int pthread_create(pthread_t* __restrict thread, const pthread_attr_t* __restrict attributes,
                    void* (*body)(void*), void* __restrict argument) noexcept {
-  return pass<&pthread_create>("pthread_create", thread, attributes, body, argument);
+  if (__interceptor_pthread_create == nullptr) {
+    return pass<&pthread_create>("pthread_create", thread, attributes, body, argument);
+  }
+  trip("pthread_create");
+  return __interceptor_pthread_create(thread, attributes, body, argument);
 }
-#endif
+
+pid_t fork() noexcept {
+  return pass_start<&fork>("fork");
+}
+
+int system(const char* command) {
+  return pass_start<&system>("system", command);
+}
+
+FILE* popen(const char* command, const char* mode) {
+  return pass_start<&popen>("popen", command, mode);
+}
+
+int posix_spawn(pid_t* child, const char* path, const posix_spawn_file_actions_t* actions,
+                const posix_spawnattr_t* attributes, char* const* words, char* const* variables) {
+  return pass_start<&posix_spawn>("posix_spawn", child, path, actions, attributes, words,
+                                  variables);
+}
+
+int posix_spawnp(pid_t* child, const char* file, const posix_spawn_file_actions_t* actions,
+                 const posix_spawnattr_t* attributes, char* const* words, char* const* variables) {
+  return pass_start<&posix_spawnp>("posix_spawnp", child, file, actions, attributes, words,
+                                   variables);
+}
 
 }  // extern "C"

@@ -18,7 +18,7 @@ ALLOWED = [
       for rule in ("mutable_static", "banned_name")
       for file, name in [("fiber.cc", "thread_exceptions"), ("unwinding.cc", "kills"), ("unwinding.cc", "next_terminate_handler")]],
     Allowed("banned_name", "tools/simulate/crashes/crashes.cc", "catch (...)", "it looks at an exception, and does not wait"),
-    Allowed("banned_name", "tools/gtest/generated_values.cc", "catch (...)", "the same"),
+    Allowed("banned_name", "tools/gtest/test_scenario.cc", "catch (...)", "the same"),
     Allowed("heavy_header", "tools/gtest/test.h", "rapidcheck.h", "one header is enough to write a test"),
     Allowed("header_shape", "tools/gtest/tutorial/election.h", "using namespace", "the tutorial is a small project of its own"),
     Allowed("include_form", "tools/gtest/tutorial/election_test.cc", "election.h", "the same"),
@@ -32,6 +32,7 @@ ALLOWED = [
             "it defines the banned functions, so that whoever calls one in a simulated run is ended"),
     Allowed("mutable_static", "sim/tripwire/tripwire.cc", "armed_depth",
             "the C library's functions have no argument through which it could be handed in"),
+    Allowed("mutable_static", "sim/tripwire/system_calls.cc", "is_watching", "it mirrors a setting of the real process"),
     Allowed("mutable_static", "sim/tripwire/tripwire.cc", "is_rdtsc_forbidden", "it mirrors a setting of the real thread"),
     Allowed("banned_name", "scenarios/system/toml/program_search.cc", "getenv",
             "the caller's PATH says where a scenario file's programs are; it is read before any run"),

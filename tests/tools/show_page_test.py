@@ -101,6 +101,27 @@ class Page(unittest.TestCase):
         asked = [url for url in self.browser.requests() if not url.startswith("data:")]
         self.assertEqual(asked, [f"file://{self.broken}"])
 
+    def test_idle_time_is_folded(self):
+        end = self.run_data["end"]
+        self.open(self.write("idle.html", {**self.run_data, "end": 1000 * end, "operations": []}))
+        self.browser.press("0")
+        share, back = self.browser.run(
+            "const d = keelson.diagram; return [d.x(arguments[0]) / d.width, d.timeAt(d.x(7 * arguments[0]))]", end)
+        self.assertGreater(share, 0.7)
+        self.assertAlmostEqual(back / end, 7)
+
+    def test_no_two_labels_overlap(self):
+        self.open()
+        for key in "f0+":
+            self.browser.press(key)
+            boxes = self.browser.run("""const {diagram} = keelson, c = diagram.context, boxes = [];
+                c.fillText = (text, x, y) => c.textAlign === "right" || boxes.push([x, x + c.measureText(text).width, y]);
+                diagram.draw();
+                return boxes;""")
+            self.assertGreater(len(boxes), 10)
+            self.assertEqual([(a, b) for i, a in enumerate(boxes) for b in boxes[:i]
+                              if a[0] < b[1] and b[0] < a[1] and abs(a[2] - b[2]) < 10], [])
+
     def test_the_failure_is_in_view_at_start(self):
         self.open()
         at = self.run_data["violation"]["at"]

@@ -1,3 +1,3 @@
 # Only test.h knows GoogleTest, so a project links the version that it already has.
 keelson_library(keelson_gtest keelson_property)
-target_link_libraries(keelson_gtest PRIVATE keelson_crashes keelson_files keelson_show)
+target_link_libraries(keelson_gtest PRIVATE keelson_engine)

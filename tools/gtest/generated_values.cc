@@ -1,3 +1,4 @@
+// Tested by tests/tools/gtest/test_macros.py.
 #include "tools/gtest/generated_values.h"
 
 #include <fmt/format.h>
@@ -5,73 +6,86 @@
 
 #include <sstream>
 
+#include "scenarios/property/fault_plans.h"
+#include "scenarios/stage/printed_text.h"
+
 namespace keelson::gtest {
 
-struct GeneratedValues::Handler : rc::gen::detail::GenerationHandler {
-  using Any = rc::detail::Any;
+namespace {
 
-  explicit Handler(const Case& the_input) : input(the_input), random(input.seed) {}
+using rc::detail::Any;
+
+// Returns null for a value of another type, which an Any tells only by its name.
+const scenarios::FaultPlan* plan_in(const Any& value) {
+  std::ostringstream type;
+  value.showType(type);
+  const bool is_plan = type.str() == rc::detail::typeToString<scenarios::FaultPlan>();
+  return is_plan ? &value.get<scenarios::FaultPlan>() : nullptr;
+}
+
+std::string text_of(const std::string& name, const Any& value,
+                    const std::vector<std::string>& machines) {
+  std::stringstream shown;
+  if (const scenarios::FaultPlan* const plan = plan_in(value)) {
+    shown << describe(*plan, machines);
+  } else {
+    value.showValue(shown);
+  }
+  std::string text = fmt::format("  {}:\n", name);
+  for (std::string line; std::getline(shown, line);) text += fmt::format("    {}\n", line);
+  return scenarios::printable_text(text);
+}
+
+}  // namespace
+
+struct GeneratedValues::Handler : rc::gen::detail::GenerationHandler {
+  explicit Handler(const simulate::Job& the_job) : job(the_job), random(job.seed) {}
 
   Any onGenerate(const rc::Gen<Any>& generator) override {
     // Any 101 seeds in a row have all sizes, and even the first few have a large one.
-    const auto size = static_cast<int>(input.seed % 101 * 37 % 101);
+    const auto size = static_cast<int>(job.seed % 101 * 37 % 101);
     rc::Shrinkable<Any> tree = generator(random.split(), size);
-    const ShrinkPath wanted =
-        paths.size() < input.paths.size() ? input.paths[paths.size()] : ShrinkPath();
-    ShrinkPath& walked = paths.emplace_back();
-    for (const std::uint64_t position : wanted) {
-      auto simpler = rc::seq::at(tree.shrinks(), position);
-      if (!simpler) break;
-      tree = std::move(*simpler);
-      walked.push_back(position);
+    const std::string stream = fmt::format("{}{}", simulate::kValueStreams, values.size());
+    std::vector<std::uint64_t>& walked = values.emplace_back().path;
+    if (job.fixed && job.fixed->contains(stream)) {
+      for (const sim::Choice& step : job.fixed->at(stream)) {
+        auto simpler = rc::seq::at(tree.shrinks(), step.value - 1);
+        if (!simpler) break;
+        tree = std::move(*simpler);
+        walked.push_back(step.value - 1);
+      }
     }
     Any value = tree.value();
-    values.emplace_back(generator.name(), std::move(tree));
+    const scenarios::FaultPlan* const plan = plan_in(value);
+    has_faults = has_faults || (plan != nullptr && !plan->actions.empty());
+    if (job.telling) shown.emplace_back(generator.name(), tree.value());
     return value;
   }
 
-  const Case& input;
+  const simulate::Job& job;
   rc::Random random;
-  std::vector<ShrinkPath> paths;
-  std::vector<std::pair<std::string, rc::Shrinkable<Any>>> values;
+  std::vector<simulate::GeneratedValue> values;
+  std::vector<std::pair<std::string, Any>> shown;
+  bool has_faults = false;
   rc::detail::ImplicitParam<rc::gen::detail::param::CurrentHandler> binding{this};
 };
 
-GeneratedValues::GeneratedValues(const Case& input) : handler_(std::make_unique<Handler>(input)) {}
+GeneratedValues::GeneratedValues(const simulate::Job& job)
+    : handler_(std::make_unique<Handler>(job)) {}
 GeneratedValues::~GeneratedValues() = default;
 
-const std::vector<ShrinkPath>& GeneratedValues::paths() const {
-  return handler_->paths;
+std::vector<simulate::GeneratedValue> GeneratedValues::list(
+    const std::vector<std::string>& machines) const {
+  std::vector<simulate::GeneratedValue> values = handler_->values;
+  for (std::size_t i = 0; i < handler_->shown.size(); ++i) {
+    const auto& [name, value] = handler_->shown[i];
+    values[i].text = text_of(name.empty() ? fmt::format("value {}", i + 1) : name, value, machines);
+  }
+  return values;
 }
 
-std::string GeneratedValues::describe() const {
-  std::string text;
-  int number = 0;
-  for (const auto& [name, tree] : handler_->values) {
-    ++number;
-    text += name.empty() ? fmt::format("  value {}:\n", number) : fmt::format("  {}:\n", name);
-    std::stringstream shown;
-    tree.value().showValue(shown);
-    for (std::string line; std::getline(shown, line);) text += fmt::format("    {}\n", line);
-  }
-  return text;
-}
-
-std::optional<CaseResult> result_of_rapidcheck() {
-  using Type = rc::detail::CaseResult::Type;
-  try {
-    throw;
-  } catch (const rc::detail::CaseResult& thrown) {
-    if (thrown.type == Type::Success) return CaseResult{};
-    const std::string place = thrown.description.substr(0, thrown.description.find('\n'));
-    return CaseResult{.ending = thrown.type == Type::Failure ? Ending::failed : Ending::discarded,
-                      .message = thrown.description,
-                      .fingerprint = "assertion/" + place};
-  } catch (const rc::GenerationFailure& thrown) {
-    return CaseResult{.ending = Ending::discarded, .message = thrown.what()};
-  } catch (...) {
-    return std::nullopt;
-  }
+bool GeneratedValues::has_faults() const {
+  return handler_->has_faults;
 }
 
 }  // namespace keelson::gtest

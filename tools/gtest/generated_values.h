@@ -8,28 +8,25 @@
 #include <string>
 #include <vector>
 
-#include "tools/gtest/case.h"
+#include "tools/simulate/workers/job.h"
+#include "tools/simulate/workers/outcome.h"
 
 namespace keelson::gtest {
 
 class GeneratedValues {
  public:
-  // `input` outlives this object.
-  explicit GeneratedValues(const Case& input);
+  // `job` outlives this object.
+  explicit GeneratedValues(const simulate::Job& job);
   ~GeneratedValues();
 
-  // Returns the path of each value so far. A path ends early where its tree does.
-  const std::vector<ShrinkPath>& paths() const;
-  // Returns each value so far as rapidcheck prints it.
-  std::string describe() const;
+  // Returns the values so far. The text of a plan has these names for its nodes.
+  std::vector<simulate::GeneratedValue> list(const std::vector<std::string>& machines) const;
+  // True if one of them is a plan with a fault.
+  bool has_faults() const;
 
  private:
   struct Handler;
   std::unique_ptr<Handler> handler_;
 };
-
-// Returns the meaning of the current exception if it comes from RC_ASSERT, RC_PRE or the like.
-// REQUIRES: there is a current exception.
-std::optional<CaseResult> result_of_rapidcheck();
 
 }  // namespace keelson::gtest

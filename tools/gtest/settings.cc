@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cstdlib>
 
 #include "core/base/number.h"
+#include "scenarios/stage/time_grammar.h"
 
 namespace keelson::gtest {
 
@@ -16,12 +16,24 @@ std::string variable(const char* name) {
   return value == nullptr ? "" : value;
 }
 
-// Returns nothing if the variable is unset or blank.
-Result<std::optional<std::uint64_t>> number_in(const char* name, std::uint64_t least) {
+std::string trimmed_variable(const char* name) {
   constexpr const char* kBlanks = " \t\r\n";
   std::string text = variable(name);
   text.erase(text.find_last_not_of(kBlanks) + 1);
   text.erase(0, text.find_first_not_of(kBlanks));
+  return text;
+}
+
+Result<std::int64_t> milliseconds_in(const char* name, const char* otherwise) {
+  const std::string text = trimmed_variable(name);
+  const auto time = scenarios::parse_time_or_seconds(text.empty() ? otherwise : text);
+  if (time) return std::chrono::ceil<std::chrono::milliseconds>(*time).count();
+  return Error{ErrorCode::invalid_argument, fmt::format("{}: {}", name, time.error().message)};
+}
+
+// Returns nothing if the variable is unset or blank.
+Result<std::optional<std::uint64_t>> number_in(const char* name, std::uint64_t least) {
+  const std::string text = trimmed_variable(name);
   const auto number = parse_number(text);
   if (text.empty() || (number && *number >= least)) return number;
   return Error{ErrorCode::invalid_argument,
@@ -34,14 +46,16 @@ Result<std::optional<std::uint64_t>> number_in(const char* name, std::uint64_t l
 Result<Settings> read_settings() {
   TRY(const auto seed, number_in("KEELSON_SEED", 0));
   TRY(const auto seeds, number_in("KEELSON_SEEDS", 1));
-  TRY(const auto seconds, number_in("KEELSON_SHRINK_SECONDS", 0));
+  TRY(const auto shrink_ms, milliseconds_in("KEELSON_SHRINK_SECONDS", "1m"));
+  TRY(const auto search_ms, milliseconds_in("KEELSON_SEARCH", "2m"));
   const std::string out = variable("KEELSON_OUT");
-  return Settings{
-      .first_seed = seed.value_or(1),
-      .seeds = seeds.value_or(seed ? 1 : 100),
-      .shrink_time = std::chrono::seconds(std::min<std::uint64_t>(seconds.value_or(60), INT32_MAX)),
-      .replay = variable("KEELSON_REPLAY"),
-      .out = out.empty() ? "keelson-failures" : out};
+  return Settings{.first_seed = seed.value_or(1),
+                  .seeds = seeds.value_or(seed ? 1 : 100),
+                  .shrink_ms = shrink_ms,
+                  .search_ms = search_ms,
+                  .replay = variable("KEELSON_REPLAY"),
+                  .out = out.empty() ? "keelson-failures" : out,
+                  .trace = variable("KEELSON_TRACE")};
 }
 
 }  // namespace keelson::gtest

@@ -1,66 +1,182 @@
-// Tested by tests/tools/gtest/test_macros.py.
+// The front of the engine for tests. docs/internals/tester.md has its steps.
+// Tested by tests/tools/gtest/test_macros.py and tests/tools/test_fronts.py.
 #include "tools/gtest/simulation.h"
 
 #include <fmt/format.h>
 
-#include "tools/gtest/failure_report.h"
-#include "tools/gtest/forked_run.h"
-#include "tools/gtest/progress.h"
+#include <filesystem>
+
+#include "tools/files.h"
 #include "tools/gtest/settings.h"
-#include "tools/gtest/shrinker.h"
-#include "tools/gtest/stored_case.h"
+#include "tools/gtest/test_scenario.h"
+#include "tools/shell_word.h"
+#include "tools/simulate/failures/explaining.h"
+#include "tools/simulate/failures/regressions.h"
+#include "tools/simulate/failures/shrinking.h"
+#include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/runs/campaign.h"
+#include "tools/simulate/runs/run_source.h"
 
 namespace keelson::gtest {
 
 namespace {
 
-TestVerdict replay(const SimulatedTest& test, const Settings& settings) {
-  const auto stored = load_case(settings.replay);
-  if (!stored) return {Ending::failed, "KEELSON_REPLAY: " + stored.error().message};
-  if (stored->test != test.name) {
-    return {Ending::skipped, "KEELSON_REPLAY names a failure of " + stored->test};
-  }
-  const CaseResult result = run_forked(test, stored->input);
-  if (result.ending == Ending::failed) {
-    return {Ending::failed, report_failure(test, {stored->input, result}, settings)};
-  }
-  return {result.ending == Ending::passed ? Ending::passed : Ending::skipped, result.message};
+using simulate::Outcome;
+
+constexpr std::uint64_t kDiscardsInARowMax = 1000;
+constexpr std::uint64_t kSeedsRunTwice = 100;
+constexpr const char* kNotDeterministic =
+    "not deterministic: the test depends on something outside its world";
+
+std::string say_failure(std::uint64_t seed, const Outcome::Failure& failure) {
+  return fmt::format("seed {} failed at {}: {}\n", seed,
+                     scenarios::say(sim::TrueTime{failure.at_ns}), failure.message);
 }
 
-TestVerdict search(const SimulatedTest& test, const Settings& settings) {
-  constexpr std::uint64_t kDiscardsInARowMax = 1000;
-  Progress progress;
-  std::uint64_t passed = 0;
-  std::uint64_t discarded = 0;
-  for (Case input{.seed = settings.first_seed}; passed < settings.seeds; ++input.seed) {
-    const CaseResult result = run_forked(test, input);
-    switch (result.ending) {
-      case Ending::passed:
-        ++passed;
-        discarded = 0;
-        break;
-      case Ending::discarded:
-        if (++discarded < kDiscardsInARowMax) break;
-        return {Ending::failed, fmt::format("{} seeds in a row were discarded, the last by {}",
-                                            discarded, result.message)};
-      case Ending::skipped:
-        return {Ending::skipped, result.message};
-      case Ending::failed:
-        return {Ending::failed,
-                report_failure(test, shrink_case(test, {input, result}, settings.shrink_time),
-                               settings)};
-    }
-    progress.show(fmt::format("{} of {} seeds have passed", passed, settings.seeds));
-  }
-  return {};
+simulate::RunTimes times_to_repeat(const Outcome::Failure& failure) {
+  return failure.oracle == "stuck" ? simulate::kTimesIfStuck : simulate::RunTimes();
 }
+
+class TestFront {
+ public:
+  TestFront(const SimulatedTest& test, Settings settings)
+      : test_(test), settings_(std::move(settings)) {
+    simulate::set_this_program(program_of(test));
+    // ctest starts a program by its full path, and in another folder than the reader's. The printed
+    // paths must then be full too.
+    std::error_code ignored;
+    if (simulate::this_program().called_as.starts_with('/')) {
+      settings_.out = std::filesystem::absolute(settings_.out, ignored);
+    }
+  }
+
+  TestVerdict run_seeds() {
+    std::optional<TestVerdict> early;
+    std::uint64_t seed = settings_.first_seed;
+    std::uint64_t judged = 0;
+    std::uint64_t discarded = 0;
+    const auto next_job = [&]() -> std::optional<simulate::Job> {
+      if (early || judged == settings_.seeds) return std::nullopt;
+      return simulate::Job{.scenario = test_.name, .seed = seed++, .may_print = true};
+    };
+    const auto take = [&](const Outcome& outcome) {
+      discarded = outcome.discarded.empty() ? 0 : discarded + 1;
+      if (discarded == 0) ++judged;
+      if (!outcome.skipped.empty()) early = {Ending::skipped, outcome.skipped};
+      if (discarded < kDiscardsInARowMax) return;
+      early = {Ending::failed, fmt::format("{} seeds in a row were discarded, the last by {}",
+                                           discarded, outcome.discarded)};
+    };
+    const simulate::CampaignOptions options{
+        .workers = 1,
+        .runs = simulate::CampaignOptions::Runs::twice_in_one_process,
+        .until_failure = true,
+        .jobs_run_twice = kSeedsRunTwice};
+    const auto summaries = run_campaign(options, next_job, settings_.seeds, take);
+    return early ? *early : judge(summaries.at(0));
+  }
+
+  Result<TestVerdict> replay() {
+    TRY(const std::string text, files::read(settings_.replay));
+    if (const auto stored = sim::parse_repro(text); stored && stored->scenario != test_.name) {
+      const std::string whose = "KEELSON_REPLAY names a failure of " + stored->scenario;
+      if (!test_.has_test || test_.has_test(stored->scenario))
+        return TestVerdict{Ending::skipped, whose};
+      return TestVerdict{
+          Ending::failed,
+          whose +
+              ", but this program has no such test; if it was renamed, edit the file's 'scenario'"};
+    }
+    const simulate::SearchSettings search{
+        .budget_ms = settings_.search_ms, .workers = 1, .out_directory = settings_.out + "/found"};
+    TRY(const simulate::Regression found, run_regression(settings_.replay, search));
+    const std::string& file = found.new_file.empty() ? settings_.replay : found.new_file;
+    TRY(const sim::Repro repro, simulate::read_repro(file));
+    if (found.failure)
+      return TestVerdict{Ending::failed,
+                         found.answer + "\n" + explain(repro, file, *found.failure)};
+    write_trace(simulate::job_of_repro(repro));
+    if (!is_well(found)) return TestVerdict{Ending::failed, verdict(found)};
+    if (!found.answer.empty()) fmt::print("{}: {}\n", file, found.answer);
+    return TestVerdict();
+  }
+
+ private:
+  TestVerdict judge(const simulate::Summary& summary) {
+    std::string text;
+    if (summary.failures.empty()) {
+      write_trace({.scenario = test_.name, .seed = settings_.first_seed});
+    } else if (const auto& failure = summary.failures[0].failure) {
+      text = shrink_and_explain(summary.failures[0].seed, *failure);
+    }
+    if (!summary.divergences.empty())
+      text += fmt::format("{}\n  {}\n", kNotDeterministic, summary.divergences[0]);
+    for (const std::string& each : missing_evidence(summary)) text += "vacuous: " + each + "\n";
+    return {text.empty() ? Ending::passed : Ending::failed, text};
+  }
+
+  std::string shrink_and_explain(std::uint64_t seed, const Outcome::Failure& failure) {
+    std::string plain = fmt::format("{}  repeat: {}\n", say_failure(seed, failure),
+                                    command_with("KEELSON_SEED", std::to_string(seed)));
+    if (failure.oracle == "process") return plain;  // Its choices are unknown.
+    if (const auto usable = files::prepare_directory(settings_.out); !usable) {
+      return plain + "  KEELSON_OUT: " + usable.error().message + "\n";
+    }
+    const std::string file = stem_of(seed) + ".repro";
+    const simulate::Job job{
+        .scenario = test_.name, .seed = seed, .times = times_to_repeat(failure)};
+    const auto shrunk = shrink_job(pool_, job, {.budget_ms = settings_.shrink_ms}, file);
+    if (!shrunk) return plain + "  a later run was not shrunk: " + shrunk.error().message + "\n";
+    return explain(shrunk->repro, file, failure);
+  }
+
+  std::string explain(const sim::Repro& repro, const std::string& file,
+                      const Outcome::Failure& failure) {
+    const simulate::TellingOrder order{.repeat = command_with("KEELSON_REPLAY", file),
+                                       .page = stem_of(repro.seed) + ".html",
+                                       .trace = settings_.trace,
+                                       .is_brief = true};
+    (void)files::prepare_directory(settings_.out);  // The telling has the error.
+    const Outcome told = simulate::explain(pool_, repro, order, times_to_repeat(failure));
+    if (!told.failure) return say_failure(repro.seed, failure) + kNotDeterministic + "\n";
+    return fmt::format("{}{}  repeat: {}\n  page: {}\n", say_failure(repro.seed, *told.failure),
+                       told.telling.text, order.repeat,
+                       told.telling.error.empty() ? order.page : told.telling.error);
+  }
+
+  void write_trace(simulate::Job job) {
+    if (settings_.trace.empty()) return;
+    job.telling = {.trace = settings_.trace};
+    (void)run_one(pool_, job);
+  }
+
+  std::string stem_of(std::uint64_t seed) const {
+    return settings_.out + "/" + simulate::file_stem(test_.name, seed);
+  }
+
+  std::string command_with(const char* variable, const std::string& value) const {
+    return fmt::format("{}={} {} --gtest_filter={}", variable, shell_word(value),
+                       shell_word(simulate::this_program().called_as), shell_word(test_.name));
+  }
+
+  const SimulatedTest& test_;
+  Settings settings_;
+  simulate::WorkerPool pool_{1};
+};
 
 }  // namespace
 
 TestVerdict run_seeds(const SimulatedTest& test) {
   const auto settings = read_settings();
   if (!settings) return {Ending::failed, settings.error().message};
-  return settings->replay.empty() ? search(test, *settings) : replay(test, *settings);
+  if (const auto usable = files::check_writable(settings->trace); !usable) {
+    return {Ending::failed, "KEELSON_TRACE: " + usable.error().message};
+  }
+  TestFront front(test, *settings);
+  if (settings->replay.empty()) return front.run_seeds();
+  const Result<TestVerdict> verdict = front.replay();
+  return verdict ? *verdict
+                 : TestVerdict{Ending::failed, "KEELSON_REPLAY: " + verdict.error().message};
 }
 
 }  // namespace keelson::gtest

@@ -11,6 +11,8 @@ namespace keelson::gtest {
 struct SimulatedTest {
   std::string name;  // "Suite.Name".
   std::function<void(scenarios::RunContext&)> body;
+  // Whether the program has a test of that name. May be null.
+  bool (*has_test)(const std::string& name) = nullptr;
 };
 
 // A run is discarded if its arguments miss a precondition. A whole test never is.

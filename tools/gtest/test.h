@@ -65,6 +65,17 @@ class AssertionRelay : public ::testing::ScopedFakeTestPartResultReporter {
   }
 };
 
+inline bool has_test(const std::string& name) {
+  const ::testing::UnitTest& all = *::testing::UnitTest::GetInstance();
+  for (int i = 0; i < all.total_test_suite_count(); ++i) {
+    const ::testing::TestSuite& suite = *all.GetTestSuite(i);
+    for (int k = 0; k < suite.total_test_count(); ++k) {
+      if (std::string(suite.name()) + "." + suite.GetTestInfo(k)->name() == name) return true;
+    }
+  }
+  return false;
+}
+
 template <typename Test, typename... Parameters>
 void run_test(Test& test, void (Test::*body)(scenarios::RunContext&, Parameters...)) {
   const ::testing::TestInfo& info = *::testing::UnitTest::GetInstance()->current_test_info();
@@ -77,7 +88,7 @@ void run_test(Test& test, void (Test::*body)(scenarios::RunContext&, Parameters.
                arguments);
   };
   const TestVerdict verdict =
-      run_seeds({std::string(info.test_suite_name()) + "." + info.name(), run});
+      run_seeds({std::string(info.test_suite_name()) + "." + info.name(), run, has_test});
   if (verdict.ending == Ending::failed) ADD_FAILURE_AT(info.file(), info.line()) << verdict.text;
   if (verdict.ending == Ending::skipped) GTEST_SKIP() << verdict.text;
 }

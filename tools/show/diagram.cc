@@ -206,6 +206,7 @@ std::string to_json(const Timeline& timeline, const std::vector<CausePoint>& cau
                          {"groups", timeline.groups},
                          {"violation", std::move(violation)},
                          {"faults", to_object(faults)},
+                         {"needs", json::value_from(lines_beside_faults(timeline.needs))},
                          {"comparison", to_object(timeline.comparison.value_or(Comparison()))},
                          {"steps", to_object(steps_to_failure(timeline, faults))},
                          {"messageKinds", names_of_kinds()},

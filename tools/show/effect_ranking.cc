@@ -7,7 +7,6 @@
 #include <cctype>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <utility>
 
 namespace keelson::show {
@@ -15,21 +14,6 @@ namespace keelson::show {
 namespace {
 
 constexpr std::size_t kEffectsUnfolded = 8;
-
-// "n1", "/data/log" and " lost writes".
-struct FileEffect {
-  std::string machine;
-  std::string path;
-  std::string fate;
-};
-
-std::optional<FileEffect> file_effect_in(const std::string& effect) {
-  const std::size_t colon = effect.find(": /");
-  if (colon == std::string::npos || colon != effect.find(": ")) return std::nullopt;
-  const std::size_t end = std::min(effect.find(' ', colon + 2), effect.size());
-  return FileEffect{effect.substr(0, colon), effect.substr(colon + 2, end - colon - 2),
-                    effect.substr(end)};
-}
 
 // "log" is not named by "catalog" or "log2".
 bool names_whole(std::string_view text, std::string_view name) {
@@ -45,50 +29,44 @@ bool names_whole(std::string_view text, std::string_view name) {
 
 enum class Bearing : std::uint8_t { path_is_named, file_is_named, unknown };
 
-Bearing bearing_of(const std::string& effect, std::string_view failure) {
-  const std::optional<FileEffect> file = file_effect_in(effect);
-  if (!file) return Bearing::unknown;
-  if (names_whole(failure, file->path)) return Bearing::path_is_named;
-  const bool is_named = names_whole(failure, file->path.substr(file->path.rfind('/') + 1));
+Bearing bearing_of(const Effect& effect, std::string_view failure) {
+  if (names_whole(failure, effect.path)) return Bearing::path_is_named;
+  const bool is_named = names_whole(failure, effect.path.substr(effect.path.rfind('/') + 1));
   return is_named ? Bearing::file_is_named : Bearing::unknown;
 }
 
-std::vector<std::string> counted_effects(const std::vector<std::string>& effects) {
+std::vector<Effect> counted_effects(const std::vector<Effect>& effects) {
   std::map<std::string, std::size_t> counts;
-  std::vector<std::string> kept;
-  for (const std::string& line : effects) {
-    if (++counts[line] == 1) kept.push_back(line);
+  std::vector<Effect> kept;
+  for (const Effect& each : effects) {
+    if (++counts[each.text()] == 1) kept.push_back(each);
   }
-  for (std::string& line : kept) {
-    if (const std::size_t count = counts[line]; count > 1)
-      line += fmt::format(" ({} times)", count);
+  for (Effect& each : kept) {
+    if (const std::size_t count = counts[each.text()]; count > 1)
+      each.words += fmt::format(" ({} times)", count);
   }
   return kept;
 }
 
 }  // namespace
 
-std::vector<std::string> rank_effects(const std::vector<std::string>& effects,
-                                      std::string_view failure) {
-  std::vector<std::string> lines = counted_effects(effects);
-  std::ranges::stable_sort(lines, {},
-                           [&](const std::string& line) { return bearing_of(line, failure); });
-  if (lines.size() <= kEffectsUnfolded) return lines;
-  std::vector<std::string> folded;
-  // By machine and fate: the line that has the first such file, and whether it has more.
-  std::map<std::pair<std::string, std::string>, std::pair<std::size_t, bool>> shared;
-  for (const std::string& line : lines) {
-    const std::optional<FileEffect> file = file_effect_in(line);
-    if (file && bearing_of(line, failure) == Bearing::unknown) {
-      const auto [first, is_new] =
-          shared.try_emplace({file->machine, file->fate}, folded.size(), false);
+std::vector<Effect> rank_effects(const std::vector<Effect>& effects, std::string_view failure) {
+  std::vector<Effect> all = counted_effects(effects);
+  std::ranges::stable_sort(all, {}, [&](const Effect& each) { return bearing_of(each, failure); });
+  if (all.size() <= kEffectsUnfolded) return all;
+  std::vector<Effect> folded;
+  // By machine and fate: the entry that has the first such file.
+  std::map<std::pair<std::string, std::string>, std::size_t> shared;
+  for (const Effect& each : all) {
+    if (!each.path.empty() && bearing_of(each, failure) == Bearing::unknown) {
+      const auto [first, is_new] = shared.try_emplace({each.machine, each.words}, folded.size());
       if (!is_new) {
-        auto& [position, has_more] = first->second;
-        folded[position] += (std::exchange(has_more, true) ? ", " : "; likewise ") + file->path;
+        std::string& words = folded[first->second].words;
+        words += (words == each.words ? "; likewise " : ", ") + each.path;
         continue;
       }
     }
-    folded.push_back(line);
+    folded.push_back(each);
   }
   return folded;
 }

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/stage/printed_text.h"
 #include "tools/show/effect_ranking.h"
 
 namespace keelson::show {
@@ -19,17 +20,6 @@ namespace {
 constexpr std::size_t kProgramsShown = 6;
 constexpr std::size_t kLinksNamed = 6;
 
-// A power loss lists its files in one event: "power loss: ...; /a lost writes; /b is back".
-std::vector<std::string> sentences_of(std::string_view text) {
-  std::vector<std::string> sentences;
-  for (std::size_t end = 0; (end = text.find("; /")) != std::string_view::npos;) {
-    sentences.emplace_back(text.substr(0, end));
-    text.remove_prefix(end + 2);
-  }
-  sentences.emplace_back(text);
-  return sentences;
-}
-
 class Explainer {
  public:
   explicit Explainer(const Timeline& timeline) : timeline_(timeline) {}
@@ -38,8 +28,11 @@ class Explainer {
     for (const Event& event : timeline_.events) take(event);
     for (std::size_t i = 0; i < faults_.size(); ++i) {
       add_links(faults_[i]);
-      faults_[i].effects =
-          rank_effects(faults_[i].effects, timeline_.violation ? timeline_.violation->message : "");
+      const std::string failure = timeline_.violation ? timeline_.violation->message : "";
+      for (const Effect& effect : rank_effects(effects_[i], failure)) {
+        faults_[i].effects.push_back(effect.text());
+        if (!effect.path.empty()) faults_[i].effects_on_files.push_back(effect.text());
+      }
       // The search for output reads all events, and only these faults show it.
       if (i + kFaultsExplained >= faults_.size()) add_output(i);
     }
@@ -68,8 +61,12 @@ class Explainer {
     if (event.kind == EventKind::end) down_.insert(event.machine);
     ExplainedFault& fault = cause_of(event);
     fault.until = event.at;
-    for (const std::string& sentence : sentences_of(text(event.text))) {
-      fault.effects.push_back(fmt::format("{}: {}", name(event.machine), sentence));
+    std::vector<Effect>& effects = effects_[&fault - faults_.data()];
+    if (!event.power_loss) return effects.push_back({name(event.machine), text(event.text)});
+    const sim::PowerLossEvent& loss = timeline_.power_losses[*event.power_loss];
+    effects.push_back({name(event.machine), loss.summary});
+    for (const auto& [path, fate] : loss.files) {
+      effects.push_back({name(event.machine), fate, scenarios::printable_text(path)});
     }
   }
 
@@ -158,6 +155,7 @@ class Explainer {
   const Timeline& timeline_;
   std::vector<ExplainedFault> faults_;
   std::vector<const Event*> events_of_faults_;
+  std::map<std::size_t, std::vector<Effect>> effects_;  // By the position of the fault.
   std::set<std::uint32_t> down_;
   bool is_healed_ = false;
 };

@@ -19,6 +19,7 @@ struct ExplainedFault {
   std::vector<std::string> output;   // "n1 printed last before: ...", "n1 printed last after: ...".
   std::vector<std::uint32_t> machines = {};  // Those that it names, in its order.
   std::int64_t length = 0;
+  std::vector<std::string> effects_on_files = {};  // They are among `effects`, too.
 };
 
 // A run with more faults than this has not been shrunk. Its explanation lists only the last ones.

@@ -55,10 +55,6 @@ std::uint32_t first_machine_in(const Timeline& timeline, std::string_view text) 
   return machines.empty() ? 0 : machines.front();
 }
 
-bool names_a_file(const std::string& effect) {
-  return effect.find(": /") != std::string::npos;
-}
-
 // A long list keeps only its first and last operations.
 std::vector<FailureStep> contradicting_operations(const Timeline& timeline) {
   std::vector<FailureStep> steps;
@@ -88,8 +84,8 @@ FailureStep step_of(const Timeline& timeline, const Violation& violation) {
 }
 
 FailureStep step_of(const ExplainedFault& fault) {
-  std::vector<std::string> details = fault.effects;
-  if (std::ranges::any_of(details, names_a_file)) std::erase_if(details, std::not_fn(names_a_file));
+  std::vector<std::string> details =
+      fault.effects_on_files.empty() ? fault.effects : fault.effects_on_files;
   details.resize(std::min(details.size(), kMaxDetails));
   return {.kind = Kind::fault,
           .at = fault.at,
@@ -103,14 +99,12 @@ FailureStep step_of(const ExplainedFault& fault) {
 std::size_t add_preemptions(std::vector<FailureStep>& steps, const Timeline& timeline) {
   std::vector<FailureStep> found;
   for (const Event& event : timeline.events) {
-    if (!is_preemption(timeline, event) || event.at > steps.back().at) continue;
+    if (!event.is_preemption || event.at > steps.back().at) continue;
     const std::string& text = timeline.texts.all()[event.text];
-    const std::size_t comma = text.rfind(", ", text.find(" instructions after"));
     found.push_back({.kind = Kind::fault,
                      .at = event.at,
                      .machine = event.machine,
-                     .title = with_round_durations(text.substr(0, comma))});
-    if (comma != std::string::npos) found.back().details = {text.substr(comma + 2)};
+                     .title = with_round_durations(text)});
   }
   const auto shown = static_cast<std::ptrdiff_t>(std::min(found.size(), kMaxFaults));
   steps.insert(steps.end() - 1, found.end() - shown, found.end());
@@ -145,18 +139,13 @@ void keep_likeliest(std::vector<const ExplainedFault*>& faults, const Timeline& 
       return std::ranges::count(struck, step.machine) > 0;
     };
     return std::tuple(struck.empty() || std::ranges::any_of(steps, is_struck),
-                      std::ranges::any_of(fault->effects, names_a_file), fault->at);
+                      !fault->effects_on_files.empty(), fault->at);
   };
   std::ranges::stable_sort(faults, std::greater(), rank);
   faults.resize(std::min(faults.size(), kMaxFaults));
 }
 
 }  // namespace
-
-bool is_preemption(const Timeline& timeline, const Event& event) {
-  return event.kind == EventKind::log &&
-         timeline.texts.all()[event.text].starts_with("preemption: ");
-}
 
 FailureSteps steps_to_failure(const Timeline& timeline, const std::vector<ExplainedFault>& faults) {
   if (!timeline.violation) return {};

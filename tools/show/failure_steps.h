@@ -29,9 +29,6 @@ struct FailureSteps {
   std::size_t faults_left_out = 0;  // Counts those that began before the last step.
 };
 
-// True if the event tells that a thread was preempted.
-bool is_preemption(const Timeline& timeline, const Event& event);
-
 // `faults` are those of explain_faults().
 FailureSteps steps_to_failure(const Timeline& timeline, const std::vector<ExplainedFault>& faults);
 

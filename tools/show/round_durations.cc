@@ -7,7 +7,7 @@
 #include <cmath>
 #include <cstdint>
 
-#include "core/base/number.h"
+#include "scenarios/stage/time_grammar.h"
 
 namespace keelson::show {
 
@@ -44,14 +44,15 @@ std::string with_round_durations(std::string_view text) {
     if (begin > 0) plain += ' ';
     const std::string_view word = word_at(text, begin);
     begin += word.size() + 1;
-    const auto number = parse_number<std::int64_t>(word);
-    const TimeUnit* const unit = std::ranges::find(kUnits, word_at(text, begin), &TimeUnit::name);
-    if (!number || unit == std::end(kUnits)) {
+    const std::string_view unit = word_at(text, begin);
+    const bool is_negative = word.starts_with('-');
+    const auto time = scenarios::parse_time(fmt::format("{} {}", word.substr(is_negative), unit));
+    if (!time || !scenarios::is_time_unit(unit)) {
       plain += word;
       continue;
     }
-    plain += round_duration(*number * unit->size);
-    begin += unit->name.size() + 1;
+    plain += round_duration(is_negative ? -*time : *time);
+    begin += unit.size() + 1;
   }
   return plain;
 }

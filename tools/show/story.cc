@@ -15,20 +15,17 @@ namespace {
 struct Line {
   std::int64_t at = 0;
   std::string text;
-  bool is_output = false;
+  std::string printer = {};  // Set for a line of output, which begins with it.
   bool is_fault = false;
   std::size_t times = 1;  // It also counts the lines that were folded into it.
   std::int64_t last_at = 0;
 };
 
 // Lines of output that differ only in their numbers count as the same.
-std::string without_numbers(const std::string& line) {
-  const std::size_t name_end = line.find(": ");
-  std::string kept = line.substr(0, name_end);
-  for (std::size_t i = name_end; i < line.size(); ++i) {
-    if (line[i] < '0' || line[i] > '9') kept += line[i];
-  }
-  return kept;
+std::string without_numbers(const Line& line) {
+  std::string kept = line.text;
+  std::erase_if(kept, [](char each) { return each >= '0' && each <= '9'; });
+  return line.printer + kept;
 }
 
 // A program that retries prints the same few lines in turn, so output is folded back to the last
@@ -39,8 +36,8 @@ std::vector<Line> folded(const std::vector<Line>& lines) {
   for (const Line& line : lines) {
     if (line.is_fault) outputs.clear();
     std::size_t position = kept.size();
-    if (line.is_output) {
-      position = outputs.emplace(without_numbers(line.text), position).first->second;
+    if (!line.printer.empty()) {
+      position = outputs.emplace(without_numbers(line), position).first->second;
     } else if (!kept.empty() && kept.back().text == line.text) {
       --position;
     }
@@ -63,7 +60,7 @@ class Story {
     for (const State& state : timeline_.states) tell(state);
     for (const Operation& operation : timeline_.operations) tell(operation);
     // The output of programs says more than the bytes that they send.
-    const bool has_output = std::ranges::any_of(lines_, &Line::is_output);
+    const bool has_output = !std::ranges::all_of(lines_, &std::string::empty, &Line::printer);
     if (timeline_.is_told_in_full && !has_output) {
       for (const Message& message : timeline_.messages) tell(message);
     }
@@ -95,7 +92,7 @@ class Story {
         if (timeline_.is_told_in_full && !words.empty()) {
           lines_.push_back({.at = event.at,
                             .text = program_name(timeline_, event) + ": " + words,
-                            .is_output = true});
+                            .printer = program_name(timeline_, event)});
         }
         return;
       case EventKind::log:
@@ -113,7 +110,9 @@ class Story {
         if (is_of_node) add(event, event.kind == EventKind::pause ? "pauses" : "resumes");
         return;
       // The explanation above the story names the files of a power loss.
-      case EventKind::disk_fault: return add(event, words.substr(0, words.find("; /")));
+      case EventKind::disk_fault:
+        if (!event.power_loss) return add(event, words);
+        return add(event, timeline_.power_losses[*event.power_loss].summary);
       case EventKind::failed_sync:
       case EventKind::clock: return add(event, words);
       case EventKind::network_fault:

@@ -12,7 +12,9 @@
 
 #include "scenarios/stage/narrator.h"
 #include "scenarios/stage/thread_events.h"
+#include "sim/trace_events.h"
 #include "tools/show/comparison.h"
+#include "tools/show/needs.h"
 
 namespace keelson::show {
 
@@ -87,6 +89,7 @@ struct Fault {
   std::vector<std::uint32_t> machines;  // Those that it names, in its order.
   std::int64_t length = 0;
   bool strikes_all = false;
+  std::string name = {};
 };
 
 struct Event {
@@ -97,6 +100,8 @@ struct Event {
   std::uint32_t program = 0;  // This text names who printed. It is empty for a lone program.
   std::optional<std::uint32_t> fault = {};  // A note of a fault has its place in Timeline::faults.
   bool heals = false;                       // This note says that all faults are undone.
+  std::optional<std::uint32_t> power_loss = {};  // A place in Timeline::power_losses.
+  bool is_preemption = false;
 
   bool is_of_nemesis() const { return fault || heals; }
 };
@@ -125,7 +130,7 @@ struct Violation {
   std::string oracle;
   std::string message;
   std::int64_t at = 0;
-  std::string verdict = {};  // The sentence that `run` prints for it.
+  std::string verdict = {};  // How `run` begins its sentence: "broke 'token'".
 };
 
 struct Timeline {
@@ -149,10 +154,12 @@ struct Timeline {
   std::vector<State> states;
   std::vector<Event> events;
   std::vector<Fault> faults;
+  std::vector<sim::PowerLossEvent> power_losses;
   std::vector<Operation> operations;
   std::vector<LinkTrouble> links;
   std::vector<scenarios::Race> races;
   std::optional<Comparison> comparison;
+  Needs needs;  // Empty unless the run was shrunk.
 };
 
 // Returns the name of the program if a log line of this component is a program's output.

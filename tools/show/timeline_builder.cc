@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "scenarios/faults/fault_names.h"
 #include "scenarios/faults/fault_sentences.h"
 #include "scenarios/faults/fault_table.h"
 #include "scenarios/stage/client_trace.h"
@@ -217,6 +218,7 @@ void TimelineBuilder::on_fault(const scenarios::FaultEvent& fault) {
     for (const std::string& name : fault.machines) {
       added.machines.push_back(world_->machine(name).index());
     }
+    added.name = fault.name;
     added.strikes_all = fault.machines.empty() && fault.request.empty();
   }
   timeline_.faults.back().title = phrase_of(last_fault_, round_duration);
@@ -238,6 +240,11 @@ void TimelineBuilder::add_event(const sim::TraceEvent& event, EventKind kind) {
                                .kind = program ? EventKind::output : kind,
                                .text = timeline_.texts.add(text),
                                .program = timeline_.texts.add(program.value_or(""))});
+  timeline_.events.back().is_preemption = speaks && event.component == programs::kPreemption;
+  if (const auto* const loss = event.as<sim::PowerLossEvent>()) {
+    timeline_.events.back().power_loss = timeline_.power_losses.size();
+    timeline_.power_losses.push_back(*loss);
+  }
 }
 
 void TimelineBuilder::on_machine(const sim::TraceEvent& event) {

@@ -1,5 +1,17 @@
 add_subdirectory(crashes)
 
-# The library that runs scenarios, of Keelson or of another project: program.h. The program keelson-sim is in keelson_sim.
-keelson_library(keelson_main keelson_scenario keelson_crashes PARTS workers runs failures reports gate commands)
-target_link_libraries(keelson_main PRIVATE keelson_show keelson_command_line boost_json pugixml ${CMAKE_DL_LIBS})
+# The one way from a seed to a verdict. It has no command line, so that tests (tools/gtest) need no more than this.
+file(GLOB engine CONFIGURE_DEPENDS workers/*.cc runs/*.cc failures/*.cc reports/*.cc)
+add_library(keelson_engine STATIC ${engine} subprocess.cc this_program.cc)
+target_link_libraries(keelson_engine PUBLIC keelson_faults keelson_crashes PRIVATE keelson_show keelson_files boost_json)
+
+# The subcommands, for Keelson or another project: program.h. The program keelson-sim is in keelson_sim.
+file(GLOB commands CONFIGURE_DEPENDS gate/*.cc commands/*.cc)
+add_library(keelson_main STATIC ${commands} command.cc program.cc)
+target_link_libraries(keelson_main PUBLIC keelson_scenario keelson_engine
+                                   PRIVATE keelson_show keelson_command_line boost_json pugixml)
+foreach(name keelson_engine keelson_main)
+  keelson_options(${name})
+  keelson_install_library(${name})
+  set_target_properties(${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 21)
+endforeach()

@@ -58,6 +58,29 @@ RunTimes times_within(std::chrono::milliseconds limit) {
   return times;
 }
 
+void add_faults_flag(cli::Command& command) {
+  if (this_program().read_scenario == nullptr) return;
+  scenarios::FaultSelection& selection = faults_of_flags();
+  const auto add = [&](const char* flag, scenarios::FaultSelection::Names& names,
+                       const char* help) {
+    const auto store = [&selection, &names](const std::string& list) -> Result<void> {
+      scenarios::FaultSelection::Names given = scenarios::names_in_list(list);
+      if (given.empty() || list.find_first_of(".'+") != list.npos) {
+        return Error{ErrorCode::invalid_argument, "'" + list + "' is not a list of faults"};
+      }
+      names.merge(given);
+      selection.is_for_antithesis |= selection.only.erase("antithesis") > 0;
+      return {};
+    };
+    return command.add_parsed(flag, store, help);
+  };
+  add("--faults LIST", selection.only,
+      "Use only these faults, such as crash,aws_late; none; or antithesis")
+      .by_default("those of the scenario");
+  add("--with LIST", selection.with, "Add these faults").by_default("none");
+  add("--without LIST", selection.without, "Leave out these faults").by_default("none");
+}
+
 void add_study_flags(cli::Command& command, StudyOptions& options) {
   command.add("run RUN", options.what, "A .repro file, or a scenario with --seed").required();
   command.add("--seed N", options.seed, "Seed with which the scenario fails").by_default("none");

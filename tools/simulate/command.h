@@ -77,6 +77,9 @@ cli::Option add_time(cli::Command& command, const std::string& flag,
 void add_limit(cli::Command& command, std::chrono::milliseconds& limit);
 RunTimes times_within(std::chrono::milliseconds limit);
 
+// Declares --faults, --with and --without (runs/faults_flag.h).
+void add_faults_flag(cli::Command& command);
+
 // What people say of a run that is run again many times: by `shrink` and by `cause`.
 struct StudyOptions {
   std::string what;

@@ -179,6 +179,12 @@ void add_run_flags(cli::Command& command, RunCommand& options) {
       .excludes(controls);
 }
 
+void add_images_flag(cli::Command& program, std::string& folder) {
+  program.add("--images DIR", folder, "Folder or archive with the images of a Compose file")
+      .by_default("KEELSON_IMAGES, or `images` beside the file");
+  program.share_flags_with_commands();
+}
+
 // Returns " FLAG VALUE" for a shell, or an empty text if the flag was not given.
 std::string flag_as_given(const std::vector<std::string>& arguments, const std::string& flag) {
   for (std::size_t i = 0; i < arguments.size(); ++i) {

@@ -38,6 +38,14 @@ pid_t start_child(const std::string& path, std::vector<std::string> arguments, i
   _exit(127);
 }
 
+void write_to_pipe(int descriptor, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t count = TEMP_FAILURE_RETRY(write(descriptor, bytes.data(), bytes.size()));
+    if (count <= 0) return;
+    bytes.remove_prefix(static_cast<std::size_t>(count));
+  }
+}
+
 std::optional<std::string> output_of(const std::string& program,
                                      std::vector<std::string> arguments) {
   int output[2];

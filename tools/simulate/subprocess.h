@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace keelson::simulate {
@@ -24,5 +25,8 @@ std::optional<std::string> output_of(const std::string& program,
 // descriptors as standard input and output; an input of -1 stays as it is. Returns -1 on failure.
 pid_t start_child(const std::string& path, std::vector<std::string> arguments, int input,
                   int output);
+
+// Gives up if the reader is gone.
+void write_to_pipe(int descriptor, std::string_view bytes);
 
 }  // namespace keelson::simulate

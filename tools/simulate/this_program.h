@@ -30,6 +30,16 @@ struct Claim {
   std::string words_for_violations;
 };
 
+struct Job;
+struct Outcome;
+
+// A test's body lives in the process of its test framework, and may leave anything behind. So each
+// of its runs is a fork of that process. The fork calls these two around its run.
+struct ForkedRuns {
+  void (*prepare)(const Job& job);
+  void (*complete)(Outcome& outcome);
+};
+
 struct ThisProgram {
   std::string called_as = "build/bin/keelson-sim";  // For lines that people paste.
   std::vector<scenarios::Scenario> scenarios = {};  // In the order in which they are listed.
@@ -50,10 +60,11 @@ struct ThisProgram {
   std::optional<Claim> claim = {};
   // Returns one line for each lack of this computer that can make runs differ. May be null.
   std::string (*host_limits)() = nullptr;
+  std::optional<ForkedRuns> forks = {};  // Without it, workers start this program anew.
 };
 
 const ThisProgram& this_program();
-// For run_program alone.
+// A front calls this before it uses the engine.
 void set_this_program(ThisProgram program);
 
 // "keelson-sim".

@@ -185,8 +185,8 @@ System with_aws(System system) {
   for (Client& client : system.clients) introduce_aws(aws, names, surroundings, client.host);
   system.aws->is_served = true;
   // It comes first, so that late writes are done before another extension checks the state.
-  system.extensions.emplace(system.extensions.begin(), [aws, surroundings](Deployment& deployment) {
-    return std::make_unique<AwsRun>(deployment, aws, *surroundings);
+  system.extensions.emplace(system.extensions.begin(), [surroundings](Deployment& deployment) {
+    return std::make_unique<AwsRun>(deployment, *deployment.system().aws, *surroundings);
   });
   return system;
 }

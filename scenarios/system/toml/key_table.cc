@@ -222,7 +222,7 @@ const KeyTable& request_table() {
     text("only_one", "none", "A label. Among clients with the same label, only one at a time may "
          "get the expected reply, as from a leader. The promise breaks if another gets it between "
          "two good replies to this client that are at most 1 s apart. While two clients get it, "
-         "they ask every 100 ms. [`[leader]`](one-leader.md) has a stronger check."),
+         "they ask every 100 ms. [`[leader]`](one-leader.md) can also use terms."),
   }};
   return kTable;
 }

@@ -1,6 +1,8 @@
 // Tests as users write them. Many fail on purpose, and test_macros.py reads what they print.
 #include <keelson/test.h>
 
+#include <filesystem>
+#include <fstream>
 #include <random>
 
 using namespace keelson;
@@ -23,6 +25,11 @@ void roll_dice(Env&) {
 void parse_header(Env&) {
   throw std::runtime_error("no header");
 }
+void follow_null(Env&) {
+  int* volatile nowhere = nullptr;
+  *nowhere = 1;  // NOLINT
+}
+
 void nap(Env& env) noexcept {
   env.scheduler.sleep_for(1h);
 }
@@ -52,9 +59,21 @@ KEELSON_TEST(Fails, Tripwire) {
 KEELSON_TEST(Fails, Exception) {
   on_a_machine(context, parse_header);
 }
-KEELSON_TEST(Fails, NeverRuns) {
-  context.world.add_machine("server").start(nap);
+KEELSON_TEST(Fails, Segfault) {
+  on_a_machine(context, follow_null);
 }
+
+KEELSON_PROPERTY(Fails, OneOfSeven, ()) {
+  std::vector<sim::Machine*> nodes;
+  for (const char* const name : {"a", "b", "c", "d", "e", "f", "last"}) {
+    nodes.emplace_back(&context.world.add_machine(name))->start(nap);
+  }
+  Nemesis nemesis(context.world, {.nodes = nodes}, *fault_plans(7, {.kinds = {FaultKind::kill}}));
+  nemesis.start();
+  context.run_for(4s);
+  EXPECT_EQ(nodes.back()->incarnation(), 1U);
+}
+
 KEELSON_TEST(Fails, Cancellation) {
   on_a_machine(context, [](Env& env) {
     TaskGroup group(env.scheduler);
@@ -78,6 +97,67 @@ KEELSON_TEST(Fails, AfterAFault) {
   nemesis.start();
   context.run_for(6s);
   EXPECT_EQ(server.incarnation(), 1U);
+}
+
+void do_chosen(const std::map<std::string, std::function<void()>>& deeds) {
+  if (const char* const chosen = std::getenv("DEED")) deeds.at(chosen)();
+}
+
+KEELSON_TEST(Odd, Mistake) {
+  sim::World& world = context.world;
+  Env* leaked = nullptr;
+  sim::Machine& server = world.add_machine("server");
+  server.start([&](Env& env) { nap(*(leaked = &env)); });
+  context.run_for(1s);
+  const auto strike = [&](FaultKind kind, std::size_t target, sim::Duration at) {
+    FaultPlan plan;
+    plan.actions = {{.kind = kind, .at = at, .duration = 1h, .targets = {target}}};
+    Nemesis nemesis(world, {.nodes = {&server}}, plan);
+    nemesis.start();
+    context.run_for(1s);
+    nemesis.heal_everything();
+  };
+  do_chosen({{"name twice", [&] { world.add_machine("server"); }},
+             {"unknown name", [&] { world.machine("client"); }},
+             {"restart", [&] { server.restart(); }},
+             {"spawn when down", [&] { world.add_machine("down").spawn("fiber", nap); }},
+             {"wait outside", [&] { nap(*leaked); }},
+             {"run inside",
+              [&] {
+                server.spawn("fiber", [&](Env&) { context.run_for(1s); });
+                context.run_for(1s);
+              }},
+             {"other nodes", [&] { strike(FaultKind::crash, 2, 0s); }},
+             {"impossible kind", [] { *fault_plans(1, {.kinds = {FaultKind::partition}}); }},
+             {"late machine", [&] { world.add_machine("audit").start(nap); }},
+             {"late fiber", [&] { server.spawn("audit", nap); }},
+             {"late fault", [&] { strike(FaultKind::crash, 0, 1h); }},
+             {"idle fault", [&] { strike(FaultKind::slow_disk, 0, 0s); }},
+             {"unused plan", [] { *fault_plans(1); }},
+             {"healed last", [&] { strike(FaultKind::crash, 0, 0s); }},
+             {"dead host", [&] { world.add_machine("dead"); }}});
+}
+
+struct RealFile : testing::Test {
+  std::ofstream file{"real", std::ios::app};
+};
+
+KEELSON_TEST_F(RealFile, Effect) {
+  namespace fs = std::filesystem;
+  on_a_machine(context, [&](Env&) {
+    const std::time_t epoch = 0;
+    do_chosen({{"remove", [] { fs::remove("real"); }},
+               {"rename", [] { fs::rename("real", "other"); }},
+               {"resize", [] { fs::resize_file("real", 0); }},
+               {"link", [] { fs::create_symlink("real", "other"); }},
+               {"mkdir", [] { fs::create_directory("other"); }},
+               {"chmod", [] { fs::permissions("real", fs::perms::none); }},
+               {"exists", [] { (void)fs::exists("real"); }},
+               {"list", [] { (void)fs::directory_iterator("."); }},
+               {"write", [&] { file << "more" << std::flush; }},
+               {"system", [] { EXPECT_EQ(std::system("rm real"), 0); }},
+               {"print a date", [&] { std::cerr << std::ctime(&epoch); }}});
+  });
 }
 
 KEELSON_TEST(Odd, Exits) {

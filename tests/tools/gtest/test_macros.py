@@ -33,7 +33,8 @@ def failure_in(output):
     ("Result", r"'not_found: .*settings.*', in load_settings\("),
     ("Tripwire", r"std::random_device was called .*, in roll_dice\("),
     ("Exception", r"uncaught std::runtime_error 'no header', in parse_header\("),
-    ("NeverRuns", r"never runs them"),
+    ("Segfault", r"SIGSEGV in follow_null\("),
+    ("OneOfSeven", r"ppm of 1ms\n    0.000s: kill last for 10ms\n  1 fault"),
     ("Cancellation", r"'napper' cannot be cancelled: .*noexcept.*, in nap\("),
     ("Abort", r"value 1:\n    \[0, 0\]\n  value 2:\n    10\n"),
     ("AfterAFault", r"\b1 fault\b.*crash"),
@@ -71,7 +72,8 @@ def test_variables_choose_the_seeds(specimen):
 
 @pytest.mark.parametrize("variable, value", [
     ("KEELSON_SEED", "-1"), ("KEELSON_SEED", "9" * 20), ("KEELSON_SEEDS", "0"), ("KEELSON_SEEDS", "many"),
-    ("KEELSON_SHRINK_SECONDS", "1m"), ("KEELSON_REPLAY", "missing.repro"), ("KEELSON_REPLAY", __file__),
+    ("KEELSON_SHRINK_SECONDS", "soon"), ("KEELSON_TRACE", "no/folder"),
+    ("KEELSON_REPLAY", "missing.repro"), ("KEELSON_REPLAY", __file__),
 ])
 def test_a_bad_variable_is_named(specimen, variable, value):
     assert re.search(f"{variable}.*{re.escape(value)}", specimen("Passes.Prints", **{variable: value}))
@@ -82,3 +84,63 @@ def test_a_failure_is_told_even_if_its_files_cannot_be_written(specimen, tmp_pat
     output = specimen("Fails.Assert", KEELSON_OUT="file/folder")
     assert line_after("repeat", output).startswith("KEELSON_SEED=1 ")
     assert "file/folder" in line_after("KEELSON_OUT", output)
+
+
+@pytest.mark.parametrize("deed, sentence", [
+    ("name twice", "two machines are named 'server'"),
+    ("unknown name", "no machine is named 'client'"),
+    ("restart", "'server' is running already"),
+    ("spawn when down", "'down' is down"),
+    ("wait outside", "only a fiber can wait"),
+    ("run inside", "cannot be called while the world runs"),
+    ("other nodes", "does not fit the 1 machine"),
+    ("impossible kind", "no kind of the plan can strike"),
+    ("late machine", "vacuous: machine 'audit' never ran"),
+    ("late fiber", "vacuous: machine 'server' never ran"),
+    ("late fault", "vacuous: no fault struck"),
+    ("idle fault", "vacuous: no fault struck"),
+    ("unused plan", "give the plan to a Nemesis"),
+])
+def test_a_mistake_gets_a_sentence(specimen, deed, sentence):
+    output = specimen("Odd.Mistake", DEED=deed, KEELSON_SEEDS="5", KEELSON_SHRINK_SECONDS="0")
+    assert sentence in output and "CHECK" not in output
+
+
+@pytest.mark.parametrize("name, deed", [("Odd.Mistake", "healed last"), ("Odd.Mistake", "dead host"),
+                                        ("RealFile.Effect", "print a date")])
+def test_what_only_looks_like_a_mistake_passes(specimen, name, deed):
+    assert "[  PASSED  ] 1 test" in specimen(name, expect=0, DEED=deed, KEELSON_SEEDS="5")
+
+
+@pytest.mark.parametrize("deed", "remove rename resize link mkdir chmod exists list write system".split())
+def test_a_machine_cannot_reach_a_real_file(specimen, tmp_path, deed):
+    (tmp_path / "real").write_text("data")
+    assert "was called while a simulated world" in specimen("RealFile.Effect", DEED=deed, KEELSON_SHRINK_SECONDS="0")
+    assert (tmp_path / "real").read_text() == "data" and not (tmp_path / "other").exists()
+
+
+def test_a_run_leaves_its_trace(specimen, tmp_path):
+    specimen("Fails.AfterAFault", KEELSON_TRACE="failed")
+    assert (tmp_path / "failed").read_text().count("crash server") == 1
+    specimen("Passes.ADead*", expect=0, KEELSON_TRACE="passed", KEELSON_SEED="3")
+    assert "incarnation 2" in (tmp_path / "passed").read_text()
+
+
+def test_a_budget_that_ran_out_is_told(specimen):
+    assert "the budget ran out" in specimen("Fails.OneOfSeven", KEELSON_SHRINK_SECONDS="3ms")
+
+
+def test_a_file_of_0_6_0_replays_unless_its_test_is_gone(specimen, tmp_path):
+    text = "keelson-repro 1\nscenario: Fails.Abort\nbuild: keelson 0.6.0\nseed: 1\n\nrapidcheck/1 0 2\n"
+    (tmp_path / "old.repro").write_text(text)
+    assert "the stored run fails as it did" in specimen("Fails.Abort", KEELSON_REPLAY="old.repro")
+    assert "SKIPPED" in specimen("Fails.Assert", expect=0, KEELSON_REPLAY="old.repro")
+    (tmp_path / "old.repro").write_text(text.replace("Abort", "Renamed"))
+    assert "has no such test" in specimen("Passes.Prints", KEELSON_REPLAY="old.repro")
+
+
+def test_address_sanitizer_works_with_libraries_that_were_built_without_it(programs, tmp_path):
+    variables = {**os.environ, "KEELSON_SEEDS": "5", "KEELSON_SHRINK_SECONDS": "0"}
+    assert run(programs / "sanitized-specimen", cwd=tmp_path, env=variables).output.strip() == ""
+    output = run(programs / "sanitized-specimen", "bug", cwd=tmp_path, env=variables, expect=1).output
+    assert "freed by" in output and "has reported heap-use-after-free" in failure_in(output)

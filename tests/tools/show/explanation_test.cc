@@ -29,6 +29,12 @@ class ExplanationTest : public testing::Test {
     timeline.faults.push_back({title, {machine}});
   }
 
+  void lose_power(sim::PowerLossEvent loss) {
+    at(1000, 1, EventKind::disk_fault, "any words");
+    timeline.events.back().power_loss = timeline.power_losses.size();
+    timeline.power_losses.push_back(std::move(loss));
+  }
+
   Timeline timeline;
 };
 
@@ -36,7 +42,7 @@ TEST_F(ExplanationTest, EachEffectStandsBelowTheFaultThatStruckItsMachine) {
   at(1, 1, EventKind::output, "starting", "db");
   at(2, 1, EventKind::output, "ready", "db");
   fault(1000, 1, "crash n1 for 2s");
-  at(1000, 1, EventKind::disk_fault, "power loss: 1 writes lost; /data/log lost writes");
+  lose_power({"power loss: 1 writes lost", {{"/data/log", "lost writes"}}});
   at(1500, 2, EventKind::output, "n1 is gone");
   fault(2000, 2, "write_error n2 in any file for 1s");
   at(2100, 2, EventKind::disk_fault, "a write of /a fails with EIO");
@@ -70,10 +76,12 @@ TEST_F(ExplanationTest, ACutNamesItsLinksAndCountsWhatWaited) {
 }
 
 TEST_F(ExplanationTest, OfManyFilesTheOneInTheFailureComesFirst) {
-  std::string loss = "power loss";
-  for (char name = 'A'; name <= 'Z'; ++name) loss += std::string("; /data/") + name + " is back";
+  sim::PowerLossEvent loss{"power loss"};
+  for (char name = 'A'; name <= 'Z'; ++name) {
+    loss.files.emplace_back(std::string("/data/") + name, "is back");
+  }
   fault(1000, 1, "crash n1 for 2s");
-  at(1000, 1, EventKind::disk_fault, loss);
+  lose_power(loss);
   timeline.violation = {.oracle = "program", .message = "cannot open X"};
   const std::vector<std::string> effects = explain_faults(timeline).at(0).effects;
   EXPECT_EQ(effects.front(), "n1: /data/X is back");
@@ -83,11 +91,24 @@ TEST_F(ExplanationTest, OfManyFilesTheOneInTheFailureComesFirst) {
 
 TEST_F(ExplanationTest, AWholePathCountsMoreThanANameAndAPartOfANameCountsNothing) {
   fault(1000, 1, "crash n1 for 2s");
-  at(1000, 1, EventKind::disk_fault, "power loss; /a/log is back; /a/wal is back; /b/wal is back");
+  lose_power({"power loss", {{"/a/log", "is back"}, {"/a/wal", "is back"}, {"/b/wal", "is back"}}});
   timeline.violation = {.oracle = "program", .message = "catalog: cannot open /b/wal"};
   EXPECT_THAT(explain_faults(timeline).at(0).effects,
               testing::ElementsAre("n1: /b/wal is back", "n1: /a/wal is back", "n1: power loss",
                                    "n1: /a/log is back"));
+}
+
+TEST_F(ExplanationTest, EachChoiceThatIsLeftIsAFaultOrAnotherNeed) {
+  at(0, 1, EventKind::clock, "wall time is off by 2 s");
+  fault(1000, 1, "crash n1 for 2s");
+  sim::ChoicesByStream choices;
+  for (const char* const stream : {"plan/swarm", "plan/slot/4", "plan/clocks", "own"}) {
+    choices[stream] = {{0, 1}};
+  }
+  EXPECT_THAT(
+      lines_beside_faults({needs_of(timeline, choices)}),
+      testing::ElementsAre("it also needs a wrong clock (n1 at 0.000 s: wall time is off by 2 s)",
+                           "it also needs certain choices of the scenario (own)"));
 }
 
 TEST_F(ExplanationTest, AWholeStormIsCutToItsLastFaults) {

@@ -53,6 +53,7 @@ TEST_F(FailureStepsTest, AFaultStandsBetweenTheOperationsWithTheFileThatItHurt) 
   operation(2, "write");
   operation(3, "");
   fault(4, "crash n1 for 1 s", 1, 1000, {"n1: crashed", "n1: /log lost writes"});
+  faults.back().effects_on_files = {"n1: /log lost writes"};
   operation(6, "read");
   fault(7, "kill n1 for 1 s", 1, 1000);
   EXPECT_EQ(to_text(steps()),
@@ -66,12 +67,13 @@ TEST_F(FailureStepsTest, AFaultStandsBetweenTheOperationsWithTheFileThatItHurt) 
 }
 
 TEST_F(FailureStepsTest, PreemptionsExplainARunWithoutFaults) {
-  const char* const text = "preemption: thread 7 waits for 6400 us, 9 instructions after a call";
+  const char* const text = "preemption: thread 7 waits for 6400 us";
   for (const std::int64_t second : {1, 2, 3, 4, 21}) {
     timeline.events.push_back({.at = second * kSecond,
                                .machine = 1,
                                .kind = EventKind::log,
-                               .text = timeline.texts.add(text)});
+                               .text = timeline.texts.add(text),
+                               .is_preemption = true});
   }
   EXPECT_EQ(titles().size(), 4U);
   EXPECT_EQ(titles().front(), "preemption: thread 7 waits for 6.4 ms");
@@ -94,6 +96,7 @@ TEST_F(FailureStepsTest, OfManyFaultsOnlyThoseAtWorkBetweenTheOperationsRemain) 
 
 TEST_F(FailureStepsTest, WithoutOperationsTheFaultsOfTheFailedMachineLeadToTheFailure) {
   fault(1, "crash n10 for 1 s", 2, 1000, {"n10: /log lost its name"});
+  faults.back().effects_on_files = faults.back().effects;
   fault(2, "pause n10 for 1 s", 2, 1000);
   fault(3, "pause n10 for 2 s", 2, 2000);
   fault(4, "kill n1 for 1 s", 1, 1000);

@@ -42,7 +42,7 @@ class Diagram {
     this.canvas = canvas;
     this.model = model;
     this.shown = shown;         // What the filters say: page.js.
-    this.window = {from: 0, to: model.end};
+    this.view = {from: 0, to: model.end};  // Positions of the model's TimeScale.
     this.found = new Set();     // Search hits.
     this.selected = null;
     this.cursor = null;         // A time.
@@ -114,14 +114,19 @@ class Diagram {
     this.height = y + 8;
   }
 
+  // The times in view.
+  get window() {
+    return {from: this.model.scale.timeAt(this.view.from), to: this.model.scale.timeAt(this.view.to)};
+  }
+
   x(time) {
-    const {from, to} = this.window;
-    return MARGIN_LEFT + (time - from) / (to - from) * (this.width - MARGIN_LEFT);
+    const {from, to} = this.view;
+    return MARGIN_LEFT + (this.model.scale.positionOf(time) - from) / (to - from) * (this.width - MARGIN_LEFT);
   }
 
   timeAt(x) {
-    const {from, to} = this.window;
-    return from + (x - MARGIN_LEFT) / (this.width - MARGIN_LEFT) * (to - from);
+    const {from, to} = this.view;
+    return this.model.scale.timeAt(from + (x - MARGIN_LEFT) / (this.width - MARGIN_LEFT) * (to - from));
   }
 
   laneAt(y) {
@@ -162,18 +167,19 @@ class Diagram {
     c.textBaseline = "middle";
     this.marks = [];
     this.drawnSteps = [];
+    this.labels = new Labels(c);
 
     c.save();
     c.beginPath();
     c.rect(MARGIN_LEFT, 0, this.width - MARGIN_LEFT, this.height);
     c.clip();
     this.#axis();
+    this.#folds();
     this.#outside();
     if (this.model.cause.length > 0) this.#cause();
     this.#violationGround();
     for (const lane of this.lanes.values()) if (lane.isNode) this.#roles(lane);
     for (const lane of this.clientLanes.values()) this.#operationGround(lane);
-    for (const lane of this.lanes.values()) this.#forEachTroubleWords(lane, (words) => this.words.push(words));
     this.#messages();
     for (const lane of this.clientLanes.values()) this.#operations(lane);
     for (const lane of this.lanes.values()) if (lane.isNode) drawPrograms(this, lane);
@@ -183,22 +189,43 @@ class Diagram {
     this.#selection();
     this.#violation();
     drawSteps(this);
+    this.labels.write();
     c.restore();
     this.#names();
   }
 
   #axis() {
     const c = this.context;
-    const {from, to} = this.window;
+    const {from, to} = this.view;
+    const {scale} = this.model;
     const step = niceStep((to - from) / Math.max(2, this.width / 150));
     c.strokeStyle = this.colour.rule;
     c.fillStyle = this.colour.faint;
     c.lineWidth = 1;
     c.font = SMALL;
-    for (let time = Math.ceil(from / step) * step; time <= to; time += step) {
+    for (let position = from; position <= to; position += step) {
+      const time = Math.ceil(scale.timeAt(position) / step) * step;
+      if (scale.folds.some(({begin, end}) => begin < time && time < end)) continue;
       const x = Math.round(this.x(time)) + 0.5;
       line(c, x, AXIS - 6, x, this.height);
-      c.fillText(sayTime(time, step * 100), x + 4, AXIS - 12);
+      this.labels.add(sayTime(time, step * 100), x + 4, AXIS - 8);
+    }
+    c.font = FONT;
+  }
+
+  #folds() {
+    const c = this.context;
+    c.font = SMALL;
+    for (const {begin, end} of this.model.scale.folds) {
+      const left = Math.max(this.x(begin), MARGIN_LEFT) + 4;
+      const right = Math.min(this.x(end), this.width) - 4;
+      if (right <= left) continue;
+      c.fillStyle = this.hatch(this.colour.rule, 0.6);
+      c.fillRect(left, AXIS, right - left, this.height);
+      c.fillStyle = this.colour.faint;
+      const span = saySpan(Number((end - begin).toPrecision(2)));
+      this.#textWithin([`${span} idle`, span], left, right, AXIS - 20);
+      this.labels.add(sayTime(end, 1e9), this.x(end), AXIS - 8, {rank: -1});
     }
     c.font = FONT;
   }
@@ -318,14 +345,14 @@ class Diagram {
     if (room < 8) return false;
     for (const text of texts) {
       if (c.measureText(text).width > room) continue;
-      c.fillText(text, left, y);
+      this.labels.add(text, left, y);
       return true;
     }
     if (!cuts || room < 24) return false;
     let text = texts[0].slice(0, Math.ceil(room / 4));
     while (text.length > 1 && c.measureText(`${text}…`).width > room) text = text.slice(0, -1);
     if (text.length < 3) return false;
-    c.fillText(`${text}…`, left, y);
+    this.labels.add(`${text}…`, left, y);
     return true;
   }
 
@@ -354,10 +381,8 @@ class Diagram {
       // At its end and on a plate of its own: the role may be written at its beginning.
       const start = right - c.measureText(text).width - 5;
       if (start < left + 2) return;
-      c.fillStyle = this.colour.paper;
-      c.fillRect(start - 2, lane.y + 1, right - start - 1, STRIPE - 4);
       c.fillStyle = this.colour.ink;
-      c.fillText(text, start, lane.y + STRIPE / 2);
+      this.labels.add(text, start, lane.y + STRIPE / 2 - 1, {rank: 1, plate: this.colour.paper});
     };
     for (const span of this.model.absences.get(lane.machine.index) ?? []) {
       shade(span, this.colour.faint, span.text);
@@ -483,11 +508,7 @@ class Diagram {
     const at = x0 + (x1 - x0) * 0.35;
     const x = at + 5 + width > limit && at < limit ? Math.min(x0, x1) - 5 - width : at + 5;
     const y = y0 + (y1 - y0) * 0.35;
-    const isFree = !this.words.some((w) => Math.abs(w.y - y) < 12 && x < w.right && x + width > w.left);
-    if (isFree) {
-      this.words.push({y, left: x, right: x + width});
-      c.fillText(label, x, y);
-    }
+    this.labels.add(label, x, y, {rank: -2});
     c.font = FONT;
   }
 
@@ -563,32 +584,11 @@ class Diagram {
       c.fillStyle = this.hatch(colour, 3);
       c.fillRect(left, y, Math.max(right - left, 2), 6);
       this.marks.push({x0: left, y0: y + 3, x1: right, y1: y + 3, item: trouble});
-    }
-    c.font = `600 ${SMALL}`;
-    this.#forEachTroubleWords(lane, ({trouble, words, left, right, y: middle}) => {
-      c.fillStyle = this.colour.paper;
-      c.globalAlpha = 0.85;
-      c.fillRect(left, middle - 7, right - left, 14);
-      c.globalAlpha = 1;
-      c.fillStyle = trouble.cut ? this.colour.cut : this.colour.warn;
-      c.fillText(words, left + 3, middle);
-    });
-    c.font = FONT;
-  }
-
-  // Those that have room.
-  #forEachTroubleWords(lane, visit) {
-    const c = this.context;
-    c.font = `600 ${SMALL}`;
-    let end = -1;
-    for (const trouble of this.model.troubles.get(lane.machine.index) ?? []) {
-      const left = Math.max(this.x(trouble.begin), MARGIN_LEFT);
-      const room = Math.min(this.x(trouble.end), this.width) - left;
+      c.font = `600 ${SMALL}`;
+      c.fillStyle = colour;
       const words = `✂ ${sayTrouble(trouble)}`;
-      const width = c.measureText(words).width;
-      if (room < width + 8 || left <= end) continue;
-      end = left + width + 8;
-      visit({trouble, words, left: left + 2, right: end, y: lane.y + lane.height + 14});
+      if (c.measureText(words).width + 8 > right - left) continue;
+      this.labels.add(words, left + 5, y + 14, {rank: 1, plate: this.colour.paper});
     }
     c.font = FONT;
   }
@@ -625,9 +625,7 @@ class Diagram {
     } else {
       const [sign, colour] = EVENT_SIGN[event.kind] ?? ["•", "faint"];
       c.fillStyle = this.colour[colour];
-      c.textAlign = "center";
-      c.fillText(sign, x, lane.y - 8);
-      c.textAlign = "left";
+      this.labels.add(sign, x - c.measureText(sign).width / 2, lane.y - 8, {rank: colour === "faint" ? -1 : 1});
     }
     if (isFound) this.#halo(x, lane.y - 8);
     this.marks.push({x0: x, y0: lane.y - 7, item: event, isStrong: event.kind !== "log"});
@@ -700,7 +698,6 @@ class Diagram {
   // --- the failure ---
 
   #violationGround() {
-    this.words = [];
     const at = this.model.violation?.at;
     if (at === undefined) return;
     const c = this.context;
@@ -742,12 +739,10 @@ class Diagram {
 
   #flag(text, x, y) {
     const c = this.context;
-    const width = c.measureText(text).width + 12;
+    const width = c.measureText(text).width + 6;
     const left = x + width > this.width ? x - width : x;
-    c.fillStyle = this.colour.bad;
-    c.fillRect(left, y, width, 18);
     c.fillStyle = this.isDark ? "#20080c" : "#fff";
-    c.fillText(text, left + 6, y + 9.5);
+    this.labels.add(text, left + 3, y + 9.5, {rank: 2, plate: this.colour.bad});
   }
 
   #selection() {

@@ -57,7 +57,8 @@ class Model {
       scenario: run.scenario, seed: run.seed, repeat: run.repeat, digest: run.digest,
       end: Math.max(run.end, 1), groups: run.groups,
       violation: run.violation && {...run.violation, message: withoutFilling(run.violation.message)},
-      faults: run.faults, comparison: run.comparison, messageKinds: run.messageKinds, eventKinds: run.eventKinds,
+      needs: run.needs, faults: run.faults, comparison: run.comparison,
+      messageKinds: run.messageKinds, eventKinds: run.eventKinds,
     });
     const text = (number) => run.texts[number];
     this.machines = run.machines.map(([name, isNode], index) => ({index, name, isNode}));
@@ -101,6 +102,8 @@ class Model {
       this.operations.filter((o) => o.client === index), (o) => o.called, (o) => this.endOf(o))]));
     this.elections = Array.from({length: this.groups}, (_, group) => this.#electionsOf(group));
     this.eventIndex = new SpanIndex(this.events, (e) => e.at, (e) => e.at);
+    const items = [...this.messages, ...this.events, ...this.operations, ...this.steps, ...this.elections.flat()];
+    this.scale = new TimeScale([0, this.end].concat(items.flatMap((item) => [this.startOf(item), this.endOf(item)])));
   }
 
   // When an item is over, as far as the run has seen it.

@@ -55,11 +55,8 @@ class Page {
     const {violation, end} = this.model;
     const verdict = byId("verdict");
     if (violation) {
-      const sentence = withoutFilling(violation.verdict ||
-        `broke '${violation.oracle}' at ${sayTime(violation.at, 1e9)}: ${violation.message}`);
-      const strong = document.createElement("strong");
-      strong.textContent = sentence.slice(0, sentence.search(/ at \d+\.\d+ s: /));
-      verdict.append(strong, sentence.slice(strong.textContent.length));
+      verdict.append(element("strong", {textContent: violation.verdict || `broke '${violation.oracle}'`}),
+        ` at ${sayTime(violation.at - violation.at % 1e6, 1e9)}: ${violation.message}`);
       verdict.className = "broken";
     } else {
       verdict.textContent = `held: no oracle fired in ${sayTime(end)}`;
@@ -70,31 +67,44 @@ class Page {
 
   // --- the window ---
 
-  setWindow(from, to) {
-    const span = Math.min(Math.max(to - from, SPAN_LEAST), this.model.end * 1.1);
+  // Shows these times, with these shares of their span before and after them.
+  setWindow(begin, end, before = 0, after = 0) {
+    const [from, to] = [this.#positionOf(begin), this.#positionOf(end)];
+    const span = Math.max(to - from, 1e6);
+    this.setView(from - span * before, to + span * after);
+  }
+
+  #positionOf(time) {
+    return this.model.scale.positionOf(time);
+  }
+
+  setView(from, to) {
+    const end = this.#positionOf(this.model.end);
+    const span = Math.min(Math.max(to - from, SPAN_LEAST), end * 1.1);
     const least = -0.1 * span;
-    const most = this.model.end + 0.3 * span;
+    const most = end + 0.3 * span;
     const middle = (from + to) / 2;
     from = Math.min(Math.max(middle - span / 2, least), most - span);
-    this.diagram.window = {from, to: from + span};
+    this.diagram.view = {from, to: from + span};
     this.redraw();
   }
 
   move(share) {
-    const {from, to} = this.diagram.window;
-    this.setWindow(from + share * (to - from), to + share * (to - from));
+    const {from, to} = this.diagram.view;
+    this.setView(from + share * (to - from), to + share * (to - from));
   }
 
   zoom(factor, around = null) {
-    const {from, to} = this.diagram.window;
-    const fixed = around ?? this.diagram.cursor ?? (from + to) / 2;
-    if (fixed < from || fixed > to) return this.setWindow(from + (to - from) * (1 - factor) / 2, to - (to - from) * (1 - factor) / 2);
-    this.setWindow(fixed - (fixed - from) * factor, fixed + (to - fixed) * factor);
+    const {from, to} = this.diagram.view;
+    const time = around ?? this.diagram.cursor;
+    const fixed = time === null ? (from + to) / 2 : this.#positionOf(time);
+    if (fixed < from || fixed > to) return this.setView(from + (to - from) * (1 - factor) / 2, to - (to - from) * (1 - factor) / 2);
+    this.setView(fixed - (fixed - from) * factor, fixed + (to - fixed) * factor);
   }
 
   // With room for the words behind its end.
   toWhole() {
-    this.setWindow(0, this.model.end * (this.model.violation ? 1.1 : 1));
+    this.setWindow(0, this.model.end, 0, this.model.violation ? 0.1 : 0);
   }
 
   // Shows the steps to the failure. Without them it goes from the last trouble before the oracle fired, or
@@ -105,9 +115,8 @@ class Page {
     if (this.#stepsTellMost()) return this.#toSteps();
     const called = Math.min(at, ...this.model.culprits.map((operation) => operation.called));
     const begin = Math.min(called, this.#lastTroubleBefore(Math.max(called, at - 5e8)) ?? this.#lastMessagesBefore(at));
-    const span = Math.max(at - begin, 1e6);
     this.diagram.cursor = at;
-    this.setWindow(at - span * 1.12, at + span * 0.3);
+    this.setWindow(Math.min(begin, at - 1e6), at, 0.12, 0.3);
   }
 
   // The faults of a Raft cluster's whole storm say less than the moments before its failure.
@@ -119,9 +128,8 @@ class Page {
   #toSteps() {
     const {steps, failureAt} = this.model;
     const begin = Math.min(...steps.map((step) => step.operation?.called ?? step.at));
-    const span = Math.max(failureAt - begin, 1e6);
     this.diagram.cursor = failureAt;
-    this.setWindow(begin - span * 0.2, failureAt + span * 0.2);
+    this.setWindow(begin, failureAt, 0.2, 0.2);
   }
 
   // Shows a fault and what followed, up to the failure if that is near.
@@ -129,9 +137,8 @@ class Page {
     const length = Math.max(fault.until - fault.at, 1e8);
     const failure = this.model.failureAt ?? Infinity;
     const end = failure - fault.at < Math.max(4 * length, 2e9) ? failure : fault.at + Math.max(2 * length, 2e9);
-    const span = Math.max(end - fault.at, 1e6);
     this.diagram.cursor = fault.at;
-    this.setWindow(fault.at - span * 0.35, end + span * 0.25);
+    this.setWindow(fault.at, end, 0.35, 0.25);
   }
 
   #lastTroubleBefore(time) {
@@ -157,11 +164,12 @@ class Page {
     const start = this.model.startOf(item);
     const end = Math.max(this.model.endOf(item), start);
     this.diagram.cursor = start;
-    const {from, to} = this.diagram.window;
-    const span = Math.max(to - from, (end - start) * 1.5);
+    const {from, to} = this.diagram.view;
+    const [left, right] = [this.#positionOf(start), this.#positionOf(end)];
+    const span = Math.max(to - from, (right - left) * 1.5);
     byId("selected").textContent = `${sayTime(start)}  ${describe(this.model, item)}`;
     this.#sayHowToStop(start);
-    if (start < from || end > to) this.setWindow(start - span * 0.4, start + span * 0.6);
+    if (left < from || right > to) this.setView(left - span * 0.4, left + span * 0.6);
     else this.redraw();
   }
 
@@ -437,9 +445,9 @@ class Page {
     const overview = byId("overview");
     const jump = (event) => {
       if (event.buttons === 0) return;
-      const {from, to} = this.diagram.window;
-      const time = this.overviewTime(event.offsetX);
-      this.setWindow(time - (to - from) / 2, time + (to - from) / 2);
+      const {from, to} = this.diagram.view;
+      const middle = this.#positionOf(this.overviewTime(event.offsetX));
+      this.setView(middle - (to - from) / 2, middle + (to - from) / 2);
     };
     overview.addEventListener("pointerdown", jump);
     overview.addEventListener("pointermove", jump);
@@ -507,18 +515,18 @@ class Page {
   #onPointerDown(event) {
     if (event.button !== 0) return;
     byId("diagram").setPointerCapture(event.pointerId);
-    this.drag = {x: event.offsetX, window: this.diagram.window, moved: false};
+    this.drag = {x: event.offsetX, view: this.diagram.view, moved: false};
   }
 
   #onPointerMove(event) {
     if (!this.drag) return this.#hover(event.offsetX, event.offsetY);
-    const {from, to} = this.drag.window;
+    const {from, to} = this.drag.view;
     const shift = (event.offsetX - this.drag.x) / (this.diagram.width - MARGIN_LEFT) * (to - from);
     if (Math.abs(event.offsetX - this.drag.x) > 3) this.drag.moved = true;
     if (!this.drag.moved) return;
     byId("diagram").classList.add("dragging");
     this.#hideTip();
-    this.setWindow(from - shift, to - shift);
+    this.setView(from - shift, to - shift);
   }
 
   #onPointerUp(event) {

@@ -46,7 +46,7 @@ function drawPrograms(diagram, lane) {
     c.fillStyle = diagram.colour.ink;
     for (const [i, {event, x}] of written.entries()) {
       const letters = Math.floor(((written[i + 1]?.x ?? diagram.width) - x - 8) / c.measureText("m").width);
-      c.fillText(event.text.length > letters ? `${event.text.slice(0, Math.max(0, letters - 1))}…` : event.text, x, y - 2);
+      diagram.labels.add(event.text.length > letters ? `${event.text.slice(0, Math.max(0, letters - 1))}…` : event.text, x, y - 2);
     }
   }
   c.font = FONT;

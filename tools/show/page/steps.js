@@ -21,6 +21,7 @@ function listSteps(page) {
     item.append(button);
     section.querySelector("ol").append(item);
   }
+  document.getElementById("needs").append(...page.model.needs.map((textContent) => element("li", {textContent})));
   const note = section.querySelector("p");
   note.hidden = faultsLeftOut === 0;
   note.textContent = `${faultsLeftOut} more ${faultsLeftOut === 1 ? "fault" : "faults"} struck before the failure. ` +
@@ -52,12 +53,12 @@ function drawSteps(diagram) {
   c.lineWidth = 2.5;
   for (let i = 1; i < places.length; ++i) joinSteps(c, places[i - 1], places[i]);
   c.font = `600 ${FONT}`;
-  const taken = places.map(({x, y}) => ({left: x - BADGE, right: x + BADGE, y}));
+  for (const {x, y} of places) diagram.labels.taken.push({left: x - BADGE, right: x + BADGE, y, height: 2 * BADGE});
   for (const [i, step] of steps.entries()) {
     const {x, y} = places[i];
     if (x < MARGIN_LEFT - BADGE || x > diagram.width + BADGE) continue;
     const colour = step.kind === "fault" ? diagram.colour.cut : diagram.colour.bad;
-    const label = labelStep(diagram, step, places[i], colour, taken);
+    const label = labelStep(diagram, step, places[i], colour);
     c.fillStyle = colour;
     c.beginPath();
     c.arc(x, y, BADGE, 0, 7);
@@ -80,18 +81,18 @@ function joinSteps(c, from, to) {
 }
 
 // Writes the title at the nearest place that no other step has taken, and returns that place.
-function labelStep(diagram, step, {x, y}, colour, taken) {
+function labelStep(diagram, step, {x, y}, colour) {
   const c = diagram.context;
   const text = step.title.length > STEP_LETTERS_MAX ? `${step.title.slice(0, STEP_LETTERS_MAX - 1)}…` : step.title;
   const width = c.measureText(text).width + 10;
   const boxes = [-22, 22, 44, -44, 66, 88].flatMap((shift) => [x - width / 2, x - width + BADGE, x - BADGE].map((wish) => {
     const left = Math.max(MARGIN_LEFT + 2, Math.min(wish, diagram.width - width - 2));
-    return {left, right: left + width, y: y + shift};
+    return {left, right: left + width, y: y + shift, height: 20};
   }));
-  const isFree = (box) => box.y > AXIS && box.y < diagram.height - 9 &&
-    taken.every((other) => Math.abs(other.y - box.y) >= 20 || box.right + 4 < other.left || box.left - 4 > other.right);
-  const box = boxes.find(isFree) ?? boxes[0];
-  taken.push(box);
+  const isFree = (box) => box.y > AXIS && box.y < diagram.height - 9 && diagram.labels.isFree(box);
+  const box = boxes.find(isFree);
+  if (!box) return boxes[0];  // The card with its number has the title, too.
+  diagram.labels.taken.push(box);
   c.strokeStyle = colour;
   c.lineWidth = 1.5;
   line(c, x, y, x, box.y);

@@ -17,7 +17,6 @@
 #include "tools/simulate/command.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reports/wording.h"
-#include "tools/simulate/runs/faults_flag.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/workers/worker.h"
 

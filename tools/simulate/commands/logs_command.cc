@@ -9,7 +9,6 @@
 #include "sim/tripwire/tripwire.h"
 #include "tools/show/timeline.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/runs/faults_flag.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/worker.h"

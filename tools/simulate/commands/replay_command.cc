@@ -16,11 +16,12 @@
 #include "scenarios/stage/time_grammar.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/failures/new_runs.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/wording.h"
-#include "tools/simulate/runs/faults_flag.h"
+#include "tools/simulate/runs/divergence.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
@@ -94,8 +95,7 @@ class Stop {
   bool has_stopped_ = false;
 };
 
-Result<std::unique_ptr<Stop>> prepare_stop(const ReplayCommand& command,
-                                           const std::string& scenario) {
+Result<std::unique_ptr<Stop>> prepare_stop(const ReplayCommand& command, const Job& job) {
   sim::Duration back = {};
   if (!command.back.empty()) {
     const auto given = scenarios::parse_time(command.back);
@@ -104,11 +104,7 @@ Result<std::unique_ptr<Stop>> prepare_stop(const ReplayCommand& command,
   }
   std::string failure;
   const auto trace = [&] {
-    std::vector<std::string> arguments = {"events", command.what};
-    if (command.seed) {
-      arguments.insert(arguments.end(), {"--seed", std::to_string(*command.seed)});
-    }
-    EventTrace events = parse_event_trace(output_of(kThisProgram, arguments).value_or(""));
+    EventTrace events = parse_event_trace(event_lines_of(job));
     failure = events.failure;
     return events;
   };
@@ -116,7 +112,7 @@ Result<std::unique_ptr<Stop>> prepare_stop(const ReplayCommand& command,
   const bool is_interactive = isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
   const MakeProcessDebugger make = this_program().debug_processes;
   std::unique_ptr<ProcessDebugger> debugger;
-  if (make != nullptr && is_scenario_file(scenario)) {
+  if (make != nullptr && is_scenario_file(job.scenario)) {
     debugger = make(command.gdb || is_interactive);
     // A crash is no event: the signal itself is the moment.
     const bool is_crash = failure.find("ended by SIG") != std::string::npos;
@@ -135,8 +131,7 @@ Result<std::unique_ptr<Stop>> prepare_stop(const ReplayCommand& command,
 // A .repro file may have been shrunk or edited, so its seed gives another run.
 std::string repeat_of(const ReplayCommand& command, const Outcome& outcome) {
   if (command.seed) return repeat_line(outcome);
-  return fmt::format("{} replay {}{}", shell_word(this_program().called_as),
-                     shell_word(command.what), this_program().images_flag);
+  return replay_line(this_program().called_as, command.what);
 }
 
 std::string say_likeness(const ReplayCommand& command, const sim::Repro& recorded,
@@ -252,7 +247,7 @@ int replay(const ReplayCommand& command) {
   run_baseline(*find_scenario(job->scenario), *job, [&](const Outcome& outcome) {
     fmt::print(stderr, "{}", failure_as_text(outcome, repeat_of(command, outcome)));
   });
-  const auto stop = prepare_stop(command, job->scenario);
+  const auto stop = prepare_stop(command, *job);
   if (!stop) return usage(stop.error().message);
   return run_again(command, *job, recorded, stop->get());
 }

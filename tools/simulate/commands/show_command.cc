@@ -3,30 +3,23 @@
 
 #include <memory>
 
-#include "scenarios/stage/printed_text.h"
 #include "tools/files.h"
 #include "tools/show/diagram.h"
-#include "tools/show/explanation.h"
-#include "tools/show/failure_steps.h"
 #include "tools/show/perfetto.h"
-#include "tools/show/story.h"
-#include "tools/show/timeline_builder.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/failures/passing_run.h"
+#include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/command_scenario.h"
-#include "tools/simulate/runs/faults_flag.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/run_telling.h"
 #include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {
 
 namespace {
 
-// As many lines as a person reads on a terminal.
-constexpr std::size_t kStoryLines = 40;
 constexpr const char* kStandardOutput = "/dev/stdout";
 
 struct ShowCommand {
@@ -44,23 +37,13 @@ std::string file_of(const ShowCommand& command, const scenarios::Scenario& scena
   return file_stem(scenario.name, seed) + (command.format == "html" ? ".html" : ".json");
 }
 
-std::string written(const show::Timeline& timeline, const std::string& format,
-                    const std::vector<show::CausePoint>& cause) {
-  if (format == "html") return show::to_page(timeline, cause);
-  if (format == "text") {
-    const std::vector<show::ExplainedFault> faults = show::explain_faults(timeline);
-    const std::string head =
-        show::to_text(faults) + show::to_text(show::steps_to_failure(timeline, faults));
-    return head + (head.empty() ? "" : "  the run:\n") + show::to_story(timeline, kStoryLines) +
-           (timeline.comparison ? show::to_text(*timeline.comparison) : "");
-  }
-  return show::to_perfetto(timeline);
-}
-
-std::optional<show::Comparison> comparison_for(const ShowCommand& command) {
-  if (command.seed || command.format == "perfetto") return std::nullopt;
+TellingOrder order_for(const ShowCommand& command, const Job& job) {
+  if (command.seed) return {program_name() + " run " + words_of_run(job.scenario, job.seed)};
+  TellingOrder order{replay_line(program_name(), command.what)};
   const Result<sim::Repro> repro = read_repro(command.what);
-  return repro ? compare_with_passing_run(*repro) : std::nullopt;
+  if (!repro || command.format == "perfetto") return order;
+  WorkerPool pool(1);
+  return completed_order(pool, *repro, order);
 }
 
 // Exits 0 also when the run failed: showing it is what was asked for.
@@ -83,32 +66,14 @@ int show(const ShowCommand& command) {
   const auto opened = files::create(path);
   if (!opened) return usage(opened.error().message);
   std::ostream& file = **opened;
-  const std::optional<show::Comparison> comparison = comparison_for(command);
-
-  show::TimelineBuilder builder;
   scenarios::RunOptions options;
-  builder.attach(options);
+  RunTelling telling(order_for(command, *job), options);
+  sim::Choices choices = choices_of(*job);
   const auto finish = [&](const Outcome& outcome) {
-    show::Timeline timeline = builder.take();
-    timeline.scenario = scenarios::printable_text(outcome.scenario);
-    timeline.seed = outcome.seed;
-    timeline.repeat =
-        command.seed ? fmt::format("{} run {}", program_name(),
-                                   words_of_run(job->scenario, *command.seed))
-                     : fmt::format("{} replay {}{}", program_name(), shell_word(command.what),
-                                   this_program().images_flag);
-    timeline.repeat = scenarios::printable_text(timeline.repeat);
-    timeline.digest = outcome.digest;
-    timeline.comparison = comparison;
-    if (outcome.failure) {
-      // A failed CHECK says nothing about time: it ends the run where it is.
-      const bool has_time = outcome.failure->at_ns != 0;
-      timeline.violation = {.oracle = outcome.failure->oracle,
-                             .message = outcome.failure->message,
-                             .at = has_time ? outcome.failure->at_ns : timeline.end,
-                             .verdict = verdict_of(*outcome.failure)};
-    }
-    file << written(timeline, command.format, cause);
+    const show::Timeline timeline = telling.take_timeline(outcome, choices);
+    file << (command.format == "html"   ? show::to_page(timeline, cause)
+             : command.format == "text" ? telling.text_of(timeline)
+                                        : show::to_perfetto(timeline));
     file.flush();
     if (path == kStandardOutput) return;
     fmt::print("{}: {} messages, {} operations, {} events; digest {:016x}\n", path,
@@ -117,7 +82,6 @@ int show(const ShowCommand& command) {
     if (outcome.failure) fmt::print("{}: {}\n", outcome.failure->oracle, outcome.failure->message);
     std::fflush(stdout);
   };
-  sim::Choices choices = choices_of(*job);
   finish(run_seed(scenario, *job, choices, options, finish));
   return file ? 0 : usage("cannot write " + path);
 }

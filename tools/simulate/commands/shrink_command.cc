@@ -9,6 +9,7 @@
 
 #include "tools/files.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/failures/new_runs.h"
 #include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/reports/summary.h"
@@ -51,7 +52,8 @@ std::size_t faults_of(const Outcome& outcome) {
   return drafts.empty() ? count_faults(outcome.choices) : drafts.front().size();
 }
 
-void print_json(const Shrunk& shrunk, std::int64_t took_ms, const std::string& out_file) {
+void print_json(const Shrunk& shrunk, std::int64_t took_ms, const std::string& out_file,
+                const Telling& telling) {
   const sim::Script& script = shrunk.repro.script;
   const boost::json::object object{{"scenario", shrunk.outcome.scenario},
                                    {"seed", shrunk.outcome.seed},
@@ -61,6 +63,8 @@ void print_json(const Shrunk& shrunk, std::int64_t took_ms, const std::string& o
                                    {"choices", shrunk.outcome.choices.size()},
                                    {"faults_before", faults_of(shrunk.failing)},
                                    {"faults", faults_of(shrunk.outcome)},
+                                   {"needs", boost::json::value_from(telling.needs)},
+                                   {"shrunk", shrunk.repro.shrunk},
                                    {"script", boost::json::value_from(script.lines)},
                                    {"with", boost::json::value_from(script.with)},
                                    {"without", boost::json::value_from(script.without)},
@@ -69,12 +73,6 @@ void print_json(const Shrunk& shrunk, std::int64_t took_ms, const std::string& o
                                    {"runs", shrunk.runs},
                                    {"file", out_file}};
   fmt::print("{}\n", printable_json(object));
-}
-
-// What happens in the run that is left: few choices do not say by themselves what they mean.
-void print_story(const std::string& out_file, const std::string& program) {
-  const auto story = output_of(program, {"show", out_file, "--format", "text"});
-  if (story) fmt::print("what happens:\n{}", *story);
 }
 
 // A JSON string is a string of TOML, too.
@@ -121,16 +119,15 @@ void print_progress(std::size_t faults, std::uint64_t runs) {
 }
 
 void print_text(const Shrunk& shrunk, std::int64_t took_ms, const std::string& out_file,
-                const std::string& program) {
+                const Telling& telling) {
   const Outcome& left = shrunk.outcome;
   fmt::print("{} choices are left after {}.{:03} s and {} runs: {}\n", left.choices.size(),
              took_ms / 1000, took_ms % 1000, shrunk.runs, left.failure->message);
   print_choices(left.choices);
-  print_story(out_file, program);
+  if (!telling.text.empty()) fmt::print("what happens:\n{}", telling.text);
   print_script(shrunk.repro.script);
   print_rates(shrunk.repro);
-  fmt::print("  repeat: {} replay {}{}\n", shell_word(this_program().called_as),
-             shell_word(out_file), this_program().images_flag);
+  fmt::print("  repeat: {}\n", replay_line(this_program().called_as, out_file));
 }
 
 int shrink_run(const ShrinkOptions& options) {
@@ -152,10 +149,11 @@ int shrink_run(const ShrinkOptions& options) {
   if (!shrunk) return usage(shrunk.error().message);
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(
       std::chrono::steady_clock::now() - start);
+  const Telling telling = explain(pool, shrunk->repro, {}).telling;
   if (options.json) {
-    print_json(*shrunk, took.count(), out_file);
+    print_json(*shrunk, took.count(), out_file, telling);
   } else {
-    print_text(*shrunk, took.count(), out_file, options.program);
+    print_text(*shrunk, took.count(), out_file, telling);
   }
   return static_cast<int>(ExitCode::held);
 }

@@ -19,13 +19,12 @@
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/crashes/places.h"
 
-#if defined(__SANITIZE_ADDRESS__)
-#define KEELSON_HAS_OWN_REPORTS 1
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define KEELSON_HAS_OWN_REPORTS 1
-#endif
-#endif
+// These are null in a program without AddressSanitizer.
+extern "C" {
+[[gnu::weak]] void __asan_set_death_callback(void (*callback)());
+[[gnu::weak]] int __asan_report_present();
+[[gnu::weak]] const char* __asan_get_report_description();
+}
 
 namespace keelson::simulate {
 
@@ -123,12 +122,25 @@ void on_signal(int number, siginfo_t* about, void* context) {
                                            fiber == nullptr ? "" : fiber->name(),
                                            function_at(interrupted_at(context)))});
   }
+  const std::string function =
+      number == SIGABRT ? place + in_callers() : functions_interrupted(context);
   report_and_end({.oracle = "crash",
                   .kind = fmt::format("{} in {}", name_of_signal(number), place),
-                  .message = fmt::format("{} in {}", name_of_signal(number), place)});
+                  .message = fmt::format("{} in {}", name_of_signal(number), function)});
+}
+
+void after_sanitizer_report() {
+  const sim::TripwireLifted lifted;
+  const char* const kind =
+      __asan_report_present() != 0 ? __asan_get_report_description() : "an error";
+  report_and_end({.oracle = "sanitizer",
+                  .kind = kind,
+                  .message = fmt::format("the sanitizer has reported {}{}", kind, in_callers())});
 }
 
 void set_handlers(bool on) {
+  const bool has_sanitizer = __asan_set_death_callback != nullptr;
+  if (has_sanitizer) __asan_set_death_callback(on ? after_sanitizer_report : nullptr);
   static std::array<char, kStackBytes> stack;
   stack_t own = {};
   own.ss_sp = stack.data();
@@ -138,6 +150,7 @@ void set_handlers(bool on) {
   action.sa_sigaction = on_signal;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESETHAND;
   for (const int number : kSignals) {
+    if (has_sanitizer && number != SIGABRT && number != SIGILL) continue;  // It says more.
     if (on) {
       CHECK(sigaction(number, &action, nullptr) == 0);
     } else {
@@ -157,7 +170,7 @@ Crash crash_of_check(std::string_view expression, std::string_view file, int lin
     // Stored failures have this kind. It leaves out the error, whose text varies between runs.
     crash.kind = "core/base/result.h: has_value()";
     crash.message = fmt::format("CHECK failed: {}{}", expression, in_callers());
-  } else if (file.ends_with("core/runtime/unwinding.cc")) {
+  } else if (line == 0 || file.ends_with("core/runtime/unwinding.cc")) {
     crash.message = fmt::format("{}{}", expression, in_callers());
   }
   return crash;
@@ -178,15 +191,11 @@ void end_run_by(const Crash& crash) {
 
 CrashReports::CrashReports(std::function<void(const Crash&)> report) {
   reporter() = std::move(report);
-#ifndef KEELSON_HAS_OWN_REPORTS
   set_handlers(true);
-#endif
 }
 
 CrashReports::~CrashReports() {
-#ifndef KEELSON_HAS_OWN_REPORTS
   set_handlers(false);
-#endif
   reporter() = nullptr;
 }
 

@@ -27,7 +27,7 @@ Crash crash_of_exception();
 
 // As long as it lives, a crash of this process is given to `report`, and then the process ends with
 // status 1. What `report` cannot say within seconds, as the memory that it needs is what was
-// damaged, is not said. Without effect under AddressSanitizer, which has a report of its own.
+// damaged, is not said. AddressSanitizer prints its own report first.
 class CrashReports {
  public:
   explicit CrashReports(std::function<void(const Crash&)> report);

@@ -5,16 +5,17 @@
 #include <dlfcn.h>
 #include <elf.h>
 #include <execinfo.h>
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <link.h>
+#include <sys/mman.h>
 #include <ucontext.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
 #include <cstring>
-#include <fstream>
 #include <map>
-#include <sstream>
 #include <string_view>
 #include <vector>
 
@@ -28,13 +29,13 @@ std::string_view file_name(const char* path) {
 }
 
 template <typename T>
-const T* in(const std::string& file, std::uint64_t offset, std::uint64_t count = 1) {
+const T* in(std::string_view file, std::uint64_t offset, std::uint64_t count = 1) {
   const bool fits = offset <= file.size() && count <= (file.size() - offset) / sizeof(T);
   return fits ? reinterpret_cast<const T*>(file.data() + offset) : nullptr;
 }
 
 // The symbol of the function that covers this place of an ELF file, or empty.
-std::string symbol_in(const std::string& file, std::uint64_t place) {
+std::string symbol_in(std::string_view file, std::uint64_t place) {
   const auto* const head = in<Elf64_Ehdr>(file, 0);
   if (head == nullptr || std::memcmp(head->e_ident, ELFMAG, SELFMAG) != 0) return {};
   const auto* const sections = in<Elf64_Shdr>(file, head->e_shoff, head->e_shnum);
@@ -49,20 +50,24 @@ std::string symbol_in(const std::string& file, std::uint64_t place) {
       if (ELF64_ST_TYPE(symbol.st_info) != STT_FUNC || !covers) continue;
       return in<char>(file, names + symbol.st_name) == nullptr
                  ? std::string()
-                 : std::string(file.c_str() + names + symbol.st_name);
+                 : std::string(file.data() + names + symbol.st_name);
     }
   }
   return {};
 }
 
-std::string name_in(const std::string& file, std::uint64_t place) {
+std::string name_in(std::string_view file, std::uint64_t place) {
   return demangled(symbol_in(file, place).c_str());
 }
 
-std::string content_of(const std::string& path) {
-  std::ostringstream content;
-  content << std::ifstream(path, std::ios::binary).rdbuf();
-  return std::move(content).str();
+// The file stays mapped, since the process is about to end.
+std::string_view content_of(const std::string& path) {
+  const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) return {};
+  const auto size = static_cast<std::size_t>(lseek(file, 0, SEEK_END));
+  const void* const bytes = mmap(nullptr, size, PROT_READ, MAP_PRIVATE, file, 0);
+  close(file);
+  return bytes == MAP_FAILED ? "" : std::string_view(static_cast<const char*>(bytes), size);
 }
 
 // Returns the symbols of the calling stack, innermost first. Unknown ones are empty.
@@ -70,7 +75,7 @@ std::vector<std::string> symbols_of_stack() {
   constexpr int kFramesMax = 64;
   std::vector<void*> frames(kFramesMax);
   frames.resize(backtrace(frames.data(), kFramesMax));
-  std::map<std::string, std::string> files;
+  std::map<std::string, std::string_view> files;
   std::vector<std::string> symbols;
   for (void* const frame : frames) {
     const char* const call = static_cast<const char*>(frame) - 1;
@@ -97,12 +102,18 @@ bool is_in_scope(std::string_view symbol, std::initializer_list<std::string_view
 
 bool is_of_library(std::string_view symbol) {
   return !symbol.starts_with("_Z") ||
-         is_in_scope(symbol, {"S", "9__gnu_cxx", "10__cxxabiv1", "5boost", "12_GLOBAL__N_14trip",
-                              "12_GLOBAL__N_14pass", "7keelson3sim", "7keelson8simulate",
-                              "7keelson5gtest", "7keelson6Result", "7keelson12check_failed",
-                              "7keelson18fail_without_value", "7keelson5Fiber",
-                              "7keelson9Unwinding", "7keelson9Scheduler", "7keelson9WaitQueue",
-                              "7keelson5Event", "7keelson5Queue", "7keelson9TaskGroup"});
+         is_in_scope(symbol,
+                     {"S", "9__gnu_cxx", "10__cxxabiv1", "5boost", "6__asan", "11__sanitizer"}) ||
+         is_in_scope(symbol, {"12_GLOBAL__N_14trip", "12_GLOBAL__N_14pass",
+                              "12_GLOBAL__N_110pass_start"}) ||
+         is_in_scope(symbol,
+                     {"7keelson3sim", "7keelson8simulate", "7keelson5gtest", "7keelson6Result",
+                      "7keelson12check_failed", "7keelson18fail_without_value", "7keelson5Fiber",
+                      "7keelson9Unwinding", "7keelson9Scheduler", "7keelson9WaitQueue",
+                      "7keelson5Event", "7keelson5Queue", "7keelson9TaskGroup", "7keelson6misuse",
+                      "7keelson12_GLOBAL__N_112call_handler", "7keelson13waiting_fiber",
+                      "7keelson9scenarios7Nemesis", "7keelson9scenarios10RunContext",
+                      "7keelson9scenarios12_GLOBAL__N_113require_valid"});
 }
 
 }  // namespace
@@ -127,12 +138,31 @@ std::string place_of(std::uintptr_t address) {
 std::string function_at(std::uintptr_t address) {
   Dl_info found = {};
   if (dladdr(reinterpret_cast<void*>(address), &found) == 0) return "an unknown place";
-  const std::string file = content_of(found.dli_fname);
+  const std::string_view file = content_of(found.dli_fname);
   const std::uintptr_t place = address - reinterpret_cast<std::uintptr_t>(found.dli_fbase);
   std::string name = name_in(file, place);
   if (name.empty() && found.dli_sname != nullptr) name = demangled(found.dli_sname);
   if (name.empty()) return place_of(address);
   return fmt::format("{} of {}", name, file_name(found.dli_fname));
+}
+
+std::string functions_interrupted(const void* context) {
+  constexpr int kFramesMax = 32;
+  constexpr std::size_t kFramesShown = 4;
+  void* frames[kFramesMax];
+  const int count = backtrace(frames, kFramesMax);
+  const std::uintptr_t place = interrupted_at(context);
+  std::string text = function_at(place);
+  // Before it lie the frames of this handler.
+  const auto begin = std::find(frames, frames + count, reinterpret_cast<void*>(place));  // NOLINT
+  const auto end = frames + count;
+  for (auto frame = begin == end ? end : begin + 1; frame != end; ++frame) {
+    if (frame - begin >= static_cast<std::ptrdiff_t>(kFramesShown)) break;
+    const std::string caller = function_at(reinterpret_cast<std::uintptr_t>(*frame) - 1);
+    if (caller.starts_with("keelson::Task") || caller.starts_with("keelson::Fiber")) break;
+    text += ", called by " + caller;
+  }
+  return text;
 }
 
 std::string callers_of_library() {

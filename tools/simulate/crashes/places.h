@@ -14,6 +14,10 @@ std::string place_of(std::uintptr_t address);
 // Reads the file.
 std::string function_at(std::uintptr_t address);
 
+// Returns the function that a signal has interrupted, and its callers: a loop is often in one that
+// only asks. `context` is what the signal's handler gets.
+std::string functions_interrupted(const void* context);
+
 // Returns the innermost functions on the calling stack that belong neither to the simulator nor to
 // the standard library: "load(), called by serve()". The text is empty in a stripped program.
 std::string callers_of_library();

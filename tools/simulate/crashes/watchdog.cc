@@ -103,26 +103,6 @@ void set_timers(std::int64_t ms) {
   CHECK(setitimer(ITIMER_REAL, &timer, nullptr) == 0);
 }
 
-// The innermost function, and who called it: a loop is often in one that only asks.
-std::string where(const void* context) {
-  constexpr int kFramesMax = 32;
-  constexpr std::size_t kFramesShown = 4;
-  void* frames[kFramesMax];
-  const int count = backtrace(frames, kFramesMax);
-  const std::uintptr_t place = interrupted_at(context);
-  std::string text = function_at(place);
-  // Before it lie the frames of this handler.
-  const auto begin = std::find(frames, frames + count, reinterpret_cast<void*>(place));  // NOLINT
-  const auto end = frames + count;
-  for (auto frame = begin == end ? end : begin + 1; frame != end; ++frame) {
-    if (frame - begin >= static_cast<std::ptrdiff_t>(kFramesShown)) break;
-    const std::string caller = function_at(reinterpret_cast<std::uintptr_t>(*frame) - 1);
-    if (caller.starts_with("keelson::Task") || caller.starts_with("keelson::Fiber")) break;
-    text += ", called by " + caller;
-  }
-  return text;
-}
-
 [[noreturn]] void report(sim::World* world, const void* context, std::string_view why) {
   const sim::TripwireLifted lifted;
   set_timers(0);
@@ -132,9 +112,10 @@ std::string where(const void* context) {
                               ? "the scenario itself"
                               : fmt::format("fiber '{}' of {}", fiber->name(),
                                             machine == nullptr ? "no machine" : machine->name());
-  end_run_by({.oracle = "stuck",
-              .kind = who,
-              .message = fmt::format("{} {}: it is in {}", who, why, where(context))});
+  end_run_by(
+      {.oracle = "stuck",
+       .kind = who,
+       .message = fmt::format("{} {}: it is in {}", who, why, functions_interrupted(context))});
 }
 
 // Runs in a signal handler, so it does not allocate.

@@ -91,6 +91,7 @@ class FailureSearch {
     if (rate != repro_.rates.end() && rate->second.failed > 0) {
       return std::max(runs_called_for(rate->second), kLeastRatedRuns);
     }
+    if (kind == kPlainRuns && this_program().forks) return kMostRatedRuns;
     // A gate runs the plain seeds of a built-in scenario anyway.
     if (kind == kPlainRuns && !is_scenario_file(repro_.scenario)) return 0;
     if (kind == kPlainRuns && new_runs_.is_of_command()) return 2 * kManyRuns;

@@ -11,6 +11,8 @@ namespace keelson::simulate {
 
 scenarios::Likeness likeness_to(const sim::Repro& recorded, const Outcome& outcome) {
   if (!outcome.failure) return scenarios::Likeness::different;
+  // Tests of 0.6.0 stored no fingerprint.
+  if (recorded.fingerprint.empty() && this_program().forks) return scenarios::Likeness::same;
   const bool is_former = recorded.rules.empty() && is_scenario_file(recorded.scenario);
   const auto compare = is_former ? scenarios::likeness_to_former : scenarios::likeness_of;
   scenarios::Likeness best = compare(recorded.fingerprint, outcome.failure->fingerprint);
@@ -39,7 +41,8 @@ Job NewRuns::scripted(const sim::Script& script, std::uint64_t seed) const {
 
 Job NewRuns::neighbour(std::uint64_t seed) const {
   scenarios::Neighbour near = scenarios::draw_neighbour(repro_.choices, seed);
-  Job job = scripted(repro_.played, seed);
+  // The values of a property come from the seed, and a neighbour keeps them.
+  Job job = scripted(repro_.played, this_program().forks ? repro_.seed : seed);
   job.fixed = std::move(near.fixed);
   job.redraw = std::move(near.redraw);
   return job;

@@ -66,11 +66,9 @@ sim::ChoicesByStream find_passing_run(OrderedRuns& runs, const Outcome& failing)
   const std::vector<sim::ChoicesByStream> changes = changes_to_try(failing);
   const auto job = [&](std::size_t number) -> std::optional<Job> {
     if (number == changes.size()) return std::nullopt;
-    return Job{.scenario = failing.scenario,
-               .seed = failing.seed,
-               .fixed = with_changes(sim::by_stream(failing.choices), changes[number]),
-               .times = times_beyond(failing, 20'000),
-               .played = failing.played};
+    Job changed = job_like(failing, with_changes(sim::by_stream(failing.choices), changes[number]));
+    changed.times = times_beyond(failing, 20'000);
+    return changed;
   };
   sim::ChoicesByStream found;
   runs.run(job, [&](std::size_t number, const Outcome& outcome) {
@@ -80,14 +78,11 @@ sim::ChoicesByStream find_passing_run(OrderedRuns& runs, const Outcome& failing)
   return found;
 }
 
-std::optional<show::Comparison> compare_with_passing_run(const sim::Repro& repro) {
+std::optional<show::Comparison> compare_with_passing_run(WorkerPool& pool,
+                                                         const sim::Repro& repro) {
   if (repro.passes_with.empty()) return std::nullopt;
-  WorkerPool pool(1);
-  Job job{.scenario = repro.scenario,
-          .seed = repro.seed,
-          .fixed = repro.choices,
-          .played = repro.played,
-          .wants_lines = true};
+  Job job = job_of_repro(repro);
+  job.wants_lines = true;
   const Outcome failing = run_one(pool, job);
   if (has_passed(failing)) return std::nullopt;
   job.fixed = with_changes(repro.choices, repro.passes_with);

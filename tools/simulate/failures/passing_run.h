@@ -15,6 +15,6 @@ namespace keelson::simulate {
 sim::ChoicesByStream find_passing_run(OrderedRuns& runs, const Outcome& failing);
 
 // Makes both runs. Returns nothing unless the one still fails, and the other still passes.
-std::optional<show::Comparison> compare_with_passing_run(const sim::Repro& repro);
+std::optional<show::Comparison> compare_with_passing_run(WorkerPool& pool, const sim::Repro& repro);
 
 }  // namespace keelson::simulate

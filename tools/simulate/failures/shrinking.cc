@@ -8,6 +8,7 @@
 #include "tools/files.h"
 #include "tools/simulate/failures/passing_run.h"
 #include "tools/simulate/failures/script_tuning.h"
+#include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/worker.h"
 
@@ -29,12 +30,13 @@ constexpr std::uint64_t kRunsOfLowRate = 60;
 class Shrinking {
  public:
   Shrinking(OrderedRuns& runs, const Outcome& failing, const ShrinkSettings& settings,
-            std::int64_t budget_ms, const std::string& out_file)
+            std::int64_t budget_ms, const RunTimes& times, const std::string& out_file)
       : runs_(runs),
         trials_(runs, failing, settings.on_fewer_faults),
         budget_ms_(budget_ms),
+        times_(times),
         out_file_(out_file),
-        shrunk_{failing, failing} {}
+        shrunk_{failing, failing, repro_of(failing, sim::by_stream(failing.choices), out_file)} {}
 
   Result<Shrunk> run() {
     sim::Repro& repro = shrunk_.repro;
@@ -52,7 +54,7 @@ class Shrinking {
     TRY(shrink_choices(kEndOfEdits));
     if (!script.empty() && !record.drafts.empty()) repro.script = script;
     // Each run that is stuck takes its whole limit.
-    if (shrunk_.failing.failure->oracle != "stuck") {
+    if (budget_ms_ > 0 && shrunk_.failing.failure->oracle != "stuck") {
       runs_.set_budget(std::max(budget_ms_ * kEndOfPassingRun / 100, runs_.spent_ms() + 1));
       repro.passes_with = find_passing_run(runs_, shrunk_.outcome);
       measure_rates();
@@ -69,19 +71,21 @@ class Shrinking {
     allow(until_percent);
     if (is_minimal_ || runs_.is_over()) return {};
     Outcome& left = shrunk_.outcome;
-    const sim::ChoicesByStream choices =
-        sim::by_stream(sim::shrink(left.choices, trials_, scenarios::part_of_fault));
+    // A simpler value may need fewer faults, and the other way round.
+    (void)trials_.shrink_values();
+    do {
+      (void)sim::shrink(trials_.smallest().choices, trials_, scenarios::part_of_fault);
+    } while (trials_.shrink_values());
     is_minimal_ = !runs_.is_over();
-    left = runs_.run_alone({.scenario = left.scenario,
-                            .seed = left.seed,
-                            .fixed = choices,
-                            .wants_choices = true,
-                            .wants_faults = true,
-                            .played = left.played});
+    Job again = job_like(trials_.smallest(), sim::by_stream(trials_.smallest().choices));
+    again.times = times_;
+    again.wants_choices = again.wants_faults = true;
+    left = runs_.run_alone(again);
     if (!trials_.fails_as_demanded(left)) {
       return Error{ErrorCode::corrupt, "the shrunk run does not fail again: not deterministic"};
     }
     shrunk_.repro = repro_of(left, sim::by_stream(left.choices), out_file_);
+    shrunk_.repro.shrunk = is_minimal_ ? sim::kFullyShrunk : sim::kPartlyShrunk;
     return {};
   }
 
@@ -111,6 +115,7 @@ class Shrinking {
   OrderedRuns& runs_;
   WorkerTrials trials_;
   const std::int64_t budget_ms_;
+  const RunTimes times_;
   const std::string& out_file_;
   Shrunk shrunk_;
   const NewRuns new_runs_{shrunk_.repro, shrunk_.failing};
@@ -122,7 +127,7 @@ class Shrinking {
 Result<Shrunk> shrink_job(WorkerPool& pool, Job job, const ShrinkSettings& settings,
                           const std::string& out_file) {
   OrderedRuns runs(pool);
-  job.wants_choices = true;
+  job.wants_choices = job.wants_faults = true;
   const Outcome failing = runs.run_alone(job);
   if (!failing.failure) {
     return Error{ErrorCode::invalid_argument, "this run holds: there is nothing to shrink"};
@@ -134,7 +139,7 @@ Result<Shrunk> shrink_job(WorkerPool& pool, Job job, const ShrinkSettings& setti
   }
   if (settings.on_failing) settings.on_failing(failing);
   const std::int64_t budget_ms = settings.budget_ms * static_cast<std::int64_t>(pool.size());
-  return Shrinking(runs, failing, settings, budget_ms, out_file).run();
+  return Shrinking(runs, failing, settings, budget_ms, job.times, out_file).run();
 }
 
 }  // namespace keelson::simulate

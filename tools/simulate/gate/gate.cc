@@ -12,6 +12,7 @@
 #include "scenarios/stage/search.h"
 #include "tools/files.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
@@ -138,15 +139,12 @@ std::vector<std::string> look_closer(const GateOptions& options,
       if (++sorts > kFailuresShrunk || options.shrink_ms == 0) continue;
       WorkerPool pool(options.workers);
       const std::string shrunk = stem + ".shrunk.repro";
-      const bool is_shrunk =
-          shrink_job(pool, {.scenario = summary.scenario, .seed = repro.seed},
-                     {.budget_ms = options.shrink_ms}, shrunk)
-              .has_value();
-      if (is_shrunk) files.push_back(shrunk);
-      // In a process of its own: the run may end it.
-      const std::string page = stem + ".html";
-      const std::string& shown = is_shrunk ? shrunk : files.back();
-      if (output_of(kThisProgram, {"show", shown, "--out", page})) files.push_back(page);
+      const Job job{.scenario = summary.scenario, .seed = repro.seed};
+      if (shrink_job(pool, job, {.budget_ms = options.shrink_ms}, shrunk)) files.push_back(shrunk);
+      const Result<sim::Repro> shown = read_repro(files.back());
+      const TellingOrder order{replay_line(program_name(), files.back()), stem + ".html"};
+      if (shown) (void)explain(pool, *shown, order, options.times);
+      if (std::filesystem::exists(order.page, ignored)) files.push_back(order.page);
     }
   }
   return files;

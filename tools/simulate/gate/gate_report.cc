@@ -229,20 +229,6 @@ void add_untested_claim(const GateReport& report, Summary& all) {
 
 }  // namespace
 
-std::string verdict(const Regression& regression) {
-  if (regression.failure) {
-    return fmt::format("BROKEN by '{}': {}", regression.failure->oracle,
-                       regression.failure->message);
-  }
-  if (!regression.is_deterministic) return "NOT DETERMINISTIC";
-  if (regression.is_stale()) return "STALE: " + regression.staleness();
-  return regression.is_accepted ? "met an accepted failure" : "held";
-}
-
-bool is_well(const Regression& regression) {
-  return !regression.failure && regression.is_deterministic && !regression.is_stale();
-}
-
 Summary judge(const GateReport& report) {
   Summary all;
   all.scenario = "gate";

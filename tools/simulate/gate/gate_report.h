@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "tools/simulate/gate/regressions.h"
+#include "tools/simulate/failures/regressions.h"
 #include "tools/simulate/gate/shards.h"
 #include "tools/simulate/reports/summary.h"
 
@@ -23,10 +23,6 @@ struct GateReport {
   // One of several shards is not checked for vacuity. The merged report is.
   bool is_shard() const { return !is_merged && !shards.empty() && shards.front().count > 1; }
 };
-
-// Returns "held", or what is wrong with a stored failure.
-std::string verdict(const Regression& regression);
-bool is_well(const Regression& regression);
 
 // The scenarios added up, with what is vacuous about the whole.
 Summary judge(const GateReport& report);

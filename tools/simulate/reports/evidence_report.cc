@@ -10,7 +10,9 @@
 
 #include "scenarios/stage/request_record.h"
 #include "tools/simulate/reports/wording.h"
+#include "tools/simulate/reports/world_evidence.h"
 #include "tools/simulate/runs/command_scenario.h"
+#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
@@ -78,12 +80,10 @@ std::string why_unchecked(const std::string& promise) {
     return fmt::format(
         "the promise '{}' is unchecked, because no acknowledged write was read again", promise);
   }
-  const char* const cause = promise == "one leader"
-                                ? "no probe saw the leader change; run more seeds, or allow faults "
-                                  "that outlast an election "
-                                  "(without 'term', only replies within 250 ms count)"
-                                : "all replies took more than 250 ms; use [leader] with 'term'";
-  return fmt::format("the promise '{}' is unchecked, because {}", promise, cause);
+  return fmt::format(
+      "the promise '{}' is unchecked, because no probe saw the leader change; run more seeds, or "
+      "allow faults that outlast an election (without 'term', only replies within 250 ms count)",
+      promise);
 }
 
 std::string say_struck_faults(const Evidence::Counts& faults) {
@@ -110,7 +110,9 @@ std::vector<std::string> missing_evidence(const Summary& summary) {
     return summary.findings->baseline.vacuities;
   }
   if (!evidence.is_counted) {
-    if (effects_in_ledger(summary) == 0) {
+    missing = missing_world_evidence(summary);
+    // A test without a plan is an ordinary test.
+    if (missing.empty() && !this_program().forks && effects_in_ledger(summary) == 0) {
       missing.emplace_back("no fault struck; run more seeds, or add faults to the scenario");
     }
     return missing;

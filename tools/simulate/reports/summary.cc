@@ -133,11 +133,14 @@ ExitCode Summary::exit_code() const {
   return ExitCode::held;
 }
 
+std::string say_what_broke(const Outcome::Failure& failure) {
+  return exit_code_of(failure) == ExitCode::broken ? fmt::format("broke '{}'", failure.oracle)
+                                                   : "met a bug or a limit of the simulator";
+}
+
 std::string verdict_of(const Outcome::Failure& failure) {
-  const std::string what = exit_code_of(failure) == ExitCode::broken
-                               ? fmt::format("broke '{}'", failure.oracle)
-                               : "met a bug or a limit of the simulator";
-  return fmt::format("{} at {} s: {}", what, seconds_text(failure.at_ns), failure.message);
+  return fmt::format("{} at {} s: {}", say_what_broke(failure), seconds_text(failure.at_ns),
+                     failure.message);
 }
 
 std::string repeat_line(const Outcome& outcome) {

@@ -69,7 +69,9 @@ double seconds_number(std::int64_t ns);
 // Returns "1.250".
 std::string seconds_text(std::int64_t ns);
 
-// Returns "broke 'token' at 0.222 s: ...". The text of `run` and the page share it.
+// Returns "broke 'token'". The text of `run` and the page share it.
+std::string say_what_broke(const Outcome::Failure& failure);
+// Returns "broke 'token' at 0.222 s: ...".
 std::string verdict_of(const Outcome::Failure& failure);
 
 // The line to paste that repeats a run.

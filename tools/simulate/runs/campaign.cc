@@ -23,13 +23,16 @@ using WallClock = std::chrono::steady_clock;
 // Each takes some more runs.
 constexpr std::size_t kDivergencesDescribed = 2;
 
-// A person who repeats one slow seed should not wait for the dozens of runs of a diagnosis.
-constexpr std::int64_t kQuickRunNs = 3'000'000'000;
 
 // The search goes on past tests that fail without any fault, for the sake of the others.
 bool ends_search(const Outcome& failed) {
   return !failed.findings || failed.findings->seeds_failing_anyway == 0 ||
          !failed.findings->baseline.may_have_passing_tests;
+}
+
+// An assertion may see what no event has seen.
+bool are_alike(const Outcome& one, const Outcome& other) {
+  return one.digest == other.digest && one.failure.has_value() == other.failure.has_value();
 }
 
 std::int64_t since_ns(WallClock::time_point start) {
@@ -41,6 +44,7 @@ struct InFlight {
   Job job;
   std::optional<Outcome> first;
   std::size_t first_worker = 0;
+  std::uint64_t number = 0;  // Its position among the jobs.
 };
 
 using Runs = CampaignOptions::Runs;
@@ -70,11 +74,10 @@ class Campaign {
       });
       show_progress();
     }
-    if (jobs_expected_ != 1 || since_ns(start_) < kQuickRunNs) {
-      for (Summary& summary : summaries_) diagnose_failures(pool_, summary, times_, is_terminal());
-    }
-    if (options_.has_controls) {
-      for (Summary& summary : summaries_) run_controls(pool_, summary, times_, is_terminal());
+    for (const std::string& path : outdated_files_) std::remove(path.c_str());
+    for (Summary& summary : summaries_) {
+      diagnose_failures(pool_, summary, times_, jobs_expected_ == 1);
+      if (options_.has_controls) run_controls(pool_, summary, times_);
     }
     if (is_terminal()) std::fprintf(stderr, "\r\033[K");
     for (Summary& summary : summaries_) summary.wall_ns = since_ns(start_);
@@ -98,7 +101,7 @@ class Campaign {
       return;
     }
     times_ = job->times;
-    start(worker, InFlight{.job = *std::move(job), .first = {}});
+    start(worker, InFlight{.job = *std::move(job), .first = {}, .number = jobs_given_++});
   }
 
   void start(std::size_t worker, InFlight in_flight) {
@@ -109,7 +112,9 @@ class Campaign {
   void on_done(std::size_t worker, Outcome outcome) {
     InFlight done = std::move(running_[worker]);
     if (!done.job.repro_path.empty()) return;  // The repro run of a failure that was counted.
-    if (options_.runs != Runs::once && !done.first) {
+    if (!outcome.discarded.empty() || !outcome.skipped.empty()) return on_outcome_(outcome);
+    if (options_.runs != Runs::once && !done.first && done.number < options_.jobs_run_twice) {
+      done.job.may_print = false;
       done.first = std::move(outcome);
       done.first_worker = worker;
       if (options_.runs == Runs::twice_in_one_process) return start(worker, std::move(done));
@@ -117,7 +122,7 @@ class Campaign {
       return;
     }
     Summary& summary = summary_of(outcome.scenario);
-    if (done.first && done.first->digest != outcome.digest) {
+    if (done.first && !are_alike(*done.first, outcome)) {
       summary.divergences.push_back(
           fmt::format("{} --seed {} gave {:016x} and {:016x}", outcome.scenario, outcome.seed,
                       done.first->digest, outcome.digest) +
@@ -127,18 +132,24 @@ class Campaign {
     }
     summary.add(outcome);
     ++jobs_done_;
-    if (outcome.failure) write_repro(worker, outcome);
+    if (outcome.failure) write_repro(worker, outcome, done.number);
     if (on_outcome_) on_outcome_(outcome);
   }
 
-  // The first failure of each fingerprint is run once more, with its choices recorded.
-  void write_repro(std::size_t worker, const Outcome& outcome) {
+  // The first failure of each fingerprint is run once more, with its choices recorded. The first
+  // is that of the earliest job, whichever worker is faster.
+  void write_repro(std::size_t worker, const Outcome& outcome, std::uint64_t number) {
     failed_ = failed_ || ends_search(outcome);
     if (options_.out_directory.empty() || pool_.is_busy(worker)) return;
     const std::string path = fmt::format("{}/{}.repro", options_.out_directory,
                                          file_stem(outcome.scenario, outcome.seed));
-    auto& files = summary_of(outcome.scenario).repro_files;
-    if (!files.insert({outcome.failure->fingerprint, {outcome.seed, path}}).second) return;
+    auto& file = summary_of(outcome.scenario).repro_files[outcome.failure->fingerprint];
+    if (!file.path.empty()) {
+      if (jobs_of_files_.at(file.path) < number) return;
+      outdated_files_.push_back(file.path);
+    }
+    file = {outcome.seed, path};
+    jobs_of_files_[path] = number;
     start(worker,
           InFlight{.job = {.scenario = outcome.scenario, .seed = outcome.seed, .repro_path = path},
                    .first = {}});
@@ -194,6 +205,9 @@ class Campaign {
   std::deque<InFlight> second_runs_;
   std::vector<Summary> summaries_;
   RunTimes times_;  // All jobs have the same.
+  std::map<std::string, std::uint64_t> jobs_of_files_;
+  std::vector<std::string> outdated_files_;
+  std::uint64_t jobs_given_ = 0;
   std::uint64_t jobs_done_ = 0;
   std::int64_t last_shown_ns_ = 0;
   bool source_is_empty_ = false;

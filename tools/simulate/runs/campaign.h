@@ -26,6 +26,7 @@ struct CampaignOptions {
   bool progress = true;  // It goes to stderr.
   std::int64_t time_ms = 0;  // How long jobs will be handed out; 0 if time is not what ends them.
   bool has_controls = false;  // The controls of each scenario follow its seeds.
+  std::uint64_t jobs_run_twice = UINT64_MAX;  // Later jobs run once, whatever `runs` says.
 };
 
 // Hands out what to run next, until it returns nothing.

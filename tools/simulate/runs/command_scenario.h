@@ -51,12 +51,9 @@ exit with 0. These flags belong to it:
   --aws                           Give it a simulated S3, DynamoDB, SQS and SNS, with their faults
   --check LINE                    Cut the power during the command; this shell line must then pass
   --env NAME[=VALUE]              Set a variable or pass yours on; those of toolchains are inherited
-  --faults LIST                   Use only these faults, such as preemption,aws_late; or none
   --file-system NAME              Lose what ext4 (the default) or any posix file system may lose
   --folder DIR                    Run the command there instead
   --timeout TIME                  Fail after this much simulated time (default: 15m)
-  --with LIST, --without LIST     Add faults, or leave some out
-
 Example: keelson-sim run --seeds 100 -- python3 -m unittest)";
 
 }  // namespace keelson::simulate

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "scenarios/stage/controls.h"
+#include "tools/simulate/runs/ordered_runs.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -52,29 +53,18 @@ std::optional<ControlResult> result_of_control(const scenarios::Control& control
 
 }  // namespace
 
-void run_controls(WorkerPool& pool, Summary& summary, const RunTimes& times, bool shows_progress) {
+void run_controls(WorkerPool& pool, Summary& summary, const RunTimes& times) {
   if (summary.exit_code() != ExitCode::held) return;
   const std::vector<scenarios::Control> controls = controls_of(*find_scenario(summary.scenario));
-  std::vector<std::size_t> due;
+  std::vector<Job> jobs;
   for (std::size_t position = 0; position < controls.size(); ++position) {
-    if (controls[position].excuse.empty()) due.push_back(position);
+    if (!controls[position].excuse.empty()) continue;
+    jobs.push_back(job_for_control(summary.scenario, position, times));
   }
-  std::map<std::size_t, Outcome> outcomes;        // By the position of the control.
-  std::vector<std::size_t> running(pool.size());  // The position that each worker has.
-  for (std::size_t given = 0; outcomes.size() < due.size();) {
-    for (std::size_t worker = 0; worker < pool.size() && given < due.size(); ++worker) {
-      if (pool.is_busy(worker)) continue;
-      running[worker] = due[given++];
-      pool.begin(worker, job_for_control(summary.scenario, running[worker], times));
-    }
-    if (shows_progress)
-      fmt::print(stderr, "\r\033[Kcontrol {} of {}", outcomes.size() + 1, due.size());
-    (void)pool.wait(1000, [&](std::size_t worker, Outcome outcome) {
-      outcomes[running[worker]] = std::move(outcome);
-    });
-  }
-  for (std::size_t position = 0; position < controls.size(); ++position) {
-    const auto result = result_of_control(controls[position], outcomes[position]);
+  const std::vector<Outcome> outcomes = run_all(pool, jobs, "controls");
+  auto next = outcomes.begin();
+  for (const scenarios::Control& control : controls) {
+    const auto result = result_of_control(control, control.excuse.empty() ? *next++ : Outcome());
     if (result) summary.controls.push_back(*result);
   }
 }

@@ -8,6 +8,6 @@ namespace keelson::simulate {
 
 // Fills in the summary's controls, unless its verdict cannot be "held" anyway.
 // REQUIRES: no worker is busy.
-void run_controls(WorkerPool& pool, Summary& summary, const RunTimes& times, bool shows_progress);
+void run_controls(WorkerPool& pool, Summary& summary, const RunTimes& times);
 
 }  // namespace keelson::simulate

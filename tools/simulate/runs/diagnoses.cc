@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "tools/simulate/reports/test_report.h"
+#include "tools/simulate/runs/ordered_runs.h"
 
 namespace keelson::simulate {
 
@@ -12,6 +13,8 @@ namespace {
 // Each takes up to a few dozen runs. The failures of a check mostly have one cause.
 constexpr std::size_t kMaxDiagnosedTests = 20;
 constexpr std::size_t kMaxDiagnosedOthers = 3;
+// A person who repeats one slow seed should not wait for the dozens of runs of a diagnosis.
+constexpr std::int64_t kQuickRunNs = 3'000'000'000;
 
 std::vector<Job> jobs_for_diagnoses(const Summary& summary, const RunTimes& times) {
   std::vector<Job> jobs;
@@ -31,29 +34,23 @@ std::vector<Job> jobs_for_diagnoses(const Summary& summary, const RunTimes& time
 }  // namespace
 
 void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times,
-                       bool shows_progress) {
-  if (!summary.findings) return;
+                       bool is_of_one_seed) {
+  if (!summary.findings || summary.failures.empty()) return;
   const std::vector<Job> jobs = jobs_for_diagnoses(summary, times);
-  for (std::size_t given = 0, done = 0; done < jobs.size();) {
-    for (std::size_t worker = 0; worker < pool.size() && given < jobs.size(); ++worker) {
-      if (!pool.is_busy(worker)) pool.begin(worker, jobs[given++]);
-    }
-    if (shows_progress) {
-      fmt::print(stderr, "\r\033[Klooking for the cause of failure {} of {}", done + 1,
-                 jobs.size());
-    }
-    (void)pool.wait(1000, [&](std::size_t, const Outcome& outcome) {
-      ++done;
-      if (!outcome.findings) return;  // One of the runs has ended its worker.
-      for (const auto& [fingerprint, test] : outcome.findings->failures) {
-        summary.findings->failures.at(fingerprint).diagnosis = test.diagnosis;
-        for (Outcome& kept : summary.failures) {
-          const bool is_it =
-              kept.seed == outcome.seed && kept.failure && kept.failure->fingerprint == fingerprint;
-          if (is_it) replace_suspects(kept, test.diagnosis.suspects);
-        }
+  if (is_of_one_seed && !jobs.empty() && summary.failures[0].processor_ns > kQuickRunNs) {
+    summary.evidence.warnings["one slow seed is not searched for its cause; use `shrink`"] = 1;
+    return;
+  }
+  for (const Outcome& outcome : run_all(pool, jobs, "looking for the causes of failures")) {
+    if (!outcome.findings) continue;  // One of the runs has ended its worker.
+    for (const auto& [fingerprint, test] : outcome.findings->failures) {
+      summary.findings->failures.at(fingerprint).diagnosis = test.diagnosis;
+      for (Outcome& kept : summary.failures) {
+        const bool is_it =
+            kept.seed == outcome.seed && kept.failure && kept.failure->fingerprint == fingerprint;
+        if (is_it) replace_suspects(kept, test.diagnosis.suspects);
       }
-    });
+    }
   }
 }
 

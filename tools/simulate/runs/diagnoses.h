@@ -8,6 +8,6 @@ namespace keelson::simulate {
 
 // Fills in the diagnoses of the summary's findings. REQUIRES: no worker is busy.
 void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times,
-                       bool shows_progress);
+                       bool is_of_one_seed);
 
 }  // namespace keelson::simulate

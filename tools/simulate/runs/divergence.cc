@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "tools/simulate/subprocess.h"
+#include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -40,6 +40,13 @@ std::string describe_divergence(const EventTrace& one, const EventTrace& other) 
                      first_call(parting->after_in_b));
 }
 
+std::string event_lines_of(Job job) {
+  job.wants_choices = false;
+  job.wants_events = true;
+  WorkerPool pool(1);
+  return run_one(pool, std::move(job)).event_lines;
+}
+
 std::string describe_host(const std::string& scenario) {
   if (this_program().host_limits == nullptr || !is_scenario_file(scenario)) return "";
   std::istringstream limits(this_program().host_limits());
@@ -51,8 +58,7 @@ std::string describe_host(const std::string& scenario) {
 std::string describe_divergence(const std::string& scenario, std::uint64_t seed) {
   constexpr int kPairs = 3;
   const auto run = [&] {
-    const auto text = output_of(kThisProgram, {"events", scenario, "--seed", std::to_string(seed)});
-    return parse_event_trace(text.value_or(""));
+    return parse_event_trace(event_lines_of({.scenario = scenario, .seed = seed}));
   };
   for (int i = 0; i < kPairs; ++i) {
     std::string lines = describe_divergence(run(), run());

@@ -5,8 +5,12 @@
 #include <string>
 
 #include "tools/simulate/workers/event_trace.h"
+#include "tools/simulate/workers/job.h"
 
 namespace keelson::simulate {
+
+// Runs the job in a new process, and returns what parse_event_trace() reads.
+std::string event_lines_of(Job job);
 
 // Runs the seed again, in pairs, until two runs differ. Returns lines that name the first system
 // call that does, or the first event if there is none.

@@ -6,34 +6,22 @@
 
 namespace keelson::simulate {
 
-namespace {
-
-// All commands share it, since a process runs only one.
-std::string& faults_flag_value() {
-  static std::string value;
-  return value;
-}
-
-}  // namespace
-
-void add_faults_flag(cli::Command& command) {
-  if (this_program().read_scenario == nullptr) return;
-  command.add("--faults SET", faults_flag_value(), "Keep only these faults of a scenario file")
-      .one_of({"antithesis"})
-      .by_default("all that the file allows");
+scenarios::FaultSelection& faults_of_flags() {
+  static scenarios::FaultSelection selection;
+  return selection;
 }
 
 bool has_faults_flag() {
-  return !faults_flag_value().empty();
+  return !suffix_of(faults_of_flags()).empty();
 }
 
 Result<std::string> with_faults_flag(const std::string& scenario) {
   if (!has_faults_flag()) return scenario;
   if (!is_scenario_file(scenario)) {
     return Error{ErrorCode::invalid_argument,
-                 "--faults works only with a scenario file, and '" + scenario + "' is not one"};
+                 "--faults, --with and --without cannot change the built-in '" + scenario + "'"};
   }
-  return std::string(scenarios::file_of_scenario(scenario)).append(scenarios::kAntithesisSuffix);
+  return std::string(scenarios::file_of_scenario(scenario)) + suffix_of(faults_of_flags());
 }
 
 }  // namespace keelson::simulate

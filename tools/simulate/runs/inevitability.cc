@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "sim/shrinking/shrink.h"
+#include "tools/simulate/runs/ordered_runs.h"
 #include "tools/simulate/runs/run_source.h"
 
 namespace keelson::simulate {
@@ -18,8 +19,9 @@ class Curve {
  public:
   Curve(WorkerPool& pool, const Outcome& failing, const CurveOptions& options,
         const std::function<void(std::uint64_t)>& on_progress)
-      : pool_(pool), failing_(failing), options_(options), on_progress_(on_progress),
+      : runs_(pool), failing_(failing), options_(options), on_progress_(on_progress),
         fixed_(sim::by_stream(failing.choices)), limits_(limits_beyond(failing)) {
+    runs_.set_budget(options.budget_ms * static_cast<std::int64_t>(pool.size()));
     // The share changes where something is drawn, and nowhere else.
     times_.insert(0);
     for (const auto& choice : failing.choices) times_.insert(choice.at.ns + 1);
@@ -34,7 +36,7 @@ class Curve {
     }
     run_all();
     // Between the two where it rises most, ever closer.
-    while (!is_over() && halve_steepest()) run_all();
+    while (!runs_.is_over() && halve_steepest()) run_all();
     return curve();
   }
 
@@ -43,10 +45,6 @@ class Curve {
     std::vector<CurvePoint> curve;
     for (const auto& [time, point] : points_) curve.push_back(point);
     return curve;
-  }
-
-  bool is_over() const {
-    return spent_ns_ / 1'000'000 >= options_.budget_ms * static_cast<std::int64_t>(pool_.size());
   }
 
   bool halve_steepest() {
@@ -68,48 +66,33 @@ class Curve {
         if (point.runs <= round) waiting.push_back(time);
       }
     }
-    std::vector<std::int64_t> at(pool_.size());
-    for (std::size_t next = 0; true;) {
-      bool any_is_busy = false;
-      for (std::size_t worker = 0; worker < pool_.size(); ++worker) {
-        if (!pool_.is_busy(worker) && next < waiting.size() && !is_over()) {
-          at[worker] = waiting[next++];
-          begin(worker, at[worker]);
-        }
-        any_is_busy = any_is_busy || pool_.is_busy(worker);
+    const auto job = [&](std::size_t number) -> std::optional<Job> {
+      if (number == waiting.size()) return std::nullopt;
+      Job redrawn = job_like(failing_, fixed_);
+      redrawn.redraw = {.from = {waiting[number]}, .seed = ++seeds_};
+      redrawn.limits = limits_;
+      return redrawn;
+    };
+    runs_.run(job, [&](std::size_t number, const Outcome& outcome) {
+      CurvePoint& point = points_.at(waiting[number]);
+      ++point.runs;
+      if (outcome.failure && outcome.failure->fingerprint == failing_.failure->fingerprint) {
+        ++point.failed;
       }
-      if (!any_is_busy) return;
-      (void)pool_.wait(200, [&](std::size_t worker, const Outcome& outcome) {
-        CurvePoint& point = points_.at(at[worker]);
-        ++point.runs;
-        spent_ns_ += outcome.processor_ns;
-        if (outcome.failure && outcome.failure->fingerprint == failing_.failure->fingerprint) {
-          ++point.failed;
-        }
-        if (on_progress_) on_progress_(runs_);
-      });
-    }
+      if (on_progress_) on_progress_(seeds_);
+      return true;
+    });
   }
 
-  void begin(std::size_t worker, std::int64_t time) {
-    pool_.begin(worker, Job{.scenario = failing_.scenario,
-                            .seed = failing_.seed,
-                            .fixed = fixed_,
-                            .redraw = sim::Choices::Redraw{.from = {time}, .seed = ++runs_},
-                            .limits = limits_,
-                            .played = failing_.played});
-  }
-
-  WorkerPool& pool_;
+  OrderedRuns runs_;
   const Outcome& failing_;
   const CurveOptions& options_;
   const std::function<void(std::uint64_t)>& on_progress_;
-  std::int64_t spent_ns_ = 0;
   const sim::ChoicesByStream fixed_;
   const scenarios::RunLimits limits_;
   std::set<std::int64_t> times_;  // Where a point may be.
   std::map<std::int64_t, CurvePoint> points_;
-  std::uint64_t runs_ = 0;
+  std::uint64_t seeds_ = 0;
 };
 
 }  // namespace

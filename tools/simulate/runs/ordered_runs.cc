@@ -78,4 +78,17 @@ void OrderedRuns::show_progress() {
              rewrites ? "" : "\n");
 }
 
+std::vector<Outcome> run_all(WorkerPool& pool, const std::vector<Job>& jobs, std::string activity) {
+  OrderedRuns runs(pool);
+  runs.set_budget(INT64_MAX);
+  runs.set_activity(std::move(activity));
+  std::vector<Outcome> outcomes;
+  runs.run([&](std::size_t i) { return i < jobs.size() ? std::optional(jobs[i]) : std::nullopt; },
+           [&](std::size_t, Outcome outcome) {
+             outcomes.push_back(std::move(outcome));
+             return true;
+           });
+  return outcomes;
+}
+
 }  // namespace keelson::simulate

@@ -52,4 +52,7 @@ class OrderedRuns {
   std::chrono::steady_clock::time_point last_shown_ = std::chrono::steady_clock::now();
 };
 
+// Runs the jobs without a budget. REQUIRES: no worker is busy.
+std::vector<Outcome> run_all(WorkerPool& pool, const std::vector<Job>& jobs, std::string activity);
+
 }  // namespace keelson::simulate

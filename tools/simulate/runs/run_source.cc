@@ -46,14 +46,26 @@ Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed)
   TRY(auto repro, read_repro(what));
   TRY(const std::string limited, with_faults_flag(repro.scenario));
   if (limited != repro.scenario) {
-    return Error{ErrorCode::invalid_argument, what + " was recorded without --faults"};
+    return Error{ErrorCode::invalid_argument, what + " was recorded with other --faults"};
   }
   warn_of_other_inputs(what, repro);
-  return Job{.scenario = repro.scenario,
-             .seed = repro.seed,
-             .fixed = std::move(repro.choices),
-             .wants_choices = true,
-             .played = repro.played};
+  Job job = job_of_repro(repro);
+  job.wants_choices = true;
+  return job;
+}
+
+Job job_of_repro(const sim::Repro& repro) {
+  return {.scenario = repro.scenario,
+          .seed = repro.seed,
+          .fixed = repro.choices,
+          .played = repro.played};
+}
+
+Job job_like(const Outcome& run, sim::ChoicesByStream choices) {
+  return {.scenario = run.scenario,
+          .seed = run.seed,
+          .fixed = with_values(std::move(choices), run.values),
+          .played = run.played};
 }
 
 Outcome run_one(WorkerPool& pool, Job job) {

@@ -20,6 +20,10 @@ Result<sim::Repro> read_repro(const std::string& path);
 // choices. Errors: invalid_argument: no such scenario or file.
 Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed);
 
+Job job_of_repro(const sim::Repro& repro);
+// Returns the job of a run that differs from `run` only by having these choices.
+Job job_like(const Outcome& run, sim::ChoicesByStream choices);
+
 // Runs one job in a worker of the pool. REQUIRES: no worker is busy.
 Outcome run_one(WorkerPool& pool, Job job);
 

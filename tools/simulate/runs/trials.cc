@@ -11,7 +11,10 @@
 namespace keelson::simulate {
 
 WorkerTrials::WorkerTrials(OrderedRuns& runs, const Outcome& failing, OnFewerFaults on_fewer_faults)
-    : runs_(runs), failing_(failing), on_fewer_faults_(std::move(on_fewer_faults)) {
+    : runs_(runs),
+      failing_(failing),
+      smallest_(failing),
+      on_fewer_faults_(std::move(on_fewer_faults)) {
   note_progress(failing.choices);
 }
 
@@ -23,28 +26,57 @@ bool WorkerTrials::fails_as_demanded(const Outcome& outcome) const {
 std::optional<sim::Trials::Found> WorkerTrials::first_failing(const Candidates& candidate) {
   const auto job = [&](std::size_t number) -> std::optional<Job> {
     std::optional<sim::ChoicesByStream> choices = candidate(number);
-    return choices ? std::optional(job_for(*std::move(choices))) : std::nullopt;
+    return choices ? std::optional(job_for(smallest_, *std::move(choices))) : std::nullopt;
   };
   std::optional<Found> found;
   runs_.run(job, [&](std::size_t number, Outcome outcome) {
-    if (fails_as_demanded(outcome)) found = Found{number, std::move(outcome.choices)};
-    return !found;
+    if (!fails_as_demanded(outcome)) return true;
+    found = Found{number, outcome.choices};
+    smallest_ = std::move(outcome);
+    return false;
   });
   if (found) note_progress(found->choices);
   return found;
 }
 
-Job WorkerTrials::job_for(sim::ChoicesByStream choices) const {
-  // A run that was stuck before needs only a short limit to show it again.
-  constexpr std::int64_t kEventMs = 200;
-  const bool was_stuck = failing_.failure->oracle == "stuck";
-  return {.scenario = failing_.scenario,
-          .seed = failing_.seed,
-          .fixed = std::move(choices),
-          .limits = limits_beyond(failing_),
-          .times = was_stuck ? RunTimes{.event_ms = kEventMs} : times_beyond(failing_, 2'000),
-          .wants_choices = true,
-          .played = failing_.played};
+bool WorkerTrials::shrink_values() {
+  bool has_shrunk = false;
+  for (std::size_t value = 0; value < smallest_.values.size(); ++value) {
+    while (value < smallest_.values.size() && take_simpler(value)) has_shrunk = true;
+  }
+  return has_shrunk;
+}
+
+// Replaces a value by the first of its simpler forms that still fails.
+bool WorkerTrials::take_simpler(std::size_t value) {
+  Outcome wanted = smallest_;
+  std::vector<std::uint64_t>& path = wanted.values[value].path;
+  path.push_back(0);
+  const sim::ChoicesByStream choices = sim::by_stream(wanted.choices);
+  const auto job = [&](std::size_t position) {
+    path.back() = position;
+    return job_for(wanted, choices);
+  };
+  bool is_taken = false;
+  runs_.run(job, [&](std::size_t, Outcome outcome) {
+    if (outcome.failure && outcome.failure->oracle == "process") return true;
+    // A path ends early where its tree does.
+    if (value >= outcome.values.size() || outcome.values[value].path.size() < path.size()) {
+      return false;
+    }
+    is_taken = fails_as_demanded(outcome);
+    if (is_taken) smallest_ = std::move(outcome);
+    return !is_taken;
+  });
+  return is_taken;
+}
+
+Job WorkerTrials::job_for(const Outcome& like, sim::ChoicesByStream choices) const {
+  Job job = job_like(like, std::move(choices));
+  job.limits = limits_beyond(failing_);
+  job.times = failing_.failure->oracle == "stuck" ? kTimesIfStuck : times_beyond(failing_, 2'000);
+  job.wants_choices = true;
+  return job;
 }
 
 void WorkerTrials::note_progress(const std::vector<sim::DrawnChoice>& left) {

@@ -11,6 +11,9 @@
 
 namespace keelson::simulate {
 
+// A run that was stuck before needs only a short limit to show it again.
+inline constexpr RunTimes kTimesIfStuck = {.event_ms = 200};
+
 using OnFewerFaults = std::function<void(std::size_t faults, std::uint64_t runs)>;
 
 // A candidate fails as demanded if its failure has the oracle and the fingerprint of the failure
@@ -27,12 +30,19 @@ class WorkerTrials : public sim::Trials {
 
   bool fails_as_demanded(const Outcome& outcome) const;
 
+  // Shrinks what a property has generated. Returns whether any value has become simpler.
+  bool shrink_values();
+  // The last run that failed as demanded.
+  const Outcome& smallest() const { return smallest_; }
+
  private:
-  Job job_for(sim::ChoicesByStream choices) const;
+  bool take_simpler(std::size_t value);
+  Job job_for(const Outcome& like, sim::ChoicesByStream choices) const;
   void note_progress(const std::vector<sim::DrawnChoice>& left);
 
   OrderedRuns& runs_;
   const Outcome failing_;
+  Outcome smallest_;
   const OnFewerFaults on_fewer_faults_;
   std::size_t faults_left_ = 0;
 };

@@ -1,6 +1,8 @@
 // Tested by tests/tools/simulate/event_trace_test.cc.
 #include "tools/simulate/workers/event_trace.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <set>
@@ -67,6 +69,27 @@ void compare_choices(const EventTrace& a, const EventTrace& b, std::int64_t unti
 }
 
 }  // namespace
+
+EventRecorder::EventRecorder(scenarios::RunOptions& options) {
+  options.digest_log = &digests_;
+  options.detail = sim::Trace::Detail::all;
+  options.listener = [this](const sim::TraceEvent& event) {
+    texts_[event.number] = fmt::format(" {} {} {}: {}", event.at.ns, event.machine_name,
+                                       event.component, event.detail);
+  };
+}
+
+std::string EventRecorder::lines(const sim::Choices& choices, const Outcome& outcome) const {
+  std::string all;
+  for (std::size_t i = 0; i < digests_.size(); ++i) {
+    const auto text = texts_.find(i + 1);
+    all += fmt::format("event {:016x}{}\n", digests_[i], text == texts_.end() ? "" : text->second);
+  }
+  for (const auto& [stream, choice, at] : choices.history()) {
+    all += fmt::format("choice {} {} {} {}\n", at.ns, stream, choice.nth, choice.value);
+  }
+  return outcome.failure ? all + "failure " + outcome.failure->fingerprint + "\n" : all;
+}
 
 EventTrace parse_event_trace(const std::string& text) {
   EventTrace trace;

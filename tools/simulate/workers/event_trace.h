@@ -3,9 +3,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
+
+#include "scenarios/stage/run.h"
+#include "tools/simulate/workers/outcome.h"
 
 namespace keelson::simulate {
 
@@ -24,6 +28,18 @@ struct EventTrace {
   std::vector<Event> events;
   std::vector<Drawn> choices;  // By time.
   std::string failure;         // Empty: it held.
+};
+
+// Writes the lines that commands/events_command.cc describes.
+class EventRecorder {
+ public:
+  // The run's options refer to this object from now on.
+  explicit EventRecorder(scenarios::RunOptions& options);
+  std::string lines(const sim::Choices& choices, const Outcome& outcome) const;
+
+ private:
+  std::vector<std::uint64_t> digests_;
+  std::map<std::uint64_t, std::string> texts_;  // By the number of the event, from 1.
 };
 
 // Lines that it does not know are skipped.

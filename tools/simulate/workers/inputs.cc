@@ -68,12 +68,6 @@ void warn_of_other_inputs(const std::string& file, const sim::Repro& repro) {
              program_name(), file, lines);
 }
 
-void add_images_flag(cli::Command& program, std::string& folder) {
-  program.add("--images DIR", folder, "Folder or archive with the images of a Compose file")
-      .by_default("KEELSON_IMAGES, or `images` beside the file");
-  program.share_flags_with_commands();
-}
-
 Result<void> use_images(const std::string& folder) {
   if (folder.empty()) return {};
   if (access(folder.c_str(), R_OK) != 0) {

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "sim/shrinking/repro.h"
-#include "tools/command_line.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -15,8 +14,6 @@ InputDigests inputs_of(const std::string& scenario);
 // Prints a warning if the run was recorded with other inputs than its scenario has now.
 void warn_of_other_inputs(const std::string& file, const sim::Repro& repro);
 
-// Declares --images for the program and for the subcommands that are declared later.
-void add_images_flag(cli::Command& program, std::string& folder);
 // Hands the folder to the readers of scenario files, in this process and in its workers.
 Result<void> use_images(const std::string& folder);
 

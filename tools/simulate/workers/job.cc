@@ -10,6 +10,8 @@ namespace keelson::simulate {
 
 namespace json = boost::json;
 
+BOOST_DESCRIBE_STRUCT(TellingOrder, (), (repeat, page, trace, is_brief, shrunk, comparison))
+
 namespace {
 
 json::object to_object(const sim::ChoicesByStream& choices) {
@@ -53,6 +55,8 @@ std::string to_json_line(const Job& job) {
   if (!job.diagnoses.empty()) object["diagnoses"] = job.diagnoses;
   if (!job.played.empty()) object["played"] = json::value_from(job.played);
   if (job.wants_lines) object["wants_lines"] = true;
+  if (job.wants_events) object["wants_events"] = true;
+  if (job.telling) object["telling"] = json::value_from(*job.telling);
   if (job.fixed) object["fixed"] = to_object(*job.fixed);
   if (job.redraw) {
     object["redraw_from_ns"] = job.redraw->from.ns;
@@ -100,6 +104,10 @@ Result<Job> job_from_json(const std::string& line) {
     job.played = json::value_to<sim::Script>(*played);
   }
   job.wants_lines = object.contains("wants_lines");
+  job.wants_events = object.contains("wants_events");
+  if (const json::value* const telling = object.if_contains("telling")) {
+    job.telling = json::value_to<TellingOrder>(*telling);
+  }
   return job;
 }
 
@@ -107,7 +115,7 @@ sim::Choices choices_of(const Job& job) {
   CHECK(job.fixed || !job.redraw);
   if (job.redraw) return sim::Choices(*job.fixed, *job.redraw);
   if (job.fixed) return sim::Choices(*job.fixed);
-  const bool records = job.wants_choices || !job.repro_path.empty();
+  const bool records = job.wants_choices || job.wants_events || !job.repro_path.empty();
   return sim::Choices(job.seed,
                       records ? sim::Choices::Recording::on : sim::Choices::Recording::off);
 }

@@ -9,9 +9,20 @@
 #include "scenarios/stage/scenario.h"
 #include "sim/choices.h"
 #include "sim/shrinking/script.h"
+#include "tools/show/comparison.h"
 #include "tools/simulate/crashes/watchdog.h"
 
 namespace keelson::simulate {
+
+// What to tell people about a run (run_telling.h).
+struct TellingOrder {
+  std::string repeat = {};  // The command that repeats the run.
+  std::string page = {};    // These two are files to write, or empty.
+  std::string trace = {};
+  bool is_brief = false;    // The text has only the last events, and not the failure itself.
+  std::string shrunk = {};  // As in Repro.
+  show::Comparison comparison = {};
+};
 
 struct Job {
   std::string scenario;
@@ -27,8 +38,11 @@ struct Job {
   bool wants_faults = false;   // The outcome is to list the faults that struck.
   // If set, the outcome has only a diagnosis of the seed's failure with this fingerprint.
   std::string diagnoses = {};
-  sim::Script played = {};   // Unless it is empty, it replaces the storm of a scenario file.
-  bool wants_lines = false;  // The outcome is to have the trace, without system calls.
+  sim::Script played = {};    // Unless it is empty, it replaces the storm of a scenario file.
+  bool wants_lines = false;   // The outcome is to have the trace, without system calls.
+  bool wants_events = false;  // The outcome is to have all events, as event_trace.h reads them.
+  std::optional<TellingOrder> telling = {};
+  bool may_print = false;  // Otherwise, what a forked run prints is dropped.
 };
 
 // Without an end of line.

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <boost/describe/class.hpp>
+#include <boost/describe/enum.hpp>
 
 #include "scenarios/stage/scripted_run.h"
 #include "tools/show/comparison.h"
+#include "tools/show/needs.h"
 
 namespace keelson::sim {
 BOOST_DESCRIBE_STRUCT(Script, (), (lines, with, without))
@@ -19,4 +21,8 @@ BOOST_DESCRIBE_STRUCT(ScriptRecord, (), (drafts, bounds, refusal))
 
 namespace keelson::show {
 BOOST_DESCRIBE_STRUCT(TraceLine, (), (at, machine, text, is_log))
+BOOST_DESCRIBE_STRUCT(Comparison::Part, (), (title, at, lines))
+BOOST_DESCRIBE_STRUCT(Comparison, (), (heading, parts))
+BOOST_DESCRIBE_ENUM(Need::Kind, fault, condition, timing, input)
+BOOST_DESCRIBE_STRUCT(Need, (), (kind, name, text))
 }  // namespace keelson::show

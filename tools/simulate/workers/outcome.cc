@@ -10,6 +10,9 @@ namespace keelson::simulate {
 
 namespace json = boost::json;
 
+BOOST_DESCRIBE_STRUCT(GeneratedValue, (), (path, text))
+BOOST_DESCRIBE_STRUCT(Telling, (), (text, needs, error))
+
 namespace {
 
 using Counts = std::map<std::string, std::uint64_t>;
@@ -36,6 +39,18 @@ std::vector<sim::DrawnChoice> to_choices(const json::value& value) {
 
 }  // namespace
 
+sim::ChoicesByStream with_values(sim::ChoicesByStream choices,
+                                 const std::vector<GeneratedValue>& values) {
+  for (std::size_t number = 0; number < values.size(); ++number) {
+    for (const std::uint64_t position : values[number].path) {
+      std::vector<sim::Choice>& steps =
+          choices[std::string(kValueStreams) + std::to_string(number)];
+      steps.push_back({.nth = steps.size(), .value = position + 1});
+    }
+  }
+  return choices;
+}
+
 std::string to_json_line(const Outcome& outcome) {
   json::object object{{"scenario", outcome.scenario},     {"seed", outcome.seed},
                       {"digest", outcome.digest},         {"virtual_ns", outcome.virtual_ns},
@@ -51,6 +66,11 @@ std::string to_json_line(const Outcome& outcome) {
                       {"lines", json::value_from(outcome.lines)},
                       {"processor_ns", outcome.processor_ns},
                       {"command", findings_as_json(outcome.findings)},
+                      {"values", json::value_from(outcome.values)},
+                      {"discarded", outcome.discarded},
+                      {"skipped", outcome.skipped},
+                      {"event_lines", outcome.event_lines},
+                      {"telling", json::value_from(outcome.telling)},
                       {"is_last", outcome.is_last}};
   json::object faults;
   for (const auto& [kind, count] : outcome.faults) {
@@ -96,6 +116,13 @@ Result<Outcome> outcome_from_json(const std::string& line) {
     outcome.played = json::value_to<sim::Script>(object.at("played"));
     outcome.lines = json::value_to<std::vector<show::TraceLine>>(object.at("lines"));
     outcome.processor_ns = object.at("processor_ns").to_number<std::int64_t>();
+  }
+  if (const json::value* const telling = object.if_contains("telling")) {
+    outcome.telling = json::value_to<Telling>(*telling);
+    outcome.values = json::value_to<std::vector<GeneratedValue>>(object.at("values"));
+    outcome.discarded = json::value_to<std::string>(object.at("discarded"));
+    outcome.skipped = json::value_to<std::string>(object.at("skipped"));
+    outcome.event_lines = json::value_to<std::string>(object.at("event_lines"));
   }
   for (const auto& [kind, count] : object.at("faults").as_object()) {
     outcome.faults[std::string(kind)] = {

@@ -14,12 +14,26 @@
 #include "scenarios/stage/scripted_run.h"
 #include "sim/choices.h"
 #include "tools/show/comparison.h"
+#include "tools/show/needs.h"
 
 namespace keelson::simulate {
 
 struct FaultCount {
   std::uint64_t injected = 0;
   std::uint64_t effective = 0;
+};
+
+// A value that a property has generated. Its simpler forms are a tree, and a path names one of them
+// by the position that it takes at each level. The seed makes the tree.
+struct GeneratedValue {
+  std::vector<std::uint64_t> path = {};
+  std::string text = {};  // Indented lines. Only a run that is told has them.
+};
+
+struct Telling {
+  std::string text = {};
+  std::vector<show::Need> needs = {};
+  std::string error = {};  // Why a file was not written.
 };
 
 struct Outcome {
@@ -55,7 +69,19 @@ struct Outcome {
   sim::Script played = {};                           // It is that of the job.
   std::vector<show::TraceLine> lines = {};           // They are there if the job asked for them.
   std::int64_t processor_ns = 0;                     // It includes the time of the run's programs.
+  std::vector<GeneratedValue> values = {};
+  // A test may end a run without a verdict. At most one of these two then has the reason.
+  std::string discarded = {};
+  std::string skipped = {};
+  std::string event_lines = {};  // These two are there if the job asked for them.
+  Telling telling = {};
 };
+
+// Among fixed choices, the path of value N is the stream "rapidcheck/N". Its positions count from
+// 1, because a .repro file leaves out zeros.
+inline constexpr std::string_view kValueStreams = "rapidcheck/";
+sim::ChoicesByStream with_values(sim::ChoicesByStream choices,
+                                 const std::vector<GeneratedValue>& values);
 
 // Without an end of line.
 std::string to_json_line(const Outcome& outcome);

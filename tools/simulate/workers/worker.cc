@@ -1,11 +1,13 @@
 #include "tools/simulate/workers/worker.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <iostream>
 #include <utility>
@@ -16,17 +18,31 @@
 #include "core/runtime/unwinding.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/search.h"
+#include "sim/kernel/program.h"
 #include "sim/shrinking/repro.h"
+#include "sim/tripwire/system_calls.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/files.h"
 #include "tools/show/timeline.h"
 #include "tools/simulate/crashes/crashes.h"
+#include "tools/simulate/reports/world_evidence.h"
 #include "tools/simulate/runs/repro_location.h"
+#include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/event_trace.h"
 #include "tools/simulate/workers/free_memory.h"
 #include "tools/simulate/workers/inputs.h"
 #include "tools/simulate/workers/job.h"
+#include "tools/simulate/workers/run_telling.h"
 #include "tools/simulate/workers/struck_faults.h"
+
+// These are null in a program that runs no programs for Linux.
+namespace keelson::packaged {
+[[gnu::weak]] posix::Exit run(Env& env, sim::Machine& machine, const Program& program);
+}
+namespace keelson::posix {
+[[gnu::weak]] Result<std::map<std::string, std::string>> refused_calls(const std::string& path);
+}
 
 namespace keelson::simulate {
 
@@ -58,6 +74,7 @@ struct RunInProgress {
   const std::function<void(const Outcome&)>& on_end;
   const std::chrono::steady_clock::time_point start = std::chrono::steady_clock::now();
   sim::World* world = nullptr;
+  scenarios::Evidence::Counts evidence_of_world = {};
 
   std::int64_t wall_ns() const {
     return std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::steady_clock::now() -
@@ -65,33 +82,46 @@ struct RunInProgress {
         .count();
   }
 
-  void report(const Crash& crash) const {
+  // The scenarios of Keelson's own programs give their evidence themselves.
+  void count_evidence() {
+    evidence_of_world.clear();
+    if (world == nullptr || this_program().feels_conditions) return;
+    count_world_evidence(*world, evidence_of_world);
+  }
+
+  void report(const std::optional<Crash>& crash) {
     Outcome outcome{.scenario = std::string(scenario.name), .seed = seed, .failure = {}};
-    outcome.failure = Outcome::Failure{.oracle = crash.oracle,
-                                       .message = crash.message,
-                                       .fingerprint = crash.oracle + "/" + crash.kind,
-                                       .at_ns = choices.now().ns};
-    // The programs of a scenario file are processes of their own, so this crash is not theirs.
-    if (is_scenario_file(scenario.name) && crash.oracle != "stuck") {
-      outcome.failure->oracle = scenarios::kSimulatorFault;
+    outcome.virtual_ns = choices.now().ns;
+    const bool is_stuck = crash && crash->oracle == "stuck";
+    if (crash) {
+      outcome.failure = Outcome::Failure{.oracle = crash->oracle,
+                                         .message = crash->message,
+                                         .fingerprint = crash->oracle + "/" + crash->kind,
+                                         .at_ns = outcome.virtual_ns};
+      // The programs of a scenario file are processes of their own, so this crash is not theirs.
+      if (is_scenario_file(scenario.name) && !is_stuck) {
+        outcome.failure->oracle = scenarios::kSimulatorFault;
+      }
     }
-    outcome.virtual_ns = outcome.failure->at_ns;
     outcome.wall_ns = wall_ns();
     if (world != nullptr) {
       outcome.events = world->events().taken();
       // Where it was stuck depends on the real time.
-      if (crash.oracle != "stuck") outcome.digest = world->trace().digest();
+      if (!is_stuck) outcome.digest = world->trace().digest();
     }
     outcome.is_last = true;
+    if (const auto& forks = this_program().forks) forks->complete(outcome);
+    count_evidence();
+    outcome.counts.merge(evidence_of_world);
     on_end(with_printable_texts(std::move(outcome)));
   }
 };
 
-void report_failed_check(void* context, std::string_view expression, const char* file, int line) {
-  const sim::TripwireLifted lifted;
-  static_cast<const RunInProgress*>(context)->report(crash_of_check(expression, file, line));
-  // The run's fibers and objects are in an unknown state: nothing is unwound.
-  std::_Exit(1);
+// A process has one run at a time, and what ends it gets no argument that could carry it.
+RunInProgress* present_run = nullptr;
+
+void report_failed_check(void*, std::string_view expression, const char* file, int line) {
+  end_run(crash_of_check(expression, file, line));
 }
 
 Outcome to_outcome(const scenarios::Scenario& scenario, std::uint64_t seed,
@@ -144,12 +174,24 @@ scenarios::ScriptRecord with_printable_lines(scenarios::ScriptRecord record) {
 struct AnswerTo {
   const Job& job;
   const sim::Choices& choices;
+  const int descriptor;
+  std::optional<RunTelling> telling = {};
+  std::optional<EventRecorder> events = {};
   StruckFaults faults = {};
   std::vector<show::TraceLine> lines = {};
   const std::int64_t processor_ns_before = processor_ns_so_far();
   const bool is_of_file = is_scenario_file(job.scenario);
 
-  bool lists_faults() const { return (job.wants_faults || !job.repro_path.empty()) && is_of_file; }
+  void listen(scenarios::RunOptions& options) {
+    const bool lists_faults =
+        (job.wants_faults || !job.repro_path.empty()) && (is_of_file || this_program().forks);
+    if (lists_faults || job.wants_lines) {
+      options.listener = [this](const sim::TraceEvent& event) { hear(event); };
+    }
+    if (job.wants_lines) options.detail = sim::Trace::Detail::all;
+    if (job.wants_events) events.emplace(options);
+    if (job.telling) telling.emplace(*job.telling, options);
+  }
 
   void hear(const sim::TraceEvent& event) {
     if (!job.wants_lines) return faults.hear(event);
@@ -163,26 +205,43 @@ struct AnswerTo {
         {event.at.ns, std::string(event.machine_name), std::string(event.detail), is_printed});
   }
 
-  void give(Outcome outcome) const {
+  void give(Outcome outcome) {
     outcome.struck = faults.list(outcome.evidence);
     outcome.played = job.played;
     outcome.lines = lines;
     outcome.processor_ns = processor_ns_so_far() - processor_ns_before;
     if (!job.repro_path.empty()) write_repro(job.repro_path, outcome, choices);
     if (job.wants_choices) outcome.choices = choices.history();
+    if (events) outcome.event_lines = events->lines(choices, outcome);
+    if (telling) outcome.telling = telling->tell(outcome, choices);
     outcome.matched = choices.matched();
     // Only a new process gets back the memory that abandoned stacks have held.
     constexpr std::uint64_t kAbandonedStacksMax = 100;
     if (Unwinding::abandoned_stacks() > kAbandonedStacksMax) outcome.is_last = true;
-    std::cout << to_json_line(outcome) << "\n" << std::flush;
+    std::cout.flush();
+    std::fflush(nullptr);
+    write_to_pipe(descriptor, to_json_line(outcome) + "\n");
   }
 };
 
 using OnEnd = std::function<void(const Outcome&)>;
 
+// The simulated Linux makes real system calls while its world runs. Nothing else may.
+void watch_host_unless_used(scenarios::RunOptions& options) {
+  if (&packaged::run != nullptr || &posix::refused_calls != nullptr) return;
+  if (this_program().feels_conditions) return;  // Keelson's own programs must all judge alike.
+  sim::watch_system_calls();
+  if (!options.listener) return;
+  options.listener = [hear = options.listener](const sim::TraceEvent& event) {
+    const sim::TripwireLifted lifted;  // It may write a trace.
+    hear(event);
+  };
+}
+
 scenarios::RunResult run_guarded(RunInProgress& in_progress, sim::Choices& choices,
                                  scenarios::RunOptions options, const RunTimes& times) {
-  set_check_handler(report_failed_check, &in_progress);
+  present_run = &in_progress;
+  set_check_handler(report_failed_check, nullptr);
   scenarios::RunResult result;
   {
     const CrashReports reports([&](const Crash& crash) { in_progress.report(crash); });
@@ -190,13 +249,17 @@ scenarios::RunResult run_guarded(RunInProgress& in_progress, sim::Choices& choic
     watchdog.show_progress_of(in_progress.seed);
     options.on_world = [&, also = options.on_world](sim::World* world) {
       if (also) also(world);
+      if (world == nullptr) in_progress.count_evidence();
       in_progress.world = world;
       watchdog.watch(world);
     };
+    watch_host_unless_used(options);
     const sim::TripwireArmed armed;
     result = run_scenario(in_progress.scenario, choices, options);
   }
   set_check_handler(nullptr, nullptr);
+  present_run = nullptr;
+  result.counts.merge(in_progress.evidence_of_world);
   return result;
 }
 
@@ -247,25 +310,37 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
   return outcome;
 }
 
+void end_run(const std::optional<Crash>& crash) {
+  const sim::TripwireLifted lifted;
+  CHECK(present_run != nullptr);
+  for (const int timer : {SIGPROF, SIGALRM}) std::signal(timer, SIG_IGN);  // The watchdog's.
+  present_run->report(crash);
+  // The run's fibers and objects are in an unknown state: nothing is unwound.
+  std::_Exit(1);
+}
+
+void answer_job(const Job& job, int descriptor, StackPool* stacks) {
+  const scenarios::Scenario* const scenario = find_scenario(job.scenario);
+  CHECK(scenario != nullptr);
+  // A run that crashes this process must not have to read the inputs for its .repro file.
+  if (!job.repro_path.empty()) (void)inputs_of(job.scenario);
+  sim::Choices choices = choices_of(job);
+  AnswerTo answer{.job = job, .choices = choices, .descriptor = descriptor};
+  scenarios::RunOptions options{.stacks = stacks, .listener = {}, .limits = job.limits};
+  answer.listen(options);
+  const OnEnd give = [&answer](const Outcome& outcome) { answer.give(outcome); };
+  give(job.diagnoses.empty() ? run_seed(*scenario, job, choices, options, give, job.times)
+                             : diagnose(*scenario, job, give));
+}
+
 int run_worker() {
+  // What a scenario prints must not get among the answers.
+  const int answers = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+  CHECK(answers >= 0);
+  dup2(STDERR_FILENO, STDOUT_FILENO);
   StackPool stacks;
   for (std::string line; std::getline(std::cin, line);) {
-    const auto job = job_from_json(line);
-    CHECK(job.has_value());
-    const scenarios::Scenario* const scenario = find_scenario(job->scenario);
-    CHECK(scenario != nullptr);
-    // A run that crashes this process must not have to read the inputs for its .repro file.
-    if (!job->repro_path.empty()) (void)inputs_of(job->scenario);
-    sim::Choices choices = choices_of(*job);
-    AnswerTo answer{.job = *job, .choices = choices};
-    scenarios::RunOptions options{.stacks = &stacks, .listener = {}, .limits = job->limits};
-    if (answer.lists_faults() || job->wants_lines) {
-      options.listener = [&answer](const sim::TraceEvent& event) { answer.hear(event); };
-    }
-    if (job->wants_lines) options.detail = sim::Trace::Detail::all;
-    const OnEnd give = [&answer](const Outcome& outcome) { answer.give(outcome); };
-    give(job->diagnoses.empty() ? run_seed(*scenario, *job, choices, options, give, job->times)
-                                : diagnose(*scenario, *job, give));
+    answer_job(*job_from_json(line), answers, &stacks);
     give_back_free_memory();
   }
   return 0;
@@ -286,7 +361,7 @@ sim::Repro repro_of(const Outcome& outcome, sim::ChoicesByStream choices, const 
   if (!outcome.script.drafts.empty()) repro.script.lines = outcome.script.drafts.front();
   repro.faults = outcome.struck;
   if (is_scenario_file(outcome.scenario)) repro.rules = sim::kPresentRules;
-  repro.choices = std::move(choices);
+  repro.choices = with_values(std::move(choices), outcome.values);
   return repro;
 }
 

@@ -8,6 +8,7 @@
 #include "scenarios/stage/scenario.h"
 #include "sim/choices.h"
 #include "sim/shrinking/repro.h"
+#include "tools/simulate/crashes/crashes.h"
 #include "tools/simulate/crashes/watchdog.h"
 #include "tools/simulate/workers/job.h"
 #include "tools/simulate/workers/outcome.h"
@@ -23,6 +24,12 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
 // Makes the baseline run of a tested command, once in a process. run_seed() does that by itself.
 void run_baseline(const scenarios::Scenario& scenario, const Job& job,
                   const std::function<void(const Outcome&)>& on_end);
+
+// Reports the present run as it stands, and ends its process. Without a crash, the run has passed.
+[[noreturn]] void end_run(const std::optional<Crash>& crash);
+
+// Writes the job's outcome to the descriptor, as one line. `stacks` may be null.
+void answer_job(const Job& job, int descriptor, StackPool* stacks);
 
 // Reads jobs, a line each, and answers each with an outcome, until its input ends.
 int run_worker();

@@ -3,29 +3,30 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <cstdlib>
 #include <csignal>
+#include <iostream>
 
 #include "core/base/check.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {
 
 WorkerPool::WorkerPool(std::size_t size, std::string program)
-    : program_(std::move(program)), workers_(size) {
-  std::signal(SIGPIPE, SIG_IGN);  // A worker that died shows by the end of its output.
-  for (Worker& worker : workers_) spawn(worker);
-}
+    : program_(std::move(program)), workers_(size) {}
 
 WorkerPool::~WorkerPool() {
   for (Worker& worker : workers_) end(worker);
 }
 
 void WorkerPool::spawn(Worker& worker) {
+  std::signal(SIGPIPE, SIG_IGN);  // A worker that died shows by the end of its output.
   int input[2];
   int output[2];
   CHECK(pipe2(input, O_CLOEXEC) == 0);
@@ -40,15 +41,37 @@ void WorkerPool::spawn(Worker& worker) {
   close(output[1]);
   worker.to = input[1];
   worker.from = output[0];
-  worker.busy = false;
-  worker.received.clear();
+}
+
+void WorkerPool::fork_for_job(Worker& worker, const ForkedRuns& forks) {
+  std::cout.flush();  // The child would print it again.
+  std::fflush(nullptr);
+  int output[2];
+  CHECK(pipe2(output, O_CLOEXEC) == 0);
+  worker.pid = fork();
+  CHECK(worker.pid >= 0);
+  if (worker.pid == 0) {
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (!worker.job.may_print) {
+      const int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
+      dup2(nowhere, STDOUT_FILENO);
+      dup2(nowhere, STDERR_FILENO);
+    }
+    forks.prepare(worker.job);
+    answer_job(worker.job, output[1], nullptr);
+    std::_Exit(0);
+  }
+  close(output[1]);
+  worker.from = output[0];
 }
 
 void WorkerPool::end(Worker& worker) {
-  close(worker.to);
+  if (worker.pid < 0) return;
+  if (worker.to >= 0) close(worker.to);
   close(worker.from);
   if (worker.busy) kill(worker.pid, SIGKILL);
   waitpid(worker.pid, nullptr, 0);
+  worker = {};
 }
 
 void WorkerPool::begin(std::size_t index, Job job) {
@@ -56,22 +79,14 @@ void WorkerPool::begin(std::size_t index, Job job) {
   CHECK(!worker.busy);
   worker.job = std::move(job);
   worker.busy = true;
-  send(worker, to_json_line(worker.job) + "\n");
-}
-
-// A worker that cannot be written to has died, and wait() will find out.
-void WorkerPool::send(Worker& worker, const std::string& line) {
-  for (std::size_t sent = 0; sent < line.size();) {
-    const ssize_t count = write(worker.to, line.data() + sent, line.size() - sent);
-    if (count <= 0) return;
-    sent += static_cast<std::size_t>(count);
-  }
+  if (const auto& forks = this_program().forks) return fork_for_job(worker, *forks);
+  if (worker.pid < 0) spawn(worker);
+  // A worker that cannot be written to has died, and wait() will find out.
+  write_to_pipe(worker.to, to_json_line(worker.job) + "\n");
 }
 
 void WorkerPool::abandon(std::size_t index) {
-  Worker& worker = workers_.at(index);
-  end(worker);
-  spawn(worker);
+  end(workers_.at(index));
 }
 
 bool WorkerPool::wait(int timeout_ms,
@@ -97,21 +112,18 @@ void WorkerPool::read_from(std::size_t index,
   const ssize_t count = read(worker.from, chunk, sizeof chunk);
   if (count > 0) {
     worker.received.append(chunk, static_cast<std::size_t>(count));
-    const std::size_t end_of_line = worker.received.find('\n');
+    const std::size_t end_of_line = worker.received.find('\n', worker.received.size() - count);
     if (end_of_line == std::string::npos) return;
     auto outcome = outcome_from_json(worker.received.substr(0, end_of_line));
     worker.received.erase(0, end_of_line + 1);
     CHECK(outcome.has_value());
     worker.busy = false;
-    if (outcome->is_last) {
-      end(worker);
-      spawn(worker);
-    }
+    if (outcome->is_last) end(worker);
     done(index, *std::move(outcome));
     return;
   }
   int status = 0;
-  close(worker.to);
+  if (worker.to >= 0) close(worker.to);
   close(worker.from);
   waitpid(worker.pid, &status, 0);
   Outcome died{.scenario = worker.job.scenario, .seed = worker.job.seed, .failure = {}};
@@ -122,7 +134,7 @@ void WorkerPool::read_from(std::size_t index,
                                   .message = "the run ended its process: " + how,
                                   .fingerprint = "process/" + how,
                                   .at_ns = 0};
-  spawn(worker);
+  worker = {};
   done(index, std::move(died));
 }
 

@@ -15,6 +15,8 @@
 
 namespace keelson::simulate {
 
+struct ForkedRuns;
+
 class WorkerPool {
  public:
   // `program` is the keelson-sim to run; by default this one.
@@ -39,15 +41,15 @@ class WorkerPool {
 
  private:
   struct Worker {
-    pid_t pid = -1;
-    int to = -1;    // Its standard input.
-    int from = -1;  // Its standard output.
+    pid_t pid = -1;  // A process begins with its first job.
+    int to = -1;     // Its standard input.
+    int from = -1;   // Its standard output.
     bool busy = false;
     Job job;
     std::string received;
   };
 
-  void send(Worker& worker, const std::string& line);
+  void fork_for_job(Worker& worker, const ForkedRuns& forks);
   void spawn(Worker& worker);
   void end(Worker& worker);
   void read_from(std::size_t index, const std::function<void(std::size_t, Outcome)>& done);

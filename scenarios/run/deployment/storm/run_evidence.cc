@@ -16,12 +16,6 @@ namespace {
 constexpr std::pair<std::string_view, std::string_view> kPromisesOfCounts[] = {
     {"operations checked", "history"}, {"watch events checked", "revisions"}};
 
-bool had_effect(const scenarios::FaultRow& row, const sim::FaultLedger& ledger) {
-  return row.effects[0].empty() || std::ranges::any_of(row.effects, [&](std::string_view kind) {
-           return ledger.counts().contains(kind) && ledger.counts().at(kind).effective > 0;
-         });
-}
-
 }  // namespace
 
 void complete_evidence(scenarios::RunContext& context, const System& system,
@@ -39,7 +33,7 @@ void complete_evidence(scenarios::RunContext& context, const System& system,
     if (!system.has_fault(fault)) continue;
     // A condition lasts for the whole run, and counts once.
     const std::uint64_t count = is_condition(fault) ? 1 : tried[fault];
-    evidence.faults[fault] = had_effect(row, context.world.ledger()) ? count : 0;
+    evidence.faults[fault] = row.had_effect(context.world.ledger()) ? count : 0;
   }
   for (const std::string& fault : system.occasional_faults) {
     if (tried[fault] > 0) evidence.faults[fault] = tried[fault];

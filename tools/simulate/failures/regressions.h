@@ -12,7 +12,7 @@
 namespace keelson::simulate {
 
 struct Regression {
-  std::string file;      // Its path, or why it cannot be run.
+  std::string file;  // Its path, or why it cannot be run.
   std::string scenario;
   std::uint64_t listed = 0;   // Choices in the file,
   std::uint64_t matched = 0;  // and those that the run asked for.
@@ -32,6 +32,10 @@ struct Regression {
   bool is_stale() const { return !staleness().empty(); }
   std::uint64_t match_percent() const { return listed == 0 ? 100 : 100 * matched / listed; }
 };
+
+// Returns "held", or what is wrong.
+std::string verdict(const Regression& regression);
+bool is_well(const Regression& regression);
 
 struct SearchSettings {
   // Each file gets this much processor time. Without it, the defaults of regressions.cc apply.

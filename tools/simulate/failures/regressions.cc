@@ -1,5 +1,5 @@
 // Tested by tests/tools/test_verdicts.py and test_lasting_failures.py.
-#include "tools/simulate/gate/regressions.h"
+#include "tools/simulate/failures/regressions.h"
 
 #include <fmt/format.h>
 #include <strings.h>
@@ -59,7 +59,7 @@ std::vector<std::string> missed_sites(const sim::Repro& repro, const Outcome& ou
 }
 
 std::int64_t search_budget_of(const sim::Repro& repro, const SearchSettings& settings) {
-  if (repro.fingerprint.empty()) return 0;
+  if (repro.fingerprint.empty() && !this_program().forks) return 0;
   if (is_scenario_file(repro.scenario)) return settings.budget_ms.value_or(kSearchMs);
   const std::vector<std::string>& named = settings.scenarios;
   if (!named.empty() && std::ranges::count(named, repro.scenario) == 0) return 0;
@@ -91,6 +91,7 @@ Result<void> store_anew(OrderedRuns& runs, Job job, const sim::Repro& stored,
   regression.failure = outcome.failure;
   regression.is_deterministic = outcome.failure.has_value();
   if (!outcome.failure) return {};
+  TRY(files::prepare_directory(folder));
   regression.new_file = fmt::format("{}/{}.repro", folder, file_stem(job.scenario, job.seed));
   sim::Repro found = repro_of(outcome, sim::by_stream(outcome.choices), regression.new_file);
   const bool is_it = likeness_to(stored, outcome) != scenarios::Likeness::different;
@@ -114,13 +115,17 @@ class RegressionRuns {
     TRY(const sim::Repro repro, read_repro(file));
     TRY(Job job, find_run(file, std::nullopt));
     job.wants_faults = true;
+    job.may_print = true;
     const Outcome outcome = run_one(pool_, job);
+    job.may_print = false;
     Regression regression{.file = file,
                           .scenario = job.scenario,
                           .matched = outcome.matched,
                           .failure = outcome.failure,
                           .is_deterministic = outcome.digest == run_one(other_, job).digest};
-    for (const auto& [stream, choices] : repro.choices) regression.listed += choices.size();
+    for (const auto& [stream, choices] : repro.choices) {
+      if (!stream.starts_with(kValueStreams)) regression.listed += choices.size();
+    }
     if (likeness_to(repro, outcome) != scenarios::Likeness::different) {
       regression.answer = "still there: the stored run fails as it did";
     }
@@ -171,6 +176,20 @@ std::string Regression::staleness() const {
   }
   if (2 * matched >= listed) return "";
   return fmt::format("the run asked for {} of its {} choices", matched, listed);
+}
+
+std::string verdict(const Regression& regression) {
+  if (regression.failure) {
+    return fmt::format("BROKEN by '{}': {}", regression.failure->oracle,
+                       regression.failure->message);
+  }
+  if (!regression.is_deterministic) return "NOT DETERMINISTIC";
+  if (regression.is_stale()) return "STALE: " + regression.staleness();
+  return regression.is_accepted ? "met an accepted failure" : "held";
+}
+
+bool is_well(const Regression& regression) {
+  return !regression.failure && regression.is_deterministic && !regression.is_stale();
 }
 
 Result<Regression> run_regression(const std::string& file, const SearchSettings& settings) {

@@ -1,0 +1,105 @@
+// Tested by tests/tools/gtest/test_macros.py.
+#include "tools/gtest/test_scenario.h"
+
+#include <fmt/format.h>
+#include <rapidcheck.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <exception>
+
+#include "core/runtime/unwinding.h"
+#include "sim/hindsight.h"
+#include "tools/gtest/generated_values.h"
+#include "tools/simulate/reports/world_evidence.h"
+#include "tools/simulate/workers/worker.h"
+
+namespace keelson::gtest {
+
+namespace {
+
+// A fork has only one run, and the handlers below get no argument that could carry it.
+struct {
+  const simulate::Job* job = nullptr;
+  scenarios::RunContext* context = nullptr;
+  std::optional<GeneratedValues> values;
+  std::string discarded;
+  std::string skipped;
+} forked;
+
+[[noreturn]] void on_terminate() {
+  if (std::current_exception() == nullptr) std::abort();
+  using Thrown = rc::detail::CaseResult;
+  std::optional<simulate::Crash> crash;
+  try {
+    throw;
+  } catch (const Thrown& thrown) {
+    const std::string& text = thrown.description;
+    if (thrown.type == Thrown::Type::Failure)
+      crash = {"assertion", text.substr(0, text.find('\n')), text};
+    if (thrown.type == Thrown::Type::Discard) forked.discarded = "a precondition: " + text;
+  } catch (const rc::GenerationFailure& thrown) {
+    forked.discarded = fmt::format("a generator: {}", thrown.what());
+  } catch (...) {
+    crash = simulate::crash_of_exception();
+    crash->kind = abi::__cxa_current_exception_type()->name();
+  }
+  simulate::end_run(crash);
+}
+
+void prepare_fork(const simulate::Job& job) {
+  forked.job = &job;
+  std::set_terminate(on_terminate);
+}
+
+// An exception of the body goes to on_terminate(), like one of a machine.
+[[gnu::noinline]] void run_body(const SimulatedTest& test,
+                                scenarios::RunContext& context) noexcept {
+  forked.context = &context;
+  forked.values.emplace(*forked.job);
+  test.body(context);
+  if (context.world.options().hindsight->is_void()) return;  // run_scenario() tries again.
+  // The machines are not unwound, because they may refer to the body's variables, which are gone.
+  simulate::end_run(std::nullopt);
+}
+
+void complete_outcome(simulate::Outcome& outcome) {
+  if (!forked.values) return;
+  sim::FaultLedger& ledger = forked.context->world.ledger();
+  outcome.values = forked.values->list(ledger.plans().machines);
+  // No nemesis may have got the generated plan. The test may also have applied it by itself.
+  const bool is_calm = ledger.counts().size() == ledger.counts().count("clock.origin");
+  const bool has_machines = !forked.context->world.machines().empty();
+  if (forked.values->has_faults() && has_machines && ledger.plans().machines.empty()) {
+    outcome.counts[simulate::kStartedPlans] = is_calm ? 0 : 1;
+  }
+  // After context.fail() the world stands still, so a later failure is only a consequence.
+  if (const auto& first = forked.context->report.failure()) {
+    outcome.failure = {first->oracle, first->message, first->fingerprint, first->at.ns};
+    return;
+  }
+  outcome.discarded = forked.discarded;
+  outcome.skipped = forked.skipped;
+}
+
+}  // namespace
+
+simulate::ThisProgram program_of(const SimulatedTest& test) {
+  const auto run = [&test](scenarios::RunContext& context) { run_body(test, context); };
+  return {.called_as = program_invocation_name,
+          .scenarios = {{.name = test.name, .promise = {}, .must_reach = {}, .run = run}},
+          .forks = simulate::ForkedRuns{prepare_fork, complete_outcome}};
+}
+
+void fail_run(const char* file, int line, const char* message) {
+  if (Unwinding::is_dying()) return;
+  const std::string place = file == nullptr ? "unknown file" : fmt::format("{}:{}", file, line);
+  simulate::end_run(simulate::Crash{"assertion", place, fmt::format("{}:\n{}", place, message)});
+}
+
+void skip_run(const char* message) {
+  forked.skipped = *message == 0 ? "the test has skipped itself" : message;
+  simulate::end_run(std::nullopt);
+}
+
+}  // namespace keelson::gtest

@@ -1,0 +1,21 @@
+// Notices a scenario in C++ that has set something up in vain: a machine that never ran, or a plan
+// that never struck. The evidence is among a run's counts, so it adds up over seeds and shards.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/world.h"
+#include "tools/simulate/reports/summary.h"
+
+namespace keelson::simulate {
+
+inline constexpr const char* kStartedPlans = "plans that started";
+
+// Call it at the end of a run.
+void count_world_evidence(sim::World& world, scenarios::Evidence::Counts& counts);
+
+// Returns a sentence for each thing that was in vain in all runs.
+std::vector<std::string> missing_world_evidence(const Summary& summary);
+
+}  // namespace keelson::simulate
