@@ -30,17 +30,27 @@ int number_of(std::string_view text) {
   return number;
 }
 
+// A number has eight digits, which may arrive in pieces.
+std::optional<int> receive_number(Connection& connection, Deadline deadline) {
+  std::string text;
+  for (char part[8]; text.size() < sizeof part;) {
+    const auto size = connection.read(part, deadline);
+    if (!size || *size == 0) return std::nullopt;
+    text.append(part, *size);
+  }
+  return number_of(text);
+}
+
 void keep_largest(Env& env, bool syncs) {
   const auto file = env.disk.open("largest", OpenMode::create, Deadline::never());
   if (syncs) (void)env.disk.sync_directory("", Deadline::never());
   const auto listener = env.network.listen("box:1");
   char text[16];
   while (const auto connection = (*listener)->accept(Deadline::never())) {
-    const auto asked = (*connection)->read(text, Deadline::never());
+    const auto asked = receive_number(**connection, Deadline::never());
     if (!asked) continue;
-    const int number = number_of({text, *asked});
     const auto had = (*file)->pread(text, 0, Deadline::never());
-    const int largest = std::max(number, number_of({text, had ? *had : 0}));
+    const int largest = std::max(*asked, number_of({text, had ? *had : 0}));
     (void)(*file)->pwrite(fmt::format("{:08}", largest), 0, Deadline::never());
     if (syncs) (void)(*file)->sync(Deadline::never());
     (void)(*connection)->write(fmt::format("{:08}", largest), Deadline::never());
@@ -64,15 +74,13 @@ Played play(const FaultPlan& plan, const std::vector<Request<int>>& requests, bo
         env.scheduler.sleep_until(began + request.at);
         const Deadline deadline = Deadline::in(env.clock, 100ms);
         const auto connection = env.network.connect("box:1", deadline);
-        char text[16];
         if (!connection || !(*connection)->write(fmt::format("{:08}", request.operation), deadline))
           continue;
-        const auto size = (*connection)->read(text, deadline);
-        if (!size || *size == 0) continue;
+        const auto answer = receive_number(**connection, deadline);
+        if (!answer) continue;
         ++played.answers;
-        const int answer = number_of({text, *size});
-        if (answer < largest) context.fail("box", "it forgot the largest number");
-        largest = std::max(largest, answer);
+        if (*answer < largest) context.fail("box", "it forgot the largest number");
+        largest = std::max(largest, *answer);
       }
     });
     Nemesis nemesis(context.world, {.nodes = {&box}}, plan);
