@@ -64,7 +64,7 @@ def test_the_manuals_snippets_fit_the_schema(schema):
         assert errors(schema, MACHINE + text if text.startswith("[machine.") else text) == [], text
 
 
-@pytest.mark.parametrize("text", ["[storm]\nlenght = '1s'", "[storm]\nlength = '1 s'", "[storm]\nfaults = ['crush']",
+@pytest.mark.parametrize("text", ["[storm]\nlenght = '1s'", "[storm]\nlength = '1 week'", "[storm]\nfaults = ['crush']",
                                   "[[machine]]\nprogram = '/bin/true'", MACHINE + "count = 0",
                                   MACHINE + "restart = 'no'"])
 def test_the_schema_refuses_mistakes(schema, text):
