@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
 #include <vector>
 
 namespace keelson::recovery {
@@ -95,6 +96,57 @@ TEST(MapRepairTest, AnyEarlierMapLeadsToTheGroupThatHasTheRows) {
       EXPECT_EQ(map.group_of("k"), move->is_switched ? move->target : move->source);
     }
   }
+}
+
+HasRows rows_at_k_in(const std::set<std::uint64_t>& ids) {
+  return [ids](GroupId id, const kv::KeyRange& range) -> Result<bool> {
+    return ids.contains(id.value) && range.contains("kk");
+  };
+}
+
+TEST(MapRepairTest, ASwitchedMoveStaysSwitched) {
+  const Moment switched = history({2})[5];
+  EXPECT_EQ(repair_map(switched.map, switched.groups, {})->group_of("k"), GroupId(2));
+}
+
+TEST(MapRepairTest, TheRowsTellWhichOfTwoLostGroupsGotAShard) {
+  const std::vector<Moment> moments = history({2});
+  auto groups = moments.back().groups;
+  groups[GroupId(2)].is_lost = groups[GroupId(3)].is_lost = true;
+  ASSERT_TRUE(groups[GroupId(3)].ownership.begin_to_receive(9, {"m", ""}));
+  EXPECT_EQ(repair_map(moments[0].map, groups, rows_at_k_in({2}))->group_of("kk"), GroupId(2));
+}
+
+// g1 has lost its record of the move to g2, and the shard is on its way to g3.
+TEST(MapRepairTest, AMoveGoesOnFromTheHealthyRowsAndNotFromALostGroupsOldOnes) {
+  const std::vector<Moment> moments = history({2, 3});
+  auto groups = moments[kStepsOfAMove + 2].groups;
+  groups[GroupId(1)] = {.is_lost = true};
+  EXPECT_EQ(repair_map(moments[0].map, groups, rows_at_k_in({1, 2}))->group_of("kk"), GroupId(2));
+}
+
+// Only a lost group is made to agree with the map. A healthy one could not fence the range again.
+TEST(MapRepairTest, AMoveNeverGoesOnFromAHealthyGroupThatHasGivenTheRangeAway) {
+  const std::vector<Moment> moments = history({0, 2, 3, 1, 0, 1});
+  auto groups = moments[5 * kStepsOfAMove + 2].groups;
+  groups[GroupId(0)] = {moments[2 * kStepsOfAMove].groups.at(GroupId(0)).ownership, true};
+  const kv::ShardMap& known = moments[4 * kStepsOfAMove].map;
+  EXPECT_EQ(repair_map(known, groups, rows_at_k_in({}))->group_of("k"), GroupId(0));
+}
+
+TEST(MapRepairTest, AShardThatLeftALostGroupInPartsIsCutWhereTheRowsAre) {
+  std::map<GroupId, GroupEvidence> groups{{GroupId(0), {.is_lost = true}}};
+  for (const std::uint64_t id : {1, 2}) {
+    kv::Ownership& ownership = groups[GroupId(id)].ownership;
+    ASSERT_TRUE(ownership.begin_to_receive(id, {"b", "c"}) && ownership.own(id));
+  }
+  const std::map<Bytes, GroupId> rows{{"a", GroupId(0)}, {"b", GroupId(1)}, {"bb", GroupId(1)},
+                                      {"c", GroupId(2)}, {"d", GroupId(1)}, {"e", GroupId(0)}};
+  const auto map = repair_map({}, groups, [&](GroupId id, const kv::KeyRange& range) {
+    return Result<bool>(std::ranges::any_of(
+        rows, [&](const auto& row) { return row.second == id && range.contains(row.first); }));
+  });
+  for (const auto& [key, id] : rows) EXPECT_EQ(map->group_of(key), id) << key;
 }
 
 TEST(MapRepairTest, AResetGroupServesExactlyItsShardsWhateverItMissed) {
