@@ -42,6 +42,11 @@ bool has_lost_vote(const raft::Member& member, Incarnation incarnation) {
   return member.regains_vote || (member.is_voter && member.incarnation != incarnation);
 }
 
+// A node keeps the state of a group until it is told of its removal, whatever its own log says.
+bool has_state_of(const raft::RaftNode& raft, GroupId id) {
+  return raft.has_group(id) && raft.last_applied(id).value > 0 && !raft.core(id).needs_snapshot();
+}
+
 }  // namespace
 
 Readiness::Readiness(Env& env, const NodeConfig& config, Incarnation incarnation,
@@ -157,7 +162,8 @@ std::map<NodeId, std::vector<GroupId>> Readiness::questions() {
     if (leader && (is_member || !group.is_confirmed)) asked[*leader].push_back(id);
     // Nobody tells a node that was removed while it was away, and a learner does not even notice
     // that its leader is gone. So the other nodes are asked in turn.
-    if (is_member && (!leader || !raft_.core(id).configuration().is_voter(config_.node_id))) {
+    if ((is_member || has_state_of(raft_, id)) &&
+        (!leader || !raft_.core(id).configuration().is_voter(config_.node_id))) {
       const NodeId other = others[round_ % others.size()];
       if (other != leader) asked[other].push_back(id);
     }
@@ -212,7 +218,8 @@ void Readiness::take(const Standing& standing) {
   } else if (now >= group.due_since + patience_) {
     group.is_confirmed = false;
   }
-  if (standing.is_member || coordinator_.client().is_outside(id)) return;
+  if (standing.is_member) return;
+  if (coordinator_.client().is_outside(id) && !has_state_of(raft_, id)) return;
   if (standing.term >= raft_.core(id).current_term()) {
     raft_.note_removal(id, standing.configuration);
   }

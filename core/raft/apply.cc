@@ -30,6 +30,9 @@ void RaftNode::apply_loop() {
     to_apply_.pop_front();
     if (const auto* const chunk = std::get_if<ReceivedChunk>(&work.what)) {
       SnapshotReceiver(*this, *work.group, *chunk).take_chunk();
+      CHECK(work.group->chunks_queued > 0);
+      --work.group->chunks_queued;
+      wake(*work.group);
     } else if (const auto* const epoch = std::get_if<BeginEpoch>(&work.what)) {
       begin_epoch(*work.group, *epoch);
     } else if (std::holds_alternative<CommitLog>(work.what)) {
@@ -125,6 +128,7 @@ void RaftNode::end_with_damaged_state(const Error& error) {
 
 // The group goes on without this node, which frees the space for others.
 void RaftNode::remove_state(Group& group) {
+  CHECK(group.core.needs_snapshot());
   env_.log.event("raft", fmt::format("{}: does not belong to it any more: its data is removed",
                                      to_string(group.id)));
   while (true) {

@@ -47,9 +47,10 @@ const Configuration& Raft::committed_configuration() const {
   return uncommitted == configurations_.begin() ? base_configuration_ : *(uncommitted - 1);
 }
 
-// After a restart the log may have configurations beyond what is known to be committed: an earlier
-// one says nothing about whether this node belongs to the group today.
+// A leader sends only to its members. So a follower whose latest configuration lacks it has not yet
+// got as far as its admission.
 bool Raft::is_removed() const {
+  if (role_ == Role::follower && leader_) return false;
   const Configuration& latest = configuration();
   const bool is_committed = latest.index.value > 0 && latest.index <= commit_index_;
   return is_removed_ || (is_committed && latest.find(options_.id) == nullptr);
@@ -65,11 +66,13 @@ void Raft::note_removal(LogIndex committed, Instant now) {
   after_input(now);
 }
 
+// The log alone is no reason to delete anything: it may end before this node's admission.
+//
 // Entries after the commit index stay. The group may have committed them with this node's help, and
 // a member that lags may still ask this node for its vote: without them it would grant that (§5.4).
-bool Raft::forget_if_removed() {
-  if (role_ != Role::follower || needs_snapshot_ || !is_removed()) return false;
-  if (is_replaced() && !is_removed_) return false;  // A recovery may need this replica.
+bool Raft::forget_if_removed(std::size_t chunks_queued) {
+  if (!is_removed_ || needs_snapshot_) return false;
+  if (chunks_queued > 0) return false;
   if (handed_out_index_ == LogIndex() || handed_out_index_ < commit_index_) return false;
   SOMETIMES(marks_, "raft: log of a group forgotten after a removal");
   compact(handed_out_index_);
@@ -135,6 +138,9 @@ void Raft::note_configuration(const Entry& entry) {
   CHECK(decoded.has_value());  // Checked where it was received, and by its checksum on disk.
   CHECK(entry.index > configuration().index);
   decoded->index = entry.index;  // Those of version 2 do not say.
+  // A leader appends a configuration only when the one before is committed. A restart takes the
+  // commit index back, and this keeps committed_configuration() from going back any further.
+  commit_index_ = std::max(commit_index_, configuration().index);
   configurations_.push_back(*std::move(decoded));
 }
 

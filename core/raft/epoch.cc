@@ -36,6 +36,15 @@ bool Raft::is_replaced() const {
   return epoch_of(log_.last_term()) < epoch_of(persistent_.current_term);
 }
 
+bool Raft::is_sealed() const {
+  return is_replaced() && promises_are_durable();
+}
+
+bool Raft::may_begin_epoch(Epoch epoch, LogIndex applied) const {
+  const bool has_applied_all = needs_snapshot_ || applied == log_.last_index();
+  return epoch_of(persistent_.current_term) == epoch && is_sealed() && has_applied_all;
+}
+
 bool Raft::must_ignore(const Message& message) const {
   const Epoch epoch = epoch_of(term_of(message));
   if (epoch == Epoch()) return false;
@@ -102,7 +111,7 @@ Result<void> RaftNode::seal(GroupId id, Deadline deadline) {
 
 // The applier does this, so that a snapshot of the old leader is installed before, or never.
 void RaftNode::commit_log(Group& group) {
-  if (!group.core.is_replaced() || !group.core.promises_are_durable()) return;
+  if (!group.core.is_sealed()) return;
   group.core.commit_whole_log(env_.clock.now());
   wake(group);
 }
@@ -133,11 +142,7 @@ Result<void> RaftNode::refound(GroupId id, Epoch epoch, std::map<NodeId, Member>
 void RaftNode::begin_epoch(Group& group, const BeginEpoch& work) {
   Raft& core = group.core;
   const Term term = work.entries.front().entry.term;
-  const bool has_applied_all = core.needs_snapshot() || group.last_applied == core.last_log_index();
-  if (epoch_of(core.current_term()) != epoch_of(term) || !core.is_replaced() ||
-      !core.promises_are_durable() || !has_applied_all) {
-    return;
-  }
+  if (!core.may_begin_epoch(epoch_of(term), group.last_applied)) return;
   const auto until_there_is_space = [this](const auto& step) {
     for (auto done = step(); !done; done = step()) {
       if (done.error().code != ErrorCode::no_space) end_with_damaged_state(done.error());

@@ -25,6 +25,7 @@ void Raft::check_invariants() {
   CHECK(handed_out_.current_term <= term);
 
   // Who is what.
+  CHECK(!is_removed_ || (role_ == Role::follower && !leader_));
   const bool votes_for_itself = persistent_.voted_for == options_.id;
   switch (role_) {
     case Role::follower:

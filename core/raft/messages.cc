@@ -65,7 +65,8 @@ constexpr auto wire_form(Of<AppendEntriesReply>) {
   return std::tuple(field(1, &Reply::term), field(2, &Reply::success),
                     field(3, &Reply::match_index), field(4, &Reply::match_term),
                     field(5, &Reply::round), field(6, &Reply::needs_snapshot),
-                    field(7, &Reply::unknown_kind), field(8, &Reply::is_reluctant));
+                    field(7, &Reply::unknown_kind), field(8, &Reply::is_reluctant),
+                    field(9, &Reply::log_start));
 }
 constexpr auto wire_form(Of<InstallSnapshot>) {
   using Install = InstallSnapshot;

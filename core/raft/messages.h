@@ -70,6 +70,9 @@ struct AppendEntriesReply {
   bool unknown_kind = false;
   // The follower cannot write for long, and should not be handed the lead.
   bool is_reluctant = false;
+  // With success and needs_snapshot: the start of the follower's log. It was committed, and a
+  // snapshot must reach it.
+  LogIndex log_start = {};
   bool operator==(const AppendEntriesReply&) const = default;
 };
 

@@ -109,14 +109,16 @@ std::optional<NodeId> promoted_by(const ConfigurationChange& change) {
 }  // namespace
 
 bool RaftNode::has_caught_up(const Group& group, NodeId id) const {
-  const auto match_indexes = group.core.match_indexes();
-  const auto match = match_indexes.find(id);
-  if (match == match_indexes.end() || match->second.value == 0) return false;
-  if (match->second.value + kLagMax >= group.core.last_log_index().value) return true;
+  const Progress* const progress = group.core.progress_of(id);
+  // A snapshot may take long, however few entries the member lacks.
+  if (progress == nullptr || progress->state() == Progress::State::snapshotting) return false;
+  const LogIndex copied = progress->copied_index();
+  if (copied == LogIndex()) return false;
+  if (copied.value + kLagMax >= group.core.last_log_index().value) return true;
   const auto pace = group.learner_paces.find(id);
   if (pace == group.learner_paces.end()) return false;
   const auto& reached = pace->second.reached;
-  return reached && match->second >= reached->index &&
+  return reached && copied >= reached->index &&
          env_.clock.now() - reached->at < group.options.election_timeout / 2;
 }
 

@@ -50,6 +50,10 @@ class Progress {
   bool is_reluctant() const { return is_reluctant_; }
   void note_reluctance(bool is_reluctant) { is_reluctant_ = is_reluctant; }
 
+  // Returns match_index(), or 0 while the follower says that it has lost its state.
+  LogIndex copied_index() const { return has_state_ ? match_index_ : LogIndex(); }
+  void note_state(bool has_state) { has_state_ = has_state; }
+
   // One heartbeat interval has passed. Two without any answer while entries are under way stop the
   // stream. The link may only be slow, so those entries are sent again only after a refusal.
   void interval_passed();
@@ -100,6 +104,7 @@ class Progress {
   int intervals_unanswered_ = 0;
   bool heartbeat_due_ = false;
   bool is_reluctant_ = false;
+  bool has_state_ = true;
 };
 
 }  // namespace keelson::raft

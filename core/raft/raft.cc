@@ -184,7 +184,7 @@ std::map<NodeId, LogIndex> Raft::match_indexes() const {
   std::map<NodeId, LogIndex> indexes;
   if (role_ != Role::leader) return indexes;
   indexes[options_.id] = log_.stable_index();
-  for (const auto& [peer, progress] : progress_) indexes[peer] = progress.match_index();
+  for (const auto& [peer, progress] : progress_) indexes[peer] = progress.copied_index();
   return indexes;
 }
 
@@ -250,6 +250,7 @@ void Raft::become_follower(Term term, Instant now) {
   leader_.reset();
   votes_.clear();
   if (role_ == Role::leader) {
+    is_removed_ = is_removed();  // Only a leader knows that its log is not behind.
     fail_reads();
     progress_.clear();
     sent_rounds_.clear();

@@ -180,8 +180,12 @@ class Raft {
   void enter_epoch(Epoch epoch, Instant now);
   // True if a recovery has ended the epoch of this node's log.
   bool is_replaced() const;
-  // Treats every entry as committed. REQUIRES: is_replaced(), promises_are_durable().
+  // True if it is replaced, and a restart would find that.
+  bool is_sealed() const;
+  // Treats every entry as committed. REQUIRES: is_sealed().
   void commit_whole_log(Instant now);
+  // True if it is sealed for this very epoch, and its state, if it has one, includes the whole log.
+  bool may_begin_epoch(Epoch epoch, LogIndex applied) const;
   // Restarts the log after this durable state, the first of a later epoch.
   void begin_epoch(const StateLabel& label, Instant now);
   // True if a restart would find the current term and vote.
@@ -223,8 +227,8 @@ class Raft {
   const Configuration& configuration() const;
   // The latest that this node knows to be committed.
   const Configuration& committed_configuration() const;
-  // This node does not belong to the group any more: a voter has told it so, and no leader has sent
-  // it the log since; or it has seen that committed. It does not stand for election.
+  // This node does not belong to the group any more: a peer has told it so, or its log says so, and
+  // no leader is sending it the log. It does not stand for election.
   bool is_removed() const;
   // Takes the news that the committed configuration of this index lacks this node. A removed
   // learner never asks for votes, so no voter would tell it.
@@ -232,9 +236,11 @@ class Raft {
   bool needs_snapshot() const { return needs_snapshot_; }
   // Forgets the log of a group that this node was removed from, as soon as all of it that is known
   // to be committed was handed out, and says so once. The state is to be removed then: if the group
-  // takes this node in again, only a snapshot can bring it back.
-  bool forget_if_removed();
-  // For the admin console: what the leader knows of each member; empty on others.
+  // takes this node in again, only a snapshot can bring it back. It waits while the caller has
+  // queued chunks of a snapshot, because the removal would run after them and delete that snapshot.
+  bool forget_if_removed(std::size_t chunks_queued = 0);
+  // How far each member is a copy of the group, as the leader knows it; empty on others. A member
+  // without its state has 0, whatever its log holds.
   std::map<NodeId, LogIndex> match_indexes() const;
   // Returns null unless this node leads and the peer is another member.
   const Progress* progress_of(NodeId peer) const;

@@ -19,18 +19,6 @@ constexpr std::size_t kProposalsMax = 4096;
 constexpr std::size_t kProposalsBytesMax = 64 << 20;
 constexpr std::uint64_t kReservedMost = 16 << 20;
 
-// A replica without its state must not count as a copy of new writes, so it takes no entries. The
-// exception is a new leader that has to commit before it has a snapshot which this log continues.
-bool must_wait_for_snapshot(const Raft& core, const AppendEntries& request) {
-  return core.needs_snapshot() && request.leader_commit >= core.log_start().index;
-}
-
-AppendEntries without_entries(AppendEntries request) {
-  request.entries.clear();
-  request.cut_at_unknown_kind = true;
-  return request;
-}
-
 }  // namespace
 
 RaftNode::RaftNode(Env& env, const RaftNodeOptions& options, Persistence& persistence,
@@ -162,7 +150,7 @@ void RaftNode::attend(Group& group) {
   const bool may_apply = to_apply_bytes_ < kToApplyBytesMax;
   if (group.core.has_ready(may_apply)) carry_out(group, group.core.take_ready_in_place(may_apply));
   const LogIndex log_start = group.core.log_start().index;
-  if (group.core.forget_if_removed()) {
+  if (group.core.forget_if_removed(group.chunks_queued)) {
     if (group.core.log_start().index > log_start) {
       persistence_.compact(group.id, group.core.log_start());
     }
@@ -274,6 +262,7 @@ void RaftNode::finish_writes(std::vector<PendingWrite> writes) {
     write.group->core.persisted(write.write, env_.clock.now());
     write.group->stable_changed.notify_all();
     for (ReceivedChunk& chunk : write.chunks) {
+      ++write.group->chunks_queued;
       to_apply_.push_back({write.group, std::move(chunk)});
       to_apply_changed_.notify_one();
     }
@@ -400,12 +389,10 @@ void RaftNode::receive(NodeId from, Incarnation incarnation, GroupId group_id,
   }
   const LogIndex committed = group.core.commit_index();
   const auto* const appended = std::get_if<AppendEntriesReply>(&message);
-  const bool is_refusal = appended != nullptr && !appended->success;
+  const bool is_refusal = appended != nullptr && !appended->success && !appended->needs_snapshot;
   const LogIndex matched = is_refusal ? group.core.match_indexes()[from] : LogIndex();
   const auto* const append = std::get_if<AppendEntries>(&message);
-  if (append != nullptr && must_wait_for_snapshot(group.core, *append)) {
-    group.core.step(from, without_entries(*append), env_.clock.now());
-  } else if (append != nullptr && disk_is_full_ && !append->entries.empty()) {
+  if (append != nullptr && disk_is_full_ && !append->entries.empty()) {
     group.core.step(from, what_has_room(*append), env_.clock.now());
   } else {
     group.core.step(from, message, env_.clock.now());

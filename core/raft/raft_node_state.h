@@ -77,6 +77,7 @@ struct RaftNode::Group {
   Raft core;
   std::unique_ptr<ReplicaObserver> observer;  // Is null outside tests.
   bool is_awake = false;
+  std::size_t chunks_queued = 0;  // Chunks of snapshots that the applier has not finished with.
   Instant deadline = Deadline::never().at;  // Its place in RaftNode::deadlines_.
 
   // Callers that wait, each on its own stack.

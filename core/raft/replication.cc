@@ -26,8 +26,12 @@ void Raft::on_append_entries(NodeId from, const AppendEntries& request, Instant 
   if (!log_.contains(request.prev_log_index, request.prev_log_term)) {
     return refuse_append(from, request);
   }
-  append_after_conflicts(request.entries);
-  const LogIndex last_new(request.prev_log_index.value + request.entries.size());
+  // A replica without its state must not count as a copy of new entries, so it takes none.
+  LogIndex last_new = request.prev_log_index;
+  if (!needs_snapshot_) {
+    append_after_conflicts(request.entries);
+    last_new.value += request.entries.size();
+  }
   // AppendEntries 5: "If leaderCommit > commitIndex, set commitIndex = min(leaderCommit, index of
   // last new entry)". What is behind the last new entry may still be another leader's.
   commit_index_ = std::max(commit_index_, std::min(request.leader_commit, last_new));
@@ -76,6 +80,7 @@ void Raft::refuse_append(NodeId to, const AppendEntries& request) {
 // the log." Without a conflict nothing is deleted: the message may be old, and shorter than what
 // was acknowledged since.
 void Raft::append_after_conflicts(const std::vector<Entry>& entries) {
+  CHECK(role_ == Role::follower);
   for (const Entry& entry : entries) {
     CHECK(entry.term <= persistent_.current_term);
     if (log_.contains(entry.index, entry.term)) continue;
@@ -100,8 +105,9 @@ void Raft::accept_append(NodeId to, LogIndex match, const AppendEntries& request
                                   .match_term = Term(0),
                                   .round = heard_round_,
                                   .needs_snapshot = needs_snapshot_,
-                                  .unknown_kind = request.cut_at_unknown_kind,
-                                  .is_reluctant = is_reluctant_};
+                                  .unknown_kind = request.cut_at_unknown_kind || needs_snapshot_,
+                                  .is_reluctant = is_reluctant_,
+                                  .log_start = needs_snapshot_ ? log_.start().index : LogIndex()};
   if (match <= log_.stable_index()) return reply(to, answer);
   promises_.push_back({to, answer});
 }
@@ -167,7 +173,11 @@ void Raft::on_append_entries_reply(NodeId from, const AppendEntriesReply& answer
   Progress& progress = found->second;
   progress.answered(answer.round);
   progress.note_reluctance(answer.is_reluctant);
+  progress.note_state(!answer.needs_snapshot);
   if (answer.needs_snapshot) snapshots_wanted_.insert(from);
+  // After a restart this leader may know of fewer commits than the snapshot must have, and may be
+  // unable to commit anything until the follower has that snapshot.
+  commit_index_ = std::max(commit_index_, std::min(answer.log_start, log_.last_index()));
   if (answer.success) {
     note_match(from, answer.match_index, now);
     if (answer.unknown_kind) {

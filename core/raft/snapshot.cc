@@ -87,8 +87,8 @@ void Raft::snapshot_installed(const ReceivedChunk& received, const StateLabel& l
     configurations_.erase(configurations_.begin());
   }
   base_configuration_ = label.configuration;
-  // What was handed out beyond it will be applied after it, unless nothing could be.
-  handed_out_index_ = needs_snapshot_ ? last.index : std::max(handed_out_index_, last.index);
+  // What was handed out beyond it will be applied after it.
+  handed_out_index_ = std::max(handed_out_index_, last.index);
   needs_snapshot_ = false;
   commit_index_ = std::max(commit_index_, last.index);
   SOMETIMES(marks_, "raft: snapshot installed");
@@ -124,6 +124,7 @@ void Raft::on_install_snapshot_reply(NodeId from, const InstallSnapshotReply& an
   const auto found = progress_.find(from);
   if (found == progress_.end() || answer.round > round_) return;
   found->second.answered(answer.round);
+  if (answer.installed) found->second.note_state(true);
   // It was committed here, hence is durable there.
   if (answer.installed && answer.id.index <= commit_index_) note_match(from, answer.id.index, now);
   confirm_rounds(now);

@@ -48,7 +48,8 @@ void Log::append_state(Bytes& out, WriteId newest) const {
 
 void Progress::append_state(Bytes& out) const {
   out += static_cast<char>(static_cast<int>(state_) | (probe_inflight_ ? 4 : 0) |
-                           (heartbeat_due_ ? 8 : 0) | (is_reluctant_ ? 16 : 0));
+                           (heartbeat_due_ ? 8 : 0) | (is_reluctant_ ? 16 : 0) |
+                           (has_state_ ? 0 : 32));
   append_packed(out, next_index_, match_index_, echoed_round_,
                 static_cast<std::uint32_t>(intervals_unanswered_), inflight_.size());
   for (const Inflight& inflight : inflight_) append_packed(out, inflight.last, inflight.bytes);

@@ -43,7 +43,7 @@ std::optional<NodeId> Raft::most_caught_up() const {
   std::optional<NodeId> best;
   const auto merit = [this](NodeId id) {
     const Progress& progress = progress_.at(id);
-    return std::tuple(!progress.is_reluctant(), progress.match_index(), progress.echoed_round());
+    return std::tuple(!progress.is_reluctant(), progress.copied_index(), progress.echoed_round());
   };
   for (const auto& [id, progress] : progress_) {
     if (may_take_over(id) && (!best || merit(id) > merit(*best))) best = id;
@@ -54,7 +54,7 @@ std::optional<NodeId> Raft::most_caught_up() const {
 // Called again with each heartbeat: what was sent may be lost.
 void Raft::tell_target_if_caught_up() {
   if (!transfer_) return;
-  if (progress_.at(transfer_->target).match_index() < log_.last_index()) return;
+  if (progress_.at(transfer_->target).copied_index() < log_.last_index()) return;
   if (!sent_timeout_now_) SOMETIMES(marks_, "raft: transfer's target caught up");
   sent_timeout_now_ = true;
   send(transfer_->target, TimeoutNow{persistent_.current_term});

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "core/recovery/messages.h"
@@ -21,13 +22,14 @@ Epochs::Epochs(Env& env, NodeId self, std::set<NodeId> peers, raft::RaftNode& ra
       fibers_(env.scheduler) {}
 
 void Epochs::start(Duration election_timeout) {
-  bool has_restarted = false;
+  raft::Term newest;
   for (const GroupId group : raft_.groups()) {
     const raft::Term term = raft_.core(group).current_term();
-    has_restarted = has_restarted || term != raft::Term();
+    newest = std::max(newest, term);
     if (raft::epoch_of(term) != raft::Epoch()) epochs_[group] = raft::epoch_of(term);
   }
-  if (has_restarted) unheard_ = peers();
+  if (newest == raft::Term()) return;  // It starts for the first time.
+  unheard_ = peers();
   if (unheard_.empty()) return;
   fibers_.spawn("wait for all peers", [this, election_timeout] {
     env_.scheduler.sleep_for(election_timeout);

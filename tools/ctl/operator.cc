@@ -46,8 +46,8 @@ std::string what_it_waits_for(const GroupView& group, const ChangeOptions& chang
   const MemberView* const member = group.find(change.node);
   if (member == nullptr || has_caught_up(group, *member)) return {};
   if (member->match_index == 0) {
-    return fmt::format("{} has not connected yet: is it running, with --peers that name the "
-                       "others?", change.node);
+    return fmt::format("{} has not connected yet, or waits for its snapshot: is it running, with "
+                       "--peers that name the others?", change.node);
   }
   return fmt::format("{} is {} entries behind", change.node,
                      group.last_log_index - member->match_index);
@@ -279,7 +279,8 @@ int Operator::wait_until_caught_up(const std::string& group, const std::string& 
     }
     if (member != nullptr) {
       progress(member->match_index == 0
-                   ? fmt::format("{}: {} has not connected yet", group, node)
+                   ? fmt::format("{}: {} has not connected yet, or waits for its snapshot", group,
+                                 node)
                    : fmt::format("{}: {} is {} entries behind", group, node,
                                  view->last_log_index - member->match_index));
     }

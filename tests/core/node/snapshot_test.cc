@@ -120,9 +120,9 @@ TEST_F(SnapshotTest, ANodeWhoseStateIsGoneIsGivenItByAPeer) {
   expect_installed(victim);
 }
 
-// A new leader has yet to apply the end of its log, and cannot while nothing is committed: its
-// first snapshot ends before the log of the node without a state begins.
-TEST_F(SnapshotTest, AnOlderSnapshotThanTheLogNeedsIsSoonFollowedByANewerOne) {
+// A new leader has yet to apply the end of its log, and can commit nothing. The node without a
+// state tells it how far the snapshot must reach.
+TEST_F(SnapshotTest, ANewLeadersSnapshotReachesTheLogOfANodeWithoutItsState) {
   write(20);
   for (std::size_t number = 1; number <= 3; ++number) compact(number);
   write(20);
@@ -145,7 +145,7 @@ TEST_F(SnapshotTest, AnOlderSnapshotThanTheLogNeedsIsSoonFollowedByANewerOne) {
   third.resume();
   disk.unstick();
   expect_agreement(1s);
-  EXPECT_EQ(nodes_.cluster().node(nodes_.leader())->raft().snapshot_counts().sent, 2u);
+  EXPECT_EQ(nodes_.cluster().node(nodes_.leader())->raft().snapshot_counts().sent, 1u);
   expect_installed(victim);
 }
 

@@ -341,12 +341,17 @@ TEST_F(ConfigurationTest, ANodeThatWasToldSoStandsNoMoreUntilALeaderSendsItTheLo
   EXPECT_NE(raft().next_deadline(), Deadline::never().at);
 }
 
-TEST_F(ConfigurationTest, ANodeForgetsTheGroupWhenItsRemovalIsCommitted) {
+TEST_F(ConfigurationTest, ANodeForgetsTheGroupOnlyWhenItIsToldOfItsRemoval) {
   start(3, {1});
   EXPECT_FALSE(raft().forget_if_removed());
   step(kN2, append_configuration(2, 1, 1, configuration_of({kN2, kN3})));
   EXPECT_FALSE(raft().forget_if_removed());  // Another leader may undo it.
   step(kN2, append_of(2, 2, 2, {}, 2));
+  EXPECT_FALSE(raft().is_removed()) << "a leader sends only to members, so it was added again";
+  EXPECT_FALSE(raft().forget_if_removed());
+  pass(options_.election_timeout);
+  raft().note_removal(LogIndex(2), now_);
+  EXPECT_FALSE(raft().forget_if_removed(1)) << "a chunk of a snapshot is queued";
   EXPECT_TRUE(raft().forget_if_removed());
   EXPECT_FALSE(raft().forget_if_removed());
   EXPECT_TRUE(raft().is_removed() && raft().needs_snapshot());
@@ -389,6 +394,14 @@ TEST_F(ConfigurationTest, ANodeWhoseLogHasALaterConfigurationThanTheVoterMayHave
   step(kN2, RequestVoteReply{.term = Term(2), .vote_granted = false, .pre_vote = true,
                              .removed_by = LogIndex(1)});
   EXPECT_EQ(raft().role(), Role::pre_candidate);
+}
+
+TEST_F(ConfigurationTest, AfterARestartEveryConfigurationButTheLastIsKnownToBeCommitted) {
+  start(3, {1});
+  step(kN2, append_configuration(2, 1, 1, configuration_of({kN1, kN2})));
+  step(kN2, append_configuration(2, 2, 2, configuration_of({kN2})));
+  restart(3);
+  EXPECT_EQ(raft().committed_configuration().index, LogIndex(2));
 }
 
 // Dissertation §4.2.2, Figure 4.6. n1 took itself out and lost its lead before n2 heard of it: n2

@@ -213,6 +213,37 @@ TEST_F(SnapshotTest, ALeaderIsToldThatAFollowerLostItsState) {
   EXPECT_TRUE(node_->snapshots_wanted.contains(kN3));
 }
 
+TEST_F(SnapshotTest, ANodeWithoutItsStateTakesNoEntriesAndSaysWhatWasCommitted) {
+  start_after({LogIndex(5), Term(2)}, {}, {}, 2);
+  for (const std::uint64_t leader_commit : {0, 5, 6}) {
+    step(kN2, append_of(3, 5, 2, {3}, leader_commit));
+    EXPECT_EQ(raft().last_log_index(), LogIndex(5));
+    EXPECT_TRUE(last_to<AppendEntriesReply>(kN2).unknown_kind) << "the leader must stop sending";
+    EXPECT_EQ(last_to<AppendEntriesReply>(kN2).log_start, LogIndex(5));
+  }
+}
+
+TEST_F(SnapshotTest, ANewLeaderAppliesWhatItsSnapshotMustReach) {
+  start(2, {1, 1});
+  make_leader();
+  AppendEntriesReply answer{Term(2), true, LogIndex(2), Term(0), last_round_, true, true};
+  answer.log_start = LogIndex(2);
+  step(kN2, answer);
+  EXPECT_EQ(applied_indexes(), (std::vector<std::uint64_t>{1, 2}));
+}
+
+TEST_F(SnapshotTest, AFollowerWithoutItsStateIsNoCopyAndIsNotAskedToLead) {
+  start(3);
+  make_established_leader();
+  acknowledge(kN3);
+  step(kN2, AppendEntriesReply{Term(1), true, LogIndex(1), Term(0), last_round_, true});
+  step(kN2, InstallSnapshotReply{Term(1), {7, LogIndex(1), Term(1)}, 1, false, last_round_});
+  EXPECT_EQ(raft().match_indexes().at(kN2), LogIndex(0));
+  EXPECT_EQ(raft().transfer_leadership(std::nullopt, now_), kN3);
+  step(kN2, InstallSnapshotReply{Term(1), {7, LogIndex(1), Term(1)}, 2, true, last_round_});
+  EXPECT_EQ(raft().match_indexes().at(kN2), LogIndex(1));
+}
+
 TEST_F(SnapshotTest, EntriesFromBeforeTheLogsStartAreTakenForKnown) {
   start_after({LogIndex(5), Term(2)}, {2}, {LogIndex(5), Term(2)}, 2);
   step(kN2, append_of(2, 3, 1, {2, 2, 2, 2}, 6));
