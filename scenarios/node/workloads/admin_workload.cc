@@ -257,10 +257,12 @@ bool AdminWorkload::look_at_all(Client& client) {
   return ended_are_refused(client) && look_at_audit(client);
 }
 
+// The client hangs up on some of its own requests, so a next call goes on where this one stopped.
 bool AdminWorkload::ended_are_refused(Client& client) {
   for (std::size_t node = 1; node <= cluster_.size(); ++node) {
     if (!cluster_.machine(node).is_running()) continue;
-    for (const Ended& ended : ended_) {
+    for (std::size_t& next = refused_[node]; next < ended_.size(); ++next) {
+      const Ended ended = ended_[next];
       client.chance.begin_item();
       // A write, as a read is answered while nobody can say whether the session is over.
       const AdminSending sending = client.protocol.send(node, harmless_write(), ended.session);

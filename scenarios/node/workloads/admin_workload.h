@@ -63,6 +63,7 @@ class AdminWorkload : public StagedWorkload<AdminClient> {
   std::map<std::uint32_t, AdminSession> adas_;  // By client, and so are the next.
   std::map<std::uint32_t, AdminSession> carls_;
   std::vector<Ended> ended_;
+  std::map<std::size_t, std::size_t> refused_;  // By node: how many of ended_ it has refused.
   std::uint64_t next_value_ = 1;
   std::uint64_t buckets_ = 0;
   bool carl_is_full_ = true;
