@@ -205,6 +205,12 @@ bool QuorumChecks::could_decide(GroupId id, const std::set<NodeId>& nodes) const
   return false;
 }
 
+bool QuorumChecks::would_elect(GroupId id, NodeId candidate, const std::set<NodeId>& votes) const {
+  const auto member = members_.find({candidate, id});
+  if (founders_.members.empty() || member == members_.end()) return false;
+  return is_quorum(in_force(groups_.at(id), member->second), votes);
+}
+
 std::set<NodeId> QuorumChecks::holders_of(GroupId id, const raft::Entry& entry) const {
   std::set<NodeId> holders;
   const Group& group = groups_.at(id);

@@ -55,6 +55,9 @@ class QuorumChecks {
   // Whether these nodes are a quorum of some configuration that the group has had.
   bool could_decide(GroupId group, const std::set<NodeId>& nodes) const;
 
+  // Whether these votes would elect the candidate, by the configuration in its durable log.
+  bool would_elect(GroupId group, NodeId candidate, const std::set<NodeId>& votes) const;
+
   // For the proof that it still looks.
   struct Seen {
     std::uint64_t elections = 0;

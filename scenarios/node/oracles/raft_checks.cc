@@ -231,18 +231,43 @@ void RaftChecks::on_durable_start(NodeId node, GroupId id, const raft::LogStart&
   member.durable_start = start;
 }
 
+std::pair<raft::Term, raft::LogIndex> RaftChecks::Member::durable_end() const {
+  return {durable_terms.empty() ? durable_start.term : durable_terms.back(), durable_last()};
+}
+
+bool RaftChecks::Member::holds(const raft::LogStart& entry) const {
+  if (entry.index <= durable_start.index) return true;
+  return entry.index <= durable_last() &&
+         durable_terms[entry.index.value - durable_start.index.value - 1] == entry.term;
+}
+
 bool RaftChecks::is_held_by_quorum(GroupId id, const raft::LogStart& last) const {
   std::set<NodeId> holders;
   for (const auto& [key, member] : members_) {
-    if (key.second != id) continue;
-    if (last.index <= member.durable_start.index) {
-      holders.insert(key.first);
-    } else if (last.index <= member.durable_last()) {
-      const std::uint64_t position = last.index.value - member.durable_start.index.value - 1;
-      if (member.durable_terms[position] == last.term) holders.insert(key.first);
-    }
+    if (key.second == id && member.holds(last)) holders.insert(key.first);
   }
   return quorums_.could_decide(id, holders);
+}
+
+// Asks what would happen if all nodes lost power now. A node that has had two disks gives no vote
+// here, because the candidate's configuration may name the other one.
+void RaftChecks::check_who_could_win(GroupId id, const raft::Entry& entry, sim::TrueTime now) {
+  for (const auto& [key, candidate] : members_) {
+    if (key.second != id || candidate.holds({entry.index, entry.term})) continue;
+    std::set<NodeId> votes;
+    for (const auto& [other, voter] : members_) {
+      if (other.second != id || wiped_.contains(other.first)) continue;
+      if (voter.durable_end() <= candidate.durable_end()) votes.insert(other.first);
+    }
+    if (!quorums_.would_elect(id, key.first, votes)) continue;
+    const auto [last_term, last_index] = candidate.durable_end();
+    report_.fail("safe commit", "a node without the entry could win",
+                 fmt::format("{} of {} is committed, but {} lacks it and could win an election: "
+                             "its log ends with {}",
+                             entry_name(entry.index, entry.term), to_string(id),
+                             to_string(key.first), entry_name(last_index, last_term)),
+                 now);
+  }
 }
 
 // Only what is committed may be forgotten, and only what is applied can be in a state.
@@ -293,6 +318,7 @@ void RaftChecks::on_applied(NodeId node, GroupId id, const raft::Entry& entry,
   if (!known) {
     known = Applied{term, hash, node, group.highest_leader_term};
     quorums_.on_first_applied(id, entry, now);
+    check_who_could_win(id, entry, now);
     return;
   }
   if (known->term != term || known->hash != hash) {
@@ -347,6 +373,7 @@ void RaftChecks::on_restart(NodeId node) {
 
 void RaftChecks::on_wiped(NodeId node) {
   quorums_.on_wiped(node);
+  wiped_.insert(node);
   for (auto& [key, member] : members_) {
     if (key.first == node) member = {};
   }

@@ -13,6 +13,7 @@
 //   monotonic term         what a node has made durable never goes back to an older term
 //   log matching           one index and term, one entry and one predecessor, wherever it is seen
 //   leader completeness    a leader's log holds what was applied before its term
+//   safe commit            when an entry is first applied, no node that lacks it could be elected
 //   state machine safety   no two nodes apply different entries at an index, none skips one
 //   compaction             what a log forgets, and what a snapshot stands for, was applied
 //   equal digests          no two nodes' states differ after the same index
@@ -169,6 +170,9 @@ class RaftChecks {
     raft::LogIndex durable_last() const {
       return raft::LogIndex(durable_start.index.value + durable_terms.size());
     }
+    // Orders logs as elections do (§5.4.1).
+    std::pair<raft::Term, raft::LogIndex> durable_end() const;
+    bool holds(const raft::LogStart& entry) const;
   };
 
   void note_leader(Group& group, NodeId from, GroupId id, raft::Term term, sim::TrueTime now);
@@ -185,6 +189,7 @@ class RaftChecks {
                   std::optional<std::uint64_t> hash, std::optional<raft::Term> previous_term,
                   sim::TrueTime now);
   bool is_held_by_quorum(GroupId group, const raft::LogStart& last) const;
+  void check_who_could_win(GroupId group, const raft::Entry& entry, sim::TrueTime now);
   void check_was_applied(NodeId node, GroupId group, const raft::LogStart& last, const char* what,
                          sim::TrueTime now);
   void check_leader_has(const Group& group, GroupId id, NodeId leader, raft::Term leader_term,
@@ -195,6 +200,7 @@ class RaftChecks {
   bool sees_disks_ = false;
   std::map<GroupId, Group> groups_;
   std::map<std::pair<NodeId, GroupId>, Member> members_;
+  std::set<NodeId> wiped_;
   Seen seen_;
 };
 

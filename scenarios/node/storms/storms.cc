@@ -121,6 +121,7 @@ void figure_eight(RunContext& context) {
   profile.may_be_calm = false;
   run_storm(context, {.nodes = 3,
                       .groups = 1,
+                      .safety_span = seconds(10),
                       .profile = profile,
                       .leases = false,
                       .probes = false,

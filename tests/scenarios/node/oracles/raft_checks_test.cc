@@ -57,6 +57,20 @@ class RaftChecksTest : public testing::Test {
   TrueTime now_{1'000'000};
 };
 
+TEST_F(RaftChecksTest, AnEntryOnAMajorityIsNotSafeWhileALogOfALaterTermCouldWin) {
+  checks_.set_founders({.index = {}, .members = {{kN1, {}}, {kN2, {}}, {kN3, {}}}, .outgoing = {}});
+  for (const NodeId node : {kN1, kN2, kN3}) durable(node, entry(1, 1));
+  for (const NodeId node : {kN1, kN2}) durable(node, entry(2, 1));
+  apply(kN1, entry(1, 1));
+  apply(kN1, entry(2, 1));
+  EXPECT_EQ(fingerprint(), "held");
+  for (const NodeId node : {kN1, kN2}) durable(node, entry(3, 1));
+  durable(kN3, entry(2, 1));
+  durable(kN3, entry(3, 2));
+  apply(kN1, entry(3, 1));
+  EXPECT_EQ(fingerprint(), "safe commit/a node without the entry could win");
+}
+
 TEST_F(RaftChecksTest, AnOrdinaryRunHolds) {
   checks_.expect_durable_evidence();
   for (const NodeId node : {kN1, kN2, kN3}) durable_state(node, 2, kN1);
