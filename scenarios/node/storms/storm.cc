@@ -43,7 +43,7 @@ Storm::Storm(RunContext& context, StormOptions options)
       raft_checks_(context.report), stamp_check_(context.report), shard_checks_(context.report) {
   draw_operations();
   cluster_ = std::make_unique<Cluster>(context_.world, config_, this, options_.joiners);
-  model_ = std::make_unique<ModelCheck>(context_, *cluster_);
+  if (options_.has_model) model_ = std::make_unique<ModelCheck>(context_, *cluster_);
   narrator_ = std::make_unique<ClusterNarrator>(*cluster_);
   narration_.emplace(context_, *narrator_);
   for (std::size_t i = 0; i < cluster_->size(); ++i) {

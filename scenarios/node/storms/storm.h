@@ -78,6 +78,7 @@ struct StormOptions {
   bool places_groups = false;
   std::optional<std::size_t> dies_after_storm = {};  // A node's position; for places_groups.
   bool model_sees_probes = true;  // Otherwise only ProbeClaim checks what the clients are told.
+  bool has_model = true;          // Otherwise the model does not see the replicas either.
 };
 
 // More clients than those of S3 objects, and how to say that they got nowhere.
