@@ -7,6 +7,8 @@ import tests.support  # noqa: F401  (It makes Debian's packages importable.)
 import z3
 from z3 import And, If, Implies, Not, Or  # noqa: F401
 
+Formula = z3.ExprRef
+
 # z3 counts its own steps, so the host's load cannot change an outcome.
 STEPS_MAX = 500_000
 # A search that has gone astray seldom recovers, so z3 starts again with another seed.

@@ -8,8 +8,9 @@ Each step returns its guards and the next state. Any step may happen whenever it
     n  the replica that acts     t  a term      p  a probe; probes are numbered as they arrive, from 1
     m  a node                    r  a round     q  a set of replicas       c  a configuration
 
-A guard whose name begins with `assumed_` is none that a replica could test. Raft's rules for changes of members make
-it true. proof_test.py proves these guards for fixed members, and every storm checks them.
+A guard whose name begins with `assumed_` is none that a replica could test. proof_test.py proves these guards
+for fixed members. log_proof_test.py derives those of `win` and `change_members` from the rules for changes of members.
+Every storm checks them, too.
 
 scenarios/node/model/model.cc has the same steps in C++, and test_traces.py compares the two.
 """
@@ -71,6 +72,10 @@ STEPS = {}
 def step(function):
     STEPS[function.__name__] = function
     return function
+
+
+def is_assumed(guard):
+    return "assumed_" in guard
 
 
 def all_of(s, q, holds):

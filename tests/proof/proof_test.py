@@ -10,7 +10,7 @@ import unittest
 from tests.proof import invariants, planted_bugs
 from tests.proof.invariants import FIXED
 from tests.proof.logic import And, Implies, State, follows, parameters, unknown
-from tests.proof.model import CONSTANTS, STEPS, VARIABLES
+from tests.proof.model import CONSTANTS, STEPS, VARIABLES, is_assumed
 from tests.proof.runs import Run
 
 BEFORE = State.arbitrary({**CONSTANTS, **VARIABLES})
@@ -19,10 +19,6 @@ START = BEFORE.but(**vars(State.first(VARIABLES)))
 
 def any_step(name):
     return STEPS[name](BEFORE, *map(unknown, parameters(STEPS[name])[1:]))
-
-
-def is_assumed(guard):
-    return "assumed_" in guard
 
 
 class Theorem:

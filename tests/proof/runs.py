@@ -15,7 +15,7 @@ def read_set(text):
 def read_step(line):
     name, *pairs = line.split()
     given = dict(pair.split("=") for pair in pairs)
-    return name, dict({key: int(given.get(key, 0)) for key in "nmtrp"}, q=read_set(given.get("q", "")),
+    return name, dict({key: int(given.get(key, 0)) for key in "nmtrpk"}, q=read_set(given.get("q", "")),
                       c=tuple(read_set(half) for half in given.get("c", "").split("/")))
 
 
@@ -28,6 +28,8 @@ def relation(pairs):
 
 
 class Run:
+    steps = STEPS
+
     def __init__(self, lines):
         """`lines` are all that may be tried. They tell which sets and configurations exist."""
         steps = [read_step(line) for line in lines]
@@ -42,13 +44,19 @@ class Run:
             is_quorum=relation((i, j) for i, q, j, c in pairs if is_quorum(q, c)),
             blocks=relation((i, j) for i, q, j, c in pairs if not is_quorum(voters[j] - q, c)))
 
+    def numbers_of(self, line):
+        """Returns the step's parameters. A set or a configuration is given by its number."""
+        values = read_step(line)[1]
+        return dict(values, q=self.sets.index(values["q"]), c=self.configurations.index(values["c"]))
+
     def attempt(self, line):
         """Returns the names of the guards that the step breaks, and the state after it."""
         name, values = read_step(line)
         if name == "add_replica":
             return [], self.state.but(node=self.state.node.put(values["n"], to=values["m"]))
-        values.update(q=self.sets.index(values["q"]), c=self.configurations.index(values["c"]))
-        guards, after = STEPS[name](self.state, *[formula(values[key]) for key in parameters(STEPS[name])[1:]])
+        values = self.numbers_of(line)
+        step = self.steps[name]
+        guards, after = step(self.state, *[formula(values[key]) for key in parameters(step)[1:]])
         return [f"{name}.{guard}" for guard, holds in guards.items() if not follows(holds)], after
 
     def take(self, line):
