@@ -1,4 +1,4 @@
-"""Drops each condition of Raft's state machine, the probes and the recovery in turn, and lists what notices.
+"""Drops each condition of Raft's core, the probes and the recovery, and each sync, in turn, and lists what notices.
 
     python3 -m tests.guards build    makes programs with a switch for each condition, from a finished build
     python3 -m tests.guards run      tries the conditions that nothing has noticed yet, and updates verdicts.txt
@@ -45,7 +45,7 @@ class Campaign:
                       for trial in trials.all_trials(folder)}
 
     def trials_for(self, number):
-        """Those that reach the condition most often come first, but no storm gets all the seeds."""
+        """After the walk come the storms that reach the condition most often, but no storm gets all the seeds."""
         reaching = sorted((trial for trial in self.reach if self.reach[trial][number]),
                           key=lambda trial: -self.reach[trial][number])
         seen, place = collections.Counter(), {}
@@ -55,7 +55,8 @@ class Campaign:
                 seen[name] += 1
                 place[trial] = seen[name] / trials.STORMS[name] ** 0.5 * (len(place) + 10) ** 0.5
         others = [trial for trial in self.reach if self.reach[trial][number] and trial not in place]
-        return sorted(place, key=place.get)[:self.seeds] + others
+        tried = sorted(place, key=place.get)[:self.seeds] + others
+        return sorted(tried, key=lambda trial: not trial.startswith("walk"))
 
     def verdict_of(self, name):
         number = self.names.index(name)

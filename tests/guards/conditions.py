@@ -9,6 +9,8 @@ To drop a condition is to give it a fixed value:
     the test of a `while`, or of `?:`               false
 
 Assertions, tests that only lead to a SOMETIMES mark, and tests that declare a variable are left alone.
+
+A sync of a file or a directory is a guard, too. To drop it is to report success without doing it.
 """
 
 import collections
@@ -19,6 +21,7 @@ TOKEN = re.compile(r"""//.*|/\*.*?\*/|^#.*|"(?:\\.|[^"\\])*"|\d[\w']*|'(?:\\.|[^
                    r"|(?<=\s)&&(?=\s+[^\s{])|\|\||::|->|[-+|<>=!]=|\S", re.M)
 FUNCTION = re.compile(r"^(?:  )?(?!return|std::erase|const auto|const bool|else)(?:[\w:<][\w:<>,*& ]* )?(?:\w+::)?(\w+)"
                       r"\([^;{]*\)[ \w&]*\{", re.M)
+SYNC = re.compile(r"^(?!\s*//).*?([\w.]+->sync|[\w.]*file\.sync|[\w.]+sync_directory)\((?:[^()]|\([^()]*\))+\)", re.M)
 SEPARATORS = {";", ",", "=", "+=", "?", ":", "return", "else"}
 JUMPS = {"return", "continue", "break"}
 
@@ -35,7 +38,7 @@ class Condition(NamedTuple):
     name: str  # Its file, function and text. It stays the same when lines move.
     begin: int
     end: int
-    if_dropped: bool
+    if_dropped: bool | None  # A sync has no value.
 
 
 def parse(tokens):
@@ -102,8 +105,16 @@ def tests_in(items):
 
 
 def find_conditions(path, source):
+    tests = tests_in(parse(TOKEN.finditer(source))[0])
+    return with_names(path, source, [(test[0].begin, test[-1].end, value) for test, value in tests])
+
+
+def find_syncs(path, source):
+    return with_names(f"sync/{path}", source, [(found.start(1), found.end(), None) for found in SYNC.finditer(source)])
+
+
+def with_names(path, source, spans):
     functions = [(found.start(), found[1]) for found in FUNCTION.finditer(source)]
-    spans = [(test[0].begin, test[-1].end, value) for test, value in tests_in(parse(TOKEN.finditer(source))[0])]
     seen = collections.Counter()
     for begin, end, value in sorted(spans):
         function = max(each for each in functions if each[0] < begin)[1]
@@ -117,7 +128,10 @@ def with_switches(source, numbered):
     insertions = []
     for number, each in numbered:
         opening = f"::keelson::guards::decide({number}, {str(each.if_dropped).lower()}, static_cast<bool>("
-        insertions += [(each.begin, -each.end, opening), (each.end, 0, "))")]
+        closing = "))"
+        if each.if_dropped is None:
+            opening, closing = f"(::keelson::guards::decide({number}, false, true) ? ", " : Result<void>())"
+        insertions += [(each.begin, -each.end, opening), (each.end, 0, closing)]
     for position, _, text in sorted(insertions, reverse=True):
         source = source[:position] + text + source[position:]
     return source

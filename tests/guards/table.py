@@ -33,6 +33,7 @@ def unexplained(names, verdicts):
 
 def summary(verdicts):
     counts = collections.Counter((name.split("/")[0], verdict.split()[0]) for name, verdict in verdicts.items())
-    kinds = ["storm", "explore", "test", "nothing"]
-    rows = [["", *kinds]] + [[part, *(counts[part, kind] for kind in kinds)] for part in ("raft", "probe", "recovery")]
+    kinds = ["walk", "storm", "explore", "test", "nothing"]
+    parts = ["raft", "probe", "recovery", "sync"]
+    rows = [["", *kinds]] + [[part, *(counts[part, kind] for kind in kinds)] for part in parts]
     return "\n".join("".join(f"{cell:>10}" for cell in row) for row in rows)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.guards.conditions import find_conditions, with_switches
+from tests.guards.conditions import find_conditions, find_syncs, with_switches
 
 
 @pytest.mark.parametrize("body, expected", [
@@ -20,6 +20,14 @@ from tests.guards.conditions import find_conditions, with_switches
 def test_conditions_are_found(body, expected):
     found = find_conditions("a.cc", f"void A::f() {{\n    {body}\n}}")
     assert {each.name.removeprefix("a.cc f: "): each.if_dropped for each in found} == expected
+
+
+@pytest.mark.parametrize("call, is_sync", [
+    ("copy.file->sync(Deadline::never())", True), ("file.sync(deadline)", True),
+    ("env_.disk.sync_directory(parent_of(folder), deadline)", True), ("files_.sync()", False), ("sync(file)", False)])
+def test_syncs_of_the_disk_are_found_but_not_their_wrappers(call, is_sync):
+    found = find_syncs("a.cc", f"void A::f() {{\n  // {call}\n    TRY({call});\n}}")
+    assert [each.name for each in found] == [f"sync/a.cc f: {call}"] * is_sync
 
 
 def test_switches_nest():

@@ -1,4 +1,4 @@
-"""A trial is one run that may notice a dropped guard: a storm's seed, a bound of the search, or a suite of tests."""
+"""A trial may notice a dropped guard: walks, a storm's seed, a bound of the search, or a suite of tests."""
 
 import array
 import json
@@ -7,12 +7,16 @@ import re
 import resource
 import subprocess
 
+WALKS = 400
 # The number of seeds of each storm.
 STORMS = dict(split_votes=40, lost_majority=14, membership_change=6, replace_node=4, transfer=4, figure_eight=4,
-              leader_probe=2, snapshot_catch_up=2, slow_disks=2, liveness=3)
+              leader_probe=2, snapshot_catch_up=2, slow_disks=2, liveness=3, crash_loop=4, torn_write=4)
 # The depth to which each bound is searched.
 BOUNDS = dict(split_vote=4, only_voter=9, probe_transfer=5, probe_membership=5, replication_crash=5)
-TESTS = ["raft_test", "probe_test", "recovery_test"]
+# The suites of each program that are tried.
+TESTS = dict(raft_test="*", probe_test="*", recovery_test="*", node_test="ForcedRecovery*:SyncedFiles*:Readmission*",
+             storage_test="*",
+             state_test="StagedBodies*:*Mark*:*Durability*:*Birth*:*PowerLoss*:PageChecksums*")
 SECONDS_MAX = 10  # Of the processor. A dropped guard may cause an endless loop.
 BYTES_MAX = 3 << 30
 
@@ -25,12 +29,13 @@ def set_limits():
 
 def all_trials(folder):
     """Each is named by three words, of which the first is its kind."""
-    trials = [f"storm {name} {seed}" for name, seeds in STORMS.items() for seed in range(1, seeds + 1)]
+    trials = [f"walk raft_walk {WALKS}"]
+    trials += [f"storm {name} {seed}" for name, seeds in STORMS.items() for seed in range(1, seeds + 1)]
     trials += [f"explore {name} {depth}" for name, depth in BOUNDS.items()]
-    for program in TESTS:
-        listed = subprocess.check_output([folder / program, "--gtest_list_tests"], text=True)
-        trials += [f"test {program} {suite}" for suite in re.findall(r"^(\S+)\.$", listed, re.M)
-                   if suite != "ClusterFuzzTest"]  # It is a slow storm, and no unit test.
+    for program, suites in TESTS.items():
+        listed = subprocess.check_output([folder / program, "--gtest_list_tests", f"--gtest_filter={suites}"],
+                                         text=True)
+        trials += [f"test {program} {suite}" for suite in re.findall(r"^(\S+)\.$", listed, re.M)]
     return trials
 
 
@@ -38,15 +43,17 @@ def run(folder, trial, **variables):
     """Returns what has failed, or an empty text."""
     kind, name, detail = trial.split()
     program, *arguments = {
-        "storm": ["keelson-sim", "run", name, "--seed", detail, "--jobs", "1", "--limit", "4", "--json"],
+        "walk": ["keelson-gate", "run", name, "--seeds", detail, "--jobs", "1", "--limit", "4", "--json",
+                 "--until-failure"],
+        "storm": ["keelson-gate", "run", name, "--seed", detail, "--jobs", "1", "--limit", "4", "--json"],
         "explore": ["keelson-sim", "explore", name, "--depth", detail],
         "test": [name, f"--gtest_filter={detail}.*", "--gtest_fail_fast"]}[kind]
     done = subprocess.run([folder / program, *arguments], env={**os.environ, **variables}, cwd=folder, text=True,
                           errors="replace", capture_output=True, preexec_fn=set_limits, check=False)
     if done.returncode == 0:
         return ""
-    if kind == "storm":
-        return json.loads(done.stdout)["failures"][0]["oracle"]
+    if kind in ("walk", "storm"):
+        return "".join(each["oracle"] for each in json.loads(done.stdout)["failures"][:1])
     if kind == "explore":
         return "".join(re.findall(r": (.*) is broken", done.stdout)[:1]) or "check"
     return re.findall(r"\[ RUN +\] \S+\.(\S+)", done.stdout.partition("[  FAILED  ]")[0])[-1]

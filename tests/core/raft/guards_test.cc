@@ -324,6 +324,14 @@ TEST_F(GuardsTest, ARemovedNodeKeepsItsStateUntilAllIsAppliedAndForARecovery) {
   EXPECT_TRUE(raft().forget_if_removed());
 }
 
+// The leader that has left it alone may still hold a lease.
+TEST_F(GuardsTest, AVoterThatAChangeHasLeftAloneWaitsAfterARestart) {
+  start(2, {1});
+  receive_voters(1, {kN1}, false);
+  restart(2);
+  EXPECT_GE(raft().next_deadline(), now_ + options_.election_timeout);
+}
+
 TEST_F(GuardsTest, ATimeoutNowOfTheSameLeadersEarlierTermIsIgnored) {
   start(3, {1});
   step(kN2, append_of(3, 1, 1, {}));

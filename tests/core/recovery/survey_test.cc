@@ -61,6 +61,9 @@ TEST(SurveyTest, AGroupIsNotLostWhileTheNodesStillAddIt) {
   EXPECT_TRUE(survey_of({first, second}).is_lost(kG1));
   EXPECT_TRUE(survey_of({first, second, wiped}).is_lost(kG1));
   EXPECT_TRUE(survey_of({first, wiped}).is_lost(kG1));
+  NodeReport ahead = voter(2, 1, 9);  // It cannot stand, and refuses its vote, so g0 is lost.
+  ahead.replicas[0].may_stand = false;
+  EXPECT_TRUE(survey_of({first, ahead}).is_lost(kG1));
   EXPECT_TRUE(survey_of({with_g1(voter(1, 1, 5), true), voter(2, 1, 5)}).is_lost(kG1));
 }
 

@@ -1,0 +1,203 @@
+// The guards of a forced recovery that need an order of events which storms seldom have.
+#include <gtest/gtest.h>
+
+#include "core/kv/rows.h"
+#include "core/kv/spread.h"
+#include "core/recovery/recovery.h"
+#include "sim/disk/sim_disk.h"
+#include "tests/core/node/world_of_nodes.h"
+
+namespace keelson {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Every peer is connected, and gives the same answer to every call.
+struct PlayedPeers : raft::MessageSender, kv::PeerCaller {
+  void send(NodeId to, GroupId, const raft::Message& message) override { sent[to] = message; }
+  void set_peer(NodeId, const Address&) override {}
+  void forget_peer(NodeId) override {}
+  std::optional<std::uint32_t> version_of(NodeId) const override { return 1; }
+  Result<Bytes> call(NodeId, BytesView, Deadline) override { return answer; }
+
+  Result<Bytes> answer = Error{ErrorCode::connection_lost, "lost"};
+  std::map<NodeId, raft::Message> sent;
+};
+
+// n1 leads both groups.
+class ForcedRecoveryTest : public testing::Test {
+ protected:
+  static constexpr GroupId kFirst{0}, kSecond{1};
+  static constexpr raft::Epoch kEpoch{1025};
+
+  ForcedRecoveryTest() {
+    nodes_.run_for(1500ms);
+    CHECK(nodes_.elect(kFirst) == 1 && nodes_.elect(kSecond) == 1);
+  }
+
+  static NodeConfig config() {
+    NodeConfig config = scenarios::scenario_config(3, 2);
+    config.balance_interval = {};
+    return config;
+  }
+  sim::Machine& machine(std::size_t number) { return nodes_.cluster().machine(number); }
+  Node& first() { return *nodes_.cluster().node(1); }
+  Deadline soon() { return Deadline::in(machine(1).clock(), 2s); }
+
+  void lose_the_others(Duration ago = 1s) {
+    machine(2).kill();
+    machine(3).kill();
+    nodes_.run_for(ago);
+  }
+  void remove(GroupId group, std::uint64_t node) {
+    ASSERT_TRUE(nodes_.on(1, [&](Node& at) {
+      return at.raft().change_configuration(group, raft::Remove{NodeId(node)},
+                                            at.raft().core(group).configuration().index, soon());
+    }));
+  }
+  // Returns the error, or an empty text.
+  std::string recover(const std::set<GroupId>& groups,
+                      const std::set<NodeId>& lost = {NodeId(2), NodeId(3)}) {
+    const auto done =
+        nodes_.on(1, [&](Node& at) { return at.recovery().recover(groups, lost, soon()); });
+    return done ? "" : done.error().message;
+  }
+  std::map<NodeId, recovery::NodeReport> reports() {
+    return nodes_.on(1, [&](Node& at) { return at.recovery().survey(soon()).reports(); });
+  }
+  kv::ShardMap map_by(const std::map<NodeId, recovery::NodeReport>& altered) {
+    recovery::Survey survey;
+    for (const auto& [id, report] : altered) survey.add(report);
+    return *nodes_.on(1, [&](Node& at) { return at.recovery().shard_map(survey, soon()); });
+  }
+  // Gives n1 a second Recovery for 30 ms, whose peers are played.
+  void with_played_peers(const std::function<void(recovery::Recovery&)>& body) {
+    machine(1).spawn("test", [&](Env& env) {
+      recovery::Recovery played(env, {NodeId(1), {}, {}, 250ms}, first().raft(), peers_,
+                                first().state(), first().coordinator(), peers_);
+      played.epochs().start(250ms);
+      body(played);
+      env.scheduler.sleep_for(20ms);
+      played.epochs().stop();
+    });
+    nodes_.run_for(30ms);
+  }
+
+  PlayedPeers peers_;
+  WorldOfNodes nodes_{config()};
+};
+
+// n3 may know of a recovery.
+TEST_F(ForcedRecoveryTest, ARestartedMajorityElectsAtOnceOnlyIfEveryPeerHasAnswered) {
+  lose_the_others(0s);
+  machine(1).kill();
+  machine(2).restart();
+  machine(1).restart();
+  nodes_.run_for(150ms);
+  const auto connect = [](recovery::Recovery& played) {
+    for (const std::uint64_t peer : {2, 3}) played.epochs().on_connected(NodeId(peer));
+  };
+  with_played_peers(connect);
+  EXPECT_EQ(nodes_.leader(), 0U);
+  peers_.answer = Bytes();
+  with_played_peers(connect);
+  EXPECT_EQ(nodes_.leader(), 1U);
+}
+
+TEST_F(ForcedRecoveryTest, TheNewsOfAnEpochTellsOnlyOutsidersOfARemoval) {
+  remove(kSecond, 3);
+  with_played_peers([](recovery::Recovery& played) { played.epochs().enter(kSecond, kEpoch); });
+  EXPECT_EQ(std::get<raft::RequestVoteReply>(peers_.sent.at(NodeId(2))).removed_by.value, 0U);
+  EXPECT_GT(std::get<raft::RequestVoteReply>(peers_.sent.at(NodeId(3))).removed_by.value, 0U);
+}
+
+TEST_F(ForcedRecoveryTest, ARefusalIsNoReport) {
+  peers_.answer = encode(recovery::Reply{.report = reports().at(NodeId(2)), .refusal = "no"});
+  with_played_peers(
+      [&](recovery::Recovery& played) { EXPECT_EQ(played.survey(soon()).reports().size(), 1U); });
+}
+
+TEST_F(ForcedRecoveryTest, ASealWaitsUntilTheWholeLogIsApplied) {
+  lose_the_others(0s);
+  EXPECT_TRUE(nodes_.on(1, [&](Node& at) {
+    raft::RaftNode& raft = at.raft();
+    EXPECT_FALSE(raft.change_configuration(kSecond, raft::Demote{NodeId(2)}, {}, soon()));
+    EXPECT_LT(raft.last_applied(kSecond), raft.core(kSecond).last_log_index());
+    raft.enter_epoch(kSecond, kEpoch);
+    return raft.seal(kSecond, soon()) &&
+           raft.last_applied(kSecond) == raft.core(kSecond).last_log_index();
+  }));
+}
+
+TEST_F(ForcedRecoveryTest, AReplicaOutsideTheEpochIsNeitherSealedNorBegunAnew) {
+  EXPECT_FALSE(nodes_.on(1, [&](Node& at) {
+    (void)at.raft().seal(kSecond, soon());
+    return at.raft().refound(kSecond, kEpoch, {{NodeId(1), {}}}, {}, soon());
+  }));
+  EXPECT_EQ(nodes_.leader(kSecond), 1U);
+}
+
+TEST_F(ForcedRecoveryTest, AHealthyGroupIsRefusedAndARecoveredOneIsSkipped) {
+  EXPECT_EQ(recover({kSecond}), "g1 has a majority: it needs no recovery");
+  lose_the_others();
+  EXPECT_EQ(recover({kFirst, kSecond}), "");
+  EXPECT_EQ(recover({kFirst, kSecond}, {}), "");
+}
+
+TEST_F(ForcedRecoveryTest, ANodeRunsOneAtATime) {
+  lose_the_others();
+  machine(1).disk().stick();
+  nodes_.begin_on(1, [&](Node& at) {
+    (void)at.recovery().recover({kFirst}, {NodeId(2), NodeId(3)}, soon());
+  });
+  nodes_.run_for(1ms);
+  EXPECT_EQ(recover({kFirst}), "this node is running another recovery");
+}
+
+TEST_F(ForcedRecoveryTest, ItWritesNothingToALostGroupThatHasMirrors) {
+  ASSERT_TRUE(nodes_.on(1, [&](Node& at) {
+    const Bytes key = Bytes(kv::kMirrorRows) + kv::nth_spread(0) + kv::nth_spread(0) + "row";
+    return at.coordinator().client().execute(kSecond, {.mutations = {{key, "x"}}}, soon());
+  }));
+  lose_the_others();
+  EXPECT_EQ(recover({kFirst, kSecond}), "");
+}
+
+TEST_F(ForcedRecoveryTest, AGroupThatIsRecoveredAloneTakesPartInTheNextMove) {
+  remove(kFirst, 2);
+  remove(kFirst, 3);
+  lose_the_others();
+  ASSERT_EQ(recover({kSecond}), "");
+  EXPECT_LE(first().state().memory(kSecond).ownership.newest_move(),
+            first().coordinator().shards().version());
+}
+
+TEST_F(ForcedRecoveryTest, AReplicaThatHasDeletedItsStateHasNoData) {
+  remove(kSecond, 3);
+  nodes_.run_for(2s);
+  const recovery::Replica left = reports().at(NodeId(3)).replicas.at(1);
+  EXPECT_GT(left.last_index.value, 0U);
+  EXPECT_FALSE(left.has_data);
+}
+
+TEST_F(ForcedRecoveryTest, AHealthyDefaultGroupIsAskedForTheMap) {
+  auto outdated = reports();
+  for (auto& [id, report] : outdated) report.shards = {};
+  EXPECT_TRUE(map_by(outdated) == first().coordinator().shards());
+}
+
+// A follower may have the same log, and not have applied it.
+TEST_F(ForcedRecoveryTest, AHealthyGroupsLeaderTellsWhichRangesItHas) {
+  auto altered = reports();
+  for (auto& [id, report] : altered) {
+    report.replicas[0].may_stand = report.replicas[0].is_leader = false;
+    report.replicas[1].is_leader = id == NodeId(3);
+  }
+  const kv::ShardMap& map = first().coordinator().shards();
+  kv::Ownership& ownership = altered.at(NodeId(3)).replicas[1].ownership;
+  ASSERT_TRUE(ownership.fence(map.version() + 1, map.range_of(map.shards().back().from)));
+  EXPECT_TRUE(map_by(altered).move().has_value());
+}
+
+}  // namespace
+}  // namespace keelson
