@@ -193,9 +193,11 @@ target_sources(checker_test PRIVATE scenarios/checker/generated_histories.cc sce
 # Every schedule within a bound: the search, and the cluster that it is for.
 keelson_tests(explore_test sim/explore keelson_explore)
 keelson_tests(explored_cluster_test scenarios/node/explore keelson_explored_cluster)
+keelson_tests(walk_test scenarios/node/walk keelson_walk)
 
 # The proof of the probe's claim, and the program by which proof/test_traces.py compares the storms' checker with it.
 keelson_script_test(proof proof/proof_test.py)
+keelson_script_test(proof_of_logs proof/log_proof_test.py)
 add_executable(model-steps proof/model_steps.cc)
 target_link_libraries(model-steps PRIVATE keelson_scenarios)
 keelson_test_options(model-steps)

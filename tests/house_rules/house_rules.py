@@ -92,6 +92,7 @@ MAY_INCLUDE = {
     "net/tls": RUNTIME,
     "scenarios/checker": BASE,
     "scenarios/node/explore": RUNTIME + ["core/raft", "sim/explore"],
+    "scenarios/node/walk": RUNTIME + ["core/raft", "sim", "scenarios/stage", "scenarios/node/explore"],
     "scenarios/stage": RUNTIME + ["sim"],
     "scenarios/faults": RUNTIME + ["sim", "scenarios/stage"],
     "scenarios/property": RUNTIME + ["sim", "scenarios/stage", "scenarios/faults"],
@@ -125,7 +126,7 @@ MAY_INCLUDE = {
     "scenarios/node/workloads": STORMS + ["scenarios/node/clients", "scenarios/node/oracles"],
     "scenarios/node/all_protocols": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads"],
     "scenarios/node/storms": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads",
-                                       "scenarios/node/all_protocols"],
+                                       "scenarios/node/all_protocols", "scenarios/node/walk"],
 }
 # These folders are one module each. Their subfolders without a rule above are their parts, and share their rule.
 WITH_PARTS = ["admin", "core/dynamodb", "core/s3", "core/sqs", "scenarios/checker", "scenarios/run/deployment", "sim",

@@ -261,29 +261,13 @@ void ExploredCluster::happen(const sim::Event& event, ExploredNode& node) {
 
 // Tells the observer what it has brought, and the network what is to be carried.
 void ExploredCluster::look_at(ExploredNode& node) {
-  const ExploredNode::Effects effects = node.effects();
   const NodeId id = node.observed().node;
-  if (effects.is_restart) facts_.on_restart(id);
-  facts_.on_durable(node.observed());
   std::vector<const Observed*> others;
   for (const Node& other : nodes_) {
     if (other.node->observed().node != id) others.push_back(&other.node->observed());
   }
-  facts_.on_log(node.observed(), others);
-  for (const raft::Outgoing& outgoing : effects.sent) {
-    facts_.on_sent(node.observed(), outgoing.message, outgoing.to);
-    send(id, outgoing);
-  }
-  facts_.check_lease(node.observed());
-  for (const Observed* const other : others) facts_.check_lease(*other);
-  facts_.on_commit(node.observed(), effects.commit_before, node.configuration());
-  for (const raft::Entry& entry : effects.applied) {
-    facts_.on_applied(node.observed(), entry);
-    node.note_applied(entry);
-  }
-  for (const raft::ReadResult& read : effects.reads) {
-    facts_.on_probe_answer(node.observed(), read);
-  }
+  const ExploredNode::Effects effects = node.report_to(facts_, others);
+  for (const raft::Outgoing& outgoing : effects.sent) send(id, outgoing);
 }
 
 void ExploredCluster::send(NodeId from, const raft::Outgoing& outgoing) {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
@@ -11,21 +12,16 @@ namespace keelson::scenarios {
 
 namespace {
 
-// Replaces what there is from the first of `entries` on.
-void overwrite(std::vector<raft::Entry>& log, const std::vector<raft::Entry>& entries) {
-  if (entries.empty()) return;
-  CHECK(entries.front().index.value <= log.size() + 1);
-  log.erase(log.begin() + static_cast<std::ptrdiff_t>(entries.front().index.value - 1), log.end());
-  log.insert(log.end(), entries.begin(), entries.end());
-}
+constexpr int kTriesMax = 8;  // Then the sender gives a snapshot up, and opens a newer one.
 
-std::vector<std::uint64_t> hashes_of_prefixes(const std::vector<raft::Entry>& log) {
-  std::vector<std::uint64_t> hashes;
-  hashes.reserve(log.size());
-  for (const raft::Entry& entry : log) {
-    hashes.push_back(hash_of_prefix(hashes.empty() ? 0 : hashes.back(), entry));
-  }
-  return hashes;
+// Returns the length of the part that was right already, or nothing if all was.
+std::optional<std::size_t> copy_prefixes(const LogSummary& log, std::vector<std::uint64_t>& to) {
+  std::size_t common = std::min(log.length(), to.size());
+  while (common > 0 && log.at(common).prefix != to[common - 1]) --common;
+  if (common == log.length() && common == to.size()) return std::nullopt;
+  to.resize(common);
+  while (to.size() < log.length()) to.push_back(log.at(to.size() + 1).prefix);
+  return common;
 }
 
 void append_entries(Bytes& out, const std::vector<raft::Entry>& entries) {
@@ -44,35 +40,46 @@ void append_hard_state(Bytes& out, const raft::HardState& state) {
 
 }  // namespace
 
-ExploredNode::ExploredNode(const NodeMaterial& material, NodeId id)
-    : material_(&material), id_(id) {
+ExploredNode::ExploredNode(const NodeMaterial& material, NodeId id, Incarnation incarnation)
+    : material_(&material),
+      id_(id),
+      log_(VoterSets::of(material.founders)),
+      durable_summary_(log_),
+      applier_(log_.last().voters) {
   CHECK(material.random != nullptr && material.marks != nullptr);
-  CHECK(material.options.lease == Duration::zero());  // Clocks are not to be trusted here.
+  CHECK(is_walked() || material.options.lease == Duration::zero());  // A search trusts no clock.
   observed_.node = id;
+  observed_.incarnation = incarnation;
   start();
 }
 
 void ExploredNode::start() {
   raft::Options options = material_->options;
   options.id = id_;
+  options.incarnation = observed_.incarnation;
+  raft::StateLabel state = applier_.state().label;
   // A node that is added later is told of the members by the log.
-  raft::Configuration founders = material_->founders;
-  if (!founders.find(id_)) founders = {};
-  core_.emplace(options,
-                raft::Recovered{.hard_state = hard_state_,
-                                .start = {},
-                                .log = durable_log_,
-                                .state = {.index = {}, .term = {}, .configuration = founders}},
-                *material_->random, *material_->marks, now_);
-  log_ = durable_log_;
+  if (state.configuration.members.empty() && material_->founders.find(id_) != nullptr) {
+    state.configuration = material_->founders;
+  }
+  core_.emplace(options, raft::Recovered{hard_state_, durable_start_, durable_log_, state},
+                *material_->random, *material_->marks, now());
+  if (core_->needs_snapshot() && state.index.value > 0) ask_applier(ExploredApplier::RemoveState{});
+  log_ = durable_summary_;
+  observe();
+  skip_to(std::max(state.index, durable_start_.index));
+  effects_.commit_before = core_->commit_index();
+  effects_.is_restart = true;
   for (const NodeId peer : core_->configuration().nodes()) {
-    if (has_just_restarted_ && peer != id_) core_->peer_connected(peer, now_);
+    if (has_just_restarted_ && peer != id_) core_->peer_connected(peer, now());
   }
   after_input();
 }
 
 void ExploredNode::step(NodeId from, const raft::Message& message) {
-  core_->step(from, message, now_);
+  core_->step(from, message, now());
+  const auto* const answer = std::get_if<raft::InstallSnapshotReply>(&message);
+  if (answer != nullptr && (answer->installed || answer->next_chunk == 0)) snapshots_.erase(from);
   after_input();
 }
 
@@ -82,27 +89,27 @@ void ExploredNode::timeout() {
   CHECK(has_timer());
   has_just_restarted_ = false;
   now_ = core_->next_deadline();
-  core_->tick(now_);
+  core_->tick(now());
   after_input();
 }
 
 void ExploredNode::propose(const Bytes& command) {
-  (void)core_->propose(command, now_);
+  (void)core_->propose(command, now());
   after_input();
 }
 
 void ExploredNode::propose_members(const std::map<NodeId, raft::Member>& members) {
-  (void)core_->propose_configuration(members, now_);
+  (void)core_->propose_configuration(members, now());
   after_input();
 }
 
 void ExploredNode::transfer(NodeId target) {
-  (void)core_->transfer_leadership(target, now_);
+  (void)core_->transfer_leadership(target, now());
   after_input();
 }
 
 std::optional<raft::ReadToken> ExploredNode::probe() {
-  const auto token = core_->read_index(now_);
+  const auto token = core_->read_index(now());
   after_input();
   return token;
 }
@@ -115,10 +122,68 @@ void ExploredNode::complete_write() {
 void ExploredNode::crash_and_restart() {
   writes_.clear();
   has_just_restarted_ = material_->restarts_are_quick;
-  observed_.applied = observed_.applied_prefix = 0;
+  snapshots_.clear();
+  applier_.restart();
   start();
-  effects_.commit_before = raft::LogIndex(0);
-  effects_.is_restart = true;
+}
+
+void ExploredNode::lose_state_and_restart() {
+  applier_.delete_state();
+  crash_and_restart();
+}
+
+void ExploredNode::call(const std::function<void(raft::Raft&)>& input) {
+  input(*core_);
+  after_input();
+}
+
+void ExploredNode::attend() {
+  if (core_->has_ready()) carry_out(core_->take_ready());
+  if (!core_->forget_if_removed(applier_.chunks_queued())) return;
+  write_cut();
+  ask_applier(ExploredApplier::RemoveState{});
+  effects_.has_left_group = true;
+}
+
+void ExploredNode::apply(bool has_room) {
+  const ExploredApplier::Outcome outcome = applier_.work(*core_, now(), has_room);
+  effects_.damage = outcome.damage;
+  if (outcome.has_cut_log) write_cut();
+  after_input();
+  if (outcome.first_of_epoch) {
+    if (raft::epoch_of(hard_state_.current_term) != observed_.epoch()) {
+      effects_.damage = "begins an epoch that its disk is not in";
+    }
+    skip_to({});
+    effects_.applied.push_back(*outcome.first_of_epoch);
+  } else if (applier_.applied() > handed_out_) {
+    skip_to(applier_.applied());
+  }
+}
+
+void ExploredNode::compact(std::uint64_t kept) {
+  applier_.save();
+  const std::uint64_t applied = applier_.applied().value;
+  if (core_->needs_snapshot() || applied <= core_->log_start().index.value + kept) return;
+  core_->compact(raft::LogIndex(applied - kept));
+  write_cut();
+}
+
+void ExploredNode::send_chunks(bool are_last) {
+  std::erase_if(snapshots_, [this](const auto& entry) {
+    const auto& [follower, open] = entry;
+    return open.tries == kTriesMax || open.term != core_->current_term() ||
+           core_->progress_of(follower) == nullptr;
+  });
+  for (auto& [follower, open] : snapshots_) {
+    ++open.tries;
+    raft::StateLabel& label = open.state.label;
+    if (label.configuration.members.empty()) label.configuration = material_->founders;
+    auto message = core_->install_snapshot(
+        label, 1, {.is_last = are_last, .data = open.state.entries.to_bytes()});
+    CHECK(message.has_value());
+    effects_.sent.push_back({follower, *std::move(message)});
+  }
 }
 
 ExploredNode::Effects ExploredNode::effects() {
@@ -127,25 +192,67 @@ ExploredNode::Effects ExploredNode::effects() {
   return effects;
 }
 
-// Carries out what the core asks for.
+ExploredNode::Effects ExploredNode::report_to(Facts& facts,
+                                              const std::vector<const Observed*>& others) {
+  Effects seen = effects();
+  if (seen.damage != nullptr) facts.on_damage(observed_, seen.damage);
+  if (seen.is_restart) facts.on_restart(id_);
+  if (seen.has_new_durable_log) facts.on_durable(observed_);
+  if (seen.has_new_log) facts.on_log(observed_, others);
+  facts.on_role(observed_);
+  for (const raft::Outgoing& each : seen.sent) facts.on_sent(observed_, each.message, each.to);
+  facts.check_lease(observed_);
+  for (const Observed* const other : others) facts.check_lease(*other);
+  if (seen.has_new_durable_log || observed_.commit_index != seen.commit_before) {
+    facts.check_who_could_win(observed_, others);
+  }
+  facts.on_commit(observed_, seen.commit_before, observed_.voters);
+  for (const raft::Entry& entry : seen.applied) {
+    facts.on_applied(observed_, entry);
+    note_applied(entry);
+  }
+  for (const raft::ReadResult& read : seen.reads) facts.on_probe_answer(observed_, read);
+  return seen;
+}
+
 void ExploredNode::after_input() {
+  if (is_walked()) return observe();
   while (core_->has_ready()) {
-    raft::Ready ready = core_->take_ready();
-    CHECK(!ready.log_restart && ready.snapshot_chunks.empty() && ready.snapshots_wanted.empty());
-    for (raft::Outgoing& message : ready.messages) effects_.sent.push_back(std::move(message));
-    overwrite(log_, ready.entries);
-    if (ready.write) {
-      writes_.push_back({.id = *ready.write,
-                         .hard_state = ready.hard_state,
-                         .entries = std::move(ready.entries),
-                         .after_sync = std::move(ready.after_sync)});
-    }
-    for (raft::Entry& entry : ready.committed) effects_.applied.push_back(std::move(entry));
-    for (const raft::ReadResult& read : ready.reads) effects_.reads.push_back(read);
+    carry_out(core_->take_ready());
     while (!material_->disks_are_slow && has_write()) finish_write();
   }
+  CHECK(core_->log_start().index.value == 0);  // hash() knows nothing of snapshots.
   pass_time();
   observe();
+}
+
+void ExploredNode::carry_out(raft::Ready ready) {
+  std::ranges::move(ready.messages, std::back_inserter(effects_.sent));
+  core_->reuse(std::move(ready.messages));
+  if (ready.write) {
+    writes_.push_back({.id = ready.write,
+                       .hard_state = ready.hard_state,
+                       .start = ready.log_restart,
+                       .entries = std::move(ready.entries),
+                       .after_sync = std::move(ready.after_sync),
+                       .chunks = std::move(ready.snapshot_chunks)});
+  }
+  if (ready.log_restart) writes_.back().restarted.emplace(log_).cut_after(ready.log_restart->index);
+  for (raft::Entry& entry : ready.committed) {
+    if (is_walked()) ask_applier(entry);
+    effects_.applied.push_back(std::move(entry));
+  }
+  for (const raft::ReadResult& read : ready.reads) effects_.reads.push_back(read);
+  for (const NodeId follower : ready.snapshots_wanted) {
+    if (snapshots_.contains(follower) || applier_.state().label.index.value == 0) continue;
+    snapshots_.emplace(follower, OpenSnapshot{core_->current_term(), applier_.state()});
+  }
+}
+
+// A restart of the log that the core has not handed out yet must reach the disk first.
+void ExploredNode::write_cut() {
+  if (core_->has_ready(false)) carry_out(core_->take_ready(false));
+  writes_.push_back({.start = core_->log_start()});
 }
 
 void ExploredNode::finish_write() {
@@ -153,9 +260,21 @@ void ExploredNode::finish_write() {
   Write write = std::move(writes_.front());
   writes_.erase(writes_.begin());
   if (write.hard_state) hard_state_ = *write.hard_state;
-  overwrite(durable_log_, write.entries);
-  core_->persisted(write.id, now_);
-  for (raft::Outgoing& message : write.after_sync) effects_.sent.push_back(std::move(message));
+  if (write.restarted) durable_summary_ = *write.restarted;
+  if (write.start) {
+    durable_start_ = *write.start;
+    std::erase_if(durable_log_, [&](const raft::Entry& entry) {
+      return write.restarted || entry.index <= durable_start_.index;
+    });
+  }
+  for (raft::Entry& entry : write.entries) {
+    durable_summary_.put(entry);
+    durable_log_.resize(entry.index.value - durable_start_.index.value - 1);
+    durable_log_.push_back(std::move(entry));
+  }
+  if (write.id) core_->persisted(*write.id, now());
+  std::ranges::move(write.after_sync, std::back_inserter(effects_.sent));
+  for (raft::ReceivedChunk& chunk : write.chunks) ask_applier(std::move(chunk));
 }
 
 void ExploredNode::pass_time() {
@@ -171,28 +290,38 @@ void ExploredNode::pass_time() {
 
 void ExploredNode::observe() {
   observed_.durable = hard_state_;
-  observed_.log = hashes_of_prefixes(log_);
-  observed_.durable_log = hashes_of_prefixes(durable_log_);
-  observed_.terms.clear();
-  for (const raft::Entry& entry : log_) observed_.terms.push_back(entry.term);
+  if (!log_.holds(core_->log_start())) log_ = applier_.state().entries;
+  log_.follow(core_->log());
+  if (const auto common = copy_prefixes(log_, observed_.log)) {
+    effects_.has_new_log = true;
+    std::vector<raft::Term>& terms = observed_.terms;
+    terms.resize(*common);
+    while (terms.size() < log_.length()) terms.push_back(log_.at(terms.size() + 1).term);
+  }
+  if (copy_prefixes(durable_summary_, observed_.durable_log)) effects_.has_new_durable_log = true;
+  observed_.voters = log_.last().voters;
+  observed_.last_durable = durable_summary_.last();
   observed_.commit_index = core_->commit_index();
   observed_.term = core_->current_term();
   observed_.leads = leads();
 }
 
+// The core hands out no entry that a saved state or a snapshot includes.
+void ExploredNode::skip_to(raft::LogIndex included) {
+  handed_out_ = included;
+  observed_.applied = length_at(included);
+  observed_.applied_prefix = log_.at(observed_.applied).prefix;
+}
+
 void ExploredNode::note_applied(const raft::Entry& entry) {
-  observed_.applied = entry.index.value;
+  handed_out_ = entry.index;
+  observed_.applied = length_at(entry.index);
   observed_.applied_prefix = hash_of_prefix(observed_.applied_prefix, entry);
 }
 
 raft::Configuration ExploredNode::configuration() const {
-  for (std::size_t i = log_.size(); i > 0; --i) {
-    if (!is_configuration(log_[i - 1].kind)) continue;
-    auto decoded = raft::decode_configuration(log_[i - 1].data);
-    CHECK(decoded.has_value());
-    return *std::move(decoded);
-  }
-  return material_->founders;
+  const raft::Configuration& latest = core_->configuration();
+  return latest.members.empty() ? material_->founders : latest;
 }
 
 std::uint64_t ExploredNode::hash() const {
@@ -219,7 +348,7 @@ std::uint64_t ExploredNode::hash() const {
 std::string ExploredNode::describe() const {
   std::string text = fmt::format("{}: {} of term {}, log", to_string(id_),
                                  name_of(core_->role()), core_->current_term().value);
-  for (const raft::Entry& entry : log_) text += fmt::format(" {}", entry.term.value);
+  for (const raft::Term term : observed_.terms) text += fmt::format(" {}", term.value);
   text += fmt::format(", committed {}", core_->commit_index().value);
   if (has_write()) text += fmt::format(", {} writes under way", writes_.size());
   return text;

@@ -1,18 +1,24 @@
 // One Raft core on a disk of its own, as a value: it can be copied, compared and crashed.
 //
-// Time is no degree of freedom here. Each node has a clock of its own, which stands still while it
-// leads, unless its heartbeat is due; any other node is always just short of its election timeout,
-// when its patience with a leader is over: the worst that clocks can do, and what no promise of
-// Raft without leases may depend on.
+// In a search, time is no degree of freedom. Each node has a clock of its own, which stands still
+// while it leads, unless its heartbeat is due; any other node is always just short of its election
+// timeout, when its patience with a leader is over: the worst that clocks can do, and what no
+// promise of Raft without leases may depend on.
+//
+// In a walk (scenarios/node/walk), all nodes share one clock, and the turns of a node's loop and of
+// its applier are inputs, too.
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
 #include "core/base/event_log.h"
 #include "core/raft/raft.h"
 #include "core/runtime/random.h"
+#include "scenarios/node/explore/explored_applier.h"
 #include "scenarios/node/explore/facts.h"
 
 namespace keelson::scenarios {
@@ -27,11 +33,12 @@ struct NodeMaterial {
   // A restarted node connects to its peers at once. Its clock stands still until it times out or
   // hears a leader, so it takes the shortcuts of Raft::peer_connected().
   bool restarts_are_quick = false;
+  const Instant* walk_time = nullptr;  // Is null in a search.
 };
 
 class ExploredNode {
  public:
-  ExploredNode(const NodeMaterial& material, NodeId id);
+  ExploredNode(const NodeMaterial& material, NodeId id, Incarnation incarnation = {});
 
   // What the input before has brought, once.
   struct Effects {
@@ -40,6 +47,10 @@ class ExploredNode {
     std::vector<raft::ReadResult> reads;
     raft::LogIndex commit_before;
     bool is_restart = false;
+    bool has_new_log = false;
+    bool has_new_durable_log = false;
+    bool has_left_group = false;
+    const char* damage = nullptr;  // See ExploredApplier::Outcome.
   };
 
   // --- inputs. Each is followed by effects().
@@ -58,7 +69,24 @@ class ExploredNode {
   // Memory, and what was not durable, is lost.
   void crash_and_restart();
 
+  // --- more inputs, only for a walk.
+
+  void call(const std::function<void(raft::Raft&)>& input);
+  // A turn of the loop, as RaftNode::attend().
+  void attend();
+  // A turn of the applier. REQUIRES: applier().can_work().
+  void apply(bool has_room);
+  void ask_applier(ExploredApplier::Work work) { applier_.add(std::move(work)); }
+  // Saves the state, and cuts the log so far that it keeps this many applied entries.
+  void compact(std::uint64_t kept);
+  // Sends a chunk to each follower that needs a snapshot.
+  void send_chunks(bool are_last);
+  bool sends_snapshots() const { return !snapshots_.empty(); }
+  void lose_state_and_restart();
+
   Effects effects();
+  // Returns effects(), after the observer has checked them.
+  Effects report_to(Facts& facts, const std::vector<const Observed*>& others);
   // The state machine has it. REQUIRES: in the order of Effects::applied.
   void note_applied(const raft::Entry& entry);
 
@@ -69,31 +97,54 @@ class ExploredNode {
   // The latest in its log.
   raft::Configuration configuration() const;
   const Observed& observed() const { return observed_; }
+  const LogSummary& log() const { return log_; }
+  const ExploredApplier& applier() const { return applier_; }
   // "n1: leader of term 2, log 1 1 2, committed 2".
   std::string describe() const;
 
  private:
   struct Write {
-    raft::WriteId id;
-    std::optional<raft::HardState> hard_state;
-    std::vector<raft::Entry> entries;
-    std::vector<raft::Outgoing> after_sync;
+    std::optional<raft::WriteId> id = {};  // A cut of the log has none.
+    std::optional<raft::HardState> hard_state = {};
+    std::optional<raft::LogStart> start = {};
+    std::optional<LogSummary> restarted = {};  // The log up to `start`, if it begins anew.
+    std::vector<raft::Entry> entries = {};
+    std::vector<raft::Outgoing> after_sync = {};
+    std::vector<raft::ReceivedChunk> chunks = {};
+  };
+  struct OpenSnapshot {
+    raft::Term term;
+    ExploredState state;
+    int tries = 0;
   };
 
+  bool is_walked() const { return material_->walk_time != nullptr; }
+  Instant now() const { return is_walked() ? *material_->walk_time : now_; }
   void start();
   void after_input();
+  void carry_out(raft::Ready ready);
+  void write_cut();
   void finish_write();
   void pass_time();
   void observe();
+  void skip_to(raft::LogIndex included);
 
   const NodeMaterial* material_;
   NodeId id_;
   Instant now_{1};
   bool has_just_restarted_ = false;
-  std::vector<raft::Entry> log_;  // As handed out, durable or not.
-  raft::HardState hard_state_;    // Durable,
+  LogSummary log_;  // It follows the core's.
+  raft::LogIndex handed_out_;
+
+  // These are on the disk.
+  raft::HardState hard_state_;
+  raft::LogStart durable_start_;
   std::vector<raft::Entry> durable_log_;
-  std::vector<Write> writes_;     // and under way.
+  LogSummary durable_summary_;
+
+  std::vector<Write> writes_;  // They are under way.
+  ExploredApplier applier_;
+  std::map<NodeId, OpenSnapshot> snapshots_;  // By follower.
   Observed observed_;
   Effects effects_;
   std::optional<raft::Raft> core_;  // Set.

@@ -11,32 +11,6 @@
 
 namespace keelson::scenarios {
 
-namespace {
-
-// By hand: the node's own arithmetic is what is judged.
-bool is_majority(const std::map<NodeId, raft::Member>& members, std::uint64_t nodes) {
-  std::size_t voters = 0;
-  std::size_t agreeing = 0;
-  for (const auto& [id, member] : members) {
-    if (!member.is_voter) continue;
-    ++voters;
-    agreeing += (nodes >> id.value) & 1;
-  }
-  return 2 * agreeing > voters;
-}
-
-std::uint64_t bit_of(raft::Term term) {
-  CHECK(term.value < 64);
-  return std::uint64_t{1} << term.value;
-}
-
-}  // namespace
-
-std::uint64_t hash_of_prefix(std::uint64_t before, const raft::Entry& entry) {
-  return hash64(entry.data, before * 31 + entry.term.value * 7 +
-                                static_cast<std::uint64_t>(entry.kind) + 1);
-}
-
 void Facts::fail(const char* oracle, std::string message) {
   if (!violation_) violation_ = {.oracle = oracle, .message = std::move(message)};
 }
@@ -57,17 +31,33 @@ void Facts::on_log(const Observed& node, const std::vector<const Observed*>& oth
 }
 
 void Facts::on_durable(const Observed& node) {
-  for (const std::uint64_t prefix : node.durable_log) {
-    const auto found = std::lower_bound(
-        holders_.begin(), holders_.end(), prefix,
-        [](const Holders& holders, std::uint64_t value) { return holders.prefix < value; });
-    const std::uint64_t bit = std::uint64_t{1} << node.node.value;
-    if (found != holders_.end() && found->prefix == prefix) {
-      found->nodes |= bit;
-    } else {
-      holders_.insert(found, {.prefix = prefix, .nodes = bit});
+  for (std::size_t length = node.durable_log.size(); length > 0; --length) {
+    const std::uint64_t prefix = node.durable_log[length - 1];
+    auto found = std::ranges::lower_bound(holders_, prefix, {}, &Holders::prefix);
+    if (found == holders_.end() || found->prefix != prefix) {
+      found = holders_.insert(found, {.prefix = prefix});
     }
+    if ((found->disks & node.disk()) != 0) return;  // Then it has had the shorter ones, too.
+    found->disks |= node.disk();
   }
+}
+
+void Facts::on_damage(const Observed& node, const char* what) {
+  fail("lost state", fmt::format("{} {}", to_string(node.node), what));
+}
+
+void Facts::on_role(const Observed& node) {
+  if (!node.leads || node.durable.current_term != node.term) return;
+  const bool is_new = !has_led(node.node, node.term);
+  note_leader(node, node.term);
+  if (!is_new) return;
+  DiskSet electors = node.disk();
+  for (const Vote& vote : votes_) {
+    if (vote.term == node.term && vote.candidate == node.node) electors |= vote.voter;
+  }
+  if (node.voters.have_quorum_in(electors)) return;
+  fail("quorum", fmt::format("{} leads term {} without the votes of a quorum", to_string(node.node),
+                             node.term.value));
 }
 
 void Facts::on_sent(const Observed& node, const raft::Message& message, NodeId to) {
@@ -78,7 +68,7 @@ void Facts::on_sent(const Observed& node, const raft::Message& message, NodeId t
     }
     note_leader(node, append->term);
   } else if (const auto* transfer = std::get_if<raft::TimeoutNow>(&message)) {
-    handed_over_ |= bit_of(transfer->term);
+    handed_over_.insert(transfer->term);
   } else if (const auto* vote = std::get_if<raft::RequestVoteReply>(&message)) {
     if (!vote->vote_granted || vote->pre_vote) return;
     const raft::HardState promise{.current_term = vote->term, .voted_for = to};
@@ -86,25 +76,29 @@ void Facts::on_sent(const Observed& node, const raft::Message& message, NodeId t
       fail("durable promise", fmt::format("{} sends {} its vote in term {} before it is durable",
                                           to_string(node.node), to_string(to), vote->term.value));
     }
-    note_vote(vote->term, node.node, to);
+    note_vote(vote->term, node, to);
   } else if (const auto* request = std::get_if<raft::RequestVote>(&message)) {
-    if (!request->pre_vote) note_vote(request->term, node.node, node.node);
-    if (request->leadership_transfer) forced_to_end_ |= bit_of(request->term.previous());
+    if (!request->pre_vote) note_vote(request->term, node, node.node);
+    if (!request->leadership_transfer) return;
+    // A candidate whose log does not have the leader as a voter is too far behind to win.
+    const DiskSet voters = node.voters.incoming | node.voters.outgoing;
+    forced_to_end_[request->term.previous()] |= voters == 0 ? ~DiskSet() : voters;
   } else if (const auto* reply = std::get_if<raft::AppendEntriesReply>(&message)) {
-    if (!reply->success || reply->match_index.value <= node.durable_log.size()) return;
+    if (!reply->success || length_at(reply->match_index) <= node.durable_log.size()) return;
+    if (node.durable.current_term > reply->term) return;  // A later leader has cut the log since.
     fail("durable promise", fmt::format("{} acknowledges entry {} before it is durable",
                                         to_string(node.node), reply->match_index.value));
   }
 }
 
-void Facts::note_vote(raft::Term term, NodeId voter, NodeId candidate) {
-  const Vote vote{term, voter, candidate};
-  const auto found = std::lower_bound(votes_.begin(), votes_.end(), Vote{term, voter, NodeId(0)});
-  if (found == votes_.end() || found->term != term || found->voter != voter) {
-    votes_.insert(found, vote);
+void Facts::note_vote(raft::Term term, const Observed& voter, NodeId candidate) {
+  const auto found = std::ranges::lower_bound(votes_, Vote{term, voter.disk(), NodeId(0)});
+  if (found == votes_.end() || found->term != term || found->voter != voter.disk()) {
+    votes_.insert(found, {term, voter.disk(), candidate});
   } else if (found->candidate != candidate) {
-    fail("vote", fmt::format("{} votes for {} in term {}, and has voted for {}", to_string(voter),
-                             to_string(candidate), term.value, to_string(found->candidate)));
+    fail("vote",
+         fmt::format("{} votes for {} in term {}, and has voted for {}", to_string(voter.node),
+                     to_string(candidate), term.value, to_string(found->candidate)));
   }
 }
 
@@ -114,77 +108,133 @@ void Facts::note_leader(const Observed& node, raft::Term term) {
       leaders_.begin(), leaders_.end(), term,
       [](const Leader& leader, raft::Term value) { return leader.term < value; });
   if (found != leaders_.end() && found->term == term) {
-    if (found->node == node.node) return;
+    if (found->disk == node.disk()) return;
     return fail("election safety", fmt::format("{} leads term {}, and so does {}",
                                                to_string(node.node), term.value,
                                                to_string(found->node)));
   }
-  Leader leader{.term = term, .node = node.node, .log = node.log};
+  Leader leader{.term = term, .node = node.node, .disk = node.disk(), .log = node.log};
   // What it has appended since is its own.
   while (!leader.log.empty() && node.terms[leader.log.size() - 1] >= term) leader.log.pop_back();
-  check_completeness(leader);
+  check_completeness(leader, 0, applied_[raft::epoch_of(term)].size());
   leaders_.insert(found, std::move(leader));
 }
 
 // "If a log entry is committed in a given term, then that entry will be present in the logs of the
 // leaders for all higher-numbered terms."
-void Facts::check_completeness(const Leader& leader) {
-  for (std::size_t i = 0; i < applied_.size(); ++i) {
-    if (applied_[i].committed_by >= leader.term) continue;
-    if (i < leader.log.size() && leader.log[i] == applied_[i].prefix) continue;
+void Facts::check_completeness(const Leader& leader, std::size_t first, std::size_t end) {
+  const std::vector<Applied>& applied = applied_[raft::epoch_of(leader.term)];
+  for (std::size_t i = first; i < end; ++i) {
+    if (applied[i].committed_by >= leader.term) continue;
+    if (i < leader.log.size() && leader.log[i] == applied[i].prefix) continue;
     return fail("leader completeness",
                 fmt::format("{} leads term {} without the entry {} that was committed by term {}",
                             to_string(leader.node), leader.term.value, i + 1,
-                            applied_[i].committed_by.value));
+                            applied[i].committed_by.value));
   }
 }
 
 // "If a server has applied a log entry at a given index to its state machine, no other server will
 // ever apply a different log entry for the same index."
 void Facts::on_applied(const Observed& node, const raft::Entry& entry) {
+  if (node.is_sealed()) return;
+  const raft::Epoch epoch = raft::epoch_of(entry.term);
+  std::vector<Applied>& applied = applied_[epoch];
   const std::size_t place = node.applied;
-  if (entry.index.value != place + 1 || place > applied_.size()) {
+  if (length_at(entry.index) != place + 1 || place > applied.size()) {
     return fail("state machine safety", fmt::format("{} applies entry {} before those before it",
                                                     to_string(node.node), entry.index.value));
   }
   const std::uint64_t prefix = hash_of_prefix(node.applied_prefix, entry);
   // It learned of the commit in its present term at the latest.
-  if (place == applied_.size()) {
-    applied_.push_back({.prefix = prefix, .committed_by = node.term});
-  } else if (applied_[place].prefix != prefix) {
+  if (place == applied.size()) {
+    applied.push_back({.prefix = prefix, .committed_by = node.term});
+  } else if (applied[place].prefix != prefix) {
     return fail("state machine safety", fmt::format("{} applies another entry {} than was applied "
                                                     "before",
                                                     to_string(node.node), entry.index.value));
   } else {
-    applied_[place].committed_by = std::min(applied_[place].committed_by, node.term);
+    applied[place].committed_by = std::min(applied[place].committed_by, node.term);
   }
-  for (const Leader& leader : leaders_) check_completeness(leader);
+  for (auto later = std::ranges::upper_bound(leaders_, node.term, {}, &Leader::term);
+       later != leaders_.end() && raft::epoch_of(later->term) == epoch; ++later) {
+    check_completeness(*later, place, place + 1);
+  }
+}
+
+// Asks what would happen if all nodes lost power now. The rule of Figure 8, joint quorums and the
+// sync before an acknowledgement are all for this.
+void Facts::check_who_could_win(const Observed& node, const std::vector<const Observed*>& others) {
+  const auto for_all = [&](const auto& visit) {
+    visit(node);
+    for (const Observed* const other : others) visit(*other);
+  };
+  const auto end_of = [](const Observed& each) {
+    return std::pair(each.last_durable.term, each.durable_log.size());
+  };
+  const std::vector<Applied>& applied = applied_[node.epoch()];
+  std::size_t length = applied.size();
+  std::uint64_t prefix = applied.empty() ? 0 : applied.back().prefix;
+  for_all([&](const Observed& each) {
+    if (each.epoch() != node.epoch() || each.is_sealed()) return;
+    if (length_at(each.commit_index) <= length) return;
+    length = length_at(each.commit_index);
+    prefix = each.log.at(length - 1);
+  });
+  if (length == 0) return;
+  for_all([&](const Observed& candidate) {
+    const std::vector<std::uint64_t>& log = candidate.durable_log;
+    if (raft::epoch_of(candidate.last_durable.term) != node.epoch()) return;
+    if (length <= log.size() && log[length - 1] == prefix) return;
+    DiskSet votes = 0;
+    for_all([&](const Observed& voter) {
+      if (end_of(voter) <= end_of(candidate)) votes |= voter.disk();
+    });
+    if (!candidate.last_durable.voters.have_quorum_in(votes)) return;
+    fail("safe commit", fmt::format("entry {} is committed, but {} lacks it and could win an "
+                                    "election: its log ends with entry {} of term {}",
+                                    length, to_string(candidate.node), log.size(),
+                                    candidate.last_durable.term.value));
+  });
 }
 
 void Facts::on_commit(const Observed& node, raft::LogIndex before,
                       const raft::Configuration& configuration) {
+  on_commit(node, before, VoterSets::of(configuration));
+}
+
+void Facts::on_commit(const Observed& node, raft::LogIndex before, const VoterSets& voters) {
   if (node.commit_index < before) {
     fail("monotonic commit", fmt::format("{} takes back what it has committed, from {} to {}",
                                          to_string(node.node), before.value,
                                          node.commit_index.value));
   }
   if (node.commit_index <= before || !has_led(node.node, node.term)) return;
-  const std::uint64_t prefix = node.log.at(node.commit_index.value - 1);
-  std::uint64_t nodes = 0;
-  for (const Holders& holders : holders_) {
-    if (holders.prefix == prefix) nodes = holders.nodes;
+  const std::size_t length = length_at(node.commit_index);
+  if (node.terms.at(length - 1) != node.term) {
+    if (length <= applied_[node.epoch()].size()) return;  // A follower may have told it.
+    return fail("safe commit",
+                fmt::format("{} leads term {}, and commits entry {} of term {} by itself",
+                            to_string(node.node), node.term.value, length,
+                            node.terms[length - 1].value));
   }
-  if (is_majority(configuration.members, nodes) &&
-      (configuration.outgoing.empty() || is_majority(configuration.outgoing, nodes))) {
-    return;
-  }
-  fail("quorum", fmt::format("{} commits entry {}, which is not durable on a quorum of {}",
-                             to_string(node.node), node.commit_index.value,
-                             describe(configuration)));
+  const std::uint64_t prefix = node.log[length - 1];
+  const auto found = std::ranges::lower_bound(holders_, prefix, {}, &Holders::prefix);
+  const bool is_held = found != holders_.end() && found->prefix == prefix;
+  if (is_held && voters.have_quorum_in(found->disks)) return;
+  fail("quorum", fmt::format("{} commits entry {}, which is not durable on a quorum",
+                             to_string(node.node), length));
+}
+
+raft::Term Facts::newest_leader_in(raft::Epoch epoch) const {
+  const auto found = std::find_if(leaders_.rbegin(), leaders_.rend(), [epoch](const Leader& each) {
+    return raft::epoch_of(each.term) == epoch;
+  });
+  return found == leaders_.rend() ? raft::Term() : found->term;
 }
 
 void Facts::on_probe(const Observed& node, raft::ReadToken token) {
-  const raft::Term newest = leaders_.empty() ? raft::Term(0) : leaders_.back().term;
+  const raft::Term newest = newest_leader_in(node.epoch());
   const auto found = std::lower_bound(
       probes_.begin(), probes_.end(), std::pair(node.node, token),
       [](const Probe& probe, const auto& key) { return std::pair(probe.node, probe.token) < key; });
@@ -219,21 +269,29 @@ void Facts::on_restart(NodeId node) {
 }
 
 void Facts::check_lease(const Observed& node) {
-  if (!node.leads || (forced_to_end_ & ~handed_over_ & bit_of(node.term)) == 0) return;
+  if (!node.leads) return;
+  const auto forced = forced_to_end_.find(node.term);
+  if (forced == forced_to_end_.end() || (forced->second & node.disk()) == 0) return;
+  if (handed_over_.contains(node.term)) return;
   fail("forced election", fmt::format("voters are told not to wait for a lease of term {}, but {} "
                                       "leads it and has not handed over",
                                       node.term.value, to_string(node.node)));
 }
 
 bool Facts::has_led(NodeId node, raft::Term term) const {
-  return std::any_of(leaders_.begin(), leaders_.end(), [&](const Leader& leader) {
+  return std::any_of(leaders_.rbegin(), leaders_.rend(), [&](const Leader& leader) {
     return leader.node == node && leader.term == term;
   });
 }
 
 void Facts::append_state(Bytes& out) const {
-  append_u64(out, handed_over_);
-  append_u64(out, forced_to_end_);
+  append_u64(out, handed_over_.size());
+  for (const raft::Term term : handed_over_) append_u64(out, term.value);
+  append_u64(out, forced_to_end_.size());
+  for (const auto& [term, voters] : forced_to_end_) {
+    append_u64(out, term.value);
+    append_u64(out, voters);
+  }
   append_u64(out, leaders_.size());
   for (const Leader& leader : leaders_) {
     append_u64(out, leader.term.value);
@@ -243,18 +301,19 @@ void Facts::append_state(Bytes& out) const {
   append_u64(out, votes_.size());
   for (const Vote& vote : votes_) {
     append_u64(out, vote.term.value);
-    append_u64(out, vote.voter.value);
+    append_u64(out, vote.voter);
     append_u64(out, vote.candidate.value);
   }
-  append_u64(out, applied_.size());
-  for (const Applied& applied : applied_) {
-    append_u64(out, applied.prefix);
-    append_u64(out, applied.committed_by.value);
+  for (const auto& [epoch, entries] : applied_) {
+    for (const Applied& applied : entries) {
+      append_u64(out, applied.prefix);
+      append_u64(out, applied.committed_by.value);
+    }
   }
   append_u64(out, holders_.size());
   for (const Holders& holders : holders_) {
     append_u64(out, holders.prefix);
-    append_u64(out, holders.nodes);
+    append_u64(out, holders.disks);
   }
   for (const Probe& probe : probes_) {
     append_u64(out, probe.node.value);

@@ -10,18 +10,26 @@
 //   durable promise        a vote or an acknowledgement is durable before it is sent
 //   log matching           logs with an entry of the same index and term are equal up to there
 //   leader completeness    the log of an elected leader holds what was committed in earlier terms
-//   quorum                 what a leader calls committed is durable on a quorum of its log's voters
+//   quorum                 a leader has the votes of a quorum of its log's voters, and what it
+//                          commits is durable on one
+//   safe commit            no node that lacks a committed entry could win an election, and a leader
+//                          commits by counting copies only in its own term
+//   lost state             no node deletes or skips data that it relies on
 //   state machine safety   no two nodes apply different entries at an index, none skips one
 //   monotonic commit       a node's commit index does not go back while it is up
 //   probe claim            who answers 200 had not been succeeded when the probe arrived
 //   forced election        voters are told not to wait only if the last leader has let go
+//
+// Each epoch (core/raft/epoch.h) is checked as a group of its own.
 //
 // Why not raft_checks.h: that is fed by a world in the order of true time, keeps whatever it has
 // seen of a whole run, and is no value that two states could be compared by.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,6 +37,7 @@
 #include "core/raft/messages.h"
 #include "core/raft/raft.h"
 #include "core/raft/types.h"
+#include "scenarios/node/explore/log_summary.h"
 #include "sim/explore/system.h"
 
 namespace keelson::scenarios {
@@ -46,9 +55,15 @@ struct Observed {
   raft::LogIndex commit_index;
   raft::Term term;
   bool leads = false;  // By its own belief, which is what a lease rests on.
-};
+  Incarnation incarnation = {};
+  VoterSets voters = {};               // They are in force at the end of `log`.
+  LogSummary::Item last_durable = {};  // The end of `durable_log`.
 
-std::uint64_t hash_of_prefix(std::uint64_t before, const raft::Entry& entry);
+  DiskSet disk() const { return DiskSet{1} << disk_number(node, incarnation); }
+  raft::Epoch epoch() const { return terms.empty() ? raft::Epoch() : raft::epoch_of(terms.back()); }
+  // A recovery has ended the epoch of its log, so it may take anything in it for committed.
+  bool is_sealed() const { return raft::epoch_of(durable.current_term) > epoch(); }
+};
 
 class Facts {
  public:
@@ -62,6 +77,12 @@ class Facts {
   // `configuration` is the latest in the node's log.
   void on_commit(const Observed& node, raft::LogIndex before,
                  const raft::Configuration& configuration);
+  void on_commit(const Observed& node, raft::LogIndex before, const VoterSets& voters);
+  // Call it after every input, before the messages. The only voter leads without sending any.
+  void on_role(const Observed& node);
+  void on_damage(const Observed& node, const char* what);
+  // Call it when the node's commit index or durable log has changed.
+  void check_who_could_win(const Observed& node, const std::vector<const Observed*>& others);
   void on_probe(const Observed& node, raft::ReadToken token);
   void on_probe_answer(const Observed& node, const raft::ReadResult& result);
   void on_restart(NodeId node);
@@ -70,17 +91,21 @@ class Facts {
 
   const std::optional<sim::Violation>& violation() const { return violation_; }
   bool has_led(NodeId node, raft::Term term) const;
+  // Returns the highest term of the epoch that had a leader, or 0.
+  raft::Term newest_leader_in(raft::Epoch epoch) const;
   void append_state(Bytes& out) const;
 
  private:
   struct Leader {
     raft::Term term;
     NodeId node;
+    DiskSet disk = 0;
     std::vector<std::uint64_t> log;  // When it was elected.
   };
   struct Vote {
     raft::Term term;
-    NodeId voter, candidate;
+    DiskSet voter = 0;
+    NodeId candidate;
     auto operator<=>(const Vote&) const = default;
   };
   struct Applied {
@@ -89,7 +114,7 @@ class Facts {
   };
   struct Holders {
     std::uint64_t prefix = 0;
-    std::uint64_t nodes = 0;  // Bit n: node n has had it on its disk.
+    DiskSet disks = 0;  // Each has had it at some time.
   };
   struct Probe {
     NodeId node;
@@ -98,19 +123,19 @@ class Facts {
   };
 
   void fail(const char* oracle, std::string message);
-  void note_vote(raft::Term term, NodeId voter, NodeId candidate);
+  void note_vote(raft::Term term, const Observed& voter, NodeId candidate);
   void note_leader(const Observed& node, raft::Term term);
-  void check_completeness(const Leader& leader);
+  void check_completeness(const Leader& leader, std::size_t first, std::size_t end);
 
   // Sorted: the order in which facts are learned is none of them.
   std::vector<Leader> leaders_;
   std::vector<Vote> votes_;
-  std::vector<Applied> applied_;  // By index less one.
+  std::map<raft::Epoch, std::vector<Applied>> applied_;  // By length_at() less one.
   std::vector<Holders> holders_;
   std::vector<Probe> probes_;     // Unanswered.
-  // Bit t is about term t: its leader has sent TimeoutNow, or a candidate has forced its end.
-  std::uint64_t handed_over_ = 0;
-  std::uint64_t forced_to_end_ = 0;
+  std::set<raft::Term> handed_over_;  // Their leaders have sent TimeoutNow.
+  // A candidate has forced the end of each term, and knew these disks as voters.
+  std::map<raft::Term, DiskSet> forced_to_end_;
   std::optional<sim::Violation> violation_;
 };
 

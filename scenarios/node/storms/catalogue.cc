@@ -24,6 +24,7 @@
 #include "scenarios/node/storms/transaction_storms.h"
 #include "scenarios/node/storms/wandering_groups.h"
 #include "scenarios/node/storms/without_leader.h"
+#include "scenarios/node/walk/walk.h"
 #include "scenarios/stage/canary.h"
 
 namespace keelson::scenarios {
@@ -32,6 +33,7 @@ const std::vector<Scenario>& all_scenarios() {
   static const std::vector<Scenario> scenarios = [] {
     std::vector<Scenario> all = storms();
     for (Scenario& scenario : claim_storms()) all.push_back(std::move(scenario));
+    all.push_back(raft_walk());
     for (Scenario& scenario : disk_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : membership_storms()) all.push_back(std::move(scenario));
     for (Scenario& scenario : shard_storms()) all.push_back(std::move(scenario));

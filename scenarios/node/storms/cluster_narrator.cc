@@ -3,48 +3,10 @@
 
 #include <fmt/format.h>
 
-#include "core/base/check.h"
 #include "core/transport/transport.h"
+#include "scenarios/node/walk/raft_narration.h"
 
 namespace keelson::scenarios {
-
-namespace {
-
-struct KindOf {
-  MessageKind operator()(const raft::RequestVote& m) const {
-    return m.pre_vote ? MessageKind::pre_vote : MessageKind::vote;
-  }
-  MessageKind operator()(const raft::RequestVoteReply& m) const {
-    return m.pre_vote ? MessageKind::pre_vote_reply : MessageKind::vote_reply;
-  }
-  MessageKind operator()(const raft::AppendEntries& m) const {
-    return m.entries.empty() ? MessageKind::heartbeat : MessageKind::append;
-  }
-  MessageKind operator()(const raft::AppendEntriesReply&) const {
-    return MessageKind::append_reply;
-  }
-  MessageKind operator()(const raft::InstallSnapshot&) const { return MessageKind::snapshot; }
-  MessageKind operator()(const raft::InstallSnapshotReply&) const {
-    return MessageKind::snapshot_reply;
-  }
-  MessageKind operator()(const raft::TimeoutNow&) const { return MessageKind::timeout_now; }
-};
-
-Role role_of(raft::Role role) {
-  switch (role) {
-    case raft::Role::follower:
-      return Role::follower;
-    case raft::Role::pre_candidate:
-      return Role::pre_candidate;
-    case raft::Role::candidate:
-      return Role::candidate;
-    case raft::Role::leader:
-      return Role::leader;
-  }
-  check_failed("known role", __FILE__, __LINE__);
-}
-
-}  // namespace
 
 // The nodes are the first machines of their world.
 bool ClusterNarrator::is_node(const sim::Machine& machine) const {
@@ -97,7 +59,7 @@ void ClusterNarrator::hear_raft(std::uint32_t from, std::uint32_t to,
                                 const raft::GroupMessage& heard, std::uint64_t end,
                                 const Tell& tell) {
   note_vote(from, to, heard);
-  tell({.kind = std::visit(KindOf(), heard.message),
+  tell({.kind = kind_of(heard.message),
         .group = static_cast<std::int32_t>(heard.group.value),
         .term = raft::term_of(heard.message).value,
         .end = end,

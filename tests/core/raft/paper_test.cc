@@ -1,6 +1,6 @@
 // One test per rule of Figures 2 and 13 and property of Figure 3 of the extended Raft paper, named
-// after it. The properties of Figure 3 are about clusters over time: cluster_fuzz_test.cc checks
-// them in storms. Here each is shown at the one place where a node has to keep it.
+// after it. The properties of Figure 3 are about clusters over time: the scenario raft_walk
+// checks them. Here each is shown at the one place where a node has to keep it.
 #include "tests/core/raft/cluster.h"
 #include "tests/core/raft/raft_fixture.h"
 

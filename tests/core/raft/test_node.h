@@ -98,7 +98,6 @@ class TestNode {
     Ready ready = raft.take_ready();
     if (ready.log_restart) memory_log.clear();
     overwrite(memory_log, ready.entries);
-    written_entries = ready.entries;
     for (Entry& entry : ready.committed) applied.push_back(std::move(entry));
     for (const ReadResult& read : ready.reads) reads.push_back(read);
     for (const NodeId follower : ready.snapshots_wanted) snapshots_wanted.insert(follower);
@@ -132,7 +131,6 @@ class TestNode {
 
   TestDisk disk;                       // Durable.
   std::vector<Entry> memory_log;       // As handed out, durable or not.
-  std::vector<Entry> written_entries;  // Of the last take().
   std::deque<Write> writes;            // Under way.
   std::vector<Entry> applied;
   std::vector<ReadResult> reads;

@@ -17,7 +17,7 @@ ProgramParts built_in_storms() {
   parts.scenarios.push_back(scenarios::aws_promises());
   parts.scenarios.push_back(scenarios::aws_referee());
   parts.claim = {.sentence = "a stale leader never answers 200 on a leader probe",
-                 .scenarios = {"leader_probe", "replaced_leader"},
+                 .scenarios = {"replaced_leader", "late_replies", "raft_walk"},
                  .trials = scenarios::kStaleProbes,
                  .violations = scenarios::kStaleProbesWith200,
                  .words_for_trials =

@@ -234,6 +234,21 @@ TEST_F(FactsTest, WhatNoQuorumHasAndWhatIsTakenBack) {
   EXPECT_EQ(broken(), "monotonic commit");
 }
 
+TEST_F(FactsTest, ACommitWhileANodeWithoutTheEntryCouldWin) {
+  const auto voter = [](std::uint64_t id, const std::vector<std::uint64_t>& terms) {
+    Observed made = node(id, terms, 3);
+    made.last_durable = {.term = made.terms.back(), .voters = {.incoming = 0b1110}};
+    return made;
+  };
+  Observed leader = voter(1, {1, 1, 3});
+  leader.commit_index = raft::LogIndex(2);
+  const Observed current = voter(2, {1, 1, 3}), behind = voter(2, {1, 1}), rival = voter(3, {1, 2});
+  facts_.check_who_could_win(leader, {&current, &rival});
+  EXPECT_EQ(broken(), "");
+  facts_.check_who_could_win(leader, {&behind, &rival});
+  EXPECT_EQ(broken(), "safe commit");
+}
+
 TEST_F(FactsTest, AProbeThatIsAnswered200ByWhoWasSucceededBeforeItCame) {
   const raft::ReadToken first(1), second(2);
   leads(node(1, {1}, 1));

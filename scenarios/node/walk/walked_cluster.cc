@@ -1,0 +1,223 @@
+// Tested by tests/scenarios/node/walk/walk_test.cc.
+#include "scenarios/node/walk/walked_cluster.h"
+
+#include <bit>
+#include <utility>
+
+#include "core/base/check.h"
+#include "scenarios/node/walk/raft_narration.h"
+#include "sim/machine.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+// Each step has a time of its own, so that times also order the steps.
+constexpr Duration kStepTime = std::chrono::microseconds(2);
+
+Bytes wire_bytes(const raft::Message& message) {
+  Bytes bytes;
+  encode(message, bytes);
+  return bytes;
+}
+
+std::string describe_stalled(WalkedCluster::Jobs jobs, std::uint64_t nodes) {
+  using Walked = WalkedCluster;
+  std::string text;
+  for (NodeId id(1); id.value <= nodes; id = id.next()) {
+    if ((jobs & Walked::job(Walked::sync_job, id)) != 0) text += ", disk of " + to_string(id);
+    if ((jobs & Walked::job(Walked::apply_job, id)) != 0) text += ", applier of " + to_string(id);
+    for (NodeId to(1); to.value <= nodes; to = to.next()) {
+      if (to == id || (jobs & Walked::link(id, to)) == 0) continue;
+      text += concat({", ", to_string(id), ">", to_string(to)});
+    }
+  }
+  return text.empty() ? "nothing is stalled" : "stalled:" + text.substr(1);
+}
+
+}  // namespace
+
+WalkedCluster::WalkedCluster(RunContext& context, std::uint64_t nodes, const raft::Options& options,
+                             const raft::Configuration& founders)
+    : context_(context),
+      material_{.options = options,
+                .founders = founders,
+                .disks_are_slow = true,
+                .random = this,
+                .marks = &marks_,
+                .walk_time = &now_} {
+  CHECK(nodes <= kNodesMax && context.world.machines().empty());
+  for (NodeId id(1); id.value <= nodes; id = id.next()) {
+    context.world.add_machine(to_string(id));
+    nodes_.push_back(std::make_unique<ExploredNode>(material_, id));
+    record(id, sim::Kind::start, [] { return "starts"; });
+  }
+}
+
+WalkedCluster::~WalkedCluster() {
+  context_.report.count("steps of the walk", steps_);
+  for (const auto& [path, times] : marks_.counts()) context_.report.reached(path, times);
+}
+
+NodeId WalkedCluster::work(Jobs among, Mishap mishap) {
+  const auto number = static_cast<std::uint64_t>(std::countr_zero(among));
+  const NodeId id(number % kNodesMax + 1);
+  const std::uint64_t kind = number / kNodesMax;
+  if (kind == attend_job) {
+    node(id).attend();
+  } else if (kind == sync_job) {
+    node(id).complete_write();
+    record(id, sim::Kind::disk_sync, [] { return "syncs its log"; });
+  } else if (kind == apply_job) {
+    node(id).apply(mishap != Mishap::no_room);
+  } else {
+    deliver(NodeId(kind - deliver_job + 1), id, mishap);
+  }
+  look_at(id);
+  if (kind == attend_job && !node(id).core().has_ready()) waiting_ &= ~job(attend_job, id);
+  return id;
+}
+
+void WalkedCluster::stall(Jobs jobs, std::size_t backlog) {
+  backlog_ = backlog;
+  if (std::exchange(stalled_, jobs) == jobs) return;
+  context_.world.trace().record(0, sim::Kind::note, jobs,
+                                [&] { return describe_stalled(jobs, nodes_.size()); });
+}
+
+void WalkedCluster::time_out(NodeId id) {
+  if (!node(id).has_timer()) return;
+  pass_until(std::max(now_, node(id).core().next_deadline()));
+  give(id, "reaches its deadline", [](ExploredNode& at) { at.timeout(); });
+}
+
+void WalkedCluster::probe(NodeId id) {
+  give(id, "gets a probe", [this](ExploredNode& at) {
+    const auto token = at.probe();
+    if (!token) return;
+    facts_.on_probe(at.observed(), *token);
+    checks_.on_probe(at, *token);
+  });
+}
+
+void WalkedCluster::restart(NodeId id, Loss loss) {
+  constexpr const char* kWords[] = {"loses power", "loses its state", "loses its disk"};
+  record(id, sim::Kind::end, [&] { return kWords[static_cast<int>(loss)]; });
+  count_fault("walk.restart");
+  if (loss == Loss::disk) {
+    const Incarnation next = node(id).observed().incarnation.next();
+    nodes_[id.value - 1] = std::make_unique<ExploredNode>(material_, id, next);
+  } else if (loss == Loss::state) {
+    node(id).lose_state_and_restart();
+  } else {
+    node(id).crash_and_restart();
+  }
+  record(id, sim::Kind::start, [] { return "starts"; });
+  look_at(id);
+}
+
+void WalkedCluster::deliver(NodeId from, NodeId to, Mishap mishap) {
+  auto& [packets, copy] = links_[std::countr_zero(link(from, to))];
+  const auto place = mishap == Mishap::overtaken ? packets.end() - 1 : packets.begin();
+  const WalkedPacket packet = std::move(*place);
+  packets.erase(place);
+  if (packets.empty()) waiting_ &= ~link(from, to);
+  if (mishap == Mishap::lost) return count_fault("walk.lost_message");
+  if (mishap == Mishap::repeated) {
+    if (auto earlier = std::exchange(copy, packet)) send(*std::move(earlier));
+  }
+  record(to, sim::Kind::net_deliver, [&] {
+    return concat({"from ", to_string(from), ": ", describe(packet.message)});
+  });
+  if (context_.watcher != nullptr) {
+    context_.watcher->on_read(machine(to), machine(from), packet.number,
+                              wire_bytes(packet.message));
+  }
+  // A real node does these two in Epochs::on_message() and RaftNode::receive().
+  ExploredNode& receiver = node(to);
+  const raft::Epoch epoch = raft::epoch_of(term_of(packet.message));
+  if (epoch.value > 0) receiver.call([&](raft::Raft& core) { core.enter_epoch(epoch, now_); });
+  const raft::Member* const member = receiver.core().configuration().find(from);
+  if (is_reply(packet.message) && member != nullptr && member->incarnation != packet.sender) return;
+  receiver.step(from, packet.message);
+  checks_.on_received(receiver, packet);
+}
+
+// The watcher sees each packet on a connection of its own, so that it can be lost or overtaken.
+void WalkedCluster::send(WalkedPacket packet) {
+  packet.number = ++packets_;
+  if (context_.watcher != nullptr) {
+    context_.watcher->on_write(machine(packet.from), machine(packet.to), packet.number,
+                               wire_bytes(packet.message));
+  }
+  const Jobs delivery = link(packet.from, packet.to);
+  std::vector<WalkedPacket>& packets = links_[std::countr_zero(delivery)].packets;
+  if ((stalled_ & delivery) != 0 && packets.size() >= backlog_) return count_fault("walk.cut");
+  packets.push_back(std::move(packet));
+  waiting_ |= delivery;
+}
+
+void WalkedCluster::look_at(NodeId id) {
+  ExploredNode& at = node(id);
+  others_.clear();
+  for (const auto& other : nodes_) {
+    if (other.get() != &at) others_.push_back(&other->observed());
+  }
+  ExploredNode::Effects effects = at.report_to(facts_, others_);
+  if (const auto& broken = facts_.violation()) {
+    context_.fail(broken->oracle, "invariant", broken->message);
+  }
+  checks_.on_step(at, effects);
+  if (effects.has_left_group) record(id, sim::Kind::log, [] { return "leaves the group"; });
+  for (raft::Outgoing& each : effects.sent) {
+    send({std::move(each.message), id, each.to, at.observed().incarnation, context_.world.now()});
+  }
+  const auto note = [&](JobKind kind, bool waits) {
+    waiting_ = waits ? waiting_ | job(kind, id) : waiting_ & ~job(kind, id);
+  };
+  note(attend_job, at.core().has_ready() || at.core().is_removed());
+  note(sync_job, at.has_write());
+  note(apply_job, at.applier().can_work(at.core()));
+  ++steps_;
+  pass_until(now_ + kStepTime);
+}
+
+// A fault is counted only where it takes effect.
+void WalkedCluster::count_fault(std::string_view kind) {
+  context_.world.ledger().injected(kind);
+  context_.world.ledger().effective(kind);
+}
+
+void WalkedCluster::pass_until(Instant time) {
+  context_.world.run_for(time - std::exchange(now_, time));
+}
+
+// Election timeouts are no choices: shrinking would make them equal, and split every vote.
+std::uint64_t WalkedCluster::below(std::uint64_t bound) {
+  return hash64("election timeout", ++draws_) % bound;
+}
+
+void WalkedCluster::hear(const sim::Machine&, const sim::Machine&, std::uint64_t, BytesView written,
+                         std::uint64_t end, const std::function<void(const HeardMessage&)>& tell) {
+  const auto message = raft::decode(written);
+  CHECK(message.has_value());
+  tell({kind_of(*message), 0, term_of(*message).value, end, describe(*message)});
+}
+
+void WalkedCluster::look_at(const sim::Machine& at,
+                            const std::function<void(const NodeState&)>& tell) {
+  const ExploredNode& shown = node(NodeId(at.index()));
+  const raft::Raft& core = shown.core();
+  const raft::HardState& stored = shown.observed().durable;
+  const bool is_current = stored.current_term == core.current_term();
+  tell({.role = role_of(core.role()),
+        .term = core.current_term().value,
+        .leader = core.leader().value_or(NodeId()).value,
+        .vote = is_current ? stored.voted_for.value_or(NodeId()).value : 0,
+        .commit = core.commit_index().value,
+        .applied = shown.applier().state().label.index.value,
+        .last = core.last_log_index().value,
+        .configuration = describe(core.configuration())});
+}
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,103 @@
+// The nodes of a walk, the links between them, and their observers. It draws no choices. The world
+// only keeps the time and the trace, and lends the nodes the names of its machines.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "scenarios/node/walk/order_checks.h"
+
+namespace keelson::scenarios {
+
+class WalkedCluster : private Narrator, private Random {
+ public:
+  static constexpr std::uint64_t kNodesMax = 5;
+
+  // A job is work that a healthy cluster does by itself. Its number is a bit in a set of jobs.
+  using Jobs = std::uint64_t;
+  enum JobKind : std::uint64_t { attend_job, sync_job, apply_job, deliver_job };
+  static Jobs job(std::uint64_t kind, NodeId at) {
+    return Jobs{1} << (kind * kNodesMax + at.value - 1);
+  }
+  static Jobs link(NodeId from, NodeId to) { return job(deliver_job + from.value - 1, to); }
+
+  // What goes wrong with one job.
+  enum class Mishap { none, lost, overtaken, repeated, no_room };
+
+  WalkedCluster(RunContext& context, std::uint64_t nodes, const raft::Options& options,
+                const raft::Configuration& founders);
+  ~WalkedCluster() override;
+
+  const WalkedNodes& nodes() const { return nodes_; }
+  ExploredNode& node(NodeId id) { return *nodes_.at(id.value - 1); }
+  Instant now() const { return now_; }
+  raft::LogIndex committed_in(raft::Epoch epoch) { return checks_.committed_in(epoch); }
+
+  // Returns the jobs that wait, and are not stalled.
+  Jobs jobs() const { return waiting_ & ~stalled_; }
+  // Does the job with the lowest number, and returns its node.
+  NodeId work(Jobs among, Mishap mishap);
+  // Stalls these jobs, and no others. A stalled link keeps at most `backlog` messages.
+  void stall(Jobs jobs, std::size_t backlog);
+
+  // Gives the node an input, and checks what follows. `what` is for the trace.
+  template <typename Input>
+  void give(NodeId id, std::string_view what, const Input& input) {
+    record(id, sim::Kind::log, [what] { return what; });
+    input(node(id));
+    look_at(id);
+  }
+  // Moves the time to the node's deadline, if it has one.
+  void time_out(NodeId id);
+  void probe(NodeId id);
+  enum class Loss { memory, state, disk };
+  void restart(NodeId id, Loss loss);
+
+ private:
+  void deliver(NodeId from, NodeId to, Mishap mishap);
+  void send(WalkedPacket packet);
+  void look_at(NodeId id);
+  void count_fault(std::string_view kind);
+  void pass_until(Instant time);
+  sim::Machine& machine(NodeId id) { return *context_.world.machines()[id.value - 1]; }
+
+  template <typename Text>
+  void record(NodeId id, sim::Kind kind, const Text& text) {
+    const ExploredNode& at = node(id);
+    const std::uint64_t state =
+        at.log().last().prefix + 31 * at.observed().term.value + at.observed().commit_index.value;
+    context_.world.trace().record(static_cast<std::uint32_t>(id.value), kind, state, text);
+  }
+
+  std::uint64_t below(std::uint64_t bound) override;
+  void hear(const sim::Machine& from, const sim::Machine& to, std::uint64_t connection,
+            BytesView written, std::uint64_t end,
+            const std::function<void(const HeardMessage&)>& tell) override;
+  void look_at(const sim::Machine& at, const std::function<void(const NodeState&)>& tell) override;
+
+  struct Link {
+    std::vector<WalkedPacket> packets;
+    std::optional<WalkedPacket> copy;  // It arrives when the link next repeats a message.
+  };
+
+  RunContext& context_;
+  Instant now_;
+  std::uint64_t draws_ = 0;
+  Marks marks_;
+  NodeMaterial material_;
+  WalkedNodes nodes_;
+  Facts facts_;
+  OrderChecks checks_{context_, material_, nodes_, facts_};
+  std::array<Link, 64> links_;  // By the number of the job.
+  Jobs waiting_ = 0;
+  Jobs stalled_ = 0;
+  std::size_t backlog_ = 0;
+  std::uint64_t packets_ = 0;
+  std::uint64_t steps_ = 0;
+  std::vector<const Observed*> others_;  // It is kept for its capacity.
+  const Narration narration_{context_, *this};
+};
+
+}  // namespace keelson::scenarios
