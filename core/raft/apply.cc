@@ -35,6 +35,8 @@ void RaftNode::apply_loop() {
       wake(*work.group);
     } else if (const auto* const epoch = std::get_if<BeginEpoch>(&work.what)) {
       begin_epoch(*work.group, *epoch);
+      --work.group->chunks_queued;
+      wake(*work.group);
     } else if (std::holds_alternative<CommitLog>(work.what)) {
       commit_log(*work.group);
     } else {

@@ -128,6 +128,7 @@ Result<void> RaftNode::refound(GroupId id, Epoch epoch, std::map<NodeId, Member>
     work.entries.push_back(
         {id, {first_term_of(epoch), index, EntryKind::command, std::move(command)}});
   }
+  ++group.chunks_queued;  // It replaces the state as a snapshot does.
   to_apply_.push_back({&group, std::move(work)});
   to_apply_changed_.notify_one();
   while (epoch_of(group.core.log_start().term) < epoch) {

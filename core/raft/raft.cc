@@ -126,7 +126,7 @@ bool Raft::has_ready(bool may_apply) const {
   return !messages_.empty() || !promises_.empty() || !reads_.empty() || appends_due_ ||
          persistent_ != handed_out_ || log_.has_unwritten() || restart_to_write_ ||
          !chunks_.empty() || !snapshots_wanted_.empty() ||
-         (may_apply && has_committed && !needs_snapshot_);
+         (may_apply && has_committed && !needs_snapshot_ && promises_are_durable());
 }
 
 Ready Raft::take_ready(bool may_apply) {
@@ -140,6 +140,9 @@ Ready Raft::take_ready(bool may_apply) {
 }
 
 Ready Raft::take_ready_in_place(bool may_apply) {
+  // A state must not outlast the term in which it was learned to be committed. After a restart this
+  // node would listen to an earlier leader, whose log may contradict that state.
+  may_apply = may_apply && promises_are_durable();
   if (role_ == Role::leader) send_appends();
   Ready ready;
   const auto hand_out = [](auto& gathered, auto& into) {

@@ -98,9 +98,12 @@ void ExploredApplier::restart() {
   is_installing_ = false;
 }
 
+// The beginning of an epoch counts as one, because it also replaces the state.
 std::size_t ExploredApplier::chunks_queued() const {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      queue_, [](const Work& each) { return std::holds_alternative<raft::ReceivedChunk>(each); }));
+  return static_cast<std::size_t>(std::ranges::count_if(queue_, [](const Work& each) {
+    return std::holds_alternative<raft::ReceivedChunk>(each) ||
+           std::holds_alternative<BeginEpoch>(each);
+  }));
 }
 
 }  // namespace keelson::scenarios

@@ -223,6 +223,15 @@ TEST_F(SnapshotTest, ANodeWithoutItsStateTakesNoEntriesAndSaysWhatWasCommitted) 
   }
 }
 
+TEST_F(SnapshotTest, NoStateIncludesWhatATermHasCommittedBeforeThatTermIsDurable) {
+  start(3, {1});
+  disk_is_slow_ = true;
+  step(kN2, append_of(3, 1, 1, {}, 1));
+  EXPECT_TRUE(node_->applied.empty());
+  disk_catches_up();
+  EXPECT_EQ(node_->applied.size(), 1U);
+}
+
 TEST_F(SnapshotTest, ANewLeaderAppliesWhatItsSnapshotMustReach) {
   start(2, {1, 1});
   make_leader();
