@@ -198,12 +198,16 @@ Result<Answer> GroupClient::forward(NodeId leader, GroupId group, const Work& wo
                                                 .now = timestamps_.now(),
                                                 .work = work});
   ++counts_.forwarded;
+  const Instant sent = env_.clock.now();
   auto bytes = peers_.call(leader, request, deadline);
   // Another call may have learned of a newer leader meanwhile.
   const bool is_the_same = circuit.leader == leader && circuit.term == term;
   if (!bytes && bytes.error().code == ErrorCode::invalid_argument) return std::move(bytes).error();
   if (!bytes) {
     ++counts_.forwards_failed;
+    // A refusal that took time came from an overloaded leader, which does answer.
+    const bool is_refusal = bytes.error().code == ErrorCode::unavailable;
+    if (is_refusal && env_.clock.now() > sent) return bytes.error();
     if (is_outside(group)) {
       search_.on_failure(group, nodes_to_ask(group), leader);
     } else if (is_the_same && ++circuit.failures >= options_.failures_to_open) {

@@ -14,6 +14,7 @@
 //             | ping:       nothing
 //             | part:       see parts.h
 //             | namesake:   nothing: the reader is refused, as another node with its id is running
+//             | refusal:    request_id:u64              (the call was not carried out)
 //
 // Kinds from kIgnorableKind on may be passed over by who does not know them; any other unknown kind
 // ends the session, for both sides have agreed on a version (protocol_version.h).
@@ -38,6 +39,7 @@ enum class FrameKind : std::uint8_t {
   heartbeats = 7,
   part = 8,
   namesake = 129,
+  refusal = 130,
 };
 
 constexpr std::uint8_t kIgnorableKind = 128;

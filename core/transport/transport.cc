@@ -18,6 +18,8 @@ namespace {
 
 constexpr std::size_t kReadChunk = 64 * 1024;
 constexpr std::size_t kReadBufferKept = 4 << 20;
+// This many calls may wait for each one that is served.
+constexpr std::size_t kWaitingCallsFactor = 4;
 
 Outbox::Lane lane_of(const Message& message) {
   if (std::holds_alternative<InstallSnapshot>(message)) return Outbox::Lane::snapshot;
@@ -60,7 +62,7 @@ struct Transport::PendingCall {
   const std::uint64_t id;
   const NodeId peer;
   bool lost = false;
-  std::optional<Bytes> reply;
+  std::optional<Result<Bytes>> reply;
   WaitQueue changed;
 };
 
@@ -457,7 +459,8 @@ Result<void> Transport::dispatch(Peer& peer, const Frame& frame) {
       on_request(peer, frame.body);
       return {};
     case FrameKind::reply:
-      on_reply(frame.body);
+    case FrameKind::refusal:
+      on_reply(frame);
       return {};
     case FrameKind::heartbeats:
       if (peer.version < kVersionOfHeartbeatFrames) break;
@@ -491,37 +494,71 @@ Result<void> Transport::on_heartbeats(Peer& peer, BytesView body) {
 
 // --- calls ---
 
+// No call is dropped in silence: its caller would wait for an outcome until its deadline.
 void Transport::on_request(Peer& peer, BytesView body) {
   if (body.size() < 8) return;
-  if (calls_.size() >= options_.incoming_calls_max) {
-    // The caller's deadline tells it; a queue here would only hide the overload.
-    SOMETIMES(env_.marks, "transport: call refused, too many");
+  IncomingCall call{&peer, peer.session_number, read_u64(body), env_.clock.now(),
+                    Bytes(body.substr(8))};
+  if (calls_.size() < options_.incoming_calls_max) {
+    calls_.spawn("peer call", [this, first = std::move(call)]() mutable {
+      serve_call(std::move(first));
+      serve_waiting_calls();
+    });
     return;
   }
-  calls_.spawn("peer call",
-               [this, &peer, id = read_u64(body), request = Bytes(body.substr(8))]() mutable {
-                 serve_call(peer, id, std::move(request));
-               });
+  if (waiting_calls_.size() >= kWaitingCallsFactor * options_.incoming_calls_max ||
+      waiting_bytes_ >= options_.outgoing_bytes_max) {
+    return refuse_call(call);
+  }
+  SOMETIMES(env_.marks, "transport: call waited for its turn");
+  waiting_bytes_ += call.request.size();
+  waiting_calls_.push_back(std::move(call));
 }
 
-void Transport::serve_call(Peer& peer, std::uint64_t request_id, Bytes request) {
-  const std::uint64_t asked_on = peer.session_number;
-  Bytes reply = handler_.on_call(peer.id, std::move(request));
+void Transport::serve_waiting_calls() {
+  while (!waiting_calls_.empty()) {
+    IncomingCall call = std::move(waiting_calls_.front());
+    waiting_calls_.pop_front();
+    waiting_bytes_ -= call.request.size();
+    const Peer& peer = *call.peer;
+    if (peer.connection == nullptr || peer.session_number != call.session_number) continue;
+    // The caller may have given up by now, and work for nobody would prolong the overload.
+    if (env_.clock.now() - call.arrived > options_.idle_timeout) {
+      refuse_call(call);
+    } else {
+      serve_call(std::move(call));
+    }
+  }
+}
+
+void Transport::refuse_call(const IncomingCall& call) {
+  SOMETIMES(env_.marks, "transport: call refused, too many");
+  enqueue(*call.peer, Outbox::Lane::control, FrameKind::refusal, u64_head(call.id));
+}
+
+void Transport::serve_call(IncomingCall call) {
+  Peer& peer = *call.peer;
+  Bytes reply = handler_.on_call(peer.id, std::move(call.request));
   // A reply on another connection would find nobody waiting.
-  if (peer.connection == nullptr || peer.session_number != asked_on) return;
+  if (peer.connection == nullptr || peer.session_number != call.session_number) return;
   if (reply.size() > call_bytes_max(peer.id)) {
     refusals_.refused(fmt::format("a reply is too large for {}", to_string(peer.id)));
     reply.clear();
   }
-  enqueue(peer, Outbox::Lane::log, FrameKind::reply, numbered(request_id, reply));
+  enqueue(peer, Outbox::Lane::log, FrameKind::reply, numbered(call.id, reply));
 }
 
-void Transport::on_reply(BytesView body) {
-  if (body.size() < 8) return;
-  const auto found = pending_calls_.find(read_u64(body));
+void Transport::on_reply(const Frame& frame) {
+  if (frame.body.size() < 8) return;
+  const auto found = pending_calls_.find(read_u64(frame.body));
   if (found == pending_calls_.end()) return;  // The caller has given up.
-  found->second->reply = Bytes(body.substr(8));
-  found->second->changed.notify_all();
+  PendingCall& pending = *found->second;
+  if (frame.kind == FrameKind::refusal) {
+    pending.reply = Error{ErrorCode::unavailable, to_string(pending.peer) + " is overloaded"};
+  } else {
+    pending.reply = Bytes(frame.body.substr(8));
+  }
+  pending.changed.notify_all();
 }
 
 }  // namespace keelson::raft

@@ -12,6 +12,7 @@
 // namesake, is refused for as long as that peer answers.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -48,7 +49,7 @@ struct TransportOptions {
   std::size_t frame_bytes_max = 16 << 20;
   std::size_t outgoing_bytes_max = 32 << 20;  // Queued to one peer; beyond, messages are dropped.
   std::size_t greetings_max = 64;           // Connections that have not said who they are.
-  std::size_t incoming_calls_max = 256;       // Served at once; beyond, refused.
+  std::size_t incoming_calls_max = 256;     // Served at once; more wait, or are refused.
   std::size_t peers_max = 1000;               // Nodes of the cluster that have ever been known.
   std::size_t body_bytes_max = 256 << 20;     // Limits a message, call or reply that has parts.
   std::uint64_t bootstrapped_ms = 0;          // Goes with `cluster`; see Hello.
@@ -112,8 +113,8 @@ class Transport : public MessageSender {
   Result<NodeId> identify(const Address& address, Deadline deadline);
   std::optional<std::uint32_t> version_of(NodeId peer) const override;
 
-  // Asks a peer and waits for its reply. Errors: unavailable (nothing was sent), timed_out and
-  // connection_lost (it may have been carried out), invalid_argument (it is too large).
+  // Asks a peer and waits for its reply. Errors: unavailable (it was not sent, or refused),
+  // timed_out and connection_lost (it may have been carried out), invalid_argument (too large).
   Result<Bytes> call(NodeId to, BytesView request, Deadline deadline);
   // Returns the size of the largest request or reply that this peer takes. An empty reply is sent
   // in the place of a larger one.
@@ -128,6 +129,13 @@ class Transport : public MessageSender {
  private:
   struct Peer;
   struct PendingCall;
+  struct IncomingCall {
+    Peer* peer = nullptr;
+    std::uint64_t session_number = 0;
+    std::uint64_t id = 0;
+    Instant arrived;
+    Bytes request;
+  };
 
   void accept_loop();
   void dial_loop(Peer& peer);
@@ -140,8 +148,10 @@ class Transport : public MessageSender {
   Result<void> dispatch(Peer& peer, const Frame& frame);
   Result<void> on_heartbeats(Peer& peer, BytesView body);
   void on_request(Peer& peer, BytesView body);
-  void serve_call(Peer& peer, std::uint64_t request_id, Bytes request);
-  void on_reply(BytesView body);
+  void serve_waiting_calls();
+  void serve_call(IncomingCall call);
+  void refuse_call(const IncomingCall& call);
+  void on_reply(const Frame& frame);
   Hello make_hello(std::optional<NodeId> dialled = {});
   Result<Session> begin_dialled(const Address& address, std::optional<NodeId> expected,
                                 Deadline deadline);
@@ -171,6 +181,8 @@ class Transport : public MessageSender {
   // Calls that wait for a reply, by request id; each lives on its caller's stack.
   std::map<std::uint64_t, PendingCall*> pending_calls_;
   std::uint64_t next_request_id_ = 1;
+  std::deque<IncomingCall> waiting_calls_;  // Each gets the next fiber of calls_ that is done.
+  std::size_t waiting_bytes_ = 0;
 
   RefusalLog refusals_;
   TaskGroup calls_;      // Incoming calls being served.

@@ -98,6 +98,21 @@ TEST_F(TransportTest, ACallWhosePeerDiesMayHaveHappened) {
   EXPECT_EQ(result->error().code, ErrorCode::connection_lost);
 }
 
+TEST_F(TransportTest, CallsBeyondTheLimitWaitOrAreRefusedAtOnce) {
+  machine(2).kill();
+  TransportOptions options;
+  options.incoming_calls_max = 1;
+  start(2, options);
+  ASSERT_TRUE(connect());
+  std::array<std::optional<Result<Bytes>>, 6> results;
+  for (auto& result : results) call(&result == results.data() ? "slow" : "next", 30s, result);
+  world_.run_for(100ms);
+  ASSERT_TRUE(results[5] && !results[4]);
+  EXPECT_EQ(results[5]->error().code, ErrorCode::unavailable);
+  world_.run_for(2s);
+  for (std::size_t i = 0; i < 5; ++i) EXPECT_TRUE(results[i] && results[i]->has_value()) << i;
+}
+
 TEST_F(TransportTest, ACallThatTakesTooLongTimesOut) {
   ASSERT_TRUE(connect());
   std::optional<Result<Bytes>> result;
