@@ -42,7 +42,7 @@ bool is_so(const GroupView& group, const ChangeOptions& change) {
 
 // Only a node that has caught up is given a vote. Returns what is missing; empty: nothing.
 std::string what_it_waits_for(const GroupView& group, const ChangeOptions& change) {
-  if (change.verb != "promote" && change.verb != "replace") return {};
+  if (change.forced || (change.verb != "promote" && change.verb != "replace")) return {};
   const MemberView* const member = group.find(change.node);
   if (member == nullptr || has_caught_up(group, *member)) return {};
   if (member->match_index == 0) {
