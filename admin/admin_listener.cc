@@ -77,6 +77,7 @@ std::size_t AdminListener::body_limit(const api::HttpRequest& head) const {
 
 api::HttpResponse AdminListener::refusal(const api::HttpRequest&, int status,
                                        std::string_view message) const {
+  if (status == 500) return api::json_error(status, "internal", message);
   return api::json_error(status, status == 413 ? "payload_too_large" : "bad_request", message);
 }
 

@@ -30,7 +30,7 @@ keelson_tests(transport_test core/transport keelson_scenarios keelson_net test_d
 target_sources(transport_test PRIVATE core/transport/certificates.cc)
 keelson_tests(kv_test core/kv keelson_kv keelson_kv_proto rapidcheck test_map_store)
 keelson_tests(state_test core/state keelson_state keelson_sim rapidcheck test_map_store)
-keelson_tests(http_test core/http keelson_http)
+keelson_tests(http_test core/http keelson_http keelson_sim)
 keelson_tests(access_test core/access keelson_access)
 target_sources(access_test PRIVATE core/access/naive_evaluator.cc)
 keelson_tests(aws_test core/aws keelson_s3 keelson_dynamodb keelson_sqs)

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/http/client_buffer.h"
 #include "core/http/date.h"
 #include "core/http/request_reader.h"
 
@@ -278,8 +279,7 @@ bool HttpServer::serve_one(Session& session) {
   RequestBody body(clock_, *session.connection, session.reader,
                    {.idle_time = options_.body_idle_time,
                     .window_time = options_.body_window_time,
-                    .window_bytes_min = options_.body_window_bytes_min},
-                   session.memory);
+                    .window_bytes_min = options_.body_window_bytes_min});
   request.body_source = &body;
   request.step_time = options_.handle_time;
   return respond(session, &body) && body.skip();
@@ -292,12 +292,12 @@ bool HttpServer::respond(Session& session, RequestBody* body) {
   session.answers_probe = session.is_spare;
   std::optional<ClientWatch> watch;
   if (session.handler == options_.long_waits) watch.emplace(*this, session);
-  const HttpResponse response =
+  HttpResponse response =
       session.handler->handle(request, Deadline::in(clock_, options_.handle_time));
   watch.reset();
   if (!response.source) counted.reset();
   request.body_source = nullptr;
-  if (body != nullptr && body->lacks_memory()) return refuse(session, 503, kShortOfMemory);
+  if (request.body.size() > RequestMemory::kSmallBytes) Bytes().swap(request.body);
   if (session.memory != nullptr && !request.is("HEAD") &&
       !session.memory->admit_response(response)) {
     return refuse(session, 503, kShortOfMemory);
@@ -319,50 +319,77 @@ HttpServer::Reading HttpServer::read_request(Session& session) {
   session.waits_for_request = false;
   const Deadline head_deadline = Deadline::in(clock_, options_.head_time);
   const Deadline request_deadline = Deadline::in(clock_, options_.request_time);
-  bool had_head = false;
   for (;;) {
     reader.parse();
     if (parser.error()) return Reading::refused;
-    if (parser.head_done() && !had_head) {
-      had_head = true;
-      session.handler = &handler_.handler_of(parser.request());
-      if (session.is_spare && !options_.is_probe(parser.request())) {
-        refused_connections_.add();
-        refuse(session, 503, kTooMany);
-        return Reading::closed;
-      }
-      parser.set_body_limit(session.handler->body_limit(parser.request()));
-      if (parser.error()) return Reading::refused;
-      if (session.handler->streams_body(parser.request())) return Reading::streamed;
-      if (parser.done()) return Reading::complete;
-      if (reader.has_unread()) continue;
-      // If it fails, so does the read that follows.
-      if (parser.expects_continue()) {
-        (void)session.connection->write(kContinue, Deadline::in(clock_, options_.write_time));
-      }
-    }
-    if (parser.done()) return Reading::complete;
-    const bool is_large = parser.body_bytes() > RequestMemory::kSmallBytes;
-    if (is_large && session.memory != nullptr &&
-        !session.memory->admit_whole_body(parser.body_size(), parser.body_bytes())) {
-      refuse(session, 503, kShortOfMemory);
-      return Reading::closed;
-    }
-    const Deadline deadline =
-        had_head ? request_deadline : std::min(head_deadline, request_deadline);
-    if (const auto more = reader.fill(kReadBytes, deadline); !more) {
-      // Half a request, and no more comes.
-      if (more.error().code != ErrorCode::timed_out) return Reading::closed;
-      refuse(session, 408, "the request took too long to arrive");
-      return Reading::closed;
-    }
+    if (parser.head_done()) break;
+    if (!read_more(session, std::min(head_deadline, request_deadline))) return Reading::closed;
   }
+  session.handler = &handler_.handler_of(parser.request());
+  if (session.is_spare && !options_.is_probe(parser.request())) {
+    refused_connections_.add();
+    refuse(session, 503, kTooMany);
+    return Reading::closed;
+  }
+  if (session.memory != nullptr) session.memory->begin_request(*session.handler);
+  parser.set_body_limit(session.handler->body_limit(parser.request()));
+  if (parser.error()) return Reading::refused;
+  if (session.handler->streams_body(parser.request())) return Reading::streamed;
+  return parser.done() ? Reading::complete : read_body(session, request_deadline);
 }
 
-bool HttpServer::answer(Session& session, const HttpResponse& response, bool close) {
+HttpServer::Reading HttpServer::read_body(Session& session, Deadline deadline) {
+  HttpRequestParser& parser = session.parser();
+  Bytes& body = parser.request().body;
+  const auto lacks = [&](std::string_view what) {
+    refuse(session, 503, what);
+    return Reading::closed;
+  };
+  // If it fails, so does the read that follows.
+  if (parser.expects_continue() && !session.reader.has_unread()) {
+    (void)session.connection->write(kContinue, Deadline::in(clock_, options_.write_time));
+  }
+  ClientBuffer arrived(options_.memory);
+  for (;;) {
+    if (session.reader.has_unread()) session.reader.parse();
+    if (parser.error()) return Reading::refused;
+    if (parser.body_bytes() > RequestMemory::kSmallBytes && options_.memory != nullptr) {
+      if (!arrived.append(std::exchange(body, {}))) return lacks(kShortOfMemory);
+    }
+    if (parser.done()) break;
+    if (!read_more(session, deadline)) return Reading::closed;
+  }
+  if (arrived.size() == 0) return Reading::complete;
+  if (!options_.memory->admit_body(arrived.size())) return lacks(kShortOfMemory);
+  auto whole = arrived.take_all();
+  if (!whole) return lacks(whole.error().message);
+  body = *std::move(whole);
+  return Reading::complete;
+}
+
+// False if half a request has come, and no more does.
+bool HttpServer::read_more(Session& session, Deadline deadline) {
+  const auto more = session.reader.fill(kReadBytes, deadline);
+  if (more || more.error().code != ErrorCode::timed_out) return more.has_value();
+  return refuse(session, 408, "the request took too long to arrive");
+}
+
+bool HttpServer::answer(Session& session, HttpResponse& response, bool close) {
   CHECK(response.status >= 200 && response.status <= 599);
-  answers_[response.status / 100]->add();
   const HttpRequest& request = session.parser().request();
+  const bool has_body = response.status != 204 && response.status != 304 && !request.is("HEAD");
+  BodySource* const source = has_body ? response.source.get() : nullptr;
+  Bytes first;
+  if (source != nullptr && options_.reads_ahead && source->size().value_or(0) > 0) {
+    auto piece = source->next(Deadline::in(clock_, options_.handle_time));
+    if (!piece) {
+      const Error& error = piece.error();
+      return refuse(session, error.code == ErrorCode::corrupt ? 500 : 503, error.message);
+    }
+    first = *std::move(piece);
+    if (first.size() > source->size()) return refuse(session, 500, "the body is too long");
+  }
+  answers_[response.status / 100]->add();
   session.out.clear();
   serialize(response,
             {.head_request = request.is("HEAD"),
@@ -371,38 +398,52 @@ bool HttpServer::answer(Session& session, const HttpResponse& response, bool clo
              .say_keep_alive = request.minor_version == 0,
              .date = date()},
             session.out);
-  const bool has_body = response.status != 204 && response.status != 304;
-  bool is_whole =
-      session.connection->write(session.out, Deadline::in(clock_, options_.write_time)).has_value();
-  if (is_whole && response.source && has_body && !request.is("HEAD")) {
-    is_whole = stream(session, *response.source);
-  }
+  Bytes().swap(response.body);
+  const std::uint64_t sent = first.size();
+  const bool is_whole =
+      send_out(session, std::move(first)) && (source == nullptr || stream(session, *source, sent));
   if (!is_whole) session.connection->reset();  // Part of it may be out: nothing else may follow.
   return is_whole;
 }
 
-bool HttpServer::stream(Session& session, BodySource& source) {
+bool HttpServer::stream(Session& session, BodySource& source, std::uint64_t sent) {
   const std::optional<std::uint64_t> size = source.size();
   const bool in_chunks = !size && session.parser().request().minor_version > 0;
-  std::uint64_t sent = 0;
   for (bool is_end = false; !is_end;) {
-    const bool queues = session.memory != nullptr && size && sent > 0;
+    const bool queues = session.memory != nullptr && size;
     if (queues && !session.memory->admit_next_piece(*size - sent)) return false;
-    const Result<Bytes> piece = source.next(Deadline::in(clock_, options_.handle_time));
+    Result<Bytes> piece = source.next(Deadline::in(clock_, options_.handle_time));
     if (!piece) return false;
     is_end = piece->empty();
     sent += piece->size();
     if (size && sent > *size) return false;  // What is beyond would be taken for another answer.
-    BytesView octets = *piece;
-    if (in_chunks) {
-      session.out.clear();
-      append_chunk(octets, session.out);
-      octets = session.out;
-    }
-    const Deadline deadline = Deadline::in(clock_, options_.write_time);
-    if (!octets.empty() && !session.connection->write(octets, deadline)) return false;
+    session.out.clear();
+    if (in_chunks) append_chunk(std::exchange(*piece, {}), session.out);
+    if (!send_out(session, *std::move(piece))) return false;
   }
   return !size || sent == *size;
+}
+
+// Sends session.out and then `more`. The time limit begins anew whenever the client has taken some.
+bool HttpServer::send_out(Session& session, Bytes more) {
+  const auto write = [&](BytesView bytes) {
+    return bytes.empty() ||
+           session.connection->write(bytes, Deadline::in(clock_, options_.write_time));
+  };
+  if (session.out.size() + more.size() <= RequestMemory::kSmallBytes) {
+    if (session.memory != nullptr) session.memory->end_read();
+    return write(session.out += more);
+  }
+  ClientBuffer unsent(options_.memory);
+  const bool has_room = unsent.try_append(std::exchange(session.out, {}));
+  if (unsent.try_append(std::move(more)) && has_room && session.memory != nullptr) {
+    session.memory->end_read();
+  }
+  while (unsent.size() > 0) {
+    const auto some = unsent.take_some();
+    if (!some || !write(*some)) return false;
+  }
+  return true;
 }
 
 // What cannot be understood cannot be told apart from what follows it, so a refusal is the last

@@ -3,7 +3,7 @@
 //
 // Every wait has a limit: the first octet of a request (idle_time), its head (head_time), all of it
 // (request_time), the handler (handle_time), and the answer (write_time). An answer with a source
-// is limited piece by piece: handle_time to make one, write_time to send it. A body that the
+// gets handle_time to make each piece, and write_time counts for each 64 KiB. A body that the
 // handler streams is limited by its pace instead of request_time: a client may fall silent for
 // body_idle_time, and must send body_window_bytes_min in every body_window_time that it lets us
 // wait.
@@ -49,6 +49,9 @@ struct HttpServerOptions {
   // Fills in how the client is connected, before the request is handled. May be empty.
   std::function<void(const Connection&, HttpRequest&)> describe_client = {};
   RequestMemory* memory = nullptr;  // It outlives the server. Null: memory has no bound.
+  // Makes the first piece of a source with a size before the head is sent. If that fails, the
+  // client gets an error that says why, and not a broken connection.
+  bool reads_ahead = false;
 };
 
 class HttpServer {
@@ -94,9 +97,12 @@ class HttpServer {
   bool serve_one(Session& session);
   enum class Reading { complete, streamed, refused, closed };
   Reading read_request(Session& session);
+  Reading read_body(Session& session, Deadline deadline);
+  bool read_more(Session& session, Deadline deadline);
   bool respond(Session& session, RequestBody* body);
-  bool answer(Session& session, const HttpResponse& response, bool close);
-  bool stream(Session& session, BodySource& source);
+  bool answer(Session& session, HttpResponse& response, bool close);
+  bool stream(Session& session, BodySource& source, std::uint64_t sent);
+  bool send_out(Session& session, Bytes more);
   bool refuse(Session& session, int status, std::string_view message);
 
   std::string_view date();

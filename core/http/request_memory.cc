@@ -3,18 +3,19 @@
 
 #include <algorithm>
 
+#include "core/http/spool.h"
+
 namespace keelson::api {
 
 namespace {
 
 // Clients of AWS wait 30 seconds or more before they give a connection up.
 constexpr Duration kAdmissionPatience = std::chrono::seconds(20);
-// A response that has begun can only be cut off. So it outwaits clients that have stopped reading.
+// A response that has begun can only be cut off. So it waits longer.
 constexpr Duration kPiecePatience = std::chrono::seconds(120);
 // Objects are written and read in chunks of this size.
 constexpr std::uint64_t kStreamedChunkBytes = 1 << 20;
-// A streamed POST may be a document, which its handler keeps whole.
-constexpr std::uint64_t kDocumentBytesMax = 8 << 20;
+constexpr std::size_t kServices = 3;
 // Data that is not streamed exists as text, as a parsed tree, as records and as rows.
 constexpr std::size_t kCopiesOfData = 4;
 constexpr std::size_t kCompressionRatioMax = 1000;
@@ -23,15 +24,36 @@ constexpr std::size_t kParsedKibPerSlice = 1024;
 }  // namespace
 
 RequestMemory::RequestMemory(Scheduler& scheduler, Metrics& metrics, std::size_t bytes_max)
-    : clock_(scheduler.clock()),
-      bodies_(scheduler, bytes_max),
-      reads_(scheduler, bytes_max),
+    : scheduler_(scheduler),
+      clock_(scheduler.clock()),
+      bytes_max_(bytes_max),
+      waiting_(scheduler, bytes_max),
       parsers_(scheduler),
       pacer_(scheduler, kParsedKibPerSlice),
       waits_(metrics.counter("keelson_http_memory_waits_total",
                              "Times that a request waited for memory.")),
       refusals_(metrics.counter("keelson_http_memory_refusals_total",
-                                "Requests that failed because they got no memory in time.")) {}
+                                "Requests that failed because they got no memory in time.")),
+      spooled_(metrics.counter("keelson_http_spooled_bytes_total",
+                               "Bytes that waited for a client on the disk.")) {}
+
+RequestMemory::~RequestMemory() = default;
+
+void RequestMemory::set_spool(std::unique_ptr<Spool> spool) {
+  spool_ = std::move(spool);
+}
+
+RequestMemory::Pools& RequestMemory::pools_of(const HttpHandler* handler) {
+  for (Pools& pools : services_) {
+    if (pools.handler == handler) return pools;
+  }
+  const std::size_t bytes = bytes_max_ / kServices;
+  return services_.emplace_back(Pools{handler, {scheduler_, bytes}, {scheduler_, bytes}});
+}
+
+bool RequestMemory::admit(MemoryPool::Share& share, std::size_t bytes) {
+  return admit(share, bytes, in(kAdmissionPatience));
+}
 
 bool RequestMemory::admit(MemoryPool::Share& share, std::size_t bytes, Deadline deadline) {
   if (share.try_grow_to(bytes)) return true;
@@ -44,35 +66,43 @@ bool RequestMemory::admit(MemoryPool::Share& share, std::size_t bytes, Deadline 
 RequestMemory::Account::Account(RequestMemory& memory) : memory_(memory) {
   const bool is_new = memory_.accounts_.emplace(fiber_, this).second;
   CHECK(is_new);
+  use_pools(memory_.pools_of(nullptr));
 }
 
 RequestMemory::Account::~Account() {
   memory_.accounts_.erase(fiber_);
 }
 
-// --- bodies ---
-
-bool RequestMemory::Account::admit_streamed_body(const HttpRequest& head,
-                                                 std::optional<std::uint64_t> size) {
-  const bool may_be_document =
-      head.is("POST") && !head.headers.get("Content-Type").starts_with("multipart/");
-  if (may_be_document) return admit_whole_body(size.value_or(kDocumentBytesMax), kDocumentBytesMax);
-  return memory_.admit(body_, std::min(size.value_or(UINT64_MAX), kStreamedChunkBytes),
-                       memory_.in(kAdmissionPatience));
+void RequestMemory::Account::use_pools(Pools& pools) {
+  pools_ = &pools;
+  body_.emplace(pools.bodies);
+  read_.emplace(pools.reads);
 }
 
-// The share runs ahead of what has come, but not so far that two stalled clients fill the pool.
-bool RequestMemory::Account::admit_whole_body(std::optional<std::uint64_t> size,
-                                              std::uint64_t bytes_received) {
-  const std::uint64_t expected = std::min(size.value_or(UINT64_MAX), 4 * bytes_received);
-  return memory_.admit(body_, kCopiesOfData * expected, memory_.in(kAdmissionPatience));
+// --- bodies ---
+
+bool RequestMemory::admit_body(std::size_t bytes) {
+  return bytes <= kSmallBytes || admit_last_chunk(kCopiesOfData * bytes);
+}
+
+bool RequestMemory::admit_last_chunk(std::size_t bytes) {
+  if (bytes <= kSmallBytes) return true;
+  const auto found = accounts_.find(Fiber::current());
+  return found == accounts_.end() || admit(*found->second->body_, bytes);
+}
+
+bool RequestMemory::admit_chunk(std::size_t bytes, std::optional<MemoryPool::Share>& share) {
+  if (bytes <= kSmallBytes) return true;
+  const auto found = accounts_.find(Fiber::current());
+  Pools& pools = found == accounts_.end() ? pools_of(nullptr) : *found->second->pools_;
+  return admit(share.emplace(pools.bodies), bytes);
 }
 
 bool RequestMemory::Account::admit_to_parser(const HttpRequest& request) {
   std::size_t bytes = request.body.size();
   if (request.headers.find("Content-Encoding") != nullptr) bytes *= kCompressionRatioMax;
   if (bytes <= kSmallBytes) return true;
-  if (!admit_whole_body(bytes, bytes)) return false;
+  if (!memory_.admit_body(bytes)) return false;
   const FairLock::Hold queued(memory_.parsers_);
   memory_.pacer_.yield_if_due();
   memory_.pacer_.add_bytes(bytes);
@@ -87,12 +117,12 @@ bool RequestMemory::try_add_read(std::size_t bytes) {
   Account& account = *found->second;
   account.bytes_read_ += bytes;
   return account.bytes_read_ <= kSmallBytes ||
-         account.read_.try_grow_to(kCopiesOfData * account.bytes_read_);
+         account.read_->try_grow_to(kCopiesOfData * account.bytes_read_);
 }
 
 Result<void> RequestMemory::admit_read(Deadline deadline) {
   Account& account = *accounts_.at(Fiber::current());
-  if (admit(account.read_, kCopiesOfData * account.bytes_read_, deadline)) return {};
+  if (admit(*account.read_, kCopiesOfData * account.bytes_read_, deadline)) return {};
   return Error{ErrorCode::unavailable, std::string(kShortOfMemory)};
 }
 
@@ -107,9 +137,9 @@ bool RequestMemory::Account::admit_next_piece(std::uint64_t bytes_left) {
 }
 
 bool RequestMemory::Account::admit_piece(std::uint64_t bytes_left, Duration patience) {
-  read_.shrink_to(0);
+  end_read();
   return bytes_left <= kSmallBytes ||
-         memory_.admit(read_, std::min(bytes_left, kStreamedChunkBytes), memory_.in(patience));
+         memory_.admit(*read_, std::min(bytes_left, kStreamedChunkBytes), memory_.in(patience));
 }
 
 }  // namespace keelson::api

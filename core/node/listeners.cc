@@ -63,6 +63,7 @@ Result<void> Listeners::open(const ListenerEntry& entry) {
   api::HttpServerOptions options;
   options.listener = entry.name;
   options.memory = limits_.memory;
+  options.reads_ahead = true;
   options.connections_limit = limits_.connections_max;
   if (const api::Probes* const probes = open->probes.get()) {
     options.spare_connections = std::min(options.spare_connections, limits_.connections_max);

@@ -22,6 +22,7 @@
 #include "core/s3/objects/listing_versions.h"
 #include "core/s3/objects/locks.h"
 #include "core/s3/objects/long_answer.h"
+#include "core/s3/store/arriving_body.h"
 #include "core/s3/wire/body.h"
 #include "core/s3/wire/query.h"
 #include "core/s3/wire/rewindable_body.h"
@@ -308,11 +309,11 @@ BodyRules S3Adapter::body_rules(Operation operation) const {
                                                             BodySource& source) const {
   Body body(call.http.headers, source, authentication, body_rules(call.request.operation));
   TRY(body.check_head());
-  Bytes all;
+  ArrivingBody all(options_);
   while (true) {
-    TRY(const Bytes& piece, body.next(Deadline::never()));
-    if (piece.empty()) return all;
-    all += piece;
+    TRY(Bytes piece, body.next(Deadline::never()));
+    if (piece.empty()) return all.take_body();
+    TRY(all.append(std::move(piece)));
   }
 }
 
@@ -490,6 +491,7 @@ HttpResponse S3Adapter::refusal(const HttpRequest& head, int status,
   const ErrorType& busy = message == kShortOfMemory ? error::slow_down : error::service_unavailable;
   const ErrorType& kind = status == 413   ? error::entity_too_large
                           : status == 408 ? error::request_timeout
+                          : status == 500 ? error::internal_error
                           : status == 501 ? error::not_implemented
                           : status == 503 ? busy
                                           : error::bad_request;

@@ -160,8 +160,8 @@ void add_listen_flags(cli::Command& app, NodeConfig& config) {
   app.add("--connections-max N", config.connections_max,
           "Number of connections that each listener accepts; probes are answered beyond it");
   app.add("--request-memory-bytes BYTES", config.request_memory_bytes,
-          "Budget for the bodies of all large requests, and as much for responses; an upload or "
-          "download counts 1 MiB. Beyond it, clients wait or get 503");
+          "Budget for the bodies of large requests, as much for responses, and as much for bytes "
+          "that wait for slow clients. Beyond it, requests wait or use the disk");
 }
 
 void add_encryption_flags(cli::Command& app, ServeOptions& options) {

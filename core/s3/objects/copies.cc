@@ -35,7 +35,11 @@ class CopiedBody : public CheckedSource {
   Outcome<Bytes> next(Deadline deadline) override {
     if (has_ended_) return Bytes();
     auto piece = blob_ ? blob_->next(deadline) : std::exchange(octets_, {});
-    if (!piece) return Refusal{error::service_unavailable, piece.error().message};
+    if (!piece) {
+      const bool is_damaged = piece.error().code == ErrorCode::corrupt;
+      return Refusal{is_damaged ? error::internal_error : error::service_unavailable,
+                     piece.error().message};
+    }
     digests_.put(*piece);
     if (piece->empty()) take_digests();
     return *std::move(piece);

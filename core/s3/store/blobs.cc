@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/runtime/task_group.h"
+#include "core/s3/store/arriving_body.h"
 
 namespace keelson::api::s3 {
 
@@ -25,21 +26,24 @@ class BlobWriter {
   const Bytes& id() const { return id_; }
 
   // Begins to write a chunk that is not the last, when the one before is there.
-  Outcome<void> write(Bytes chunk) {
+  Outcome<void> write(ArrivingBody& arrived) {
     TRY(wait());
+    TRY(Bytes chunk, arrived.take_chunk(memory_));
     kv::Batch batch;
     // Of the first: the bucket; of all others: nobody has collected what is there.
     batch.conditions.push_back(chunks_ == 0 ? bucket_exists(owner_.bucket) : untouched());
     add_chunk(std::move(chunk), BlobRecord::State::unfinished, batch.mutations);
     writing_.spawn("write a chunk", [this, batch = std::move(batch)]() mutable {
       result_ = context_.store.execute_unseen(std::move(batch), call_.deadline());
+      memory_.reset();
     });
     return {};
   }
 
   // What is to be committed with the last chunk.
-  Outcome<void> finish(Bytes chunk, StoredBody& body) {
+  Outcome<void> finish(ArrivingBody& arrived, StoredBody& body) {
     TRY(wait());
+    TRY(Bytes chunk, arrived.take_last_chunk());
     if (chunks_ > 0) {
       body.unfinished = untouched();
       body.conditions.push_back(untouched());
@@ -97,6 +101,7 @@ class BlobWriter {
   std::uint32_t chunks_ = 0;
   std::uint64_t version_ = 0;  // Of the record.
   std::optional<Outcome<kv::BatchOutcome>> result_;
+  std::optional<MemoryPool::Share> memory_;  // It counts the chunk that is being written.
   TaskGroup writing_;  // Last: its fiber ends before what it uses.
 };
 
@@ -142,28 +147,27 @@ void StoredBody::move_to(kv::Batch& batch) {
 namespace {
 
 // `first` and then `piece` are the bytes that were read already. An empty `piece` is the end.
-Outcome<void> write_chunks(BlobWriter& writer, std::size_t chunk_bytes, const Call& call,
-                           OctetSource& source, BytesView first, Bytes piece, StoredBody& body) {
-  Bytes chunk;
-  const auto add = [&](BytesView rest) -> Outcome<void> {
-    body.size += rest.size();
-    while (!rest.empty()) {
+Outcome<void> write_chunks(BlobWriter& writer, const Options& options, const Call& call,
+                           OctetSource& source, Bytes first, Bytes piece, StoredBody& body) {
+  ArrivingBody chunk(options);
+  const auto add = [&](Bytes bytes) -> Outcome<void> {
+    body.size += bytes.size();
+    for (std::size_t used = 0; used < bytes.size();) {
       // More has come: what is full is not the last.
-      if (chunk.size() == chunk_bytes) TRY(writer.write(std::exchange(chunk, {})));
-      const std::size_t count = std::min(rest.size(), chunk_bytes - chunk.size());
-      // What does not end with one piece is likely to fill the chunk.
-      if (!chunk.empty() && chunk.capacity() < chunk.size() + count) chunk.reserve(chunk_bytes);
-      chunk.append(rest.substr(0, count));
-      rest.remove_prefix(count);
+      if (chunk.size() == options.chunk_bytes) TRY(writer.write(chunk));
+      const std::size_t room = options.chunk_bytes - chunk.size();
+      if (used == 0 && bytes.size() <= room) return chunk.append(std::move(bytes));
+      TRY(chunk.append(bytes.substr(used, room)));
+      used += room;
     }
     return {};
   };
-  TRY(add(first));
+  TRY(add(std::move(first)));
   while (!piece.empty()) {
-    TRY(add(piece));
+    TRY(add(std::exchange(piece, {})));
     TRY(piece, source.next(call.deadline()));
   }
-  return writer.finish(std::move(chunk), body);
+  return writer.finish(chunk, body);
 }
 
 // Most bodies stay in their record and need no writer, so this is not inlined.
@@ -171,8 +175,8 @@ Outcome<void> write_chunks(BlobWriter& writer, std::size_t chunk_bytes, const Ca
                                            const BlobOwner& owner, OctetSource& source, Bytes piece,
                                            StoredBody& body) {
   BlobWriter writer(context, call, owner);
-  auto written = write_chunks(writer, context.options.chunk_bytes, call, source,
-                              std::exchange(body.octets, {}), std::move(piece), body);
+  auto written = write_chunks(writer, context.options, call, source, std::exchange(body.octets, {}),
+                              std::move(piece), body);
   if (!written) writer.give_up();
   return written;
 }
@@ -233,7 +237,10 @@ Result<Bytes> BlobSource::next(Deadline deadline) {
   const auto number = static_cast<std::uint32_t>(in_blob / piece.chunk_bytes);
   const std::string& bucket = piece.bucket.empty() ? bucket_ : piece.bucket;
   auto found = context_.store.get({chunk_key(bucket, piece.blob, number)}, deadline);
-  if (!found) return Error{ErrorCode::unavailable, found.error().message};
+  if (!found) {
+    const bool is_damaged = found.error().error.status == error::internal_error.status;
+    return Error{is_damaged ? ErrorCode::corrupt : ErrorCode::unavailable, found.error().message};
+  }
   if (!(*found)[0]) return Error{ErrorCode::not_found, "a chunk of an object that is no more"};
   Bytes& chunk = (*found)[0]->value;
   const std::size_t skipped = in_blob % piece.chunk_bytes;

@@ -21,7 +21,7 @@ Refusal Refusal::of(const StoreFailure& failure) {
     case StoreFailure::Kind::too_large:
       return {error::entity_too_large, {}, {{kOutcome, "not_applied"}}};
     case StoreFailure::Kind::damaged:
-      return {error::internal_error};
+      return {error::internal_error, failure.message()};
     case StoreFailure::Kind::unknown:
       break;
   }

@@ -13,6 +13,10 @@ namespace keelson {
 class Workers;
 }
 
+namespace keelson::api {
+class RequestMemory;
+}
+
 namespace keelson::api::s3 {
 
 // Copies refer to octets that are there already once every node of the cluster knows that a blob
@@ -50,6 +54,7 @@ struct Options {
   const BlobSharing* sharing = nullptr;  // Null: all nodes are of this release.
   // The operator declares that all disks are encrypted, so SSE-S3 may be confirmed to clients.
   bool is_encrypted_at_rest = false;
+  RequestMemory* memory = nullptr;  // It bounds the bodies that arrive. Null: nothing does.
 };
 
 // How long a blob that was condemned stays for its readers. They say that they are still there
