@@ -8,6 +8,8 @@
 #include "admin/backup/backup_source.h"
 #include "admin/backup/partial_backup.h"
 #include "core/base/version.h"
+#include "core/node/state_replacement.h"
+#include "core/node/value_repair.h"
 #include "core/placement/placement.h"
 #include "core/runtime/address.h"
 #include "core/transport/certificate_end.h"
@@ -58,6 +60,8 @@ NodeStatus NodeControl::node_status() const {
   status.listeners = listeners();
   status.planner_stalls = node_.placement().stalls();
   status.job_stalls = node_.job_stalls();
+  status.damaged_values = node_.value_repair().unrepaired();
+  status.state_damage = node_.state_replacement().problem();
   const std::pair<const char*, const std::string&> kShown[] = {
       {"admin", node_.admin_keys().tls.certificate},
       {"clients", node_.certificate()},

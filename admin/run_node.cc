@@ -3,7 +3,9 @@
 
 #include "admin/admin_listener.h"
 #include "admin/node_control.h"
+#include "admin/operations/row_names.h"
 #include "core/node/siblings.h"
+#include "core/node/value_repair.h"
 #include "core/runtime/address.h"
 
 namespace keelson {
@@ -69,6 +71,8 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
   };
   TRY(const bool serves, node.start());
   if (!serves) return end();
+  node.value_repair().name_keys_by(
+      std::bind_front(admin::name_of_row, std::cref(env.clock), std::ref(node.coordinator())));
 
   control = std::make_unique<admin::NodeControl>(env, node, hooks.disk_size);
   listener = std::make_unique<admin::AdminListener>(

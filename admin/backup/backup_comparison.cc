@@ -66,6 +66,9 @@ std::string why_not_continued(const Summary& next, const Summary& present) {
     const GroupId group = content.group.group;
     if (find_group(next, group) == nullptr) return "it lacks " + to_string(group);
   }
+  for (const auto& [key, name] : next.lost_values) {
+    if (!present.lost_values.contains(key)) return "it lacks the data of " + name;
+  }
   // Keys may have passed through an absent group, of whose recoveries nothing is known.
   const std::optional<Gaps>& gaps = next.header.gaps;
   if (gaps && (!present.header.gaps || gaps->shards != present.header.gaps->shards)) {

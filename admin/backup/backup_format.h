@@ -87,6 +87,8 @@ struct Summary {
   std::vector<Content> groups;
   std::uint64_t frames = 0;
   std::uint64_t bytes = 0;
+  // The keys whose values no replica could read, each with its name for people.
+  std::map<Bytes, std::string> lost_values = {};
 };
 
 // Makes the frames of a file, in order; each call appends one to `out`.

@@ -227,10 +227,9 @@ Result<BackupParts::Reply> BackupParts::carry_out(const Request& request) {
   }
   part.is_being_read = true;
   Result<Reply> reply = is_read ? read(part, request) : Result<Reply>(Reply());
-  if (!reply) raft_.end_with_damaged_state(reply.error());
   part.is_being_read = false;
   part.used_at = env_.clock.now();
-  if (request.kind == Request::Kind::close || part.unread.empty()) parts_.erase(found);
+  if (!reply || request.kind == Request::Kind::close || part.unread.empty()) parts_.erase(found);
   return reply;
 }
 

@@ -18,9 +18,6 @@ Result<std::unique_ptr<kv::StateMoment>> open_moment_to_cut(raft::RaftNode& raft
                                                             const std::vector<GroupId>& groups,
                                                             kv::Timestamp at) {
   auto moment = state.open_moment();
-  if (!moment && moment.error().code != ErrorCode::unavailable) {
-    raft.end_with_damaged_state(moment.error());
-  }
   if (!moment) return moment;
   for (const GroupId group : groups) {
     if (state.memory(group).clock.safe_point <= at && !raft.core(group).needs_snapshot()) continue;
@@ -29,24 +26,17 @@ Result<std::unique_ptr<kv::StateMoment>> open_moment_to_cut(raft::RaftNode& raft
   return moment;
 }
 
-BackupSource::BackupSource(raft::RaftNode& raft, std::unique_ptr<kv::StateMoment> moment,
+BackupSource::BackupSource(raft::RaftNode& /*raft*/, std::unique_ptr<kv::StateMoment> moment,
                            kv::Timestamp at, std::vector<GroupId> groups,
                            const backup::Header& header)
-    : raft_(raft), moment_(std::move(moment)), at_(at), groups_(std::move(groups)),
-      header_(header) {
+    : moment_(std::move(moment)), at_(at), groups_(std::move(groups)), header_(header) {
   CHECK(header_.groups == groups_.size() + header_.absent().size());
 }
 
 Result<Bytes> BackupSource::next(Deadline) {
   Bytes out;
   // Of a chunk nothing may be left, and a piece without anything would be the end.
-  while (out.empty() && !has_ended_) {
-    const auto done = append_next(out);
-    if (done) continue;
-    const ErrorCode code = done.error().code;
-    if (code == ErrorCode::invalid_argument || code == ErrorCode::unavailable) return done.error();
-    raft_.end_with_damaged_state(done.error());
-  }
+  while (out.empty() && !has_ended_) TRY(append_next(out));
   return out;
 }
 

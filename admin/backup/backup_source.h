@@ -40,7 +40,6 @@ class BackupSource : public api::BodySource {
   Result<void> begin_group(Bytes& out);
   Result<void> continue_group(Bytes& out);
 
-  raft::RaftNode& raft_;
   const std::unique_ptr<kv::StateMoment> moment_;
   const kv::Timestamp at_;
   const std::vector<GroupId> groups_;

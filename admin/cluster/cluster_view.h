@@ -83,6 +83,8 @@ struct NodeStatus {
   std::vector<std::string> job_stalls = {};      // See core/aws/job_health.h.
   // The other nodes whose addresses this node has, members or not.
   std::vector<NodeId> known_peers = {};
+  std::vector<std::string> damaged_values = {};  // See core/node/value_repair.h.
+  std::string state_damage = {};                 // See core/node/state_replacement.h.
 };
 
 class ClusterView {

@@ -105,6 +105,8 @@ std::string NodeReport::encode() const {
                    {"listeners", std::move(urls)},
                    {"planner_stalls", json::array(planner_stalls.begin(), planner_stalls.end())},
                    {"job_stalls", json::array(job_stalls.begin(), job_stalls.end())},
+                   {"damaged_values", json::array(damaged_values.begin(), damaged_values.end())},
+                   {"state_damage", state_damage},
                    {"sees", std::move(reach)},
                    {"groups", std::move(all)}});
 }
@@ -144,6 +146,8 @@ std::optional<NodeReport> NodeReport::decode(std::string_view text) {
   }
   report.planner_stalls = texts_of(said.if_contains("planner_stalls"));
   report.job_stalls = texts_of(said.if_contains("job_stalls"));
+  report.damaged_values = texts_of(said.if_contains("damaged_values"));
+  report.state_damage = text_in(said, "state_damage");
   report.is_disk_low = flag_in(said, "is_disk_low");
   report.is_disk_full = flag_in(said, "is_disk_full");
   report.is_draining = flag_in(said, "is_draining");

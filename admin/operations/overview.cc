@@ -77,7 +77,9 @@ NodeReport Overview::report(const Caller& caller, Deadline deadline) {
                     .certificate_ends = node.certificate_ends,
                     .listeners = node.listeners,
                     .planner_stalls = node.planner_stalls,
-                    .job_stalls = node.job_stalls};
+                    .job_stalls = node.job_stalls,
+                    .damaged_values = node.damaged_values,
+                    .state_damage = node.state_damage};
   for (const auto& [peer, cluster] : node.foreign_peers) {
     report.foreign_peers[peer] = to_string(cluster);
   }

@@ -15,6 +15,7 @@
 //   no_leader     the group cannot be read or written: a majority of its voters does not answer or
 //                 has lost its data, or nobody has led it for 10 s (an election is no alarm)
 //   no_writes     the group cannot be written: only with full disks would there be a majority
+//   damage        the node has found no good copy of some values, or its state is damaged
 //   foreign       the node was refused: its data directory is of another cluster
 //   disk_full     the node takes no writes
 //   unreachable   the node does not answer, or two nodes do not reach each other
@@ -66,6 +67,8 @@ struct NodeReport {
   std::map<std::string, std::string> listeners = {};          // As in NodeStatus.
   std::vector<std::string> planner_stalls = {};
   std::vector<std::string> job_stalls = {};
+  std::vector<std::string> damaged_values = {};
+  std::string state_damage = {};
 
   std::string encode() const;
   static std::optional<NodeReport> decode(std::string_view text);

@@ -81,6 +81,29 @@ void judge_jobs(const NodeReport& node, std::vector<Reason>& reasons) {
        .node = node.id});
 }
 
+void judge_damage(const NodeReport& node, std::vector<Reason>& reasons) {
+  constexpr std::size_t kNamedMax = 20;
+  if (!node.state_damage.empty()) {
+    reasons.push_back(
+        {.code = "damage",
+         .text = fmt::format("The state of {} is damaged: {}. A healthy peer replaces "
+                             "it. If there is none, run `keelsonctl recover`.",
+                             to_string(node.id), node.state_damage),
+         .node = node.id});
+  }
+  const std::vector<std::string>& names = node.damaged_values;
+  if (names.empty()) return;
+  std::string named = names.front();
+  for (std::size_t i = 1; i < std::min(names.size(), kNamedMax); ++i) named += ", " + names[i];
+  if (names.size() > kNamedMax) named += fmt::format(" and {} more", names.size() - kNamedMax);
+  reasons.push_back(
+      {.code = "damage",
+       .text = fmt::format("{} has damaged data, and finds no good copy of: {}. "
+                           "Start the nodes that are down, or overwrite or delete it.",
+                           to_string(node.id), named),
+       .node = node.id});
+}
+
 const NodeReport::Group* leader_report(const NodeReports& reports, GroupId group) {
   for (const auto& [node, report] : reports) {
     if (!report) continue;
@@ -354,6 +377,7 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
     if (report) judge_disk(*report, reasons);
     if (report) judge_planner(*report, reasons);
     if (report) judge_jobs(*report, reasons);
+    if (report) judge_damage(*report, reasons);
     if (report) judge_certificates(*report, clock_.wall_ms(), reasons);
     const auto apart = clock_errors_.find(node);
     if (apart == clock_errors_.end() || apart->second < kClockMs) continue;
@@ -364,8 +388,8 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
          .node = node});
   }
   static constexpr std::string_view kWorstFirst[] = {
-      "no_leader", "no_writes", "foreign", "disk_full", "unreachable", "redundancy",
-      "lagging",   "placement", "job",     "disk_low",  "clock",       "certificate"};
+      "no_leader", "no_writes", "damage", "foreign",  "disk_full", "unreachable", "redundancy",
+      "lagging",   "placement", "job",    "disk_low", "clock",     "certificate"};
   const auto rank = [](const Reason& reason) {
     return std::find(std::begin(kWorstFirst), std::end(kWorstFirst), reason.code);
   };

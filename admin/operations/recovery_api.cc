@@ -7,6 +7,7 @@
 #include "admin/cluster/operator_request.h"
 #include "admin/operations/affected.h"
 #include "admin/requests/json_body.h"
+#include "admin/requests/key_text.h"
 
 namespace keelson::admin {
 
@@ -46,10 +47,22 @@ json::object lost_group_json(GroupId group, const recovery::Survey& survey,
     }
     lost["replica"] = json::object{{"node", to_string(best->node)},
                                    {"term", best->last_term.value},
-                                   {"index", best->last_index.value}};
+                                   {"index", best->last_index.value},
+                                   {"is_damaged", best->is_damaged}};
   }
   lost["voters"] = std::move(voters);
   return lost;
+}
+
+json::object recovered_json(const recovery::Recovered& recovered) {
+  json::array ranges;
+  for (const kv::KeyRange& range : recovered.lost) {
+    ranges.push_back(json::object{{"from", key_text(range.from)}, {"to", key_text(range.to)}});
+  }
+  return {{"id", to_string(recovered.group)},
+          {"node", to_string(recovered.node)},
+          {"index", recovered.last_index.value},
+          {"lost_ranges", std::move(ranges)}};
 }
 
 json::object repair_json(recovery::Recovery& recovery, const recovery::Survey& survey,
@@ -145,10 +158,7 @@ api::HttpResponse serve_recovery(recovery::Recovery& recovery, const api::HttpRe
   const auto recovered = recovery.recover(groups, machines, deadline);
   if (!recovered) return explain_error(recovered.error());
   json::array list;
-  for (const auto& [group, node, index] : *recovered) {
-    list.push_back(
-        json::object{{"id", to_string(group)}, {"node", to_string(node)}, {"index", index.value}});
-  }
+  for (const recovery::Recovered& group : *recovered) list.push_back(recovered_json(group));
   return json_answer(200,
                      json::object{{"recovered", std::move(list)},
                                   {"transactions", open_transactions(recovery.survey(deadline))}});

@@ -142,15 +142,17 @@ Result<void, Refusal> remove_range(Scheduler& scheduler, ServiceStore<Refusal>& 
   constexpr std::size_t kRowsRead = 256;
   constexpr std::size_t kValueBytesRead = 16 << 10;  // A longer value may have any size.
   while (range.from < range.to) {
-    KEELSON_TRY(kv::ScanReply reply, store.scan({.from = range.from,
-                                                 .to = range.to,
-                                                 .rows_limit = kRowsRead,
-                                                 .value_octets = kValueBytesRead},
-                                                deadline()));
+    const auto scan = [&](std::size_t value_bytes) {
+      return store.scan({range.from, range.to, kRowsRead, value_bytes}, deadline());
+    };
+    auto with_values = scan(kValueBytesRead);
+    // A value may be lost. Its row can still be removed, but then no size is known.
+    const std::size_t known_bytes = with_values ? kValueBytesRead : 0;
+    KEELSON_TRY(kv::ScanReply reply, with_values ? std::move(with_values) : scan(0));
     Removals removals;
     for (kv::ScannedRow& row : reply.rows) {
       const std::size_t bytes = row.value.value.size();
-      removals.add(std::move(row.key), bytes < kValueBytesRead ? bytes : kRemovedBytesMax);
+      removals.add(std::move(row.key), bytes < known_bytes ? bytes : kRemovedBytesMax);
     }
     KEELSON_TRY(execute_all(scheduler, store, removals.take(), deadline));
     range.from = std::move(reply.covered_to);

@@ -27,6 +27,16 @@ Room room_of(const Work& work) {
   return frees_space(work) ? Room::reserve : Room::free;
 }
 
+// A leader with a damaged page hands over if it can (core/node/state_replacement.h), so the reader
+// should try again.
+Error failed_read(raft::RaftNode& raft, GroupId group, const Error& error) {
+  if (error.code == ErrorCode::io_error) raft.end_with_damaged_state(error);
+  if (error.code != ErrorCode::corrupt) return error;
+  const bool is_alone = raft.core(group).configuration().voters_count() == 1;
+  return {is_alone ? ErrorCode::corrupt : ErrorCode::unavailable,
+          "the stored data is damaged: " + error.message};
+}
+
 // Who asked knows an older shard map than the group.
 Error has_moved(GroupId group) {
   return {ErrorCode::conflict,
@@ -129,8 +139,7 @@ Result<Answer> GroupLeader::read(GroupId group, const ReadRequest& request, Dead
     if (request.at) TRY(raft_.wait_until_applied(group, stamped_before, deadline));
     if (request.at) TRY(cover_snapshot(group, *request.at, deadline));
     auto outcome = state_.read(group, request);
-    if (!outcome && outcome.error().code == ErrorCode::conflict) return outcome.error();
-    if (!outcome) raft_.end_with_damaged_state(outcome.error());
+    if (!outcome) return failed_read(raft_, group, outcome.error());
     if (outcome->reply) return Answer(*std::move(outcome->reply));
     if (!outcome->lock) return has_moved(group);
     TRY(get_past(group, *outcome->lock, deadline));

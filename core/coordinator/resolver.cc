@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/kv/group_machine.h"
+#include "core/kv/lost_value.h"
 #include "core/kv/rows.h"
 
 namespace keelson::kv {
@@ -129,7 +130,7 @@ void Resolver::look_after_locks(GroupId group) {
 
 void Resolver::look_after_records(GroupId group) {
   const auto rows = records_.scan(group, kRecordsAtOnce);
-  if (!rows) raft_.end_with_damaged_state(rows.error());
+  if (!rows) return;
   const Duration is_over = 2 * options_.transaction_ttl;
   for (const Row& row : *rows) {
     const Timestamp decided(row.value.version);
@@ -151,8 +152,9 @@ void Resolver::collect_garbage(GroupId group) {
   const Bytes first = from.empty() ? Bytes(kHistoryRows) : from;
   const auto rows = from.empty() ? old_versions_.scan(group, 1)
                                  : state_.scan(group, first, end_of(kHistoryRows), 1);
-  if (!rows) raft_.end_with_damaged_state(rows.error());
-  if (rows->empty()) {
+  // An old version whose value is lost is collected like any other.
+  if (!rows && rows.error().code != kValueIsLost) return;
+  if (rows && rows->empty()) {
     from.clear();
     return;
   }

@@ -1,7 +1,10 @@
 // Tested by tests/core/coordinator/shard_test.cc and the scenarios move_range and split_under_load.
 #include "core/coordinator/shard_copy.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "core/raft/protocol_version.h"
 
 namespace keelson::kv {
 
@@ -16,6 +19,19 @@ constexpr int kRoundsMax = 8;
 constexpr std::size_t kFewChanges = 16;
 
 }  // namespace
+
+Result<std::vector<Row>> read_rows_to_move(raft::RaftNode& raft, StateStore& state,
+                                           const ShardMove& move, const KeyRange& range,
+                                           std::size_t limit) {
+  TRY(std::vector<Row> rows, state.scan_with_lost(move.source, range.from, range.to, limit));
+  if (std::ranges::none_of(rows, &Row::is_lost)) return rows;
+  for (const GroupId group : {GroupId(0), move.target}) {
+    if (!raft.has_group(group) || !raft.all_members_speak(group, raft::kVersionOfLostValues)) {
+      return Error{ErrorCode::unavailable, "a value is lost, and a member is down or too old"};
+    }
+  }
+  return rows;
+}
 
 ShardCopy::ShardCopy(Env& env, GroupClient& client, raft::RaftNode& raft, StateStore& state,
                      ShardMove move)
@@ -40,7 +56,8 @@ Result<void> ShardCopy::copy_all() {
     KeyRange part = rest;
     std::size_t bytes = 0;
     std::size_t rows = 0;
-    for (const RowSize& row : sizes_in(rest)) {
+    TRY(const std::vector<RowSize> sizes, sizes_in(rest));
+    for (const RowSize& row : sizes) {
       if (rows > 0 && (bytes + row.bytes > kCopiedBytesMax || rows == kCopiedRowsMax)) {
         part.to = row.key;
         break;
@@ -64,7 +81,7 @@ Result<void> ShardCopy::copy_changes() {
   for (const Bytes& key : std::exchange(changed_.keys, {})) {
     SOMETIMES(env_.marks, "kv: a key changed while its shard was copied");
     KeyRange range{key, key + '\0'};
-    const std::vector<RowSize> found = sizes_in(range);
+    TRY(const std::vector<RowSize> found, sizes_in(range));
     const std::size_t size = 2 * key.size() + (found.empty() ? 0 : found.front().bytes);
     if (!ranges.empty() && (bytes + size > kCopiedBytesMax || ranges.size() == kCopiedRowsMax)) {
       TRY(send(std::exchange(ranges, {})));
@@ -80,9 +97,8 @@ Result<void> ShardCopy::send(std::vector<KeyRange> ranges) {
   const auto source_time = [this] { return state_.memory(move_.source).clock.last; };
   CopyRows copy{.move = move_.number, .range = move_.range, .as_of = source_time().next()};
   for (const KeyRange& range : ranges) {
-    auto rows = state_.scan(move_.source, range.from, range.to, SIZE_MAX);
-    if (!rows) raft_.end_with_damaged_state(rows.error());
-    for (Row& row : *rows) copy.rows.push_back(std::move(row));
+    TRY(std::vector<Row> rows, read_rows_to_move(raft_, state_, move_, range, SIZE_MAX));
+    for (Row& row : rows) copy.rows.push_back(std::move(row));
   }
   TRY(check_leadership());
   copy.covered = std::move(ranges);
@@ -110,10 +126,8 @@ Result<void> ShardCopy::check_leadership() const {
   return Error{ErrorCode::not_leader, "another leader moves the shard"};
 }
 
-std::vector<RowSize> ShardCopy::sizes_in(const KeyRange& range) {
-  auto sizes = state_.scan_sizes(move_.source, range.from, range.to, kCopiedRowsMax + 1);
-  if (!sizes) raft_.end_with_damaged_state(sizes.error());
-  return *std::move(sizes);
+Result<std::vector<RowSize>> ShardCopy::sizes_in(const KeyRange& range) {
+  return state_.scan_sizes(move_.source, range.from, range.to, kCopiedRowsMax + 1);
 }
 
 }  // namespace keelson::kv

@@ -13,6 +13,12 @@
 
 namespace keelson::kv {
 
+// Reads rows that are to go to another group, those with lost values too. Errors: those of
+// StateStore::scan_with_lost(), unavailable (some node might take a lost value for a good one).
+Result<std::vector<Row>> read_rows_to_move(raft::RaftNode& raft, StateStore& state,
+                                           const ShardMove& move, const KeyRange& range,
+                                           std::size_t limit);
+
 class ShardCopy {
  public:
   // The references outlive this object. A node has one copy at a time.
@@ -32,7 +38,7 @@ class ShardCopy {
  private:
   Result<void> send(std::vector<KeyRange> ranges);
   Result<void> check_leadership() const;
-  std::vector<RowSize> sizes_in(const KeyRange& range);
+  Result<std::vector<RowSize>> sizes_in(const KeyRange& range);
 
   Env& env_;
   GroupClient& client_;

@@ -116,9 +116,7 @@ Result<void> ShardMover::send_rows(const ShardMove& move) {
   std::size_t limit = kRowsAtOnce;
   while (true) {
     const bool was_fenced = is_fenced(move);
-    auto scanned = state_.scan(move.source, next, move.range.to, limit);
-    if (!scanned) raft_.end_with_damaged_state(scanned.error());
-    std::vector<Row> rows = *std::move(scanned);
+    TRY(auto rows, read_rows_to_move(raft_, state_, move, {next, move.range.to}, limit));
     if (!was_fenced || !is_fenced(move)) {
       return Error{ErrorCode::not_leader, "another node moves this shard"};
     }

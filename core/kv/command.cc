@@ -60,9 +60,6 @@ constexpr auto wire_form(Of<ReceiveRows>) {
   return std::tuple(field(1, &ReceiveRows::move), field(2, &ReceiveRows::range, &KeyRange::from),
                     field(3, &ReceiveRows::range, &KeyRange::to), field(4, &ReceiveRows::rows));
 }
-constexpr auto wire_form(Of<KeyRange>) {
-  return std::tuple(field(1, &KeyRange::from), field(2, &KeyRange::to));
-}
 constexpr auto wire_form(Of<CopyRows>) {
   return std::tuple(field(1, &CopyRows::move), field(2, &CopyRows::range, &KeyRange::from),
                     field(3, &CopyRows::range, &KeyRange::to), field(4, &CopyRows::rows),

@@ -196,7 +196,7 @@ Result<CommandResult> GroupMachine::apply_one(const Stamp& stamp, CopyRows& copy
   for (Row& row : copy.rows) {
     CHECK(copy.range.contains(row.key) && row.value.version < stamp.at.value);
     kept.insert(row.key);
-    rows_.put(row.key, std::move(row.value));
+    rows_.put_row({row.key, std::move(row.value), row.is_lost});
   }
   const std::size_t limit = kept.size() + kDroppedAtOnce;
   for (const KeyRange& range : copy.covered) {
@@ -228,7 +228,7 @@ Result<CommandResult> GroupMachine::apply_one(const Stamp& stamp, ReceiveRows& r
   }
   for (Row& row : receive.rows) {
     CHECK(arriving->contains(row.key) && row.value.version < stamp.at.value);
-    rows_.put(row.key, std::move(row.value));
+    rows_.put_row({row.key, std::move(row.value), row.is_lost});
   }
   return CommandResult{.status = Status::done};
 }

@@ -12,6 +12,7 @@
 //   0 "o"                         what the group does not serve (core/kv/ownership.h)
 //   0 "p" transaction             a Prepare that was not decided here yet; its version is when
 //   0 "r" transaction             in its primary, a transaction's Record; its version is when
+//   0 "s"                         only during a recovery: core/state/set_aside_state.h
 #pragma once
 
 #include <optional>
@@ -27,6 +28,7 @@ namespace keelson::kv {
 struct Row {
   Bytes key;
   VersionedValue value;
+  bool is_lost = false;  // Then the value is a packed LostValue (core/kv/lost_value.h).
 };
 
 struct RowSize {
@@ -67,6 +69,8 @@ class Rows {
   }
 
   virtual void put(BytesView key, VersionedValue value) = 0;
+  // Puts a row that comes from another group. Only a store that can lose values heeds is_lost.
+  virtual void put_row(Row row) { put(row.key, std::move(row.value)); }
   virtual void remove(BytesView key) = 0;
 
   // Puts what is under the key `from` under `to`, too. A store that keeps large values apart needs

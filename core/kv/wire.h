@@ -27,9 +27,12 @@ constexpr auto wire_form(Of<Batch>) {
   return std::tuple(field(1, &Batch::token), field(2, &Batch::conditions),
                     field(3, &Batch::mutations));
 }
+constexpr auto wire_form(Of<KeyRange>) {
+  return std::tuple(field(1, &KeyRange::from), field(2, &KeyRange::to));
+}
 constexpr auto wire_form(Of<Row>) {
   return std::tuple(field(1, &Row::key), field(2, &Row::value, &VersionedValue::value),
-                    field(3, &Row::value, &VersionedValue::version));
+                    field(3, &Row::value, &VersionedValue::version), field(4, &Row::is_lost));
 }
 constexpr auto wire_form(Of<Lock>) {
   return std::tuple(field(1, &Lock::transaction), field(2, &Lock::primary),

@@ -14,11 +14,13 @@
 #include "core/events/destinations.h"
 #include "core/events/mover.h"
 #include "core/http/request_memory.h"
+#include "core/http/spool.h"
 #include "core/node/cluster_shape.h"
 #include "core/node/collector_contexts.h"
 #include "core/node/job_wakeups.h"
 #include "core/node/joining.h"
 #include "core/node/key_heat.h"
+#include "core/node/node_calls.h"
 #include "core/node/node_log.h"
 #include "core/node/node_metrics.h"
 #include "core/node/peer_versions.h"
@@ -26,6 +28,8 @@
 #include "core/node/scrub.h"
 #include "core/node/shared_handler.h"
 #include "core/node/siblings.h"
+#include "core/node/state_replacement.h"
+#include "core/node/value_repair.h"
 #include "core/placement/group_file.h"
 #include "core/placement/placement.h"
 #include "core/recovery/recovery.h"
@@ -70,48 +74,19 @@ bool may_have_any(kv::Coordinator& coordinator, kv::StateStore& state, kv::RareR
 
 }  // namespace
 
-// Calls of one kind to the peers: the first octet says who answers them.
-class Node::Calls : public kv::PeerCaller {
- public:
-  enum class Kind : char {
-    forwarded = 1,
-    founding = 2,
-    admin = 3,
-    placement = 4,
-    sibling = 5,
-    recovery = 12,
-    scrub = 13,
-    shape = 20,
-    readiness = 21,
-    admission = 22,
-    wakeup = 30,
-  };
-
-  Calls(const std::unique_ptr<raft::Transport>& transport, Kind kind)
-      : transport_(transport), kind_(kind) {}
-
-  Result<Bytes> call(NodeId to, BytesView request, Deadline deadline) override {
-    Bytes bytes(1, static_cast<char>(kind_));
-    bytes += request;
-    return transport_->call(to, bytes, deadline);
-  }
-
- private:
-  const std::unique_ptr<raft::Transport>& transport_;
-  const Kind kind_;
-};
-
 // What answers on the data listeners.
 class Node::Adapters : public api::s3::BlobSharing {
  public:
   // What is read and written goes by `store`; the coordinator says who leads.
   Adapters(Env& env, const NodeConfig& config, const raft::RaftNode& raft,
            const raft::Transport& transport, kv::StateStore& state, kv::Store& store,
-           kv::Coordinator& coordinator, recovery::Repairs& repairs, api::Metrics& to_show)
+           kv::Coordinator& coordinator, recovery::Repairs& repairs, api::Metrics& to_show,
+           api::RequestMemory& memory)
       : credentials(config.credentials),
         peer_versions(raft, transport, config.node_id),
         s3(env.clock, env.scheduler, env.random, store,
-           credentials.empty() ? nullptr : &credentials, options_of_listener(config, env.workers)),
+           credentials.empty() ? nullptr : &credentials,
+           options_of_listener(config, env.workers, memory)),
         collectors(env, store, repairs),
         s3_collector(collectors.gate(s3.context()), coordinator,
                      {.interval = config.s3_collect_interval,
@@ -171,10 +146,12 @@ class Node::Adapters : public api::s3::BlobSharing {
     return ids;
   }
 
-  api::s3::Options options_of_listener(const NodeConfig& config, Workers& workers) const {
+  api::s3::Options options_of_listener(const NodeConfig& config, Workers& workers,
+                                       api::RequestMemory& memory) const {
     api::s3::Options options = s3_options(config, workers);
     options.domains = config.s3_domains;
     options.sharing = this;
+    options.memory = &memory;
     return options;
   }
 
@@ -238,9 +215,14 @@ Node::Node(Env& env, NodeConfig config, raft::RaftObserver* observer)
       observer_(observer),
       request_memory_(std::make_unique<api::RequestMemory>(env.scheduler, metrics_,
                                                            config_.request_memory_bytes)) {
+  request_memory_->set_spool(
+      std::make_unique<api::Spool>(env.scheduler, env.disk, 2 * config_.disk_reserve_bytes));
   metrics_.before_rendering([this] {
     if (!raft_) return;
     refresh_metrics(metrics_, {*raft_, *coordinator_, *wal_, *state_, env_.disk, config_.node_id});
+    value_repair_->refresh(metrics_);
+    metrics_.gauge("keelson_state_damaged", "1 while a damaged state waits for its replacement")
+        .set(state_replacement_->problem().empty() ? 0 : 1);
   });
 }
 
@@ -276,6 +258,7 @@ Result<bool> Node::start() {
   adopt_shape();
   build_groups();
   raft_->start();
+  start_repairs();
   start_recovery();
   coordinator_->start();
   shape_->start(*raft_);
@@ -359,6 +342,17 @@ void Node::build_groups() {
   scrub_ = std::make_unique<Scrub>(env_, config_, *raft_, *state_, *scrub_calls_, metrics_);
 }
 
+void Node::start_repairs() {
+  value_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::value);
+  value_repair_ =
+      std::make_unique<ValueRepair>(env_, config_, *raft_, *state_, *wal_, *value_calls_);
+  value_repair_->start();
+  replacement_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::replacement);
+  state_replacement_ = std::make_unique<StateReplacement>(
+      env_, config_, *raft_, *state_, coordinator_->client(), *replacement_calls_);
+  state_replacement_->start();
+}
+
 void Node::start_placement() {
   const auto adopt = [this](const placement::NewGroup& group, Deadline deadline) {
     return adopt_group(group, deadline);
@@ -392,8 +386,9 @@ void Node::start_recovery() {
 
 Result<void> Node::open_listeners() {
   heat_ = std::make_unique<KeyHeat>(env_.clock, *coordinator_);
-  adapters_ = std::make_unique<Adapters>(env_, config_, *raft_, *transport_, *state_, *heat_,
-                                         *coordinator_, recovery_->repairs(), metrics_);
+  adapters_ =
+      std::make_unique<Adapters>(env_, config_, *raft_, *transport_, *state_, *heat_, *coordinator_,
+                                 recovery_->repairs(), metrics_, *request_memory_);
   listeners_ = std::make_unique<Listeners>(
       env_,
       ListenerLimits{.connections_max = config_.connections_max,
@@ -518,6 +513,8 @@ void Node::drain(Deadline deadline, const std::function<void()>& on_drained) {
   adapters_->dynamodb_janitor.stop();
   adapters_->sqs_janitor.stop();
   scrub_->stop();
+  value_repair_->stop();
+  state_replacement_->stop();
   placement_->stop();
   recovery_->epochs().stop();
   readiness_->stop();
@@ -572,6 +569,12 @@ Bytes Node::on_call(NodeId from, Bytes request) {
     case Calls::Kind::scrub:
       if (scrub_ == nullptr) return {};
       return scrub_->serve(from, BytesView(request).substr(1));
+    case Calls::Kind::value:
+      if (value_repair_ == nullptr) return {};
+      return value_repair_->serve(BytesView(request).substr(1));
+    case Calls::Kind::replacement:
+      if (state_replacement_ == nullptr) return {};
+      return state_replacement_->serve(from, BytesView(request).substr(1));
     case Calls::Kind::wakeup:
       if (wakeups_ == nullptr) return {};
       return wakeups_->serve(BytesView(request).substr(1));

@@ -55,6 +55,8 @@ class Readiness;
 class Scrub;
 struct Shape;
 class Siblings;
+class StateReplacement;
+class ValueRepair;
 
 class Node : private raft::TransportHandler {
  public:
@@ -122,6 +124,8 @@ class Node : private raft::TransportHandler {
   raft::RaftNode& raft() { return *raft_; }
   api::Metrics& metrics() { return metrics_; }
   kv::StateStore& state() { return *state_; }
+  ValueRepair& value_repair() { return *value_repair_; }
+  const StateReplacement& state_replacement() const { return *state_replacement_; }
   // What the SQS listener works with. Whoever else changes queues does it by this, so that those
   // who wait for messages hear of it. REQUIRES: start() has returned true.
   const api::sqs::Context& queues() const;
@@ -169,6 +173,7 @@ class Node : private raft::TransportHandler {
   Result<void> adopt_group(const placement::NewGroup& group, Deadline deadline);
   void start_placement();
   void start_recovery();
+  void start_repairs();
   Result<void> open_listeners();
   void hand_leadership_over(Deadline deadline);
 
@@ -190,6 +195,8 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<Calls> founding_calls_;
   std::unique_ptr<Calls> forwarding_calls_;
   std::unique_ptr<Calls> scrub_calls_;
+  std::unique_ptr<Calls> value_calls_;
+  std::unique_ptr<Calls> replacement_calls_;
   std::unique_ptr<Calls> shape_calls_;
   std::unique_ptr<Calls> readiness_calls_;
   std::unique_ptr<Calls> admission_calls_;
@@ -206,6 +213,8 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<Scrub> scrub_;
   std::unique_ptr<raft::TlsContext> tls_;
   std::unique_ptr<raft::Transport> transport_;
+  std::unique_ptr<ValueRepair> value_repair_;
+  std::unique_ptr<StateReplacement> state_replacement_;
   std::unique_ptr<recovery::Recovery> recovery_;
   std::unique_ptr<ClusterShape> shape_;
   std::unique_ptr<Joining> joining_;

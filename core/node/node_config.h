@@ -139,7 +139,7 @@ struct NodeConfig {
   std::size_t peer_queue_bytes_max = raft::TransportOptions().outgoing_bytes_max;
   std::size_t peer_calls_max = raft::TransportOptions().incoming_calls_max;
   std::size_t connections_max = 1024;  // Of each listener.
-  // The budget for the bodies of requests, and that for responses (core/http/request_memory.h).
+  // The size of each of the three budgets of requests (core/http/request_memory.h).
   std::size_t request_memory_bytes = 48 << 20;
   std::size_t state_slice_rows = kv::StateStoreOptions().slice_rows;
   std::function<void()> on_state_row;  // Only simulations set it.

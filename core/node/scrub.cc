@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/base/packed.h"
+#include "core/state/state_damage.h"
 
 namespace keelson {
 
@@ -62,25 +63,21 @@ Scrub::Scrub(Env& env, const NodeConfig& config, raft::RaftNode& raft, kv::State
       skipped_(metrics.counter("keelson_scrub_skipped_total",
                                "Slices that were compared without some replica")),
       first_pass_(env.clock.now() + std::min(config.scrub_interval, kFirstPassAfter)),
-      damage_found_(env.scheduler),
       fiber_(env.scheduler) {}
 
 void Scrub::start() {
-  fiber_.spawn("scrub", [this] { run(); });
+  if (config_.scrub_interval > Duration::zero()) fiber_.spawn("scrub", [this] { run(); });
 }
 
 void Scrub::run() {
-  const bool is_on = config_.scrub_interval > Duration::zero();
-  const Duration idle_pause =
-      is_on ? std::min(config_.scrub_interval, kScrubIdlePause) : kScrubIdlePause;
+  const Duration idle_pause = std::min(config_.scrub_interval, kScrubIdlePause);
   while (true) {
     Duration pause = idle_pause;
-    if (const auto group = is_on ? due_group() : std::nullopt) {
+    if (const auto group = due_group()) {
       const std::uint64_t cost = std::max(scrub_slice(*group), kSliceCostMin);
       pause = std::chrono::microseconds(cost * 1'000'000 / config_.scrub_bytes_per_second);
     }
-    repair_if_safe();
-    (void)damage_found_.wait(Deadline::in(env_.clock, pause));
+    env_.scheduler.sleep_for(pause);
   }
 }
 
@@ -142,7 +139,7 @@ void Scrub::compare(GroupId group, const raft::Configuration& members, const Dig
     const std::string what = fmt::format("{}: the rows of {} differ from those of the majority",
                                          to_string(group), to_string(node));
     if (node == config_.node_id) {
-      note_damage(what);
+      note_damage(group, what);
       continue;
     }
     errors_.add();
@@ -164,7 +161,7 @@ Bytes Scrub::serve(NodeId from, BytesView request) {
   }
   // A request that comes after the repair finds no such digest.
   if (kind == ScrubRequest::repair && progress_of(group).last_digest == number) {
-    note_damage(to_string(group) + ": the rows of this node differ from those of the majority");
+    note_damage(group, "the rows of this node differ from those of the majority");
   }
   return {};
 }
@@ -178,14 +175,18 @@ std::optional<kv::SliceDigest> Scrub::read_slice(GroupId group, raft::LogIndex i
     progress.position = slice->next;
     progress.last_digest = slice->digest;
     progress.due = std::min(progress.due, env_.clock.now());
-    if (!slice->next.empty()) return *std::move(slice);
-    passes_.add();
-    progress.due = env_.clock.now() + config_.scrub_interval;
-    return *std::move(slice);
+    if (slice->next.empty()) {
+      passes_.add();
+      progress.due = env_.clock.now() + config_.scrub_interval;
+    }
+    if (!slice->has_damaged_value) return *std::move(slice);
+    SOMETIMES(env_.marks, "scrub: found a damaged value");
+    errors_.add();
+    return std::nullopt;
   }
   const Error& error = slice.error();
   if (error.code == ErrorCode::corrupt) {
-    note_damage(error.message);
+    note_damage(group, error.message);
   } else if (error.code == ErrorCode::io_error) {
     errors_.add();
     env_.log.event("scrub", fmt::format("{}: cannot read: {}", to_string(group), error.message));
@@ -196,22 +197,11 @@ std::optional<kv::SliceDigest> Scrub::read_slice(GroupId group, raft::LogIndex i
   return std::nullopt;
 }
 
-void Scrub::note_damage(const std::string& what) {
+void Scrub::note_damage(GroupId group, const std::string& what) {
   SOMETIMES(env_.marks, "scrub: found damage");
   errors_.add();
   env_.log.event("scrub", "found damage: " + what);
-  damage_ = Error{ErrorCode::corrupt, what};
-  damage_found_.notify_one();
-}
-
-// The repair discards all groups of this node, so each must have a majority without it.
-void Scrub::repair_if_safe() {
-  if (!damage_ || raft_.group_that_needs_this_node()) return;
-  for (const GroupId group : raft_.groups()) {
-    const raft::Configuration& members = raft_.core(group).configuration();
-    if (members.voters_count() == 1 && members.is_voter(config_.node_id)) return;
-  }
-  raft_.end_with_damaged_state(*damage_);
+  state_.damage().note(group, {ErrorCode::corrupt, what});
 }
 
 Scrub::Progress& Scrub::progress_of(GroupId group) {

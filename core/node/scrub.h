@@ -2,9 +2,9 @@
 //
 // A group's leader walks it in small slices (core/state/state_slices.h). It names the last entry of
 // its log, and each member reads the slice as of that entry and replies with a digest. Reading
-// checks the checksums of pages and large values. A replica is damaged if one of these fails, or if
-// a majority of the voters agree on another digest. Its node then sets its state aside and ends, as
-// for any damage, and gets the state from its peers after the restart.
+// checks the checksums of pages and large values. A damaged value is repaired from a peer
+// (value_repair.h). If a page is damaged, or a majority of the voters agree on another digest, the
+// node's state is replaced (state_replacement.h).
 //
 // Nothing is written to the log. A member of an older release gives no digest, and is left out.
 #pragma once
@@ -47,8 +47,7 @@ class Scrub {
   void compare(GroupId group, const raft::Configuration& members, const Digests& digests);
   std::optional<kv::SliceDigest> read_slice(GroupId group, raft::LogIndex index,
                                             BytesView position);
-  void note_damage(const std::string& what);
-  void repair_if_safe();
+  void note_damage(GroupId group, const std::string& what);
   Progress& progress_of(GroupId group);
   Deadline deadline() const;
 
@@ -64,8 +63,6 @@ class Scrub {
 
   const Instant first_pass_;
   std::map<GroupId, Progress> progress_;
-  std::optional<Error> damage_;  // Found in this node's state, and not repaired yet.
-  WaitQueue damage_found_;
   TaskGroup fiber_;
 };
 

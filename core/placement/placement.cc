@@ -56,8 +56,7 @@ void Placement::start() {
 // Looks at this node's own state, which costs no message.
 Directory Placement::local_directory() {
   const auto rows = local_row_.scan(kDefaultGroup, 1);
-  if (!rows) raft_.end_with_damaged_state(rows.error());
-  if (rows->empty()) return {};
+  if (!rows || rows->empty()) return {};
   auto directory = decode_directory(rows->front().value.value);
   return directory ? *std::move(directory) : Directory();
 }

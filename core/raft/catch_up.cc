@@ -63,6 +63,11 @@ void RaftNode::CatchUp::run() {
   if (phase_ == Phase::snapshot) {
     if (!send_snapshot()) has_given_up_ = true;
     --node_.snapshots_under_way_;
+    // The new term has sent none of the backlog.
+    if (std::exchange(term_, group_.core.current_term()) != group_.core.current_term()) {
+      sent_to_ = {};
+      sent_in_ = {};
+    }
     phase_ = Phase::backlog;
   }
   send_backlog();
@@ -77,12 +82,16 @@ void RaftNode::CatchUp::run() {
 }
 
 const Progress* RaftNode::CatchUp::progress() const {
-  return group_.core.current_term() == term_ ? group_.core.progress_of(follower_) : nullptr;
+  const bool goes_on = phase_ == Phase::snapshot || group_.core.current_term() == term_;
+  return goes_on ? group_.core.progress_of(follower_) : nullptr;
 }
 
 void RaftNode::CatchUp::on_message(const Message& message) {
   if (const auto* const staged = std::get_if<InstallSnapshotReply>(&message)) {
-    if (staged->id == snapshot_) answer_ = *staged;
+    // A follower that knows a later term has not looked at the chunk.
+    const bool is_current =
+        staged->term == sent_in_term_ && staged->term == group_.core.current_term();
+    if (staged->id == snapshot_ && is_current) answer_ = *staged;
   } else if (const auto* const appended = std::get_if<AppendEntriesReply>(&message)) {
     refuses_entries_ = appended->unknown_kind || appended->needs_snapshot;
     // The follower has heard a later round than the entries, and still lacks them.
@@ -219,6 +228,7 @@ Result<void> RaftNode::CatchUp::fill_window() {
     if (progress() == nullptr) break;
     SOMETIMES(node_.env_.marks, "raft: entries sent from a backlog");
     const std::vector<Entry> entries = std::exchange(message.entries, {});
+    message.term = term_;
     message.round = group_.core.sent_round();
     if (group_.observer) group_.observer->on_sent(follower_, message);
     node_.sender_.send_entries(follower_, group_.id, std::move(message), views_of(entries));

@@ -43,6 +43,9 @@ class RaftNode::CatchUp {
   // snapshot_sender.cc
   bool send_snapshot();
   bool send_chunks(Snapshot& snapshot, const StateLabel& label);
+  bool check_rest(Snapshot& snapshot, std::uint64_t room_bytes);
+  bool await_leadership();
+  bool give_up_snapshot(std::string_view why);
   std::optional<InstallSnapshotReply> send_chunk(const StateLabel& label,
                                                  const SnapshotChunk& chunk);
 
@@ -55,12 +58,14 @@ class RaftNode::CatchUp {
   RaftNode& node_;
   Group& group_;
   const NodeId follower_;
-  const Term term_;
+  Term term_;  // A snapshot goes on in a later term of this node.
   Phase phase_;
   WaitQueue changed_;  // The follower has answered, or the backlog has grown.
 
   SnapshotId snapshot_;
   std::uint64_t snapshot_bytes_ = 0;
+  std::uint64_t checked_bytes_ = 0;  // See InstallSnapshot.
+  Term sent_in_term_;                // The last chunk was sent in this term.
   std::optional<InstallSnapshotReply> answer_;
   bool was_refused_ = false;
 

@@ -73,12 +73,14 @@ constexpr auto wire_form(Of<InstallSnapshot>) {
                     field(3, &Install::configuration),
                     field(4, &Install::chunk, &SnapshotChunk::number),
                     field(5, &Install::chunk, &SnapshotChunk::is_last),
-                    field(6, &Install::chunk, &SnapshotChunk::data), field(7, &Install::round));
+                    field(6, &Install::chunk, &SnapshotChunk::data), field(7, &Install::round),
+                    field(8, &Install::checked_bytes));
 }
 constexpr auto wire_form(Of<InstallSnapshotReply>) {
   using Reply = InstallSnapshotReply;
   return std::tuple(field(1, &Reply::term), field(2, &Reply::id), field(3, &Reply::next_chunk),
-                    field(4, &Reply::installed), field(5, &Reply::round));
+                    field(4, &Reply::installed), field(5, &Reply::round),
+                    field(6, &Reply::room_bytes));
 }
 constexpr auto wire_form(Of<TimeoutNow>) { return std::tuple(field(1, &TimeoutNow::term)); }
 constexpr auto wire_form(Of<Message>) {

@@ -81,6 +81,8 @@ struct InstallSnapshot {
   Configuration configuration;  // As of id.index.
   SnapshotChunk chunk;
   Round round;
+  // If it is not 0, the leader has read all from this chunk on, and that needs so much of a disk.
+  std::uint64_t checked_bytes = 0;
   bool operator==(const InstallSnapshot&) const = default;
 };
 
@@ -90,6 +92,8 @@ struct InstallSnapshotReply {
   std::uint64_t next_chunk = 0;  // The one that is wanted now.
   bool installed = false;        // The follower's state includes id.index, durably.
   Round round;
+  // If it is not 0, the follower asks for checked_bytes: it has so much room without its state.
+  std::uint64_t room_bytes = 0;
   bool operator==(const InstallSnapshotReply&) const = default;
 };
 

@@ -12,6 +12,7 @@
 //   7   tables may have streams, buckets may send events, and queues may have policies; each group
 //       has its own ceiling, shards are copied while they are served, and a planner places groups.
 //   8   a body that is too large for one frame travels in parts (core/transport/parts.h).
+//   9   a shard that moves may have rows whose values are lost (core/kv/lost_value.h).
 //
 // A node is only ever sent what belongs to the version agreed with it (MessageSender::version_of),
 // so a rolling upgrade mixes two versions in any order of nodes.
@@ -22,7 +23,7 @@
 namespace keelson::raft {
 
 constexpr std::uint32_t kProtocolVersionMin = 1;
-constexpr std::uint32_t kProtocolVersionMax = 8;
+constexpr std::uint32_t kProtocolVersionMax = 9;
 
 // The first that knows FrameKind::heartbeats.
 constexpr std::uint32_t kVersionOfHeartbeatFrames = 2;
@@ -42,5 +43,7 @@ constexpr std::uint32_t kVersionOfStreams = 7;
 constexpr std::uint32_t kVersionOfGrowth = 7;
 // The first version that knows FrameKind::part.
 constexpr std::uint32_t kVersionOfParts = 8;
+// The first version whose state machine knows Row::is_lost.
+constexpr std::uint32_t kVersionOfLostValues = 9;
 
 }  // namespace keelson::raft

@@ -169,7 +169,8 @@ class Raft {
   // to the disk: it need not, then, for that entry will be applied.
   bool may_install(const SnapshotId& id) const;
   // A chunk from Ready::snapshot_chunks was dealt with: `next_chunk` is wanted now.
-  void snapshot_staged(const ReceivedChunk& received, std::uint64_t next_chunk);
+  void snapshot_staged(const ReceivedChunk& received, std::uint64_t next_chunk,
+                       std::uint64_t room_bytes = 0);
   // The snapshot that ended with this chunk is the state now, durably. REQUIRES: may_install(), and
   // that the state did not include label.index before.
   void snapshot_installed(const ReceivedChunk& received, const StateLabel& label);
@@ -322,7 +323,8 @@ class Raft {
   // snapshot.cc
   void on_install_snapshot(NodeId from, const InstallSnapshot& request, Instant now);
   void on_install_snapshot_reply(NodeId from, const InstallSnapshotReply& answer, Instant now);
-  void answer_chunk(const ReceivedChunk& received, std::uint64_t next_chunk, bool installed);
+  void answer_chunk(const ReceivedChunk& received, std::uint64_t next_chunk, bool installed,
+                    std::uint64_t room_bytes = 0);
   void want_snapshot(NodeId follower, Progress& progress);
 
   // read_index.cc

@@ -51,16 +51,19 @@ bool Raft::forget_state_for(const InstallSnapshot& snapshot, LogIndex applied) {
   return true;
 }
 
-void Raft::answer_chunk(const ReceivedChunk& received, std::uint64_t next_chunk, bool installed) {
+void Raft::answer_chunk(const ReceivedChunk& received, std::uint64_t next_chunk, bool installed,
+                        std::uint64_t room_bytes) {
   reply(received.from, InstallSnapshotReply{.term = persistent_.current_term,
                                             .id = received.message.id,
                                             .next_chunk = next_chunk,
                                             .installed = installed,
-                                            .round = heard_round_});
+                                            .round = heard_round_,
+                                            .room_bytes = room_bytes});
 }
 
-void Raft::snapshot_staged(const ReceivedChunk& received, std::uint64_t next_chunk) {
-  answer_chunk(received, next_chunk, false);
+void Raft::snapshot_staged(const ReceivedChunk& received, std::uint64_t next_chunk,
+                           std::uint64_t room_bytes) {
+  answer_chunk(received, next_chunk, false, room_bytes);
   note_appends_due();
   check_invariants();
 }

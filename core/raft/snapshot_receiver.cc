@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "core/raft/raft_node_state.h"
@@ -25,7 +26,7 @@ void RaftNode::SnapshotReceiver::take_chunk() {
   if (is_space_low()) make_room(false);
   bool is_taken = take_room();
   while (is_taken && !had_space(stage_and_install())) is_taken = make_room(true);
-  if (!is_taken) group_.core.snapshot_staged(received_, 0);
+  if (!is_taken) group_.core.snapshot_staged(received_, 0, room_bytes_);
   node_.wake(group_);
 }
 
@@ -63,7 +64,7 @@ bool RaftNode::SnapshotReceiver::take_room() {
 bool RaftNode::SnapshotReceiver::make_room(bool ran_out) {
   if (is_short()) return false;
   bool has_freed = reclaim_space();
-  if ((is_space_low() || (ran_out && !has_freed)) && drop_state()) {
+  if ((is_space_low() || (ran_out && !has_freed)) && must_drop_state(ran_out) && drop_state()) {
     reclaim_space();
     has_freed = true;
   }
@@ -79,8 +80,23 @@ bool RaftNode::SnapshotReceiver::reclaim_space() {
   }
 }
 
+// True if the rest of the snapshot is known to be readable, and fits only without the state.
+bool RaftNode::SnapshotReceiver::must_drop_state(bool ran_out) {
+  const auto free_on_disk = env_.disk.free_bytes();
+  if (!free_on_disk || group_.core.needs_snapshot()) return false;
+  const auto stored = state_machine_.stored_bytes(group_.id);
+  if (!had_space(stored) || *stored == 0) return false;
+  const std::uint64_t free = *free_on_disk + state_machine_.reusable_bytes();
+  const std::uint64_t reserve = node_.options_.disk_reserve_bytes;
+  const std::uint64_t room = free + *stored - std::min(free + *stored, reserve / 2);
+  const std::uint64_t needed = received_.message.checked_bytes;
+  if (needed == 0) room_bytes_ = room;
+  return needed > 0 && needed <= room && (ran_out || needed + reserve > free);
+}
+
 // A crash may leave the cut log or the empty state alone. A restart can go on from either.
 bool RaftNode::SnapshotReceiver::drop_state() {
+  CHECK(received_.message.checked_bytes > 0);
   if (!group_.core.forget_state_for(received_.message, group_.last_applied)) return false;
   SOMETIMES(env_.marks, "raft: state dropped to make room for a snapshot");
   env_.log.event("raft",
@@ -110,7 +126,7 @@ Result<void> RaftNode::SnapshotReceiver::stage_and_install() {
   }
   const bool is_whole = chunk.is_last && wanted == chunk.number + 1;
   if (!is_whole) {
-    group_.core.snapshot_staged(received_, wanted);
+    group_.core.snapshot_staged(received_, wanted, room_bytes_);
     return {};
   }
   const StateLabel label{id.index, id.term, received_.message.configuration};

@@ -1,8 +1,9 @@
 // SnapshotReceiver: the applier takes one chunk of a snapshot, and installs it after the last one.
 //
 // A snapshot grows beside the state that it replaces. If the disk cannot hold both, the old state
-// goes first. Until the snapshot is installed, the replica then neither stands for election nor
-// acknowledges new entries. Only the .cc files of RaftNode include this.
+// goes first, but only once the leader has read the rest of the snapshot and that is known to fit.
+// Until the snapshot is installed, the replica then neither stands for election nor acknowledges
+// new entries. Only the .cc files of RaftNode include this.
 #pragma once
 
 #include "core/raft/raft_node.h"
@@ -28,6 +29,7 @@ class RaftNode::SnapshotReceiver {
   bool take_room();
   bool make_room(bool ran_out);
   bool reclaim_space();
+  bool must_drop_state(bool ran_out);
   bool drop_state();
   Result<void> stage_and_install();
   void finish();
@@ -40,6 +42,7 @@ class RaftNode::SnapshotReceiver {
   StateMachine& state_machine_;
   Group& group_;
   const ReceivedChunk& received_;
+  std::uint64_t room_bytes_ = 0;  // It goes into the reply.
 };
 
 }  // namespace keelson::raft

@@ -3,6 +3,7 @@
 // Tested by tests/core/node/snapshot_test.cc and the scenario snapshot_catch_up.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <deque>
 
 #include "core/raft/catch_up.h"
@@ -34,9 +35,6 @@ void RaftNode::CatchUp::begin_snapshots(RaftNode& node, Group& group,
 bool RaftNode::CatchUp::send_snapshot() {
   Env& env = node_.env_;
   auto snapshot = node_.state_machine_.open_snapshot(group_.id);
-  if (!snapshot && snapshot.error().code != ErrorCode::unavailable) {
-    node_.end_with_damaged_state(snapshot.error());
-  }
   if (!snapshot) {
     env.log.event("raft", "no snapshot: " + snapshot.error().message);
     return false;
@@ -58,13 +56,21 @@ bool RaftNode::CatchUp::send_chunks(Snapshot& snapshot, const StateLabel& label)
   for (std::uint64_t wanted = 0;;) {
     if (recent.empty() || wanted > recent.back().number) {
       auto next = snapshot.read(wanted);
-      if (!next) node_.end_with_damaged_state(next.error());
+      if (!next) return give_up_snapshot(next.error().message);
+      if (checked_bytes_ > 0) {
+        checked_bytes_ -= std::min<std::uint64_t>(checked_bytes_ - 1, recent.back().data.size());
+      }
+      CHECK(next->number == wanted);
       snapshot_bytes_ += next->data.size();
       if (recent.size() == kRecentChunksMax) recent.pop_front();
       recent.push_back(*std::move(next));
     }
     const auto answer = send_chunk(label, recent[wanted - recent.front().number]);
     if (!answer || answer->installed) return answer.has_value();
+    if (answer->room_bytes > 0 && checked_bytes_ == 0) {
+      if (!check_rest(snapshot, answer->room_bytes)) return false;
+      if (answer->next_chunk == 0) continue;  // Now the follower can make room for this chunk.
+    }
     wanted = answer->next_chunk;
     // The follower has no room, or its log begins after this snapshot. It will get a newer one.
     was_refused_ = wanted == 0;
@@ -80,6 +86,43 @@ bool RaftNode::CatchUp::send_chunks(Snapshot& snapshot, const StateLabel& label)
   }
 }
 
+// The follower would have to drop its state, which may turn out to be the last copy.
+bool RaftNode::CatchUp::check_rest(Snapshot& snapshot, std::uint64_t room_bytes) {
+  CHECK(room_bytes > 0 && checked_bytes_ == 0);
+  const auto needed = snapshot.check_rest(room_bytes);
+  if (!needed) return give_up_snapshot(needed.error().message);
+  if (*needed > room_bytes) {
+    SOMETIMES(node_.env_.marks, "raft: a snapshot could not fit");
+    return give_up_snapshot(fmt::format("its disk lacks {} bytes", *needed - room_bytes));
+  }
+  checked_bytes_ = std::max<std::uint64_t>(*needed, 1);
+  return true;
+}
+
+bool RaftNode::CatchUp::give_up_snapshot(std::string_view why) {
+  node_.env_.log.event("raft", fmt::format("{}: gives up the snapshot for {}: {}",
+                                           to_string(group_.id), to_string(follower_), why));
+  was_refused_ = true;
+  return false;
+}
+
+// A snapshot holds only committed entries, so it is as good in a later term. Another leader sends a
+// snapshot of its own, though.
+bool RaftNode::CatchUp::await_leadership() {
+  CHECK(phase_ == Phase::snapshot);
+  const Raft& core = group_.core;
+  const RaftNodeOptions& options = node_.options_;
+  const auto deadline =
+      Deadline::in(node_.env_.clock, options.snapshot_patience * options.snapshot_tries_max);
+  while (!core.leader() && core.may_stand() && group_.leader_changed.wait(deadline)) {
+  }
+  if (progress() == nullptr) return false;
+  if (core.current_term() == term_) return true;
+  SOMETIMES(node_.env_.marks, "raft: a snapshot outlasted an election");
+  // Only a leader keeps the entries that follow the snapshot.
+  return std::max(kept_to_, snapshot_.index) >= core.log_start().index;
+}
+
 // Returns nothing if the follower does not answer, or if this node leads no more.
 std::optional<InstallSnapshotReply> RaftNode::CatchUp::send_chunk(const StateLabel& label,
                                                                   const SnapshotChunk& chunk) {
@@ -89,9 +132,12 @@ std::optional<InstallSnapshotReply> RaftNode::CatchUp::send_chunk(const StateLab
            (answer_->installed || answer_->next_chunk != chunk.number || chunk.number == 0);
   };
   for (std::uint32_t tries = 0; tries < node_.options_.snapshot_tries_max; ++tries) {
-    const auto message = group_.core.install_snapshot(label, snapshot_.number, chunk);
-    if (!message || progress() == nullptr) break;
+    if (!await_leadership()) break;
+    auto message = group_.core.install_snapshot(label, snapshot_.number, chunk);
+    CHECK(message.has_value());  // This node leads.
+    std::get<InstallSnapshot>(*message).checked_bytes = checked_bytes_;
     answer_.reset();
+    sent_in_term_ = group_.core.current_term();
     if (group_.observer) group_.observer->on_sent(follower_, *message);
     node_.sender_.send(follower_, group_.id, *message);
     const auto deadline = Deadline::in(node_.env_.clock, node_.options_.snapshot_patience);

@@ -58,8 +58,14 @@ class Snapshot {
   virtual const StateLabel& label() const = 0;
 
   // The chunk of this number: the one after the last that was read, or that one again. Suspends.
-  // Errors: io_error, corrupt; the snapshot is useless then.
+  // Errors: io_error, corrupt, unavailable; the snapshot is useless then.
   virtual Result<SnapshotChunk> read(std::uint64_t number) = 0;
+  // Returns about how much of a disk the last chunk that was read and all later ones will take. If
+  // that is at most `bytes_max`, it also makes sure that they can be read. Suspends. Errors: those
+  // of read(), unsupported.
+  virtual Result<std::uint64_t> check_rest(std::uint64_t /*bytes_max*/) {
+    return Error{ErrorCode::unsupported, "this snapshot cannot be checked"};
+  }
 };
 
 // Calls that may suspend are never made at the same time, except open_snapshot() and
@@ -124,6 +130,8 @@ class StateMachine {
 
   // Does what remove_group() does, but keeps what is staged.
   virtual Result<void> drop_state(GroupId group) { return remove_group(group); }
+  // Returns about how much space drop_state() would free. Suspends. Errors: io_error, corrupt.
+  virtual Result<std::uint64_t> stored_bytes(GroupId /*group*/) { return std::uint64_t{0}; }
 
   // Frees some of the space of states that were dropped or replaced, without the usual pauses.
   // Returns false if none is left. Suspends. Errors: no_space, io_error, corrupt.

@@ -24,12 +24,14 @@ constexpr auto encoded(int number, T Record::*member) {
 }  // namespace
 
 constexpr auto wire_form(Of<Replica>) {
-  return std::tuple(
-      field(1, &Replica::group), field(2, &Replica::term), field(3, &Replica::last_term),
-      field(4, &Replica::last_index), field(5, &Replica::has_data), field(6, &Replica::may_stand),
-      field(7, &Replica::is_leader),
-      encoded<raft::decode_configuration>(8, &Replica::configuration),
-      encoded<kv::decode_ownership>(9, &Replica::ownership), field(10, &Replica::locks));
+  return std::tuple(field(1, &Replica::group), field(2, &Replica::term),
+                    field(3, &Replica::last_term), field(4, &Replica::last_index),
+                    field(5, &Replica::has_data), field(6, &Replica::may_stand),
+                    field(7, &Replica::is_leader),
+                    encoded<raft::decode_configuration>(8, &Replica::configuration),
+                    encoded<kv::decode_ownership>(9, &Replica::ownership),
+                    field(10, &Replica::locks), field(11, &Replica::is_damaged),
+                    field(12, &Replica::is_set_aside), field(13, &Replica::missing));
 }
 constexpr auto wire_form(Of<NodeReport>) {
   return std::tuple(
@@ -51,7 +53,10 @@ constexpr auto wire_form(Of<RowsRequest>) {
 constexpr auto wire_form(Of<RefoundRequest>) {
   return std::tuple(field(1, &RefoundRequest::epoch), field(2, &RefoundRequest::group),
                     encoded<kv::decode_shard_map>(3, &RefoundRequest::shards),
-                    field(4, &RefoundRequest::at));
+                    field(4, &RefoundRequest::at), field(5, &RefoundRequest::donors));
+}
+constexpr auto wire_form(Of<RestartRequest>) {
+  return std::tuple(field(1, &RestartRequest::unused));
 }
 constexpr auto wire_form(Of<Request>) {
   return std::tuple(protobuf::one_of<decltype(Request::what)>(1, &Request::what));

@@ -29,6 +29,12 @@ struct RefoundRequest {
   GroupId group = {};
   kv::ShardMap shards = {};
   kv::Timestamp at = {};
+  std::vector<NodeId> donors = {};  // A salvaged replica takes missing rows from these.
+};
+
+// Asks the node to set its damaged state aside, and to end.
+struct RestartRequest {
+  bool unused = false;
 };
 
 // Asks for nothing but an answer.
@@ -37,7 +43,7 @@ struct Ping {
 };
 
 struct Request {
-  std::variant<Ping, ReportRequest, RowsRequest, RefoundRequest> what;
+  std::variant<Ping, ReportRequest, RowsRequest, RefoundRequest, RestartRequest> what;
 };
 
 struct Reply {

@@ -4,6 +4,8 @@
 
 #include "core/recovery/recovery.h"
 #include "core/recovery/unapplied.h"
+#include "core/state/set_aside_state.h"
+#include "core/state/state_damage.h"
 
 namespace keelson::recovery {
 
@@ -47,13 +49,27 @@ Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadlin
     if (raft_.has_group(group)) TRY(raft_.seal(group, deadline));
   }
   NodeReport report{options_.self, options_.incarnation, coordinator_.now(), coordinator_.shards()};
-  for (const GroupId group : raft_.groups()) report.replicas.push_back(describe(group));
+  for (const GroupId group : raft_.groups()) {
+    const bool is_set_aside = salvage_.is_needed(group);
+    std::vector<kv::KeyRange> missing;
+    if (is_set_aside && std::ranges::count(request.seal, group) > 0) {
+      TRY(missing, salvage_.run(group, deadline));
+      report.shards = coordinator_.shards();
+    }
+    Replica& replica = report.replicas.emplace_back(describe(group));
+    if (!is_set_aside) continue;
+    replica.has_data = replica.is_damaged = replica.is_set_aside = true;
+    replica.missing = std::move(missing);
+  }
   return Reply{.report = std::move(report)};
 }
 
 Replica Recovery::describe(GroupId group) const {
   const raft::Raft& core = raft_.core(group);
   const kv::GroupMemory& memory = state_.memory(group);
+  // The core knows nothing of a salvaged state.
+  const raft::Configuration stored = state_.label(group).configuration;
+  const bool is_salvaged = core.needs_snapshot() && stored.index > core.configuration().index;
   return {.group = group,
           .term = core.current_term(),
           .last_term = core.last_log_term(),
@@ -61,20 +77,23 @@ Replica Recovery::describe(GroupId group) const {
           .has_data = !core.needs_snapshot() && core.last_log_index() != raft::LogIndex(),
           .may_stand = core.may_stand(),
           .is_leader = core.role() == raft::Role::leader,
-          .configuration = core.configuration(),
+          .configuration = is_salvaged ? stored : core.configuration(),
           .ownership = memory.ownership,
-          .locks = memory.locks.locks()};
+          .locks = memory.locks.locks(),
+          .is_damaged = state_.damage().is_corrupt(group)};
 }
 
 Result<Reply> Recovery::carry_out(const RowsRequest& request, Deadline) {
   const GroupId group = request.group;
   const auto scan = [&](const kv::KeyRange& range, std::size_t limit) {
-    auto rows = state_.scan(group, range.from, range.to, limit);
-    if (!rows) raft_.end_with_damaged_state(rows.error());
-    return *std::move(rows);
+    auto rows = state_.scan_with_lost(group, range.from, range.to, limit);
+    // Such a request only serves to name what is affected, which must not fail for the damage.
+    if (!rows && request.has_unapplied) rows = std::vector<kv::Row>();
+    return rows;
   };
   if (!request.has_unapplied || !raft_.has_group(group)) {
-    return Reply{.rows = scan(request.range, request.limit)};
+    TRY(std::vector<kv::Row> rows, scan(request.range, request.limit));
+    return Reply{.rows = std::move(rows)};
   }
   // A row goes from the log to a prepared transaction to the state, and is looked for in this
   // order.
@@ -86,11 +105,10 @@ Result<Reply> Recovery::carry_out(const RowsRequest& request, Deadline) {
     if (entry.kind == raft::EntryKind::command) unapplied.add(entry.data);
   }
   const std::size_t locks = state_.memory(group).locks.locks().size();
-  for (const kv::Row& row :
-       scan({Bytes(kv::kPreparedRows), kv::end_of(kv::kPreparedRows)}, locks + 1)) {
-    unapplied.add(row.value.value);
-  }
-  std::vector<kv::Row> applied = scan(request.range, request.limit);
+  TRY(const std::vector<kv::Row> prepared,
+      scan({Bytes(kv::kPreparedRows), kv::end_of(kv::kPreparedRows)}, locks + 1));
+  for (const kv::Row& row : prepared) unapplied.add(row.value.value);
+  TRY(std::vector<kv::Row> applied, scan(request.range, request.limit));
   return Reply{.rows = std::move(unapplied).merged_with(std::move(applied), request.limit)};
 }
 
@@ -98,9 +116,34 @@ Result<Reply> Recovery::carry_out(const RefoundRequest& request, Deadline deadli
   if (!raft_.has_group(request.group)) {
     return Error{ErrorCode::invalid_argument, "it does not know " + to_string(request.group)};
   }
+  Replica own = describe(request.group);
+  if (salvage_.is_needed(request.group)) {
+    own.has_data = true;
+    TRY(add_missing_rows(request, deadline));
+  }
   const kv::Command reset = kv::ResetGroup{request.group, encode(request.shards), request.at};
-  TRY(raft_.refound(request.group, request.epoch, first_members(describe(request.group), options_),
+  TRY(raft_.refound(request.group, request.epoch, first_members(own, options_),
                     {kv::encode_command(reset)}, deadline));
+  return Reply();
+}
+
+Result<void> Recovery::add_missing_rows(const RefoundRequest& request, Deadline deadline) {
+  TRY(const std::vector<kv::KeyRange> missing, salvage_.run(request.group, deadline));
+  Result<void> added;
+  const auto add = [&](const kv::Row& row) {
+    if (added) added = state_.set_aside_state().add_row(request.group, row);
+  };
+  for (const kv::KeyRange& range : common_ranges(missing, {{kv::first_user_key({}), {}}})) {
+    for (const NodeId donor : request.donors) {
+      TRY(visit_pages(donor, {request.group, range}, add, deadline));
+    }
+  }
+  if (added) state_.set_aside_state().end_salvage(request.group);
+  return added;
+}
+
+Result<Reply> Recovery::carry_out(const RestartRequest&, Deadline) {
+  if (!state_.damage().groups().empty()) salvage_.restart_soon();
   return Reply();
 }
 

@@ -48,10 +48,26 @@ raft::Epoch next_epoch(const Survey& survey, const std::set<GroupId>& groups, No
   return raft::epoch_after(term, index, self);
 }
 
+// Returns the nodes that may have rows which the founder lacks, and leaves in `founder.lost` what
+// they lack too. A replica that is behind may have old versions, so those ranges stay listed.
+std::vector<NodeId> choose_donors(const Survey& survey, Recovered& founder) {
+  std::vector<const Replica*> replicas = survey.replicas_of(founder.group);
+  std::ranges::stable_sort(replicas, std::greater(), &Replica::last_index);
+  const Replica* const best = survey.best_replica(founder.group);
+  std::vector<NodeId> donors;
+  for (const Replica* const replica : replicas) {
+    if (founder.lost.empty() || replica == best || !replica->has_data) continue;
+    donors.push_back(replica->node);
+    if (replica->last_index != best->last_index || replica->last_term != best->last_term) continue;
+    founder.lost = common_ranges(founder.lost, replica->missing);
+  }
+  return donors;
+}
+
 // An empty group begins on the node that holds the fewest groups.
 Recovered choose_founder(const Survey& survey, GroupId group) {
   if (const Replica* const best = survey.best_replica(group)) {
-    return {group, best->node, best->last_index};
+    return {group, best->node, best->last_index, best->missing};
   }
   const auto held_by = [&survey](const Replica* replica) {
     return std::ranges::count_if(survey.reports().at(replica->node).replicas, &Replica::has_data);
@@ -113,6 +129,7 @@ Result<std::vector<Recovered>> Recovery::recover(const std::set<GroupId>& groups
     return Error{ErrorCode::conflict,
                  to_string(node) + " does not answer: start it, or name it as lost"};
   }
+  TRY(restart_damaged(before, lost, deadline));
   const raft::Epoch epoch = next_epoch(before, lost, options_.self);
   TRY(const Survey sealed, seal(before, {{lost.begin(), lost.end()}, epoch}, deadline));
   TRY(kv::ShardMap map, shard_map(sealed, deadline));
@@ -123,11 +140,33 @@ Result<std::vector<Recovered>> Recovery::recover(const std::set<GroupId>& groups
   TRY(remove_mirrors(sealed, map, lost, deadline));
   // The default group comes first, so that a second attempt finds the same map.
   for (const GroupId group : lost) {
-    const Recovered founder = choose_founder(sealed, group);
-    TRY(call(founder.node, {RefoundRequest{epoch, group, map, sealed.latest_time()}}, deadline));
+    Recovered founder = choose_founder(sealed, group);
+    const RefoundRequest request{epoch, group, map, sealed.latest_time(),
+                                 choose_donors(sealed, founder)};
+    TRY(call(founder.node, {request}, deadline));
+    for (const kv::KeyRange& range : founder.lost) {
+      env_.log.event("recovery",
+                     fmt::format("{}: rows from 0x{} to 0x{} are lost", to_string(group),
+                                 to_hex(range.from), to_hex(range.to)));
+    }
     recovered.push_back(founder);
   }
   return recovered;
+}
+
+// Rows are saved into a new database, which a node makes only when it starts.
+Result<void> Recovery::restart_damaged(const Survey& survey, const std::set<GroupId>& lost,
+                                       Deadline deadline) {
+  std::set<NodeId> nodes;
+  for (const GroupId group : lost) {
+    for (const Replica* const replica : survey.replicas_of(group)) {
+      if (replica->is_damaged && !replica->is_set_aside) nodes.insert(replica->node);
+    }
+  }
+  if (nodes.empty()) return {};
+  for (const NodeId node : nodes) TRY(call(node, {RestartRequest{}}, deadline));
+  return Error{ErrorCode::unavailable,
+               "the damaged nodes now set their states aside and end: wait until they run again"};
 }
 
 // This node seals first. After a restart it then chooses a later epoch, never this one again.

@@ -4,7 +4,8 @@
 //   1. Survey   Every node reports its replicas. A group is lost if none could win an election.
 //   2. Seal     Every node that answered enters a new epoch of the lost groups (core/raft/epoch.h),
 //               durably. From then on it never helps the old group. It applies its whole log, since
-//               the lost nodes may have committed any entry of it.
+//               the lost nodes may have committed any entry of it. A replica whose state was set
+//               aside first saves its readable rows (salvage.h).
 //   3. Refound  The replica with the best log begins the epoch as the only voter. In the same step
 //               it is made to agree with the shard map. The former voters become learners that
 //               vote again once they have its snapshot. Without any replica the group begins empty.
@@ -26,6 +27,7 @@
 #include "core/recovery/epochs.h"
 #include "core/recovery/messages.h"
 #include "core/recovery/repairs.h"
+#include "core/recovery/salvage.h"
 
 namespace keelson::recovery {
 
@@ -41,6 +43,7 @@ struct Recovered {
   GroupId group;
   NodeId node;                // Its only voter at first.
   raft::LogIndex last_index;  // The end of the surviving log, or 0 if the group began empty.
+  std::vector<kv::KeyRange> lost = {};  // No replica could read the latest rows in these ranges.
 };
 
 class Recovery {
@@ -80,6 +83,8 @@ class Recovery {
 
  private:
   // recovery.cc: the node that runs the recovery.
+  Result<void> restart_damaged(const Survey& survey, const std::set<GroupId>& lost,
+                               Deadline deadline);
   Result<Survey> seal(const Survey& before, const ReportRequest& request, Deadline deadline);
   Result<void> remove_mirrors(const Survey& survey, const kv::ShardMap& map,
                               const std::set<GroupId>& lost, Deadline deadline);
@@ -92,6 +97,8 @@ class Recovery {
   Result<Reply> carry_out(const ReportRequest& request, Deadline deadline);
   Result<Reply> carry_out(const RowsRequest& request, Deadline deadline);
   Result<Reply> carry_out(const RefoundRequest& request, Deadline deadline);
+  Result<Reply> carry_out(const RestartRequest& request, Deadline deadline);
+  Result<void> add_missing_rows(const RefoundRequest& request, Deadline deadline);
   Replica describe(GroupId group) const;
 
   Env& env_;
@@ -103,6 +110,7 @@ class Recovery {
   Epochs epochs_;
   bool is_recovering_ = false;
   Repairs repairs_;
+  Salvage salvage_{env_, raft_, state_};
 };
 
 }  // namespace keelson::recovery

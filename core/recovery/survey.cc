@@ -15,6 +15,12 @@ std::pair<raft::Term, raft::LogIndex> end_of_log(const Replica& replica) {
   return {replica.last_term, replica.last_index};
 }
 
+// A damaged replica that may lack any row comes last.
+auto rank_of(const Replica& replica) {
+  const bool follows_log = replica.missing != std::vector{kv::KeyRange()};
+  return std::tuple(follows_log, end_of_log(replica), !replica.is_damaged, replica.missing.empty());
+}
+
 // Nodes add a new group one by one, as they read of it in g0. Until all have, its voters may only
 // seem to be missing.
 bool is_being_created(const Survey& survey, GroupId group) {
@@ -59,6 +65,8 @@ bool Survey::is_lost(GroupId group) const {
   if (is_being_created(*this, group)) return false;
   const std::vector<const Replica*> replicas = replicas_of(group);
   const raft::Epoch epoch = epoch_of(group);
+  const auto is_whole = [](const Replica* one) { return one->has_data && !one->is_damaged; };
+  if (best_replica(group) != nullptr && std::ranges::none_of(replicas, is_whole)) return true;
   return std::none_of(replicas.begin(), replicas.end(), [&](const Replica* replica) {
     return raft::epoch_of(replica->last_term) == epoch && could_win(*replica, replicas);
   });
@@ -83,7 +91,7 @@ const Replica* Survey::best_replica(GroupId group) const {
   const Replica* best = nullptr;
   for (const Replica* const replica : replicas_of(group)) {
     if (!replica->has_data) continue;
-    if (best == nullptr || end_of_log(*replica) > end_of_log(*best)) best = replica;
+    if (best == nullptr || rank_of(*replica) > rank_of(*best)) best = replica;
   }
   return best;
 }

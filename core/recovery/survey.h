@@ -25,6 +25,9 @@ struct Replica {
   raft::Configuration configuration = {};
   kv::Ownership ownership = {};
   std::vector<kv::Lock> locks = {};
+  bool is_damaged = false;                 // Pages of its state cannot be read.
+  bool is_set_aside = false;               // Its data is in a state that was set aside (salvage.h).
+  std::vector<kv::KeyRange> missing = {};  // Once it is sealed: where that state lacked rows.
 };
 
 struct NodeReport {
@@ -46,7 +49,7 @@ class Survey {
   std::set<GroupId> groups() const;
   std::vector<const Replica*> replicas_of(GroupId group) const;
 
-  // True if no replica could win an election among the nodes that answered.
+  // True if no replica could win an election among the nodes that answered, or if all are damaged.
   bool is_lost(GroupId group) const;
   // Returns the replica with data whose log is most up to date, or null.
   const Replica* best_replica(GroupId group) const;

@@ -4,6 +4,7 @@
 #include <type_traits>
 
 #include "core/base/check.h"
+#include "core/kv/lost_value.h"
 #include "core/kv/rows.h"
 #include "core/raft/messages.h"
 #include "core/state/snapshot_format.h"
@@ -18,6 +19,21 @@ using snapshot::malformed;
 bool renews_itself(const snapshot::Record& record) {
   const auto* const key = std::get_if<snapshot::Key>(&record);
   return key != nullptr && (key->key == kClockRow || key->key.starts_with(kHistoryRows));
+}
+
+// The name of a lost value is no content: a state does not keep it.
+void add_content(snapshot::Record record, std::uint64_t& digest, Bytes& scratch,
+                 std::map<Bytes, std::string>& names_of_lost) {
+  Bytes nameless;
+  if (auto* const key = std::get_if<snapshot::Key>(&record); key != nullptr && key->is_lost) {
+    LostValue lost;
+    CHECK(unpack(key->value, lost));
+    names_of_lost[Bytes(key->key)] = std::exchange(lost.name, {});
+    nameless = packed(lost);
+    key->value = nameless;
+  }
+  scratch.clear();
+  snapshot::append(scratch, record, digest);
 }
 
 constexpr BytesView kOriginTag = "of cluster ";
@@ -62,8 +78,7 @@ Result<void> SnapshotContent::put(BytesView bytes, Bytes* renewed) {
       end->checksum = renewed_checksum_;
       is_complete_ = true;
     } else if (!renews_itself(*record)) {
-      scratch_.clear();
-      snapshot::append(scratch_, *record, digest_);
+      add_content(*record, digest_, scratch_, lost_);
     }
     if (renewed != nullptr) snapshot::append(*renewed, *record, renewed_checksum_);
   }

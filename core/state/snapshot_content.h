@@ -3,6 +3,8 @@
 // beginning of another cluster.
 #pragma once
 
+#include <map>
+#include <string>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -37,11 +39,14 @@ class SnapshotContent {
   // (core/kv/rows.h), which only the stream's checksum covers. REQUIRES: is_complete().
   std::uint64_t digest() const;
   const SnapshotOrigin& origin() const { return origin_; }
+  // Returns the keys whose values are lost, each with its name for people.
+  const std::map<Bytes, std::string>& lost() const { return lost_; }
 
  private:
   Bytes rest_;  // Of a record whose end has not come.
   Bytes scratch_;
   SnapshotOrigin origin_;
+  std::map<Bytes, std::string> lost_;
   std::uint64_t checksum_ = 0;
   std::uint64_t renewed_checksum_ = 0;
   std::uint64_t digest_ = 0;

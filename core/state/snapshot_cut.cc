@@ -83,8 +83,8 @@ Result<void> SnapshotCut::remember(const snapshot::Key& row) {
   if (!old) return malformed("an old version's row");
   // Mirrors have old versions too, but no restored cluster reads them.
   if (old->end <= at_ || !is_user_key(old->key)) return {};
-  const bool is_only_one =
-      old_.emplace(std::move(old->key), VersionedValue{Bytes(row.value), row.version}).second;
+  Row kept{{}, {Bytes(row.value), row.version}, row.is_lost};
+  const bool is_only_one = old_.emplace(std::move(old->key), std::move(kept)).second;
   CHECK(is_only_one);  // A version begins when the one before it ends.
   return {};
 }
@@ -97,8 +97,9 @@ void SnapshotCut::append_old_before(BytesView key, Bytes& out) {
 void SnapshotCut::append_old(Bytes& out) {
   CHECK(!old_.empty());
   const auto& [key, old] = *old_.begin();
-  CHECK(Timestamp(old.version) <= at_);
-  snapshot::append(out, snapshot::Key{old.version, key, old.value}, cut_checksum_);
+  CHECK(Timestamp(old.value.version) <= at_);
+  snapshot::append(out, snapshot::Key{old.value.version, key, old.value.value, old.is_lost},
+                   cut_checksum_);
   old_.erase(old_.begin());
 }
 

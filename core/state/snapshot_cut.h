@@ -17,6 +17,7 @@
 #include "core/base/cluster_identity.h"
 #include "core/base/result.h"
 #include "core/kv/hlc.h"
+#include "core/kv/rows.h"
 #include "core/kv/store.h"
 #include "core/raft/types.h"
 #include "core/state/snapshot_format.h"
@@ -51,7 +52,7 @@ class SnapshotCut {
   std::uint64_t checksum_ = 0;
   std::uint64_t cut_checksum_ = 0;
   // What was there at the time and was replaced or removed since; of keys whose place has not come.
-  std::map<Bytes, VersionedValue, std::less<>> old_;
+  std::map<Bytes, Row, std::less<>> old_;
 };
 
 }  // namespace keelson::kv

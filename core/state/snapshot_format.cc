@@ -2,6 +2,7 @@
 #include "core/state/snapshot_format.h"
 
 #include "core/base/packed.h"
+#include "core/kv/lost_value.h"
 
 namespace keelson::kv::snapshot {
 
@@ -22,12 +23,23 @@ namespace {
 
 // Larger than any batch may be.
 constexpr std::uint32_t kRecordMost = 256 << 20;
+constexpr std::uint8_t kKindOfLostKey = 4;
 
 template <typename T>
 Result<Record> parse_as(BytesView body) {
   T record;
   if (unpack(body, record)) return Record(record);
   return malformed("a record of another size than its kind has");
+}
+
+Result<Record> parse_lost_key(BytesView body) {
+  Key key{.key = {}, .value = {}, .is_lost = true};
+  LostValue lost;
+  if (unpack(body, key) && unpack(key.value, lost) && lost.size > 0 && lost.size <= kRecordMost &&
+      may_be_lost(key.key)) {
+    return Record(key);
+  }
+  return malformed("a lost value that is none");
 }
 
 Result<Record> parse(BytesView body) {
@@ -43,6 +55,7 @@ Result<Record> parse(BytesView body) {
     case 1: return parse_as<Key>(body);
     case 2: return parse_as<Token>(body);
     case 3: return parse_as<End>(body);
+    case kKindOfLostKey: return parse_lost_key(body);
     default: return malformed("a record of unknown kind");
   }
 }
@@ -56,7 +69,8 @@ Error malformed(std::string_view what) {
 void append(Bytes& out, const Record& record, std::uint64_t& checksum) {
   const std::size_t start = out.size();
   append_u32(out, 0);
-  append_field(out, static_cast<std::uint8_t>(record.index()));
+  const bool is_lost = std::holds_alternative<Key>(record) && std::get<Key>(record).is_lost;
+  append_field(out, is_lost ? kKindOfLostKey : static_cast<std::uint8_t>(record.index()));
   if (std::holds_alternative<Header>(record)) append_field(out, kVersion);
   std::visit([&](const auto& one) { append_field(out, one); }, record);
   out.replace(start, 4, packed(static_cast<std::uint32_t>(out.size() - start - 4)));

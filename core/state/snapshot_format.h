@@ -1,9 +1,10 @@
 // The bytes of a snapshot of one group, cut anywhere into chunks. For the state store alone.
 //
-//   stream  = header key* token* end
+//   stream  = header (key | lost)* token* end
 //   record  = size:u32 body[size]                       (little-endian; size counts the body)
 //   header  = 0:u8 version:u8 index:u64 term:u64 digest:u64 tokens:u64 limit:u64 configuration
 //   key     = 1:u8 version:u64 key_size:u32 key value   in the order of keys
+//   lost    = 4:u8 version:u64 key_size:u32 key value   see core/kv/lost_value.h
 //   token   = 2:u8 number:u64 outcome[13] token         oldest first
 //   end     = 3:u8 checksum:u64                         XXH3 over all records before, chained
 //
@@ -35,6 +36,7 @@ struct Key {
   std::uint64_t version = 0;
   BytesView key;
   BytesView value;
+  bool is_lost = false;  // Then the value is a packed LostValue. Releases up to 0.6.0 refuse it.
 };
 struct Token {
   std::uint64_t number = 0;

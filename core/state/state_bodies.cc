@@ -74,7 +74,11 @@ Result<void> StateBodies::open(SqliteDatabase& database, FiberLock& writing) {
   }
   TRY(find_value_, database.prepare(sql::kFindValue));
   TRY(walk_, database.prepare(sql::kWalkReferences));
-  return {};
+  if (!has_bodies_) return {};
+  return walk(storage::BodyFiles::kLowestNumber, UINT32_MAX, [this](const BodyReference& lowest) {
+    files_.stay_below(lowest.place.segment);
+    return false;
+  });
 }
 
 std::optional<BodyReference> StateBodies::refer(const BodySource& source, BytesView body) {
@@ -103,12 +107,28 @@ Result<BodyReference> StateBodies::write(BytesView body) {
 Result<Bytes> StateBodies::value_of(const SqliteStatement& row, int column) {
   if (!row.is_text(column)) return Bytes(row.bytes(column));
   TRY(const BodyReference reference, decode_body_reference(row.bytes(column)));
+  return read(reference);
+}
+
+Result<Bytes> StateBodies::read(const BodyReference& reference) {
   TRY(Bytes body, segments_.read(reference.place, reference.size));
   CHECK(body.size() == reference.size);
   if (hash64(body) == reference.checksum) return body;
   return Error{ErrorCode::corrupt,
                fmt::format("segment {} of the log: the body at offset {} fails its checksum",
                            reference.place.segment, reference.place.position)};
+}
+
+Result<void> StateBodies::rewrite(const BodyReference& reference, BytesView body) {
+  CHECK(body.size() == reference.size && hash64(body) == reference.checksum);
+  CHECK(reference.place.segment > 0);
+  TRY(const auto file, segments_.rewrite(reference.place, body));
+  settled_segments_.erase(reference.place.segment);  // The row may have gone meanwhile.
+  // The log may be writing to this file, and a failed sync may have dropped its batch.
+  if (const auto synced = file->sync(Deadline::never()); !synced) {
+    env_.process.fail_stop("a repaired value cannot be synced: " + synced.error().message);
+  }
+  return {};
 }
 
 template <typename Visit>
@@ -150,6 +170,12 @@ Result<void> StateBodies::let_go(std::uint64_t store, BytesView key) {
   return {};
 }
 
+void StateBodies::keep_all(bool keeps) {
+  CHECK(!keeps || postponed_.empty());  // Nothing is about to be freed.
+  keeps_all_ = keeps;
+  has_bodies_ = has_saved_ = true;
+}
+
 void StateBodies::let_go_of_store() {
   settled_segments_.clear();  // Its rows may refer to any.
 }
@@ -167,6 +193,7 @@ Result<StateBodies::NeededBySegment> StateBodies::find_needed() {
   NeededBySegment needed;
   TRY(const auto segments, segments_.list());
   has_saved_ = !postponed_.empty();  // Their rows are looked at again afterwards.
+  if (keeps_all_) return needed;
   for (const std::uint32_t segment : segments) {
     const FiberLock::Hold writing(*writing_);
     if (files_.is_open(segment) || postponed_.contains(segment)) continue;
@@ -198,7 +225,11 @@ Result<void> StateBodies::keep(const NeededBySegment& needed, const std::size_t&
     }
     const Parts parts = std::move(next->second.parts);
     next = postponed_.erase(next);
-    TRY(segments_.keep(segment, parts));
+    // A file that is missing or too short harms only the reads of its values.
+    const auto kept = segments_.keep(segment, parts);
+    const bool is_damaged = !kept && (kept.error().code == ErrorCode::corrupt ||
+                                      kept.error().code == ErrorCode::not_found);
+    if (!is_damaged) TRY(kept);
     if (!parts.empty()) continue;
     SOMETIMES(env_.marks, "kv: a segment of bodies went");
     settled_segments_.erase(segment);

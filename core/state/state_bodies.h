@@ -45,6 +45,15 @@ struct BodyReference {
 
   bool operator==(const BodyReference&) const = default;
 };
+// A row whose body cannot be read. One that came as a lost value from another group has segment 0.
+struct DamagedValue {
+  std::uint64_t store = 0;
+  Bytes key;
+  std::uint64_t version = 0;
+  BodyReference body;
+  bool operator==(const DamagedValue&) const = default;
+};
+
 // Where a large value can be read again: in an entry, or where another row refers to already.
 using BodySource = std::variant<BodyOrigin, BodyReference>;
 
@@ -123,6 +132,12 @@ class StateBodies {
   // The value in this column of a row, read where a reference says. Suspends. Errors: corrupt (the
   // message says where), io_error.
   Result<Bytes> value_of(const SqliteStatement& row, int column);
+  Result<Bytes> read(const BodyReference& reference);
+  // Writes a good copy in the place of a damaged body, durably. No row changes, so this also
+  // repairs open snapshots and the log. Suspends. Errors: no_space, io_error.
+  Result<void> rewrite(const BodyReference& reference, BytesView body);
+  // While this is set, no body is freed: a state that was set aside may refer to any.
+  void keep_all(bool keeps);
 
   // The row is about to be written anew or removed, and so are all rows of a store. REQUIRES: the
   // lock is held. Suspends. Errors: io_error, corrupt.
@@ -168,6 +183,7 @@ class StateBodies {
 
   bool has_bodies_ = false;  // Whether rows refer to any, or segments are kept.
   bool has_saved_ = false;
+  bool keeps_all_ = false;
   // Kept segments of which everything that is left is needed, or soon will have gone.
   std::set<std::uint32_t> settled_segments_;
   NeededBySegment postponed_;  // These are durable, and wait for older readers.

@@ -110,26 +110,18 @@ Result<std::unique_ptr<StateStore>> StateStore::open(Env& env, StateStoreOptions
                                                      Deadline deadline) {
   CHECK(options.tokens_remembered > 0);
   CHECK(options.chunk_bytes > 0);
+  TRY(const bool keeps_old_state, SetAside::finish_renaming(env, options.folder, deadline));
   TRY(make_if_missing(env, options.folder, deadline));
   TRY(auto files, SqliteFiles::open(env.disk, options.folder + "/state.db",
                                     SqliteFiles::Purpose::use, env.random.identifier(), deadline));
   auto parts = std::make_unique<Parts>(env, std::move(options), std::move(files));
   TRY(parts->open(deadline));
+  if (keeps_old_state) parts->set_aside.keep();
   return std::unique_ptr<StateStore>(new StateStore(std::move(parts)));
 }
 
-// The database first: without its -wal file it would be an older state than was promised.
 Result<void> StateStore::set_aside(Env& env, const StateStoreOptions& options, Deadline deadline) {
-  for (const char* const name :
-       {"/state.db", "/state.db-wal", "/DURABLE", "/PAGES.0", "/PAGES.1"}) {
-    const std::string path = options.folder + name;
-    auto renamed = env.disk.rename(path, path + ".damaged", deadline);
-    if (!renamed && renamed.error().code != ErrorCode::not_found) return renamed;
-    if (!renamed) continue;
-    env.log.event("kv", fmt::format("{} is set aside as {}.damaged", path, path));
-    TRY(env.disk.sync_directory(options.folder, deadline));
-  }
-  return {};
+  return SetAside::rename_files(env, options.folder, deadline);
 }
 
 Result<void> StateStore::set_aside() {

@@ -4,7 +4,9 @@
 #include <memory>
 #include <utility>
 
+#include "core/state/set_aside_state.h"
 #include "core/state/state_bodies.h"
+#include "core/state/state_damage.h"
 #include "core/state/state_durability.h"
 #include "core/state/state_rows.h"
 #include "core/state/state_saver.h"
@@ -31,6 +33,11 @@ class StateStore::Parts {
   // Takes the group as the database has it into memory. REQUIRES: the locks of the writer and of
   // what was applied are held.
   Result<void> load_group(GroupId id, const GroupRow& row);
+
+  // Returns read(rows) for one moment of the group, and repairs damaged values on the way. With
+  // `marks_lost`, scans mark the rows whose values are lost. It is in state_store.cc.
+  template <typename Read>
+  auto read_rows(GroupId id, bool is_scan, bool marks_lost, const Read& read);
 
   // --- the size on the disk: state_space.cc ---
 
@@ -71,7 +78,10 @@ class StateStore::Parts {
   StateWriter writer{env.scheduler, *files, options.tokens_remembered};
   StateBodies bodies{env, options.place_of};
   StateReader reader{options, applied, bodies};
-  StateSlices slices{env.scheduler, applied, reader};
+  Damage damage{*this, env.scheduler};
+  SetAside set_aside{*this};
+  StateSlices slices{env.scheduler, applied, reader,
+                     [this](const DamagedValue& value) { damage.note(value); }};
   StateDurability durability{env.scheduler, *files, writer};
   StateSaver saver{env, options, applied, writer, bodies, durability.lock};
 
@@ -79,6 +89,12 @@ class StateStore::Parts {
   std::size_t open_snapshots = 0;
   std::map<GroupId, HeldChunks> held_chunks;
   bool may_have_staged = true;
+  // The last result of stored_bytes(), which is asked for with each chunk.
+  struct {
+    std::uint64_t store = 0;
+    raft::LogIndex index;
+    std::uint64_t bytes = 0;
+  } measured;
   bool is_shrinking = false;  // The database has more free pages to give back.
   // All pages and free pages of the database file, as last counted.
   std::uint64_t pages = 0;

@@ -24,6 +24,30 @@ inline std::uint64_t rows_with_room(Disk& disk, std::uint64_t rows) {
   return free ? std::clamp<std::uint64_t>(*free / (8 * kWalFrameBytes), 1, rows) : rows;
 }
 
+// Estimates how much of the disk a row takes with its index entry. What is left of it after whole
+// pages shares a page with as many rows of its size as fit.
+inline std::uint64_t disk_bytes_of_row(std::uint64_t key_bytes, std::uint64_t value_bytes) {
+  constexpr std::uint64_t kOverhead = 20;
+  constexpr std::uint64_t kPage = SqliteFiles::kPageSize;
+  const std::uint64_t cell = key_bytes + value_bytes + kOverhead;
+  const std::uint64_t rest = std::max(cell % kPage, kOverhead);
+  return cell / kPage * kPage + kPage / (kPage / rest) + key_bytes + kOverhead;
+}
+
+// Adds up the rows of a bound statement that gives key, version and value. It reads no body.
+inline Result<std::uint64_t> disk_bytes_of_rows(SqliteStatement& rows) {
+  std::uint64_t bytes = 0;
+  KEELSON_TRY(for_each_row(rows, [&]() -> Result<void> {
+    if (rows.is_text(2)) {
+      KEELSON_TRY(const BodyReference body, decode_body_reference(rows.bytes(2)));
+      bytes += body.size;
+    }
+    bytes += disk_bytes_of_row(rows.bytes(0).size(), rows.bytes(2).size());
+    return {};
+  }));
+  return bytes;
+}
+
 // `promised` bytes of the free space are needed for something else.
 inline bool is_short_of_space(Disk& disk, std::uint64_t promised = 0) {
   constexpr std::uint64_t kManyRows = 512;

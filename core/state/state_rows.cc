@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/kv/command.h"
+#include "core/kv/lost_value.h"
 #include "core/state/state_schema.h"
 
 namespace keelson::kv {
@@ -30,6 +31,28 @@ const std::optional<VersionedValue>* StoreRows::find_unsaved(BytesView key) cons
   return newest != nullptr ? newest : applied_.saving.find(store_, key);
 }
 
+std::optional<BodySource> StoreRows::unsaved_source(BytesView key) const {
+  const bool is_newest = applied_.unsaved.find(store_, key) != nullptr;
+  return (is_newest ? applied_.unsaved : applied_.saving).source_of(store_, key);
+}
+
+// An unsaved row whose source is a reference has an empty value in memory.
+std::optional<BodyReference> StoreRows::unread_body(BytesView key,
+                                                    const VersionedValue& unsaved) const {
+  const auto source = unsaved.value.empty() ? unsaved_source(key) : std::nullopt;
+  if (!source || !std::holds_alternative<BodyReference>(*source)) return std::nullopt;
+  return std::get<BodyReference>(*source);
+}
+
+Result<VersionedValue> StoreRows::read_body(BytesView key, std::uint64_t version,
+                                            const BodyReference& body) {
+  auto value = reader_.bodies_.read(body);
+  if (value) return VersionedValue{*std::move(value), version};
+  if (!may_be_lost(key)) return value.error();
+  damaged_ = DamagedValue{store_, Bytes(key), version, body};
+  return Error{kValueIsLost, value.error().message};
+}
+
 Result<std::optional<VersionedValue>> StoreRows::get(BytesView key) {
   reader_.files_->yield_if_due();
   auto found = find(key);
@@ -38,7 +61,12 @@ Result<std::optional<VersionedValue>> StoreRows::get(BytesView key) {
 }
 
 Result<std::optional<VersionedValue>> StoreRows::find(BytesView key) {
-  if (const auto* const unsaved = find_unsaved(key)) return *unsaved;
+  if (const auto* const unsaved = find_unsaved(key)) {
+    const auto body = *unsaved ? unread_body(key, **unsaved) : std::nullopt;
+    if (!body) return *unsaved;
+    TRY(VersionedValue value, read_body(key, (*unsaved)->version, *body));
+    return std::optional(std::move(value));
+  }
   if (const auto known = reader_.cache_.find(store_, key)) {
     if (!known->version) return std::optional<VersionedValue>();
     if (known->value) {
@@ -46,6 +74,9 @@ Result<std::optional<VersionedValue>> StoreRows::find(BytesView key) {
     }
   }
   TRY(auto&& row, find_saved(key));
+  if (row && row->body) {
+    TRY(row->value, read_body(key, row->value.version, *row->body));
+  }
   remember(key, row ? RowCache::Row{row->value.version, row->value.value} : RowCache::Row{});
   return row ? std::optional(std::move(row->value)) : std::nullopt;
 }
@@ -65,8 +96,9 @@ Result<std::optional<StoreRows::SavedRow>> StoreRows::find_saved(BytesView key) 
   SavedRow found{.value = {.value = {}, .version = row.integer(0)}};
   if (row.is_text(1)) {
     TRY(found.body, decode_body_reference(row.bytes(1)));
+  } else {
+    found.value.value = row.bytes(1);
   }
-  TRY(found.value.value, reader_.bodies_.value_of(row, 1));
   return std::optional(std::move(found));
 }
 
@@ -119,23 +151,33 @@ bool StoreRows::is_only_unsaved(BytesView key) {
 }
 
 // A body stays where it is: to delete an object that a reader still sees must not cost as much room
-// as to store it, or a full disk could take no deletes.
+// as to store it, or a full disk could take no deletes. It is not even read, so that a replica
+// whose copy is damaged applies the write like all others.
 Result<void> StoreRows::copy(BytesView from, BytesView to) {
   std::optional<VersionedValue> value;
   std::optional<BodySource> source;
   if (const auto* const unsaved = find_unsaved(from)) {
     value = *unsaved;
-    const bool is_newest = applied_.unsaved.find(store_, from) == unsaved;
-    source = (is_newest ? applied_.unsaved : applied_.saving).source_of(store_, from);
+    source = unsaved_source(from);
   } else {
     TRY(auto row, find_saved(from));
     if (row) value = std::move(row->value);
     if (row && row->body) source = *row->body;
   }
   if (!value) return {};
+  CHECK(may_be_lost(to) || !source);
   reader_.cache_.forget(store_, to);
   applied_.unsaved.put(store_, to, std::move(value), source);
   return {};
+}
+
+void StoreRows::put_row(Row row) {
+  CHECK(applied_.lock.is_held() && store_ > 0);
+  LostValue lost;
+  if (!row.is_lost || !unpack(row.value.value, lost)) return put(row.key, std::move(row.value));
+  reader_.cache_.forget(store_, row.key);
+  applied_.unsaved.put(store_, row.key, VersionedValue{{}, row.value.version},
+                       BodyReference{{}, lost.size, lost.checksum});
 }
 
 void StoreRows::write(BytesView key, std::optional<VersionedValue> value) {
@@ -154,7 +196,8 @@ void StoreRows::write(BytesView key, std::optional<VersionedValue> value) {
   // every scan would have to pass over.
   if (!value && is_only_unsaved(key)) return applied_.unsaved.forget(store_, key);
   std::optional<BodySource> source;
-  if (entry_ != nullptr && value && value->value.size() >= reader_.options_.body_bytes_least) {
+  if (entry_ != nullptr && value && value->value.size() >= reader_.options_.body_bytes_least &&
+      may_be_lost(key)) {
     source = entry_->find(value->value);
   }
   applied_.unsaved.put(store_, key, std::move(value), source);

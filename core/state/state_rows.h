@@ -2,6 +2,7 @@
 // database. For the state store alone.
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "core/kv/group_machine.h"
@@ -52,6 +53,14 @@ class StoreRows final : public Rows {
   void put(BytesView key, VersionedValue value) override { write(key, std::move(value)); }
   void remove(BytesView key) override { write(key, std::nullopt); }
   Result<void> copy(BytesView from, BytesView to) override;
+  void put_row(Row row) override;
+
+  // A body that cannot be read fails a call with kValueIsLost, and damaged() then says which it is.
+  const std::optional<DamagedValue>& damaged() const { return damaged_; }
+  // Scans mark such a row as lost instead, if this function returns true.
+  void mark_as_lost_if(std::function<bool(const DamagedValue&)> is_lost) {
+    is_lost_ = std::move(is_lost);
+  }
 
   // The outcome of the token of this number, if it is this one. REQUIRES: it is remembered.
   Result<std::optional<BatchOutcome>> find_outcome(std::uint64_t number, BytesView token);
@@ -61,17 +70,22 @@ class StoreRows final : public Rows {
  private:
   struct SavedRow {
     VersionedValue value;
-    std::optional<BodyReference> body = {};  // Where the value is, if not in the row.
+    std::optional<BodyReference> body = {};  // If it is set, the value was not read yet.
   };
 
   class Cursor;
 
   Result<std::optional<VersionedValue>> find(BytesView key);
-  template <typename Found, typename OfUnsaved, typename OfSaved>
+  template <typename Found, typename OfValue, typename OfBody>
   Result<std::vector<Found>> scan_as(BytesView from, BytesView to, std::size_t limit,
-                                     OfUnsaved of_unsaved, OfSaved of_saved);
+                                     OfValue of_value, OfBody of_body);
   const std::optional<VersionedValue>* find_unsaved(BytesView key) const;
   Result<std::optional<SavedRow>> find_saved(BytesView key);
+  std::optional<BodySource> unsaved_source(BytesView key) const;
+  std::optional<BodyReference> unread_body(BytesView key, const VersionedValue& unsaved) const;
+  Result<VersionedValue> read_body(BytesView key, std::uint64_t version, const BodyReference& body);
+  Result<Row> read_head(const Bytes& key, std::uint64_t version, const BodyReference& body,
+                        std::size_t value_bytes);
   Result<std::optional<std::uint64_t>> saved_version(BytesView key);
   void remember(BytesView key, const RowCache::Row& row);
   bool is_only_unsaved(BytesView key);
@@ -81,6 +95,8 @@ class StoreRows final : public Rows {
   AppliedState& applied_;
   const std::uint64_t store_;
   EntryValues* const entry_;
+  std::optional<DamagedValue> damaged_;
+  std::function<bool(const DamagedValue&)> is_lost_;
 };
 
 }  // namespace keelson::kv

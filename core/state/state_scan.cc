@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "core/kv/lost_value.h"
 #include "core/state/state_rows.h"
 
 namespace keelson::kv {
@@ -107,23 +108,38 @@ class StoreRows::Cursor {
   bool was_saving_ = false;
 };
 
-// The two functions make the second member of a Found, from memory and from the database.
-template <typename Found, typename OfUnsaved, typename OfSaved>
+// The two functions make a Found: from a value that is at hand, and from a body that was not read.
+template <typename Found, typename OfValue, typename OfBody>
 Result<std::vector<Found>> StoreRows::scan_as(BytesView from, BytesView to, std::size_t limit,
-                                              OfUnsaved of_unsaved, OfSaved of_saved) {
+                                              OfValue of_value, OfBody of_body) {
   CHECK(applied_.lock.is_held());
   std::vector<Found> found;
   Cursor cursor(*this, from, to);
   while (found.size() < limit) {
     TRY(const bool is_key, cursor.next());
     if (!is_key) break;
+    std::uint64_t version = 0;
+    BytesView value;
+    std::optional<BodyReference> body;
     if (cursor.unsaved() == nullptr) {
-      TRY(auto value, of_saved(cursor.saved()));
-      found.push_back({cursor.key(), std::move(value)});
-    } else if (const auto& value = *cursor.unsaved()) {
-      found.push_back({cursor.key(), of_unsaved(*value)});
+      version = cursor.saved().integer(1);
+      const bool is_reference = cursor.saved().is_text(2);
+      value = cursor.saved().bytes(2);
+      if (is_reference) {
+        TRY(body, decode_body_reference(value));
+      }
+    } else if (const auto& row = *cursor.unsaved()) {
+      version = row->version;
+      value = row->value;
+      body = unread_body(cursor.key(), *row);
     } else {
       ++applied_.removals_passed;
+      continue;
+    }
+    if (body) {
+      TRY(found.emplace_back(), of_body(cursor.key(), version, *body));
+    } else {
+      found.push_back(of_value(cursor.key(), version, value));
     }
   }
   return found;
@@ -135,37 +151,39 @@ Result<std::vector<Row>> StoreRows::scan(BytesView from, BytesView to, std::size
 
 Result<std::vector<Row>> StoreRows::scan_heads(BytesView from, BytesView to, std::size_t limit,
                                                std::size_t value_bytes) {
-  const auto of_unsaved = [&](const VersionedValue& row) {
-    VersionedValue head{row.value.substr(0, value_bytes), row.version};
-    reader_.files_->count_bytes(head.value.size());
-    return head;
+  const auto of_value = [&](const Bytes& key, std::uint64_t version, BytesView value) {
+    reader_.files_->count_bytes(value.size());
+    return Row{key, {Bytes(value.substr(0, value_bytes)), version}};
   };
-  const auto of_saved = [&](const SqliteStatement& row) -> Result<VersionedValue> {
-    const std::uint64_t version = row.integer(1);
-    if (value_bytes == 0 || !row.is_text(2)) {
-      const BytesView value = row.bytes(2);
-      reader_.files_->count_bytes(value.size());
-      return VersionedValue{Bytes(value.substr(0, value_bytes)), version};
-    }
-    TRY(Bytes body, reader_.bodies_.value_of(row, 2));  // Its checksum covers all of it.
-    reader_.files_->count_bytes(body.size());
-    if (body.size() > value_bytes) return VersionedValue{body.substr(0, value_bytes), version};
-    return VersionedValue{std::move(body), version};
+  const auto of_body = [&](const Bytes& key, std::uint64_t version, const BodyReference& body) {
+    return read_head(key, version, body, value_bytes);
   };
-  return scan_as<Row>(from, to, limit, of_unsaved, of_saved);
+  return scan_as<Row>(from, to, limit, of_value, of_body);
+}
+
+Result<Row> StoreRows::read_head(const Bytes& key, std::uint64_t version, const BodyReference& body,
+                                 std::size_t value_bytes) {
+  if (value_bytes == 0) return Row{key, {{}, version}};
+  auto whole = read_body(key, version, body);  // Its checksum covers all of it.
+  reader_.files_->count_bytes(body.size);
+  if (!whole) {
+    if (!damaged_ || !is_lost_ || !is_lost_(*damaged_)) return whole.error();
+    damaged_.reset();
+    return Row{key, {packed(LostValue{body.size, body.checksum}), version}, true};
+  }
+  if (body.size > value_bytes) return Row{key, {whole->value.substr(0, value_bytes), version}};
+  return Row{key, *std::move(whole)};
 }
 
 Result<std::vector<RowSize>> StoreRows::scan_sizes(BytesView from, BytesView to,
                                                    std::size_t limit) {
-  const auto of_unsaved = [](const VersionedValue& value) { return value.value.size(); };
-  const auto of_saved = [](const SqliteStatement& row) -> Result<std::size_t> {
-    if (!row.is_text(2)) return row.bytes(2).size();
-    TRY(const BodyReference body, decode_body_reference(row.bytes(2)));
-    return std::size_t{body.size};
+  const auto of_value = [](const Bytes& key, std::uint64_t /*version*/, BytesView value) {
+    return RowSize{key, key.size() + value.size()};
   };
-  TRY(auto sizes, scan_as<RowSize>(from, to, limit, of_unsaved, of_saved));
-  for (RowSize& size : sizes) size.bytes += size.key.size();
-  return sizes;
+  const auto of_body = [](const Bytes& key, std::uint64_t /*version*/, const BodyReference& body) {
+    return Result<RowSize>(RowSize{key, key.size() + body.size});
+  };
+  return scan_as<RowSize>(from, to, limit, of_value, of_body);
 }
 
 }  // namespace keelson::kv

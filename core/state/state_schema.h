@@ -54,6 +54,14 @@ inline constexpr char kRemove[] = "DELETE FROM kv WHERE store=?1 AND key=?2";
 inline constexpr char kWalkContent[] =
     "SELECT key, version, value FROM kv WHERE store=?1 ORDER BY key";
 
+// For core/state/damaged_database.h. The first two read only the index, the others only the table.
+inline constexpr char kWalkIndex[] = "SELECT key, rowid FROM kv WHERE store=?1 ORDER BY key";
+inline constexpr char kWalkIndexBackwards[] =
+    "SELECT key, rowid FROM kv WHERE store=?1 ORDER BY key DESC";
+inline constexpr char kFindRowById[] = "SELECT key, version, value FROM kv WHERE rowid=?1";
+inline constexpr char kWalkRowsById[] =
+    "SELECT key, version, value, store, rowid FROM kv WHERE rowid>=?1 ORDER BY rowid";
+
 // References (core/state/state_bodies.h), in the order of their places.
 inline constexpr char kWalkReferences[] =
     "SELECT value FROM kv WHERE typeof(value)='text' AND value>=?1 AND value<?2 ORDER BY value";

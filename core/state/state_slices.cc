@@ -35,6 +35,7 @@ Result<SliceDigest> digest_rows(StoreRows& rows, BytesView from) {
     digest.add(row.key);
     digest.add(row.value.version);
     digest.add(row.value.value);
+    if (row.is_lost) slice.has_damaged_value = true;
   }
   slice.digest = digest.value();
   return slice;
@@ -119,6 +120,10 @@ void StateSlices::read_awaited(GroupId group) {
 
 Result<SliceDigest> StateSlices::read(const GroupState& group, BytesView position) {
   StoreRows rows(reader_, group.store);
+  rows.mark_as_lost_if([this](const DamagedValue& value) {
+    if (on_damage_) on_damage_(value);
+    return true;
+  });
   // The clock's row is the first of all. It is skipped, because each node saves it at its own time.
   if (position.empty()) return digest_rows(rows, Bytes(kClockRow) + '\0');
   if (position.front() == kAtKey) return digest_rows(rows, position.substr(1));

@@ -15,8 +15,14 @@ namespace keelson::kv {
 
 class StateSlices {
  public:
-  StateSlices(Scheduler& scheduler, AppliedState& applied, StateReader& reader)
-      : scheduler_(scheduler), applied_(applied), reader_(reader) {}
+  using OnDamage = std::function<void(const DamagedValue&)>;
+
+  StateSlices(Scheduler& scheduler, AppliedState& applied, StateReader& reader,
+              OnDamage on_damage = {})
+      : scheduler_(scheduler),
+        applied_(applied),
+        reader_(reader),
+        on_damage_(std::move(on_damage)) {}
 
   // See StateStore::digest_slice().
   Result<SliceDigest> digest(GroupId group, raft::LogIndex index, BytesView position,
@@ -35,6 +41,7 @@ class StateSlices {
   Scheduler& scheduler_;
   AppliedState& applied_;
   StateReader& reader_;
+  const OnDamage on_damage_;
   std::map<std::uint64_t, Request*> requests_;
   std::uint64_t next_request_ = 0;
 };

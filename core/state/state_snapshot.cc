@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/kv/lost_value.h"
 #include "core/raft/messages.h"
 #include "core/state/snapshot_format.h"
 #include "core/state/state_parts.h"
@@ -44,14 +45,35 @@ class StateStore::OpenSnapshot final : public raft::Snapshot {
       : parts_(moment.parts_), owned_(std::move(owned)), database_(*moment.database_) {}
 
   Result<void> open(GroupId group) {
+    group_ = group;
+    return noted(begin());
+  }
+
+  const raft::StateLabel& label() const override { return label_; }
+  Result<raft::SnapshotChunk> read(std::uint64_t number) override {
+    return noted(read_chunk(number));
+  }
+  Result<std::uint64_t> check_rest(std::uint64_t bytes_max) override {
+    return noted(read_rest(bytes_max));
+  }
+
+ private:
+  enum class Part { keys, tokens, end };
+
+  template <typename T>
+  Result<T> noted(Result<T> result) {
+    if (!result) parts_.damage.note(group_, result.error());
+    return result;
+  }
+
+  Result<void> begin() {
     TRY(SqliteStatement load, database_.prepare(sql::kLoadGroup));
-    load.bind(1, group.value);
+    load.bind(1, group_.value);
     TRY(const bool is_row, load.step());
     snapshot::Header header{.limit = parts_.options.tokens_remembered, .configuration = {}};
     Bytes configuration = raft::encode(raft::Configuration{});
-    std::uint64_t store = 0;  // Nobody's.
     if (is_row) {
-      store = load.integer(1);
+      store_ = load.integer(1);
       header.index = load.integer(2);
       header.term = load.integer(3);
       configuration = load.bytes(4);
@@ -65,15 +87,13 @@ class StateStore::OpenSnapshot final : public raft::Snapshot {
     TRY(label_.configuration, raft::decode_configuration(configuration));
     snapshot::append(ready_, header, checksum_);
     TRY(keys_, database_.prepare(sql::kWalkContent));
-    keys_.bind(1, store);
+    keys_.bind(1, store_);
     TRY(tokens_, database_.prepare(sql::kWalkTokens));
-    tokens_.bind(1, store).bind(2, header.tokens % header.limit);
+    tokens_.bind(1, store_).bind(2, header.tokens % header.limit);
     return {};
   }
 
-  const raft::StateLabel& label() const override { return label_; }
-
-  Result<raft::SnapshotChunk> read(std::uint64_t number) override {
+  Result<raft::SnapshotChunk> read_chunk(std::uint64_t number) {
     if (last_ && last_->number == number) return *last_;
     CHECK(number == (last_ ? last_->number + 1 : 0));
     CHECK(!last_ || !last_->is_last);
@@ -96,8 +116,47 @@ class StateStore::OpenSnapshot final : public raft::Snapshot {
     return *last_;
   }
 
- private:
-  enum class Part { keys, tokens, end };
+  // The sizes come first: they cost little, and may show that reading is of no use.
+  Result<std::uint64_t> read_rest(std::uint64_t bytes_max) {
+    TRY(SqliteStatement rows, database_.prepare(sql::kScanToEnd));
+    const Bytes from = last_key_ + '\0';
+    TRY(std::uint64_t bytes, disk_bytes_of_rows(rows.bind(1, store_).bind(2, from)));
+    bytes += ready_.size() + (last_ ? last_->data.size() : 0);
+    if (bytes > bytes_max) return bytes;
+    TRY(for_each_row(rows, [&]() -> Result<void> {
+      const auto value = value_of(rows);
+      return value || value.error().code == kValueIsLost ? Result<void>() : value.error();
+    }));
+    TRY(SqliteStatement tokens, database_.prepare(sql::kWalkTokens));
+    TRY(for_each_row(tokens.bind(1, store_).bind(2, std::uint64_t{0}), [] {}));
+    return bytes;
+  }
+
+  Result<Bytes> value_of(const SqliteStatement& row) {
+    auto value = parts_.bodies.value_of(row, 2);
+    if (value) parts_.pacer.add_bytes(value->size());
+    if (value || !may_be_lost(row.bytes(0))) return value;
+    TRY(const BodyReference body, decode_body_reference(row.bytes(2)));
+    return parts_.damage.repair(group_, {store_, Bytes(row.bytes(0)), row.integer(1), body});
+  }
+
+  Result<void> append_key() {
+    CHECK(part_ == Part::keys);
+    last_key_ = keys_.bytes(0);
+    auto value = value_of(keys_);
+    // A follower can still get the value from a peer that is down now, but a backup cannot.
+    const bool is_lost = !value && (value.error().code == kValueIsLost ||
+                                    (value.error().code == ErrorCode::unavailable && owned_));
+    if (is_lost) {
+      TRY(const BodyReference body, decode_body_reference(keys_.bytes(2)));
+      const std::string name = owned_ ? "" : parts_.damage.name_of(last_key_);
+      value = packed(LostValue{body.size, body.checksum, name});
+    }
+    if (!value) return value.error();
+    snapshot::append(ready_, snapshot::Key{keys_.integer(1), last_key_, *value, is_lost},
+                     checksum_);
+    return {};
+  }
 
   // One more record.
   Result<void> fill() {
@@ -105,11 +164,7 @@ class StateStore::OpenSnapshot final : public raft::Snapshot {
     SqliteStatement& rows = part_ == Part::keys ? keys_ : tokens_;
     TRY(const bool is_row, rows.step());
     if (is_row && part_ == Part::keys) {
-      TRY(const Bytes value, parts_.bodies.value_of(rows, 2));
-      snapshot::append(
-          ready_,
-          snapshot::Key{.version = rows.integer(1), .key = rows.bytes(0), .value = value},
-          checksum_);
+      TRY(append_key());
     } else if (is_row) {
       snapshot::append(ready_,
                        snapshot::Token{.number = rows.integer(0),
@@ -126,9 +181,12 @@ class StateStore::OpenSnapshot final : public raft::Snapshot {
   }
 
   Parts& parts_;
-  const std::unique_ptr<OpenMoment> owned_;  // Null: another's.
+  const std::unique_ptr<OpenMoment> owned_;  // Null in a backup.
   SqliteDatabase& database_;                 // Its statements end before it.
   SqliteStatement keys_, tokens_;
+  GroupId group_;
+  std::uint64_t store_ = 0;  // No group has the store 0.
+  Bytes last_key_;
   raft::StateLabel label_;
   Part part_ = Part::keys;
   Bytes ready_;  // Of the stream, not yet in a chunk.
@@ -164,7 +222,9 @@ Result<std::unique_ptr<StateMoment>> StateStore::open_moment() {
 }
 
 Result<std::unique_ptr<raft::Snapshot>> StateStore::open_snapshot(GroupId group) {
-  TRY(auto moment, begin_moment());
+  auto begun = begin_moment();
+  if (!begun) parts_->damage.note(group, begun.error());
+  TRY(auto moment, std::move(begun));
   auto snapshot = std::make_unique<OpenSnapshot>(*moment, std::move(moment));
   TRY(snapshot->open(group));
   return std::unique_ptr<raft::Snapshot>(std::move(snapshot));

@@ -6,6 +6,7 @@
 
 #include "core/state/state_parts.h"
 #include "core/state/state_room.h"
+#include "core/state/state_schema.h"
 
 namespace keelson::kv {
 
@@ -16,6 +17,19 @@ Result<bool> StateStore::is_smaller_than(std::uint64_t bytes) {
   if (used >= bytes) return false;
   TRY(const std::uint64_t bodies, parts_->bodies.bytes(bytes - used));
   return bodies < bytes - used;
+}
+
+Result<std::uint64_t> StateStore::stored_bytes(GroupId group) {
+  const FiberLock::Hold writing(parts_->writer.lock);
+  const auto saved = parts_->writer.committed().find(group);
+  if (saved == parts_->writer.committed().end()) return std::uint64_t{0};
+  const GroupRow& row = saved->second;
+  auto& measured = parts_->measured;
+  if (measured.store == row.store && measured.index == row.label.index) return measured.bytes;
+  TRY(SqliteStatement rows, parts_->writer.database().prepare(sql::kWalkContent));
+  TRY(const std::uint64_t bytes, disk_bytes_of_rows(rows.bind(1, row.store)));
+  measured = {row.store, row.label.index, bytes};
+  return bytes;
 }
 
 std::uint64_t StateStore::reusable_bytes() const {
@@ -31,6 +45,7 @@ Result<bool> StateStore::reclaim_space() {
   Env& env = parts_->env;
   StateWriter& writer = parts_->writer;
   if (!writer.has_garbage() && !parts_->applied.has_removed) {
+    if (parts_->set_aside.is_kept()) return false;
     const std::string damaged = parts_->options.folder + "/state.db.damaged";
     if (!env.disk.remove(damaged, Deadline::never())) return false;
     env.log.event("kv", damaged + " is removed, because a snapshot needs its space");

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/packed.h"
+#include "core/kv/lost_value.h"
 #include "core/raft/messages.h"
 #include "core/state/snapshot_format.h"
 #include "core/state/state_parts.h"
@@ -143,7 +144,9 @@ class StateStore::Stager {
       return writer_.put_group(group_, row);
     });
     if (!installed) return installed;
+    const std::uint64_t replaced = before.store;
     TRY(parts_.load_group(group_, row));
+    parts_.damage.note_replaced(replaced);
     if (parts_.applied.listener != nullptr) parts_.applied.listener->on_replaced();
     return {};
   }
@@ -272,11 +275,31 @@ class StateStore::Stager {
 
   Result<void> put(Staging& staging, const snapshot::Key& key) {
     if (!staging.has_header) return malformed("no header");
-    if (!belongs_in_file(key.value)) {
+    if (key.is_lost) return put_lost(staging, key);
+    if (!belongs_in_file(key.value) || !may_be_lost(key.key)) {
       return writer_.put(staging.store, key.key, key.version, key.value);
     }
     TRY(const BodyReference body, parts_.bodies.write(key.value));
     return writer_.put(staging.store, key.key, key.version, encode(body), true);
+  }
+
+  // The state that is being replaced may have the last good copy. Otherwise the value gets a place
+  // that fails its checksum, so that it is repaired like any other if a copy turns up.
+  Result<void> put_lost(Staging& staging, const snapshot::Key& key) {
+    LostValue lost;
+    CHECK(unpack(key.value, lost));
+    DamagedValue value{staging.store, Bytes(key.key), key.version, {{}, lost.size, lost.checksum}};
+    if (const auto own = parts_.damage.find_copy(group_, value)) {
+      return put(staging, snapshot::Key{key.version, key.key, *own});
+    }
+    SOMETIMES(parts_.env.marks, "kv: a snapshot had a lost value");
+    Bytes filler(lost.size, '\0');
+    if (hash64(filler) == lost.checksum) filler.assign(lost.size, '\1');
+    TRY(const BodyReference written, parts_.bodies.write(filler));
+    value.body.place = written.place;
+    CHECK(written.checksum != lost.checksum);
+    parts_.damage.note(value);
+    return writer_.put(staging.store, key.key, key.version, encode(value.body), true);
   }
 
   Result<void> put(Staging& staging, const snapshot::Token& token) {

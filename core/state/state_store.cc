@@ -1,10 +1,12 @@
 // Applying, making durable, and reading. Tested by tests/core/state/state_store_test.cc.
 #include "core/state/state_store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/kv/command.h"
 #include "core/kv/frees_space.h"
+#include "core/kv/lost_value.h"
 #include "core/raft/epoch.h"
 #include "core/raft/messages.h"
 #include "core/state/state_digest.h"
@@ -192,27 +194,72 @@ StateStoreSizes StateStore::sizes() const {
           .open_snapshots = parts_->open_snapshots};
 }
 
+StateStore::Damage& StateStore::damage() {
+  return parts_->damage;
+}
+
+StateStore::SetAside& StateStore::set_aside_state() {
+  return parts_->set_aside;
+}
+
+// A repair holds no lock, since it waits for peers. So the row may change meanwhile, and the read
+// begins anew even after a repair that failed.
+template <typename Read>
+auto StateStore::Parts::read_rows(GroupId id, bool is_scan, bool marks_lost, const Read& read) {
+  std::vector<DamagedValue> lost;
+  std::optional<DamagedValue> damaged;
+  const auto read_once = [&] {
+    std::optional<FiberLock::Hold> scanning;
+    if (is_scan) scanning.emplace(scans);
+    // Nothing is applied while the lock is held: what is read one by one is one moment.
+    const FiberLock::Hold reading(applied.lock);
+    StoreRows rows(reader, group(id).store);
+    if (marks_lost) {
+      rows.mark_as_lost_if([&](const auto& value) { return std::ranges::count(lost, value) > 0; });
+    }
+    auto found = read(rows);
+    damaged = rows.damaged();
+    return found;
+  };
+  auto result = read_once();
+  while (!result && damaged) {
+    const DamagedValue tried = *damaged;
+    const auto copy = damage.repair(id, tried);
+    if (!copy && copy.error().code == kValueIsLost) lost.push_back(tried);
+    result = read_once();
+    if (damaged != tried) continue;
+    result = copy ? Error{ErrorCode::unavailable, "this node's disk cannot hold a repaired value"}
+                  : copy.error();
+    break;
+  }
+  if (!result) damage.note(id, result.error());
+  return result;
+}
+
 Result<ReadOutcome> StateStore::read(GroupId group, const ReadRequest& request) {
-  std::optional<FiberLock::Hold> scanning;
-  if (request.range) scanning.emplace(parts_->scans);
-  // Nothing is applied while the lock is held: what is read one by one is one moment.
-  const FiberLock::Hold reading(parts_->applied.lock);
-  StoreRows rows(parts_->reader, parts_->group(group).store);
-  auto outcome = kv::read(rows, memory(group), request);
-  parts_->saver.after_scan();
-  return outcome;
+  return parts_->read_rows(group, request.range.has_value(), false, [&](StoreRows& rows) {
+    auto outcome = kv::read(rows, memory(group), request);
+    parts_->saver.after_scan();
+    return outcome;
+  });
 }
 
 Result<std::vector<Row>> StateStore::scan(GroupId group, BytesView from, BytesView to,
                                           std::size_t limit) {
-  const FiberLock::Hold reading(parts_->applied.lock);
-  return StoreRows(parts_->reader, parts_->group(group).store).scan(from, to, limit);
+  return parts_->read_rows(group, false, false,
+                           [&](StoreRows& rows) { return rows.scan(from, to, limit); });
+}
+
+Result<std::vector<Row>> StateStore::scan_with_lost(GroupId group, BytesView from, BytesView to,
+                                                    std::size_t limit) {
+  return parts_->read_rows(group, false, /*marks_lost=*/true,
+                           [&](StoreRows& rows) { return rows.scan(from, to, limit); });
 }
 
 Result<std::vector<RowSize>> StateStore::scan_sizes(GroupId group, BytesView from, BytesView to,
                                                     std::size_t limit) {
-  const FiberLock::Hold reading(parts_->applied.lock);
-  return StoreRows(parts_->reader, parts_->group(group).store).scan_sizes(from, to, limit);
+  return parts_->read_rows(group, false, false,
+                           [&](StoreRows& rows) { return rows.scan_sizes(from, to, limit); });
 }
 
 Result<SliceDigest> StateStore::digest_slice(GroupId group, raft::LogIndex index,

@@ -89,6 +89,7 @@ struct SliceDigest {
   std::uint64_t digest = 0;
   std::uint64_t bytes = 0;  // It counts the keys and values that were read.
   Bytes next = {};          // The position of the next slice. Empty after the last one.
+  bool has_damaged_value = false;  // Then the digest cannot be compared.
 
   bool operator==(const SliceDigest&) const = default;
 };
@@ -110,8 +111,8 @@ class StateStore final : public raft::StateMachine {
   // set_aside()), io_error, no_space, timed_out. `env` outlives the store.
   static Result<std::unique_ptr<StateStore>> open(Env& env, StateStoreOptions options,
                                                   Deadline deadline);
-  // For a node whose database is damaged, when open() says so: renames its files to *.damaged, in
-  // the place of earlier ones of that name, durably. The next open() makes an empty one. Fine when
+  // For a node whose database is damaged, when open() says so: renames its files to *.damaged,
+  // durably (core/state/set_aside_state.h). The next open() makes an empty one. Fine when
   // there is none. REQUIRES: no StateStore of the folder is open.
   static Result<void> set_aside(Env& env, const StateStoreOptions& options, Deadline deadline);
 
@@ -148,6 +149,7 @@ class StateStore final : public raft::StateMachine {
                        const raft::StateLabel& label) override;
   Result<void> remove_group(GroupId group) override;
   Result<void> drop_state(GroupId group) override;
+  Result<std::uint64_t> stored_bytes(GroupId group) override;
   Result<bool> reclaim_space() override;
   // This object is of no use afterwards.
   Result<void> set_aside() override;
@@ -161,14 +163,24 @@ class StateStore final : public raft::StateMachine {
   // Adds the keys that entries change to `changed`, until the next call. It may be null.
   void watch(ChangedKeys* changed);
 
+  class Damage;
+  class SetAside;
+  Damage& damage();             // See core/state/state_damage.h.
+  SetAside& set_aside_state();  // See core/state/set_aside_state.h.
+
   // --- reading ---
+  // A read repairs the large values that it finds damaged. If it cannot, it fails with kValueIsLost
+  // (core/kv/lost_value.h), or with unavailable while a peer may have a copy. Other damage gives
+  // corrupt or io_error. damage() hears of all of it, so no caller has to act on it.
 
   // All of one moment, between two calls of apply(). May suspend. Errors: conflict (as read() of
-  // core/kv/versions.h says), io_error, corrupt (the node must end).
+  // core/kv/versions.h says), those above.
   Result<ReadOutcome> read(GroupId group, const ReadRequest& request);
-  // Of the group's rows, those of core/kv/rows.h included; as Rows::scan(). May suspend. Errors:
-  // io_error, corrupt: the node must end, whoever asked.
+  // Of the group's rows, those of core/kv/rows.h included; as Rows::scan(). May suspend.
   Result<std::vector<Row>> scan(GroupId group, BytesView from, BytesView to, std::size_t limit);
+  // For copying rows: a lost value is no error, and its row is marked.
+  Result<std::vector<Row>> scan_with_lost(GroupId group, BytesView from, BytesView to,
+                                          std::size_t limit);
   Result<std::vector<RowSize>> scan_sizes(GroupId group, BytesView from, BytesView to,
                                           std::size_t limit);
 

@@ -11,6 +11,14 @@
 
 namespace keelson::kv {
 
+GroupRow group_row_of(const SqliteStatement& row) {
+  return {.store = row.integer(1),
+          .label = {.index = raft::LogIndex(row.integer(2)), .term = raft::Term(row.integer(3))},
+          .configuration = Bytes(row.bytes(4)),
+          .digest = row.integer(5),
+          .tokens = row.integer(6)};
+}
+
 Result<void> StateWriter::open(std::unique_ptr<SqliteDatabase> database, StateBodies& bodies) {
   database_ = std::move(database);
   bodies_ = &bodies;
@@ -20,14 +28,7 @@ Result<void> StateWriter::open(std::unique_ptr<SqliteDatabase> database, StateBo
   TRY(put_token_, database_->prepare(sql::kPutToken));
   TRY(put_group_, database_->prepare(sql::kSaveGroup));
   TRY(SqliteStatement groups, database_->prepare(sql::kLoadGroups));
-  TRY(for_each_row(groups, [&] {
-    committed_[GroupId(groups.integer(0))] = {.store = groups.integer(1),
-                                              .label = {.index = raft::LogIndex(groups.integer(2)),
-                                                        .term = raft::Term(groups.integer(3))},
-                                              .configuration = Bytes(groups.bytes(4)),
-                                              .digest = groups.integer(5),
-                                              .tokens = groups.integer(6)};
-  }));
+  TRY(for_each_row(groups, [&] { committed_[GroupId(groups.integer(0))] = group_row_of(groups); }));
   TRY(SqliteStatement garbage, database_->prepare(sql::kLoadGarbage));
   TRY(for_each_row(garbage, [&] { garbage_.push_back(garbage.integer(0)); }));
   for (const auto& [id, row] : committed_) {

@@ -20,6 +20,9 @@
 
 namespace keelson::kv {
 
+// Reads a row of sql::kLoadGroups.
+GroupRow group_row_of(const SqliteStatement& row);
+
 class StateWriter {
  public:
   using Work = std::function<Result<void>()>;

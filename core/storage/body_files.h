@@ -26,6 +26,9 @@ class BodyFiles {
   Result<void> sync();
   // The next body begins a new file. What was not synced may be lost.
   void close();
+  // New files get lower numbers than this one, to which a row refers although it may be missing.
+  // REQUIRES: nothing was appended yet.
+  void stay_below(std::uint32_t number) { end_.segment = number; }
 
   bool is_open(std::uint32_t number) const { return file_ != nullptr && end_.segment == number; }
 

@@ -44,6 +44,18 @@ Result<Bytes> KeptSegments::read(const EntryPlace& place, std::uint64_t size) {
   return ends_before(place.segment, place.position + size);
 }
 
+Result<std::unique_ptr<File>> KeptSegments::rewrite(const EntryPlace& place, BytesView bytes) {
+  auto file = open(place.segment);
+  if (!file && file.error().code == ErrorCode::corrupt) {
+    file = disk_.open(wal_format::kept_segment_path(place.segment), OpenMode::create,
+                      Deadline::never());
+    if (file) TRY(sync_names());
+  }
+  needed_.erase(place.segment);
+  if (file) TRY((*file)->pwrite(bytes, place.position, Deadline::never()));
+  return file;
+}
+
 Result<std::vector<std::uint32_t>> KeptSegments::list() {
   std::vector<std::uint32_t> segments;
   const auto names = disk_.list("wal", Deadline::never());

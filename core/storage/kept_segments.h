@@ -30,6 +30,9 @@ class KeptSegments {
   // So many octets from this place on, whether the log has given up the segment or not. Suspends.
   // Errors: corrupt (there is no such segment, or it is shorter), io_error.
   Result<Bytes> read(const EntryPlace& place, std::uint64_t size);
+  // Writes bytes that belong at this place once more, and creates the file if it is missing.
+  // Returns the file, which the caller must sync. Suspends. Errors: no_space, io_error.
+  Result<std::unique_ptr<File>> rewrite(const EntryPlace& place, BytesView bytes);
 
   // The segments that the log has given up, in order. Suspends. Errors: io_error.
   Result<std::vector<std::uint32_t>> list();

@@ -151,7 +151,9 @@ class Wal {
 
   // The next batch begins a segment, unless the present one is small: a segment is given back
   // whole, and not while it is written.
-  void begin_new_segment() { begins_segment_ = position_ >= options_.segment_bytes / 16; }
+  void begin_new_segment() { begins_segment_ |= position_ >= options_.segment_bytes / 16; }
+  // The next batch begins a segment, however small the present one is.
+  void end_segment() { begins_segment_ = true; }
 
   // Where the data of an entry of the log are durable, if they are large.
   std::optional<EntryPlace> place_of(GroupId group, raft::LogIndex index) const {

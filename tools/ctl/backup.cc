@@ -56,6 +56,8 @@ void print_summary(const admin::backup::Summary& summary, const std::string& pat
                  group.index.value, group.term.value, bytes, digest);
     }
   }
+  std::set<std::string> lost;
+  for (const auto& [key, name] : summary.lost_values) lost.insert(name);
   if (as_json) {
     json::array missing_names;
     for (const GroupId group : missing) missing_names.emplace_back(to_string(group));
@@ -65,10 +67,14 @@ void print_summary(const admin::backup::Summary& summary, const std::string& pat
                                                    {"taken_ms", header.wall_ms},
                                                    {"bytes", summary.bytes},
                                                    {"groups", std::move(groups)},
+                                                   {"lost", json::array(lost.begin(), lost.end())},
                                                    {"missing", std::move(missing_names)}}));
   }
   fmt::print(to, "{}: {} bytes, of cluster {}, taken at {}\n", path, summary.bytes,
              header.cluster_id, api::iso_date(header.wall_ms));
+  for (const std::string& name : lost) {
+    fmt::print(to, "LOST: {} was damaged on every replica, so this backup lacks its data\n", name);
+  }
   if (missing.empty()) return;
   fmt::print(to, "This backup is PARTIAL: it lacks the keys of {}\n",
              admin::backup::names_of(missing));

@@ -38,6 +38,8 @@ void print_lost_group(const json::object& group) {
              fmt::join(names_in(group, "voters"), ", "), admin::text_in(*replica, "node"),
              admin::number_in(*replica, "index"),
              has_keys ? "Any later writes are lost" : "It has no keys");
+  if (!admin::flag_in(*replica, "is_damaged")) return;
+  fmt::print("  That replica is damaged. Every row that some replica can read would be saved\n");
 }
 
 // A machine's name covers its siblings.
@@ -111,6 +113,12 @@ void print_recovered(const json::object& answer) {
     fmt::print("{} continues on {}, {}\n", admin::text_in(group, "id"),
                admin::text_in(group, "node"),
                index == 0 ? "empty" : fmt::format("from index {}", index));
+    if (!group.contains("lost_ranges")) continue;
+    for (const json::value& range : group.at("lost_ranges").as_array()) {
+      fmt::print("  LOST      rows from '{}' to before '{}'\n",
+                 admin::text_in(range.as_object(), "from"),
+                 admin::text_in(range.as_object(), "to"));
+    }
   }
 }
 

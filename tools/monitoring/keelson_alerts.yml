@@ -49,7 +49,15 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The scrub of {{ $labels.instance }} has found damaged rows. Its log names the replica."
-          runbook: docs/node/operate.md
+          runbook: docs/node/runbooks/damaged-data.md
+
+      - alert: KeelsonDamageIsNotRepaired
+        expr: keelson_damaged_values > 0 or keelson_state_damaged > 0
+        for: 30m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged data that it has not repaired. `keelsonctl overview` names it."
+          runbook: docs/node/runbooks/damaged-data.md
 
       - alert: KeelsonPeerLags
         expr: keelson_raft_peer_lag_entries > 10000

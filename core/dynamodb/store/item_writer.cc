@@ -292,7 +292,7 @@ class ItemWriter {
       keys.push_back(places_[i].refusal ? mark : places_[i].key);
     }
     if (!receipt_key_.empty()) keys.push_back(receipt_key_);
-    TRY(auto found, context_.store.get(std::move(keys), deadline_));
+    TRY(auto found, read_rows(std::move(keys)));
     bool is_current = true;
     for (std::size_t i = 0; i < items_.size(); ++i) {
       if (!TableStore::is_current(items_[i].table, found[2 * i])) {
@@ -308,6 +308,35 @@ class ItemWriter {
     }
     receipt_ = receipt_key_.empty() ? std::nullopt : std::move(found.back());
     return is_current;
+  }
+
+  // An item whose value is lost can still be overwritten or deleted, unless the request asks what
+  // it was. It counts as an item that has only its key. The batch checks the versions of all rows,
+  // so they need not be read at one moment.
+  Outcome<TableStore::Values> read_rows(std::vector<Bytes> keys) {
+    const auto is_blind = [](const ItemAction& action) {
+      return (action.kind == ItemAction::Kind::put || action.kind == ItemAction::Kind::remove) &&
+             !action.condition && !action.expected && !action.must_be_new;
+    };
+    if (request_.needs_items || !std::ranges::all_of(request_.actions, is_blind)) {
+      return context_.store.get(std::move(keys), deadline_);
+    }
+    auto all = context_.store.get(keys, deadline_);
+    if (all || all.error().type != ErrorType::internal_server_error) return all;
+    TableStore::Values found(keys.size());
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      auto one = context_.store.get({keys[i]}, deadline_);
+      if (one) {
+        found[i] = std::move(one->front());
+        continue;
+      }
+      const bool is_item = i % 2 == 1;
+      if (!is_item || one.error().type != ErrorType::internal_server_error) return one;
+      TRY(const kv::ScanReply row, context_.store.scan({keys[i], keys[i] + '\0', 1, 0}, deadline_));
+      if (row.rows.empty()) continue;
+      found[i] = {encode_item(items_[i / 2].key), row.rows.front().value.version};
+    }
+    return found;
   }
 
   kv::Batch make_batch(const std::string& answer) const {

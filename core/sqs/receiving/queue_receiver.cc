@@ -2,9 +2,11 @@
 #include "core/sqs/receiving/queue_receiver.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/sqs/store/message_rows.h"
 #include "core/sqs/store/queue_keys.h"
 
 namespace keelson::api::sqs {
@@ -17,6 +19,21 @@ constexpr std::size_t kReadOctetsMax = 2 << 20;
 constexpr Duration kWaitGrain = std::chrono::milliseconds(1);
 // Where no replica of this node says that something was written.
 constexpr Duration kLooksWhenDeafAfter = std::chrono::seconds(1);
+
+// A damaged message stays hidden, as if its consumer had failed. In a FIFO queue, so do the later
+// ones of its group.
+Outcome<std::optional<std::vector<ReceivedMessage>>> without_damaged(
+    const Queue& queue, std::vector<ReceivedMessage> messages) {
+  std::set<Bytes> held_groups;
+  const std::size_t held = std::erase_if(messages, [&](const ReceivedMessage& one) {
+    const bool is_damaged = one.message_version == kVersionOfDamagedRow;
+    if (is_damaged && queue.is_fifo()) held_groups.insert(one.place.substr(0, kGroupOctets));
+    return is_damaged ||
+           (!held_groups.empty() && held_groups.contains(one.place.substr(0, kGroupOctets)));
+  });
+  if (held == 0 || !messages.empty()) return std::optional(std::move(messages));
+  return internal_failure("A message is damaged, and no replica has a good copy.");
+}
 
 // For a request that messages are being taken for, or were: they may be hidden by now.
 Refusal may_be_received(const std::string& why) {
@@ -95,7 +112,7 @@ Outcome<std::optional<std::vector<ReceivedMessage>>> QueueReceiver::receive(cons
         return may_be_received("another client deleted a message before it was received");
       }
       joined.was_answered = true;
-      return std::optional(with_messages(std::move(request.handed), read));
+      return without_damaged(queue_, with_messages(std::move(request.handed), read));
     }
     // What is being taken for it was there before the queue changed, if it can be had.
     const bool waits = request.stage == Stage::waits;
@@ -128,11 +145,12 @@ Outcome<void> QueueReceiver::read_messages(Request& request, ReadMessages& read,
       keys.push_back(message_key(queue_, one.place));
     }
     if (keys.empty()) return {};
-    TRY(const auto rows, context_.store.get(std::move(keys), deadline));
+    TRY(const auto rows, read_message_rows(context_.store, keys, deadline));
     for (std::size_t i = 0; i < rows.size(); ++i) {
       auto& message = read[places[i]];
       if (!rows[i]) continue;
-      auto decoded = Message::decode(rows[i]->value);
+      const bool is_damaged = rows[i]->version == kVersionOfDamagedRow;
+      auto decoded = is_damaged ? Message() : Message::decode(rows[i]->value);
       if (!decoded) return internal_failure(decoded.error().message);
       message.emplace(*std::move(decoded), rows[i]->version);
     }

@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/sqs/store/delivery.h"
+#include "core/sqs/store/message_rows.h"
 #include "core/sqs/store/queue_keys.h"
 
 namespace keelson::api::sqs {
@@ -99,7 +100,7 @@ Outcome<std::optional<std::size_t>> move_messages(const Context& context, const 
   const std::vector<MovedMessage> moved = first_that_fit(messages);
   std::vector<Bytes> keys;
   for (const MovedMessage& one : moved) keys.push_back(message_key(from, one.place));
-  TRY(const auto rows, context.store.get(std::move(keys), deadline));
+  TRY(const auto rows, read_message_rows(context.store, keys, deadline));
   for (int attempt = 0; attempt < kMoveAttempts; ++attempt) {
     kv::Batch batch{.conditions = {is_current(from), is_current(to)}};
     for (const MovedMessage& one : moved) remove_from(from, one, batch);
@@ -107,6 +108,7 @@ Outcome<std::optional<std::size_t>> move_messages(const Context& context, const 
     Arrival arrival(context, to, batch);
     for (std::size_t i = 0; i < moved.size(); ++i) {
       if (!rows[i]) continue;  // Somebody was faster, as the conditions will say.
+      if (rows[i]->version == kVersionOfDamagedRow) continue;  // Nothing is left to move.
       auto message = Message::decode(rows[i]->value);
       if (!message) return internal_failure(message.error().message);
       message->source = begins_anew ? "" : from.name;

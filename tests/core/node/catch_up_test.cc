@@ -154,6 +154,21 @@ TEST(CatchUpTest, ARestartOfTheFollowerCostsNoSecondSnapshot) {
   }
 }
 
+TEST(CatchUpTest, ASnapshotGoesOnWhenItsSenderIsElectedAgain) {
+  LaggingFollower test;
+  test.come_back();
+  test.write_steadily(test.kLink / 2);
+  test.nodes.run_for(2s);
+  ASSERT_TRUE(test.has_backlog());
+  test.machine(2).crash();
+  test.nodes.world().network().isolate(test.machine(1));
+  ASSERT_TRUE(test.reaches([&] { return test.nodes.leader() == 0; }));
+  test.nodes.run_for(1s);
+  test.nodes.world().network().heal_all();
+  EXPECT_TRUE(test.reaches([&] { return test.core(3).last_log_term() > raft::Term(1); }));
+  EXPECT_EQ(test.snapshots(), 1u);
+}
+
 TEST(CatchUpTest, ABacklogGoesWhenItIsOfNoUseOrInTheWay) {
   const std::map<std::string, std::function<void(LaggingFollower&)>> events{
       {"the follower dies", [](auto& test) { test.machine(3).crash(); }},

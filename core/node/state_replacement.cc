@@ -1,0 +1,194 @@
+// Tested by tests/core/node/scrub_test.cc, damage_test.cc and the scenario damaged_pages.
+#include "core/node/state_replacement.h"
+
+#include <algorithm>
+
+#include "core/base/packed.h"
+#include "core/state/set_aside_state.h"
+#include "core/state/state_damage.h"
+
+namespace keelson {
+
+namespace {
+
+// A check of a large group takes long, and those of the node's other groups must outlast it.
+constexpr Duration kCheckLifetime = std::chrono::hours(6);
+
+//   request = group:u64 wants_check:u8     answered by these fields
+auto fields_of_report(auto& report) {
+  return members(report.is_damaged, report.leads, report.has_caller, report.is_checked,
+                 report.bytes);
+}
+
+}  // namespace
+
+StateReplacement::StateReplacement(Env& env, const NodeConfig& config, raft::RaftNode& raft,
+                                   kv::StateStore& state, kv::GroupClient& client,
+                                   kv::PeerCaller& peers)
+    : env_(env),
+      config_(config),
+      raft_(raft),
+      state_(state),
+      client_(client),
+      peers_(peers),
+      fibers_(env.scheduler) {}
+
+void StateReplacement::start() {
+  fibers_.spawn("state replacement", [this] { run(); });
+}
+
+std::string StateReplacement::problem() const {
+  for (const auto& [group, error] : state_.damage().groups()) {
+    if (error.code == ErrorCode::corrupt) return error.message;
+  }
+  return state_.set_aside_state().is_kept() ? "it was set aside" : "";
+}
+
+void StateReplacement::run() {
+  while (true) {
+    if (state_.set_aside_state().is_kept()) release_old_state();
+    if (!state_.damage().groups().empty()) replace_damaged_state();
+    if (problem().empty()) {
+      checked_.clear();
+      state_.damage().wait(Deadline::never());
+    } else {
+      env_.scheduler.sleep_for(2 * config_.heartbeat_interval);
+    }
+  }
+}
+
+// All groups share one database, so each needs a replacement. A node that leads sets nothing aside,
+// so two nodes never rely on each other.
+void StateReplacement::replace_damaged_state() {
+  kv::StateStore::Damage& damage = state_.damage();
+  std::vector<GroupId> damaged;
+  std::vector<GroupId> held;
+  for (const GroupId group : raft_.groups()) {
+    if (damage.groups().contains(group)) hand_over(group);
+    if (client_.is_outside(group) || raft_.core(group).needs_snapshot()) continue;
+    held.push_back(group);
+    if (damage.is_corrupt(group)) damaged.push_back(group);
+  }
+  damage.forget_io_errors();
+  if (damage.groups().empty() || raft_.group_that_needs_this_node()) return;
+  if (!are_checked(damaged)) return;
+  for (const GroupId group : held) hand_over(group);
+  if (!are_checked(held) || raft_.group_that_needs_this_node()) return;
+  SOMETIMES(env_.marks, "node: a damaged state was given up for a checked one");
+  raft_.end_with_damaged_state({ErrorCode::corrupt, problem()});
+}
+
+void StateReplacement::hand_over(GroupId group) {
+  const raft::Configuration members = raft_.core(group).configuration();
+  for (const NodeId peer : members.nodes()) {
+    if (!client_.leads(group)) return;
+    if (!members.is_voter(peer) || !raft_.is_fit_to_lead(group, peer)) continue;
+    const auto report = ask(peer, group, /*wants_check=*/false);
+    if (!report || report->is_damaged) continue;
+    (void)raft_.transfer_leadership(group, peer,
+                                    Deadline::in(env_.clock, 2 * config_.election_timeout));
+  }
+}
+
+// True if the present leader of each group has read all of it. Otherwise it asks for that.
+bool StateReplacement::are_checked(const std::vector<GroupId>& groups) {
+  const auto is_checked = [this](GroupId group) {
+    const auto check = checked_.find(group);
+    return check != checked_.end() && check->second.by == raft_.core(group).leader() &&
+           env_.clock.now() - check->second.at < kCheckLifetime;
+  };
+  for (const GroupId group : groups) {
+    const auto leader = raft_.core(group).leader();
+    const auto report = leader ? ask(*leader, group, !is_checked(group)) : std::nullopt;
+    if (!report || !report->leads || report->is_damaged) return false;
+    if (report->is_checked) checked_[group] = {*leader, env_.clock.now(), report->bytes};
+    if (!is_checked(group)) return false;
+  }
+  return std::ranges::all_of(groups, is_checked);
+}
+
+void StateReplacement::release_old_state() {
+  std::vector<GroupId> missing;
+  for (const GroupId group : raft_.groups()) {
+    if (!raft_.core(group).needs_snapshot() && !raft_.core(group).is_replaced()) continue;
+    // Without its state, this node may not know that it has left the group.
+    const auto leader = client_.leader_of(group);
+    const auto report = leader ? ask(*leader, group, /*wants_check=*/false) : std::nullopt;
+    if (!report || !report->leads || report->has_caller) missing.push_back(group);
+  }
+  if (!missing.empty() && !new_state_fits_only_alone(missing)) return;
+  if (!state_.set_aside_state().release()) return;
+  env_.log.event("node", "the state that was set aside is no longer needed");
+  (void)state_.make_durable();  // This frees its large values.
+}
+
+bool StateReplacement::new_state_fits_only_alone(const std::vector<GroupId>& missing) {
+  const auto free = env_.disk.free_bytes();
+  if (!free) return false;
+  // Snapshots that have arrived in part take some of the space that they need.
+  free_bytes_max_ = std::max(free_bytes_max_, *free);
+  const std::uint64_t reserve = config_.disk_reserve_bytes;
+  if (*free > 4 * (reserve + config_.snapshot_chunk_bytes) || !are_checked(missing)) return false;
+  const auto old_bytes = state_.set_aside_state().disk_bytes();
+  // A database that cannot be opened is no copy.
+  if (!old_bytes) return old_bytes.error().code == ErrorCode::corrupt;
+  std::uint64_t needed = reserve / 2;
+  for (const GroupId group : raft_.groups()) {
+    const bool is_missing = std::ranges::count(missing, group) > 0;
+    const auto bytes = is_missing ? checked_.at(group).bytes : state_.stored_bytes(group);
+    if (!bytes) return false;
+    needed += *bytes;
+  }
+  return needed <= free_bytes_max_ + *old_bytes;
+}
+
+// A peer of an earlier release gives an empty report, so it may lead but never counts as checked.
+std::optional<StateReplacement::Report> StateReplacement::ask(NodeId peer, GroupId group,
+                                                              bool wants_check) {
+  if (peer == config_.node_id) return std::nullopt;
+  const auto reply = peers_.call(peer, packed(group, wants_check),
+                                 Deadline::in(env_.clock, config_.election_timeout));
+  if (!reply) return std::nullopt;
+  Report report;
+  return unpack(*reply, fields_of_report(report)) ? report : Report();
+}
+
+// --- for peers ---
+
+Bytes StateReplacement::serve(NodeId from, BytesView request) {
+  GroupId group;
+  bool wants_check = false;
+  if (!unpack(request, group, wants_check) || !raft_.has_group(group)) return {};
+  const raft::Raft& core = raft_.core(group);
+  Report report{.is_damaged = state_.damage().is_corrupt(group) || core.needs_snapshot(),
+                .leads = client_.leads(group),
+                .has_caller = core.configuration().find(from) != nullptr ||
+                              core.committed_configuration().find(from) != nullptr};
+  if (wants_check && report.leads && !report.is_damaged) {
+    const auto [check, is_new] = checks_.try_emplace({from, group});
+    if (is_new) fibers_.spawn("state check", [this, from, group] { check_for(from, group); });
+    if (check->second) {
+      // A caller that waits for the result asks often.
+      report.is_checked = env_.clock.now() - check->second->at < 10 * config_.election_timeout;
+      report.bytes = check->second->bytes;
+      checks_.erase(check);
+    }
+  }
+  return packed(fields_of_report(report));
+}
+
+void StateReplacement::check_for(NodeId caller, GroupId group) {
+  const Instant begun = env_.clock.now();
+  const auto read_all = [&]() -> Result<std::uint64_t> {
+    TRY(const auto snapshot, state_.open_snapshot(group));
+    return snapshot->check_rest(UINT64_MAX);
+  };
+  if (const auto bytes = read_all()) {
+    checks_[{caller, group}] = Check{config_.node_id, env_.clock.now(), *bytes};
+    return;
+  }
+  env_.scheduler.sleep_for(env_.clock.now() - begun);  // Failing checks must not fill the day.
+  checks_.erase({caller, group});
+}
+
+}  // namespace keelson

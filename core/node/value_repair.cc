@@ -1,0 +1,169 @@
+// Tested by tests/core/node/damage_test.cc and the scenario damaged_values.
+#include "core/node/value_repair.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include "core/base/packed.h"
+#include "core/kv/command.h"
+
+namespace keelson {
+
+namespace {
+
+//   request = group:u64 version:u64 checksum:u64 key
+//   reply   = "v" value | "n"     "n": this replica has no good copy. Others tell nothing.
+constexpr char kHasCopy = 'v';
+constexpr BytesView kHasNoCopy = "n";
+
+constexpr std::size_t kNamedSeriesMax = 100;
+
+// The newest entries are also in memory, so even a single node may have a second copy.
+std::optional<Bytes> find_in_log(const raft::Raft& core, const kv::DamagedValue& value) {
+  for (auto index = core.last_log_index(); index > core.log_start().index;
+       index = index.previous()) {
+    const raft::Entry& entry = core.log_entry(index);
+    if (entry.kind != raft::EntryKind::command || entry.data.size() < value.body.size) continue;
+    const auto stamped = kv::decode_command(entry.data);
+    const auto* const batch = stamped ? std::get_if<kv::Batch>(&stamped->command) : nullptr;
+    if (batch == nullptr || stamped->stamp.at.value != value.version) continue;
+    for (const kv::Mutation& mutation : batch->mutations) {
+      if (mutation.value && hash64(*mutation.value) == value.body.checksum) return mutation.value;
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+ValueRepair::ValueRepair(Env& env, const NodeConfig& config, raft::RaftNode& raft,
+                         kv::StateStore& state, storage::Wal& wal, kv::PeerCaller& peers)
+    : env_(env),
+      config_(config),
+      raft_(raft),
+      state_(state),
+      wal_(wal),
+      peers_(peers),
+      fiber_(env.scheduler) {
+  state_.damage().set_source(this);
+}
+
+ValueRepair::~ValueRepair() {
+  state_.damage().set_source(nullptr);
+}
+
+void ValueRepair::start() {
+  fiber_.spawn("value repair", [this] { run(); });
+}
+
+// It asks one peer at a time, so that only one copy travels.
+Result<Bytes> ValueRepair::fetch(GroupId group, const kv::DamagedValue& value) {
+  Error failure = kv::value_is_lost();
+  if (!raft_.has_group(group)) return failure;
+  const raft::Configuration members = raft_.core(group).configuration();
+  const Bytes request = packed(group, value.version, value.body.checksum, sized(value.key));
+  for (const NodeId peer : members.nodes()) {
+    if (peer == config_.node_id) continue;
+    auto reply = peers_.call(peer, request, Deadline::in(env_.clock, 4 * config_.election_timeout));
+    if (reply && *reply == kHasNoCopy) continue;
+    if (reply && reply->starts_with(kHasCopy)) {
+      bytes_fetched_ += reply->erase(0, 1).size();
+      if (reply->size() == value.body.size && hash64(*reply) == value.body.checksum) return reply;
+    }
+    if (!members.is_voter(peer)) continue;
+    failure = {ErrorCode::unavailable,
+               "the stored data is damaged, and " + to_string(peer) + " has not given its copy"};
+  }
+  const bool is_in_log = value.body.place.segment + wal_.segment_count() > wal_.segment_number() &&
+                         value.body.place.segment <= wal_.segment_number();
+  if (!is_in_log) return failure;
+  if (auto copy = find_in_log(raft_.core(group), value)) return *std::move(copy);
+  return failure;
+}
+
+Bytes ValueRepair::serve(BytesView request) {
+  GroupId group;
+  kv::DamagedValue wanted;
+  if (!unpack(request, group, wanted.version, wanted.body.checksum, sized(wanted.key))) return {};
+  if (!raft_.has_group(group)) return Bytes(kHasNoCopy);
+  const raft::Raft& core = raft_.core(group);
+  const bool may_be_in_log = !core.needs_snapshot() &&
+                             state_.applied_index(group) < core.last_log_index() &&
+                             state_.memory(group).clock.last.value < wanted.version;
+  if (const auto copy = state_.damage().find_copy(group, wanted)) return kHasCopy + *copy;
+  return may_be_in_log ? Bytes() : Bytes(kHasNoCopy);
+}
+
+std::string ValueRepair::name_of(BytesView key) {
+  return name_ ? name_(key) : "key " + api::percent_encode(key);
+}
+
+// Values that were just found come first. Those that had no copy take a tenth of the time at most.
+void ValueRepair::run() {
+  kv::StateStore::Damage& damage = state_.damage();
+  Instant retry_at = env_.clock.now();
+  while (true) {
+    const Instant begun = env_.clock.now();
+    const bool retries = begun >= retry_at;
+    std::set<Bytes> tried;
+    for (const auto& [group, value] : damage.values()) {
+      if (!retries && unrepaired_.contains(value.key)) continue;
+      damage.try_again(group, value);
+      tried.insert(value.key);
+      env_.scheduler.sleep_for(Duration(1));
+    }
+    retire_damaged_segments();
+    std::map<Bytes, std::string> left;
+    for (const auto& [group, value] : damage.values()) {
+      const auto known = unrepaired_.find(value.key);
+      if (tried.contains(value.key)) {
+        const std::string& name = left[value.key] = name_of(value.key);
+        if (known == unrepaired_.end()) env_.log.event("kv", "finds no good copy of " + name);
+      } else if (known != unrepaired_.end()) {
+        left.insert(*known);
+      }
+    }
+    unrepaired_ = std::move(left);
+    const Instant now = env_.clock.now();
+    if (retries) retry_at = now + 2 * config_.election_timeout + 10 * (now - begun);
+    const auto is_known = [this](const auto& each) {
+      return unrepaired_.contains(each.second.key);
+    };
+    if (!std::ranges::all_of(damage.values(), is_known)) continue;
+    damage.wait(unrepaired_.empty() ? Deadline::never() : Deadline{retry_at});
+  }
+}
+
+// A node does not start with a damaged log, and the damage may reach beyond the value.
+void ValueRepair::retire_damaged_segments() {
+  const std::uint32_t damaged = state_.damage().newest_damaged_segment();
+  if (damaged + wal_.segment_count() <= wal_.segment_number()) return;
+  if (damaged == wal_.segment_number()) wal_.end_segment();
+  (void)raft_.compact_now();
+}
+
+std::vector<std::string> ValueRepair::unrepaired() const {
+  std::set<std::string> names;
+  for (const auto& [key, name] : unrepaired_) {
+    if (kv::is_user_key(key)) names.insert(name);  // An old version goes by itself.
+  }
+  return {names.begin(), names.end()};
+}
+
+void ValueRepair::refresh(api::Metrics& metrics) const {
+  metrics.counter("keelson_values_repaired_total", "Damaged values that a peer's copy has replaced")
+      .set_total(state_.damage().values_repaired());
+  metrics.counter("keelson_value_repair_bytes_total", "Bytes of values fetched from peers")
+      .set_total(bytes_fetched_);
+  std::vector<std::string> names = unrepaired();
+  metrics.gauge("keelson_damaged_values", "Damaged values of which no good copy was found")
+      .set(static_cast<std::int64_t>(names.size()));
+  names.resize(std::min(names.size(), kNamedSeriesMax));
+  metrics.clear_gauge("keelson_damaged_value");
+  for (const std::string& name : names) {
+    metrics.gauge("keelson_damaged_value", "Names one of those values", {{"name", name}}).set(1);
+  }
+}
+
+}  // namespace keelson

@@ -1,0 +1,59 @@
+// ValueRepair: gets good copies of damaged large values from peers, and gives them to peers.
+//
+// A read repairs what it meets by itself (core/state/state_damage.h). A fiber of this class repairs
+// what the scrub finds, and tries the rest again until a copy turns up or the row goes.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/coordinator/group_client.h"
+#include "core/http/metrics.h"
+#include "core/node/node_config.h"
+#include "core/runtime/task_group.h"
+#include "core/state/state_damage.h"
+
+namespace keelson {
+
+class ValueRepair : private kv::ValueSource {
+ public:
+  // The references outlive this object.
+  ValueRepair(Env& env, const NodeConfig& config, raft::RaftNode& raft, kv::StateStore& state,
+              storage::Wal& wal, kv::PeerCaller& peers);
+  ~ValueRepair() override;
+  ValueRepair(const ValueRepair&) = delete;
+  ValueRepair& operator=(const ValueRepair&) = delete;
+
+  void start();
+  void stop() { fiber_.stop(); }
+  // `name` returns what people call the row of a key. It may suspend.
+  void name_keys_by(std::function<std::string(BytesView key)> name) { name_ = std::move(name); }
+
+  // Answers a call of another node's ValueRepair. May suspend.
+  Bytes serve(BytesView request);
+
+  // Returns the names of the values that could not be repaired, in order.
+  std::vector<std::string> unrepaired() const;
+  void refresh(api::Metrics& metrics) const;
+
+ private:
+  Result<Bytes> fetch(GroupId group, const kv::DamagedValue& value) override;
+  std::string name_of(BytesView key) override;
+  void run();
+  void retire_damaged_segments();
+
+  Env& env_;
+  const NodeConfig& config_;
+  raft::RaftNode& raft_;
+  kv::StateStore& state_;
+  storage::Wal& wal_;
+  kv::PeerCaller& peers_;
+  std::function<std::string(BytesView key)> name_;
+  std::map<Bytes, std::string> unrepaired_;  // It has the name of each key.
+  std::uint64_t bytes_fetched_ = 0;
+  TaskGroup fiber_;
+};
+
+}  // namespace keelson

@@ -1,0 +1,206 @@
+// Tested by tests/core/node/damage_test.cc and the scenario damaged_pages.
+#include "core/state/set_aside_state.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/packed.h"
+#include "core/state/damaged_database.h"
+#include "core/state/state_parts.h"
+#include "core/state/state_schema.h"
+
+namespace keelson::kv {
+
+auto members_of(Any<KeyRange> auto& range) {
+  return members(range.from, range.to);
+}
+
+namespace {
+
+constexpr const char* kUnreplaced = "UNREPLACED";
+constexpr BytesView kMissingRangesRow{"\0s", 2};
+// The database goes first: without its -wal file it would be an older state than was promised.
+constexpr const char* kStateFiles[] = {"state.db", "state.db-wal", "DURABLE", "PAGES.0", "PAGES.1"};
+
+Result<std::set<std::string>> names_in(Disk& disk, const std::string& folder, Deadline deadline) {
+  const auto names = disk.list(folder, deadline);
+  if (names) return std::set<std::string>(names->begin(), names->end());
+  if (names.error().code == ErrorCode::not_found) return std::set<std::string>();
+  return names.error();
+}
+
+Result<void> add_suffix(Env& env, const std::string& folder, const std::string& name,
+                        const char* suffix, Deadline deadline) {
+  const std::string path = folder + "/" + name;
+  TRY(env.disk.rename(path, path + suffix, deadline));
+  env.log.event("kv", fmt::format("{} is set aside as {}{}", path, path, suffix));
+  return env.disk.sync_directory(folder, deadline);
+}
+
+Result<void> run_for_store(StateWriter& writer, const char* sql, std::uint64_t store) {
+  TRY(SqliteStatement statement, writer.database().prepare(sql));
+  return statement.bind(1, store).run();
+}
+
+}  // namespace
+
+Result<void> StateStore::SetAside::rename_files(Env& env, const std::string& folder,
+                                                Deadline deadline) {
+  TRY(const auto names, names_in(env.disk, folder, deadline));
+  const bool is_again = names.contains(kUnreplaced) && names.contains("state.db.damaged");
+  if (!is_again && names.contains("state.db")) {
+    for (const std::string& name : names) {
+      if (name.find(".damaged") == std::string::npos) continue;
+      TRY(env.disk.remove(fmt::format("{}/{}", folder, name), deadline));
+    }
+    TRY(env.disk.sync_directory(folder, deadline));
+    TRY(env.disk.open(folder + "/" + kUnreplaced, OpenMode::create, deadline));
+    TRY(env.disk.sync_directory(folder, deadline));
+  }
+  for (const char* const name : kStateFiles) {
+    if (!names.contains(name)) continue;
+    TRY(add_suffix(env, folder, name, is_again ? ".damaged-again" : ".damaged", deadline));
+  }
+  return {};
+}
+
+Result<bool> StateStore::SetAside::finish_renaming(Env& env, const std::string& folder,
+                                                   Deadline deadline) {
+  TRY(const auto names, names_in(env.disk, folder, deadline));
+  if (!names.contains(kUnreplaced) || !names.contains("state.db.damaged")) return false;
+  if (names.contains("state.db")) return true;
+  for (const std::string name : kStateFiles) {
+    if (!names.contains(name) || names.contains(name + ".damaged")) continue;
+    TRY(add_suffix(env, folder, name, ".damaged", deadline));
+  }
+  return true;
+}
+
+void StateStore::SetAside::keep() {
+  is_kept_ = true;
+  parts_.bodies.keep_all(true);
+}
+
+Result<void> StateStore::SetAside::release() {
+  CHECK(is_kept_);
+  Disk& disk = parts_.env.disk;
+  const std::string& folder = parts_.options.folder;
+  TRY(const auto names, names_in(disk, folder, Deadline::never()));
+  for (const std::string& name : names) {
+    if (name != kUnreplaced && !name.ends_with(".damaged-again")) continue;
+    TRY(disk.remove(fmt::format("{}/{}", folder, name), Deadline::never()));
+  }
+  TRY(disk.sync_directory(folder, Deadline::never()));
+  is_kept_ = false;
+  parts_.bodies.keep_all(false);
+  parts_.applied.has_removed = true;
+  return {};
+}
+
+Result<std::uint64_t> StateStore::SetAside::disk_bytes() {
+  if (!disk_bytes_) {
+    TRY(const auto old, DamagedDatabase::open(parts_.env, parts_.options.folder, parts_.pacer));
+    TRY(disk_bytes_, old->disk_bytes());
+  }
+  return *disk_bytes_;
+}
+
+std::set<GroupId> StateStore::SetAside::groups() {
+  if (!is_kept_) return {};
+  if (groups_) return *groups_;
+  const auto old = DamagedDatabase::open(parts_.env, parts_.options.folder, parts_.pacer);
+  if (!old) return {};
+  groups_.emplace();
+  for (const auto& [id, row] : (*old)->groups()) groups_->insert(id);
+  return *groups_;
+}
+
+// The rows go into a store that is listed as garbage until the last transaction, so that a crash
+// leaves nothing behind. Large values stay where they are.
+Result<void> StateStore::SetAside::salvage(GroupId group) {
+  if (!is_kept_) return Error{ErrorCode::corrupt, "the state that was set aside is gone"};
+  TRY(const auto old, DamagedDatabase::open(parts_.env, parts_.options.folder, parts_.pacer));
+  if (!old->groups().contains(group)) return Error{ErrorCode::corrupt, "its row cannot be read"};
+  StateWriter& writer = parts_.writer;
+  GroupRow row = old->groups().at(group);
+  const auto tokens = old->tokens(row, parts_.options.tokens_remembered);
+  if (tokens.empty()) row.tokens = 0;
+  const std::uint64_t old_store = std::exchange(row.store, writer.new_store());
+  const auto write = [&](const StateWriter::Work& work) -> Result<void> {
+    TRY(GrowingWriter(parts_.env.disk, writer, &parts_.durability.lock).in_transaction(work));
+    const FiberLock::Hold one_at_a_time(parts_.durability.lock);
+    return parts_.has_long_wal() ? parts_.shorten_files() : Result<void>();
+  };
+  TRY(write([&] { return run_for_store(writer, sql::kAddGarbage, row.store); }));
+  GroupClock clock;
+  Timestamp newest;
+  const auto save = [&](const std::vector<DamagedDatabase::StoredRow>& rows) {
+    return write([&]() -> Result<void> {
+      for (const auto& [key, version, value, is_reference] : rows) {
+        if (key == kClockRow && decode_clock(value)) clock = *decode_clock(value);
+        newest = std::max(newest, Timestamp(version));
+        TRY(writer.put(row.store, key, version, value, is_reference));
+      }
+      return {};
+    });
+  };
+  TRY(const std::vector<KeyRange> ranges, old->read_rows(old_store, save));
+  clock.last = std::max(clock.last, newest);  // Its row may be among the missing ones.
+  return install(group, row, [&]() -> Result<void> {
+    for (const auto& [number, token, outcome] : tokens) {
+      TRY(writer.put_token(row.store, number, token, outcome));
+    }
+    TRY(writer.put(row.store, kClockRow, 0, encode(clock)));
+    TRY(writer.put(row.store, kMissingRangesRow, 0, packed(ranges)));
+    return run_for_store(writer, sql::kDropGarbage, row.store);
+  });
+}
+
+// `more` runs in the same transaction.
+Result<void> StateStore::SetAside::install(GroupId group, const GroupRow& row,
+                                           const std::function<Result<void>()>& more) {
+  CHECK(row.label.index > raft::LogIndex());
+  const FiberLock::Hold one_at_a_time(parts_.durability.lock);
+  TRY(parts_.durability.forget(group));  // An earlier attempt may have come further.
+  const GrowingWriter writing(parts_.env.disk, parts_.writer, nullptr);
+  const FiberLock::Hold applying(parts_.applied.lock);
+  TRY(parts_.saver.save_everything(writing));
+  const auto work = [&]() -> Result<void> {
+    TRY(more());
+    const GroupState& before = parts_.group(group);
+    CHECK(before.store != row.store);
+    if (before.label.index > raft::LogIndex()) TRY(parts_.writer.discard(before.store));
+    return parts_.writer.put_group(group, row);
+  };
+  TRY(writing.in_transaction(work));
+  return parts_.load_group(group, row);
+}
+
+std::optional<std::vector<KeyRange>> StateStore::SetAside::missing(GroupId group) {
+  if (!is_kept_) return std::nullopt;
+  const FiberLock::Hold reading(parts_.applied.lock);
+  const auto row = StoreRows(parts_.reader, parts_.group(group).store).get(kMissingRangesRow);
+  std::vector<KeyRange> ranges;
+  if (!row || !*row || !unpack((*row)->value, ranges)) return std::nullopt;
+  return ranges;
+}
+
+void StateStore::SetAside::end_salvage(GroupId group) {
+  const FiberLock::Hold applying(parts_.applied.lock);
+  StoreRows(parts_.reader, parts_.group(group).store).remove(kMissingRangesRow);
+}
+
+Result<void> StateStore::SetAside::add_row(GroupId group, const Row& row) {
+  CHECK(is_user_key(row.key));
+  TRY(parts_.saver.make_room());
+  const FiberLock::Hold applying(parts_.applied.lock);
+  const GroupState& state = parts_.group(group);
+  StoreRows own(parts_.reader, state.store);
+  TRY(const auto version, own.version(row.key));
+  const bool is_known_time = Timestamp(row.value.version) <= state.memory.clock.last;
+  if (is_known_time && version < row.value.version) own.put_row(row);
+  return {};
+}
+
+}  // namespace keelson::kv

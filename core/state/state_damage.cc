@@ -1,0 +1,147 @@
+// Tested by tests/core/node/damage_test.cc and the scenario damaged_values.
+#include "core/state/state_damage.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/kv/history_rows.h"
+#include "core/kv/lost_value.h"
+#include "core/state/state_parts.h"
+
+namespace keelson::kv {
+
+namespace {
+
+// A read repairs its value even if the list has no room for it.
+constexpr std::size_t kListedValuesMax = 100'000;
+
+}  // namespace
+
+Error value_is_lost() {
+  return {kValueIsLost,
+          "The stored data is damaged, and no replica has a good copy. Overwrite or delete it."};
+}
+
+// Many readers may meet the same value at once. They take turns, so that only one fetches it.
+class StateStore::Damage::Turn {
+ public:
+  Turn(Damage& owner, std::uint64_t checksum) : owner_(owner), checksum_(checksum) {
+    while (!owner_.being_repaired_.insert(checksum_).second) {
+      (void)owner_.repair_ended_.wait(Deadline::never());
+    }
+  }
+  ~Turn() {
+    const std::size_t erased = owner_.being_repaired_.erase(checksum_);
+    CHECK(erased == 1);
+    owner_.repair_ended_.notify_all();
+  }
+  Turn(const Turn&) = delete;
+  Turn& operator=(const Turn&) = delete;
+
+ private:
+  Damage& owner_;
+  const std::uint64_t checksum_;
+};
+
+void StateStore::Damage::note(const DamagedValue& value) {
+  CHECK(value.store > 0 && may_be_lost(value.key));
+  const storage::EntryPlace& place = value.body.place;
+  if (place.segment < storage::BodyFiles::kLowestNumber) {
+    newest_damaged_segment_ = std::max(newest_damaged_segment_, place.segment);
+  }
+  if (values_.size() >= kListedValuesMax) return;
+  if (!values_.insert_or_assign({value.store, value.key}, value).second) return;
+  parts_.env.log.event("kv", fmt::format("the value in segment {} at offset {} is damaged",
+                                         place.segment, place.position));
+  found_.notify_all();
+}
+
+void StateStore::Damage::note_replaced(std::uint64_t store) {
+  values_.erase(values_.lower_bound({store, {}}), values_.lower_bound({store + 1, {}}));
+  if (!values_.empty()) found_.notify_all();
+}
+
+void StateStore::Damage::forget(const DamagedValue& value) {
+  const auto listed = values_.find({value.store, value.key});
+  if (listed != values_.end() && listed->second == value) values_.erase(listed);
+}
+
+std::vector<std::pair<GroupId, DamagedValue>> StateStore::Damage::values() const {
+  std::vector<std::pair<GroupId, DamagedValue>> listed;
+  for (const auto& [id, group] : parts_.applied.groups) {
+    for (auto next = values_.lower_bound({group.store, {}});
+         next != values_.end() && next->second.store == group.store; ++next) {
+      listed.emplace_back(id, next->second);
+    }
+  }
+  return listed;
+}
+
+Result<Bytes> StateStore::Damage::repair(GroupId group, const DamagedValue& value) {
+  const Turn turn(*this, value.body.checksum);
+  if (auto own = parts_.bodies.read(value.body)) {
+    forget(value);
+    return own;
+  }
+  note(value);
+  const storage::EntryPlace& place = value.body.place;
+  if (source_ == nullptr || place.segment == 0) return value_is_lost();
+  TRY(Bytes copy, source_->fetch(group, value));
+  if (!parts_.bodies.rewrite(value.body, copy)) return copy;
+  SOMETIMES(parts_.env.marks, "kv: a value was repaired from a peer");
+  parts_.env.log.event("kv", fmt::format("the value in segment {} at offset {} is repaired",
+                                         place.segment, place.position));
+  ++values_repaired_;
+  forget(value);
+  return copy;
+}
+
+void StateStore::Damage::try_again(GroupId group, const DamagedValue& value) {
+  {
+    const FiberLock::Hold reading(parts_.applied.lock);
+    const auto version = StoreRows(parts_.reader, value.store).version(value.key);
+    if (version && *version != value.version) return forget(value);
+  }
+  (void)repair(group, value);
+}
+
+// This replica may be ahead or behind, so the value may be the newest version or an old one.
+std::optional<Bytes> StateStore::Damage::find_copy(GroupId group, const DamagedValue& wanted) {
+  Bytes key = wanted.key;
+  if (key.starts_with(kHistoryRows)) {
+    if (auto old = parse_history_row(key)) key = std::move(old->key);
+  }
+  const KeyRange places[] = {{key, key + '\0'},
+                             {history_row(key, Timestamp(wanted.version).next()),
+                              history_row(key, Timestamp(UINT64_MAX))}};
+  const FiberLock::Hold reading(parts_.applied.lock);
+  for (const KeyRange& place : places) {
+    StoreRows rows(parts_.reader, parts_.group(group).store);
+    auto found = rows.scan(place.from, place.to, 1);
+    if (!found) found = rows.scan(place.from, place.to, 1);  // A read error may pass.
+    if (!found && rows.damaged()) note(*rows.damaged());
+    if (!found || found->empty()) continue;
+    Bytes& value = found->front().value.value;
+    if (hash64(value) == wanted.body.checksum) return std::move(value);
+  }
+  return std::nullopt;
+}
+
+void StateStore::Damage::note(GroupId group, const Error& error) {
+  if (error.code != ErrorCode::corrupt && error.code != ErrorCode::io_error) return;
+  if (is_corrupt(group) || !groups_.insert_or_assign(group, error).second) return;
+  parts_.env.log.event("kv", fmt::format("{} is damaged: {}", to_string(group), error.message));
+  found_.notify_all();
+}
+
+bool StateStore::Damage::is_corrupt(GroupId group) const {
+  const auto found = groups_.find(group);
+  return found != groups_.end() && found->second.code == ErrorCode::corrupt;
+}
+
+void StateStore::Damage::forget_io_errors() {
+  std::erase_if(groups_, [](const auto& each) { return each.second.code == ErrorCode::io_error; });
+}
+
+}  // namespace keelson::kv
