@@ -52,6 +52,10 @@ AwsJsonAnswer AwsJsonClient::ask(const AwsJsonRequest& request, Duration patienc
     trace_return(machine_, traced, is_over ? answer.outcome : Outcome::unknown,
                  is_over ? answer.body : result.why);
     if (is_over) return answer;
+    last_failure_ =
+        fmt::format("{} {:.200} at n{} got {}", request.operation, request.body, node_,
+                    result.end == CallResult::End::answered ? result.response.body
+                                                            : "no whole answer: " + result.why);
     move_on();
     const bool may_go_on = request.may_repeat || answer.sendings == 0;
     if (!may_go_on || env_.clock.now() + kBetweenAttempts >= deadline.at) break;

@@ -58,6 +58,8 @@ class AwsJsonClient {
 
   // The next request goes to another node than the last one.
   void move_on() { node_ = 1 + node_ % nodes_; }
+  // Names the last sending that got no final answer, and says what it got.
+  const std::string& last_failure() const { return last_failure_; }
 
  private:
   HttpClient& connection();
@@ -72,6 +74,7 @@ class AwsJsonClient {
   const std::size_t nodes_;
   const AwsJsonService service_;
   std::size_t node_ = 1;
+  std::string last_failure_;
   std::map<std::size_t, std::unique_ptr<HttpClient>> connections_;
 };
 

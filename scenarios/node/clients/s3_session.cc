@@ -73,7 +73,12 @@ S3Told ask_s3(const S3Asking& asking, S3Session& session, const HttpRequest& req
   trace_return(session.machine, traced, told.outcome,
                told.status == 0 ? result.why : say_answer(told.response, told.error));
   const bool is_bad = told.status == 0 || told.status >= 500;
-  if (is_bad) session.node = 1 + session.node % asking.nodes;
+  if (!is_bad) return told;
+  session.failure =
+      fmt::format("{} at n{} got {}", say(request), session.node,
+                  told.status == 0 ? "no whole answer: " + result.why
+                                   : fmt::format("{} {}", told.status, told.response.body));
+  session.node = 1 + session.node % asking.nodes;
   return told;
 }
 

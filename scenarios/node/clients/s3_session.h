@@ -40,6 +40,10 @@ struct S3Session {
   sim::Machine& machine;
   std::size_t node = 1;
   std::map<std::size_t, std::unique_ptr<HttpClient>> connections = {};
+  std::string failure = {};
+
+  // Names the last request that got no answer or a 5xx, and says what it got.
+  const std::string& last_failure() const { return failure; }
 };
 
 // What all sessions of a workload have in common.

@@ -48,6 +48,8 @@ void LogTap::on_write(const sim::Machine&, const std::string& path, std::uint64_
                       BytesView bytes) {
   const auto number = segment_number(path);
   if (!number) return;
+  // A value is repaired in a segment that was told for good.
+  if (offset > 0 && !segments_.empty() && *number < segments_.begin()->first) return;
   Segment& segment = segments_[*number];
   // A header begins a segment anew: a file of that name was there before, and its name was lost.
   if (offset == 0) {

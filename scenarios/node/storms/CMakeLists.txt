@@ -1,1 +1,1 @@
-keelson_library(keelson_scenarios keelson_all_protocols)
+keelson_library(keelson_scenarios keelson_all_protocols PARTS damage)

@@ -5,6 +5,7 @@
 #include "scenarios/node/storms/bootstrap_storm.h"
 #include "scenarios/node/storms/claim_storms.h"
 #include "scenarios/node/storms/crowds.h"
+#include "scenarios/node/storms/damage/damage_storms.h"
 #include "scenarios/node/storms/deleted_space.h"
 #include "scenarios/node/storms/disk_storms.h"
 #include "scenarios/node/storms/dynamodb_storms.h"
@@ -40,6 +41,7 @@ const std::vector<Scenario>& all_scenarios() {
     all.push_back(lost_disks());
     all.push_back(lost_majority());
     all.push_back(lost_writes());
+    for (Scenario& scenario : damage_storms()) all.push_back(std::move(scenario));
     all.push_back(foreign_directory());
     all.push_back(bootstrap_storm());
     all.push_back(probe_bounds());

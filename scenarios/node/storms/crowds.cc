@@ -1,12 +1,14 @@
 // Crowds of clients upload, list and download at the same moment, on a healthy cluster whose limits
 // are so small that little data is large. Some clients hang up, also while they wait for memory.
-// The others must get the right answers, and TurnCheck bounds the work of each turn.
+// Some send or read slowly but steadily. All that stay must get the right answers, the fast ones
+// soon, and TurnCheck bounds the work of each turn.
 #include "scenarios/node/storms/crowds.h"
 
 #include <fmt/format.h>
 
 #include "scenarios/node/storms/storm.h"
 #include "scenarios/protocols/http/http_client.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 
@@ -21,15 +23,21 @@ class Crowds {
                          .s3_clients = 1,
                          .plan = FaultPlan{},
                          .adjust = [this](NodeConfig& config) { draw_budgets(config); }}),
-        clients_(context.world.add_machine("crowd")) {}
+        clients_(context.world.add_machine("crowd")),
+        slow_clients_(context.world.add_machine("slow")) {}
+  ~Crowds() { stop_machines(context_.world); }
 
   void run() {
     if (!storm_.set_up()) return;
     storm_.nemesis().start();
     const std::size_t reigns = storm_.claim().reigns().size();
+    for (const sim::Machine* const node : storm_.cluster().machines()) {
+      context_.world.network().set_conditions(*node, slow_clients_, {.window_bytes = 8 << 10});
+    }
     clients_.start([this](Env& env) { send_crowds(env); });
+    slow_clients_.start([this](Env& env) { send_slowly(env); });
     if (!context_.demand("crowds", "the clients were not served", std::chrono::seconds(15),
-                         [this] { return is_done_; })) {
+                         [this] { return is_done_ && !slow_clients_.is_running(); })) {
       return;
     }
     if (storm_.claim().reigns().size() != reigns) {
@@ -44,6 +52,11 @@ class Crowds {
  private:
   static constexpr std::size_t kClients = 12;
   static constexpr std::size_t kFoldersOfClient = 4;
+  static constexpr std::size_t kBurst = 32;
+  // A slow request takes three seconds, and is large after the first.
+  static constexpr std::size_t kSlowBytes = 120'000;
+  static constexpr Duration kSlowPause = std::chrono::milliseconds(100);
+  static constexpr Duration kFastTimeMax = std::chrono::milliseconds(1500);
 
   void draw_budgets(NodeConfig& config) {
     config.state_slice_rows = pick<std::size_t>(chance_, {16, 4, 1});
@@ -53,7 +66,7 @@ class Crowds {
     config.s3_chunk_bytes = std::max<std::size_t>(config.s3_inline_bytes_max, 16 << 10);
     const NodeConfig production;
     config.request_timeout = production.request_timeout;
-    config.peer_calls_max = production.peer_calls_max;
+    config.peer_calls_max = pick<std::size_t>(chance_, {production.peer_calls_max, 4});
     config.peer_queue_bytes_max = production.peer_queue_bytes_max;
     config.snapshot_chunk_bytes = production.snapshot_chunk_bytes;
   }
@@ -67,6 +80,7 @@ class Crowds {
 
   void send_crowds(Env& env) {
     ask(env, {.method = "PUT", .target = "/crowds"}, 200);
+    while (!have_slow_ones_begun_) env.scheduler.sleep_for(kSlowPause);
     for (const auto step : {&Crowds::upload, &Crowds::list, &Crowds::download}) {
       TaskGroup crowd(env.scheduler);
       for (std::size_t client = 0; client < kClients; ++client) {
@@ -74,7 +88,47 @@ class Crowds {
       }
       (void)crowd.join(Deadline::never());
     }
+    TaskGroup burst(env.scheduler);
+    for (std::size_t i = 0; i < kBurst; ++i) {
+      burst.spawn("client", [this, &env, i] {
+        ask(env, {.method = "PUT", .target = fmt::format("/slow/burst-{}", i)}, 200);
+      });
+    }
+    (void)burst.join(Deadline::never());
     is_done_ = true;
+  }
+
+  // All are of one kind, so that they would use up that kind's memory on the node.
+  void send_slowly(Env& env) {
+    Bytes film;
+    while (film.size() < kSlowBytes) film += fmt::format("frame {:43}\n", film.size());
+    const HttpRequest upload{.method = "PUT", .target = "/slow/film", .body = film};
+    const HttpRequest download{.target = upload.target};
+    const HttpRequest document{.method = "POST",
+                               .headers = {{"X-Amz-Target", "DynamoDB_20120810.ListTables"}},
+                               .body = "{" + Bytes(kSlowBytes, ' ') + "}"};
+    ask(env, {.method = "PUT", .target = "/slow"}, 200);
+    ask(env, upload, 200);
+    const HttpRequest& request =
+        *pick<const HttpRequest*>(chance_, {&upload, &download, &document});
+    const Address node =
+        Cluster::address(1 + chance_.choose(2), &request == &document ? kDynamodbPort : kS3Port);
+    const Manners manners{
+        .kind = &request == &download ? Manners::Kind::slow_reader : Manners::Kind::slow_sender,
+        .pause = kSlowPause,
+        .piece_bytes = 4000};
+    TaskGroup slow(env.scheduler);
+    for (int i = 0; i < 4; ++i) {
+      slow.spawn("slow client", [&] {
+        const Bytes body = call(env, node, request, 200, manners);
+        if (&request == &download && body != film) context_.fail("crowds", "a film differs");
+      });
+    }
+    env.scheduler.sleep_for(10 * kSlowPause);
+    have_slow_ones_begun_ = true;
+    call(env, node, request, 200);
+    (void)slow.join(Deadline::never());
+    if (ask(env, download, 200) != film) context_.fail("crowds", "a slow upload differs");
   }
 
   void upload(Env& env, std::size_t client) {
@@ -102,7 +156,7 @@ class Crowds {
   // Returns the body of the response.
   Bytes ask(Env& env, const HttpRequest& request, int status) {
     const Address node = Cluster::address(1 + chance_.choose(2), kS3Port);
-    if (request.target != "/crowds" && chance_.chance(200'000)) {
+    if (request.target != "/crowds" && request.target != "/slow" && chance_.chance(200'000)) {
       const Duration patience = std::chrono::microseconds(chance_.choose(10'000));
       const Manners leaves{
           .kind = Manners::Kind::disconnect, .part_per_thousand = 950, .pause = patience};
@@ -110,8 +164,16 @@ class Crowds {
           .call(request, Deadline::in(env.clock, patience),
                 request.body.empty() ? Manners() : leaves);
     }
+    return call(env, node, request, status);
+  }
+
+  Bytes call(Env& env, const Address& node, const HttpRequest& request, int status,
+             const Manners& manners = {}) {
+    const Deadline deadline = manners.kind == Manners::Kind::polite
+                                  ? Deadline::in(env.clock, kFastTimeMax)
+                                  : Deadline::never();
     CallResult result =
-        HttpClient(env.network, env.scheduler, node).call(request, Deadline::never());
+        HttpClient(env.network, env.scheduler, node).call(request, deadline, manners);
     if (result.end != CallResult::End::answered || result.response.status != status) {
       context_.fail("crowds", "status",
                     fmt::format("{} {} got {}, not {}: {}{}", request.method, request.target,
@@ -125,24 +187,31 @@ class Crowds {
     if (metrics.find("\nkeelson_http_memory_waits_total 0") == std::string::npos) {
       context_.report.reached("crowds: a request waited for memory");
     }
+    if (metrics.find("\nkeelson_http_spooled_bytes_total 0") == std::string::npos) {
+      context_.report.reached("crowds: bytes waited on the disk");
+    }
   }
 
   RunContext& context_;
   sim::ChoiceStream& chance_;
   Storm storm_;
   sim::Machine& clients_;
+  sim::Machine& slow_clients_;
+  bool have_slow_ones_begun_ = false;
   bool is_done_ = false;
 };
 
 }  // namespace
 
 Scenario crowds() {
-  return {.name = "crowds",
-          .promise =
-              "Many large requests at once are all served, and no node works for long between two "
-              "turns of Raft.",
-          .must_reach = {"crowds: a request waited for memory"},
-          .run = [](RunContext& context) { Crowds(context).run(); }};
+  return {
+      .name = "crowds",
+      .promise =
+          "Large requests and bursts are all served, slow clients delay only themselves, and no "
+          "node works for long between two turns of Raft.",
+      .must_reach = {"crowds: a request waited for memory", "crowds: bytes waited on the disk",
+                     "transport: call waited for its turn"},
+      .run = [](RunContext& context) { Crowds(context).run(); }};
 }
 
 }  // namespace keelson::scenarios

@@ -46,7 +46,7 @@ void s3_full(RunContext& context) {
                               .adjust = use_small_bodies},
                     .protocol = "s3",
                     .no_set_up = "a healthy cluster made no bucket",
-                    .no_end = "no page was listed"},
+                    .no_end = "not all objects were read and listed"},
                    [&] { return S3FullWorkload(context.world, full_options, context.report); });
 }
 

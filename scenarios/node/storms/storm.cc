@@ -376,11 +376,19 @@ void run_storm(RunContext& context, StormOptions options) {
 
 void Storm::run(Workload* workload, const StagedStorm& words) {
   constexpr Duration kBound = seconds(20);
+  const auto demand = [&](const std::string& what, const auto& condition) {
+    if (context_.demand(words.protocol, what, kBound, condition)) return true;
+    const auto& failure = context_.report.failure();
+    if (failure && failure->oracle == "liveness" && !workload->last_failure().empty()) {
+      context_.report.add_to_failure("; last of all, " + workload->last_failure());
+    }
+    return false;
+  };
   if (!set_up()) return;
   if (workload != nullptr) {
     workload->start();
     const auto is_set_up = [&] { return workload->is_set_up(); };
-    if (!context_.demand(words.protocol, words.no_set_up, kBound, is_set_up)) return;
+    if (!demand(words.no_set_up, is_set_up)) return;
     if (context_.choices.stream("storm/has holds").chance(400'000)) holds_.start();
   }
   rage();
@@ -395,7 +403,7 @@ void Storm::run(Workload* workload, const StagedStorm& words) {
   if (workload != nullptr) {
     workload->settle();
     const auto has_ended = [&] { return workload->is_settled() && workload->has_stopped(); };
-    if (!context_.demand(words.protocol, words.no_end, kBound, has_ended)) return;
+    if (!demand(words.no_end, has_ended)) return;
   }
   stop_orderly();
   check();

@@ -19,6 +19,8 @@ struct EventClients {
   EventClients(Env& env, sim::Machine& machine, sim::ChoiceStream& chance, std::size_t nodes)
       : s3{env, machine}, sqs(env, machine, chance, nodes) {}
 
+  std::string last_failure() const { return sqs.last_failure(); }
+
   S3Session s3;
   SqsClient sqs;
 };

@@ -71,6 +71,11 @@ class StagedWorkload : public Workload {
   Report& report_;
 
  private:
+  static std::string last_failure_of(const Protocol& protocol) {
+    if constexpr (requires { protocol.last_failure(); }) return protocol.last_failure();
+    return {};
+  }
+
   void run_client(Env& env, std::uint32_t number) {
     ++working_;
     sim::ChoiceStream& chance = world_.choices().stream(fmt::format("{}/{}/op", name_, number));
@@ -79,6 +84,7 @@ class StagedWorkload : public Workload {
     while (number == 1 && !is_set_up_) {
       if (!options_.draws_only_at_work) chance.begin_item();
       is_set_up_ = set_up(client);
+      last_failure_ = is_set_up_ ? "" : last_failure_of(client.protocol);
     }
     while (!is_set_up_) env.scheduler.sleep_for(std::chrono::milliseconds(20));
     while (!is_stopping_) {
@@ -91,7 +97,9 @@ class StagedWorkload : public Workload {
     while (number == 1 && !is_settled_) {
       env.scheduler.sleep_for(std::chrono::milliseconds(50));
       if (!options_.draws_only_at_work) chance.begin_item();
-      if (is_settling_) is_settled_ = look_at_all(client);
+      if (!is_settling_) continue;
+      is_settled_ = look_at_all(client);
+      last_failure_ = is_settled_ ? "" : last_failure_of(client.protocol);
     }
     --working_;
   }

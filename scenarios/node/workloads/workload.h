@@ -2,6 +2,8 @@
 // from their set-up to their last look. It says how far they are; a derived class, what they do.
 #pragma once
 
+#include <string>
+
 namespace keelson::scenarios {
 
 class Workload {
@@ -16,6 +18,8 @@ class Workload {
   // From now on the cluster must give the answers that the last look needs: then is_settled().
   virtual void settle() { is_settling_ = true; }
   bool is_settled() const { return is_settled_; }
+  // Says which request of the set-up or the last look has failed last, and how. It may be empty.
+  const std::string& last_failure() const { return last_failure_; }
 
   // Judges what clients were told. REQUIRES: has_stopped().
   virtual void check() = 0;
@@ -25,6 +29,7 @@ class Workload {
   bool is_stopping_ = false;
   bool is_settling_ = false;
   bool is_settled_ = false;
+  std::string last_failure_;
 };
 
 }  // namespace keelson::scenarios

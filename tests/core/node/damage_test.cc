@@ -1,0 +1,220 @@
+// What clients and operators of all services see of damage. The storms of damage_storms.h vary
+// where and when it strikes.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "admin/backup/backup_comparison.h"
+#include "admin/backup/restore.h"
+#include "core/s3/store/bucket_keys.h"
+#include "scenarios/node/oracles/good_copies.h"
+#include "scenarios/node/storms/damage/damaged_cluster.h"
+
+namespace keelson::scenarios {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::HasSubstr;
+using testing::Not;
+
+class DamageTest : public testing::Test {
+ protected:
+  static constexpr const char* kLost = "no replica has a good copy";
+
+  void TearDown() override { EXPECT_FALSE(report_.failed()) << report_.failure()->message; }
+
+  static NodeConfig config() {
+    NodeConfig config = scenario_config(3, 2);
+    config.body_bytes_least = 1000;
+    config.s3_inline_bytes_max = 500;
+    config.wal_segment_bytes = 256 << 10;
+    config.s3_collect_interval = config.s3_collect_grace = 1s;
+    return config;
+  }
+
+  void flip(std::size_t node, BytesView bytes, std::string_view files = "wal/") {
+    const auto places = GoodCopies(cluster_.disk(node)).of(bytes, files);
+    ASSERT_FALSE(places.empty());
+    for (const auto& [path, offset] : places) {
+      (void)cluster_.disk(node).harm_at(sim::HarmKind::flipped_bits, path, offset, 1);
+    }
+  }
+  void lose(BytesView bytes) {
+    cluster_.compact();
+    for (const std::size_t node : {1, 2, 3}) flip(node, bytes);
+  }
+  void restart_all() {
+    for (sim::Machine* const machine : cluster_.nodes().machines()) machine->crash();
+    cluster_.start();
+  }
+
+  Bytes call(int port, const std::string& target, const std::string& members) {
+    const std::vector<HttpField> headers{{"X-Amz-Target", target},
+                                         {"Content-Type", "application/x-amz-json-1.0"}};
+    return cluster_.ask({"POST", "/", headers, "{" + members + "}"}, port).body;
+  }
+  Bytes table(const std::string& action, const std::string& members) {
+    return call(kDynamodbPort, "DynamoDB_20120810." + action, R"("TableName":"people")" + members);
+  }
+  Bytes admin(const std::string& endpoint) {
+    return cluster_.ask({.target = "/admin/api/v1/" + endpoint}, kAdminPort).body;
+  }
+  Bytes overview() {
+    world_.run_for(1s);
+    return admin("overview");
+  }
+
+  const std::string padding_ = std::string(1500, '.');
+  sim::Choices choices_{1};
+  sim::World world_{choices_};
+  Report report_;
+  RunContext context_{world_, choices_, report_};
+  DamagedCluster cluster_{context_, config(), /*restarts=*/false};
+};
+
+TEST_F(DamageTest, ALostObjectIsNamedUntilItIsOverwritten) {
+  cluster_.put("cat", 1500);
+  cluster_.put("dog", 1500);
+  lose(cluster_.objects().at("cat"));
+  EXPECT_EQ(cluster_.read_all({"dog"}, kLost).size(), 1u);
+  EXPECT_THAT(overview(), HasSubstr("no good copy of: object data/cat."));
+  EXPECT_THAT(cluster_.nodes().node(2)->metrics().render(),
+              HasSubstr(R"(keelson_damaged_value{name="object data/cat"} 1)"));
+  restart_all();  // The damage was in the log.
+  EXPECT_EQ(cluster_.read_all({"dog"}, kLost).size(), 1u);
+  cluster_.put("cat", 1500);
+  world_.run_for(6s);
+  EXPECT_THAT(overview(), Not(HasSubstr("damage")));
+}
+
+TEST_F(DamageTest, TheLogInMemoryIsACopyToo) {
+  cluster_.put("cat", 1500);
+  world_.run_for(1s);
+  for (const std::size_t node : {1, 2, 3}) {
+    cluster_.on(node, [](Env&, Node& its_node) { CHECK(its_node.state().make_durable()); });
+    flip(node, cluster_.objects().at("cat"));
+  }
+  EXPECT_TRUE(cluster_.read_all({"cat"}, kLost).empty());
+}
+
+TEST_F(DamageTest, ABackupWithALostValueIsRestoredButReplacesNoWholeOne) {
+  cluster_.put("cat", 1500);
+  admin::backup::Reader whole(nullptr);
+  ASSERT_TRUE(whole.put(admin("cluster/backup")));
+  lose(cluster_.objects().at("cat"));
+  const Bytes file = admin("cluster/backup");
+  admin::backup::Summary restored;
+  world_.add_machine("new").start([&](Env& env) {
+    admin::Restore restore(env,
+                           {"another", NodeId(1), Incarnation(7), {{NodeId(1), Incarnation(7)}}});
+    *restore.put(file);
+    restored = *restore.finish();
+  });
+  world_.run_for(1s);
+  EXPECT_EQ(why_not_continued(restored, *whole.finish()), "it lacks the data of object data/cat");
+  EXPECT_EQ(why_not_continued(restored, restored), "");
+}
+
+TEST_F(DamageTest, AShardMovesWithALostValue) {
+  cluster_.put("cat", 1500);
+  cluster_.put("dog", 1500);
+  world_.run_for(1s);
+  lose(cluster_.objects().at("cat"));
+  const Bytes key = api::s3::object_record_key("data", "cat");
+  kv::Coordinator& store = cluster_.nodes().node(1)->coordinator();
+  for (int move = 0; move < 2; ++move) {
+    const GroupId target(1 - store.group_of(key).value);
+    Bytes from;
+    for (const kv::Shard& shard : store.shards().shards()) {
+      if (shard.from <= key) from = shard.from;
+    }
+    cluster_.on(1, [&](Env&, Node&) {
+      *store.shard_directory().change(kv::MoveShard{from, target}, store.shards().version(),
+                                      Deadline::never());
+    });
+    world_.run_for(2s);
+    EXPECT_TRUE(store.group_of(key) == target && !store.shards().move());
+    EXPECT_EQ(cluster_.read_all({"dog"}, kLost).size(), 1u);
+    cluster_.compact();
+  }
+}
+
+TEST_F(DamageTest, LostItemsCanBeOverwrittenAndDeleted) {
+  table("CreateTable", R"(,"BillingMode":"PAY_PER_REQUEST",
+      "AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}],
+      "KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],
+      "StreamSpecification":{"StreamEnabled":true,"StreamViewType":"KEYS_ONLY"})");
+  const auto key = [](const std::string& id) { return R"(,"Key":{"id":{"S":")" + id + "\"}}"; };
+  for (const char* const id : {"ann", "bob", "cy"}) {
+    table("PutItem",
+          fmt::format(R"(,"Item":{{"id":{{"S":"{}"}},"text":{{"S":"{}"}}}})", id, padding_));
+  }
+  lose(padding_);
+  for (const char* const id : {"ann", "bob", "cy"}) {
+    EXPECT_THAT(table("GetItem", key(id)), HasSubstr(kLost));
+  }
+  EXPECT_THAT(overview(), HasSubstr("item people: ann"));
+  EXPECT_THAT(table("DeleteItem", key("bob") + R"(,"ReturnValues":"ALL_OLD")"), HasSubstr(kLost));
+  EXPECT_EQ(table("DeleteItem", key("bob")), "{}");
+  EXPECT_EQ(table("GetItem", key("bob")), "{}");
+  EXPECT_EQ(table("PutItem", R"(,"Item":{"id":{"S":"ann"}})"), "{}");
+  EXPECT_EQ(table("GetItem", key("ann")), R"({"Item":{"id":{"S":"ann"}}})");
+  table("DeleteTable", "");
+  world_.run_for(5s);
+  EXPECT_THAT(overview(), Not(HasSubstr("damage")));
+}
+
+TEST_F(DamageTest, ALostMessageHoldsUpOnlyItsOwnFifoGroup) {
+  for (const bool is_fifo : {false, true}) {
+    const std::string name = is_fifo ? "jobs.fifo" : "jobs";
+    const auto queue = [&](const std::string& action, const std::string& members) {
+      return call(kSqsPort, "AmazonSQS." + action,
+                  fmt::format(R"("QueueUrl":"http://n1/000000000000/{}",{})", name, members));
+    };
+    call(kSqsPort, "AmazonSQS.CreateQueue",
+         fmt::format(R"("QueueName":"{}","Attributes":{{{}}})", name,
+                     is_fifo ? R"("FifoQueue":"true","ContentBasedDeduplication":"true")" : ""));
+    for (const std::string& body : {"a" + padding_, Bytes("after"), Bytes("beside")}) {
+      queue("SendMessage",
+            fmt::format(R"("MessageBody":"{}","MessageGroupId":"{}")", body, body[0]));
+    }
+    lose(padding_);
+    const Bytes received = queue("ReceiveMessage", R"("MaxNumberOfMessages":10)");
+    EXPECT_THAT(received, HasSubstr("beside"));
+    EXPECT_EQ(received.find("after") == Bytes::npos, is_fifo);
+  }
+}
+
+TEST_F(DamageTest, StatesThatNoNodeCanOpenAreKeptForARecovery) {
+  cluster_.put("large", 20'000);
+  cluster_.put("small", 400);
+  cluster_.compact();
+  for (const std::size_t node : {1, 2, 3}) {
+    flip(node, cluster_.objects().at("small"), "state/state.db-wal");
+  }
+  restart_all();
+  cluster_.compact();
+  restart_all();
+  EXPECT_THAT(overview(), HasSubstr("it was set aside"));
+  std::vector<kv::KeyRange> lost;
+  EXPECT_TRUE(cluster_.recover(1, {}, lost));
+  EXPECT_TRUE(lost.empty());
+  cluster_.read_all({"large", "small"}, "");
+  EXPECT_THAT(overview(), Not(HasSubstr("damage")));
+}
+
+TEST_F(DamageTest, AStateThatWasSetAsideMakesRoomForOneThatFits) {
+  for (int i = 0; i < 40; ++i) cluster_.put(std::to_string(i), 50'000);
+  cluster_.put("small", 400);
+  cluster_.compact();
+  cluster_.nodes().machine(3).crash();
+  flip(3, cluster_.objects().at("small"), "state/state.db-wal");
+  cluster_.disk(3).leave_free(1'400'000);
+  cluster_.start();
+  ASSERT_FALSE(cluster_.is_whole());
+  world_.run_for(5s);
+  EXPECT_TRUE(cluster_.is_whole());
+}
+
+}  // namespace
+}  // namespace keelson::scenarios
