@@ -132,7 +132,7 @@ bool StateReplacement::new_state_fits_only_alone(const std::vector<GroupId>& mis
   const auto old_bytes = state_.set_aside_state().disk_bytes();
   // A database that cannot be opened is no copy.
   if (!old_bytes) return old_bytes.error().code == ErrorCode::corrupt;
-  std::uint64_t needed = reserve / 2;
+  std::uint64_t needed = reserve;
   for (const GroupId group : raft_.groups()) {
     const bool is_missing = std::ranges::count(missing, group) > 0;
     const auto bytes = is_missing ? checked_.at(group).bytes : state_.stored_bytes(group);

@@ -88,7 +88,7 @@ bool RaftNode::SnapshotReceiver::must_drop_state(bool ran_out) {
   if (!had_space(stored) || *stored == 0) return false;
   const std::uint64_t free = *free_on_disk + state_machine_.reusable_bytes();
   const std::uint64_t reserve = node_.options_.disk_reserve_bytes;
-  const std::uint64_t room = free + *stored - std::min(free + *stored, reserve / 2);
+  const std::uint64_t room = free + *stored - std::min(free + *stored, reserve);
   const std::uint64_t needed = received_.message.checked_bytes;
   if (needed == 0) room_bytes_ = room;
   return needed > 0 && needed <= room && (ran_out || needed + reserve > free);

@@ -75,10 +75,14 @@ Result<void> StateBodies::open(SqliteDatabase& database, FiberLock& writing) {
   TRY(find_value_, database.prepare(sql::kFindValue));
   TRY(walk_, database.prepare(sql::kWalkReferences));
   if (!has_bodies_) return {};
-  return walk(storage::BodyFiles::kLowestNumber, UINT32_MAX, [this](const BodyReference& lowest) {
+  const auto stay_below = [this](const BodyReference& lowest) {
     files_.stay_below(lowest.place.segment);
     return false;
-  });
+  };
+  const auto walked = walk(storage::BodyFiles::kLowestNumber, UINT32_MAX, stay_below);
+  // One damaged row must not keep the node from serving the others.
+  if (!walked && walked.error().code != ErrorCode::corrupt) return walked;
+  return {};
 }
 
 std::optional<BodyReference> StateBodies::refer(const BodySource& source, BytesView body) {

@@ -56,6 +56,7 @@ Result<bool> StateStore::reclaim_space() {
     env.scheduler.sleep_for(Duration(1));
     const FiberLock::Hold writing(writer.lock);
     TRY(writer.in_transaction([&] { return writer.sweep(rows_with_room(env.disk, 256)); }));
+    if (parts_->has_long_wal()) break;  // It keeps the size that it reaches.
   }
   TRY(make_durable());
   return true;

@@ -28,7 +28,8 @@ class DamageTest : public testing::Test {
     config.body_bytes_least = 1000;
     config.s3_inline_bytes_max = 500;
     config.wal_segment_bytes = 256 << 10;
-    config.s3_collect_interval = config.s3_collect_grace = 1s;
+    config.s3_collect_interval = 1s;
+    config.s3_collect_grace = config.request_timeout;
     return config;
   }
 
@@ -83,7 +84,7 @@ TEST_F(DamageTest, ALostObjectIsNamedUntilItIsOverwritten) {
   restart_all();  // The damage was in the log.
   EXPECT_EQ(cluster_.read_all({"dog"}, kLost).size(), 1u);
   cluster_.put("cat", 1500);
-  world_.run_for(6s);
+  world_.run_for(10s);
   EXPECT_THAT(overview(), Not(HasSubstr("damage")));
 }
 

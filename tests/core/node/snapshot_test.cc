@@ -150,7 +150,7 @@ TEST_F(SnapshotTest, AnOlderSnapshotThanTheLogNeedsIsSoonFollowedByANewerOne) {
 }
 
 // It would lead on, and whoever needs its snapshot would stay behind.
-TEST_F(SnapshotTest, ALeaderThatCannotReadItsStateForASnapshotEnds) {
+TEST_F(SnapshotTest, ALeaderThatCannotReadItsStateForASnapshotHandsOver) {
   write(20);
   for (std::size_t number = 1; number <= 3; ++number) compact(number);
   const std::size_t leader = nodes_.elect();
@@ -160,9 +160,9 @@ TEST_F(SnapshotTest, ALeaderThatCannotReadItsStateForASnapshotEnds) {
   sim::Machine& machine = nodes_.cluster().machine(leader);
   machine.disk().fail_next(sim::DiskOperation::read, 1, "state/");
   nodes_.cluster().machine(victim).restart();
-  EXPECT_TRUE(nodes_.world().run_until([&] { return !machine.is_running(); },
+  EXPECT_TRUE(nodes_.world().run_until([&] { return nodes_.leader() != leader; },
                                        nodes_.world().now() + 5s));
-  machine.restart();
+  EXPECT_TRUE(machine.is_running());
   expect_agreement();
 }
 

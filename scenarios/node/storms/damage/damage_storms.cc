@@ -239,6 +239,7 @@ class DamagedPages {
       if (step == 50) context_.fail("damage", "the nodes did not become well");
       calm = is_well() ? calm + 1 : 0;
       if (calm == 0 && (!has_healthy_node_ || step > 15)) {
+        if (chance_.chance(500'000)) cluster_.compact();  // This frees what no row refers to.
         cluster_.recover(1 + chance_.choose(size_), {}, ranges);
       }
     }
@@ -284,6 +285,7 @@ void keep_last_copy(RunContext& context) {
   }
   cluster.disk(3).leave_free((60 + chance.choose(240)) << 10);
   cluster.start();
+  if (chance.chance(150'000)) cluster.disk(3).leave_free(0);  // Another program fills the disk.
   if (!context.run_for(seconds(2))) return;
   for (const std::size_t peer : {1, 2}) cluster.nodes().machine(peer).kill();
   cluster.disk(3).set_capacity(std::nullopt);
