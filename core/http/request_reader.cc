@@ -41,11 +41,12 @@ void RequestReader::trim_buffer() {
 }
 
 RequestBody::RequestBody(const Clock& clock, Connection& connection, RequestReader& reader,
-                         const BodyPace& pace)
+                         const BodyPace& pace, RequestMemory::Account* memory)
     : clock_(clock),
       connection_(connection),
       reader_(reader),
       pace_(pace),
+      memory_(memory),
       // RFC 9110 §10.1.1: whoever sends the body unasked need not be asked.
       client_awaits_continue_(reader.parser().expects_continue() && !reader.has_unread() &&
                               (!reader.parser().done() || reader.parser().body_bytes() == 0)) {
@@ -61,6 +62,11 @@ Result<Bytes> RequestBody::next(Deadline deadline) {
     if (parser.done()) say_continue();
     if (!parser.done() && reader_.has_unread()) reader_.parse();
     if (parser.error()) return fail(ErrorCode::invalid_argument, parser.error()->message);
+    const bool is_large = parser.body_bytes() > RequestMemory::kSmallBytes;
+    if (is_large && memory_ != nullptr &&
+        !std::exchange(memory_, nullptr)->admit_streamed_body(parser.request(), size())) {
+      return fail(ErrorCode::unavailable, std::string(kShortOfMemory));
+    }
     if (!parser.request().body.empty()) return parser.take_body();
     if (parser.done()) return Result<Bytes>(std::in_place);
     TRY(await_more(deadline));
@@ -114,6 +120,7 @@ bool RequestBody::can_be_skipped() const {
 
 bool RequestBody::skip() {
   CHECK(can_be_skipped());
+  memory_ = nullptr;
   while (!reader_.parser().done()) {
     if (!next(Deadline::in(clock_, pace_.idle_time))) return false;
   }

@@ -58,10 +58,13 @@ class RequestBody : public BodySource {
  public:
   // The references outlive this object. REQUIRES: stream_body() was called.
   RequestBody(const Clock& clock, Connection& connection, RequestReader& reader,
-              const BodyPace& pace);
+              const BodyPace& pace, RequestMemory::Account* memory = nullptr);
 
   std::optional<std::uint64_t> size() const override { return reader_.parser().body_size(); }
   Result<Bytes> next(Deadline deadline) override;
+
+  // True if next() has failed because the body got no memory in time.
+  bool lacks_memory() const { return failure_ && failure_->code == ErrorCode::unavailable; }
 
   // Whether so little is left unread that the connection can go on with the next request. Never
   // suspends.
@@ -78,6 +81,7 @@ class RequestBody : public BodySource {
   Connection& connection_;
   RequestReader& reader_;
   const BodyPace pace_;
+  RequestMemory::Account* memory_;  // Null once the body needs no admission.
 
   bool client_awaits_continue_;
   std::optional<Error> failure_;  // What every later call says.
