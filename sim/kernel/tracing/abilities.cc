@@ -47,8 +47,14 @@ class Probe {
 
  private:
   static constexpr std::size_t kStackBytes = 1 << 20;
-  static int begin(void* probe) { return static_cast<Probe*>(probe)->attempt_() ? kWorks : kFails; }
+  static int begin(void* given) {
+    const Probe& probe = *static_cast<Probe*>(given);
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    // A parent that died before this call sends no signal.
+    return getppid() == probe.parent_ && probe.attempt_() ? kWorks : kFails;
+  }
 
+  const pid_t parent_ = getpid();
   const std::unique_ptr<char[]> stack_ = std::make_unique_for_overwrite<char[]>(kStackBytes);
   bool (*const attempt_)();
   const pid_t id_;
@@ -56,7 +62,6 @@ class Probe {
 
 bool can_trace() {
   const Probe probe([]() -> bool {
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
     while (true) pause();
   });
   const pid_t child = probe.id();

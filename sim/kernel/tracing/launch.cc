@@ -62,6 +62,7 @@ struct Orders {
   int clock_file;
   int socket;  // The process can read from it when it is traced, and sends its listener back.
   bool listens;
+  pid_t parent = getpid();
   volatile int error = 0;
   volatile bool is_randomised = false;
 };
@@ -98,6 +99,7 @@ void take_on_fixed_state() {
 int begin(void* given) {
   Orders& orders = *static_cast<Orders*>(given);
   prctl(PR_SET_PDEATHSIG, SIGKILL);  // It is not traced yet.
+  if (getppid() != orders.parent) _exit(1);
   char nothing = 0;
   while (::read(orders.socket, &nothing, 1) < 0 && errno == EINTR) continue;
   // Besides the clock file it keeps none: all that it opens is simulated.

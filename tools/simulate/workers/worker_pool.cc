@@ -48,10 +48,12 @@ void WorkerPool::fork_for_job(Worker& worker, const ForkedRuns& forks) {
   std::fflush(nullptr);
   int output[2];
   CHECK(pipe2(output, O_CLOEXEC) == 0);
+  const pid_t parent = getpid();
   worker.pid = fork();
   CHECK(worker.pid >= 0);
   if (worker.pid == 0) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != parent) _exit(1);
     if (!worker.job.may_print) {
       const int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
       dup2(nowhere, STDOUT_FILENO);
