@@ -41,6 +41,9 @@ set(hot_options $<$<CONFIG:Release>:-O2>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # GCC 12 gives these warnings wrongly for inlined code of the standard library, above all from a precompiled header.
   set(quiet -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds)
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+    list(APPEND quiet -Wno-dangling-pointer)  # It overlooks that a destructor takes a local out of an intrusive list.
+  endif()
   list(APPEND usual_options -fno-plt ${quiet})
   list(APPEND hot_options -fno-plt ${quiet})
   # These passes take a tenth of the compiler's time, and gain little in code that is not hot.

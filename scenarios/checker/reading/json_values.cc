@@ -184,7 +184,7 @@ std::optional<std::string> field_that_appears_twice(std::string_view line) {
 
 // --- texts ---
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   return json::serialize(json::string(text));
 }
 
@@ -206,7 +206,7 @@ std::string join(const json::value& value, const OfString& of_string) {
   }
   std::string text;
   for (const auto& [name, member] : members) {
-    text += (text.empty() ? "" : ",") + quoted(name) + ":" + member;
+    text += (text.empty() ? "" : ",") + in_quotes(name) + ":" + member;
   }
   return "{" + text + "}";
 }
@@ -251,7 +251,7 @@ Result<json::value> parse_line(std::string_view line) {
   if (failed) return Error{ErrorCode::invalid_argument, "not JSON: " + failed.message()};
   if (const auto twice = field_that_appears_twice(line)) {
     return Error{ErrorCode::invalid_argument,
-                 fmt::format("the field {} appears twice", quoted(*twice))};
+                 fmt::format("the field {} appears twice", in_quotes(*twice))};
   }
   return value;
 }
@@ -278,9 +278,9 @@ Result<void> read_lines(
 
 std::string text_of(const json::value& value) {
   return join(value, [](std::string_view string) {
-    if (!string.starts_with(kMark)) return quoted(string);
+    if (!string.starts_with(kMark)) return in_quotes(string);
     const std::string_view rest = string.substr(2);
-    return string[1] == 'n' ? std::string(rest) : quoted(kMark + std::string(rest));
+    return string[1] == 'n' ? std::string(rest) : in_quotes(kMark + std::string(rest));
   });
 }
 

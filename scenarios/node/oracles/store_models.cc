@@ -26,7 +26,7 @@ checker::Outcome outcome_of(Outcome outcome) {
   check_failed("known outcome", __FILE__, __LINE__);
 }
 
-std::string quoted(const Bytes& value) { return concat({"'", value, "'"}); }
+std::string in_quotes(const Bytes& value) { return concat({"'", value, "'"}); }
 
 checker::Operation operation_of(const Operation& operation) {
   checker::Operation checked;
@@ -34,16 +34,16 @@ checker::Operation operation_of(const Operation& operation) {
   checked.outcome = outcome_of(operation.outcome);
   switch (operation.call.kind) {
     case Call::Kind::get:
-      if (operation.answer.value) checked.value = quoted(*operation.answer.value);
+      if (operation.answer.value) checked.value = in_quotes(*operation.answer.value);
       return checked;
     case Call::Kind::remove: checked.kind = checker::Kind::remove; return checked;
     case Call::Kind::put_if_match:
-      checked.expected = quoted(operation.call.expected);
+      checked.expected = in_quotes(operation.call.expected);
       [[fallthrough]];
     case Call::Kind::put_if_absent: checked.is_conditional = true; [[fallthrough]];
     case Call::Kind::put:
       checked.kind = checker::Kind::write;
-      checked.value = quoted(operation.call.value);
+      checked.value = in_quotes(operation.call.value);
       checked.applied = operation.answer.condition_held;
       return checked;
   }
