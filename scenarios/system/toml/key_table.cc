@@ -173,7 +173,7 @@ const KeyTable& supervision_table() {
     word("restart", {"always", "on_failure", "never"}, "`\"always\"`",
          "When a program that exits starts again. `on_failure` also allows failures before the "
          "storm. With `never`, it stays down until the machine restarts or the storm ends."),
-    span("restart_delay", "`\"100ms\"`",
+    span("restart_delay", "100 ms, doubling up to 3.2 s",
          "The pause before a restart. Raise it for programs that are slow to start."),
     span("stop_grace_period", "no limit",
          "A program that still runs this long after the fault `stop` is killed."),
