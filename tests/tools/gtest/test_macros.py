@@ -48,6 +48,12 @@ def test_a_failure_is_shrunk_and_explained_and_its_line_repeats_it(specimen, tmp
     assert failure_in(again) == failure_in(output)
 
 
+def test_a_stored_crash_names_its_function_and_no_offset_that_a_rebuild_would_change(specimen, tmp_path):
+    specimen("Fails.Segfault")
+    stored = next(tmp_path.rglob("*.repro")).read_text()
+    assert "follow_null" in stored and "+0x" not in stored
+
+
 def test_correct_tests_pass_and_leave_no_files(specimen, tmp_path):
     assert "[  PASSED  ] 5 tests" in specimen("Passes*", expect=0)
     assert list(tmp_path.iterdir()) == []

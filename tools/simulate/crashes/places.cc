@@ -129,10 +129,10 @@ std::string demangled(const char* name) {
 std::string place_of(std::uintptr_t address) {
   Dl_info found = {};
   if (dladdr(reinterpret_cast<void*>(address), &found) == 0) return "an unknown place";
-  const bool has_name = found.dli_sname != nullptr;
-  const void* const begin = has_name ? found.dli_saddr : found.dli_fbase;
-  return fmt::format("{}+{:#x} of {}", has_name ? found.dli_sname : "",
-                     address - reinterpret_cast<std::uintptr_t>(begin), file_name(found.dli_fname));
+  if (found.dli_sname == nullptr) return function_at(address);
+  return fmt::format("{}+{:#x} of {}", found.dli_sname,
+                     address - reinterpret_cast<std::uintptr_t>(found.dli_saddr),
+                     file_name(found.dli_fname));
 }
 
 std::string function_at(std::uintptr_t address) {
@@ -142,7 +142,7 @@ std::string function_at(std::uintptr_t address) {
   const std::uintptr_t place = address - reinterpret_cast<std::uintptr_t>(found.dli_fbase);
   std::string name = name_in(file, place);
   if (name.empty() && found.dli_sname != nullptr) name = demangled(found.dli_sname);
-  if (name.empty()) return place_of(address);
+  if (name.empty()) name = fmt::format("+{:#x}", place);
   return fmt::format("{} of {}", name, file_name(found.dli_fname));
 }
 

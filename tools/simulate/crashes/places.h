@@ -6,8 +6,8 @@
 
 namespace keelson::simulate {
 
-// "raft_apply+0x1f of libraft.so.2": no layout of memory changes that. Of functions that other
-// objects cannot call there is only the place in the file: "+0x51f0 of counter".
+// "raft_apply+0x1f of libraft.so.2": no layout of memory changes that. A function that other
+// objects cannot call is named as by function_at(), so that a rebuild keeps a crash's kind.
 std::string place_of(std::uintptr_t address);
 
 // The same with the names that only the file's own table of symbols has, as people write them.
