@@ -48,6 +48,8 @@ struct FailedTest {
   std::uint64_t seed = 0;      // The message is from this one.
   bool is_first = false;       // It is that run's own failure, which `shrink` would keep.
   Diagnosis diagnosis = {};
+  // The diagnosis has shown that its only cause is an assumption about how long something takes.
+  bool is_timing_assumption = false;
 };
 
 struct Findings {

@@ -20,7 +20,7 @@ BOOST_DESCRIBE_STRUCT(Coverage, (), (wording, chances, outcomes, seeds_for_all, 
 BOOST_DESCRIBE_STRUCT(Diagnosis, (), (text, delay_ns, suspects))
 BOOST_DESCRIBE_STRUCT(FailedTest, (),
                       (name, message, fails_anyway, is_unfinished, seeds, seed, is_first,
-                       diagnosis))
+                       diagnosis, is_timing_assumption))
 BOOST_DESCRIBE_STRUCT(Findings, (),
                       (baseline, coverage, failures, seeds_failing_anyway, fingerprint_of_command))
 }  // namespace keelson::scenarios
@@ -36,7 +36,7 @@ constexpr const char* kHeadingsOfFailures[] = {"failed under faults", "only need
 
 std::size_t heading_of(const FailedTest& test) {
   if (test.fails_anyway) return 2;
-  return test.diagnosis.delay_ns > 0 ? 1 : 0;
+  return test.is_timing_assumption ? 1 : 0;
 }
 
 // Hangs and crashes come first.
@@ -160,7 +160,11 @@ boost::json::value findings_as_json(const std::optional<scenarios::Findings>& fi
 std::optional<scenarios::Findings> findings_in(const boost::json::object& owner) {
   const boost::json::value* const value = owner.if_contains("command");
   if (value == nullptr || value->is_null()) return std::nullopt;
-  return boost::json::value_to<scenarios::Findings>(*value);
+  boost::json::value findings = *value;
+  for (auto& test : findings.at("failures").as_object()) {
+    test.value().as_object().emplace("is_timing_assumption", false);  // Reports of 0.6.0 lack it.
+  }
+  return boost::json::value_to<scenarios::Findings>(findings);
 }
 
 }  // namespace keelson::simulate

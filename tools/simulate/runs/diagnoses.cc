@@ -44,7 +44,9 @@ void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times
   for (const Outcome& outcome : run_all(pool, jobs, "looking for the causes of failures")) {
     if (!outcome.findings) continue;  // One of the runs has ended its worker.
     for (const auto& [fingerprint, test] : outcome.findings->failures) {
-      summary.findings->failures.at(fingerprint).diagnosis = test.diagnosis;
+      scenarios::FailedTest& diagnosed = summary.findings->failures.at(fingerprint);
+      diagnosed.diagnosis = test.diagnosis;
+      diagnosed.is_timing_assumption = test.diagnosis.delay_ns > 0;
       for (Outcome& kept : summary.failures) {
         const bool is_it =
             kept.seed == outcome.seed && kept.failure && kept.failure->fingerprint == fingerprint;
