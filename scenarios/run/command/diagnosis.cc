@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "scenarios/run/command/needed_places.h"
+#include "scenarios/run/command/needed_delays.h"
 #include "scenarios/run/command/needed_requests.h"
 
 namespace keelson::programs {
@@ -18,8 +18,6 @@ using scenarios::Diagnosis;
 // A sync may only move the loss to another point, so a remedy must also hold in so many seeds.
 constexpr std::uint64_t kSeedsForRemedy = 16;
 constexpr std::size_t kFilesTriedAlone = 4;
-// Any computer delays a thread this long now and then. A failure that needs less is a race.
-constexpr Duration kLongDelay = 8ms;
 
 class MissingSync {
  public:
@@ -73,27 +71,6 @@ class MissingSync {
   const RunExperiment& run_;
 };
 
-// Returns about the shortest delay that fails, or nothing if that is not a long one.
-// REQUIRES: `failing` fails.
-std::optional<Duration> shortest_long_delay(Duration failing,
-                                            const std::function<bool(Duration)>& fails) {
-  Duration passing = kLongDelay;
-  if (failing <= passing || fails(passing)) return std::nullopt;
-  while (failing > passing * 9 / 8) {
-    const Duration middle = std::min((failing + passing) / 2, passing * 8);
-    (fails(middle) ? failing : passing) = middle;
-  }
-  return std::chrono::ceil<std::chrono::milliseconds>(failing);
-}
-
-Duration longest_of_one_thread(std::span<const ThreadDelay> delays) {
-  std::map<std::string, Duration> sums;
-  Duration longest = {};
-  for (const ThreadDelay& each : delays)
-    longest = std::max(longest, sums[each.stream] += each.length);
-  return longest;
-}
-
 class NeededDelay {
  public:
   NeededDelay(const ExperimentResult& failed, const std::string& fingerprint,
@@ -101,45 +78,15 @@ class NeededDelay {
       : failed_(failed), fingerprint_(fingerprint), run_(run) {}
 
   Diagnosis find() const {
-    const std::optional<Duration> of_thread = find_for_threads();
-    const std::optional<Duration> delay = of_thread ? of_thread : find_for_requests();
+    const std::optional<Duration> delay = find_for_requests();
     if (!delay) return {};
-    return {fmt::format("It only needs {} to be delayed by about {} ms.",
-                        of_thread ? "a thread" : "a request", *delay / 1ms),
+    return {fmt::format("It only needs a request to be delayed by about {} ms.", *delay / 1ms),
             delay->count()};
   }
 
  private:
   bool fails(const Experiment& experiment) const {
     return run_(experiment).record.findings.failures.contains(fingerprint_);
-  }
-
-  bool fails_with(std::span<const ThreadDelay> delays) const {
-    return fails({.choices = Preemptions::with_plain_delays(failed_.choices, delays)});
-  }
-
-  std::optional<Duration> find_for_threads() const {
-    std::vector<ThreadDelay> all = failed_.record.threads.delays;
-    std::ranges::stable_sort(all, {}, &ThreadDelay::stream);
-    if (longest_of_one_thread(all) <= kLongDelay || !fails_with(all)) return std::nullopt;
-    const std::span<const ThreadDelay> needed = narrow_down(all);
-    const Duration whole = longest_of_one_thread(needed);
-    return shortest_long_delay(whole, [&](Duration part) {
-      std::vector<ThreadDelay> scaled(needed.begin(), needed.end());
-      for (ThreadDelay& each : scaled) each.length = each.length * (part * 1000 / whole) / 1000;
-      return fails_with(scaled);
-    });
-  }
-
-  // Cuts off the delays of other tests at both ends.
-  std::span<const ThreadDelay> narrow_down(std::span<const ThreadDelay> delays) const {
-    for (std::size_t cut = delays.size() / 2; cut > 0; cut = cut == 1 ? 0 : (cut + 1) / 2) {
-      if (cut < delays.size() && fails_with(delays.subspan(cut))) delays = delays.subspan(cut);
-      if (cut < delays.size() && fails_with(delays.first(delays.size() - cut))) {
-        delays = delays.first(delays.size() - cut);
-      }
-    }
-    return delays;
   }
 
   std::optional<Duration> find_for_requests() const {
@@ -167,6 +114,7 @@ Diagnosis diagnose_failure(std::uint64_t seed, const std::string& fingerprint,
   const ExperimentResult failed = run({.seed = seed});
   const auto found = failed.record.findings.failures.find(fingerprint);
   if (found == failed.record.findings.failures.end()) return {};
+  if (found->second.fails_anyway) return diagnose_threads(failed, fingerprint, run);
   const ExperimentResult needed = with_needed_requests(failed, fingerprint, run);
   Diagnosis diagnosis;
   if (!needed.record.losses.empty()) {
@@ -176,7 +124,7 @@ Diagnosis diagnose_failure(std::uint64_t seed, const std::string& fingerprint,
     diagnosis = NeededDelay(needed, fingerprint, run).find();
   }
   if (diagnosis.text.empty() && needed.record.losses.empty()) {
-    diagnosis.text = say_needed_places(needed, fingerprint, run);
+    diagnosis = diagnose_threads(needed, fingerprint, run);
   }
   const std::string requests = say_needed_requests(needed.record, fingerprint);
   diagnosis.text =

@@ -15,7 +15,7 @@ struct Experiment {
   std::optional<sim::ChoicesByStream> choices = {};  // They replace those of the seed.
   AddedSyncs syncs = {};
   std::optional<Duration> longest_request_delay = {};
-  bool traces_races = false;
+  RaceTrial race_trial = {};
 };
 
 struct ExperimentResult {

@@ -81,7 +81,8 @@ std::string say_needed_places(const ExperimentResult& failed, const std::string&
     places = places_with_stops(choices);
   }
   if (places.empty() || places.size() > kMaxExplainedPlaces) return "";
-  return indented_for_table(run({.choices = choices, .traces_races = true}).record.threads.races);
+  return indented_for_table(
+      run({.choices = choices, .race_trial = {.traces = true}}).record.threads.races);
 }
 
 }  // namespace keelson::programs

@@ -47,7 +47,7 @@ RaceSearch::RaceSearch(scenarios::RunContext& context, scenarios::Chances& chanc
   if (chances.is_baseline() && orders.uses_places) survey_.emplace(scope, orders.known);
   if (preemptions_.style() != Preemptions::Style::slow_places) return;
   places_.emplace(context, scope, orders.known, draw_place_plan(context.choices, orders.seed),
-                  orders.traces);
+                  orders.trial.traces);
   places_->on_stop = [this](int thread, Duration length, std::optional<std::uint64_t> place) {
     preemptions_.note_delay(thread, length);
     if (place) record_.struck.insert(*place);

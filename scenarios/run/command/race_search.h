@@ -17,12 +17,16 @@
 
 namespace keelson::programs {
 
+struct RaceTrial {
+  bool traces = false;
+};
+
 // These outlast the runs.
 struct RaceOrders {
   KnownPlaces known = {};  // The baseline fills it.
   bool uses_places = true;
   std::uint64_t seed = 0;
-  bool traces = false;
+  RaceTrial trial = {};
 };
 
 struct RaceRecord {

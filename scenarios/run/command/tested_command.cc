@@ -114,7 +114,7 @@ class CommandSearch final : public scenarios::Search {
 
   void prepare(std::uint64_t seed, const sim::ChoicesByStream* replayed) override {
     seed_ = orders_.threads.seed = seed;
-    orders_.threads.traces = false;
+    orders_.threads.trial = {};
     chances_.share_for(replayed == nullptr ? std::optional(seed) : std::nullopt);
     orders_.preempts_by_rate =
         replayed != nullptr && has_preemptions_by_rate(*replayed, test_.machine);
@@ -138,7 +138,7 @@ class CommandSearch final : public scenarios::Search {
     return diagnose_failure(seed, fingerprint, [&](const Experiment& experiment) {
       prepare(experiment.seed, experiment.choices ? &*experiment.choices : nullptr);
       orders_.syncs = experiment.syncs;
-      orders_.threads.traces = experiment.traces_races;
+      orders_.threads.trial = experiment.race_trial;
       longest_request_delay_ = experiment.longest_request_delay;
       sim::Choices choices = experiment.choices
                                  ? sim::Choices(*experiment.choices)

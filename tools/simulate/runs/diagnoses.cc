@@ -16,12 +16,32 @@ constexpr std::size_t kMaxDiagnosedOthers = 3;
 // A person who repeats one slow seed should not wait for the dozens of runs of a diagnosis.
 constexpr std::int64_t kQuickRunNs = 3'000'000'000;
 
+// A test may fail without any fault only because the baseline loses a race. Other seeds then pass,
+// unless the search has stopped after a few.
+bool may_lose_race(const scenarios::FailedTest& test, const Summary& summary) {
+  constexpr std::uint64_t kFewSeeds = 8;
+  return test.seeds < summary.seeds || (summary.seeds < kFewSeeds && !test.is_unfinished);
+}
+
+// A variable cannot be missing if each test passes in some run.
+void drop_hint_at_variables(Summary& summary) {
+  bool has_flaky_test = false;
+  for (const auto& [fingerprint, test] : summary.findings->failures) {
+    if (!test.fails_anyway) continue;
+    if (test.seeds == summary.seeds && test.diagnosis.text.empty()) return;
+    has_flaky_test = true;
+  }
+  std::erase_if(summary.findings->baseline.warnings, [&](const std::string& each) {
+    return has_flaky_test && each.find("--env NAME") != std::string::npos;
+  });
+}
+
 std::vector<Job> jobs_for_diagnoses(const Summary& summary, const RunTimes& times) {
   std::vector<Job> jobs;
   std::size_t tests = 0;
   std::size_t others = 0;
   for (const auto& [fingerprint, test] : summary.findings->failures) {
-    if (test.fails_anyway) continue;
+    if (test.fails_anyway && !may_lose_race(test, summary)) continue;
     if (test.name.empty() ? ++others > kMaxDiagnosedOthers : ++tests > kMaxDiagnosedTests) continue;
     jobs.push_back({.scenario = summary.scenario,
                     .seed = test.seed,
@@ -54,6 +74,7 @@ void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times
       }
     }
   }
+  drop_hint_at_variables(summary);
 }
 
 }  // namespace keelson::simulate
