@@ -45,6 +45,15 @@ bool is_kept_from_init(const siginfo_t& about, std::uint64_t blocked) {
   return about.si_signo != SIGCONT && (bit & blocked) == 0;
 }
 
+// A kill during a system call only makes that call fail, and the program would get the blame.
+void report_kill_from_outside(Process& process, const Tracee& thread) {
+  siginfo_t end = {};
+  if (!thread.has_ended()) waitid(P_PID, thread.id(), &end, WEXITED | WNOHANG | WNOWAIT | __WALL);
+  const bool is_unnoticed = end.si_code == CLD_KILLED && end.si_status == SIGKILL;
+  if (!is_unnoticed && thread.end_signal() != SIGKILL) return;
+  process.job.observer.on_limit(process.executable + " was killed from outside the simulation");
+}
+
 }  // namespace
 
 Process::Process(Kernel& its_kernel, Job& its_job, int its_id)
@@ -92,6 +101,7 @@ void Process::begin_anew(Thread& caller, std::unique_ptr<Tracee> tracee) {
     if (thread.get() != &caller && thread->fiber != nullptr) fibers_.kill(*thread->fiber);
     if (!thread->is_over) kernel.futexes().leave_mutexes(*thread);
   }
+  report_kill_from_outside(*this, caller.tracee());
   kill(std::exchange(real_id, tracee->id()), SIGKILL);
   // The real kernel reports the first thread when all others are gone.
   for (auto each = threads_.rbegin(); each != threads_.rend(); ++each) {
@@ -195,6 +205,7 @@ void Process::release() {
   halt();
   for (const auto& [thread_id, thread] : threads_) {
     if (!thread->is_over) kernel.futexes().leave_mutexes(*thread);
+    report_kill_from_outside(*this, thread->tracee());
   }
   kill_real_process();
   aio_contexts.clear();
