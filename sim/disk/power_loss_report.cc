@@ -57,7 +57,7 @@ void PowerLossReport::compare(const std::string& path, const DirectoryImage& dir
   CHECK(before_.contains(path));
   for (const std::string& name : before_.at(path).names) {
     if (directory.find(name) == nullptr) {
-      found.emplace_back(path + "/" + name, "lost its name");
+      found.emplace_back(path + "/" + name, "is gone");
     }
   }
   for (const auto& [name, entry] : directory.visible()) {

@@ -107,8 +107,10 @@ void SimDisk::power_loss() {
   count("disk.torn_write", losses.torn_writes);
   count("disk.lost_directory_entry", losses.lost_entries);
   for (std::uint64_t i = 0; i < losses.broken_syncs; ++i) faults.effective("disk.lost_sync");
-  std::string text = fmt::format("power loss: {} writes lost, {} torn, {} names lost",
-                                 losses.lost_changes, losses.torn_writes, losses.lost_entries);
+  std::string text =
+      fmt::format("power loss: {} write{} lost, {} torn, {} directory change{} undone",
+                  losses.lost_changes, losses.lost_changes == 1 ? "" : "s", losses.torn_writes,
+                  losses.lost_entries, losses.lost_entries == 1 ? "" : "s");
   // The files are named only for a listener, so they stay out of the digest.
   const std::uint64_t lost = losses.lost_changes + losses.torn_writes + losses.lost_entries;
   world_.trace().record(machine_.index(), Kind::disk_fault, lost, [&] {

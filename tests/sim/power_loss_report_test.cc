@@ -48,7 +48,7 @@ TEST_F(PowerLossReportTest, NamesEachPathThatDiffers) {
   leave_everything_unsynced();
   EXPECT_THAT(
       lose({.lose_all_per_million = 1'000'000, .lose_entry_per_million = 1'000'000}),
-      testing::ElementsAre("/new lost its name", "/data/changed lost writes",
+      testing::ElementsAre("/new is gone", "/data/changed lost writes",
                            "/data/longer lost writes: it has 3 bytes instead of 6",
                            "/removed is back", "/replaced is the older file of that name again"));
 }

@@ -34,24 +34,32 @@ class FileHistory {
 
  private:
   // A call reads like "gzip's write()".
-  struct File {
+  struct Data {
     std::string written_by;
     std::string written_as;
-    std::string named_by;
     bool is_new = false;
     bool is_overwritten = false;
     bool is_synced = true;
-    std::optional<sim::FileBytes> content;  // Just before the power loss.
+    bool is_emptied = false;  // Its old content is gone, and it has no new one yet.
+  };
+  struct File {
+    std::string named_by;
+    Data data;  // As the next two, it is from just before the power loss.
+    std::optional<sim::FileBytes> content;
     const void* identity = nullptr;         // Only compared: the power loss may free it.
   };
 
+  void after_write(const packaged::FileCall& call);
+  void move_below(const std::string& from, const std::string& to, const std::string& caller);
   const sim::FileBytes* content_of(const std::string& path) const;
+  Data& data_of(const std::string& path);
   std::string shown(const std::string& path) const;
   std::string describe_loss(const std::string& path, const File& file) const;
 
   const sim::SimDisk& disk_;
   const std::string prefix_;
   std::map<std::string, File> files_;  // By absolute path.
+  std::map<std::uintptr_t, Data> data_;  // By identity, which links and renames keep.
   std::string last_path_;
   std::string last_change_;
 };

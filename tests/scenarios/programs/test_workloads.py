@@ -37,7 +37,7 @@ def test_a_planted_bug_is_found_through_the_history_and_shrunk(sim):
     text = sim("show", "small.repro", "--format", "text", expect=None).stdout
     lost = re.search(r"lost element: (\d+) was acknowledged", text)[1]
     beginning = "\n".join(text.splitlines()[:10])
-    assert "1 fault:" in beginning and "crash" in beginning and f"/srv/numbers/{lost} lost its name" in beginning
+    assert "1 fault:" in beginning and "crash" in beginning and f"/srv/numbers/{lost} is gone" in beginning
 
 
 @pytest.mark.parametrize("script", [
