@@ -63,18 +63,21 @@ const std::vector<TestFormat> kTestFormats = {
     {"FAILED {%::*}", full_name, kInSection},
     {"ERROR {%::%[*]} - *", full_name, kInSection}, {"ERROR {%::%} - *", full_name, kInSection},
     {"ERROR {%::*}", full_name, kInSection},
+    {"{%::*} RERUN*", was_retried}, {"*RERUN {%::*}", was_retried},
     {"=% *{@} passed* in @.@s*", counts}, {"=% {@} failed* in @.@s*", counts},
     {"{@} passed* in @.@s*", counts}, {"{@} failed* in @.@s*", counts},
     {"@ failed, {@} passed* in @.@s*", counts},
+    {"*@ passed*, {@} rerun* in @.@s*", counts_retries},
     {"=% * in @.@s*=", none_ran}, {"no tests ran in *", none_ran}, {"@ skipped* in @.@s", none_ran},
     {"=% * =%", closes_section}}},
   {"unittest", {
     {"======================================================================", opens_section},
     {"FAIL: {% (%)}*", fails_below, kInSection}, {"ERROR: {% (%)}*", fails_below, kInSection},
-    {"Ran {@} test* in @.@s", counts}}},
+    {"Ran {@} test* in @.@s", counts},
+    {"OK (skipped={@}*)", counts_skipped}, {"FAILED (*skipped={@}*)", counts_skipped}}},
   {"Go", {
     {"=== RUN~{%}", begins}, {"=== CONT~{%}", begins}, {"=== NAME~{%}", details},
-    {"=== PAUSE~{%}", stops}, {"--- SKIP: {%} (*", stops}, {"--- PASS: {%} (*", stops},
+    {"=== PAUSE~{%}", stops}, {"--- SKIP: {%} (*", is_skipped}, {"--- PASS: {%} (*", passes},
     {"--- FAIL: {%} (*", fails_below},
     // After a deadlock or a timeout, only the stacks name the test.
     {"panic: *", panics}, {"fatal error: *", panics},
@@ -84,33 +87,38 @@ const std::vector<TestFormat> kTestFormats = {
     {"testing: warning: no tests to run", opens_section},
     {"PASS", none_ran, kInSection}, {"ok~%~@.@s*", closes_section, kInSection},
     {"ok~%~(cached)*", cached}, {"ok~%~@.@s*", some_passed},
-    {"FAIL", closes_section}, {"FAIL~%~@.@s", closes_section}}},
+    {"FAIL", closes_section}, {"FAIL~{%}~@.@s", closes_file}}, "."},
   {"cargo", {
     {"test result: % {@} passed; *", counts}, {"test result: % @ passed; {@} failed; *", counts},
     {"test {*} - should panic ... FAILED", has_failed}, {"test {*} ... FAILED", has_failed},
-    {"test {*} ... ok", stops}, {"test {*} has been running for over *", begins},
+    {"test {*} ... ok", passes}, {"test {*} has been running for over *", begins},
     {"---- {*} stdout ----", fails_below, kInSection},
-    {"failures:", opens_section}, {"successes:", closes_section}}},
+    {"failures:", opens_section}, {"successes:", closes_section},
+    {"Running *deps/{%}-%", opens_file}, {"Doc-tests {%}", opens_file}}, "::"},
+  {"nextest", {{"FLAKY @/@ [*] % {%}", was_retried}}},
   {"GoogleTest", {
-    {"[ RUN      ] {%}", begins}, {"*[       OK ] {%} (@ ms)", stops}, {"[       OK ] {%}", stops},
-    {"[  SKIPPED ] {%} (@ ms)", stops},
+    {"[ RUN      ] {%}", begins}, {"*[       OK ] {%} (@ ms)", passes},
+    {"[       OK ] {%}", passes}, {"[  SKIPPED ] {%} (@ ms)", is_skipped},
     {"[  FAILED  ] {%.%}, where *", has_failed}, {"[  FAILED  ] {%.%} (@ ms)", has_failed},
     {"[  FAILED  ] {%.%}", has_failed}, {"[==========] {@} test* ran.*", counts}}},
   {"ctest", {
     {"Start~@: {*}", begins},
-    {"@/@ Test~#@: {*} .%~Passed*", stops}, {"@/@ Test~#@: {*} .%Skipped*", stops},
+    {"@/@ Test~#@: {*} .%~Passed*", passes}, {"@/@ Test~#@: {*} .%Skipped*", is_skipped},
+    {"Test~#@: {*} .%~Passed*", passes}, {"Test~#@: {*} .% *", fails_below},  // With --repeat.
     {"@/@ Test~#@: {*} .%Not Run (Disabled)*", stops}, {"@/@ Test~#@: {*} .% *", fails_below},
     {"@% tests passed, @ tests failed out of {@}", counts}, {"No tests were found!!!", none_ran}}},
   {"Automake", {
     {"PASS: %", one_passed}, {"FAIL: {%}", has_failed}, {"XPASS: {%}", has_failed},
     {"# TOTAL: 0", none_ran}}},
   {"Jest", {
-    {"FAIL %*", opens_section}, {"PASS %*", closes_section}, {"● Console", separates},
+    {"FAIL {*} (@* s*)", opens_file}, {"FAIL {*}", opens_file},
+    {"PASS %*", closes_section}, {"● Console", separates},
     {"● {*}", fails_below, kInSection}, {"Test Suites: *", closes_section},
     {"Tests:~*{@} passed, @ total", counts}, {"Tests:~{@} failed, *", counts},
-    {"Tests:~* total", none_ran}, {"No tests found*", none_ran}}},
+    {"Tests:~* total", none_ran}, {"No tests found*", none_ran}}, " › "},
   {"Vitest", {
     {"⎯% Failed % @ ⎯%", opens_section}, {"FAIL~{*}", fails_below, kInSection}, {"⎯*", separates},
+    {"✓ {*} @ms (retry x@)*", was_retried}, {"✓ {*} (retry x@)*", was_retried},
     {"Tests~*{@} passed*(@)", counts}, {"Tests~{@} failed*(@)", counts},
     {"Tests~@ skipped (@)", none_ran}, {"No test files found*", none_ran}}},
   {"Mocha", {
@@ -118,29 +126,36 @@ const std::vector<TestFormat> kTestFormats = {
     {"@) {*}", heading, kInSection}}},
   {"node --test", {
     {"✖ failing tests:", opens_section}, {"✖ {*} (%ms)", fails_below, kInSection},
-    {"test at %", separates}, {"ℹ pass {@}", counts}, {"ℹ fail {@}", counts}}},
+    {"▶ {*} (%ms)", separates}, {"▶ {*}", opens_group}, {"✖ {*} (%ms)", fails_later},
+    {"test at {*}:@:@", opens_file, kInSection}, {"ℹ pass {@}", counts}, {"ℹ fail {@}", counts}}},
   {"RSpec", {
     {"Failures:", opens_section}, {"@) {*}", fails_below, kInSection},
-    {"Finished in *", closes_section}, {"{@} example%~@ failure*", counts}}},
+    {"Finished in *", closes_section}, {"{@} example%~@ failure*", counts},
+    {"@ example%~@ failure*, {@} pending*", counts_skipped}}},
   {"minitest", {
     {"@) Failure:", opens_section}, {"@) Error:", opens_section}, {"@) Skipped:", closes_section},
     {"Failure:", opens_section}, {"Error:", opens_section},
     {"{*#test_*} [*]:", fails_below, kInSection}, {"{*#test_*}:", fails_below, kInSection},
-    {"{@} runs, @ assertions, *", counts}}},
+    {"{@} runs, @ assertions, *", counts}, {"@ runs, *, {@} skips", counts_skipped}}},
   {"TAP", {
     {"not ok *# TODO*", separates}, {"not ok *# todo*", separates},
     {"ok *# SKIP*", none_ran}, {"ok *# skip*", none_ran}, {"1..0*", none_ran},
     {"not ok @ - {*} # time=*", fails_below}, {"not ok @ - {*}", fails_below},
     {"not ok @ {*}", fails_below}, {"not ok - {*}", fails_below}, {"not ok {*}", fails_below},
-    {"ok @", one_passed}, {"ok @ *", one_passed}, {"ok - *", one_passed},
+    {"ok @", one_passed}, {"ok @ - {*}", one_passed}, {"ok @ {*}", one_passed},
+    {"ok - {*}", one_passed}, {"# pass~{@}", counts}, {"# fail~{@}", counts},
+    {"# cancelled {@}", counts}, {"# Subtest: {*}", opens_group},
+    {"location: '{*}:@:@'", file_of_last},
     {"failureType: 'subtestsFailed'", was_a_suite}, {"# Subtest*", separates},
     {"1..@", separates}}},
   {"prove", {
     {"#~Failed test '{*}'", fails_below}, {"# Looks like *", separates},
+    {"#~at {*} line @.", file_of_last},
     {"Files=@, Tests={@}, *", counts}}},
   {"build tools", {
     {"> Task *:test UP-TO-DATE", cached}, {"> Task *:test FROM-CACHE", cached},
-    {"//%~(cached) PASSED*", cached}, {"%:test: cache hit*", cached}}},
+    {"//%~(cached) PASSED*", cached}, {"%:test: cache hit*", cached},
+    {"{//%}~FLAKY, failed in *", was_retried}}},
 };
 // clang-format on
 

@@ -10,16 +10,27 @@ namespace keelson::programs {
 
 enum class LineMeaning : std::uint8_t {
   // These lines name a test.
-  begins,       // Its output follows.
-  stops,        // It has passed, is skipped, or waits for its turn.
+  begins,  // Its output follows.
+  stops,   // It is disabled, or waits for its turn.
+  passes,
+  is_skipped,   // The framework counts it all the same.
+  was_retried,  // It has failed, and was then run again.
   has_failed,   // Its output came before, or comes elsewhere.
   fails_below,  // Its output follows.
   heading,      // The same, but the name goes on until a line ends with a colon.
   details,      // Its output follows, whether or not it has failed.
   full_name,    // It has failed, and was perhaps reported by the end of this name.
-  // These do not.
+  one_passed,   // It has passed, and perhaps no other line counts it.
+  fails_later,  // It has failed, and a later section repeats its name without its groups.
+  // These name a part of the names of tests.
+  opens_group,   // The lines that are indented further belong to it.
+  opens_file,    // It is a file or a package, and its tests follow. It also opens a section.
+  closes_file,   // Its tests came before. It also closes a section.
+  file_of_last,  // The last failed test is in it.
+  // These name nothing.
+  counts_skipped,  // So many of the counted tests have not run.
+  counts_retries,
   counts,       // So many more tests have run.
-  one_passed,   // One more test has run.
   some_passed,  // The number of tests is not known.
   none_ran,     // This part of the suite has no test that ran, unless another line counts some.
   cached,       // An earlier result is repeated.
@@ -43,6 +54,7 @@ struct LineRule {
 struct TestFormat {
   std::string_view name;
   std::vector<LineRule> rules;
+  std::string_view separator = " > ";  // It joins the parts of a name.
 };
 
 const std::vector<TestFormat>& test_formats();

@@ -11,6 +11,7 @@
 #include <map>
 #include <pugixml.hpp>
 #include <sstream>
+#include <utility>
 
 #include "core/base/text.h"
 #include "scenarios/run/command/test_formats.h"
@@ -57,21 +58,58 @@ std::string letters_of(std::string name) {
   return name;
 }
 
+// Node gives every test the class "test".
+std::string group_of_junit_case(pugi::xml_node test) {
+  std::string group = test.attribute("classname").value();
+  if (!group.empty() && group != "test") return group;
+  std::string suites;
+  for (auto suite = test.parent(); suite.name() == std::string("testsuite");
+       suite = suite.parent()) {
+    suites =
+        fmt::format("{}{}{}", suite.attribute("name").value(), suites.empty() ? "" : ".", suites);
+  }
+  return suites.empty() ? group : suites;
+}
+
 void read_junit_case(pugi::xml_node test, TestResults& results) {
-  if (!test.child("skipped").empty()) return;
+  const std::string_view status = test.attribute("status").value();
+  const bool is_disabled = status == "notrun" || status == "disabled" || status == "skipped";
+  if (is_disabled || !test.child("skipped").empty()) return;
   ++results.count;
-  const pugi::xml_node failure = test.child(test.child("failure").empty() ? "error" : "failure");
-  if (failure.empty() || results.failed.size() >= kMaxFailedTests) return;
-  const std::string group = test.attribute("classname").value();
   const std::string own = test.attribute("name").value();
-  std::string name = scenarios::printable_text(own.starts_with(group) ? own : group + "." + own);
-  std::ranges::replace(name, '\n', ' ');
+  const auto name_in = [&](const std::string& group) {
+    std::string name = scenarios::printable_text(own.starts_with(group) ? own : group + "." + own);
+    std::ranges::replace(name, '\n', ' ');
+    return name;
+  };
+  const std::string name = name_in(group_of_junit_case(test));
+  // Gradle and gotestsum list a test once for each try.
+  const auto earlier = std::ranges::find(results.failed, name, &TestResults::Test::name);
+  if (earlier != results.failed.end()) {
+    earlier->was_retried = true;
+    return;
+  }
+  pugi::xml_node failure;
+  for (const char* const tag :
+       {"failure", "error", "flakyFailure", "flakyError", "rerunFailure", "rerunError"}) {
+    if (failure.empty()) failure = test.child(tag);
+  }
+  if (failure.empty() || results.failed.size() >= kMaxFailedTests) return;
   std::istringstream lines(fmt::format("{}\n{}\n{}\n{}", failure.attribute("message").value(),
                                        failure.text().get(), test.child_value("system-out"),
                                        test.child_value("system-err")));
   OutputExcerpt output;
   for (std::string line; std::getline(lines, line);) output.add(line.substr(0, kMaxTestLineBytes));
-  results.failed.push_back({name, output.text()});
+  results.failed.push_back(
+      {.name = name,
+       .output = output.text(),
+       .short_name = name_in(test.attribute("classname").value()),
+       .was_retried = test.child("failure").empty() && test.child("error").empty()});
+}
+
+bool is_count(LineMeaning meaning) {
+  using enum LineMeaning;
+  return meaning == counts || meaning == counts_skipped || meaning == counts_retries;
 }
 
 // A test may be printed and also be in a file, or be read by two formats.
@@ -80,9 +118,14 @@ void add_new_tests(const std::vector<TestResults::Test>& more,
   std::vector<std::string> known(all.size());
   std::ranges::transform(all, known.begin(), letters_of, &TestResults::Test::name);
   for (const TestResults::Test& test : more) {
-    const std::string end = letters_of(test.name.substr(test.name.rfind('.') + 1));
-    const auto is_same = [&](const std::string& name) { return name.ends_with(end); };
-    if (std::ranges::none_of(known, is_same)) all.push_back(test);
+    const std::string end = letters_of(test.short_name.substr(test.short_name.rfind('.') + 1));
+    const auto same =
+        std::ranges::find_if(known, [&](const auto& name) { return name.ends_with(end); });
+    if (same == known.end()) {
+      all.push_back(test);
+    } else {
+      all[same - known.begin()].was_retried |= test.was_retried;
+    }
   }
 }
 
@@ -91,14 +134,17 @@ void add_new_tests(const std::vector<TestResults::Test>& more,
 // Reads the lines as those of one format.
 class TestOutput::Reader {
  public:
-  explicit Reader(const TestFormat& format) : format_(&format) {}
+  Reader(const TestFormat& format, const std::string& folder)
+      : format_(&format), prefix_(folder + "/") {}
 
   // `text` is the line without its margins.
-  void read(std::string_view line, std::string_view text) {
+  void read(std::string_view line, std::string_view text, bool is_waiting) {
+    is_waiting_ = is_waiting;
+    indent_ = line.find_first_not_of(" \t");
     if (!heading_.empty()) return extend_heading(text);
     bool has_matched = false;
     for (const LineRule& rule : format_->rules) {
-      if (has_matched && rule.meaning != LineMeaning::counts) continue;
+      if (has_matched && !is_count(rule.meaning)) continue;
       if (rule.needs_section && !is_in_section_) continue;
       const std::optional<std::string_view> marked = match_line(rule.pattern, text);
       if (!marked) continue;
@@ -112,84 +158,122 @@ class TestOutput::Reader {
 
   TestResults results() const {
     TestResults found = results_;
-    if (passed_ > 0) found.count = passed_ + failed_.size();
+    if (passed_ > 0 && !has_counts_) found.count = passed_ + failed_.size();
+    found.count -= std::min(found.count, skipped_);
+    found.is_count_known |= has_uncounted_tests_ && has_only_skipped();
     for (const Failed& each : failed_) {
       // Go also reports the test around a subtest.
       const std::string below = each.name + "/";
       const auto is_part = [&](const Failed& other) { return other.name.starts_with(below); };
-      if (std::ranges::none_of(failed_, is_part))
-        found.failed.push_back({each.name, each.output.text()});
+      if (std::ranges::any_of(failed_, is_part)) continue;
+      found.failed.push_back({each.name, each.output.text(), each.short_name, format_->name,
+                              each.was_retried, each.was_waiting});
     }
-    for (const auto& [name, output] : running_) found.unfinished.push_back({name, output.text()});
+    for (const auto& [name, output] : running_) {
+      found.unfinished.push_back({joined(file_, name), output.text(), name, format_->name});
+    }
     return found;
   }
-  bool has_uncounted_tests() const { return has_uncounted_tests_; }
+  bool has_uncounted_tests() const { return has_uncounted_tests_ && !has_only_skipped(); }
 
  private:
   struct Failed {
     std::string name;
+    std::string short_name;
     OutputExcerpt output = {};
+    bool was_waiting = false;
     bool has_full_name = false;
+    bool was_retried = false;
   };
+
+  bool has_only_skipped() const { return skipped_ > 0 && !has_passes_ && failed_.empty(); }
 
   void apply(LineMeaning meaning, const std::string& marked, std::string_view line,
              bool is_second) {
-    const bool was_in_test = current_ != nullptr;
-    current_ = nullptr;
-    switch (meaning) {
-      case LineMeaning::begins:
-        if (find_failed(marked) == nullptr) current_ = &running_[marked];
-        break;
-      case LineMeaning::stops:
-        running_.erase(marked);
-        break;
-      case LineMeaning::has_failed:
-        (void)fail(marked);
-        break;
-      case LineMeaning::fails_below:
-        current_ = fail(marked);
-        break;
-      case LineMeaning::heading:
-        return extend_heading(marked);
-      case LineMeaning::details:
-        if (running_.contains(marked)) current_ = &running_[marked];
-        break;
-      case LineMeaning::full_name:
-        return give_full_name(marked, line);
-      case LineMeaning::counts:
-        if (!is_second) is_in_section_ = false;
-        return add_count(marked);
-      case LineMeaning::one_passed:
-        ++passed_;
-        break;
-      case LineMeaning::some_passed:
-        has_uncounted_tests_ = true;
-        break;
-      case LineMeaning::cached:
-        results_.cached_line = line;
-        [[fallthrough]];
-      case LineMeaning::none_ran:
-        results_.is_count_known = true;
-        break;
-      case LineMeaning::was_a_suite:
-        if (was_in_test && failed_.size() > 1) failed_.pop_back();
-        break;
-      case LineMeaning::opens_section:
-      case LineMeaning::closes_section:
-        is_in_section_ = meaning == LineMeaning::opens_section;
-        break;
-      case LineMeaning::separates:
-      case LineMeaning::panics:
-      case LineMeaning::is_output:
-        break;
+    using enum LineMeaning;
+    if (meaning == file_of_last) {
+      if (current_ == nullptr) return;
+      current_->add(line);
+      return put_in_file(failed_.back(), marked);
+    }
+    const bool was_in_test = std::exchange(current_, nullptr) != nullptr;
+    if (meaning == was_a_suite && was_in_test && failed_.size() > 1) failed_.pop_back();
+    if (meaning == counts && !is_second) is_in_section_ = false;
+    groups_.erase(groups_.lower_bound(indent_), groups_.end());
+    apply_to_test(meaning, marked, line);
+    apply_to_structure(meaning, marked);
+    apply_to_counts(meaning, marked, line);
+  }
+
+  void apply_to_test(LineMeaning meaning, const std::string& name, std::string_view line) {
+    using enum LineMeaning;
+    if (meaning == begins && find_failed(whole_name(name)) == nullptr) current_ = &running_[name];
+    if (meaning == details && running_.contains(name)) current_ = &running_[name];
+    if (meaning == stops || meaning == passes || meaning == is_skipped) running_.erase(name);
+    if (meaning == has_failed || meaning == was_retried) (void)fail(name);
+    if (meaning == fails_below) current_ = fail(name);
+    if (meaning == fails_later) names_with_groups_.emplace(name, whole_name(name));
+    if (meaning == heading) extend_heading(name);
+    if (meaning == full_name) give_full_name(name, line);
+    if (meaning == passes || meaning == one_passed || meaning == was_retried) {
+      for (Failed& each : failed_) each.was_retried |= each.short_name == name;
     }
   }
 
-  void add_count(std::string_view digits) {
-    std::uint32_t count = 0;
-    std::from_chars(digits.data(), digits.data() + digits.size(), count);
-    results_.count += count;
-    results_.is_count_known = true;
+  void apply_to_structure(LineMeaning meaning, const std::string& name) {
+    using enum LineMeaning;
+    if (meaning == opens_section || meaning == opens_file) is_in_section_ = true;
+    if (meaning == closes_section || meaning == closes_file) is_in_section_ = false;
+    if (meaning == opens_group) groups_[indent_] = relative(name);
+    if (meaning == opens_file) file_ = relative(name);
+    if (meaning != closes_file) return;
+    for (Failed& each : failed_) put_in_file(each, name);
+    for (const auto& [test, output] : std::exchange(running_, {})) {
+      results_.unfinished.push_back({joined(name, test), output.text(), test, format_->name});
+    }
+  }
+
+  void apply_to_counts(LineMeaning meaning, const std::string& digits, std::string_view line) {
+    using enum LineMeaning;
+    std::uint32_t number = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), number);
+    if (meaning == counts) results_.count += number;
+    if (meaning == counts_skipped) skipped_ += number;
+    if (meaning == is_skipped) ++skipped_;
+    if (meaning == one_passed) ++passed_;
+    if (meaning == cached) results_.cached_line = line;
+    if (meaning == counts_retries && failed_.empty()) {
+      apply_to_test(was_retried, "(unnamed; run pytest with -v)", line);
+    }
+    has_counts_ |= meaning == counts;
+    has_passes_ |= meaning == passes;
+    has_uncounted_tests_ |= meaning == some_passed;
+    results_.is_count_known |= meaning == counts || meaning == cached || meaning == none_ran;
+  }
+
+  // A name must be the same in every checkout.
+  std::string relative(std::string path) const {
+    for (const std::string& start : {std::string("file://"), prefix_, std::string("./")}) {
+      if (start != "/" && path.starts_with(start)) path.erase(0, start.size());
+    }
+    return path;
+  }
+
+  std::string joined(const std::string& outer, const std::string& inner) const {
+    const std::string start = outer + std::string(format_->separator);
+    return outer.empty() || outer == inner || inner.starts_with(start) ? inner : start + inner;
+  }
+
+  std::string whole_name(const std::string& short_name) const {
+    std::string name = relative(short_name);
+    for (auto group = groups_.rbegin(); group != groups_.rend(); ++group) {
+      name = fmt::format("{}{}{}", group->second, format_->separator, name);
+    }
+    return joined(file_, name);
+  }
+
+  void put_in_file(Failed& test, const std::string& file) const {
+    if (!std::exchange(test.has_full_name, true)) test.name = joined(relative(file), test.name);
   }
 
   Failed* find_failed(const std::string& name) {
@@ -198,11 +282,16 @@ class TestOutput::Reader {
   }
 
   // Returns the test's output, or null if there are too many failures.
-  OutputExcerpt* fail(const std::string& name) {
-    const auto begun = running_.extract(name);
+  OutputExcerpt* fail(const std::string& short_name) {
+    const auto begun = running_.extract(short_name);
+    std::string name = whole_name(short_name);
+    if (names_with_groups_.contains(short_name)) {
+      name = joined(
+          file_, names_with_groups_.extract(names_with_groups_.lower_bound(short_name)).mapped());
+    }
     if (Failed* const known = find_failed(name)) return &known->output;
-    if (name.empty() || failed_.size() >= kMaxFailedTests) return nullptr;
-    failed_.push_back({name, begun ? begun.mapped() : OutputExcerpt()});
+    if (short_name.empty() || failed_.size() >= kMaxFailedTests) return nullptr;
+    failed_.push_back({name, short_name, begun ? begun.mapped() : OutputExcerpt(), is_waiting_});
     return &failed_.back().output;
   }
 
@@ -214,12 +303,15 @@ class TestOutput::Reader {
   }
 
   void give_full_name(const std::string& name, std::string_view line) {
+    // pytest has named each retry of a test that failed in the end.
+    std::erase_if(failed_,
+                  [&](const Failed& each) { return each.name == name && each.was_retried; });
     const std::string letters = letters_of(name);
     const auto shorter = std::ranges::find_if(failed_, [&](const Failed& each) {
       return !each.has_full_name && letters.ends_with(letters_of(each.name));
     });
     if (shorter != failed_.end()) {
-      shorter->name = name;
+      shorter->name = shorter->short_name = name;
     } else if (OutputExcerpt* const output = fail(name)) {
       output->add(line);
     }
@@ -227,17 +319,28 @@ class TestOutput::Reader {
   }
 
   const TestFormat* format_;
-  TestResults results_;  // It lacks the tests.
+  std::string prefix_;   // The command's folder, with a slash.
+  TestResults results_;  // It lacks the failed and the running tests.
+  std::string file_;
+  std::map<std::size_t, std::string> groups_;                  // By their indent.
+  std::multimap<std::string, std::string> names_with_groups_;  // By short name.
+  std::size_t indent_ = 0;  // These two belong to the present line.
+  bool is_waiting_ = false;
   std::deque<Failed> failed_;
   std::map<std::string, OutputExcerpt> running_;
   OutputExcerpt* current_ = nullptr;  // It gets the lines that no rule matches.
   std::string heading_;               // The beginning of a name that has several lines.
   std::uint64_t passed_ = 0;
+  std::uint64_t skipped_ = 0;
+  bool has_counts_ = false;
+  bool has_passes_ = false;
   bool is_in_section_ = false;
   bool has_uncounted_tests_ = false;
 };
 
-TestOutput::TestOutput() : readers_(test_formats().begin(), test_formats().end()) {}
+TestOutput::TestOutput(const std::string& folder) {
+  for (const TestFormat& format : test_formats()) readers_.emplace_back(format, folder);
+}
 
 TestOutput::~TestOutput() = default;
 
@@ -259,7 +362,7 @@ void TestOutput::add(int descriptor, std::string_view bytes) {
 void TestOutput::end_line(std::string& line) {
   const std::string plain = scenarios::printable_text(line);
   const std::string_view text = without_margins(plain);
-  for (Reader& reader : readers_) reader.read(plain, text);
+  for (Reader& reader : readers_) reader.read(plain, text, is_waiting_);
   line.clear();
 }
 

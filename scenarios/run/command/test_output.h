@@ -15,6 +15,10 @@ struct TestResults {
   struct Test {
     std::string name;
     std::string output = {};  // Its first and its last lines.
+    std::string short_name = {};   // It lacks the file and the groups that other lines gave.
+    std::string_view format = {};  // As TestFormat::name.
+    bool was_retried = false;
+    bool was_waiting = false;  // See TestOutput::set_waiting().
   };
   std::vector<Test> failed = {};
   std::vector<Test> unfinished = {};
@@ -25,13 +29,16 @@ struct TestResults {
 
 class TestOutput {
  public:
-  TestOutput();
+  // The names of tests have paths that are relative to `folder`.
+  explicit TestOutput(const std::string& folder = "");
   ~TestOutput();
   TestOutput(const TestOutput&) = delete;
   TestOutput& operator=(const TestOutput&) = delete;
 
   // REQUIRES: the descriptor is 1 or 2.
   void add(int descriptor, std::string_view bytes);
+  // Says whether the following output comes while a delayed request still lacks its reply.
+  void set_waiting(bool is_waiting) { is_waiting_ = is_waiting; }
   // Takes a file that the command has written. It is ignored unless it is JUnit XML.
   void add_file(std::string_view content);
   TestResults finish();
@@ -44,6 +51,7 @@ class TestOutput {
   std::array<std::string, 2> partial_lines_;
   std::string printed_xml_;
   TestResults of_junit_;
+  bool is_waiting_ = false;
 };
 
 }  // namespace keelson::programs

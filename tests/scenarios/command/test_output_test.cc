@@ -80,7 +80,7 @@ wrong
 2/2 Test #2: other ........   Passed    0.00 sec
 50% tests passed, 1 tests failed out of 2
 )"},
-    {"cart › sums", 2, R"(
+    {"cart.test.js › cart › sums", 2, R"(
 FAIL ./cart.test.js
   ● Console
     other
@@ -96,8 +96,9 @@ Error: wrong
       Tests  1 failed | 1 passed | 1 skipped (3)
 )"},
     {"cart sums", 3, "  1) sums\n 2 passing (7ms)\n 1 failing\n\n 1) cart\n   sums:\n  wrong\n"},
-    {"sums", 2, "ℹ pass 1\nℹ fail 1\n✖ failing tests:\ntest at n.js:2:4\n✖ sums (1.4ms)\n wrong"},
-    {"Cart sums", 3, R"(
+    {"n.js > sums", 2,
+     "ℹ pass 1\nℹ fail 1\n✖ failing tests:\ntest at n.js:2:4\n✖ sums (1.4ms)\n wrong"},
+    {"Cart sums", 2, R"(
 Pending:
   1) Cart other
 Failures:
@@ -142,6 +143,46 @@ TEST(TestOutput, NamesTheTestThatDidNotFinish) {
   }
 }
 
+TEST(TestOutput, KeepsTestsWithOneNameApart) {
+  const std::array<const char*, 3> table[] = {
+      {"a.TestX", "b.TestX",
+       "--- FAIL: TestX (0s)\nFAIL\nFAIL\ta\t0.1s\n--- FAIL: TestX (0s)\nFAIL\tb\t0.1s"},
+      {"a::x", "b::x",
+       "Running tests/a.rs (target/debug/deps/a-1f)\ntest x ... FAILED\n"
+       "Running unittests src/lib.rs (target/debug/deps/b-2e)\ntest x ... FAILED"},
+      {"a.js › x", "b.js › x", "FAIL ./a.js (5.1 s)\n ● x\nFAIL b.js\n ● x"},
+      {"a > x", "b > x", "# Subtest: a\n  not ok 1 - x\n# Subtest: b\n  not ok 1 - x"},
+      {"a.js > x", "b.js > x",
+       "not ok 1 - x\n location: '/my/a.js:1:2'\nnot ok 2 - x\n location: 'file:///my/b.js:1:2'"},
+      {"f.js > a > x", "f.js > b > x",
+       "▶ a\n ✖ x (1ms)\n▶ b\n ✖ x (1ms)\n✖ failing tests:\n"
+       "test at f.js:1:1\n✖ x (1ms)\ntest at f.js:2:1\n✖ x (1ms)"},
+      {"a.t > x", "b.t > x",
+       "# Failed test 'x'\n# at a.t line 1.\n# Failed test 'x'\n# at b.t line 1."}};
+  for (const auto& [first, second, text] : table) {
+    TestOutput output("/my");
+    output.add(1, text);
+    const TestResults results = output.finish();
+    ASSERT_EQ(results.failed.size(), 2U) << text;
+    EXPECT_EQ(results.failed[0].name, first);
+    EXPECT_EQ(results.failed[1].name, second);
+  }
+}
+
+TEST(TestOutput, SeesATestThatPassedOnARetry) {
+  for (const char* const text :
+       {"<testsuite><testcase name='x'><flakyError/></testcase></testsuite>",
+        "<testsuite><testcase name='x'><failure/></testcase><testcase name='x'/></testsuite>",
+        "t.py::x RERUN [ 50%]\n=== 1 passed, 1 rerun in 0.1s ===", "1 passed, 1 rerun in 0.1s",
+        "1/1 Test #1: x ...***Failed 0.0 sec\n Start 1: x\n Test #1: x ...   Passed 0.0 sec",
+        "--- FAIL: TestX (0s)\nFAIL\ta\t0.1s\n--- PASS: TestX (0s)", "not ok 1 - x\nok 1 - x",
+        "FLAKY 2/3 [ 0.1s] shop x", "//a:x   FLAKY, failed in 1 out of 2 in 0.1s"}) {
+    const TestResults results = results_of(text);
+    ASSERT_EQ(results.failed.size(), 1U) << text;
+    EXPECT_TRUE(results.failed[0].was_retried) << text;
+  }
+}
+
 TEST(TestOutput, KnowsWhenNoTestRan) {
   const auto says_none = [](const char* text) {
     const TestResults results = results_of(text);
@@ -152,7 +193,10 @@ TEST(TestOutput, KnowsWhenNoTestRan) {
         "ok  \tcart\t0.1s [no tests to run]",
         "testing: warning: no tests to run\nPASS\nok  \tcart\t0.1s",
         "test result: ok. 0 passed; 0 failed; 2 ignored", "No tests were found!!!",
-        "  0 passing (1ms)", "0 examples, 0 failures", "1..0 # SKIP", "<testsuites/>"}) {
+        "  0 passing (1ms)", "0 examples, 0 failures", "1..0 # SKIP", "<testsuites/>",
+        "Ran 2 tests in 0.0s\nOK (skipped=2)", "2 examples, 0 failures, 2 pending",
+        "--- SKIP: TestA (0s)\nok  \ta\t0.1s", "[  SKIPPED ] A.B (0 ms)\n[==========] 1 test ran.",
+        "ok 1 - suite\n# pass 0", "<testsuite><testcase status='notrun'/></testsuite>"}) {
     EXPECT_TRUE(says_none(text)) << text;
   }
   for (const char* const text :
