@@ -95,6 +95,12 @@ void RequestLog::on_request(std::uint64_t number, const aws_faults::Call& call) 
   sim::Machine& client = known != nullptr ? *known : machine_;
   open_.emplace(number, Open{&client, trace_call(client, label, machine_.name())});
   hosts_.emplace(call.http.headers.get("Host"));
+  latest_request_ = number;
+  if (record_ != nullptr) record_->unanswered_since_ns.reset();
+  if (record_ != nullptr && !draws_of_refused_.empty()) {
+    const auto refused = draws_of_refused_.extract(hash_of_request(call));
+    if (refused) record_->draws.at(refused.mapped()).was_sent_again = true;
+  }
   if (context_.report.failed()) return;
   compare_clock(client);
   for (Struck& struck : last_struck_) {
@@ -132,6 +138,7 @@ void RequestLog::on_fault(std::uint64_t number, const aws_faults::Call& call,
   ++context_.report.evidence().faults[name];
   count(call, fmt::format(" met {}", aws_faults::name_of(fault)));
   open_.at(number).fault = fault;
+  if (record_ != nullptr) record_slowness(call, open_.at(number));
   if (context_.report.failed()) return;
   ++faults_;
   const std::string kind = call.operation + " " + name;
@@ -144,6 +151,14 @@ void RequestLog::on_fault(std::uint64_t number, const aws_faults::Call& call,
   if (last_struck_.size() > kRequestsExplained) last_struck_.pop_front();
 }
 
+void RequestLog::record_slowness(const aws_faults::Call& call, const Open& open) {
+  using enum aws_faults::Fault;
+  if (open.fault == refused) draws_of_refused_[hash_of_request(call)] = open.draw;
+  if (open.fault == slow || open.fault == stalled_body || open.fault == unconfirmed) {
+    record_->unanswered_since_ns = context_.world.now().ns;
+  }
+}
+
 void RequestLog::on_reply(std::uint64_t number, const aws_faults::Call& call,
                           const api::HttpResponse* reply) {
   const auto found = open_.extract(number);
@@ -153,6 +168,11 @@ void RequestLog::on_reply(std::uint64_t number, const aws_faults::Call& call,
   if (open.fault && record_ != nullptr) {
     record_->draws.at(open.draw).effect =
         on_one_line(call.operation) + " " + effect_of(*open.fault, reply);
+    // Without a reply, either the connection was reset at once, or the client has waited in vain.
+    const bool is_answered = reply != nullptr
+                                 ? open.fault != aws_faults::Fault::stalled_body
+                                 : record_->unanswered_since_ns == context_.world.now().ns;
+    if (is_answered && number == latest_request_) record_->unanswered_since_ns.reset();
   }
   if (reply == nullptr) {
     // If the machine is being stopped, the trace must not hear of the request any more.
@@ -197,8 +217,8 @@ std::vector<std::string> RequestLog::last_faults() const {
     if (struck.is_made_up_for && !lists_all) continue;
     std::string next;
     for (const auto& [number, label] : struck.next) next += (next.empty() ? "" : ", then ") + label;
-    lines.push_back(
-        fmt::format("AWS: {}. Next: {}", struck.text, next.empty() ? "no request" : next));
+    lines.push_back(fmt::format("AWS: {}. {}", struck.text,
+                                next.empty() ? "It sent nothing after that" : "Next: " + next));
   }
   if (const std::uint64_t rest = faults_ - lines.size(); rest > 0) {
     lines.push_back(fmt::format("AWS: {} not listed; `shrink` finds the cause",

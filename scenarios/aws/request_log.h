@@ -60,6 +60,7 @@ class RequestLog : public aws_faults::Journal {
 
   void count(const aws_faults::Call& call, const std::string& suffix);
   void compare_clock(sim::Machine& client);
+  void record_slowness(const aws_faults::Call& call, const Open& open);
   std::vector<std::string> last_faults() const;
 
   RunContext& context_;
@@ -67,6 +68,8 @@ class RequestLog : public aws_faults::Journal {
   std::set<std::string>& names_;
   RequestRecord* const record_;
   std::map<std::uint64_t, Open> open_;
+  std::uint64_t latest_request_ = 0;
+  std::map<std::uint64_t, std::size_t> draws_of_refused_;  // By the hash of the request.
   // Only the last of each kind is kept, so that common faults do not push a rare one out.
   std::deque<Struck> last_struck_;
   std::uint64_t faults_ = 0;

@@ -77,11 +77,20 @@ SimulatedAws::SimulatedAws(RunContext& context, SimulatedAwsOptions options,
 }
 
 SimulatedAws::~SimulatedAws() {
+  record_last_delay();
   end_process(machine_);
   machine_.set_on_ended({});
   const bool fails_anyway =
       options_.search != nullptr && options_.search->findings().seeds_failing_anyway > 0;
   if (context_.report.failed()) log_.explain_failure(/*may_need_faults=*/!fails_anyway);
+}
+
+// Each delay follows a draw, so the total grows by one delay between two of them.
+void SimulatedAws::record_last_delay() {
+  if (options_.search == nullptr || layer_ == nullptr) return;
+  const Duration before = std::exchange(time_delayed_, layer_->time_delayed());
+  std::int64_t& longest = options_.search->requests().longest_delay_ns;
+  longest = std::max(longest, (time_delayed_ - before).count());
 }
 
 void SimulatedAws::settle() {
@@ -93,6 +102,7 @@ void SimulatedAws::settle() {
 
 std::uint64_t SimulatedAws::rarely(const aws_faults::Opportunity& opportunity,
                                    std::uint32_t per_million, std::uint64_t bound) {
+  record_last_delay();
   Visits& visits = visits_[opportunity.site];
   const bool is_retry = !visits.first_tries.insert(opportunity.first_try).second;
   RequestRecord::Draw draw{.stream = "aws/" + opportunity.site,

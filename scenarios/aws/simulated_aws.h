@@ -68,6 +68,7 @@ class SimulatedAws : private aws_faults::Draws {
 
   std::uint32_t rate_of(const aws_faults::Opportunity& opportunity, bool is_retry,
                         std::uint32_t if_blind);
+  void record_last_delay();
   aws_faults::Rates draw_rates();
   Result<void> serve(Env& machine_env);
   Result<void> open_ports(aws_faults::FaultLayer& layer, Network& network) const;
@@ -75,6 +76,7 @@ class SimulatedAws : private aws_faults::Draws {
   RunContext& context_;
   SimulatedAwsOptions options_;
   sim::Machine& machine_;
+  Duration time_delayed_ = {};
   RequestLog log_;
   std::map<std::string, Visits> visits_;           // By site.
   const aws_faults::FaultLayer* layer_ = nullptr;  // Set once it serves.

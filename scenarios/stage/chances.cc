@@ -32,8 +32,9 @@ struct SharingRule {
 constexpr SharingRule kSharingRules[kChanceKinds] = {
     {"power_loss", "the power failed at {} points", "aslasaab", 1, 1, kOutcomesOfPowerLoss},
     {"request", "requests met {} possible faults", "bsab", 1, 24, 1, true},
-    {"thread", "preemption was tried in {} stretches of threads", "sasasaab", 24, 96, 1, true},
-    {"process", "preemption was tried in {} stretches of processes", "sasasaab", 24, 96, 1, true}};
+    {"thread", "threads were delayed near {} groups of system calls", "sasasaab", 24, 96, 1, true},
+    {"process", "processes were delayed near {} groups of system calls", "sasasaab", 24, 96, 1,
+     true}};
 
 constexpr std::uint64_t kTurnsToSweep = 16;  // As far as the rule's limits allow.
 constexpr std::size_t kMaxNamedSites = 4096;

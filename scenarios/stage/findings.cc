@@ -1,7 +1,8 @@
 // Tested by tests/tools/test_report_by_test.py.
 #include "scenarios/stage/findings.h"
 
-#include <utility>
+#include <algorithm>
+#include <tuple>
 
 namespace keelson::scenarios {
 
@@ -19,7 +20,15 @@ void Findings::add(const Findings& other) {
     // A shard on another host may have another baseline, whose numbers mean other chances.
     if (sum.chances == more.chances) sum.struck.insert(more.struck.begin(), more.struck.end());
   }
-  const auto rank = [](const FailedTest& test) { return std::pair(!test.is_first, test.seed); };
+  for (const auto& [name, more] : other.slow_tests) {
+    SlowTest& sum = slow_tests.try_emplace(name, SlowTest{0, more.delay_ns}).first->second;
+    sum = {sum.seeds + more.seeds, std::min(sum.delay_ns, more.delay_ns)};
+  }
+  // One shard may have found a race in a test, and another only an assumption about time.
+  const auto rank = [](const FailedTest& test) {
+    return std::tuple(test.diagnosis.text.empty(), test.is_timing_assumption, !test.is_first,
+                      test.seed);
+  };
   for (const auto& [fingerprint, test] : other.failures) {
     const auto [known, is_new] = failures.try_emplace(fingerprint, test);
     if (is_new) continue;

@@ -37,6 +37,9 @@ struct Diagnosis {
   std::int64_t delay_ns = 0;  // If not 0, a delay this long is all that the failure needs.
   // The failure may need these faults of AWS. Further runs shorten this list.
   std::vector<std::string> suspects = {};
+  // If one fault of AWS is enough, this is its name, such as "aws_old_read".
+  std::string fault = {};
+  bool is_cut_short = false;  // The budget ran out, or the diagnosis was never begun.
 };
 
 struct FailedTest {
@@ -52,6 +55,12 @@ struct FailedTest {
   bool is_timing_assumption = false;
 };
 
+// A test that only ran into its time limit, because the simulator made its requests slow.
+struct SlowTest {
+  std::uint64_t seeds = 1;
+  std::int64_t delay_ns = 0;  // The longest delay of a run; of several runs, the least of those.
+};
+
 struct Findings {
   Baseline baseline = {};
   std::map<std::string, Coverage> coverage = {};    // By kind.
@@ -59,6 +68,7 @@ struct Findings {
   std::uint64_t seeds_failing_anyway = 0;           // They failed only as the baseline does.
   // Earlier releases read no tests, and stored this fingerprint for the run.
   std::string fingerprint_of_command = {};
+  std::map<std::string, SlowTest> slow_tests = {};  // By name.
 
   // The result does not depend on the order.
   void add(const Findings& other);

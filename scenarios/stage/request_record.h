@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,7 @@ struct RequestRecord {
     std::uint64_t label = 0;
     std::uint64_t shape = 0;
     std::string effect = {};  // "PutItem succeeds but answers 500". Empty: it had none.
+    bool was_sent_again = false;  // The request was refused, and the client has repeated it.
   };
 
   std::vector<Draw> draws = {};  // In the order of time.
@@ -30,6 +32,9 @@ struct RequestRecord {
   std::vector<std::string> suspects = {};
   static constexpr const char* kLineStart = "\n    ";
   bool needs_another_baseline = false;
+  std::int64_t longest_delay_ns = 0;
+  // It is set while the latest request is one that was delayed, and has had no whole reply.
+  std::optional<std::int64_t> unanswered_since_ns = {};
 };
 
 }  // namespace keelson::scenarios

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -30,9 +31,17 @@ class Search {
   virtual void prepare(std::uint64_t seed, const sim::ChoicesByStream* replayed) = 0;
   // Returns those of the last run.
   virtual Findings findings() const = 0;
-  // Varies the seed's run, to learn what one of its failures needs.
-  virtual Diagnosis diagnose(std::uint64_t seed, const std::string& fingerprint,
-                             const Run& run) = 0;
+  // Call it after each run, which has recorded its `choices`. It withdraws the failures of tests
+  // that were only too slow, which may take a further run.
+  virtual void excuse_slowness(const sim::Choices& choices, RunResult& result, const Run& run) = 0;
+  // Varies the seed's run until `is_over`, to learn what one of its failures needs. The result may
+  // also explain other failures that have the same cause.
+  using Diagnoses = std::map<std::string, Diagnosis>;  // By fingerprint.
+  virtual Diagnoses diagnose(std::uint64_t seed, const std::string& fingerprint, const Run& run,
+                             const std::function<bool()>& is_over) = 0;
+  // Returns the files of the command's folder that the baseline has come across, by relative path,
+  // each with its absolute one.
+  virtual std::map<std::string, std::string> files_of_baseline() const = 0;
 
   // --- for a run ---
 

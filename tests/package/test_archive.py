@@ -123,7 +123,7 @@ def test_the_github_action_finds_a_failure_in_a_users_repository(release, tmp_pa
     (tmp_path / "mine" / used["scenario"]).write_text(FAILING_SCENARIO)
     install, gate = action["runs"]["steps"][:2]
     runner = {"PATH": "/usr/bin:/bin", "RUNNER_TEMP": str(tmp_path), "GITHUB_PATH": f"{tmp_path}/path",
-              "GITHUB_SHA": "c0ffee", "DOWNLOAD": release.as_uri(), "TIME": "1s"}
+              "GITHUB_SHA": "c0ffee", "DOWNLOAD": release.as_uri(), "TIME": "6s"}
     run("bash", "-eo", "pipefail", "-c", install["run"], env=runner)
     runner["PATH"] += ":" + (tmp_path / "path").read_text().strip()
     for given in ({"SCENARIO": used["scenario"]}, {"COMMAND": "true", "CHECK": "echo planted; false"}):

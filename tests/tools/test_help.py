@@ -64,7 +64,12 @@ def test_a_usage_error_names_the_mistake(programs, command, message):
     assert message in run(programs / name, *arguments, expect=2).stderr
 
 
+@pytest.mark.parametrize("name", ["run", "replay", "shrink", "cause", "events", "show", "logs", "files", "gate"])
+def test_a_subcommand_that_takes_a_command_lists_its_flags(programs, name):
+    assert "--check LINE" in run(programs / "keelson-sim", name, "--help").stdout
+
+
 def test_the_simulator_groups_its_subcommands_by_task(programs):
     text = run(programs / "keelson-sim", "--help").stdout
-    assert [name for (name,), _ in entries(text, "Subcommands for CI")] == ["gate", "merge"]
+    assert [name for (name,), _ in entries(text, "Subcommands for CI")] == ["gate", "merge", "accept"]
     assert "Subcommands:" not in text and "worker" not in text

@@ -88,7 +88,7 @@ def test_a_file_without_sections_is_searched_by_steps(project):
         file.seek(0x28)
         file.write(struct.pack("<Q", 1 << 40))
     report = project.search("./bugs two_locks fixed", seeds=2, expect=0)
-    assert "Preemption was tried" in report
+    assert "were delayed near" in report
     assert "cannot be read, so races there are found only near system calls" in report
 
 

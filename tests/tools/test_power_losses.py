@@ -24,8 +24,8 @@ def search(sim, check, script, *flags, seeds=24, expect=1):
 
 def test_the_verdict_says_how_much_was_covered(sim):
     script = "echo 1 >$(mktemp -p .); echo 2 >b"
-    assert re.search(r"failed at 2 of 6 points.*; about \d+ more seeds", search(sim, "true", script, seeds=2, expect=0))
-    assert "at 6 of 6 points, with 24 of their 24 outcomes." in search(sim, "true", script, seeds=32, expect=0)
+    assert re.search(r"failed at 2 of 7 points.*; about \d+ more seeds", search(sim, "true", script, seeds=2, expect=0))
+    assert "at 7 of 7 points, in 28 of 28 combinations" in search(sim, "true", script, seeds=40, expect=0)
 
 
 def test_a_short_window_after_much_work_is_found(sim):
@@ -55,6 +55,21 @@ def test_a_printed_line_reaches_the_check_at_once(sim, script):
     if not shutil.which(script.split()[0]):
         pytest.skip("the interpreter is not installed")
     assert "the power failed" in search(sim, IS_SAVED, script)
+
+
+@pytest.mark.parametrize("rest, moment", [("", "6 s after the command had exited"),
+                                          ("; sleep 60; sync old", "6 s after the last change")])
+def test_the_power_also_fails_when_the_disk_has_moved_on_by_itself(sim, rest, moment):
+    assert moment in search(sim, r"! grep -qaP '\x00' old", "echo 2 >>old" + rest, seeds=60)
+
+
+@pytest.mark.parametrize("script, file, cause", [
+    ("mkdir -p a/b; echo 1 >a/b/f; mv a c", "c/b/f", r"has 0 bytes instead of 2: \w+'s write\(\) wrote it as a/b/f"),
+    (": >f; ln f g; echo 1 >>f; rm f; mv g h", "h", r"has 0 bytes instead of 2: \w+'s write\(\) wrote it as f"),
+    ("echo 2 >old", "old", r"is empty: \w+'s openat\(\) truncated it")])
+def test_a_loss_is_traced_to_its_call(sim, script, file, cause):
+    text = search(sim, f"[ ! -e {file} ] || [ -s {file} ]", script, seeds=60)
+    assert re.search(f"{file} {cause}", text) and text.count("\n") <= 24, text
 
 
 def test_a_check_that_fails_anyway_blames_no_power_loss(sim):

@@ -64,7 +64,8 @@ def failed_tests(text):
 
 
 def test_failures_are_sorted_by_what_they_need(sim):
-    text = run(sim, "--timeout", "5s", "--", "./suite", "broken", "hasty", "fine", "race", "hang")
+    text = run(sim, "--timeout", "5s", "--explain", "1m", "--verbose",
+               "--", "./suite", "broken", "hasty", "fine", "race", "hang")
     table = re.search(r"""  baseline: 5 tests in 1 process.*
   failed under faults:
     S.hang \(did not finish\): \d+ of 40 seeds, .*(?:\n      .*)*

@@ -58,6 +58,19 @@ RunTimes times_within(std::chrono::milliseconds limit) {
   return times;
 }
 
+void add_explain_flag(cli::Command& command, std::optional<std::int64_t>& ms) {
+  if (this_program().read_scenario == nullptr) return;
+  const auto store = [&ms](const std::string& text) -> Result<void> {
+    TRY(const sim::Duration given, scenarios::parse_time_or_seconds(text));
+    ms = std::chrono::ceil<std::chrono::milliseconds>(given).count();
+    return {};
+  };
+  command
+      .add_parsed("--explain TIME", store,
+                  "Processor time to find the causes of a command's failures")
+      .by_default("1.5 times that of the seeds, and 30s for the first");
+}
+
 void add_faults_flag(cli::Command& command) {
   if (this_program().read_scenario == nullptr) return;
   scenarios::FaultSelection& selection = faults_of_flags();

@@ -31,6 +31,7 @@ void add_events(cli::Command& app, Command& chosen);
 void add_bisect(cli::Command& app, Command& chosen);
 void add_gate(cli::Command& app, Command& chosen);
 void add_merge(cli::Command& app, Command& chosen);
+cli::Command add_accept(cli::Command& app, Command& chosen);
 void add_show(cli::Command& app, Command& chosen);
 void add_logs(cli::Command& app, Command& chosen);
 void add_files(cli::Command& app, Command& chosen);
@@ -76,6 +77,9 @@ cli::Option add_time(cli::Command& command, const std::string& flag,
 // How a command lets people bound a run: --limit.
 void add_limit(cli::Command& command, std::chrono::milliseconds& limit);
 RunTimes times_within(std::chrono::milliseconds limit);
+
+// Declares --explain. `ms` stays empty unless the flag is given.
+void add_explain_flag(cli::Command& command, std::optional<std::int64_t>& ms);
 
 // Declares --faults, --with and --without (runs/faults_flag.h).
 void add_faults_flag(cli::Command& command);

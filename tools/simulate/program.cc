@@ -15,6 +15,7 @@
 #include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/commands/replay_command.h"
+#include "tools/simulate/failures/known_failures.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/wording.h"
@@ -24,6 +25,7 @@
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/inputs.h"
+#include "tools/simulate/workers/time_limit.h"
 #include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {
@@ -37,7 +39,9 @@ int exit_status(ExitCode code) {
 struct RunCommand {
   std::string scenario;
   std::uint64_t seed = 1;
-  std::uint64_t seeds = 1;
+  std::optional<std::uint64_t> seeds;
+  std::chrono::milliseconds time{0};
+  std::optional<std::int64_t> explain_ms;
   std::size_t jobs = std::max(1u, std::thread::hardware_concurrency());
   bool json = false;
   bool verbose = false;
@@ -83,7 +87,6 @@ int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
   scenarios::RunOptions options;
   options.listener = sim::print_to(file);
   options.detail = sim::Trace::Detail::all;
-  sim::Choices choices(command.seed);
   const auto report = [&](const Outcome& outcome) {
     file.flush();  // The file has the trace that led to the end.
     Summary summary;
@@ -95,6 +98,7 @@ int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
     return summary.exit_code();
   };
   const Job job{.scenario = command.scenario, .seed = command.seed, .times = times};
+  sim::Choices choices = choices_of(job);
   const ExitCode code = report(run_seed(scenario, job, choices, options, report, times));
   if (!file.flush() && command.trace_file != "-") {
     return usage("--trace: cannot write '" + command.trace_file + "'");
@@ -102,7 +106,53 @@ int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
   return exit_status(code);
 }
 
+int run_many(const RunCommand& command, const RunTimes& times) {
+  const std::uint64_t seeds = command.seeds.value_or(command.time.count() > 0 ? UINT64_MAX : 1);
+  // With fewer seeds, the controls would take much of the time.
+  constexpr std::uint64_t kSeedsForControls = 10;
+  using Runs = CampaignOptions::Runs;
+  CampaignOptions options{
+      .workers = command.twice ? std::max<std::size_t>(2, command.jobs) : command.jobs,
+      .runs = command.twice              ? Runs::twice_in_two_processes
+              : command.twice_in_process ? Runs::twice_in_one_process
+                                         : Runs::once,
+      .until_failure = command.until_failure,
+      .out_directory = command.out_directory,
+      .explain_ms = command.explain_ms};
+  if (command.controls || (seeds >= kSeedsForControls && !command.no_controls)) {
+    options.with_controls = {command.scenario};
+  }
+  std::uint64_t given = 0;
+  const auto next_job = [&]() -> std::optional<Job> {
+    if (given == seeds) return std::nullopt;
+    return Job{.scenario = command.scenario, .seed = command.seed + given++, .times = times};
+  };
+  FailurePrinter printer(command.seed, command.verbose);
+  auto summaries =
+      run_campaign(options, next_job, command.seeds.value_or(0), [&](const Outcome& outcome) {
+        if (!command.json) printer.take(outcome);
+      });
+  printer.finish();
+  Summary& summary = summaries.empty() ? summaries.emplace_back() : summaries.front();
+  summary.scenario = command.scenario;
+  if (summary.seeds == 0) summary.vacuities.emplace_back("no seed has ended in time");
+  if (summary.has_only_known_endings()) summary.vacuities.emplace_back(kOnlyKnownEndings);
+  const bool has_found = command.until_failure && summary.failure_count > 0;
+  if (was_told_to_stop()) {
+    summary.notes.insert("a signal stopped the run after " + counted(summary.seeds, "seed"));
+  } else if (summary.seeds < command.seeds && !has_found && command.time.count() > 0) {
+    summary.notes.insert(fmt::format("--time was enough for {} of {} seeds", summary.seeds, seeds));
+  }
+  // A handful of seeds says nothing about which faults and paths the scenario can draw.
+  constexpr std::uint64_t kSeedsToJudge = 1000;
+  if (summary.seeds >= kSeedsToJudge) summary.judge_vacuity(true);
+  print_summary(summary, command);
+  return exit_status(summary.exit_code());
+}
+
 int run(RunCommand command) {
+  const TimeLimit limit(command.time.count() > 0 ? command.time.count() : kNoTimeLimit);
+  if (command.seeds == 0U) return usage("--seeds must be at least 1");
   const auto name = with_faults_flag(command.scenario);
   if (!name) return usage(name.error().message);
   command.scenario = *name;
@@ -113,39 +163,15 @@ int run(RunCommand command) {
   if (!can_report) return usage(can_report.error().message);
   const RunTimes times = times_within(command.limit);
   if (!command.trace_file.empty()) {
-    if (command.seeds != 1) return usage("--trace needs a single run: remove --seeds");
+    if (command.time.count() > 0) return usage("--trace needs a whole run: remove --time");
+    if (command.seeds > 1U) return usage("--trace needs a single run: remove --seeds");
     if (command.controls) return usage("--trace needs a single run: remove --controls");
     return run_traced(**scenario, command, times);
   }
   const auto usable = check_flags({{"--out", files::prepare_directory(command.out_directory)}});
   if (!usable) return usage(usable.error().message);
-  // With fewer seeds, the controls would take much of the time.
-  constexpr std::uint64_t kSeedsForControls = 10;
-  using Runs = CampaignOptions::Runs;
-  const CampaignOptions options{
-      .workers = command.twice ? std::max<std::size_t>(2, command.jobs) : command.jobs,
-      .runs = command.twice              ? Runs::twice_in_two_processes
-              : command.twice_in_process ? Runs::twice_in_one_process
-                                         : Runs::once,
-      .until_failure = command.until_failure,
-      .out_directory = command.out_directory,
-      .has_controls =
-          command.controls || (command.seeds >= kSeedsForControls && !command.no_controls)};
-  std::uint64_t given = 0;
-  const auto next_job = [&]() -> std::optional<Job> {
-    if (given == command.seeds) return std::nullopt;
-    return Job{.scenario = command.scenario, .seed = command.seed + given++, .times = times};
-  };
-  FailurePrinter printer(command.seed);
-  auto summaries = run_campaign(options, next_job, command.seeds, [&](const Outcome& outcome) {
-    if (!command.json) printer.take(outcome);
-  });
-  if (summaries.empty()) return usage("--seeds must be at least 1");
-  // A handful of seeds says nothing about which faults and paths the scenario can draw.
-  constexpr std::uint64_t kSeedsToJudge = 1000;
-  if (command.seeds >= kSeedsToJudge) summaries.front().judge_vacuity(true);
-  print_summary(summaries.front(), command);
-  return exit_status(summaries.front().exit_code());
+  catch_stop_signals();
+  return exit_code_unless_stopped(run_many(command, times));
 }
 
 void add_run_flags(cli::Command& command, RunCommand& options) {
@@ -154,7 +180,11 @@ void add_run_flags(cli::Command& command, RunCommand& options) {
            "A scenario file, a Compose file, a name from `list`, or -- COMMAND")
       .required();
   command.add("--seed N", options.seed, "First seed");
-  command.add("--seeds N", options.seeds, "Number of consecutive seeds to run");
+  command.add("--seeds N", options.seeds, "Number of consecutive seeds to run")
+      .by_default("1, or as many as fit in --time");
+  add_time(command, "--time", options.time, "End within this much real time")
+      .by_default("no limit");
+  add_explain_flag(command, options.explain_ms);
   command.add("--jobs N", options.jobs, "Number of worker processes").by_default("one per core");
   command.add_switch("--json", options.json, "Print the result as one JSON object");
   command.add_switch("--verbose", options.verbose, "Also print the counters of faults and paths");
@@ -182,7 +212,19 @@ void add_run_flags(cli::Command& command, RunCommand& options) {
 void add_images_flag(cli::Command& program, std::string& folder) {
   program.add("--images DIR", folder, "Folder or archive with the images of a Compose file")
       .by_default("KEELSON_IMAGES, or `images` beside the file");
-  program.share_flags_with_commands();
+}
+
+void add_known_flags(cli::Command& program, KnownFailures& given) {
+  program.add("--known FILE", given.path, "The list of known failures, or none")
+      .by_default("keelson-known.txt, if the repository has one");
+  if (this_program().read_scenario == nullptr) return;
+  const auto store = [&given](const std::string& test) -> Result<void> {
+    if (test.empty()) return Error{ErrorCode::invalid_argument, "the name of the test is empty"};
+    given.tests.push_back(test);
+    return {};
+  };
+  program.add_parsed("--accept TEST", store, "Treat the failures of this test as known")
+      .by_default("none");
 }
 
 // Returns " FLAG VALUE" for a shell, or an empty text if the flag was not given.
@@ -202,6 +244,7 @@ void remember_call(const std::vector<std::string>& arguments, bool is_worker) {
   ThisProgram program = this_program();
   program.is_worker = is_worker;
   program.images_flag = flag_as_given(arguments, "--images");
+  program.known_flag = flag_as_given(arguments, "--known");
   program.limit_flag = flag_as_given(arguments, "--limit");
   set_this_program(std::move(program));
 }
@@ -232,11 +275,15 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   app.require_commands(1);
   std::string images;
   if (parts.digest_inputs != nullptr) add_images_flag(app, images);
+  KnownFailures known;
+  add_known_flags(app, known);
+  app.share_flags_with_commands();
+  // A subcommand inherits the footer that the program has when it is added.
+  if (parts.read_scenario != nullptr) app.set_footer(kCommandHelp);
 
   RunCommand run_command;
   cli::Command run_app = app.add_command("run", "Run one scenario with one or more seeds");
   add_run_flags(run_app, run_command);
-  if (parts.read_scenario != nullptr) run_app.set_footer(kCommandHelp);
 
   Command chosen;
   ReplayCommand replay_command;
@@ -245,13 +292,15 @@ int run_program(int argc, char** argv, ProgramParts parts) {
 
   add_shrink(app, chosen);
   add_cause(app, chosen);
-  add_bisect(app, chosen);
   add_events(app, chosen);
   add_gate(app, chosen);
-  add_merge(app, chosen);
   add_show(app, chosen);
   add_logs(app, chosen);
   add_files(app, chosen);
+  app.set_footer("");
+  add_bisect(app, chosen);
+  add_merge(app, chosen);
+  const cli::Command accept_app = add_accept(app, chosen);
   for (const auto& add : parts.more_commands) add(app, chosen);
   const cli::Command list_command =
       app.add_command("list", "List the built-in scenarios and the promises that they check");
@@ -260,7 +309,7 @@ int run_program(int argc, char** argv, ProgramParts parts) {
       {{"to get started", {"init", "doctor", "list", "keys", "config", "refused"}},
        {"to find failures", {"run", "explore", "resemble"}},
        {"to understand a failure", {"replay", "shrink", "show", "logs", "files", "cause"}},
-       {"for CI", {"gate", "merge"}},
+       {"for CI", {"gate", "merge", "accept"}},
        {"to find out why two runs differ", {"bisect", "events"}}});
 
   const auto arguments = with_command_as_scenario({argv + 1, argv + argc});
@@ -268,6 +317,8 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   if (const auto exit_code = app.parse(*arguments)) return *exit_code;
   if (const auto usable = use_images(images); !usable) return usage(usable.error().message);
   remember_call(*arguments, worker_app.is_chosen());
+  const auto is_read = use_known_failures(known.path, known.tests, accept_app.is_chosen());
+  if (!is_read) return usage(is_read.error().message);
   if (list_command.is_chosen()) return list();
   if (run_app.is_chosen()) return run(run_command);
   if (replay_app.is_chosen()) {

@@ -61,6 +61,7 @@ struct ThisProgram {
   // Returns one line for each lack of this computer that can make runs differ. May be null.
   std::string (*host_limits)() = nullptr;
   std::optional<ForkedRuns> forks = {};  // Without it, workers start this program anew.
+  std::string known_flag = {};           // It is like `images_flag`.
 };
 
 const ThisProgram& this_program();

@@ -21,6 +21,7 @@ void CommandDate::on_host_file(const std::string& path, std::int64_t written_at)
   constexpr std::chrono::seconds kSlowestClock(61);  // That of `bad_clocks`.
   needed_ = std::max(needed_, std::chrono::ceil<std::chrono::days>(
                                   std::chrono::seconds(written_at) + kSlowestClock));
+  files_.insert(path);
   has_met_certificate_ = has_met_certificate_ || matches_any(plain_file_name(path), kCertificates);
 }
 

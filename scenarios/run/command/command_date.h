@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "sim/kernel/observer.h"
@@ -21,6 +22,7 @@ class CommandDate final : public packaged::Observer {
 
   bool has_met_future_file() const { return needed_ > date_; }
   bool has_met_certificate() const { return has_met_certificate_; }
+  const std::set<std::string>& files() const { return files_; }
   // Moves the date past all files so far.
   void advance() { date_ = needed_; }
 
@@ -31,6 +33,7 @@ class CommandDate final : public packaged::Observer {
   std::chrono::days date_;  // Both count from 1970.
   std::chrono::days needed_;
   bool has_met_certificate_ = false;
+  std::set<std::string> files_;
 };
 
 }  // namespace keelson::programs

@@ -28,9 +28,10 @@ class LastCrash : public packaged::Observer {
 // Follows one try of the command, and hands its calls to the faults.
 class CommandWatch final : public LastCrash {
  public:
-  explicit CommandWatch(const std::string& folder) : processes(folder) {}
+  explicit CommandWatch(const std::string& folder) : processes(folder), output(folder) {}
 
   void on_output(int descriptor, BytesView bytes) override {
+    output.set_waiting(is_waiting());
     output.add(descriptor, bytes);
     if (descriptor != 1 || !keeps_output) return;
     ++writes;
@@ -42,6 +43,7 @@ class CommandWatch final : public LastCrash {
   }
   void after_call(packaged::Caller& caller) override {
     const CommandProcesses::Known& process = processes.meet(caller.process);
+    ++calls;
     if (on_call) on_call();
     if (races != nullptr) races->after_call(caller, process);
   }
@@ -57,12 +59,14 @@ class CommandWatch final : public LastCrash {
   PowerLoss* power_loss = nullptr;
   RaceSearch* races = nullptr;
   std::function<void()> on_call;
+  std::function<bool()> is_waiting;
   bool keeps_output = false;
 
   CommandProcesses processes;
   TestOutput output;
   std::string printed;  // The end of its standard output.
   std::uint64_t writes = 0;
+  std::uint64_t calls = 0;
   std::set<std::string> xml_files;
 };
 
@@ -118,6 +122,7 @@ class CommandRun final : public Extension {
   void on_storm() override {
     if (is_running_ && record_.is_alone)
       hang_watch_.look([running = running_] { running->cancel(); });
+    if (is_running_ && power_loss_) power_loss_->on_time_passing();
     if (!watch_) draw_time_of_day();
     if (!is_running_ && !is_over_) start_command();
   }
@@ -131,6 +136,7 @@ class CommandRun final : public Extension {
   void on_end() override {
     if (!is_running_ && !is_over_) start_command();  // The storm has ended every try.
     if (!wait_for_exit() || !test_.check) return;
+    if (power_loss_ && !power_loss_->strike_if_postponed()) return;
     if (!machine_.is_running()) machine_.restart();
     start_the_check();
     (void)wait_for_exit();
@@ -174,9 +180,17 @@ class CommandRun final : public Extension {
     machine_.clock().set_wall_offset(offset.count() - context_.world.now().ns / 1'000'000);
   }
 
+  // A program that goes on at once has not waited for its request, which may well be its bug.
+  bool is_waiting_for_aws() const {
+    constexpr std::int64_t kShortestLimitNs = 100'000'000;
+    const std::optional<std::int64_t>& since = record_.requests.unanswered_since_ns;
+    return since && context_.world.now().ns - *since >= kShortestLimitNs;
+  }
+
   void start_command() {
     watch_ = std::make_shared<CommandWatch>(test_.program.working_directory);
     watch_->keeps_output = test_.check.has_value();
+    watch_->is_waiting = std::bind_front(&CommandRun::is_waiting_for_aws, this);
     if (power_loss_) watch_->power_loss = &*power_loss_;
     if (races_) watch_->races = &*races_;
     if (orders_.is_void) {
@@ -224,7 +238,8 @@ class CommandRun final : public Extension {
       take_verdict({.promise = "command",
                     .result = result,
                     .last_crash = watch_->last_crash,
-                    .tests = record_.tests});
+                    .tests = record_.tests,
+                    .was_waiting = is_waiting_for_aws()});
     }
     has_finished_ = result.succeeded();
     if (has_verdict && power_loss_ && !context_.report.failed()) power_loss_->on_exit();
@@ -241,6 +256,7 @@ class CommandRun final : public Extension {
         watch_->output.add_file(file->read(0, std::min(file->size(), kMaxXmlBytes)));
     }
     record_.has_ended = true;
+    record_.system_calls = watch_->calls;
     record_.tests = watch_->output.finish();
     record_.processes = watch_->processes.count();
     record_.tool_processes = watch_->processes.tools();
@@ -262,7 +278,8 @@ class CommandRun final : public Extension {
 
   void take_verdict(Ending ending) {
     ending.hang = hang_.value_or(Hang{.threads = explain_panic(panic_stacks_)});
-    report_ending(context_, test_, ending, orders_.failing_anyway, record_.findings);
+    report_ending(context_, test_, ending, orders_.failing_anyway, record_.findings,
+                  record_.timed_out);
     if (races_ && context_.report.failed()) races_->explain_failure();
   }
 

@@ -11,6 +11,7 @@
 #include "scenarios/run/command/self_timing.h"
 #include "scenarios/run/command/test_output.h"
 #include "scenarios/run/command/tested_command.h"
+#include "scenarios/run/command/verdict.h"
 #include "scenarios/run/deployment/extension.h"
 #include "scenarios/stage/request_record.h"
 
@@ -45,6 +46,8 @@ struct RunRecord {
   RaceRecord threads = {};
   std::vector<FileLoss> losses = {};
   scenarios::RequestRecord requests = {};
+  TimedOutTests timed_out = {};
+  std::uint64_t system_calls = 0;
 };
 
 // The arguments outlive the result.

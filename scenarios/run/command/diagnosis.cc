@@ -109,13 +109,30 @@ class NeededDelay {
 
 }  // namespace
 
-Diagnosis diagnose_failure(std::uint64_t seed, const std::string& fingerprint,
-                           const RunExperiment& run) {
-  const ExperimentResult failed = run({.seed = seed});
+scenarios::Search::Diagnoses diagnose_failure(const ExperimentResult& failed,
+                                              const std::string& fingerprint,
+                                              const RunExperiment& run_one,
+                                              const std::function<bool()>& is_over) {
+  bool is_cut_short = false;
+  const RunExperiment run = [&](const Experiment& experiment) {
+    is_cut_short = is_cut_short || is_over();
+    if (is_cut_short) return ExperimentResult();
+    ExperimentResult result = run_one(experiment);
+    // A wrong result must not be traded for a timeout of the same test.
+    if (result.record.has_aws && result.record.timed_out.themselves.contains(fingerprint) &&
+        !failed.record.timed_out.themselves.contains(fingerprint)) {
+      result.record.findings.failures.erase(fingerprint);
+    }
+    return result;
+  };
   const auto found = failed.record.findings.failures.find(fingerprint);
   if (found == failed.record.findings.failures.end()) return {};
-  if (found->second.fails_anyway) return diagnose_threads(failed, fingerprint, run);
+  if (found->second.fails_anyway) {
+    const Diagnosis of_threads = diagnose_threads(failed, fingerprint, run);
+    return {{fingerprint, is_cut_short ? Diagnosis{.is_cut_short = true} : of_threads}};
+  }
   const ExperimentResult needed = with_needed_requests(failed, fingerprint, run);
+  const bool are_requests_needed = !is_cut_short;
   Diagnosis diagnosis;
   if (!needed.record.losses.empty()) {
     diagnosis = MissingSync(needed, run).find();
@@ -126,11 +143,17 @@ Diagnosis diagnose_failure(std::uint64_t seed, const std::string& fingerprint,
   if (diagnosis.text.empty() && needed.record.losses.empty()) {
     diagnosis = diagnose_threads(needed, fingerprint, run);
   }
-  const std::string requests = say_needed_requests(needed.record, fingerprint);
+  // The runs that were not made would count as passed.
+  if (is_cut_short) diagnosis = {.is_cut_short = true};
+  const std::string requests =
+      are_requests_needed ? say_needed_requests(needed.record, fingerprint) : "";
   diagnosis.text =
       requests + (requests.empty() || diagnosis.text.empty() ? "" : " ") + diagnosis.text;
   diagnosis.suspects = needed.record.requests.suspects;
-  return diagnosis;
+  if (are_requests_needed) diagnosis.fault = only_fault_in(needed.record);
+  scenarios::Search::Diagnoses all = failures_by_same_fault(needed.record, run);
+  all[fingerprint] = diagnosis;
+  return all;
 }
 
 }  // namespace keelson::programs

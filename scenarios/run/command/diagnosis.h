@@ -7,6 +7,7 @@
 #include <string>
 
 #include "scenarios/run/command/command_run.h"
+#include "scenarios/stage/search.h"
 
 namespace keelson::programs {
 
@@ -28,7 +29,10 @@ using RunExperiment = std::function<ExperimentResult(const Experiment&)>;
 
 // It first drops the faults of AWS that are not needed. For a check, it then looks for the missing
 // sync. For a test, it looks for a delay that is enough.
-scenarios::Diagnosis diagnose_failure(std::uint64_t seed, const std::string& fingerprint,
-                                      const RunExperiment& run);
+// It makes no run once `is_over`, and then says only what it has shown by then.
+scenarios::Search::Diagnoses diagnose_failure(const ExperimentResult& failed,
+                                              const std::string& fingerprint,
+                                              const RunExperiment& run_one,
+                                              const std::function<bool()>& is_over);
 
 }  // namespace keelson::programs

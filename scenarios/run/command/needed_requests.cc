@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <algorithm>
+#include <set>
 #include <span>
 #include <tuple>
 
@@ -153,6 +154,40 @@ std::string say_needed_requests(const RunRecord& record, const std::string& fing
   const std::string& name = record.findings.failures.at(fingerprint).name;
   return fmt::format("{} fails when {}.", name.empty() ? "It" : name,
                      fmt::join(effects, ", and then "));
+}
+
+std::string only_fault_in(const RunRecord& record) {
+  std::set<std::string> faults;
+  for (const RequestDraw& draw : struck_in(record)) {
+    const std::string site = draw.stream.substr(draw.stream.find('/') + 1);
+    if (!draw.effect.empty()) faults.insert("aws_" + site.substr(0, site.find('/')));
+  }
+  return faults.size() == 1 ? *faults.begin() : "";
+}
+
+scenarios::Search::Diagnoses failures_by_same_fault(const RunRecord& needed,
+                                                    const RunExperiment& run) {
+  const std::vector<RequestDraw> struck = struck_in(needed);
+  scenarios::Search::Diagnoses found;
+  if (struck.size() != 1 || struck[0].effect.empty() || needed.tests.failed.empty()) return found;
+  const RequestDraw& fault = struck[0];
+  const std::uint64_t requests =
+      std::ranges::count(needed.requests.draws, fault.stream, &RequestDraw::stream);
+  // Each run strikes every second request, so that a retry gets through.
+  for (std::uint64_t first = 0; first < 2 && requests > 1; ++first) {
+    sim::ChoicesByStream choices;
+    for (std::uint64_t nth = first; nth < 2 * requests; nth += 2)
+      choices[fault.stream].push_back({nth, fault.value});
+    const RunRecord record = run({.choices = choices}).record;
+    for (const auto& [fingerprint, test] : record.findings.failures) {
+      if (test.fails_anyway || test.name.empty() ||
+          record.timed_out.themselves.contains(fingerprint))
+        continue;
+      found[fingerprint] = {.text = fmt::format("{} fails when {}.", test.name, fault.effect),
+                            .fault = only_fault_in(needed)};
+    }
+  }
+  return found;
 }
 
 }  // namespace keelson::programs

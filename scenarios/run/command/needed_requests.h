@@ -4,6 +4,7 @@
 #include <string>
 
 #include "scenarios/run/command/diagnosis.h"
+#include "scenarios/stage/search.h"
 
 namespace keelson::programs {
 
@@ -14,5 +15,13 @@ ExperimentResult with_needed_requests(const ExperimentResult& failed,
 // Returns "test_checkout fails when PutItem succeeds but answers 500.", or an empty text if no
 // fault has struck a request. REQUIRES: the run has that failure.
 std::string say_needed_requests(const RunRecord& record, const std::string& fingerprint);
+
+// Returns the name of the one kind of fault that has struck, such as "aws_late", or an empty text.
+std::string only_fault_in(const RunRecord& record);
+
+// One mistake, such as a read without ConsistentRead, fails many tests. If `needed` has a single
+// fault, a few runs give it to all such requests, and so explain all tests that then fail.
+scenarios::Search::Diagnoses failures_by_same_fault(const RunRecord& needed,
+                                                    const RunExperiment& run);
 
 }  // namespace keelson::programs

@@ -24,6 +24,14 @@ constexpr std::size_t kSitesPerHalving = 8;
 // Further lines without a call between them are no points.
 constexpr std::uint32_t kLinesAfterCall = 3;
 
+// By then ext4 has committed its journal, but has not yet written the data back.
+constexpr Duration kAfterCommit = std::chrono::seconds(6);
+// The first finds what was written through memory.
+constexpr std::pair<Duration, const char*> kIdlePoints[] = {
+    {std::chrono::milliseconds(400), "while the command paused"},
+    {kAfterCommit, "6 s after the last change of a file"}};
+constexpr const char* kAfterExit = "6 s after the command had exited";
+
 constexpr sim::LossShares kOutcomes[scenarios::kOutcomesOfPowerLoss] = {
     {.lose_all_per_million = 1'000'000},  // The names stay, without their data.
     {.lose_all_per_million = 1'000'000, .lose_entry_per_million = 1'000'000},
@@ -69,6 +77,9 @@ void PowerLoss::on_file_call(const packaged::FileCall& call, bool is_after,
   if (is_point && moment_.empty()) {
     has_changed_files_ = true;
     lines_since_call_ = 0;
+    has_only_changed_caches_ &= is_cache;
+    last_call_at_ = context_.world.now();
+    idle_points_ = 0;
     const std::string series = when + call.name + (is_cache ? " of a tool" : "");
     visit(place, chances_.meet({ChanceKind::power_loss, series, place, is_cache}));
   } else {
@@ -88,10 +99,33 @@ void PowerLoss::on_printed_lines() {
   visit(kPlace, chances_.meet({ChanceKind::power_loss, kPlace}));
 }
 
+void PowerLoss::on_time_passing() {
+  if (!has_changed_files_ || !moment_.empty() || idle_points_ == std::size(kIdlePoints)) return;
+  const auto& [idle, place] = kIdlePoints[idle_points_];
+  if (context_.world.now() - last_call_at_ < idle) return;
+  ++idle_points_;
+  visit(place, chances_.meet({ChanceKind::power_loss, place, {}, has_only_changed_caches_}));
+}
+
 void PowerLoss::on_exit() {
   if (!moment_.empty()) return;
+  // The exit itself comes last in the list of chances, where it gets more seeds.
+  if (has_changed_files_) {
+    const Decision later =
+        chances_.meet({ChanceKind::power_loss, kAfterExit, {}, has_only_changed_caches_});
+    sim::ChoiceStream& stream = context_.choices.stream(std::string("plan/power/") + kAfterExit);
+    if (is_planned_ && stream.chance(later.rate(300'000))) postponed_ = later;
+  }
   const Decision decision = chances_.meet({ChanceKind::power_loss, "exit"});
-  if (is_planned_) strike("when the command had exited", decision);
+  if (is_planned_ && !postponed_) strike("when the command had exited", decision);
+}
+
+bool PowerLoss::strike_if_postponed() {
+  if (!postponed_) return true;
+  const Decision decision = *postponed_;
+  if (!context_.run_for(kAfterCommit)) return false;
+  if (moment_.empty()) strike(kAfterExit, decision);
+  return context_.run_for(std::chrono::microseconds(1));
 }
 
 void PowerLoss::visit(const std::string& place, Decision decision) {

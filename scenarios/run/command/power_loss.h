@@ -1,11 +1,13 @@
 // PowerLoss: cuts a machine's power once, while a command changes its disk or when it has exited.
 //
 // The *points* at which it can matter are: after a call that changes or syncs a file, after a line
-// of output that may promise such a change, and the exit. Each point has four outcomes.
+// of output that may promise such a change, and the exit. The disk also changes by itself, so there
+// are points while the command idles, and one some seconds after its exit. Each has four outcomes.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,8 +35,11 @@ class PowerLoss {
   void on_file_call(const packaged::FileCall& call, bool is_after,
                     const CommandProcesses::Known& process);
   void on_printed_lines();
-  // Called outside any fiber.
+  // These are called outside any fiber, the first of them twice a second.
+  void on_time_passing();
   void on_exit();
+  // Lets time pass, if the power is to fail after the exit. Returns false if the run has failed.
+  bool strike_if_postponed();
 
   // Returns "before fsync data.log", for example. It is empty while the power has not failed.
   const std::string& moment() const { return moment_; }
@@ -63,6 +68,10 @@ class PowerLoss {
   std::map<std::string, Visits> sites_;
   bool has_changed_files_ = false;
   std::uint32_t lines_since_call_ = 0;
+  bool has_only_changed_caches_ = true;
+  sim::TrueTime last_call_at_;
+  std::size_t idle_points_ = 0;  // Since the last call.
+  std::optional<scenarios::Decision> postponed_;
   std::string moment_;
   std::vector<FileLoss> losses_;
 };

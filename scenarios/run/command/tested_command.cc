@@ -4,13 +4,16 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "scenarios/run/command/command_date.h"
 #include "scenarios/run/command/command_run.h"
 #include "scenarios/run/command/diagnosis.h"
 #include "scenarios/run/command/environment.h"
+#include "scenarios/run/command/slowness.h"
 #include "scenarios/run/command/stored_preemptions.h"
+#include "scenarios/run/command/test_filter.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/search.h"
 
@@ -22,6 +25,10 @@ namespace {
 // runs to its end, so that a folder with a file of each day does not take a try for each.
 constexpr int kHastyBaselines = 5;
 constexpr int kMaxBaselines = 8;
+// Running a test alone pays if the suite has this many system calls, and the test far fewer.
+constexpr std::uint64_t kCallsOfLongSuite = 2000;
+constexpr std::uint64_t kSuitesToFailAlone = 6;  // The search for its seed may cost so many.
+constexpr std::uint64_t kSeedsToFailAlone = 64;
 
 // Returns an empty text if the baseline has shown something worth testing.
 std::string why_vacuous(const RunRecord& record, const scenarios::Chances& chances,
@@ -110,6 +117,7 @@ class CommandSearch final : public scenarios::Search {
     // A power loss would get the blame, or would hide the failure.
     orders_.keeps_power = !orders_.failing_anyway.empty();
     orders_.may_skip_to_new_year = !date_->has_met_certificate();
+    files_of_baseline_ = date_->files();
   }
 
   void prepare(std::uint64_t seed, const sim::ChoicesByStream* replayed) override {
@@ -133,19 +141,41 @@ class CommandSearch final : public scenarios::Search {
     return all;
   }
 
-  scenarios::Diagnosis diagnose(std::uint64_t seed, const std::string& fingerprint,
-                                const Run& run) override {
-    return diagnose_failure(seed, fingerprint, [&](const Experiment& experiment) {
-      prepare(experiment.seed, experiment.choices ? &*experiment.choices : nullptr);
-      orders_.syncs = experiment.syncs;
-      orders_.threads.trial = experiment.race_trial;
-      longest_request_delay_ = experiment.longest_request_delay;
-      sim::Choices choices = experiment.choices
-                                 ? sim::Choices(*experiment.choices)
-                                 : sim::Choices(experiment.seed, sim::Choices::Recording::on);
-      const bool has_failed = run(choices).failure.has_value();
-      return ExperimentResult{has_failed, record_, choices.recorded()};
-    });
+  void excuse_slowness(const sim::Choices& choices, scenarios::RunResult& result,
+                       const Run& run) override {
+    if (!result.failure || !record_.findings.failures.contains(result.failure->fingerprint)) return;
+    if (record_.timed_out.themselves.empty() || record_.requests.suspects.empty()) return;
+    const CommandSearch before = *this;
+    const scenarios::Findings left =
+        without_slow_tests({true, record_, choices.recorded()}, experiments_with(run));
+    *this = before;
+    record_.findings = left;
+    if (!left.failures.contains(result.failure->fingerprint)) take_next_failure(result.failure);
+  }
+
+  Diagnoses diagnose(std::uint64_t seed, const std::string& fingerprint, const Run& run,
+                     const std::function<bool()>& is_over) override {
+    const RunExperiment experiment = experiments_with(run);
+    const ExperimentResult failed = experiment({.seed = seed});
+    const CommandSearch whole = *this;
+    Diagnoses found;
+    if (const auto alone = fail_alone(failed.record, fingerprint, run, is_over)) {
+      found = diagnose_failure(*alone, fingerprint, experiment, is_over);
+    }
+    *this = whole;
+    if (found[fingerprint].text.empty())
+      return diagnose_failure(failed, fingerprint, experiment, is_over);
+    found[fingerprint].text += "\n      This was found by running the test alone.";
+    return found;
+  }
+
+  std::map<std::string, std::string> files_of_baseline() const override {
+    const std::string prefix = test_.program.working_directory + "/";
+    std::map<std::string, std::string> files;
+    for (const std::string& path : files_of_baseline_) {
+      if (path.starts_with(prefix)) files[path.substr(prefix.size())] = path;
+    }
+    return files;
   }
 
   std::int64_t begin_run() override {
@@ -162,6 +192,66 @@ class CommandSearch final : public scenarios::Search {
   }
 
  private:
+  // `run` outlives the result.
+  RunExperiment experiments_with(const Run& run) {
+    return [this, &run](const Experiment& experiment) {
+      prepare(experiment.seed, experiment.choices ? &*experiment.choices : nullptr);
+      orders_.syncs = experiment.syncs;
+      orders_.threads.trial = experiment.race_trial;
+      longest_request_delay_ = experiment.longest_request_delay;
+      sim::Choices choices = experiment.choices
+                                 ? sim::Choices(*experiment.choices)
+                                 : sim::Choices(experiment.seed, sim::Choices::Recording::on);
+      const bool has_failed = run(choices).failure.has_value();
+      return ExperimentResult{has_failed, record_, choices.recorded()};
+    };
+  }
+
+  // The run's own failure was excused, so another of its failures takes that place, if it has one.
+  void take_next_failure(std::optional<scenarios::Failure>& failure) {
+    auto& failures = record_.findings.failures;
+    const auto next = std::ranges::min_element(
+        failures, {}, [](const auto& each) { return each.second.fails_anyway; });
+    if (next == failures.end() || !failure) return failure.reset();
+    next->second.is_first = true;
+    record_.findings.seeds_failing_anyway = next->second.fails_anyway ? 1 : 0;
+    failure->fingerprint = next->first;
+    failure->message = next->second.message;
+    if (next->second.fails_anyway) return;
+    for (const std::string& line : record_.requests.suspects) {
+      failure->message += scenarios::RequestRecord::kLineStart + line;
+    }
+  }
+
+  // Becomes the search of a command that runs only the failed test, and returns a run in which it
+  // fails. The choices of the whole suite mean nothing there, so it takes new seeds. Under AWS, the
+  // runs of the whole suite explain many tests at once.
+  std::optional<ExperimentResult> fail_alone(const RunRecord& whole, const std::string& fingerprint,
+                                             const Run& run, const std::function<bool()>& is_over) {
+    const auto test = std::ranges::find_if(whole.tests.failed, [&](const auto& each) {
+      return fingerprint == "command/test " + each.name;
+    });
+    if (test == whole.tests.failed.end() || whole.has_aws || whole.system_calls < kCallsOfLongSuite)
+      return std::nullopt;
+    const std::optional<packaged::Program> filtered = with_only_test(test_.program, *test);
+    if (!filtered) return std::nullopt;
+    // The copy keeps this baseline from moving the date of later seeds.
+    *this = CommandSearch(test_, std::make_shared<CommandDate>(*date_));
+    test_.program = *filtered;
+    look_first(run);
+    if (!orders_.failing_anyway.empty() || 2 * record_.system_calls > whole.system_calls)
+      return std::nullopt;
+    std::uint64_t calls = 0;
+    for (std::uint64_t seed = 1;
+         seed <= kSeedsToFailAlone && calls < kSuitesToFailAlone * whole.system_calls && !is_over();
+         ++seed) {
+      ExperimentResult result = experiments_with(run)({.seed = seed});
+      if (result.record.findings.failures.contains(fingerprint)) return result;
+      calls += result.record.system_calls;
+    }
+    return std::nullopt;
+  }
+
   // Only some seeds take their share of the stretches, so the number for all would be wrong.
   std::map<std::string, scenarios::Coverage> coverage() const {
     std::map<std::string, scenarios::Coverage> all = chances_.coverage();
@@ -208,7 +298,8 @@ class CommandSearch final : public scenarios::Search {
   }
 
   TestedCommand test_;
-  const std::shared_ptr<CommandDate> date_;
+  std::shared_ptr<CommandDate> date_;
+  std::set<std::string> files_of_baseline_;
   scenarios::Chances chances_;
   std::optional<scenarios::Baseline> baseline_;
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "scenarios/run/command/slowness.h"
 #include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/secrets.h"
@@ -15,12 +16,15 @@ namespace keelson::programs {
 namespace {
 
 constexpr std::size_t kLossesShown = 5;
+constexpr int kExitCodeOfTimeout = 124;  // That of timeout(1).
 // If more tests were under way, the output does not tell which one is to blame.
 constexpr std::size_t kMaxUnfinishedTests = 3;
 
 struct OneFailure {
   std::string kind;  // As in Report::fail().
   scenarios::FailedTest test;
+  bool has_timed_out = false;
+  std::string short_name = {};
 };
 
 bool is_late(const CommandResult& result) {
@@ -57,13 +61,16 @@ OneFailure failure_of_whole(const Ending& ending, Duration timeout) {
           {.message = fmt::format("{}the {} {}{}{}{}{}{}", ending.prelude, ending.promise, how,
                                   reason.empty() ? "" : ": ", reason, losses_as_text(ending.losses),
                                   ending.hang.threads.lines, output.show("the " + ending.promise)),
-           .is_unfinished = is_late(result) || has_crashed(ending)}};
+           .is_unfinished = is_late(result) || has_crashed(ending)},
+          result.exit_code == kExitCodeOfTimeout ||
+              has_run_into_limit(result.output, ending.was_waiting)};
 }
 
 OneFailure failure_of_test(const TestResults::Test& test, const Ending& ending) {
   const std::string reason = scenarios::stated_reason(test.output);
-  std::string message =
-      fmt::format("the test '{}' failed{}{}", test.name, reason.empty() ? "" : ": ", reason);
+  std::string message = fmt::format("the test '{}' failed{}{}{}", test.name,
+                                    ending.result.succeeded() ? ", and passed only on a retry" : "",
+                                    reason.empty() ? "" : ": ", reason);
   if (!test.output.empty()) {
     message += "\n  output of the test:";
     std::istringstream lines(test.output);
@@ -73,13 +80,22 @@ OneFailure failure_of_test(const TestResults::Test& test, const Ending& ending) 
     output.add(ending.result.output);
     message += output.show("the command");
   }
-  return {"test " + test.name, {.name = test.name, .message = message}};
+  return {"test " + test.name,
+          {.name = test.name, .message = message},
+          has_run_into_limit(test.output, test.was_waiting),
+          test.short_name};
 }
 
 // A hang or a crash comes first, so that no failed assertion hides it.
 std::vector<OneFailure> failures_in(const Ending& ending, const OneFailure& whole) {
   std::vector<OneFailure> failures;
   TestResults tests = ending.tests;
+  if (ending.result.succeeded()) {
+    for (const TestResults::Test& test : tests.failed) {
+      if (test.was_retried) failures.push_back(failure_of_test(test, ending));
+    }
+    return failures;
+  }
   if (tests.unfinished.empty()) {
     for (const std::string& name : ending.hang.threads.tests) {
       // A test that panics by itself has been reported as failed.
@@ -94,7 +110,9 @@ std::vector<OneFailure> failures_in(const Ending& ending, const OneFailure& whol
       const std::string message =
           fmt::format("in the test '{}', {}", test.name, whole.test.message);
       failures.push_back({"unfinished test " + test.name,
-                          {.name = test.name, .message = message, .is_unfinished = true}});
+                          {.name = test.name, .message = message, .is_unfinished = true},
+                          whole.has_timed_out,
+                          test.short_name});
     }
   }
   const bool is_unexplained =
@@ -108,36 +126,56 @@ std::vector<OneFailure> failures_in(const Ending& ending, const OneFailure& whol
 // Only the report knows what the scenario accepts. It also counts the accepted failure.
 bool is_accepted(scenarios::RunContext& context, const std::string& promise,
                  const OneFailure& failure) {
-  context.fail(promise, failure.kind, failure.test.message);
-  const bool is_excused = !context.report.failed();
-  context.report.withdraw_failure();
-  return is_excused;
+  const auto is_excused = [&](const std::string& message) {
+    context.fail(promise, failure.kind, message);
+    const bool has_failed = context.report.failed();
+    context.report.withdraw_failure();
+    return !has_failed;
+  };
+  std::string message = failure.test.message;
+  if (is_excused(message)) return true;
+  // An [[accept]] may quote the message of a release that named tests without their files.
+  const std::size_t at = message.find("'" + failure.test.name + "'");
+  return at != std::string::npos && !failure.short_name.empty() &&
+         is_excused(message.replace(at + 1, failure.test.name.size(), failure.short_name));
 }
 
 }  // namespace
 
 void report_ending(scenarios::RunContext& context, const TestedCommand& test, const Ending& ending,
-                   const std::set<std::string>& failing_anyway, scenarios::Findings& findings) {
+                   const std::set<std::string>& failing_anyway, scenarios::Findings& findings,
+                   TimedOutTests& timed_out) {
   const auto cleaned = [&](const std::string& text) {
     return scenarios::printable_text(scenarios::without_secrets(text, test.program.environment));
   };
   context.report.checked(ending.promise);
   ++context.report.evidence().operations;
-  if (ending.result.succeeded() && !ending.tests.failed.empty()) {
+  const bool has_passed =
+      ending.result.succeeded() &&
+      std::ranges::none_of(ending.tests.failed, &TestResults::Test::was_retried);
+  if (has_passed && !ending.tests.failed.empty()) {
     context.report.warn(
         cleaned(fmt::format("the command exited with 0, although it says that the test '{}' failed",
                             ending.tests.failed.front().name)));
   }
-  if (ending.result.succeeded() || context.report.failed()) return;
+  if (has_passed || context.report.failed()) return;
 
   const OneFailure whole = failure_of_whole(ending, test.timeout);
   findings.fingerprint_of_command = ending.promise + "/" + cleaned(whole.kind);
   std::vector<OneFailure> failures;
+  bool is_after_timeout = false;
   for (OneFailure each : failures_in(ending, whole)) {
     for (std::string* const text : {&each.kind, &each.test.name, &each.test.message})
       *text = cleaned(*text);
     each.test.fails_anyway = failing_anyway.contains(ending.promise + "/" + each.kind);
-    if (each.test.fails_anyway) each.test.message += "\n  It also fails without any fault.";
+    if (each.test.fails_anyway) {
+      each.test.message += "\n  It also fails without any fault.";
+    } else if (each.has_timed_out) {
+      timed_out.themselves.insert(ending.promise + "/" + each.kind);
+      is_after_timeout |= !each.test.is_unfinished;  // Such a test is listed first, but ran last.
+    } else if (is_after_timeout) {
+      timed_out.later_failures.insert(ending.promise + "/" + each.kind);
+    }
     if (!is_accepted(context, ending.promise, each)) failures.push_back(std::move(each));
   }
   if (failures.empty()) return;

@@ -23,11 +23,19 @@ struct Ending {
   std::string prelude = {};  // The message begins with it.
   std::vector<FileLoss> losses = {};
   Hang hang = {};  // Its threads may also be those of a Go program that has panicked.
+  bool was_waiting = false;  // It ended while the latest request was being delayed.
+};
+
+// Both are sets of fingerprints. They include accepted failures, but none of the baseline.
+struct TimedOutTests {
+  std::set<std::string> themselves = {};
+  std::set<std::string> later_failures = {};
 };
 
 // Adds the failures that the scenario does not accept to `findings`, and fails the run with the
 // one that matters most. `failing_anyway` has the fingerprints of the baseline's failures.
 void report_ending(scenarios::RunContext& context, const TestedCommand& test, const Ending& ending,
-                   const std::set<std::string>& failing_anyway, scenarios::Findings& findings);
+                   const std::set<std::string>& failing_anyway, scenarios::Findings& findings,
+                   TimedOutTests& timed_out);
 
 }  // namespace keelson::programs

@@ -8,6 +8,7 @@
 
 #include "scenarios/faults/script_variants.h"
 #include "scenarios/stage/report.h"
+#include "tools/simulate/failures/known_failures.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/struck_faults.h"
 
@@ -125,7 +126,12 @@ class FailureSearch {
                             outcome.failure->oracle == scenarios::kSimulatorFault);
     if (!outcome.script.refusal.empty() || (is_cut_off && !is_found)) return true;
     ++result_.runs;
-    if (is_found || (outcome.failure && !result_.failing)) result_.failing = job_of(turn);
+    // Only the gate's own seeds get the diagnosis that tells whether such a failure is known.
+    const bool is_news = outcome.failure && !may_prove_known(outcome);
+    if (is_found || (is_news && !result_.failing)) {
+      result_.failing = job_of(turn);
+      result_.failure = outcome.failure;
+    }
     if (!repro_.faults.empty() && missed_faults(repro_.faults, outcome.struck).empty())
       result_.has_struck = true;
     ++done_[turn.kind];

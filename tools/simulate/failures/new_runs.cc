@@ -9,6 +9,21 @@
 
 namespace keelson::simulate {
 
+namespace {
+
+// Up to 0.6.0, the names of some tests lacked their file or package.
+bool is_short_form_of(std::string_view recorded, const std::string& fingerprint,
+                      const std::string& name) {
+  const std::string_view start = std::string_view(fingerprint).substr(0, fingerprint.rfind(name));
+  if (name.empty() || !recorded.starts_with(start)) return false;
+  recorded.remove_prefix(start.size());
+  constexpr const char* kSeparators[] = {".", "::", " > ", " › "};
+  return std::ranges::any_of(
+      kSeparators, [&](const char* each) { return name.ends_with(each + std::string(recorded)); });
+}
+
+}  // namespace
+
 scenarios::Likeness likeness_to(const sim::Repro& recorded, const Outcome& outcome) {
   if (!outcome.failure) return scenarios::Likeness::different;
   // Tests of 0.6.0 stored no fingerprint.
@@ -18,6 +33,8 @@ scenarios::Likeness likeness_to(const sim::Repro& recorded, const Outcome& outco
   scenarios::Likeness best = compare(recorded.fingerprint, outcome.failure->fingerprint);
   if (!outcome.findings) return best;
   for (const auto& [fingerprint, test] : outcome.findings->failures) {
+    if (is_short_form_of(recorded.fingerprint, fingerprint, test.name))
+      return scenarios::Likeness::same;
     best = std::max(best, compare(recorded.fingerprint, fingerprint));
   }
   return std::max(best, compare(recorded.fingerprint, outcome.findings->fingerprint_of_command));

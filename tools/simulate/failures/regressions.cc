@@ -12,6 +12,7 @@
 #include "sim/shrinking/shrink.h"
 #include "tools/files.h"
 #include "tools/simulate/failures/failure_search.h"
+#include "tools/simulate/failures/known_failures.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
@@ -76,7 +77,8 @@ std::string say_not_found(const Regression& regression, const sim::Repro& repro)
   }
   text += fmt::format("; it used to fail in {} %", best->second.percent());
   if (regression.is_undecided) {
-    return text + ", but the gate could not tell from these runs; raise --search";
+    return text + ", but the gate could not tell from these runs; raise " +
+           (regression.is_out_of_time ? "--time" : "--search");
   }
   if (regression.missed_faults.empty()) return text;
   return text + fmt::format("; '{}' can no longer strike, so faults like it were tried",
@@ -84,10 +86,16 @@ std::string say_not_found(const Regression& regression, const sim::Repro& repro)
 }
 
 // The run is made once more, to record its choices.
-Result<void> store_anew(OrderedRuns& runs, Job job, const sim::Repro& stored,
+Result<void> store_anew(OrderedRuns& runs, const SearchResult& result, const sim::Repro& stored,
                         const std::string& folder, Regression& regression) {
+  Job job = result.failing.value_or(Job());
   job.wants_choices = true;
   const Outcome outcome = runs.run_alone(job);
+  if (outcome.is_cut_off) {
+    regression.failure = result.failure;
+    regression.answer = "a run like it failed, but no time was left to store that";
+    return {};
+  }
   regression.failure = outcome.failure;
   regression.is_deterministic = outcome.failure.has_value();
   if (!outcome.failure) return {};
@@ -111,29 +119,38 @@ class RegressionRuns {
   explicit RegressionRuns(const SearchSettings& settings)
       : settings_(settings), pool_(settings.workers) {}
 
-  Result<Regression> run(const std::string& file) {
+  // The search leaves `reserve_ms` of the time limit.
+  Result<Regression> run(const std::string& file, std::int64_t reserve_ms = 0) {
+    reserve_ms_ = reserve_ms;
     TRY(const sim::Repro repro, read_repro(file));
     TRY(Job job, find_run(file, std::nullopt));
     job.wants_faults = true;
     job.may_print = true;
     const Outcome outcome = run_one(pool_, job);
     job.may_print = false;
+    if (outcome.is_cut_off)
+      return Regression{.file = file, .scenario = job.scenario, .was_run = false};
+    const Outcome again = run_one(other_, job);
     Regression regression{.file = file,
                           .scenario = job.scenario,
                           .matched = outcome.matched,
                           .failure = outcome.failure,
-                          .is_deterministic = outcome.digest == run_one(other_, job).digest};
+                          .is_deterministic = again.is_cut_off || outcome.digest == again.digest};
     for (const auto& [stream, choices] : repro.choices) {
       if (!stream.starts_with(kValueStreams)) regression.listed += choices.size();
     }
     if (likeness_to(repro, outcome) != scenarios::Likeness::different) {
       regression.answer = "still there: the stored run fails as it did";
+    } else if (may_prove_known(outcome)) {
+      regression.failure.reset();  // As in the search, that is for the gate's seeds to decide.
     }
-    if (outcome.failure) return regression;
+    if (regression.failure) return regression;
     regression.missed_faults = repro.faults.empty() ? missed_sites(repro, outcome)
                                                     : missed_faults(repro.faults, outcome.struck);
-    regression.is_accepted = std::ranges::any_of(
-        outcome.evidence.accepted, [](const auto& entry) { return entry.second > 0; });
+    regression.is_accepted = !outcome.known.empty() ||
+                             std::ranges::any_of(outcome.evidence.accepted, [](const auto& entry) {
+                               return entry.second > 0;
+                             });
     if (regression.is_deterministic) TRY(search(repro, outcome, regression));
     return regression;
   }
@@ -142,19 +159,21 @@ class RegressionRuns {
   Result<void> search(const sim::Repro& repro, const Outcome& replayed, Regression& regression) {
     OrderedRuns runs(pool_);
     runs.set_budget(search_budget_of(repro, settings_));
-    if (runs.is_over()) return {};
+    if (search_budget_of(repro, settings_) == 0) return {};
+    runs.leave_time(reserve_ms_);
     runs.set_activity("searching for " + regression.file);
     const std::string name = std::filesystem::path(regression.file).filename();
     const std::uint64_t first_seed = hash64(settings_.base + "/" + name, repro.seed) >> 32;
     const SearchResult result = search_for_failure(runs, repro, replayed, first_seed);
     regression.searched_runs = result.runs;
     if (result.failing) {
-      return store_anew(runs, *result.failing, repro, settings_.out_directory, regression);
+      return store_anew(runs, result, repro, settings_.out_directory, regression);
     }
     regression.has_struck_in_search =
         result.has_struck || (result.is_conclusive && !repro.faults.empty());
     if (result.has_struck) regression.missed_faults.clear();
     regression.is_undecided = !result.is_conclusive;
+    regression.is_out_of_time = regression.is_undecided && runs.is_out_of_time();
     // The accepted failure may be the stored one, which no run would then report.
     if (!regression.is_accepted) regression.answer = say_not_found(regression, repro);
     return {};
@@ -163,12 +182,13 @@ class RegressionRuns {
   const SearchSettings& settings_;
   WorkerPool pool_;
   WorkerPool other_{1};
+  std::int64_t reserve_ms_ = 0;
 };
 
 }  // namespace
 
 std::string Regression::staleness() const {
-  if (failure || has_struck_in_search) return "";
+  if (failure || has_struck_in_search || is_out_of_time) return "";
   if (!missed_faults.empty()) {
     const std::size_t more = missed_faults.size() - 1;
     return fmt::format("its fault '{}' no longer strikes{}", missed_faults.front(),
@@ -183,13 +203,15 @@ std::string verdict(const Regression& regression) {
     return fmt::format("BROKEN by '{}': {}", regression.failure->oracle,
                        regression.failure->message);
   }
+  if (!regression.was_run) return "NOT RUN: the time was up";
   if (!regression.is_deterministic) return "NOT DETERMINISTIC";
   if (regression.is_stale()) return "STALE: " + regression.staleness();
   return regression.is_accepted ? "met an accepted failure" : "held";
 }
 
 bool is_well(const Regression& regression) {
-  return !regression.failure && regression.is_deterministic && !regression.is_stale();
+  return regression.was_run && !regression.failure && regression.is_deterministic &&
+         !regression.is_stale();
 }
 
 Result<Regression> run_regression(const std::string& file, const SearchSettings& settings) {
@@ -202,8 +224,12 @@ Result<std::vector<Regression>> run_regressions(const std::string& folder,
   std::vector<Regression> all;
   if (files.empty()) return all;
   RegressionRuns runs(settings);
-  for (const std::string& file : files) {
-    TRY(Regression regression, runs.run(file));
+  const std::int64_t time_ms = time_left_ms();
+  for (std::uint64_t i = settings.shard; i < files.size(); i += settings.shards) {
+    const auto done = static_cast<std::int64_t>(
+        std::min<std::uint64_t>(i - settings.shard + settings.shards, files.size()));
+    TRY(Regression regression,
+        runs.run(files[i], time_ms - time_ms / 3 / std::ssize(files) * done));
     all.push_back(std::move(regression));
   }
   return all;

@@ -26,6 +26,8 @@ struct Regression {
   std::string answer = {};
   bool is_undecided = false;  // The search found nothing, but may well have missed the failure.
   std::string new_file = {};  // It has the run in which the search found `failure`.
+  bool was_run = true;        // The time limit may come before the replay,
+  bool is_out_of_time = false;  // or end the search early.
 
   // Returns why the run no longer tests what it was stored for, or an empty string.
   std::string staleness() const;
@@ -45,13 +47,16 @@ struct SearchSettings {
   std::string out_directory = ".";
   // If it is not empty, the files of other built-in scenarios are only replayed.
   std::vector<std::string> scenarios = {};
+  std::uint64_t shard = 0;  // Of a folder, shard I of N takes every Nth file.
+  std::uint64_t shards = 1;
 };
 
 // Replays the file in two processes, and searches for its failure if that run passes.
 // Errors: invalid_argument: the file cannot be read.
 Result<Regression> run_regression(const std::string& file, const SearchSettings& settings);
 
-// Runs every .repro file in the folder and below it, in the order of their names.
+// Runs every .repro file in the folder and below it, in the order of their names. The searches
+// share a third of the time limit.
 // Errors: invalid_argument: the folder or a file cannot be read.
 Result<std::vector<Regression>> run_regressions(const std::string& folder,
                                                 const SearchSettings& settings);

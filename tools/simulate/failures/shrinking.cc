@@ -55,6 +55,7 @@ class Shrinking {
     if (!script.empty() && !record.drafts.empty()) repro.script = script;
     // Each run that is stuck takes its whole limit.
     if (budget_ms_ > 0 && shrunk_.failing.failure->oracle != "stuck") {
+      allow(kEndOfPassingRun);
       runs_.set_budget(std::max(budget_ms_ * kEndOfPassingRun / 100, runs_.spent_ms() + 1));
       repro.passes_with = find_passing_run(runs_, shrunk_.outcome);
       measure_rates();
@@ -65,7 +66,11 @@ class Shrinking {
   }
 
  private:
-  void allow(std::int64_t percent) { runs_.set_budget(budget_ms_ * percent / 100); }
+  // A quarter of a time limit is left for the runs that confirm and explain the result.
+  void allow(std::int64_t percent) {
+    runs_.set_budget(budget_ms_ * percent / 100);
+    runs_.leave_time(time_ms_ - time_ms_ * percent / 100 * 3 / 4);
+  }
 
   Result<void> shrink_choices(std::int64_t until_percent) {
     allow(until_percent);
@@ -115,6 +120,7 @@ class Shrinking {
   OrderedRuns& runs_;
   WorkerTrials trials_;
   const std::int64_t budget_ms_;
+  const std::int64_t time_ms_ = time_left_ms();
   const RunTimes times_;
   const std::string& out_file_;
   Shrunk shrunk_;
@@ -132,7 +138,7 @@ Result<Shrunk> shrink_job(WorkerPool& pool, Job job, const ShrinkSettings& setti
   if (!failing.failure) {
     return Error{ErrorCode::invalid_argument, "this run holds: there is nothing to shrink"};
   }
-  if (failing.failure->oracle == "process") {
+  if (failing.failure->fingerprint.starts_with("process/")) {
     return Error{
         ErrorCode::invalid_argument,
         "this run ended its process, so its choices are unknown: " + failing.failure->message};

@@ -1,22 +1,24 @@
 #include "tools/simulate/gate/gate.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
-#include <numeric>
+#include <set>
 
 #include "core/base/bytes.h"
-#include "scenarios/stage/search.h"
 #include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/failures/shrinking.h"
+#include "tools/simulate/gate/checkpoint.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
 #include "tools/simulate/gate/shares.h"
+#include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/subprocess.h"
@@ -36,70 +38,6 @@ constexpr std::size_t kCanaryChoices = 5;
 constexpr std::int64_t kCanaryShrinkMs = 20'000;
 // So many sorts of failure are worth a closer look in one gate.
 constexpr std::size_t kFailuresShrunk = 5;
-
-// Hands the scenario that has had the least of its share the next seed.
-class FairSource {
- public:
-  FairSource(const GateOptions& options, std::vector<std::string> names, const Shares& shares)
-      : options_(options), names_(std::move(names)), spent_ns_(names_.size()),
-        given_(names_.size()) {
-    for (const std::string& name : names_) weights_.push_back(shares.weight(name));
-    const std::optional<Claim>& claim = this_program().claim;
-    if (!claim || !options.scenarios.empty()) return;
-    const std::uint64_t all = std::accumulate(weights_.begin(), weights_.end(), std::uint64_t{0});
-    for (std::size_t i = 0; i < names_.size(); ++i) {
-      if (std::ranges::count(claim->scenarios, names_[i]) == 0) continue;
-      weights_[i] = std::max(weights_[i], all / 2 / claim->scenarios.size());
-    }
-  }
-
-  std::optional<Job> next() {
-    if (is_over()) return std::nullopt;
-    std::size_t chosen = 0;
-    for (std::size_t i = 1; i < names_.size(); ++i) {
-      if (cost(i) < cost(chosen)) chosen = i;
-    }
-    ++total_given_;
-    const std::uint64_t nth = given_[chosen]++;
-    return Job{.scenario = names_[chosen], .seed = seed(chosen, nth), .times = options_.times};
-  }
-
-  void on_outcome(const Outcome& outcome) {
-    const auto found = std::find(names_.begin(), names_.end(), outcome.scenario);
-    spent_ns_[static_cast<std::size_t>(found - names_.begin())] += outcome.wall_ns;
-  }
-
- private:
-  bool is_over() const {
-    if (options_.seeds > 0) return total_given_ >= options_.seeds;
-    return WallClock::now() - start_ >= std::chrono::milliseconds(options_.time_ms);
-  }
-
-  // Time spent; before anything is known of it, seeds given. By count of seeds the gate is the same
-  // whatever the machine does, so then only they count.
-  std::uint64_t cost(std::size_t i) const {
-    constexpr std::uint64_t kUnit = 1'000'000;
-    if (options_.seeds > 0) return given_[i] * kUnit / weights_[i];
-    return (static_cast<std::uint64_t>(spent_ns_[i]) + given_[i]) * Shares::kLeast / weights_[i];
-  }
-
-  std::uint64_t seed(std::size_t scenario, std::uint64_t nth) const {
-    const std::uint64_t number = nth * options_.shards + options_.shard;
-    // Consecutive seeds share out the chances of a tested command, without a gap.
-    const bool is_in_row = search_of(*find_scenario(names_[scenario])) != nullptr;
-    const std::string name =
-        fmt::format("{}/{}/{}", options_.base, names_[scenario], is_in_row ? 0 : number);
-    return (hash64(name) >> 16) + (is_in_row ? number : 0);  // 48 bits: short enough to read out.
-  }
-
-  const GateOptions& options_;
-  const std::vector<std::string> names_;
-  const WallClock::time_point start_ = WallClock::now();
-  std::vector<std::uint64_t> weights_;
-  std::vector<std::int64_t> spent_ns_;
-  std::vector<std::uint64_t> given_;
-  std::uint64_t total_given_ = 0;
-};
 
 // The gate must be able to see, and to shrink what it sees: a scenario that fails by design does so
 // here. Says what was seen of it, or nothing.
@@ -125,11 +63,13 @@ std::string watch_canary(const GateOptions& options) {
 }
 
 // Files about the first failure of each sort, beside its .repro, which the campaign has written.
-std::vector<std::string> look_closer(const GateOptions& options,
-                                     const std::vector<Summary>& summaries) {
+// An earlier start of the shard has made the files in `earlier`.
+std::vector<std::string> look_closer(const GateOptions& options, WorkerPool& pool,
+                                     std::vector<Summary>& summaries,
+                                     const std::vector<std::string>& earlier) {
   std::vector<std::string> files;
   std::size_t sorts = 0;
-  for (const Summary& summary : summaries) {
+  for (Summary& summary : summaries) {
     for (const auto& [fingerprint, repro] : summary.repro_files) {
       const std::string stem =
           options.out_directory + "/" + file_stem(summary.scenario, repro.seed);
@@ -137,14 +77,20 @@ std::vector<std::string> look_closer(const GateOptions& options,
       if (!std::filesystem::exists(repro.path, ignored)) continue;
       files.push_back(repro.path);
       if (++sorts > kFailuresShrunk || options.shrink_ms == 0) continue;
-      WorkerPool pool(options.workers);
       const std::string shrunk = stem + ".shrunk.repro";
+      if (std::ranges::count(earlier, stem + ".html") > 0) {
+        std::ranges::copy_if(earlier, std::back_inserter(files), [&](const std::string& each) {
+          return each == shrunk || each == stem + ".html";
+        });
+        continue;
+      }
       const Job job{.scenario = summary.scenario, .seed = repro.seed};
       if (shrink_job(pool, job, {.budget_ms = options.shrink_ms}, shrunk)) files.push_back(shrunk);
       const Result<sim::Repro> shown = read_repro(files.back());
       const TellingOrder order{replay_line(program_name(), files.back()), stem + ".html"};
       if (shown) (void)explain(pool, *shown, order, options.times);
       if (std::filesystem::exists(order.page, ignored)) files.push_back(order.page);
+      if (is_time_up()) summary.notes.insert("no time was left to shrink and draw each failure");
     }
   }
   return files;
@@ -165,14 +111,145 @@ Result<std::vector<Regression>> run_stored_failures(const GateOptions& options) 
                               .base = fmt::format("{}/{}", options.base, options.shard),
                               .workers = options.workers,
                               .out_directory = options.out_directory,
-                              .scenarios = options.scenarios};
+                              .scenarios = options.scenarios,
+                              .shard = options.shard,
+                              .shards = options.shards};
   TRY(auto regressions, run_regressions(options.regressions, search));
-  if (regressions.empty() && options.are_regressions_named) {
+  if (regressions.empty() && options.shard == 0 && options.are_regressions_named) {
     fmt::print(stderr, "{}: warning: '{}' has no .repro file\n", program_name(),
                options.regressions);
   }
   return regressions;
 }
+
+// Returns an empty text if a baseline did not end. Each worker needs the baselines anyway.
+std::string identify_build(WorkerPool& pool, const std::vector<std::string>& names,
+                           const RunTimes& times) {
+  std::vector<Job> jobs;
+  bool has_built_in = false;
+  for (const std::string& name : names) {
+    const bool is_file = is_scenario_file(name);
+    if (!is_file && std::exchange(has_built_in, true)) continue;  // All are part of this program.
+    jobs.insert(jobs.end(), is_file ? pool.size() : 1,
+                {.scenario = name, .times = times, .wants_build = true});
+  }
+  std::map<std::string, std::string> builds;
+  for (const Outcome& each : run_all(pool, jobs, "")) builds[each.scenario] = each.build;
+  std::uint64_t digest = 0;
+  for (const auto& [name, build] : builds) {
+    if (build.empty()) return "";
+    digest = hash64(build, digest);
+  }
+  return fmt::format("{:012x}", digest >> 16);
+}
+
+// Runs one shard, and keeps its checkpoint up to date.
+class ShardRun {
+ public:
+  ShardRun(const GateOptions& options, const std::vector<std::string>& names, const Shares& shares)
+      : options_(options),
+        names_(names),
+        pool_(options.workers),
+        source_(options, names, shares, resume()) {}
+
+  Result<GateReport> run() {
+    save();
+    if (report_.canary.empty()) report_.canary = watch_canary(options_);
+    TRY(report_.regressions, run_stored_failures(options_));
+    for (const Regression& each : report_.regressions) {
+      if (each.failure) announce(each.file, *each.failure);
+    }
+    save();
+    run_seeds();
+    save();
+    report_.artifacts = look_closer(options_, pool_, report_.scenarios, report_.artifacts);
+    for (const Regression& each : report_.regressions) {
+      if (!each.new_file.empty()) report_.artifacts.push_back(each.new_file);
+    }
+    report_.shards.front().is_unfinished = was_told_to_stop();
+    save();
+    return report_;
+  }
+
+ private:
+  std::vector<SeedProgress> resume() {
+    const Shard shard{.base = options_.base,
+                      .index = options_.shard,
+                      .count = options_.shards,
+                      .scenarios = options_.scenarios.empty() ? options_.scenarios : names_,
+                      .build = identify_build(pool_, names_, options_.times),
+                      .is_unfinished = true};
+    Checkpoint earlier = checkpoint_to_resume(options_, shard, pool_).value_or(Checkpoint());
+    report_ = std::move(earlier.report);
+    report_.shards = {shard};
+    if (seeds() > 0)
+      fmt::print(stderr, "going on after the {} in {}\n", counted(seeds(), "seed"),
+                 options_.out_directory);
+    return earlier.progress;
+  }
+
+  std::uint64_t seeds() const { return judge(report_).seeds; }
+
+  void run_seeds() {
+    CampaignOptions campaign{.workers = options_.workers,
+                             .runs = CampaignOptions::Runs::twice_in_two_processes,
+                             .out_directory = options_.out_directory,
+                             .percent_run_twice = options_.percent_run_twice,
+                             .explain_ms = options_.explain_ms,
+                             .leaves_time_to_shrink = options_.shrink_ms > 0,
+                             .pool = &pool_,
+                             .earlier = report_.scenarios};
+    // The stored failures are shared out from the first shard on, and the controls from the last.
+    for (std::uint64_t i = options_.shards - 1 - options_.shard;
+         i < names_.size() && !options_.skips_controls; i += options_.shards) {
+      campaign.with_controls.push_back(names_[i]);
+    }
+    campaign.on_progress = [this](const std::vector<Summary>& so_far) {
+      if (WallClock::now() < next_save_) return;
+      report_.scenarios = so_far;
+      save();
+    };
+    const auto take = [this](const Outcome& outcome) {
+      source_.on_outcome(outcome);
+      if (outcome.failure) announce(fmt::format("seed {}", outcome.seed), *outcome.failure);
+    };
+    const std::uint64_t expected = options_.seeds == 0 ? 0 : options_.seeds - seeds();
+    report_.scenarios = run_campaign(
+        campaign, [this] { return source_.next(); }, expected, take);
+    if (seeds() < options_.seeds && !report_.scenarios.empty() && !was_told_to_stop()) {
+      report_.scenarios.front().notes.insert("--time was not enough for all of --seeds");
+    }
+  }
+
+  // The standard output is for the report, which may be JSON.
+  void announce(const std::string& run, const Outcome::Failure& failure) {
+    if (!announced_.insert(failure.fingerprint).second) return;
+    fmt::print(stderr, "{}{} {}\n", isatty(STDERR_FILENO) == 1 ? "\r\033[K" : "", run,
+               first_lines(verdict_of(failure), announced_.size() == 1 ? 3 : 1));
+    next_save_ = {};
+  }
+
+  // On a slow disk it saves less often.
+  void save() {
+    // The earlier checkpoint may be of this very build.
+    if (report_.shards.front().build.empty() && was_told_to_stop()) return;
+    const WallClock::time_point began = WallClock::now();
+    const Result<void> saved = save_checkpoint(options_, report_, source_.progress());
+    if (!saved && announced_.insert(saved.error().message).second) {
+      fmt::print(stderr, "{}: warning: {}\n", program_name(), saved.error().message);
+    }
+    next_save_ = began + std::max<WallClock::duration>(std::chrono::seconds(1),
+                                                       50 * (WallClock::now() - began));
+  }
+
+  const GateOptions& options_;
+  const std::vector<std::string>& names_;
+  WorkerPool pool_;
+  GateReport report_;
+  SeedSource source_;
+  std::set<std::string> announced_;
+  WallClock::time_point next_save_;
+};
 
 }  // namespace
 
@@ -191,28 +268,9 @@ int run_gate(const GateOptions& options) {
   if (names.empty()) return usage("--scenario: name a scenario other than the canary");
   auto shares = read_shares(options.shares_file);
   if (!shares) return usage(options.shares_file + ": " + shares.error().message);
-  auto regressions = run_stored_failures(options);
-  if (!regressions) return usage(regressions.error().message);
-
-  GateReport report;
-  report.shards = {{.base = options.base, .index = options.shard, .count = options.shards}};
-  if (!options.scenarios.empty()) report.shards.front().scenarios = names;
-  report.regressions = *std::move(regressions);
-  report.canary = watch_canary(options);
-  FairSource source(options, names, *shares);
-  const CampaignOptions campaign{.workers = options.workers,
-                                 .runs = CampaignOptions::Runs::twice_in_two_processes,
-                                 .out_directory = options.out_directory,
-                                 .time_ms = options.seeds == 0 ? options.time_ms : 0,
-                                 .has_controls = !options.skips_controls};
-  report.scenarios = run_campaign(
-      campaign, [&] { return source.next(); }, options.seeds,
-      [&](const Outcome& outcome) { source.on_outcome(outcome); });
-  report.artifacts = look_closer(options, report.scenarios);
-  for (const Regression& each : report.regressions) {
-    if (!each.new_file.empty()) report.artifacts.push_back(each.new_file);
-  }
-
+  const Result<GateReport> ended = ShardRun(options, names, *shares).run();
+  if (!ended) return usage(ended.error().message);
+  const GateReport& report = *ended;
   fmt::print("{}", options.json ? to_json(report) + "\n" : to_text(report, options.verbose));
   shares->learn(report.scenarios);
   const auto save = [](const std::string& path, const std::string& text) {

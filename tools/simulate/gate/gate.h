@@ -14,8 +14,7 @@
 namespace keelson::simulate {
 
 struct GateOptions {
-  std::int64_t time_ms = 0;   // One of these two says when to stop: so long,
-  std::uint64_t seeds = 0;    // or so many seeds in all.
+  std::uint64_t seeds = 0;             // 0: as many as fit in the time limit (time_limit.h).
   std::vector<std::string> scenarios;  // Empty: all.
   std::string base;           // Fresh seeds derive from it: a commit id, so a rerun is the same.
   std::uint64_t shard = 0;    // This is shard I of N: it takes every Nth seed.
@@ -32,6 +31,8 @@ struct GateOptions {
   bool verbose = false;
   bool skips_controls = false;
   std::optional<std::int64_t> search_ms;  // It becomes SearchSettings::budget_ms.
+  std::optional<std::int64_t> explain_ms;  // These two are as in CampaignOptions.
+  std::uint64_t percent_run_twice = 100;
 };
 
 // Returns the exit code.

@@ -9,9 +9,11 @@
 #include "tools/simulate/gate/gate.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
+#include "tools/simulate/gate/merging.h"
 #include "tools/simulate/runs/faults_flag.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/time_limit.h"
 
 namespace keelson::simulate {
 
@@ -30,11 +32,11 @@ struct GateFlags {
 
 int gate(GateFlags flags) {
   GateOptions& options = flags.options;
-  options.time_ms = flags.time.count();
+  const std::int64_t usual_ms = options.seeds == 0 ? 60'000 : kNoTimeLimit;
+  const TimeLimit limit(flags.time.count() > 0 ? flags.time.count() : usual_ms);
   options.shrink_ms = flags.shrink.count();
   if (flags.search.count() >= 0) options.search_ms = flags.search.count();
   options.times = times_within(flags.limit);
-  if (options.time_ms == 0 && options.seeds == 0) options.time_ms = 60'000;
   if (!flags.shard.empty()) {
     char slash = 0;
     std::istringstream in(flags.shard);
@@ -57,7 +59,8 @@ int gate(GateFlags flags) {
                                    {"--junit", files::check_writable(options.junit_file)},
                                    {"--shares", files::check_writable(options.shares_file)}});
   if (!usable) return usage(usable.error().message);
-  return run_gate(options);
+  catch_stop_signals();
+  return exit_code_unless_stopped(run_gate(options));
 }
 
 struct MergeFlags {
@@ -68,15 +71,9 @@ struct MergeFlags {
 };
 
 int merge(const MergeFlags& flags) {
-  GateReport whole;
-  for (const std::string& path : flags.files) {
-    const auto text = files::read(path);
-    if (!text) return usage(text.error().message);
-    const auto report = gate_report_from_json(*text);
-    if (!report) return usage(path + ": " + report.error().message);
-    const Result<void> merged = merge_into(whole, *report);
-    if (!merged) return usage(path + ": " + merged.error().message);
-  }
+  const Result<GateReport> merged = merge_reports(flags.files);
+  if (!merged) return usage(merged.error().message);
+  const GateReport& whole = *merged;
   if (!flags.junit_file.empty()) {
     const auto written = files::write(flags.junit_file, to_junit(whole));
     if (!written) return usage("--junit: " + written.error().message);
@@ -92,7 +89,7 @@ void add_gate(cli::Command& app, Command& chosen) {
   GateOptions& options = flags->options;
   options.base = "keelson";
   cli::Command command = app.add_command("gate", "Run stored failures and new seeds, for CI");
-  add_time(command, "--time", flags->time, "How long to run new seeds")
+  add_time(command, "--time", flags->time, "End within this much real time")
       .by_default("60s without --seeds");
   command.add("--seeds N", options.seeds, "Number of seeds to run in each shard")
       .by_default("as many as fit in --time");
@@ -113,13 +110,18 @@ void add_gate(cli::Command& app, Command& chosen) {
   add_time(command, "--search", flags->search,
            "Processor time to search for each stored failure that passes, or 0 not to search", 0)
       .by_default("2m, or 1s for a built-in scenario's file without a rate");
+  add_explain_flag(command, options.explain_ms);
+  command
+      .add("--twice PERCENT", options.percent_run_twice,
+           "Share of the passing seeds that run twice, to check determinism")
+      .range(0, 100);
   add_limit(command, flags->limit);
   add_faults_flag(command);
   if (this_program().read_scenario != nullptr) {
     command.add_switch("--no-controls", options.skips_controls, "Do not look for blind spots");
   }
   command.add("--junit FILE", options.junit_file, "Write a JUnit XML report").by_default("none");
-  command.add("--out DIR", options.out_directory, "Directory for the files of failures");
+  command.add("--out DIR", options.out_directory, "Directory for failures and the report so far");
   command.add_switch("--verbose", options.verbose, kVerboseHelp);
   command.add_switch("--json", options.json, "Print the result as one JSON object");
   command.on_chosen([&chosen, command, flags] {
@@ -133,7 +135,8 @@ void add_gate(cli::Command& app, Command& chosen) {
 void add_merge(cli::Command& app, Command& chosen) {
   const auto flags = std::make_shared<MergeFlags>();
   cli::Command command = app.add_command("merge", "Combine the reports of a gate's shards");
-  command.add("files FILE", flags->files, "The outputs of `gate --shard I/N --json`").required();
+  command.add("files PATH", flags->files, "The shards' --out folders, or their outputs of --json")
+      .required();
   command.add("--junit FILE", flags->junit_file, "Write a JUnit XML report").by_default("none");
   command.add_switch("--verbose", flags->verbose, kVerboseHelp);
   command.add_switch("--json", flags->json, "Print the result as one JSON object");

@@ -28,7 +28,11 @@ constexpr std::uint64_t kSeedsToJudgeReached = 200;
 void add(Summary& sum, const Summary& each) {
   sum.seeds += each.seeds;
   sum.failure_count += each.failure_count;
-  sum.failures.insert(sum.failures.end(), each.failures.begin(), each.failures.end());
+  for (const Outcome& failed : each.failures) sum.keep(failed);
+  for (const auto& [kind, count] : each.seeds_by_kind) sum.seeds_by_kind[kind] += count;
+  for (const auto& [entry, count] : each.known) sum.known[entry] += count;
+  sum.seeds_run_once += each.seeds_run_once;
+  sum.notes.insert(each.notes.begin(), each.notes.end());
   sum.divergences.insert(sum.divergences.end(), each.divergences.begin(), each.divergences.end());
   sum.virtual_ns += each.virtual_ns;
   sum.wall_ns = std::max(sum.wall_ns, each.wall_ns);
@@ -57,6 +61,8 @@ json::object to_object(const Regression& regression) {
                       {"answer", regression.answer},
                       {"undecided", regression.is_undecided},
                       {"new_file", regression.new_file},
+                      {"was_run", regression.was_run},
+                      {"out_of_time", regression.is_out_of_time},
                       {"verdict", verdict(regression)}};
   if (!regression.failure) return object;
   object["failure"] = json::object{{"oracle", regression.failure->oracle},
@@ -82,6 +88,10 @@ Regression regression_from(const json::object& object) {
     regression.is_undecided = object.at("undecided").as_bool();
     regression.new_file = object.at("new_file").as_string();
   }
+  if (const json::value* const was_run = object.if_contains("was_run")) {
+    regression.was_run = was_run->as_bool();
+    regression.is_out_of_time = object.at("out_of_time").as_bool();
+  }
   if (const json::value* const failure = object.if_contains("failure")) {
     regression.failure = Outcome::Failure{
         .oracle = std::string(failure->at("oracle").as_string()),
@@ -92,10 +102,9 @@ Regression regression_from(const json::object& object) {
 }
 
 json::object to_object(const Shard& shard) {
-  return {{"base", shard.base},
-          {"shard", shard.index},
-          {"shards", shard.count},
-          {"scenarios", json::value_from(shard.scenarios)}};
+  return {{"base", shard.base},    {"shard", shard.index},
+          {"shards", shard.count}, {"scenarios", json::value_from(shard.scenarios)},
+          {"build", shard.build},  {"unfinished", shard.is_unfinished}};
 }
 
 Shard shard_from(const json::object& object) {
@@ -104,6 +113,10 @@ Shard shard_from(const json::object& object) {
               .count = object.at("shards").to_number<std::uint64_t>()};
   if (const json::value* const scenarios = object.if_contains("scenarios")) {
     shard.scenarios = json::value_to<std::vector<std::string>>(*scenarios);
+  }
+  if (const json::value* const build = object.if_contains("build")) {
+    shard.build = build->as_string();
+    shard.is_unfinished = object.at("unfinished").as_bool();
   }
   return shard;
 }
@@ -128,6 +141,12 @@ Result<GateReport> report_from(const json::object& object) {
     }
     report.is_merged = true;
   }
+  if (const json::value* const others = object.if_contains("other_builds")) {
+    for (const json::value& each : others->as_array()) {
+      TRY(GateReport other, report_from(each.as_object()));
+      report.other_builds.push_back(std::move(other));
+    }
+  }
   return report;
 }
 
@@ -147,7 +166,8 @@ void add_failure(pugi::xml_node test, const std::string& message, const std::str
 void add_cases_of(pugi::xml_node suite, const std::string& group, const Summary& summary) {
   pugi::xml_node test = add_case(suite, group, summary.scenario);
   test.append_attribute("time") = fmt::format("{:.3f}", seconds_number(summary.wall_ns)).c_str();
-  const std::string caveats = scenarios::printable_text(caveats_as_text(summary));
+  const std::string caveats = scenarios::printable_text(
+      caveats_as_text(summary) + notes_as_text(summary) + known_as_text(summary));
   if (summary.exit_code() == ExitCode::held) {
     if (!caveats.empty()) test.append_child("system-out").text() = caveats.c_str();
     return;
@@ -195,6 +215,8 @@ void judge_reached(const GateReport& report, Summary& all) {
 void add_missing_evidence(const GateReport& report, std::vector<std::string>& vacuities) {
   Summary built_in;
   for (const Summary& each : report.scenarios) {
+    if (each.has_only_known_endings())
+      vacuities.push_back(each.scenario + ": " + kOnlyKnownEndings);
     if (!each.evidence.is_counted) {
       add(built_in, each);
       continue;
@@ -209,11 +231,19 @@ void add_missing_evidence(const GateReport& report, std::vector<std::string>& va
 
 void add_missing_work(const GateReport& report, std::vector<std::string>& vacuities) {
   for (const std::string& missing : missing_shards(report.shards)) vacuities.push_back(missing);
+  vacuities.insert(vacuities.end(), report.unreadable.begin(), report.unreadable.end());
+  if (const auto count = std::ranges::count(report.regressions, false, &Regression::was_run)) {
+    vacuities.push_back(
+        fmt::format("no time was left for {} of the stored failures; raise --time", count));
+  }
   std::set<std::string> without_seeds;
   for (const Shard& shard : report.shards) {
     without_seeds.insert(shard.scenarios.begin(), shard.scenarios.end());
   }
-  for (const Summary& each : report.scenarios) without_seeds.erase(each.scenario);
+  if (report.scenarios.empty() && without_seeds.empty()) without_seeds.insert("gate");
+  for (const Summary& each : report.scenarios) {
+    if (each.seeds > 0) without_seeds.erase(each.scenario);
+  }
   for (const std::string& name : without_seeds) {
     vacuities.push_back(name + ": no seed was run; raise --seeds or --time");
   }
@@ -280,6 +310,9 @@ std::string to_json(const GateReport& report) {
   for (const Shard& each : report.shards) shards.push_back(to_object(each));
   if (!shards.empty() && report.is_merged) object["merged"] = shards;
   if (!shards.empty() && !report.is_merged) object["seeds_of"] = shards.front();
+  json::array others;
+  for (const GateReport& each : report.other_builds) others.push_back(json::parse(to_json(each)));
+  if (!others.empty()) object["other_builds"] = std::move(others);
   return printable_json(object);
 }
 
@@ -300,6 +333,9 @@ std::string to_junit(const GateReport& report) {
   pugi::xml_node suite = document.append_child("testsuite");
   suite.append_attribute("name") = (program_name() + " gate").c_str();
   for (const Summary& each : report.scenarios) add_cases_of(suite, "gate", each);
+  for (const GateReport& other : report.other_builds) {
+    for (const Summary& each : other.scenarios) add_cases_of(suite, "another build", each);
+  }
   for (const Regression& each : report.regressions) {
     pugi::xml_node test = add_case(suite, "regression", each.file);
     if (!is_well(each)) add_failure(test, verdict(each), verdict(each));
@@ -340,7 +376,7 @@ Result<void> merge_into(GateReport& report, const GateReport& shard) {
       if (known->controls.empty()) known->controls = each.controls;
     }
   }
-  // Every shard runs all of them, but perhaps on another kind of machine. The worst result counts.
+  // Several gates may have run the same file. The worst result counts.
   for (const Regression& each : shard.regressions) {
     const auto known = std::ranges::find(report.regressions, each.file, &Regression::file);
     if (known == report.regressions.end()) {

@@ -4,7 +4,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
+#include <set>
 
+#include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
@@ -18,6 +21,7 @@ namespace {
 // With these limits the short text has at most 26 lines.
 constexpr std::size_t kLinesOfProblems = 17;
 constexpr std::size_t kLinesOfAMessage = 4;
+constexpr std::size_t kExamplesShown = 3;
 
 // The seeds of one scenario, or of all, have held only if the whole gate has.
 std::string bound(const Summary& each, const GateReport& report, ExitCode whole) {
@@ -31,14 +35,22 @@ std::string bound(const Summary& each, const GateReport& report, ExitCode whole)
                      3.0 / static_cast<double>(each.seeds), each.seeds);
 }
 
-// One failure of each sort, with the line that repeats it.
-std::string say_failures(const Summary& all) {
-  std::string text;
+// Returns one failure of each kind, with the line that repeats it.
+std::vector<std::string> say_failures(const Summary& all, std::size_t lines_of_first,
+                                      std::size_t lines_of_others) {
+  std::vector<std::string> texts;
   for (const Outcome* const each : all.kinds_of_failures()) {
-    text += fmt::format("BROKEN '{}' in {}: {}\n  repeat: {}\n", each->failure->oracle,
-                        each->scenario, each->failure->message, repeat_line(*each));
+    texts.push_back(fmt::format(
+        "BROKEN '{}' in {}: {}\n  repeat: {}\n", each->failure->oracle, each->scenario,
+        first_lines(each->failure->message, texts.empty() ? lines_of_first : lines_of_others),
+        repeat_line(*each)));
   }
-  return text;
+  return texts;
+}
+
+std::vector<std::string> labelled(const char* label, std::vector<std::string> texts) {
+  for (std::string& text : texts) text = fmt::format("{}: {}\n", label, text);
+  return texts;
 }
 
 std::string say_faults(const Summary& all) {
@@ -71,7 +83,10 @@ std::string say_paths(const Summary& all) {
 
 std::string say_seeds(const Summary& all, const std::string& outcome) {
   const double wall = seconds_number(all.wall_ns);
-  return fmt::format("{} seeds, each run twice, in {:.1f} s: {:.1f} a second; {}\n", all.seeds,
+  const std::string twice = all.seeds_run_once == 0
+                                ? "each"
+                                : fmt::format("only {} of them", all.seeds - all.seeds_run_once);
+  return fmt::format("{} seeds, {} run twice, in {:.1f} s: {:.1f} a second; {}\n", all.seeds, twice,
                      wall, wall > 0 ? static_cast<double>(all.seeds) / wall : 0, outcome);
 }
 
@@ -101,56 +116,76 @@ std::string say_stored_failures(const std::vector<Regression>& all) {
   return text + "\n";
 }
 
-std::string full_text(const GateReport& report, const Summary& all, ExitCode code) {
-  // Evidence belongs to a scenario, and is shown below.
-  Summary totals = all;
-  totals.evidence = {};
-  // The evidence of a scenario file counts its faults by the names that the file uses.
-  const bool with_counters = !std::ranges::all_of(
-      report.scenarios, [](const Summary& each) { return each.evidence.is_counted; });
-  std::string text = to_text(totals, with_counters);
-  for (const Summary& each : report.scenarios) {
-    text += fmt::format("{:20} {:>7} seeds, {:>9.0f} virtual seconds: {}\n", each.scenario,
-                        each.seeds, seconds_number(each.virtual_ns), bound(each, report, code));
-    if (each.evidence.is_counted) text += "  evidence: " + say_evidence(each) + "\n";
-    if (const std::string noticed = say_controls(each.controls); !noticed.empty()) {
-      text += " " + noticed + "\n";
-    }
-    text += caveats_as_text(each) + tests_as_text(each);
-    if (const std::string covered = say_coverage(each); !covered.empty())
-      text += " " + covered + "\n";
+std::string say_scenario(const Summary& each, const GateReport& report, ExitCode code,
+                         bool is_verbose) {
+  std::string text =
+      fmt::format("{:20} {:>7} seeds, {:>9.0f} virtual seconds: {}\n", each.scenario, each.seeds,
+                  seconds_number(each.virtual_ns), bound(each, report, code));
+  if (each.evidence.is_counted) text += "  evidence: " + say_evidence(each) + "\n";
+  for (const std::string& line : {say_controls(each.controls), say_coverage(each)}) {
+    if (!line.empty()) text += " " + line + "\n";
   }
-  if (!report.canary.empty()) text += fmt::format("{:20} {}\n", "canary", report.canary);
-  for (const Regression& each : report.regressions) {
-    text += fmt::format("regression {}: {}; {} % of its {} choices were asked for\n", each.file,
-                        verdict(each), each.match_percent(), each.listed);
-    text += say_answer(each);
-  }
-  for (const std::string& file : report.artifacts) text += fmt::format("written: {}\n", file);
-  // What follows is still to be seen when all that is above has scrolled away.
-  text += with_counters ? "\n" + say_faults(all) + say_paths(all) : "\n";
-  text += say_claim(all) + say_seeds(all, bound(all, report, code));
-  for (const std::string& each : all.vacuities) text += "VACUOUS: " + each + "\n";
-  return text + say_failures(all);
+  text += caveats_as_text(each) + notes_as_text(each);
+  if (is_verbose) text += outputs_of_tests(each, true);
+  return text + tests_as_text(each, true, is_verbose) + news_as_text(each);
 }
 
-// Returns the first lines of a message, with a line end.
-std::string head_of(const std::string& message) {
-  std::size_t end = 0;
-  for (std::size_t line = 0; line < kLinesOfAMessage && end != std::string::npos; ++line) {
-    end = message.find('\n', end + 1);
+// What is wrong comes first.
+std::string say_each_stored_failure(std::vector<Regression> all, bool is_verbose) {
+  const std::size_t wrong =
+      all.size() - std::ranges::stable_partition(all, std::not_fn(is_well)).size();
+  std::vector<std::string> texts;
+  texts.reserve(all.size());
+  for (const Regression& each : all) {
+    const std::string match =
+        fmt::format("; {} % of its {} choices were asked for", each.match_percent(), each.listed);
+    texts.push_back(fmt::format(
+        "regression {}: {}\n{}", each.file,
+        is_verbose ? verdict(each) + match : first_lines(verdict(each), kLinesOfAMessage),
+        say_answer(each)));
   }
-  return end == std::string::npos ? message + "\n" : message.substr(0, end) + " ...\n";
+  return at_most(is_verbose ? all.size() : std::max(wrong, kExamplesShown), texts);
+}
+
+std::string full_text(const GateReport& report, const Summary& all, ExitCode code,
+                      bool is_verbose) {
+  // These belong to a scenario, and are shown below.
+  Summary totals = all;
+  totals.evidence = {};
+  totals.known.clear();
+  totals.notes.clear();
+  // The evidence of a scenario file counts its faults by the names that the file uses.
+  const bool with_counters =
+      is_verbose && !std::ranges::all_of(report.scenarios, [](const Summary& each) {
+        return each.evidence.is_counted;
+      });
+  const std::size_t examples = is_verbose ? SIZE_MAX : kExamplesShown;
+  const std::string failures =
+      at_most(examples, is_verbose ? say_failures(all, SIZE_MAX, SIZE_MAX)
+                                   : say_failures(all, kLinesOfProblems, 1));
+  std::string text =
+      is_verbose ? to_text(totals, with_counters)
+                 : failures + at_most(examples, labelled("NOT DETERMINISTIC", all.divergences)) +
+                       assertions_as_text(all);
+  for (const Summary& each : report.scenarios) text += say_scenario(each, report, code, is_verbose);
+  text += known_as_text(all) + say_each_stored_failure(report.regressions, is_verbose);
+  if (is_verbose && !report.canary.empty())
+    text += fmt::format("{:20} {}\n", "canary", report.canary);
+  text += at_most(examples, labelled("written", report.artifacts));
+  // What follows is still to be seen when all that is above has scrolled away.
+  if (with_counters) text += "\n" + say_faults(all) + say_paths(all);
+  text += say_claim(all) + say_seeds(all, bound(all, report, code));
+  text += at_most(is_verbose ? SIZE_MAX : kLinesOfProblems, labelled("VACUOUS", all.vacuities));
+  return is_verbose ? text + failures : text;
+}
+
+std::string head_of(const std::string& message) {
+  return first_lines(message, kLinesOfAMessage) + "\n";
 }
 
 // Returns a few lines for each problem, the worst first.
 std::vector<std::string> problems_of(const GateReport& report, const Summary& all) {
-  std::vector<std::string> problems;
-  for (const Outcome* const each : all.kinds_of_failures()) {
-    problems.push_back(fmt::format("BROKEN '{}' in {}: {}  repeat: {}\n", each->failure->oracle,
-                                   each->scenario, head_of(each->failure->message),
-                                   repeat_line(*each)));
-  }
+  std::vector<std::string> problems = say_failures(all, kLinesOfAMessage, kLinesOfAMessage);
   for (const Regression& each : report.regressions) {
     if (is_well(each)) continue;
     problems.push_back("regression " + each.file + ": " + head_of(verdict(each)) +
@@ -161,7 +196,7 @@ std::vector<std::string> problems_of(const GateReport& report, const Summary& al
   }
   for (const std::string& each : all.vacuities) problems.push_back("VACUOUS: " + head_of(each));
   for (const std::string& file : report.artifacts) problems.push_back("written: " + file + "\n");
-  if (std::string caveats = caveats_as_text(all); !caveats.empty()) {
+  if (std::string caveats = caveats_as_text(all) + notes_as_text(all); !caveats.empty()) {
     problems.push_back(std::move(caveats));
   }
   return problems;
@@ -189,8 +224,42 @@ std::string short_text(const GateReport& report, const Summary& all, ExitCode co
                       all.reached.size());
   if (!report.regressions.empty()) text += say_stored_failures(report.regressions);
   if (!report.canary.empty()) text += "canary: this planted bug " + report.canary + "\n";
+  if (!all.known.empty()) text += news_as_text(all) + known_as_text(all);
   return text + say_claim(all) + say_seeds(all, bound(all, report, code)) +
          say_problems(problems_of(report, all));
+}
+
+std::string say_build(const GateReport& report, const Summary& all) {
+  const Shard& first = report.shards.front();
+  return fmt::format("build {}: {} in {}, such as {}/{} of the base '{}'", first.build,
+                     counted(all.seeds, "seed"), counted(report.shards.size(), "shard"),
+                     first.index, first.count, first.base);
+}
+
+// A kind of failure is named for the first build that has it.
+std::string say_other_builds(const GateReport& report, const Summary& all) {
+  if (report.other_builds.empty()) return "";
+  std::set<std::string> shown;
+  for (const Summary& each : report.scenarios) {
+    for (const FailureKind& kind : each.kinds()) shown.insert(kind.failure.fingerprint);
+  }
+  std::vector<std::string> builds;
+  std::string news;
+  for (const GateReport& other : report.other_builds) {
+    const Summary sum = judge(other);
+    builds.push_back(
+        fmt::format("  {}: {}\n", say_build(other, sum), bound(sum, other, exit_code(other))));
+    for (const Summary& each : other.scenarios) {
+      for (const FailureKind& kind : each.kinds()) {
+        if (!shown.insert(kind.failure.fingerprint).second) continue;
+        news += fmt::format("  new in build {}: {}, such as seed {}\n", other.shards.front().build,
+                            kind.failure.fingerprint, kind.seed);
+      }
+    }
+  }
+  return fmt::format(
+      "The tested programs differ between the reports. The above is {}. The others:\n{}{}",
+      say_build(report, all), at_most(kExamplesShown, builds), news);
 }
 
 }  // namespace
@@ -198,7 +267,16 @@ std::string short_text(const GateReport& report, const Summary& all, ExitCode co
 std::string to_text(const GateReport& report, bool is_verbose) {
   const auto is_file = [](const Summary& each) { return each.evidence.is_counted; };
   const bool is_full = is_verbose || std::ranges::any_of(report.scenarios, is_file);
-  return (is_full ? full_text : short_text)(report, judge(report), exit_code(report));
+  const Summary all = judge(report);
+  const ExitCode code = exit_code(report);
+  std::string text =
+      is_full ? full_text(report, all, code, is_verbose) : short_text(report, all, code);
+  text += say_other_builds(report, all);
+  for (const GateReport& other : report.other_builds) {
+    if (is_verbose)
+      text += fmt::format("\n{}:\n{}", say_build(other, judge(other)), to_text(other));
+  }
+  return text;
 }
 
 }  // namespace keelson::simulate

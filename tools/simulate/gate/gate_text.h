@@ -7,8 +7,7 @@
 
 namespace keelson::simulate {
 
-// Built-in scenarios get a text that fits one screen, unless it `is_verbose`. Scenario files always
-// get their evidence and their whole failures.
+// Unless it `is_verbose`, the text names each kind of failure once, and aims at one screen.
 std::string to_text(const GateReport& report, bool is_verbose = true);
 
 }  // namespace keelson::simulate

@@ -28,6 +28,11 @@ bool share_a_scenario(const Shard& one, const Shard& other) {
 
 }  // namespace
 
+bool are_of_different_builds(const Shard& one, const Shard& other) {
+  return one.scenarios == other.scenarios && !one.build.empty() && !other.build.empty() &&
+         one.build != other.build;
+}
+
 Result<void> check_is_new(const Shard& shard, const std::vector<Shard>& others) {
   for (const Shard& other : others) {
     if (other.base != shard.base || !share_a_scenario(shard, other)) continue;
@@ -63,6 +68,14 @@ std::vector<std::string> missing_shards(const std::vector<Shard>& shards) {
     if (more > 0) missing.push_back(fmt::format("{} more", more));
     sentences.push_back(fmt::format("{}{}the report of shard {} of the base '{}' is missing",
                                     scenario, scenario.empty() ? "" : ": ", listed(missing), base));
+  }
+  std::vector<std::string> unfinished;
+  for (const Shard& shard : shards) {
+    if (shard.is_unfinished) unfinished.push_back(fmt::format("{}/{}", shard.index, shard.count));
+  }
+  if (!unfinished.empty()) {
+    sentences.push_back(fmt::format(
+        "shard {} was stopped before its end; start it again, and it goes on", listed(unfinished)));
   }
   return sentences;
 }

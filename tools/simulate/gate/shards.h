@@ -15,12 +15,17 @@ struct Shard {
   std::uint64_t index = 0;
   std::uint64_t count = 1;
   std::vector<std::string> scenarios = {};  // Those of --scenario. Empty: all.
+  std::string build = {};                   // A digest of what it has tested. Empty: unknown.
+  bool is_unfinished = false;               // It was stopped, or is still running.
 };
+
+// True if they have run the same scenario on different code.
+bool are_of_different_builds(const Shard& one, const Shard& other);
 
 // Errors: invalid_argument: `shard` has seeds that one of `others` has, too.
 Result<void> check_is_new(const Shard& shard, const std::vector<Shard>& others);
 
-// Returns a sentence for each gate of which shards are missing.
+// Returns a sentence for each gate of which shards are missing, and one about unfinished ones.
 std::vector<std::string> missing_shards(const std::vector<Shard>& shards);
 
 }  // namespace keelson::simulate

@@ -16,6 +16,7 @@
 #include "scenarios/system/toml/generated_file.h"
 #include "sim/kernel/tracing/abilities.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/failures/known_failures.h"
 #include "tools/simulate/keelson_sim/scenario_text.h"
 
 namespace keelson::simulate {
@@ -56,6 +57,17 @@ Result<compose::Description> describe_scenario(const std::string& name) {
   TRY(programs::System system, programs::read_generated_system(text_for_command(*command)));
   auto digest = [host = system.machines.front()] { return digest_command(host); };
   return compose::Description{std::move(system), std::move(digest)};
+}
+
+// They also hold for a stored failure, whose scenario was named before they were known.
+void accept_known_failures(programs::System& system) {
+  for (const std::string& entry : known_failures().entries) {
+    system.accepted.push_back({entry.substr(0, entry.find('/')), entry, ""});
+  }
+  if (!system.search) return;
+  for (const std::string& test : known_failures().tests) {
+    system.accepted.push_back({"command", test + "' failed", "--accept"});
+  }
 }
 
 int print_normal_form(const std::vector<std::string>& files) {
@@ -99,6 +111,7 @@ Result<scenarios::Scenario> read_scenario_file(const std::string& name) {
   return programs::read_scenario(name, [&](const std::string& path) -> Result<programs::System> {
     TRY(compose::Description read, describe_scenario(path));
     inputs_of_files()[name] = {std::move(read.digest_inputs)};
+    accept_known_failures(read.system);
     return programs::with_aws(std::move(read.system));
   });
 }

@@ -13,6 +13,7 @@
 #include "scenarios/stage/report.h"
 #include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/command_scenario.h"
@@ -39,10 +40,10 @@ bool comes_unasked(std::string_view kind) {
 
 // A frequent failure must not push a rare one out of the report.
 void drop_last_repetition(std::vector<Outcome>& failures) {
-  std::set<std::string_view> seen;
+  std::set<std::pair<std::string_view, std::string_view>> seen;
   auto last = failures.end();
   for (auto each = failures.begin(); each != failures.end(); ++each) {
-    if (!seen.insert(each->failure->fingerprint).second) last = each;
+    if (!seen.emplace(each->scenario, each->failure->fingerprint).second) last = each;
   }
   if (last != failures.end()) failures.erase(last);
 }
@@ -59,11 +60,10 @@ void Summary::add(const Outcome& outcome) {
   ++seeds;
   if (outcome.failure) {
     ++failure_count;
-    // Sorted by seed, so the report does not depend on which worker finishes first.
-    const auto is_later = [&](const Outcome& kept) { return kept.seed > outcome.seed; };
-    failures.insert(std::find_if(failures.begin(), failures.end(), is_later), outcome);
-    if (failures.size() > kFailuresKept) drop_last_repetition(failures);
+    ++seeds_by_kind[outcome.failure->fingerprint];
+    keep(outcome);
   }
+  for (const auto& [entry, count] : outcome.known) known[entry] += count;
   virtual_ns += outcome.virtual_ns;
   events += outcome.events;
   // A sum of mixed digests: the order in which workers finish does not matter.
@@ -82,6 +82,37 @@ void Summary::add(const Outcome& outcome) {
   for (const auto& [name, count] : outcome.counts) counts[name] += count;
   evidence.add(outcome.evidence);
   add_findings(outcome.findings);
+}
+
+// They are sorted by seed, so the report does not depend on which worker finishes first.
+void Summary::keep(const Outcome& failed) {
+  failures.insert(std::ranges::upper_bound(failures, failed.seed, {}, &Outcome::seed), failed);
+  if (failures.size() > kFailuresKept) drop_last_repetition(failures);
+}
+
+std::vector<FailureKind> Summary::kinds() const {
+  std::vector<FailureKind> all;
+  for (const Outcome* const each : kinds_of_failures()) {
+    const std::string& fingerprint = each->failure->fingerprint;
+    if (findings && findings->failures.contains(fingerprint)) continue;
+    const auto count = seeds_by_kind.find(fingerprint);
+    all.push_back({*each->failure, each->seed, count == seeds_by_kind.end() ? 1 : count->second});
+  }
+  if (!findings) return all;
+  for (const auto& [fingerprint, test] : findings->failures) {
+    all.push_back({{fingerprint.substr(0, fingerprint.find('/')), test.message, fingerprint},
+                   test.seed,
+                   test.seeds,
+                   true,
+                   test.is_timing_assumption});
+  }
+  return all;
+}
+
+bool Summary::has_only_known_endings() const {
+  std::uint64_t ended = 0;
+  for (const auto& [entry, count] : known) ended += count;
+  return !evidence.is_counted && ended > 0 && ended >= seeds;
 }
 
 void Summary::add_findings(const std::optional<scenarios::Findings>& more) {
@@ -163,6 +194,8 @@ std::string to_json(const Summary& summary) {
   for (const auto& [kind, count] : summary.faults) {
     faults[kind] = json::object{{"injected", count.injected}, {"effective", count.effective}};
   }
+  std::vector<std::string> warnings = warnings_of(summary);
+  std::ranges::copy(notes_of(summary), std::back_inserter(warnings));
   const json::object object{{"scenario", summary.scenario},
                             {"seeds", summary.seeds},
                             {"failure_count", summary.failure_count},
@@ -182,7 +215,11 @@ std::string to_json(const Summary& summary) {
                             {"command", findings_as_json(summary.findings)},
                             {"controls", controls_as_json(summary.controls)},
                             {"missing_evidence", json::value_from(missing_evidence(summary))},
-                            {"warnings", json::value_from(warnings_of(summary))}};
+                            {"warnings", json::value_from(warnings)},
+                            {"kinds", json::value_from(summary.seeds_by_kind)},
+                            {"known", json::value_from(summary.known)},
+                            {"seeds_run_once", summary.seeds_run_once},
+                            {"notes", json::value_from(summary.notes)}};
   return printable_json(object);
 }
 
@@ -231,6 +268,15 @@ Result<Summary> summary_from_json(const std::string& text) {
   summary.evidence = evidence_in(*object);
   summary.findings = findings_in(*object);
   summary.controls = controls_in(*object);
+  summary.last_digest = std::stoull(json::value_to<std::string>(object->at("digest")), nullptr, 16);
+  if (!object->contains("kinds")) {  // It is from 0.6.0 or before.
+    for (const Outcome& each : summary.failures) ++summary.seeds_by_kind[each.failure->fingerprint];
+    return summary;
+  }
+  summary.seeds_by_kind = json::value_to<Counts>(object->at("kinds"));
+  summary.known = json::value_to<Counts>(object->at("known"));
+  summary.seeds_run_once = number(object->at("seeds_run_once"));
+  summary.notes = json::value_to<std::set<std::string>>(object->at("notes"));
   return summary;
 }
 

@@ -3,6 +3,7 @@
 
 #include <boost/json/fwd.hpp>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,17 @@ enum class ExitCode {
 // Returns `broken` or `simulator_fault`.
 ExitCode exit_code_of(const Outcome::Failure& failure);
 
+inline constexpr const char* kOnlyKnownEndings = "a known failure ended every run";
+
+// All failures with one fingerprint.
+struct FailureKind {
+  Outcome::Failure failure;  // It is that of `seed`.
+  std::uint64_t seed = 0;
+  std::uint64_t seeds = 0;
+  bool is_test = false;  // It is among the findings of a tested command.
+  bool is_timing_assumption = false;
+};
+
 struct Summary {
   std::string scenario;  // One, or "gate".
   std::uint64_t seeds = 0;
@@ -44,6 +56,10 @@ struct Summary {
   scenarios::Evidence evidence;
   std::optional<scenarios::Findings> findings;  // Set for a tested command.
   ControlResults controls;
+  std::map<std::string, std::uint64_t> seeds_by_kind;  // By the fingerprint of a run's own failure.
+  std::map<std::string, std::uint64_t> known;          // How often each entry of the list was met.
+  std::uint64_t seeds_run_once = 0;  // Only a campaign that runs seeds twice counts them.
+  std::set<std::string> notes;       // Each says what the campaign had to leave undone.
 
   struct ReproFile {
     std::uint64_t seed = 0;
@@ -54,12 +70,18 @@ struct Summary {
   static constexpr std::size_t kFailuresKept = 100;
 
   void add(const Outcome& outcome);
+  // Adds to `failures` without counting.
+  void keep(const Outcome& failed);
   void add_findings(const std::optional<scenarios::Findings>& more);
   // Finds faults without effect, of those that the scenarios draw, and, if `judge_reached`, paths
   // never taken. Call it once, at the end.
   void judge_vacuity(bool judge_reached);
   // Returns the first of `failures` with each fingerprint.
   std::vector<const Outcome*> kinds_of_failures() const;
+  // It also has the tests that only failed beside others.
+  std::vector<FailureKind> kinds() const;
+  // A scenario in C++ cannot go on after a known failure, so such runs have checked nothing.
+  bool has_only_known_endings() const;
   ExitCode exit_code() const;
   // Of one seed its own; of many the same whatever the order in which they were run.
   std::uint64_t digest() const;

@@ -47,7 +47,8 @@ std::string say_verdict(const Summary& summary) {
                        summary.divergences.size(), seeds);
   }
   const auto was_met = [](const auto& entry) { return entry.second > 0; };
-  const char* const except = std::ranges::any_of(summary.evidence.accepted, was_met)
+  const char* const except = std::ranges::any_of(summary.evidence.accepted, was_met) ||
+                                     std::ranges::any_of(summary.known, was_met)
                                  ? " apart from accepted failures"
                                  : "";
   if (code == ExitCode::vacuous || !missing_evidence(summary).empty()) {
@@ -69,15 +70,58 @@ std::string failure_as_text(const Outcome& outcome, const std::string& repeat) {
                      repeat);
 }
 
-std::string findings_as_text(const Summary& summary) {
+std::string findings_as_text(const Summary& summary, bool is_verbose) {
   std::string text = fmt::format("{}: {}, {} virtual seconds in {} s, {} events, digest {:016x}\n",
                                  summary.scenario, counted(summary.seeds, "seed"),
                                  seconds_text(summary.virtual_ns), seconds_text(summary.wall_ns),
                                  summary.events, summary.digest());
-  text += assertions_as_text(summary) + caveats_as_text(summary) + tests_as_text(summary);
+  text += assertions_as_text(summary) + caveats_as_text(summary) + notes_as_text(summary);
+  const bool has_list = !summary.known.empty();
+  text += outputs_of_tests(summary, is_verbose) + tests_as_text(summary, has_list, is_verbose);
+  if (has_list) text += news_as_text(summary) + known_as_text(summary);
   for (const std::string& each : summary.divergences) text += "  not deterministic: " + each + "\n";
   for (const std::string& each : summary.vacuities) text += "  vacuous: " + each + "\n";
   return text;
+}
+
+std::vector<std::string> notes_of(const Summary& summary) {
+  std::vector<std::string> notes = notes_about_tests(summary);
+  notes.insert(notes.end(), summary.notes.begin(), summary.notes.end());
+  return notes;
+}
+
+std::string notes_as_text(const Summary& summary) {
+  constexpr std::size_t kNotesShown = 5;
+  std::vector<std::string> notes = notes_of(summary);
+  if (const std::size_t count = notes.size(); count > kNotesShown) {
+    notes.resize(kNotesShown);
+    notes.push_back(fmt::format("--json has {} more", count - kNotesShown));
+  }
+  std::string text;
+  for (const std::string& note : notes) text += "  warning: " + note + "\n";
+  return text;
+}
+
+std::string news_as_text(const Summary& summary) {
+  std::string text;
+  for (const FailureKind& kind : summary.kinds()) {
+    if (kind.is_test) continue;
+    text += fmt::format("  new: {}: {} of {}, such as seed {}\n", kind.failure.fingerprint,
+                        kind.seeds, counted(summary.seeds, "seed"), kind.seed);
+  }
+  return text;
+}
+
+std::string known_as_text(const Summary& summary) {
+  std::string seen;
+  std::string unseen;
+  for (const auto& [entry, count] : summary.known) {
+    if (count == 0) unseen += fmt::format("  not seen this time: {}\n", entry);
+    if (count > 0)
+      seen += fmt::format("  known: {}: {} in {}\n", entry, counted(count, "time"),
+                          counted(summary.seeds, "seed"));
+  }
+  return seen + unseen;
 }
 
 std::string counters_as_text(const Summary& summary) {
@@ -97,7 +141,7 @@ std::string counters_as_text(const Summary& summary) {
 }
 
 std::string conclusion_as_text(const Summary& summary, bool with_counters) {
-  std::string text = findings_as_text(summary);
+  std::string text = findings_as_text(summary, with_counters);
   for (const std::string& each : missing_evidence(summary)) text += "  vacuous: " + each + "\n";
   if (with_counters) text += counters_as_text(summary);
   for (const auto& [fingerprint, file] : summary.repro_files) {
@@ -105,7 +149,7 @@ std::string conclusion_as_text(const Summary& summary, bool with_counters) {
   }
   const std::string coverage = summary.seeds > 1 ? say_coverage(summary) : "";
   if (summary.failure_count > 0 && !coverage.empty()) text += fmt::format(" {}\n", coverage);
-  return text + say_verdict(summary) + "\n";
+  return text + say_next_command(summary) + say_verdict(summary) + "\n";
 }
 
 std::string to_text(const Summary& summary, bool with_counters) {
@@ -128,20 +172,33 @@ void FailurePrinter::take(const Outcome& outcome) {
   }
 }
 
+void FailurePrinter::finish() {
+  for (const auto& [seed, outcome] : std::exchange(waiting_, {})) {
+    if (outcome.failure) print(outcome);
+  }
+}
+
 // A kind of failure that was shown before gets only the first line of its message. A tested
 // command gets none, since a table with the rates follows.
 void FailurePrinter::print(const Outcome& outcome) {
   Outcome shown = outcome;
   replace_suspects(shown, {});  // The table has those that the failure needs.
+  const bool is_in_table = outcome.findings && !outcome.findings->failures.empty();
   if (!fingerprints_.insert(outcome.failure->fingerprint).second) {
-    const bool is_in_table = outcome.findings && !outcome.findings->failures.empty();
     if (is_in_table || printed_ >= Summary::kFailuresKept) return;
     shown.failure->message =
         outcome.failure->message.substr(0, outcome.failure->message.find('\n'));
   }
   ++printed_;
   if (isatty(STDERR_FILENO) == 1) std::fputs("\r\033[K", stderr);  // The line of progress.
-  fmt::print("{}", failure_as_text(shown, repeat_line(shown)));
+  std::string text = failure_as_text(shown, repeat_line(shown));
+  if (is_in_table && !is_verbose_ && lines_ >= kLinesOfOutputs) {
+    // One fault of AWS can fail a whole suite, which the table sums up in a line.
+    const bool is_of_aws = shown.failure->message != outcome.failure->message;
+    text.resize(is_of_aws ? 0 : text.find('\n') + 1);
+  }
+  lines_ += std::ranges::count(text, '\n');
+  fmt::print("{}", text);
   std::fflush(stdout);
 }
 

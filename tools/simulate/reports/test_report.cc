@@ -10,6 +10,8 @@
 
 #include "scenarios/stage/request_record.h"
 #include "tools/simulate/reports/wording.h"
+#include "tools/simulate/runs/command_scenario.h"
+#include "tools/simulate/this_program.h"
 
 // These names are the members of "command" in the output of --json.
 namespace keelson::scenarios {
@@ -17,12 +19,14 @@ BOOST_DESCRIBE_STRUCT(Baseline, (),
                       (date, tests, may_have_passing_tests, processes, tool_processes, vacuities,
                        warnings))
 BOOST_DESCRIBE_STRUCT(Coverage, (), (wording, chances, outcomes, seeds_for_all, struck))
-BOOST_DESCRIBE_STRUCT(Diagnosis, (), (text, delay_ns, suspects))
+BOOST_DESCRIBE_STRUCT(Diagnosis, (), (text, delay_ns, suspects, fault, is_cut_short))
+BOOST_DESCRIBE_STRUCT(SlowTest, (), (seeds, delay_ns))
 BOOST_DESCRIBE_STRUCT(FailedTest, (),
                       (name, message, fails_anyway, is_unfinished, seeds, seed, is_first,
                        diagnosis, is_timing_assumption))
 BOOST_DESCRIBE_STRUCT(Findings, (),
-                      (baseline, coverage, failures, seeds_failing_anyway, fingerprint_of_command))
+                      (baseline, coverage, failures, seeds_failing_anyway, fingerprint_of_command,
+                       slow_tests))
 }  // namespace keelson::scenarios
 
 namespace keelson::simulate {
@@ -86,7 +90,8 @@ std::string say_covered(const scenarios::Coverage& coverage, std::uint64_t seeds
   text.front() = static_cast<char>(std::toupper(text.front()));
   const std::uint64_t outcomes = coverage.chances * coverage.outcomes;
   if (coverage.outcomes > 1) {
-    text += fmt::format(", with {} of their {} outcomes", coverage.struck.size(), outcomes);
+    text += fmt::format(", in {} of {} combinations with what the disk keeps",
+                        coverage.struck.size(), outcomes);
   }
   const bool lacks_chances = struck < coverage.chances;
   const std::uint64_t needed = coverage.seeds_for_all * (lacks_chances ? 1 : coverage.outcomes);
@@ -94,26 +99,116 @@ std::string say_covered(const scenarios::Coverage& coverage, std::uint64_t seeds
   return fmt::format("{}; about {} for the rest", text, counted(needed - seeds, "more seed"));
 }
 
+std::string diagnosis_as_text(const FailedTest& test, bool is_verbose) {
+  const scenarios::Diagnosis& diagnosis = test.diagnosis;
+  std::string text = diagnosis.text.empty() ? "" : fmt::format("      {}\n", diagnosis.text);
+  if (diagnosis.is_cut_short && diagnosis.text.empty() && !is_verbose) return text;
+  for (const std::string& line : diagnosis.suspects) text += fmt::format("      {}\n", line);
+  return text;
+}
+
+// The words follow "15 tests".
+std::string say_mistake(const FailedTest& test) {
+  constexpr std::pair<std::string_view, const char*> kMistakes[] = {
+      {"aws_old_read",
+       "expect a read to show the latest write; DynamoDB needs ConsistentRead for that"},
+      {"aws_unconfirmed", "fail when a write takes effect, but the client is not told so"},
+      {"aws_late", "fail when a write takes effect after its connection was reset"},
+      {"aws_refused", "fail when a request is throttled or refused"},
+      {"aws_partial_batch", "fail when a batch leaves entries undone"},
+      {"aws_short_page", "expect all results on one page"},
+      {"aws_duplicate", "expect each message only once"},
+      {"aws_reorder", "expect an order that AWS does not keep"}};
+  for (const auto& [fault, words] : kMistakes) {
+    if (fault == test.diagnosis.fault) return words;
+  }
+  return "need the same fault";
+}
+
+// The example is a test whose own run was examined.
+std::string group_as_text(const std::vector<const FailedTest*>& tests, const Summary& summary) {
+  const FailedTest& example = **std::ranges::min_element(
+      tests, {}, [](const FailedTest* each) { return each->diagnosis.suspects.empty(); });
+  return fmt::format("{} tests {} ({})\n      One is {}: {}. --verbose lists all.\n{}",
+                     tests.size(), say_mistake(example), example.diagnosis.fault, title_of(example),
+                     rate_of(example, summary), diagnosis_as_text(example, false));
+}
+
 }  // namespace
 
-std::string tests_as_text(const Summary& summary) {
+std::string outputs_of_tests(const Summary& summary, bool is_verbose) {
   if (!summary.findings) return "";
-  std::string outputs;
-  std::string table;
-  std::optional<std::size_t> heading;
+  std::string text;
   for (const FailedTest* const test : by_importance(*summary.findings)) {
-    if (std::exchange(heading, heading_of(*test)) != heading_of(*test)) {
-      table += fmt::format("  {}:\n", kHeadingsOfFailures[*heading]);
-    }
-    table += fmt::format("    {}: {}\n", title_of(*test), rate_of(*test, summary));
-    if (!test->diagnosis.text.empty()) table += fmt::format("      {}\n", test->diagnosis.text);
-    for (const std::string& line : test->diagnosis.suspects)
-      table += fmt::format("      {}\n", line);
-    if (test->is_first) continue;
-    outputs += fmt::format("  in seed {}, {}\n  repeat: {}\n", test->seed, test->message,
-                           repeat_of_test(*test, summary));
+    const bool is_full = std::ranges::count(text, '\n') >= std::ptrdiff_t{kLinesOfOutputs};
+    if (test->is_first || (!is_verbose && (is_full || !test->diagnosis.fault.empty()))) continue;
+    text += fmt::format("  in seed {}, {}\n  repeat: {}\n", test->seed, test->message,
+                        repeat_of_test(*test, summary));
   }
-  return outputs + baseline_as_text(summary.findings->baseline) + table;
+  return text;
+}
+
+std::string tests_as_text(const Summary& summary, bool marks_news, bool is_verbose) {
+  if (!summary.findings) return "";
+  const std::vector<const FailedTest*> tests = by_importance(*summary.findings);
+  std::map<std::string, std::vector<const FailedTest*>> groups;  // By fault.
+  for (const FailedTest* const test : tests) {
+    if (!is_verbose && !test->name.empty()) groups[test->diagnosis.fault].push_back(test);
+  }
+  std::string table = baseline_as_text(summary.findings->baseline);
+  std::optional<std::size_t> heading;
+  for (const FailedTest* const test : tests) {
+    const std::vector<const FailedTest*>& group = groups[test->diagnosis.fault];
+    const bool is_grouped =
+        !test->diagnosis.fault.empty() && !test->name.empty() && group.size() > 1;
+    if (is_grouped && test != group.front()) continue;
+    if (std::exchange(heading, heading_of(*test)) != heading_of(*test)) {
+      table += fmt::format("  {}:\n", kHeadingsOfFailures[heading_of(*test)]);
+    }
+    table += marks_news ? "    new: " : "    ";
+    table += is_grouped ? group_as_text(group, summary)
+                        : fmt::format("{}: {}\n{}", title_of(*test), rate_of(*test, summary),
+                                      diagnosis_as_text(*test, is_verbose));
+  }
+  return table;
+}
+
+std::vector<std::string> notes_about_tests(const Summary& summary) {
+  if (!summary.findings) return {};
+  std::vector<std::string> notes;
+  const auto& slow = summary.findings->slow_tests;
+  if (!slow.empty()) {
+    const auto& [name, test] =
+        *std::ranges::max_element(slow, {}, [](const auto& each) { return each.second.seeds; });
+    notes.push_back(fmt::format(
+        "{} only ran into its time limit in {}, as when {}{}",
+        name.empty() ? "the command" : "the test '" + name + "'", counted(test.seeds, "seed"),
+        test.delay_ns == 0
+            ? "retries or late messages made it slow"
+            : fmt::format("a request was delayed by {} s", seconds_text(test.delay_ns)),
+        slow.size() == 1 ? "" : "; so did " + counted(slow.size() - 1, "other test")));
+  }
+  const auto unexplained = std::ranges::count_if(summary.findings->failures, [](const auto& each) {
+    return each.second.diagnosis.is_cut_short;
+  });
+  if (unexplained > 0) {
+    notes.push_back(
+        fmt::format("the budget for explaining ran out, with {} left; raise --explain or --time, "
+                    "or use `shrink`",
+                    counted(unexplained, "failure")));
+  }
+  return notes;
+}
+
+std::string say_next_command(const Summary& summary) {
+  if (!summary.findings) return "";
+  for (const FailedTest* const test : by_importance(*summary.findings)) {
+    if (!test->is_first || test->diagnosis.text.empty()) continue;
+    return fmt::format("  to store it for a gate: {} shrink {}\n",
+                       shell_word(this_program().called_as),
+                       words_of_run(summary.scenario, test->seed));
+  }
+  return "";
 }
 
 void replace_suspects(Outcome& outcome, const std::vector<std::string>& suspects) {
@@ -161,8 +256,12 @@ std::optional<scenarios::Findings> findings_in(const boost::json::object& owner)
   const boost::json::value* const value = owner.if_contains("command");
   if (value == nullptr || value->is_null()) return std::nullopt;
   boost::json::value findings = *value;
+  // Reports of 0.6.0 lack these members.
+  findings.as_object().emplace("slow_tests", boost::json::object());
   for (auto& test : findings.at("failures").as_object()) {
-    test.value().as_object().emplace("is_timing_assumption", false);  // Reports of 0.6.0 lack it.
+    test.value().as_object().emplace("is_timing_assumption", false);
+    test.value().at("diagnosis").as_object().emplace("fault", "");
+    test.value().at("diagnosis").as_object().emplace("is_cut_short", false);
   }
   return boost::json::value_to<scenarios::Findings>(findings);
 }

@@ -10,9 +10,18 @@
 
 namespace keelson::simulate {
 
-// Returns indented lines about the baseline, and one for each failed test. It shows a test's
-// output unless that was a run's own failure, which is printed elsewhere.
-std::string tests_as_text(const Summary& summary);
+// Without --verbose, no further test's output is shown after this many lines.
+inline constexpr std::size_t kLinesOfOutputs = 10;
+
+// Returns the outputs of the tests that were no run's own failure, which is printed elsewhere.
+std::string outputs_of_tests(const Summary& summary, bool is_verbose);
+// Returns indented lines about the baseline, and one for each failed test. Unless it `is_verbose`,
+// tests that need the same fault of AWS share their lines.
+std::string tests_as_text(const Summary& summary, bool marks_news, bool is_verbose);
+// Returns warnings about tests that were only slow, and about failures that were not explained.
+std::vector<std::string> notes_about_tests(const Summary& summary);
+// Returns a line with the command that shrinks the first explained failure, or an empty text.
+std::string say_next_command(const Summary& summary);
 // Replaces the lines about AWS in the message of a tested command's failure.
 void replace_suspects(Outcome& outcome, const std::vector<std::string>& suspects);
 

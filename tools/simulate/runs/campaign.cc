@@ -3,16 +3,21 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <deque>
 
+#include "core/base/bytes.h"
 #include "core/base/check.h"
+#include "scenarios/stage/controls.h"
 #include "scenarios/stage/printed_text.h"
+#include "tools/simulate/failures/known_failures.h"
 #include "tools/simulate/runs/control_runs.h"
 #include "tools/simulate/runs/diagnoses.h"
 #include "tools/simulate/runs/divergence.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/time_limit.h"
 
 namespace keelson::simulate {
 
@@ -26,8 +31,15 @@ constexpr std::size_t kDivergencesDescribed = 2;
 
 // The search goes on past tests that fail without any fault, for the sake of the others.
 bool ends_search(const Outcome& failed) {
+  if (may_prove_known(failed)) return false;
   return !failed.findings || failed.findings->seeds_failing_anyway == 0 ||
          !failed.findings->baseline.may_have_passing_tests;
+}
+
+// Its worker was killed in every try.
+bool was_lost(const Outcome& outcome) {
+  return outcome.failure && outcome.failure->oracle == scenarios::kSimulatorFault &&
+         outcome.events == 0;
 }
 
 // An assertion may see what no event has seen.
@@ -45,6 +57,7 @@ struct InFlight {
   std::optional<Outcome> first;
   std::size_t first_worker = 0;
   std::uint64_t number = 0;  // Its position among the jobs.
+  WallClock::time_point began = {};
 };
 
 using Runs = CampaignOptions::Runs;
@@ -53,8 +66,14 @@ class Campaign {
  public:
   Campaign(const CampaignOptions& options, const JobSource& next_job, std::uint64_t jobs_expected,
            const std::function<void(const Outcome&)>& on_outcome)
-      : options_(options), next_job_(next_job), jobs_expected_(jobs_expected),
-        on_outcome_(on_outcome), pool_(options.workers), running_(options.workers) {
+      : options_(options),
+        next_job_(next_job),
+        jobs_expected_(jobs_expected),
+        on_outcome_(on_outcome),
+        own_pool_(options.workers),
+        pool_(options.pool != nullptr ? *options.pool : own_pool_),
+        running_(options.workers),
+        summaries_(options.earlier) {
     // The second run of a seed must not happen in the process of the first.
     CHECK(options.runs != Runs::twice_in_two_processes || options.workers >= 2);
   }
@@ -73,18 +92,69 @@ class Campaign {
         on_done(worker, std::move(outcome));
       });
       show_progress();
+      add_wall_time();
+      if (options_.on_progress) options_.on_progress(summaries_);
     }
-    for (const std::string& path : outdated_files_) std::remove(path.c_str());
     for (Summary& summary : summaries_) {
-      diagnose_failures(pool_, summary, times_, jobs_expected_ == 1);
-      if (options_.has_controls) run_controls(pool_, summary, times_);
+      explain(summary);
+      set_known_aside(summary);
+      add_controls(summary);
+      if (unfinished_.contains(summary.scenario))
+        summary.notes.insert(unfinished_.at(summary.scenario));
     }
     if (is_terminal()) std::fprintf(stderr, "\r\033[K");
-    for (Summary& summary : summaries_) summary.wall_ns = since_ns(start_);
+    add_wall_time();
     return std::move(summaries_);
   }
 
  private:
+  void add_wall_time() {
+    const std::int64_t more = since_ns(std::exchange(timed_until_, WallClock::now()));
+    for (Summary& summary : summaries_)
+      summary.wall_ns = std::max(summary.wall_ns + more, since_ns(start_));
+  }
+
+  void explain(Summary& summary) {
+    constexpr std::uint64_t kSeedsOfShortCampaign = 10;
+    DiagnosisBudget budget =
+        usual_diagnosis_budget(processor_ns_[summary.scenario] / 1'000'000,
+                               options_.until_failure || jobs_done_ < kSeedsOfShortCampaign);
+    // The verdict then depends on every diagnosis.
+    const bool decides = known_failures().accepts_timing_assumptions();
+    if (decides) budget = {kNoTimeLimit, kNoTimeLimit};
+    if (options_.explain_ms) budget = {*options_.explain_ms, *options_.explain_ms};
+    const TimeLimit limit(time_left_ms() * (options_.leaves_time_to_shrink && !decides ? 70 : 100) /
+                          100);
+    diagnose_failures(pool_, summary, times_, budget);
+  }
+
+  void add_controls(Summary& summary) {
+    if (std::ranges::count(options_.with_controls, summary.scenario) == 0 ||
+        !summary.controls.empty())
+      return;
+    if (controls_of(*find_scenario(summary.scenario)).empty() || summary.failure_count > 0) return;
+    run_controls(pool_, summary, times_);
+    if (!is_time_up()) return;
+    summary.controls.clear();
+    summary.notes.insert("no time was left for the controls, so blind spots are unknown");
+  }
+
+  // Returns the part of the time limit that the seeds leave for what follows them.
+  std::int64_t reserve_ms() const {
+    constexpr std::int64_t kMostForFailuresMs = 600'000;
+    if (jobs_done_ == 0) return 0;
+    if (has_work_after_seeds_ || known_failures().accepts_timing_assumptions()) {
+      return std::min(time_ms_ / 3, kMostForFailuresMs);
+    }
+    std::size_t controls = 0;
+    for (const std::string& name : options_.with_controls)
+      controls += controls_of(*find_scenario(name)).size();
+    // The seeds under way must end first, and a control may wait for a timeout.
+    const auto runs =
+        static_cast<std::int64_t>(controls == 0 ? 0 : 4 + 3 * controls / pool_.size());
+    return std::min(time_ms_ / 2, runs * longest_run_ns_ / 1'000'000);
+  }
+
   void give_work_to(std::size_t worker) {
     // Second runs first: those of seeds whose first run was in another process.
     for (auto it = second_runs_.begin(); it != second_runs_.end(); ++it) {
@@ -95,8 +165,9 @@ class Campaign {
     }
     if (second_runs_.size() >= 2 * pool_.size()) return;  // The others must catch up.
     if (source_is_empty_) return;
-    auto job = next_job_();
-    if (!job || (options_.until_failure && failed_)) {
+    const bool is_over = (options_.until_failure && failed_) || time_left_ms() <= reserve_ms();
+    auto job = is_over ? std::nullopt : next_job_();
+    if (!job) {
       source_is_empty_ = true;
       return;
     }
@@ -106,14 +177,18 @@ class Campaign {
 
   void start(std::size_t worker, InFlight in_flight) {
     pool_.begin(worker, in_flight.job);
+    in_flight.began = WallClock::now();
     running_[worker] = std::move(in_flight);
   }
 
   void on_done(std::size_t worker, Outcome outcome) {
     InFlight done = std::move(running_[worker]);
-    if (!done.job.repro_path.empty()) return;  // The repro run of a failure that was counted.
+    if (!done.job.repro_path.empty()) return on_repro_written(done, outcome);
+    if (outcome.is_cut_off) return on_cut_off(done);
+    processor_ns_[outcome.scenario] += outcome.processor_ns;
+    longest_run_ns_ = std::max(longest_run_ns_, since_ns(done.began));
     if (!outcome.discarded.empty() || !outcome.skipped.empty()) return on_outcome_(outcome);
-    if (options_.runs != Runs::once && !done.first && done.number < options_.jobs_run_twice) {
+    if (!done.first && needs_second_run(outcome, done.number)) {
       done.job.may_print = false;
       done.first = std::move(outcome);
       done.first_worker = worker;
@@ -122,6 +197,10 @@ class Campaign {
       return;
     }
     Summary& summary = summary_of(outcome.scenario);
+    if (done.first && (was_lost(*done.first) || was_lost(outcome))) {
+      if (was_lost(outcome)) outcome = *done.first;
+      done.first.reset();
+    }
     if (done.first && !are_alike(*done.first, outcome)) {
       summary.divergences.push_back(
           fmt::format("{} --seed {} gave {:016x} and {:016x}", outcome.scenario, outcome.seed,
@@ -130,29 +209,62 @@ class Campaign {
                ? scenarios::printable_text(describe_divergence(outcome.scenario, outcome.seed))
                : ""));
     }
-    summary.add(outcome);
+    if (!done.first && options_.runs != Runs::once) ++summary.seeds_run_once;
+    failed_ = failed_ || (outcome.failure && ends_search(outcome));
+    if (!needs_repro(outcome, done.number)) return count(outcome);
+    // The failure is counted, and so printed, when its file is there.
+    done.job.may_print = false;
+    done.job.repro_path = fmt::format("{}/{}.repro", options_.out_directory,
+                                      file_stem(outcome.scenario, outcome.seed));
+    done.first = std::move(outcome);
+    start(worker, std::move(done));
+  }
+
+  bool needs_second_run(const Outcome& first, std::uint64_t number) const {
+    if (options_.runs == Runs::once || number >= options_.jobs_run_twice) return false;
+    return first.failure || hash64(std::to_string(first.seed)) % 100 < options_.percent_run_twice;
+  }
+
+  void count(const Outcome& outcome) {
+    summary_of(outcome.scenario).add(outcome);
     ++jobs_done_;
-    if (outcome.failure) write_repro(worker, outcome, done.number);
+    has_work_after_seeds_ |=
+        outcome.failure && (outcome.findings || options_.leaves_time_to_shrink);
     if (on_outcome_) on_outcome_(outcome);
+  }
+
+  void on_cut_off(const InFlight& done) {
+    if (done.first && done.first->failure) {
+      ++summary_of(done.job.scenario).seeds_run_once;
+      return count(*done.first);
+    }
+    const std::int64_t ns = since_ns(done.began);
+    if (ns < std::max<std::int64_t>(5 * longest_run_ns_, 1'000'000'000)) return;
+    unfinished_[done.job.scenario] = fmt::format(
+        "seed {} was cut off after {} s, far longer than the others took; run it alone, as it may "
+        "never end",
+        done.job.seed, ns / 1'000'000'000);
   }
 
   // The first failure of each fingerprint is run once more, with its choices recorded. The first
   // is that of the earliest job, whichever worker is faster.
-  void write_repro(std::size_t worker, const Outcome& outcome, std::uint64_t number) {
-    failed_ = failed_ || ends_search(outcome);
-    if (options_.out_directory.empty() || pool_.is_busy(worker)) return;
-    const std::string path = fmt::format("{}/{}.repro", options_.out_directory,
-                                         file_stem(outcome.scenario, outcome.seed));
-    auto& file = summary_of(outcome.scenario).repro_files[outcome.failure->fingerprint];
-    if (!file.path.empty()) {
-      if (jobs_of_files_.at(file.path) < number) return;
-      outdated_files_.push_back(file.path);
+  bool needs_repro(const Outcome& outcome, std::uint64_t number) {
+    if (!outcome.failure || options_.out_directory.empty()) return false;
+    const auto& files = summary_of(outcome.scenario).repro_files;
+    const auto file = files.find(outcome.failure->fingerprint);
+    return file == files.end() || number < jobs_of_files_[file->second.path];
+  }
+
+  void on_repro_written(const InFlight& done, const Outcome& again) {
+    const Outcome& failed = *done.first;
+    std::string outdated = done.job.repro_path;
+    if (!again.is_cut_off && needs_repro(failed, done.number)) {
+      auto& file = summary_of(failed.scenario).repro_files[failed.failure->fingerprint];
+      outdated = std::exchange(file, {failed.seed, done.job.repro_path}).path;
+      jobs_of_files_[file.path] = done.number;
     }
-    file = {outcome.seed, path};
-    jobs_of_files_[path] = number;
-    start(worker,
-          InFlight{.job = {.scenario = outcome.scenario, .seed = outcome.seed, .repro_path = path},
-                   .first = {}});
+    std::remove(outdated.c_str());
+    count(failed);
   }
 
   Summary& summary_of(const std::string& scenario) {
@@ -172,7 +284,7 @@ class Campaign {
     if (!options_.progress) return;
     const std::int64_t elapsed_ns = since_ns(start_);
     const bool rewrites = is_terminal();
-    const std::int64_t time_ms = options_.time_ms;
+    const std::int64_t time_ms = time_ms_ == kNoTimeLimit ? 0 : time_ms_;
     const std::int64_t log_ms =
         time_ms == 0 ? 120'000 : std::clamp<std::int64_t>(time_ms / 6, 10'000, 120'000);
     if ((elapsed_ns - last_shown_ns_) / 1'000'000 < (rewrites ? 200 : log_ms)) return;
@@ -200,13 +312,20 @@ class Campaign {
   const std::function<void(const Outcome&)>& on_outcome_;
   const WallClock::time_point start_ = WallClock::now();
 
-  WorkerPool pool_;
+  WallClock::time_point timed_until_ = start_;
+  const std::int64_t time_ms_ = time_left_ms();
+
+  WorkerPool own_pool_;
+  WorkerPool& pool_;
   std::vector<InFlight> running_;  // By worker.
   std::deque<InFlight> second_runs_;
   std::vector<Summary> summaries_;
   RunTimes times_;  // All jobs have the same.
   std::map<std::string, std::uint64_t> jobs_of_files_;
-  std::vector<std::string> outdated_files_;
+  std::map<std::string, std::int64_t> processor_ns_;  // These two are by scenario.
+  std::map<std::string, std::string> unfinished_;
+  std::int64_t longest_run_ns_ = 0;
+  bool has_work_after_seeds_ = false;
   std::uint64_t jobs_given_ = 0;
   std::uint64_t jobs_done_ = 0;
   std::int64_t last_shown_ns_ = 0;

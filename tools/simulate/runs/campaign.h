@@ -24,16 +24,23 @@ struct CampaignOptions {
   // REQUIRES: the directory exists.
   std::string out_directory = {};
   bool progress = true;  // It goes to stderr.
-  std::int64_t time_ms = 0;  // How long jobs will be handed out; 0 if time is not what ends them.
-  bool has_controls = false;  // The controls of each scenario follow its seeds.
+  std::vector<std::string> with_controls = {};  // The controls of these scenarios follow the seeds.
   std::uint64_t jobs_run_twice = UINT64_MAX;  // Later jobs run once, whatever `runs` says.
+  std::uint64_t percent_run_twice = 100;      // This applies only to the seeds that pass.
+  std::optional<std::int64_t> explain_ms = {};  // It replaces the usual budget of diagnoses.
+  bool leaves_time_to_shrink = false;
+  WorkerPool* pool = nullptr;  // It has `workers` idle workers. Null: the campaign starts its own.
+  std::vector<Summary> earlier = {};  // The campaign adds to these.
+  // It is called several times a second while seeds run, and may be empty.
+  std::function<void(const std::vector<Summary>&)> on_progress = {};
 };
 
 // Hands out what to run next, until it returns nothing.
 using JobSource = std::function<std::optional<Job>()>;
 
 // Runs the jobs and returns one summary for each scenario, in the order of their first job. An
-// expected number of jobs of 0 means unknown: progress shows no share.
+// expected number of jobs of 0 means unknown: progress shows no share. Under a time limit
+// (time_limit.h), the seeds end early enough for what follows them.
 std::vector<Summary> run_campaign(const CampaignOptions& options, const JobSource& next_job,
                                   std::uint64_t jobs_expected,
                                   const std::function<void(const Outcome&)>& on_outcome = {});

@@ -186,8 +186,8 @@ std::optional<CommandScenario> command_in(std::string_view name) {
 }
 
 std::string words_of_run(const std::string& scenario, std::uint64_t seed) {
-  std::string line =
-      fmt::format("--seed {}{}{}", seed, this_program().images_flag, this_program().limit_flag);
+  std::string line = fmt::format("--seed {}{}{}{}", seed, this_program().images_flag,
+                                 this_program().known_flag, this_program().limit_flag);
   const std::optional<CommandScenario> command = command_in(scenario);
   if (!command || name_of(*command) != scenario) return shell_word(scenario) + " " + line;
   for (const std::string& each : arguments_of(*command)) {
@@ -221,6 +221,7 @@ Result<Arguments> with_command_as_scenario(Arguments arguments) {
     return Error{ErrorCode::invalid_argument, "a subcommand such as `run` must come first"};
   }
   arguments.insert(place + 1, (subcommand == "gate" ? "--scenario=" : "") + name_of(scenario));
+  for (const std::string& test : scenario.accepted) arguments.push_back("--accept=" + test);
   return arguments;
 }
 

@@ -53,6 +53,7 @@ exit with 0. These flags belong to it:
   --env NAME[=VALUE]              Set a variable or pass yours on; those of toolchains are inherited
   --file-system NAME              Lose what ext4 (the default) or any posix file system may lose
   --folder DIR                    Run the command there instead
+  --known FILE                    Read known failures there, or none (default: keelson-known.txt)
   --timeout TIME                  Fail after this much simulated time (default: 15m)
 Example: keelson-sim run --seeds 100 -- python3 -m unittest)";
 

@@ -1,7 +1,8 @@
 // Tested by tests/tools/test_report_by_test.py.
 #include "tools/simulate/runs/diagnoses.h"
 
-#include <fmt/format.h>
+#include <algorithm>
+#include <deque>
 
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/runs/ordered_runs.h"
@@ -10,11 +11,11 @@ namespace keelson::simulate {
 
 namespace {
 
-// Each takes up to a few dozen runs. The failures of a check mostly have one cause.
-constexpr std::size_t kMaxDiagnosedTests = 20;
+using FailedTests = std::map<std::string, scenarios::FailedTest>;
+
+// The failures of a check mostly have one cause.
 constexpr std::size_t kMaxDiagnosedOthers = 3;
-// A person who repeats one slow seed should not wait for the dozens of runs of a diagnosis.
-constexpr std::int64_t kQuickRunNs = 3'000'000'000;
+constexpr std::int64_t kMsForFirstDiagnosis = 30'000;
 
 // A test may fail without any fault only because the baseline loses a race. Other seeds then pass,
 // unless the search has stopped after a few.
@@ -25,6 +26,7 @@ bool may_lose_race(const scenarios::FailedTest& test, const Summary& summary) {
 
 // A variable cannot be missing if each test passes in some run.
 void drop_hint_at_variables(Summary& summary) {
+  if (!summary.findings) return;
   bool has_flaky_test = false;
   for (const auto& [fingerprint, test] : summary.findings->failures) {
     if (!test.fails_anyway) continue;
@@ -36,43 +38,78 @@ void drop_hint_at_variables(Summary& summary) {
   });
 }
 
-std::vector<Job> jobs_for_diagnoses(const Summary& summary, const RunTimes& times) {
-  std::vector<Job> jobs;
-  std::size_t tests = 0;
+// Returns the fingerprints to diagnose, and marks them as not yet done. Hangs and crashes come
+// first, and then the failure whose output was printed first.
+std::deque<std::string> plan_diagnoses(FailedTests& tests, const Summary& summary) {
+  std::deque<std::string> plan;
   std::size_t others = 0;
-  for (const auto& [fingerprint, test] : summary.findings->failures) {
+  for (auto& [fingerprint, test] : tests) {
     if (test.fails_anyway && !may_lose_race(test, summary)) continue;
-    if (test.name.empty() ? ++others > kMaxDiagnosedOthers : ++tests > kMaxDiagnosedTests) continue;
-    jobs.push_back({.scenario = summary.scenario,
-                    .seed = test.seed,
-                    .times = times,
-                    .diagnoses = fingerprint});
+    if (test.name.empty() && ++others > kMaxDiagnosedOthers) continue;
+    if (!test.diagnosis.text.empty() && !test.diagnosis.is_cut_short) continue;
+    test.diagnosis.is_cut_short = true;
+    plan.push_back(fingerprint);
   }
-  return jobs;
+  std::ranges::stable_sort(plan, {}, [&](const std::string& fingerprint) {
+    const scenarios::FailedTest& test = tests.at(fingerprint);
+    return std::tuple(test.fails_anyway, !test.is_unfinished, !test.is_first, test.seed);
+  });
+  return plan;
+}
+
+void take_diagnoses(const Outcome& outcome, FailedTests& tests, std::vector<Outcome>& failures) {
+  if (!outcome.findings) return;  // One of the runs has ended its worker.
+  for (const auto& [fingerprint, found] : outcome.findings->failures) {
+    const auto test = tests.find(fingerprint);
+    if (test == tests.end() || !test->second.diagnosis.is_cut_short) continue;
+    const scenarios::Diagnosis& diagnosis = found.diagnosis;
+    test->second.diagnosis = diagnosis;
+    // A test that a slow request has merely timed out is excused before. This one went wrong.
+    test->second.is_timing_assumption = diagnosis.delay_ns > 0 && diagnosis.fault.empty();
+    for (Outcome& kept : failures) {
+      const bool is_it =
+          kept.seed == outcome.seed && kept.failure && kept.failure->fingerprint == fingerprint;
+      if (is_it) replace_suspects(kept, diagnosis.suspects);
+    }
+  }
 }
 
 }  // namespace
 
+DiagnosisBudget usual_diagnosis_budget(std::int64_t seeds_ms, bool is_short) {
+  const std::int64_t in_proportion = seeds_ms * 3 / 2;
+  const std::int64_t for_first = std::max(in_proportion, kMsForFirstDiagnosis);
+  return {is_short ? for_first : in_proportion, for_first};
+}
+
 void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times,
-                       bool is_of_one_seed) {
+                       DiagnosisBudget budget) {
   if (!summary.findings || summary.failures.empty()) return;
-  const std::vector<Job> jobs = jobs_for_diagnoses(summary, times);
-  if (is_of_one_seed && !jobs.empty() && summary.failures[0].processor_ns > kQuickRunNs) {
-    summary.evidence.warnings["one slow seed is not searched for its cause; use `shrink`"] = 1;
-    return;
-  }
-  for (const Outcome& outcome : run_all(pool, jobs, "looking for the causes of failures")) {
-    if (!outcome.findings) continue;  // One of the runs has ended its worker.
-    for (const auto& [fingerprint, test] : outcome.findings->failures) {
-      scenarios::FailedTest& diagnosed = summary.findings->failures.at(fingerprint);
-      diagnosed.diagnosis = test.diagnosis;
-      diagnosed.is_timing_assumption = test.diagnosis.delay_ns > 0;
-      for (Outcome& kept : summary.failures) {
-        const bool is_it =
-            kept.seed == outcome.seed && kept.failure && kept.failure->fingerprint == fingerprint;
-        if (is_it) replace_suspects(kept, test.diagnosis.suspects);
-      }
-    }
+  FailedTests& tests = summary.findings->failures;
+  std::deque<std::string> plan = plan_diagnoses(tests, summary);
+  OrderedRuns runs(pool);
+  runs.set_activity("looking for the causes of failures");
+  // The first goes alone, because it may explain the others too.
+  for (const bool is_first : {true, false}) {
+    const std::int64_t budget_ms = is_first ? budget.for_first_ms : budget.for_all_ms;
+    runs.set_budget(budget_ms);
+    const auto at_once =
+        static_cast<std::int64_t>(is_first ? 1 : std::min(pool.size(), plan.size()));
+    const auto next = [&](std::size_t number) -> std::optional<Job> {
+      std::erase_if(plan, [&](const auto& each) { return !tests.at(each).diagnosis.is_cut_short; });
+      if (plan.empty() || (is_first && number > 0)) return std::nullopt;
+      Job job{.scenario = summary.scenario,
+              .seed = tests.at(plan.front()).seed,
+              .times = times,
+              .diagnoses = plan.front(),
+              .diagnosis_ms = (budget_ms - runs.spent_ms()) / at_once};
+      plan.pop_front();
+      return job;
+    };
+    runs.run(next, [&](std::size_t, const Outcome& outcome) {
+      take_diagnoses(outcome, tests, summary.failures);
+      return true;
+    });
   }
   drop_hint_at_variables(summary);
 }

@@ -6,8 +6,19 @@
 
 namespace keelson::simulate {
 
-// Fills in the diagnoses of the summary's findings. REQUIRES: no worker is busy.
+// All of these are processor time.
+struct DiagnosisBudget {
+  std::int64_t for_all_ms = 0;
+  std::int64_t for_first_ms = 0;  // The first failure may take this long in any case.
+};
+
+// Returns the default for a campaign whose seeds have taken `seeds_ms`. A short campaign was
+// started to look at its failures, so all of them share what the first would get.
+DiagnosisBudget usual_diagnosis_budget(std::int64_t seeds_ms, bool is_short);
+
+// Fills in the diagnoses of the summary's findings, and marks those for which the budget or the
+// time ran out. REQUIRES: no worker is busy.
 void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times,
-                       bool is_of_one_seed);
+                       DiagnosisBudget budget);
 
 }  // namespace keelson::simulate

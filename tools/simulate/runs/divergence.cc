@@ -10,6 +10,7 @@
 
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/time_limit.h"
 
 namespace keelson::simulate {
 
@@ -62,6 +63,7 @@ std::string describe_divergence(const std::string& scenario, std::uint64_t seed)
   };
   for (int i = 0; i < kPairs; ++i) {
     std::string lines = describe_divergence(run(), run());
+    if (is_time_up()) return describe_host(scenario);
     if (!lines.empty()) return lines + describe_host(scenario);
   }
   return fmt::format("\n    {} more pairs of runs were alike", kPairs) + describe_host(scenario);

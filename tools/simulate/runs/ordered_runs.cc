@@ -37,12 +37,13 @@ void OrderedRuns::run(const Jobs& jobs, const Take& take) {
     if (next == given && !has_more) return;
     (void)pool_.wait(200, [&](std::size_t worker, Outcome outcome) {
       ++count_;
-      const bool has_died = outcome.failure && outcome.failure->oracle == "process";
+      const bool has_died = outcome.failure && outcome.processor_ns == 0;
       spent_ns_ += has_died ? kNsOfDeadWorker : outcome.processor_ns;
       if (numbers_[worker]) done.emplace(*numbers_[worker], std::move(outcome));
     });
     show_progress();
     for (; done.contains(next); ++next) {
+      if (done.at(next).is_cut_off) return;
       if (!take(next, std::move(done.extract(next).mapped()))) return;
     }
   }
@@ -50,14 +51,16 @@ void OrderedRuns::run(const Jobs& jobs, const Take& take) {
 
 Outcome OrderedRuns::run_alone(const Job& job) {
   const std::int64_t budget_ms = std::exchange(budget_ms_, INT64_MAX);
-  Outcome result;
+  const std::int64_t reserve_ms = std::exchange(reserve_ms_, 0);
+  Outcome result{.scenario = job.scenario, .seed = job.seed, .is_cut_off = true};
   run([&](std::size_t number) { return number == 0 ? std::optional(job) : std::nullopt; },
       [&](std::size_t, Outcome outcome) {
         result = std::move(outcome);
         return false;
       });
   spent_ns_ -= result.processor_ns;
-  --count_;
+  if (!result.is_cut_off) --count_;
+  reserve_ms_ = reserve_ms;
   budget_ms_ = budget_ms;
   return result;
 }
@@ -88,6 +91,7 @@ std::vector<Outcome> run_all(WorkerPool& pool, const std::vector<Job>& jobs, std
              outcomes.push_back(std::move(outcome));
              return true;
            });
+  outcomes.resize(jobs.size(), {.scenario = "", .is_cut_off = true});
   return outcomes;
 }
 

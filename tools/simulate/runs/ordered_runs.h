@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "tools/simulate/workers/time_limit.h"
 #include "tools/simulate/workers/worker_pool.h"
 
 namespace keelson::simulate {
@@ -25,15 +26,18 @@ class OrderedRuns {
   // No job begins once all runs together, since the first, have taken this long.
   void set_budget(std::int64_t ms) { budget_ms_ = ms; }
   std::int64_t spent_ms() const { return spent_ns_ / 1'000'000; }
-  bool is_over() const { return spent_ms() >= budget_ms_; }
+  // Nor does one begin once only this much is left of the time limit.
+  void leave_time(std::int64_t ms) { reserve_ms_ = ms; }
+  bool is_out_of_time() const { return time_left_ms() <= reserve_ms_; }
+  bool is_over() const { return spent_ms() >= budget_ms_ || is_out_of_time(); }
   std::uint64_t count() const { return count_; }
 
   // It is asked for job 0, 1, ... until it has none. Some jobs are asked for ahead, and in vain.
   using Jobs = std::function<std::optional<Job>(std::size_t number)>;
-  // It returns false to end the row.
+  // It returns false to end the row. It never gets a run that was cut off.
   using Take = std::function<bool(std::size_t number, Outcome outcome)>;
   void run(const Jobs& jobs, const Take& take);
-  // Runs the job outside the budget.
+  // Runs the job outside the budget. The time limit may cut it off.
   Outcome run_alone(const Job& job);
 
   // These words begin the line of progress on stderr. Without them there is no such line.
@@ -46,13 +50,15 @@ class OrderedRuns {
   WorkerPool& pool_;
   std::vector<std::optional<std::size_t>> numbers_;  // By worker. A job of an ended row has none.
   std::int64_t budget_ms_ = 0;
+  std::int64_t reserve_ms_ = 0;
   std::int64_t spent_ns_ = 0;
   std::uint64_t count_ = 0;
   std::string activity_;
   std::chrono::steady_clock::time_point last_shown_ = std::chrono::steady_clock::now();
 };
 
-// Runs the jobs without a budget. REQUIRES: no worker is busy.
+// Runs the jobs without a budget, though the time limit may cut some off.
+// REQUIRES: no worker is busy.
 std::vector<Outcome> run_all(WorkerPool& pool, const std::vector<Job>& jobs, std::string activity);
 
 }  // namespace keelson::simulate

@@ -6,11 +6,17 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <set>
 
 #include "core/base/bytes.h"
 #include "core/base/check.h"
+#include "core/base/version.h"
 #include "scenarios/stage/scenario_name.h"
+#include "scenarios/stage/search.h"
 #include "tools/files.h"
+#include "tools/simulate/subprocess.h"
 
 namespace keelson::simulate {
 
@@ -24,6 +30,27 @@ bool has_only_moved(const std::string& digest, const InputDigests& here,
   return std::ranges::any_of(there, [&](const auto& input) {
     return input.second == digest && !here.contains(input.first);
   });
+}
+
+// Caches, logs and reports also lie in a command's folder, and differ from shard to shard.
+bool is_code(const std::string& relative, const std::string& path) {
+  constexpr std::string_view kEndings[] = {".c",   ".cc",  ".cjs", ".class", ".cpp", ".dll", ".go",
+                                           ".h",   ".hpp", ".jar", ".java",  ".js",  ".jsx", ".lua",
+                                           ".mjs", ".php", ".pl",  ".pm",    ".py",  ".rb",  ".rs",
+                                           ".sh",  ".so",  ".t",   ".ts",    ".tsx"};
+  if (("/" + relative).find("/.") != std::string::npos) return false;
+  const std::string ending = std::filesystem::path(path).extension();
+  return std::ranges::count(kEndings, ending) > 0 || access(path.c_str(), X_OK) == 0;
+}
+
+std::string digest_of_content(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  std::string part(std::size_t{1} << 16, 0);
+  std::uint64_t digest = 0;
+  while (file.read(part.data(), std::ssize(part)).gcount() > 0) {
+    digest = hash64(std::string_view(part).substr(0, file.gcount()), digest);
+  }
+  return std::to_string(digest);
 }
 
 }  // namespace
@@ -40,6 +67,20 @@ InputDigests inputs_of(const std::string& scenario) {
     inputs[kScenarioFile] = fmt::format("{:016x}", hash64(*text));
   }
   return inputs;
+}
+
+std::string tested_build(const std::string& scenario) {
+  std::set<std::string> parts = {KEELSON_VERSION};
+  if (!is_scenario_file(scenario)) parts.insert(digest_of_content(kThisProgram));
+  for (const auto& [name, digest] : inputs_of(scenario)) parts.insert(digest);
+  if (const scenarios::Search* const search = search_of(*find_scenario(scenario))) {
+    for (const auto& [relative, path] : search->files_of_baseline()) {
+      if (is_code(relative, path)) parts.insert(relative + digest_of_content(path));
+    }
+  }
+  std::uint64_t digest = 0;
+  for (const std::string& part : parts) digest = hash64(part, digest);
+  return fmt::format("{:016x}", digest);
 }
 
 void warn_of_other_inputs(const std::string& file, const sim::Repro& repro) {

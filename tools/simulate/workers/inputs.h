@@ -11,6 +11,10 @@ namespace keelson::simulate {
 // Empty for a scenario that is part of this program. REQUIRES: the scenario has been looked up.
 InputDigests inputs_of(const std::string& scenario);
 
+// Returns a digest of the code that the scenario tests. It is the same in every checkout.
+// REQUIRES: a tested command has had its baseline.
+std::string tested_build(const std::string& scenario);
+
 // Prints a warning if the run was recorded with other inputs than its scenario has now.
 void warn_of_other_inputs(const std::string& file, const sim::Repro& repro);
 

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/stage/search.h"
+#include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/json_forms.h"
 
 namespace keelson::simulate {
@@ -53,6 +55,8 @@ std::string to_json_line(const Job& job) {
                       {"wants_choices", job.wants_choices},
                       {"wants_faults", job.wants_faults}};
   if (!job.diagnoses.empty()) object["diagnoses"] = job.diagnoses;
+  if (!job.diagnoses.empty()) object["diagnosis_ms"] = job.diagnosis_ms;
+  if (job.wants_build) object["wants_build"] = true;
   if (!job.played.empty()) object["played"] = json::value_from(job.played);
   if (job.wants_lines) object["wants_lines"] = true;
   if (job.wants_events) object["wants_events"] = true;
@@ -103,6 +107,10 @@ Result<Job> job_from_json(const std::string& line) {
   if (const json::value* const played = object.if_contains("played")) {
     job.played = json::value_to<sim::Script>(*played);
   }
+  if (const json::value* const budget = object.if_contains("diagnosis_ms")) {
+    job.diagnosis_ms = budget->to_number<std::int64_t>();
+  }
+  job.wants_build = object.contains("wants_build");
   job.wants_lines = object.contains("wants_lines");
   job.wants_events = object.contains("wants_events");
   if (const json::value* const telling = object.if_contains("telling")) {
@@ -115,7 +123,10 @@ sim::Choices choices_of(const Job& job) {
   CHECK(job.fixed || !job.redraw);
   if (job.redraw) return sim::Choices(*job.fixed, *job.redraw);
   if (job.fixed) return sim::Choices(*job.fixed);
-  const bool records = job.wants_choices || job.wants_events || !job.repro_path.empty();
+  const scenarios::Scenario* const scenario = find_scenario(job.scenario);
+  const bool may_be_varied = scenario != nullptr && search_of(*scenario) != nullptr;
+  const bool records =
+      may_be_varied || job.wants_choices || job.wants_events || !job.repro_path.empty();
   return sim::Choices(job.seed,
                       records ? sim::Choices::Recording::on : sim::Choices::Recording::off);
 }

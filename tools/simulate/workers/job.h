@@ -43,6 +43,8 @@ struct Job {
   bool wants_events = false;  // The outcome is to have all events, as event_trace.h reads them.
   std::optional<TellingOrder> telling = {};
   bool may_print = false;  // Otherwise, what a forked run prints is dropped.
+  std::int64_t diagnosis_ms = 0;  // The processor time for `diagnoses`.
+  bool wants_build = false;  // No seed is run. The outcome only identifies what would be tested.
 };
 
 // Without an end of line.

@@ -72,6 +72,8 @@ std::string to_json_line(const Outcome& outcome) {
                       {"event_lines", outcome.event_lines},
                       {"telling", json::value_from(outcome.telling)},
                       {"is_last", outcome.is_last}};
+  object["known"] = json::value_from(outcome.known);
+  object["build"] = outcome.build;
   json::object faults;
   for (const auto& [kind, count] : outcome.faults) {
     faults[kind] = json::array{count.injected, count.effective};
@@ -123,6 +125,10 @@ Result<Outcome> outcome_from_json(const std::string& line) {
     outcome.discarded = json::value_to<std::string>(object.at("discarded"));
     outcome.skipped = json::value_to<std::string>(object.at("skipped"));
     outcome.event_lines = json::value_to<std::string>(object.at("event_lines"));
+  }
+  if (const json::value* const known = object.if_contains("known")) {
+    outcome.known = json::value_to<Counts>(*known);
+    outcome.build = json::value_to<std::string>(object.at("build"));
   }
   for (const auto& [kind, count] : object.at("faults").as_object()) {
     outcome.faults[std::string(kind)] = {

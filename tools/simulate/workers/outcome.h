@@ -75,6 +75,10 @@ struct Outcome {
   std::string skipped = {};
   std::string event_lines = {};  // These two are there if the job asked for them.
   Telling telling = {};
+  // The entries of the list of known failures that the run has met, each with 1.
+  std::map<std::string, std::uint64_t> known = {};
+  std::string build = {};   // It is there if the job asked for it.
+  bool is_cut_off = false;  // The time was up (time_limit.h), so nothing is known of the run.
 };
 
 // Among fixed choices, the path of value N is the stream "rapidcheck/N". Its positions count from

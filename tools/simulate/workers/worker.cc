@@ -25,6 +25,7 @@
 #include "tools/files.h"
 #include "tools/show/timeline.h"
 #include "tools/simulate/crashes/crashes.h"
+#include "tools/simulate/failures/known_failures.h"
 #include "tools/simulate/reports/world_evidence.h"
 #include "tools/simulate/runs/repro_location.h"
 #include "tools/simulate/subprocess.h"
@@ -113,7 +114,7 @@ struct RunInProgress {
     if (const auto& forks = this_program().forks) forks->complete(outcome);
     count_evidence();
     outcome.counts.merge(evidence_of_world);
-    on_end(with_printable_texts(std::move(outcome)));
+    on_end(without_known(with_printable_texts(std::move(outcome))));
   }
 };
 
@@ -238,6 +239,22 @@ void watch_host_unless_used(scenarios::RunOptions& options) {
   };
 }
 
+// The run may have been a baseline, which later seeds would build on. So the worker ends, and its
+// pool repeats the job.
+void end_if_program_was_killed(const RunInProgress& run, const scenarios::RunResult& result) {
+  if (!this_program().is_worker || !result.failure ||
+      result.failure->oracle != scenarios::kSimulatorFault)
+    return;
+  const auto says = [&text = result.failure->message](const char* words) {
+    return text.find(words) != std::string::npos;
+  };
+  if (!says("killed from outside") && !says("cannot start a real process")) return;
+  Outcome outcome = to_outcome(run.scenario, run.seed, result);
+  outcome.is_last = true;
+  run.on_end(outcome);
+  std::_Exit(1);
+}
+
 scenarios::RunResult run_guarded(RunInProgress& in_progress, sim::Choices& choices,
                                  scenarios::RunOptions options, const RunTimes& times) {
   present_run = &in_progress;
@@ -259,6 +276,7 @@ scenarios::RunResult run_guarded(RunInProgress& in_progress, sim::Choices& choic
   }
   set_check_handler(nullptr, nullptr);
   present_run = nullptr;
+  end_if_program_was_killed(in_progress, result);
   result.counts.merge(in_progress.evidence_of_world);
   return result;
 }
@@ -277,11 +295,17 @@ Outcome diagnose(const scenarios::Scenario& scenario, const Job& job, const OnEn
   scenarios::Search* const search = search_of(scenario);
   CHECK(search != nullptr);
   run_baseline(scenario, job, on_end);
-  scenarios::Diagnosis diagnosis =
-      search->diagnose(job.seed, job.diagnoses, runs_for_search(scenario, job, on_end));
-  diagnosis.text = scenarios::printable_text(diagnosis.text);
+  const std::int64_t began_ns = processor_ns_so_far();
+  const auto is_over = [&] {
+    return (processor_ns_so_far() - began_ns) / 1'000'000 >= job.diagnosis_ms;
+  };
   Outcome outcome{.scenario = job.scenario, .seed = job.seed};
-  outcome.findings.emplace().failures[job.diagnoses].diagnosis = diagnosis;
+  scenarios::Findings& findings = outcome.findings.emplace();
+  for (auto& [fingerprint, diagnosis] :
+       search->diagnose(job.seed, job.diagnoses, runs_for_search(scenario, job, on_end), is_over)) {
+    diagnosis.text = scenarios::printable_text(diagnosis.text);
+    findings.failures[fingerprint].diagnosis = diagnosis;
+  }
   return outcome;
 }
 
@@ -301,13 +325,15 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
       .scenario = scenario, .seed = job.seed, .choices = choices, .on_end = on_end};
   scenarios::ScriptedRun script{.given = job.played};
   options.script = &script;
-  Outcome outcome =
-      to_outcome(scenario, job.seed, run_guarded(in_progress, choices, std::move(options), times));
+  scenarios::RunResult result = run_guarded(in_progress, choices, std::move(options), times);
+  if (search != nullptr)
+    search->excuse_slowness(choices, result, runs_for_search(scenario, job, on_end));
+  Outcome outcome = to_outcome(scenario, job.seed, result);
   outcome.script = with_printable_lines(std::move(script.record));
   if (search != nullptr) outcome.findings = search->findings();
   if (outcome.findings && job.fixed) outcome.findings->coverage.clear();
   outcome.wall_ns = in_progress.wall_ns();
-  return outcome;
+  return without_known(std::move(outcome));
 }
 
 void end_run(const std::optional<Crash>& crash) {
@@ -329,6 +355,10 @@ void answer_job(const Job& job, int descriptor, StackPool* stacks) {
   scenarios::RunOptions options{.stacks = stacks, .listener = {}, .limits = job.limits};
   answer.listen(options);
   const OnEnd give = [&answer](const Outcome& outcome) { answer.give(outcome); };
+  if (job.wants_build) {
+    run_baseline(*scenario, job, give);
+    return give({.scenario = job.scenario, .build = tested_build(job.scenario)});
+  }
   give(job.diagnoses.empty() ? run_seed(*scenario, job, choices, options, give, job.times)
                              : diagnose(*scenario, job, give));
 }

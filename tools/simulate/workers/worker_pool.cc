@@ -7,16 +7,31 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cstdlib>
+#include <algorithm>
 #include <csignal>
+#include <cstdlib>
 #include <iostream>
+#include <utility>
 
 #include "core/base/check.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/time_limit.h"
 #include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {
+
+namespace {
+
+// A run that is killed this often probably causes that itself, as by using up all memory.
+constexpr int kTriesOfKilledRun = 5;
+
+bool was_killed_from_outside(int status) {
+  constexpr int kSignals[] = {SIGKILL, SIGTERM, SIGINT, SIGHUP, SIGQUIT};
+  return WIFSIGNALED(status) && std::ranges::count(kSignals, WTERMSIG(status)) > 0;
+}
+
+}  // namespace
 
 WorkerPool::WorkerPool(std::size_t size, std::string program)
     : program_(std::move(program)), workers_(size) {}
@@ -81,10 +96,19 @@ void WorkerPool::begin(std::size_t index, Job job) {
   CHECK(!worker.busy);
   worker.job = std::move(job);
   worker.busy = true;
+  worker.tries = 1;
   if (const auto& forks = this_program().forks) return fork_for_job(worker, *forks);
   if (worker.pid < 0) spawn(worker);
   // A worker that cannot be written to has died, and wait() will find out.
   write_to_pipe(worker.to, to_json_line(worker.job) + "\n");
+}
+
+// Returns false if the job has had all its tries.
+bool WorkerPool::repeat(std::size_t index, const Worker& lost) {
+  if (lost.tries == kTriesOfKilledRun) return false;
+  begin(index, lost.job);
+  workers_[index].tries = lost.tries + 1;
+  return true;
 }
 
 void WorkerPool::abandon(std::size_t index) {
@@ -100,6 +124,15 @@ bool WorkerPool::wait(int timeout_ms,
     descriptors.push_back({.fd = workers_[i].from, .events = POLLIN, .revents = 0});
     indexes.push_back(i);
   }
+  if (is_time_up()) {
+    for (const std::size_t index : indexes) {
+      const Job job = workers_[index].job;
+      abandon(index);
+      done(index, {.scenario = job.scenario, .seed = job.seed, .is_cut_off = true});
+    }
+    return true;
+  }
+  timeout_ms = static_cast<int>(std::min<std::int64_t>(timeout_ms, time_left_ms()));
   if (poll(descriptors.data(), descriptors.size(), timeout_ms) <= 0) return false;
   for (std::size_t i = 0; i < descriptors.size(); ++i) {
     if (descriptors[i].revents != 0) read_from(indexes[i], done);
@@ -120,7 +153,13 @@ void WorkerPool::read_from(std::size_t index,
     worker.received.erase(0, end_of_line + 1);
     CHECK(outcome.has_value());
     worker.busy = false;
-    if (outcome->is_last) end(worker);
+    if (outcome->is_last) {
+      const Worker ended = worker;
+      end(worker);
+      // The simulator gives up if one of the tested programs is killed under it.
+      const auto& failure = outcome->failure;
+      if (failure && failure->oracle == scenarios::kSimulatorFault && repeat(index, ended)) return;
+    }
     done(index, *std::move(outcome));
     return;
   }
@@ -136,7 +175,15 @@ void WorkerPool::read_from(std::size_t index,
                                   .message = "the run ended its process: " + how,
                                   .fingerprint = "process/" + how,
                                   .at_ns = 0};
-  worker = {};
+  const Worker lost = std::exchange(worker, {});
+  // The programs of a scenario file cannot reach their worker, so its end is never their doing.
+  const bool is_of_file = is_scenario_file(died.scenario);
+  const bool was_killed = was_killed_from_outside(status);
+  if ((was_killed || is_of_file) && repeat(index, lost)) return;
+  if (was_killed) {
+    died.failure->message += fmt::format(", in each of {} tries; is memory short?", lost.tries);
+    if (is_of_file) died.failure->oracle = scenarios::kSimulatorFault;
+  }
   done(index, std::move(died));
 }
 

@@ -36,7 +36,8 @@ class WorkerPool {
   void abandon(std::size_t worker);
 
   // Waits until a busy worker is done, or `timeout_ms` has passed: then false. A worker that died
-  // is reported as a failure of oracle "process" and replaced.
+  // is reported as a failure of oracle "process" and replaced. If it was killed from outside, its
+  // job is repeated instead. When the time is up, each busy worker reports that it was cut off.
   bool wait(int timeout_ms, const std::function<void(std::size_t worker, Outcome)>& done);
 
  private:
@@ -47,11 +48,13 @@ class WorkerPool {
     bool busy = false;
     Job job;
     std::string received;
+    int tries = 1;  // Of its job.
   };
 
   void fork_for_job(Worker& worker, const ForkedRuns& forks);
   void spawn(Worker& worker);
   void end(Worker& worker);
+  bool repeat(std::size_t index, const Worker& lost);
   void read_from(std::size_t index, const std::function<void(std::size_t, Outcome)>& done);
 
   const std::string program_;

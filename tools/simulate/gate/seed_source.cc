@@ -1,0 +1,82 @@
+// Tested by tests/tools/keelson_sim_test.py and test_campaigns.py.
+#include "tools/simulate/gate/seed_source.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <numeric>
+
+#include "core/base/bytes.h"
+#include "scenarios/stage/search.h"
+#include "tools/simulate/this_program.h"
+
+namespace keelson::simulate {
+
+SeedSource::SeedSource(const GateOptions& options, std::vector<std::string> names,
+                       const Shares& shares, std::vector<SeedProgress> earlier)
+    : options_(options),
+      names_(std::move(names)),
+      progress_(std::move(earlier)),
+      spent_ns_(names_.size()) {
+  progress_.resize(names_.size());
+  for (std::size_t i = 0; i < names_.size(); ++i) {
+    weights_.push_back(shares.weight(names_[i]));
+    total_given_ += progress_[i].given;
+    for (const std::uint64_t nth : progress_[i].open)
+      left_open_.insert(left_open_.begin(), job(i, nth));
+  }
+  const std::optional<Claim>& claim = this_program().claim;
+  if (!claim || !options.scenarios.empty()) return;
+  const std::uint64_t all = std::accumulate(weights_.begin(), weights_.end(), std::uint64_t{0});
+  for (std::size_t i = 0; i < names_.size(); ++i) {
+    if (std::ranges::count(claim->scenarios, names_[i]) == 0) continue;
+    weights_[i] = std::max(weights_[i], all / 2 / claim->scenarios.size());
+  }
+}
+
+std::optional<Job> SeedSource::next() {
+  if (!left_open_.empty()) {
+    Job open = std::move(left_open_.back());
+    left_open_.pop_back();
+    return open;
+  }
+  if (options_.seeds > 0 && total_given_ >= options_.seeds) return std::nullopt;
+  std::size_t chosen = 0;
+  for (std::size_t i = 1; i < names_.size(); ++i) {
+    if (cost(i) < cost(chosen)) chosen = i;
+  }
+  ++total_given_;
+  const std::uint64_t nth = progress_[chosen].given++;
+  progress_[chosen].open.insert(nth);
+  return job(chosen, nth);
+}
+
+void SeedSource::on_outcome(const Outcome& outcome) {
+  const auto scenario =
+      static_cast<std::size_t>(std::ranges::find(names_, outcome.scenario) - names_.begin());
+  spent_ns_[scenario] += outcome.wall_ns;
+  std::erase_if(progress_[scenario].open,
+                [&](std::uint64_t nth) { return job(scenario, nth).seed == outcome.seed; });
+}
+
+// It is the time spent, and before that is known, the seeds given. A gate with --seeds must be the
+// same on every computer, so there only the seeds count.
+std::uint64_t SeedSource::cost(std::size_t scenario) const {
+  constexpr std::uint64_t kUnit = 1'000'000;
+  const std::uint64_t given = progress_[scenario].given;
+  if (options_.seeds > 0) return given * kUnit / weights_[scenario];
+  return (static_cast<std::uint64_t>(spent_ns_[scenario]) + given) * Shares::kLeast /
+         weights_[scenario];
+}
+
+Job SeedSource::job(std::size_t scenario, std::uint64_t nth) const {
+  const std::uint64_t number = nth * options_.shards + options_.shard;
+  // Consecutive seeds share out the chances of a tested command, without a gap.
+  const bool is_in_row = search_of(*find_scenario(names_[scenario])) != nullptr;
+  const std::string name =
+      fmt::format("{}/{}/{}", options_.base, names_[scenario], is_in_row ? 0 : number);
+  const std::uint64_t seed = (hash64(name) >> 16) + (is_in_row ? number : 0);  // 48 bits are short.
+  return {.scenario = names_[scenario], .seed = seed, .times = options_.times};
+}
+
+}  // namespace keelson::simulate
