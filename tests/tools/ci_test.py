@@ -98,6 +98,19 @@ class Shipped(unittest.TestCase):
         self.assertEqual(code, 0, text)
         with open(os.path.join(self.folder, "shard-3.json"), encoding="utf-8") as file:
             self.assertEqual(json.load(file)["seeds"], 4)
+        merge = load("kubernetes-merge.yaml")["spec"]["template"]["spec"]["containers"][0]["command"]
+        code, text = self.shell("build/bin/" + " ".join(merge).replace("/reports", self.folder))
+        self.assertEqual(code, 4, text)
+        self.assertIn("shard 0/16, 1/16, 2/16, 4/16", text)
+
+    def test_the_nightly_workflow_tries_a_killed_shard_again(self):
+        jobs = load("github-nightly.yml")["jobs"]
+        steps = {step["name"]: step["run"] for job in jobs.values() for step in job["steps"] if "run" in step}
+        dies_once = 'keelson-sim() { if mkdir died; then return 137; fi; build/bin/keelson-sim "$@"; }\n'
+        gate = steps["gate"].replace("--scenario scenario.toml --time 1h", " ".join(FEW))
+        code, text = self.shell(dies_once + gate, SHARD="0/1", GITHUB_SHA="c0ffee", RUNNER_TEMP="shards")
+        self.assertEqual(code, 0, text)
+        self.assertRegex(self.shell(dies_once + steps["merge"])[1], r"(?m)^4 seeds, only \d of them run twice")
 
 
 if __name__ == "__main__":

@@ -3,6 +3,9 @@
 #
 #   COPY --from=keelson-sim /opt/keelson-sim /opt/keelson-sim
 #   ENV PATH=/opt/keelson-sim/bin:$PATH
+#
+# It needs Kubernetes 1.33. Keep the volume: the next Job of the same commit adds new seeds.
+# kubernetes-merge.yaml gives the verdict.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -11,7 +14,15 @@ spec:
   completionMode: Indexed
   completions: 16
   parallelism: 16
-  backoffLimit: 0
+  # A shard that is killed starts again, and goes on from its folder. A failed one stops no other.
+  backoffLimitPerIndex: 5
+  podFailurePolicy:
+    rules:
+      - action: Ignore  # An eviction uses up no try.
+        onPodConditions: [{type: DisruptionTarget}]
+      - action: FailIndex  # These codes are verdicts, which another try would not change.
+        onExitCodes: {containerName: shard, operator: In, values: [1, 2, 3, 4, 5]}
+  podReplacementPolicy: Failed  # The old pod must have left its folder.
   template:
     spec:
       restartPolicy: Never
@@ -24,9 +35,9 @@ spec:
             - name: COMMIT
               value: "unknown"  # Decides which seeds are run.
           command: ["/bin/sh", "-c"]
-          args:
+          args:  # With exec, the tester gets SIGTERM.
             - >-
-              keelson-sim gate --time 10m --base "$COMMIT" --shard "$JOB_COMPLETION_INDEX/$SHARDS"
+              exec keelson-sim gate --time 10m --base "$COMMIT" --shard "$JOB_COMPLETION_INDEX/$SHARDS"
               --scenario scenario.toml --out "/reports/shard-$JOB_COMPLETION_INDEX"
               --json > "/reports/shard-$JOB_COMPLETION_INDEX.json"
           resources:

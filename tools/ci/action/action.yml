@@ -8,7 +8,7 @@ inputs:
   check:
     description: A shell line that must succeed after a power loss during `command`.
   time:
-    description: How long to run new seeds.
+    description: How long the gate may take.
     default: 5m
   images:
     description: A folder with the saved images of a Compose file.
