@@ -23,7 +23,7 @@ struct RequestRecord {
     // Hashes of the request's label, and of that label without its numbers and random ids.
     std::uint64_t label = 0;
     std::uint64_t shape = 0;
-    std::string effect = {};  // "PutItem succeeds but answers 500". Empty: it had none.
+    std::string effect = {};      // "PutItem succeeds but answers 500". Empty: it had none.
     bool was_sent_again = false;  // The request was refused, and the client has repeated it.
   };
 

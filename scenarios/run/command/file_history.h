@@ -46,7 +46,7 @@ class FileHistory {
     std::string named_by;
     Data data;  // As the next two, it is from just before the power loss.
     std::optional<sim::FileBytes> content;
-    const void* identity = nullptr;         // Only compared: the power loss may free it.
+    const void* identity = nullptr;  // Only compared: the power loss may free it.
   };
 
   void after_write(const packaged::FileCall& call);
@@ -58,7 +58,7 @@ class FileHistory {
 
   const sim::SimDisk& disk_;
   const std::string prefix_;
-  std::map<std::string, File> files_;  // By absolute path.
+  std::map<std::string, File> files_;    // By absolute path.
   std::map<std::uintptr_t, Data> data_;  // By identity, which links and renames keep.
   std::string last_path_;
   std::string last_change_;

@@ -14,7 +14,7 @@ namespace keelson::programs {
 struct TestResults {
   struct Test {
     std::string name;
-    std::string output = {};  // Its first and its last lines.
+    std::string output = {};       // Its first and its last lines.
     std::string short_name = {};   // It lacks the file and the groups that other lines gave.
     std::string_view format = {};  // As TestFormat::name.
     bool was_retried = false;

@@ -22,7 +22,7 @@ struct Ending {
   TestResults tests = {};
   std::string prelude = {};  // The message begins with it.
   std::vector<FileLoss> losses = {};
-  Hang hang = {};  // Its threads may also be those of a Go program that has panicked.
+  Hang hang = {};            // Its threads may also be those of a Go program that has panicked.
   bool was_waiting = false;  // It ended while the latest request was being delayed.
 };
 

@@ -5,7 +5,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
 #include <boost/locale/encoding_utf.hpp>
 #include <cstdlib>
 #include <filesystem>
@@ -36,6 +35,13 @@ std::string variable_or_nothing(const char* name) {
   return value == nullptr ? "" : value;
 }
 
+std::string with_all_replaced(std::string text, std::string_view old, std::string_view with) {
+  for (std::size_t at = 0; (at = text.find(old, at)) != std::string::npos; at += with.size()) {
+    text.replace(at, old.size(), with);
+  }
+  return text;
+}
+
 // Outside a repository, only the working directory counts.
 std::string find_list() {
   namespace fs = std::filesystem;
@@ -62,8 +68,8 @@ std::string entry_in(std::string line) {
       if (line.ends_with(blank)) line.resize(line.size() - blank.size());
     }
   }
-  while (line.find("  ") != std::string::npos) boost::replace_all(line, "  ", " ");
-  return boost::replace_all_copy(line, "\\#", "#");
+  while (line.find("  ") != std::string::npos) line = with_all_replaced(line, "  ", " ");
+  return with_all_replaced(line, "\\#", "#");
 }
 
 Result<std::vector<std::string>> read_entries(const std::string& path) {
@@ -139,15 +145,15 @@ Result<std::string> read_list_as_text(const std::string& path) {
     for (const unsigned char each : *text) letters += each;
     *text = utf_to_utf<char>(letters);
   }
-  boost::replace_all(*text, "\r\n", "\n");
+  *text = with_all_replaced(*text, "\r\n", "\n");
   std::ranges::replace(*text, '\r', '\n');
   return text;
 }
 
 std::string as_line_of_list(const std::string& entry) {
-  std::string line = boost::replace_all_copy(entry, "\\#", "\\\\#");
+  std::string line = with_all_replaced(entry, "\\#", "\\\\#");
   std::ranges::replace(line, '\t', ' ');
-  return boost::replace_all_copy(line, " #", " \\#");
+  return with_all_replaced(line, " #", " \\#");
 }
 
 Result<void> use_known_failures(std::string path, std::vector<std::string> tests,

@@ -133,7 +133,7 @@ std::string say_scenario(const Summary& each, const GateReport& report, ExitCode
 // What is wrong comes first.
 std::string say_each_stored_failure(std::vector<Regression> all, bool is_verbose) {
   const std::size_t wrong =
-      all.size() - std::ranges::stable_partition(all, std::not_fn(is_well)).size();
+      std::stable_partition(all.begin(), all.end(), std::not_fn(is_well)) - all.begin();
   std::vector<std::string> texts;
   texts.reserve(all.size());
   for (const Regression& each : all) {

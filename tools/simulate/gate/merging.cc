@@ -15,7 +15,7 @@ namespace keelson::simulate {
 namespace {
 
 Result<GateReport> report_of_run(const std::string& text) {
-  const Error no_report{ErrorCode::corrupt, "not the output of `gate --json` or `run --json`"};
+  Error no_report{ErrorCode::corrupt, "not the output of `gate --json` or `run --json`"};
   try {
     Result<Summary> summary = summary_from_json(text);
     if (!summary) return no_report;
