@@ -41,6 +41,7 @@ constexpr StreamMeaning kMeaningsOfStreams[] = {
     {"plan/power"},
     {"plan/test/"},
     {"plan/places"},
+    {"plan/wakes/"},
     {"plan/preemption"},
     {"plan/aws"},
     {"aws/"},

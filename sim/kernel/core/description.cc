@@ -58,7 +58,7 @@ Outcome Description::read_into(Thread& thread, IoBuffer& buffer, bool waits) {
   const auto bytes = std::make_unique_for_overwrite<char[]>(step);
   while (true) {
     const std::span into(bytes.get(), std::min(buffer.left(), step));
-    const Outcome size = attempt_or_wait(thread, waits, [&] { return read(thread, into); });
+    const Outcome size = attempt_here(thread, waits, [&] { return read(thread, into); });
     if (size <= 0) return buffer.done_or(size);
     const auto count = static_cast<std::size_t>(size);
     CHECK(count <= into.size());
@@ -133,6 +133,12 @@ void Description::signal_the_owner(int signal) {
   kernel_.spawn("signal", [&kernel = kernel_, owner = signal_owner, signal] {
     signal_all(kernel, owner, signal);
   });
+}
+
+Outcome Description::attempt_here(Thread& thread, bool waits,
+                                  const std::function<Outcome()>& attempt) {
+  if (!waits) return attempt();
+  return thread.wait_on([this] { return std::vector{this}; }, attempt, Deadline::never(), -EAGAIN);
 }
 
 void Description::add_watcher(ChangeWatcher& watcher) {

@@ -89,6 +89,8 @@ class Description : public std::enable_shared_from_this<Description> {
 
  protected:
   void signal_the_owner(int signal);
+  // Works like attempt_or_wait(), for an attempt that only a change of this description can help.
+  Outcome attempt_here(Thread& thread, bool waits, const std::function<Outcome()>& attempt);
 
   Kernel& kernel_;
 

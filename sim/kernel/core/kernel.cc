@@ -13,8 +13,25 @@
 #include "sim/kernel/core/debug_hooks.h"
 #include "sim/kernel/core/job.h"
 #include "sim/machine.h"
+#include "sim/world.h"
 
 namespace keelson::packaged {
+
+// Even a needless wake-up counts in the choices of the schedule. So doing without them is a choice,
+// which every seed makes, and which the .repro files of 0.6.0 and before lack.
+bool Kernel::wait_for_change(Deadline deadline) {
+  constexpr int kFewWaiters = 16;
+  struct Leaving {
+    ~Leaving() { --waiters; }
+    int& waiters;
+  } const leaving{++waiters_for_change_};
+  if (waiters_for_change_ > kFewWaiters && !is_crowded_) {
+    sim::Choices& choices = machine.world().choices();
+    is_crowded_ = choices.stream("plan/wakes/" + machine.name()).chance(1'000'000) ||
+                  choices.fixed_count() == 0;
+  }
+  return changes_.wait(deadline);
+}
 
 void Kernel::spawn(std::string name, Task body) {
   if (!is_ending_ && !env.scheduler.is_halted()) fibers_.spawn(std::move(name), std::move(body));

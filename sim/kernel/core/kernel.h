@@ -4,6 +4,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -38,10 +39,12 @@ class Kernel {
   Kernel(Env& world, sim::Machine& its_machine, const Program& program);
   ~Kernel();
 
-  // Something may have become ready: every thread in Thread::wait() tries again.
+  // Something may have become ready: every thread in wait_for_change() tries again.
   void changed() { changes_.notify_all(); }
   // Suspends until then. False: the deadline came first.
-  bool wait_for_change(Deadline deadline) { return changes_.wait(deadline); }
+  bool wait_for_change(Deadline deadline);
+  // True once so many threads have waited there that each should watch its own descriptions.
+  bool is_crowded() const { return is_crowded_.value_or(false); }
   // Starts a fiber of the kernel's own, which ends with it. Does nothing while the kernel is being
   // destroyed, so destructors may call it.
   void spawn(std::string name, Task body);
@@ -113,6 +116,8 @@ class Kernel {
   std::set<std::string> unsupported_;
   std::vector<std::weak_ptr<Description>> watchers_;
   WaitQueue changes_;
+  int waiters_for_change_ = 0;
+  std::optional<bool> is_crowded_;
   std::unique_ptr<FileSystem> files_;
   std::unique_ptr<NetworkStack> network_;
   std::unique_ptr<Futexes> futexes_;

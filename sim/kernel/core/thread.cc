@@ -5,10 +5,12 @@
 #include <sys/syscall.h>
 
 #include <algorithm>
+#include <list>
 #include <utility>
 
 #include "core/base/check.h"
 #include "sim/kernel/core/debug_hooks.h"
+#include "sim/kernel/core/description.h"
 #include "sim/kernel/core/injection.h"
 #include "sim/kernel/core/job.h"
 #include "sim/kernel/core/kernel.h"
@@ -90,6 +92,29 @@ class WaitScope {
 
  private:
   Thread& thread_;
+};
+
+// Wakes a thread when a description changes or is closed.
+class WakingWatcher final : public ChangeWatcher {
+ public:
+  WakingWatcher(Description& source, WaitQueue& wakeups) : source_(&source), wakeups_(wakeups) {
+    source.add_watcher(*this);
+  }
+  ~WakingWatcher() override {
+    if (source_ != nullptr) source_->remove_watcher(*this);
+  }
+  WakingWatcher(const WakingWatcher&) = delete;
+  WakingWatcher& operator=(const WakingWatcher&) = delete;
+
+  void on_change(std::uint32_t /*events*/) override { wakeups_.notify_all(); }
+  void on_gone() override {
+    source_ = nullptr;
+    wakeups_.notify_all();
+  }
+
+ private:
+  Description* source_;
+  WaitQueue& wakeups_;
 };
 
 }  // namespace
@@ -248,15 +273,30 @@ std::string Thread::occupation() {
 
 Outcome Thread::wait(const std::function<Outcome()>& attempt, Deadline deadline,
                      Outcome when_late) {
+  return wait_on(nullptr, attempt, deadline, when_late);
+}
+
+Outcome Thread::wait_on(const Sources& sources, const std::function<Outcome()>& attempt,
+                        Deadline deadline, Outcome when_late) {
   while (true) {
     process.wait_until_it_may_run();
     const Outcome outcome = attempt();
     if (outcome != -EAGAIN) return outcome;
     if (has_signal()) return kInterrupted;
-    if (const WaitScope scope(*this, deadline); kernel.wait_for_change(deadline)) continue;
+    if (wait_for_change(sources, deadline)) continue;
     const Outcome last = attempt();
     return last == -EAGAIN ? when_late : last;
   }
+}
+
+bool Thread::wait_for_change(const Sources& sources, Deadline deadline) {
+  const WaitScope scope(*this, deadline);
+  if (!sources || !kernel.is_crowded()) return kernel.wait_for_change(deadline);
+  std::list<WakingWatcher> watchers;
+  for (Description* const source : sources()) {
+    if (source != nullptr) watchers.emplace_back(*source, wakeups_);
+  }
+  return wakeups_.wait(deadline);
 }
 
 Thread::Wakeup Thread::sleep(Deadline deadline) {

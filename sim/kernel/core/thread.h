@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/runtime/clock.h"
 #include "core/runtime/sync.h"
@@ -20,6 +21,7 @@
 
 namespace keelson::packaged {
 
+class Description;
 class Kernel;
 class Process;
 
@@ -50,6 +52,11 @@ class Thread {
   // Calls attempt() until it returns something other than -EAGAIN, each time after
   // Kernel::changed(). Returns `when_late` after the deadline, and kInterrupted after a signal.
   Outcome wait(const std::function<Outcome()>& attempt, Deadline deadline, Outcome when_late);
+  // The same, for an attempt that can succeed only after one of these descriptions has changed.
+  // The changes of others then cost nothing. Null entries are ignored.
+  using Sources = std::function<std::vector<Description*>()>;
+  Outcome wait_on(const Sources& sources, const std::function<Outcome()>& attempt,
+                  Deadline deadline, Outcome when_late);
   // Suspends until the deadline, a call of wake(), or a signal.
   enum class Wakeup { woken, late, signal };
   Wakeup sleep(Deadline deadline);
@@ -100,6 +107,7 @@ class Thread {
   Fiber* fiber = nullptr;  // Null after live() has returned.
 
  private:
+  bool wait_for_change(const Sources& sources, Deadline deadline);
   Tracee::Stop run_turn();
   ThreadHooks::Taken offer_to_hooks(Tracee::Stop stop);
   void spend_time_of_call();

@@ -75,14 +75,14 @@ PipeEnd::~PipeEnd() {
 }
 
 Outcome PipeEnd::wait_for_bytes(Thread& thread, bool waits) {
-  return attempt_or_wait(thread, waits, [&] {
+  return attempt_here(thread, waits, [&] {
     if (!pipe_->is_empty()) return 1;
     return pipe_->has_writer() ? -EAGAIN : 0;
   });
 }
 
 Outcome PipeEnd::wait_for_room(Thread& thread, bool waits) {
-  const Outcome outcome = attempt_or_wait(thread, waits, [&] {
+  const Outcome outcome = attempt_here(thread, waits, [&] {
     if (!pipe_->has_reader()) return -EPIPE;
     return pipe_->is_full() ? -EAGAIN : 0;
   });

@@ -20,8 +20,10 @@ namespace {
 
 // Waits until count() is not 0, and returns 0 at the deadline. No signal restarts the call.
 template <typename Count>
-Outcome wait_for_events(Thread& thread, Deadline deadline, Count count) {
-  const Outcome outcome = thread.wait(
+Outcome wait_for_events(Thread& thread, Deadline deadline, const Thread::Sources& sources,
+                        Count count) {
+  const Outcome outcome = thread.wait_on(
+      sources,
       [&]() -> Outcome {
         const Outcome found = count();
         return found == 0 ? -EAGAIN : found;
@@ -107,7 +109,9 @@ Outcome call_epoll_wait(Thread& thread, const Arguments& call) {
   if (!open) return -EBADF;
   auto* const epoll = dynamic_cast<Epoll*>(open.get());
   if (epoll == nullptr) return -EINVAL;
-  return wait_for_events(thread, deadline, [&] { return epoll->collect(thread, call[1], limit); });
+  const auto sources = [&] { return std::vector{open.get()}; };
+  return wait_for_events(thread, deadline, sources,
+                         [&] { return epoll->collect(thread, call[1], limit); });
 }
 
 // --- poll ---
@@ -132,8 +136,14 @@ Outcome poll_until(Thread& thread, const Arguments& call, Deadline deadline) {
   std::vector<pollfd> entries(size);
   const std::span<char> bytes = bytes_of_all(entries);
   if (!thread.tracee().read(call[0], bytes)) return -EFAULT;
+  const auto sources = [&] {
+    std::vector<Description*> all;
+    all.reserve(entries.size());
+    for (const pollfd& entry : entries) all.push_back(table.find(entry.fd).get());
+    return all;
+  };
   const Outcome count =
-      wait_for_events(thread, deadline, [&] { return poll_once(table, entries); });
+      wait_for_events(thread, deadline, sources, [&] { return poll_once(table, entries); });
   return thread.tracee().write(call[0], {bytes.data(), bytes.size()}) ? count : -EFAULT;
 }
 
@@ -176,6 +186,18 @@ Outcome select_once(const DescriptorTable& table, const SelectSets& wanted, Sele
   return count;
 }
 
+std::vector<Description*> selected_descriptions(const DescriptorTable& table,
+                                                const SelectSets& wanted) {
+  std::vector<Description*> all;
+  for (const std::vector<std::uint64_t>& set : wanted) {
+    for (std::size_t bit = 0; bit < set.size() * 64; ++bit) {
+      if ((set[bit / 64] >> bit % 64 & 1) == 0) continue;
+      all.push_back(table.find(static_cast<int>(bit)).get());
+    }
+  }
+  return all;
+}
+
 Outcome select_until(Thread& thread, const Arguments& call, Deadline deadline) {
   if (call.as_int(0) < 0) return -EINVAL;
   const DescriptorTable& table = thread.process.descriptors;
@@ -190,8 +212,9 @@ Outcome select_until(Thread& thread, const Arguments& call, Deadline deadline) {
     if (bits % 64 != 0) wanted[set].back() &= (std::uint64_t{1} << bits % 64) - 1;
   }
   SelectSets found;
+  const auto sources = [&] { return selected_descriptions(table, wanted); };
   const Outcome count =
-      wait_for_events(thread, deadline, [&] { return select_once(table, wanted, found); });
+      wait_for_events(thread, deadline, sources, [&] { return select_once(table, wanted, found); });
   for (std::size_t set = 0; set < found.size() && count >= 0; ++set) {
     CHECK(found[set].size() == wanted[set].size());
     const std::span<char> bytes = bytes_of_all(found[set]);

@@ -19,15 +19,18 @@
 
 namespace keelson::packaged {
 
-SocketWait::SocketWait(Thread& thread, bool blocks, Duration timeout)
+SocketWait::SocketWait(Thread& thread, bool blocks, Duration timeout, Description* source)
     : thread_(thread),
+      source_(source),
       blocks_(blocks && timeout > Duration::zero()),
       deadline_(timeout == Duration::max() ? Deadline::never() : thread.kernel.clocks.in(timeout)) {
 }
 
 Outcome SocketWait::operator()(const std::function<Outcome()>& attempt) const {
   if (!blocks_) return attempt();
-  const Outcome outcome = thread_.wait(attempt, deadline_, -EAGAIN);
+  Thread::Sources sources;
+  if (source_ != nullptr) sources = [this] { return std::vector{source_}; };
+  const Outcome outcome = thread_.wait_on(sources, attempt, deadline_, -EAGAIN);
   // A call with a timeout is not restarted after a signal.
   return outcome == kInterrupted && !deadline_.is_never() ? kEndsWait : outcome;
 }
@@ -184,7 +187,7 @@ SocketWait Socket::wait_to_send(Thread& thread, const SocketMessage& message) co
 }
 
 SocketWait Socket::wait_to_receive(Thread& thread, const SocketMessage& message) const {
-  return {thread, !message.has(MSG_DONTWAIT), options.receive_timeout};
+  return {thread, !message.has(MSG_DONTWAIT), options.receive_timeout, const_cast<Socket*>(this)};
 }
 
 Outcome Socket::take_error() {

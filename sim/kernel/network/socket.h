@@ -42,12 +42,14 @@ struct SocketMessage {
 // The waiting of one system call, which SO_RCVTIMEO or SO_SNDTIMEO limits as a whole.
 class SocketWait {
  public:
-  SocketWait(Thread& thread, bool blocks, Duration timeout);
+  // With a `source`, only a change of that socket can end the wait.
+  SocketWait(Thread& thread, bool blocks, Duration timeout, Description* source = nullptr);
   // Repeats the attempt until it returns something other than -EAGAIN, or the time is over.
   Outcome operator()(const std::function<Outcome()>& attempt) const;
 
  private:
   Thread& thread_;
+  Description* const source_;
   const bool blocks_;
   const Deadline deadline_;
 };

@@ -110,7 +110,7 @@ Outcome accept_from(Thread& thread, Socket& socket, const Arguments& call) {
   if ((flags & ~kSocketFlags) != 0) return -EINVAL;
   DescriptorTable& table = thread.process.descriptors;
   std::shared_ptr<Socket> accepted;
-  const SocketWait wait(thread, socket.blocks(), socket.options.receive_timeout);
+  const SocketWait wait(thread, socket.blocks(), socket.options.receive_timeout, &socket);
   if (const Outcome bad =
           wait([&] { return table.has_room() ? socket.accept(accepted) : -EMFILE; })) {
     return bad;
