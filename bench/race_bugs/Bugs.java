@@ -28,6 +28,12 @@ public class Bugs extends Thread {
   public static void main(String[] given) throws InterruptedException {
     arguments = given;
     Bugs[] threads = {new Bugs(), new Bugs()};
+    // With WARM_UP=N, N harmless calls of the same code come first.
+    for (int left = Integer.parseInt(System.getenv().getOrDefault("WARM_UP", "0")); left > 0; --left) {
+      threads[0].run();
+      OWNERS.clear();
+      count = 0;
+    }
     threads[1].number = 1;
     for (Bugs thread : threads) thread.start();
     for (Bugs thread : threads) thread.join();

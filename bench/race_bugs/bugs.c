@@ -10,17 +10,22 @@
 #include <unistd.h>
 
 typedef void* Job(void*);
-static int is_fixed;
+static int is_fixed, is_warming;
 static pthread_mutex_t fix = PTHREAD_MUTEX_INITIALIZER;
 static pthread_mutex_t left = PTHREAD_MUTEX_INITIALIZER, right = PTHREAD_MUTEX_INITIALIZER;
 static volatile int first, second;
 
 static void begin_fix(void) { if (is_fixed) pthread_mutex_lock(&fix); }
 static void end_fix(void) { if (is_fixed) pthread_mutex_unlock(&fix); }
-static void require(int holds) { if (!holds) { puts("the bug has struck"); exit(1); } }
+static void require(int holds) { if (!holds && !is_warming) { puts("the bug has struck"); exit(1); } }
 
 // Starts `count` threads with the first job, and then one with the last.
 static void run(int count, Job* many, Job* last) {
+  if (is_warming) {
+    last(NULL);
+    many(NULL);
+    return;
+  }
   pthread_t threads[101];
   for (int i = 0; i <= count; ++i) pthread_create(&threads[i], NULL, i < count ? many : last, NULL);
   for (int i = 0; i <= count; ++i) pthread_join(threads[i], NULL);
@@ -120,7 +125,7 @@ static void* tell_news(void* unused) { add(&left, &first); pthread_cond_signal(&
 static void lost_wake_up(void) { run(1, await_news, tell_news); }
 
 static void* hash_and_count(void* unused) {
-  for (volatile unsigned i = 0; i < 200000; ++i) continue;
+  for (volatile unsigned i = is_warming ? 0 : 200000; i > 0; --i) continue;
   begin_fix();
   __asm__ volatile("incl %0" : "+m"(first));
   end_fix();
@@ -128,19 +133,36 @@ static void* hash_and_count(void* unused) {
 }
 static void after_computing(void) { run(1, hash_and_count, hash_and_count); require(first == 2); }
 
+__attribute__((noinline)) static void sell(atomic_int* sold) {
+  if (is_fixed) ++*sold; else *sold = *sold + 1;
+}
 static void shared_memory(void) {
+  static atomic_int unshared;
+  if (is_warming) return sell(&unshared);
   atomic_int* const sold = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   const pid_t child = fork();
-  if (is_fixed) ++*sold; else *sold = *sold + 1;
+  sell(sold);
   if (child == 0) _exit(0);
   wait(NULL);
   require(*sold == 2);
 }
 
+// With WARM_UP=N, a thread first makes N harmless calls of the same code.
+static void (*bug)(void);
+static void* warm_up(void* calls) {
+  is_warming = 1;
+  for (int left = atoi(calls); left > 0; --left) bug();
+  is_warming = first = second = 0;
+  return NULL;
+}
+
 int main(int argc, char** argv) {
-#define BUG(name) if (argc > 1 && strcmp(argv[1], #name) == 0) return name(), 0;
+#define BUG(name) if (argc > 1 && strcmp(argv[1], #name) == 0) bug = name;
   is_fixed = argc > 2;
   BUG(check_then_act) BUG(two_stores) BUG(one_of_100) BUG(two_locks) BUG(one_of_20) BUG(two_stages) BUG(lock_order)
   BUG(read_lock_twice) BUG(lost_wake_up) BUG(after_computing) BUG(shared_memory)
-  return 2;
+  if (!bug) return 2;
+  pthread_t warming;
+  if (getenv("WARM_UP") && pthread_create(&warming, NULL, warm_up, getenv("WARM_UP")) == 0) pthread_join(warming, NULL);
+  bug();
 }

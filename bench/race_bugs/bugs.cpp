@@ -1,16 +1,19 @@
 // Races in C++. "bugs NAME" runs one, and "bugs NAME fixed" its corrected form.
 #include <atomic>
+#include <cstdlib>
 #include <cstring>
+#include <functional>
 #include <mutex>
 #include <thread>
 #include <vector>
 
 namespace {
 
-bool is_fixed;
+bool is_fixed, is_warming;
 
-template <typename One, typename Other>
-void both(One one, Other other) {
+// If it were inlined, the warm-up would run other copies of the code.
+[[gnu::noinline]] void both(const std::function<void()>& one, const std::function<void()>& other) {
+  if (is_warming) return one(), other();
   std::thread first(one), second(other);
   first.join();
   second.join();
@@ -81,10 +84,22 @@ bool shared_vector() {
   return results.size() == 2;
 }
 
+// With WARM_UP=N, a thread first makes N harmless calls of the same code.
+bool passes(bool (*bug)()) {
+  if (const char* const calls = std::getenv("WARM_UP")) {
+    is_warming = true;
+    std::thread([&] {
+      for (int left = std::atoi(calls); left > 0; --left) bug();
+    }).join();
+    is_warming = false;
+  }
+  return bug();
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
-#define BUG(name) if (argc > 1 && std::strcmp(argv[1], #name) == 0) return name() ? 0 : 1;
+#define BUG(name) if (argc > 1 && std::strcmp(argv[1], #name) == 0) return passes(name) ? 0 : 1;
   is_fixed = argc > 2;
   BUG(work_stealing) BUG(lock_free_stack) BUG(reference_count) BUG(shared_vector)
   return 2;

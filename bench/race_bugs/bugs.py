@@ -1,5 +1,6 @@
 """Races and deadlocks in Python. "bugs.py NAME" runs one, and "bugs.py NAME fixed" its corrected form."""
 
+import os
 import sys
 import threading
 from collections.abc import Callable
@@ -8,6 +9,10 @@ GATE = threading.Semaphore(1 if len(sys.argv) > 2 else 2)
 
 
 def both(*jobs: Callable[[], object]) -> None:
+    if threading.current_thread() is not threading.main_thread():
+        for each in jobs:
+            each()
+        return
     results = []
 
     def run(job: Callable[[], object]) -> None:
@@ -49,4 +54,15 @@ def lock_order() -> None:
     both(lambda: move(0), lambda: move(1))
 
 
-globals()[sys.argv[1]]()
+def warm_up() -> None:
+    """With WARM_UP=N, a thread first makes N harmless calls of the same code."""
+    for _ in range(int(os.environ["WARM_UP"])):
+        BUG()
+
+
+BUG = globals()[sys.argv[1]]
+if "WARM_UP" in os.environ:
+    warming = threading.Thread(target=warm_up)
+    warming.start()
+    warming.join()
+BUG()

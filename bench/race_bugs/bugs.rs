@@ -3,10 +3,23 @@ use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{mpsc, Mutex};
 use std::thread;
 
+// With WARM_UP=N, a thread first makes N harmless calls of the same code.
+static WARM_UPS: AtomicUsize = AtomicUsize::new(0);
+
+// If it were inlined, the warm-up would run other copies of the code.
+#[inline(never)]
+fn call(job: impl FnOnce()) {
+    job()
+}
+
 fn both(one: impl FnOnce() + Send, other: impl FnOnce() + Send) {
+    if WARM_UPS.load(SeqCst) > 0 {
+        call(one);
+        return call(other);
+    }
     thread::scope(|scope| {
-        scope.spawn(one);
-        scope.spawn(other);
+        scope.spawn(|| call(one));
+        scope.spawn(|| call(other));
     });
 }
 
@@ -60,11 +73,17 @@ fn done_too_early(fixed: bool) {
 
 fn main() {
     let fixed = std::env::args().len() > 2;
-    match std::env::args().nth(1).as_deref() {
-        Some("load_then_store") => load_then_store(fixed),
-        Some("guard_dropped") => guard_dropped(fixed),
-        Some("lock_order") => lock_order(fixed),
-        Some("done_too_early") => done_too_early(fixed),
+    let bug = match std::env::args().nth(1).as_deref() {
+        Some("load_then_store") => load_then_store,
+        Some("guard_dropped") => guard_dropped,
+        Some("lock_order") => lock_order,
+        Some("done_too_early") => done_too_early,
         _ => std::process::exit(2),
+    };
+    if let Ok(calls) = std::env::var("WARM_UP") {
+        WARM_UPS.store(calls.parse().unwrap(), SeqCst);
+        thread::spawn(move || (0..WARM_UPS.load(SeqCst)).for_each(|_| bug(fixed))).join().unwrap();
+        WARM_UPS.store(0, SeqCst);
     }
+    bug(fixed);
 }

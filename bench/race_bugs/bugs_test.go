@@ -3,6 +3,8 @@ package bugs
 
 import (
 	"flag"
+	"os"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -10,7 +12,29 @@ import (
 
 func fixed() bool { return flag.NArg() > 0 }
 
+// With WARM_UP=N, N harmless calls of the same code come first.
+var warmUps, _ = strconv.Atoi(os.Getenv("WARM_UP"))
+
+func TestMain(m *testing.M) {
+	flag.Parse()
+	test := map[string]func(*testing.T){
+		"lock_across_send": Test_lock_across_send, "close_against_send": Test_close_against_send,
+		"read_lock_twice": Test_read_lock_twice, "lost_wake_up": Test_lost_wake_up,
+		"double_close": Test_double_close, "circle_of_three": Test_circle_of_three,
+	}[flag.Lookup("test.run").Value.String()]
+	for ; warmUps > 0; warmUps-- {
+		test(nil)
+	}
+	m.Run()
+}
+
 func all(jobs ...func()) {
+	if warmUps > 0 {
+		for i := range jobs {
+			jobs[len(jobs)-1-i]()
+		}
+		return
+	}
 	var group sync.WaitGroup
 	group.Add(len(jobs))
 	for _, job := range jobs {

@@ -36,6 +36,7 @@ struct WatchedThread {
   int id = 0;
   std::size_t threads_of_process = 0;
   std::size_t processes_of_machine = 0;
+  Instant now = {};  // The programs' time, which can be a little ahead of the machine's clock.
 };
 
 struct MappedCode {
@@ -59,6 +60,8 @@ class Visit {
   virtual ~Visit() = default;
 
   virtual WatchedThread thread() const = 0;
+  // Tells goroutines apart, which move between threads. In other languages it is the thread's id.
+  virtual std::uint64_t task() const = 0;
   virtual std::optional<Touch> touch() const = 0;
   // Tells callers apart, in the same way in each run. REQUIRES: a function begins here.
   virtual std::string call_site() const = 0;
@@ -68,8 +71,22 @@ class Visit {
 
   // Adds breakpoints in the same file. Those that the watcher has had before stay as they are.
   virtual void add_places(std::span<const std::uint64_t> offsets) = 0;
-  // Other threads run while `wait` suspends.
+  // Asks all watchers for their rounds now, and not only after the next system call.
+  virtual void ask_for_rounds() = 0;
+
+  // After these two, on_visit() must return `remove`. Only one watcher of a run may use them.
+  // The watcher misses so many visits of this place, and hears of the next.
+  virtual void skip_visits(std::uint64_t visits) = 0;
+  // Further visits go to on_counted(), if the process can count them by itself.
+  virtual void count_visits(std::uint64_t label) = 0;
+  static constexpr std::uint64_t kMaxCountedVisits = 1 << 21;  // A loop may spin for ever.
+  // Calls on_counted() now. That otherwise happens before system calls.
+  virtual void read_counts() = 0;
+
+  // Other threads run while `wait` suspends. An instruction that has halves is split by that.
   virtual void hold(const std::function<void()>& wait) = 0;
+  // Holds the thread before the whole instruction.
+  virtual void hold_for(Duration span) = 0;
   // Holds the thread, and counts the span as its processor time.
   virtual void compute_for(Duration span) = 0;
 
@@ -82,7 +99,13 @@ struct AgentPlace {
   SourceLine line;
   std::string part;       // Tells the places of one line apart.
   bool is_offer = false;  // No thread is there yet. The agent asks whether to report visits.
+
+  // Python's agent asks whether a file of the standard library is to have places.
+  bool is_offer_of_module() const { return is_offer && part == "module"; }
 };
+
+// An agent asks ever more rarely about code that runs often. Such an order changes that.
+enum class AgentOrder : std::uint8_t { none, report_each_visit, start_anew };
 
 class PlaceWatcher {
  public:
@@ -99,6 +122,14 @@ class PlaceWatcher {
   // A rationed breakpoint rests after some visits, so that a hot loop stays fast.
   enum class Next : std::uint8_t { remove, ration, keep };
   virtual Next on_visit(Visit& visit) = 0;
+  // The place has had so many visits since Visit::count_visits(). This thread has made the last.
+  virtual void on_counted(const WatchedThread& /*thread*/, std::uint64_t /*label*/,
+                          std::uint64_t /*visits*/) {}
+
+  // The thread is about to end a process that has other threads. Returns how long it waits first.
+  virtual Duration before_exit(const WatchedThread& /*thread*/, bool /*could_another_run*/) {
+    return {};
+  }
 
   // For Java and Node, `thread.process` has the program that is about to be executed.
   virtual bool wants_agent(const WatchedThread& /*thread*/) { return false; }
@@ -107,6 +138,8 @@ class PlaceWatcher {
                                            const AgentPlace& /*place*/) {
     return std::nullopt;
   }
+  // It is asked after each on_agent().
+  virtual AgentOrder take_order() { return AgentOrder::none; }
 
   // The thread has used this much real processor time without a system call. That differs from run
   // to run, so nothing in a run that counts may depend on it.

@@ -61,6 +61,7 @@ ALLOWED = [
     Allowed("mutable_static", "sim/kernel/code/code_file.cc", "opened", "a cache of what files contain, which changes nothing in a run"),
     Allowed("mutable_static", "sim/kernel/code/elf_image.cc", "large_stacks", "it only saves mapping a stack again"),
     Allowed("mutable_static", "sim/kernel/agents/java_places.cc", "unwanted", "it lives in the simulated JVM"),
+    Allowed("mutable_static", "sim/kernel/agents/java_places.cc", "cleared", "it lives in the simulated JVM"),
     Allowed("mutable_static", "sim/kernel/start/run.cc", "running", "finds the kernel that programs of one machine share"),
     Allowed("mutable_static", "sim/kernel/core/busy_waits.cc", "ever_waited", "it only makes an experiment begin sooner"),
     Allowed("mutable_static", "sim/kernel/core/busy_waits.cc", "ever_endless", "it saves later runs 20 s for each loop"),

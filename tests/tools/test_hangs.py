@@ -26,7 +26,7 @@ int main() { int ends[2]; long word; BODY; }
 """
 HANGS = {
     "circle": ("start(enter); leave(0)",
-               ["deadlocked since 1.0", "a circle of waits: thread 100 -> thread 101 -> thread 100",
+               ["deadlocked since 1.0", "waits for the next: thread 100 -> thread 101 -> thread 100",
                 "waits for the mutex door, which thread 101 holds", "house::enter at hang.cc:10: void* enter"]),
     "circle beside a ticker": ("start(enter); start(leave); while (true) sleep(1)",
                                ["deadlocked since 1.0", "thread 101 -> thread 102 -> thread 101"]),
@@ -116,7 +116,7 @@ def test_java_names_its_circle(project):
     project.write("Hang.java", JAVA)
     project.build("javac Hang.java")
     assert_says(project.search("java Hang", "--timeout", "5s", "--faults", "none", seeds=1),
-                "a circle of waits", 'which thread "clerk" holds', "Hang.pass at Hang.java:5")
+                "waits for the next", 'which thread "clerk" holds', "Hang.pass at Hang.java:5")
 
 
 def test_python_names_its_threads_and_tasks(project):

@@ -14,16 +14,16 @@ PLAIN = "cc -g -pthread bugs.c -o bugs"
 KINDS = {
     "optimised": ("cc -g -O2 -pthread bugs.c -o bugs", "./bugs two_locks", r"bugs.c:\d+: \*to = \*to \+ 1;"),
     "clang": ("clang -g -O1 -pthread bugs.c -o bugs", "./bugs two_locks", r"bugs.c:\d+: \*to = \*to \+ 1;"),
-    "stripped": ("cc -s -O2 -static -pthread bugs.c -o bugs", "./bugs two_locks", r"stood at bugs\+0x"),
+    "stripped": ("cc -s -O2 -static -pthread bugs.c -o bugs", "./bugs two_locks", r"delayed at bugs\+0x"),
     "library": ("cc -fPIC -shared bugs.c -o libbugs.so && cc ./libbugs.so -o bugs", "timeout 9 ./bugs after_computing",
                 r"libbugs.so\+0x\w+: in hash_and_count"),
     "processes": (PLAIN, "./bugs shared_memory", r"\*sold = \*sold \+ 1"),
     "inlined": ("c++ -std=c++17 -g -O1 -pthread bugs.cpp -o bugs", "./bugs reference_count", r"references.load\(\)"),
     "go": ("go test -vet=off -c -ldflags=-s -o bugs bugs_test.go", "./bugs -test.run double_close",
-           r"stood at bugs_test.go:\d+ while"),
+           r"delayed at bugs_test.go:\d+ until"),
     "python": ("true", "/usr/bin/python3 -S bugs.py lazy_start", r"bugs.py:\d+: pools.append"),
     "java": ("javac Bugs.java", "java -XX:+UseSerialGC Bugs lost_update", r"Bugs.java:\d+: count\+\+;"),
-    "node": ("node --version", "node bugs.js missing_await", r"bugs.js:\d+: const made"),
+    "node": ("node --version", "node bugs.js missing_await", r"bugs.js:\d+: const make"),
 }
 SCRIPT = '[test]\ncommand = "{command}"\n[storm]\nfaults = []\nscript = ["at 0s: aimed_park test for 5ms {site}"]\n'
 SERVER = r"""
@@ -62,7 +62,7 @@ def test_a_shrunk_race_has_two_lines_and_two_lanes(project):
     seed = failed_seed(project.search("./bugs two_stores"))
     said = project("shrink", "--jobs", "1", "--seed", seed, "--out", "least.repro", "--", "./bugs", "two_stores").stdout
     stood, ran = project.place("bugs.c", "second = 20"), project.place("bugs.c", "low <= second")
-    assert f"thread 101 stood at {stood} while thread 102 ran {ran}" in said, said
+    assert f"thread 101 was delayed at {stood} while thread 102 used the same memory at {ran}" in said, said
     assert f"{stood}: second = 20;" in said
     project("show", "least.repro", "--out", "page.html")
     page = (project.folder / "page.html").read_text()
@@ -121,4 +121,4 @@ def test_a_server_has_slow_places_in_a_storm(project):
                  '[storm]\nlength = "1s"\nfaults = ["preemption"]\n')
     seed = failed_seed(project("run", "my.toml", "--jobs", "1", "--seeds", "60", "--until-failure", expect=1).stdout)
     said = project("shrink", "my.toml", "--jobs", "1", "--seed", seed, "--out", "least.repro").stdout
-    assert re.search(r"stood at server.c:\d+ while thread \d+ ran server.c:\d+", said), said
+    assert re.search(r"delayed at server.c:\d+ while thread \d+ used the same memory at server.c:\d+", said), said

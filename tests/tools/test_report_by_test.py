@@ -71,7 +71,7 @@ def test_failures_are_sorted_by_what_they_need(sim):
     S.race: \d+ of 40 seeds, .*(?:\n      .*)*
   only need a long delay:
     S.hasty: .*
-      It only needs a thread to be delayed by about (\d+) ms.
+      This test assumes that \S+ takes under (\d+) ms.*(?:\n      .*)*
   fail without any fault:
     S.broken: 40 of 40 seeds""", text)
     assert table and 45 <= int(table[1]) <= 60, text

@@ -24,26 +24,38 @@ Duration longest_of_one_thread(std::span<const ThreadDelay> delays) {
   return longest;
 }
 
-struct PlainDelays {
-  bool fails(const Experiment& experiment) const {
-    return run_(experiment).record.findings.failures.contains(fingerprint_);
-  }
+// Replaces the preemptions near system calls by waits right after them.
+class PlainDelays {
+ public:
+  PlainDelays(DelayExperiments& experiments, const ExperimentResult& failed)
+      : experiments_(experiments), failed_(failed) {}
 
-  bool fails_with(std::span<const ThreadDelay> delays) const {
-    return fails({.choices = Preemptions::with_plain_delays(failed_.choices, delays)});
-  }
-
-  std::optional<Duration> find_for_threads() const {
+  scenarios::Diagnosis explain() const {
     std::vector<ThreadDelay> all = failed_.record.threads.delays;
     std::ranges::stable_sort(all, {}, &ThreadDelay::stream);
-    if (longest_of_one_thread(all) <= kLongDelay || !fails_with(all)) return std::nullopt;
+    if (all.empty() || !fails_with(all) || fails_with({})) return {};
     const std::span<const ThreadDelay> needed = narrow_down(all);
     const Duration whole = longest_of_one_thread(needed);
-    return shortest_long_delay(whole, [&](Duration part) {
+    const auto with_part = [&](Duration part) {
       std::vector<ThreadDelay> scaled(needed.begin(), needed.end());
       for (ThreadDelay& each : scaled) each.length = each.length * (part * 1000 / whole) / 1000;
       return fails_with(scaled);
-    });
+    };
+    const std::optional<Duration> delay =
+        shortest_long_delay(whole, [&](Duration part) { return with_part(part).has_value(); });
+    const auto run = delay && !experiments_.test().is_unfinished ? with_part(*delay) : std::nullopt;
+    if (run && was_idle(run->record.threads, *delay)) {
+      return {fmt::format("This test assumes that no thread is delayed by {} ms.", *delay / 1ms),
+              delay->count()};
+    }
+    if (needed.front().stream != needed.back().stream) return {};
+    return {fmt::format("It fails if a thread of {} is delayed, and passes without that delay.",
+                        needed.front().program)};
+  }
+
+ private:
+  std::optional<ExperimentResult> fails_with(std::span<const ThreadDelay> delays) const {
+    return experiments_.run({.choices = Preemptions::with_plain_delays(failed_.choices, delays)});
   }
 
   // Cuts off the delays of other tests at both ends.
@@ -57,10 +69,31 @@ struct PlainDelays {
     return delays;
   }
 
+  DelayExperiments& experiments_;
   const ExperimentResult& failed_;
-  const std::string& fingerprint_;
-  const RunExperiment& run_;
 };
+
+bool needs_order_of_threads(DelayExperiments& experiments, sim::ChoicesByStream choices) {
+  std::erase_if(choices, [](const auto& each) {
+    return each.first.starts_with("preempt") || each.first.starts_with("schedule/");
+  });
+  return !experiments.run({.choices = choices});
+}
+
+// Only delays at places lead to lines, and a seed may have had its effect without those.
+scenarios::Diagnosis explain_by_other_seed(DelayExperiments& experiments) {
+  const std::uint64_t runs_to_leave = experiments.spare_runs() / 2;
+  const std::uint64_t last = experiments.test().fails_anyway ? 24 : UINT64_MAX;
+  for (std::uint64_t seed = 1; seed <= last && experiments.spare_runs() > runs_to_leave; ++seed) {
+    const std::optional<ExperimentResult> run = experiments.run({.seed = seed});
+    if (!run) continue;
+    scenarios::Diagnosis found = explain_by_places(experiments, *run);
+    if (found.text.empty()) continue;
+    found.text += fmt::format("\n      This was shown with seed {}.", seed);
+    return found;
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -77,15 +110,20 @@ std::optional<Duration> shortest_long_delay(Duration failing,
 
 scenarios::Diagnosis diagnose_threads(const ExperimentResult& failed,
                                       const std::string& fingerprint, const RunExperiment& run) {
-  const auto test = failed.record.findings.failures.find(fingerprint);
-  if (test == failed.record.findings.failures.end() || test->second.fails_anyway) return {};
-  if (!test->second.is_unfinished) {
-    if (const auto delay = PlainDelays{failed, fingerprint, run}.find_for_threads()) {
-      return {fmt::format("It only needs a thread to be delayed by about {} ms.", *delay / 1ms),
-              delay->count()};
-    }
+  if (!failed.record.findings.failures.contains(fingerprint)) return {};
+  DelayExperiments experiments(failed, fingerprint, run);
+  const bool has_places = failed.record.threads.has_places;
+  if (experiments.test().fails_anyway) {
+    return has_places ? explain_by_other_seed(experiments) : scenarios::Diagnosis();
   }
-  return {say_needed_places(failed, fingerprint, run)};
+  scenarios::Diagnosis own = explain_by_places(experiments, failed);
+  if (!own.text.empty()) return own;
+  own = PlainDelays(experiments, failed).explain();
+  if (!has_places || !failed.record.requests.suspects.empty()) return own;
+  if (!needs_order_of_threads(experiments, failed.choices)) return own;
+  // The timeout of another seed does not excuse this one.
+  const scenarios::Diagnosis other = explain_by_other_seed(experiments);
+  return other.text.empty() || (other.delay_ns > 0 && own.delay_ns == 0) ? own : other;
 }
 
 }  // namespace keelson::programs

@@ -1,14 +1,12 @@
-// Finds the few slow places that a failure needs, so that the first report can name their lines.
+// Explains a failure by its delays at places. It shortens the deciding delay until the test passes.
+// What happens at that boundary is the other side: a line of another thread, or a timer.
 #pragma once
 
-#include <string>
-
-#include "scenarios/run/command/diagnosis.h"
+#include "scenarios/run/command/delay_experiments.h"
 
 namespace keelson::programs {
 
-// Returns an empty text if the failure needs no place, or if the search would take too long.
-std::string say_needed_places(const ExperimentResult& failed, const std::string& fingerprint,
-                              const RunExperiment& run);
+// The text is empty if the run needs no such delay, or too many. REQUIRES: the run has the effect.
+scenarios::Diagnosis explain_by_places(DelayExperiments& experiments, const ExperimentResult& run);
 
 }  // namespace keelson::programs

@@ -36,9 +36,12 @@ Preemptions::Preemptions(scenarios::RunContext& context, scenarios::Chances& cha
       chances_(chances),
       delays_(delays),
       style_(draw_style(context.choices, of_seed)),
-      spares_first_threads_(context.choices.stream("plan/test/first").chance(500'000)) {}
+      spares_first_threads_(context.choices.stream("plan/test/first").chance(500'000)),
+      slows_one_((style_ == Style::slow_threads || style_ == Style::plain_delays) &&
+                 context.choices.stream("plan/test/one").chance(600'000)) {}
 
 void Preemptions::after_call(Caller& caller, const CommandProcesses::Known& process) {
+  if (style_ == Style::slow_places) return;
   // A short job can end before the next one starts, and even a compiler's job can come too late.
   const bool is_job = process.is_job && !process.is_parallel;
   if (process.is_tool && !(is_job && style_ == Style::slow_threads)) return;
@@ -46,10 +49,10 @@ void Preemptions::after_call(Caller& caller, const CommandProcesses::Known& proc
   const std::size_t harmless =
       1 + process.waiting_ancestors + (process.only_waits && caller.has_child() ? 1 : 0);
   const bool has_rivals = caller.threads_of_process > 1 || caller.processes_of_machine > harmless;
-  if (!has_rivals && !is_job) return;
+  if (!has_rivals && !is_job && !(slows_one_ && process.waiting_ancestors > 0)) return;
   Watched& thread = watch(caller, process);
   const std::uint64_t call = thread.calls++;
-  if (chances_.is_baseline() || style_ == Style::slow_places) return;
+  if (chances_.is_baseline()) return;
   const sim::TrueTime began = context_.world.now();
   if (style_ == Style::plain_delays) {
     const std::uint64_t length = draw(thread, 0, kPlainDelays);
@@ -64,13 +67,7 @@ void Preemptions::after_call(Caller& caller, const CommandProcesses::Known& proc
     stop_far_away(caller, thread);
   }
   const Duration length = context_.world.now() - began;
-  if (length > Duration::zero()) delays_.push_back({thread.name, call, length});
-}
-
-void Preemptions::note_delay(int thread_id, Duration length) {
-  const auto thread = threads_.find(thread_id);
-  if (thread != threads_.end())
-    delays_.push_back({thread->second.name, thread->second.calls - 1, length});
+  if (length > Duration::zero()) delays_.push_back({thread.name, call, length, process.name});
 }
 
 Preemptions::Watched& Preemptions::watch(const Caller& caller,
@@ -80,9 +77,10 @@ Preemptions::Watched& Preemptions::watch(const Caller& caller,
     const std::uint64_t number = ++threads_by_label_[process.label];
     thread = {.process = process.label,
               .name = fmt::format("preempt/{}/{}", process.label, number)};
+    thread.is_first_shell = process.only_waits && process.waiting_ancestors == 0;
     thread.stream = &context_.choices.stream(thread.name);
   }
-  if (style_ == Style::slow_threads || style_ == Style::slow_places) return thread;
+  if (style_ == Style::slow_threads) return thread;
   const bool has_siblings = caller.threads_of_process > 1;
   if (thread.calls == thread.stretch_ends_at || has_siblings != thread.has_siblings) {
     using scenarios::ChanceKind;
@@ -156,12 +154,19 @@ void Preemptions::pause(Caller& caller, Watched& thread) {
   if (choice != 0) caller.pause(choice);
 }
 
+std::uint32_t Preemptions::rate_of_slowness(const Watched& thread) const {
+  if (!slows_one_) return 333'333;
+  return thread.is_first_shell || context_.world.now() <= one_is_slow_until_ ? 1 : 600'000;
+}
+
 // The thread's one choice says how long each of its calls takes, from 10 us to 2.5 ms. On a busy
 // computer even a slow thread gets on, so the waits soon take no more than half of the time.
 void Preemptions::slow_down(Caller& caller, Watched& thread) {
   constexpr std::uint64_t kSlownesses = 5;
   constexpr Duration kFirstSlowSpan = std::chrono::milliseconds(50);
-  if (thread.calls == 1) thread.slowness = thread.stream->rarely(333'333, kSlownesses + 1);
+  if (thread.calls == 1) {
+    thread.slowness = thread.stream->rarely(rate_of_slowness(thread), kSlownesses + 1);
+  }
   const sim::TrueTime now = context_.world.now();
   if (thread.slowness == 0 || (thread.slowed > kFirstSlowSpan && now < thread.rests_until)) return;
   const std::chrono::microseconds wait(10 << 2 * (thread.slowness - 1));
@@ -174,6 +179,7 @@ void Preemptions::slow_down(Caller& caller, Watched& thread) {
   }
   thread.slowed += wait;
   thread.rests_until = now + 2 * wait;
+  one_is_slow_until_ = now + wait;
   caller.wait(wait);
 }
 

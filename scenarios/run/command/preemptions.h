@@ -21,12 +21,13 @@ struct ThreadDelay {
   std::string stream;
   std::uint64_t call = 0;
   Duration length = {};
+  std::string program = {};
 };
 
 class Preemptions {
  public:
-  // A run has one style. Only a diagnosis uses plain delays. With slow places, this class only
-  // counts the calls. .repro files store these numbers.
+  // A run has one style. Only a diagnosis uses plain delays. With slow places, this class does
+  // nothing. .repro files store these numbers.
   enum class Style : std::uint8_t {
     walks,
     far_stops,
@@ -41,8 +42,6 @@ class Preemptions {
               std::vector<ThreadDelay>& delays);
 
   Style style() const { return style_; }
-  // Counts a stop at a place as a delay after the last call of its thread.
-  void note_delay(int thread_id, Duration length);
 
   // Suspends if the thread is preempted.
   void after_call(packaged::Caller& caller, const CommandProcesses::Known& process);
@@ -60,6 +59,7 @@ class Preemptions {
     std::uint64_t calls = 0;
     std::uint64_t stretch_ends_at = 0;
     bool has_siblings = false;
+    bool is_first_shell = false;
     scenarios::Decision decision = {};
     sim::TrueTime rests_until = {};
     std::uint64_t slowness = 0;
@@ -71,6 +71,7 @@ class Preemptions {
   void walk(packaged::Caller& caller, Watched& thread);
   void stop_far_away(packaged::Caller& caller, Watched& thread);
   void pause(packaged::Caller& caller, Watched& thread);
+  std::uint32_t rate_of_slowness(const Watched& thread) const;
   void slow_down(packaged::Caller& caller, Watched& thread);
 
   scenarios::RunContext& context_;
@@ -79,6 +80,9 @@ class Preemptions {
   const Style style_;
   // If the thread that starts the others is held up, they may not overlap any more.
   const bool spares_first_threads_;
+  // One thread is slow at a time, and it may be any child: a shell need not wait for its only one.
+  const bool slows_one_;
+  sim::TrueTime one_is_slow_until_;
   std::map<int, Watched> threads_;                         // By id.
   std::map<std::string, std::uint64_t> threads_by_label_;  // How many each process has had.
   std::map<std::uint64_t, std::uint32_t> walks_past_;      // By the instruction's address.

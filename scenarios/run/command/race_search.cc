@@ -1,6 +1,7 @@
 // Tested by tests/tools/test_races.py and test_places.py.
 #include "scenarios/run/command/race_search.h"
 
+#include <algorithm>
 #include <string_view>
 
 namespace keelson::programs {
@@ -42,26 +43,51 @@ Preemptions::Style style_of_seed(const RaceOrders& orders, const scenarios::Chan
 RaceSearch::RaceSearch(scenarios::RunContext& context, scenarios::Chances& chances,
                        const PlaceScope& scope, RaceOrders& orders, RaceRecord& record)
     : record_(record),
+      world_(context.world),
       preemptions_(context, chances, style_of_seed(orders, chances), record.delays) {
   if (chances.is_baseline()) orders.known = {};
-  if (chances.is_baseline() && orders.uses_places) survey_.emplace(scope, orders.known);
-  if (preemptions_.style() != Preemptions::Style::slow_places) return;
+  if ((chances.is_baseline() || orders.surveys_again) && orders.uses_places) {
+    survey_.emplace(scope, orders.known);
+  }
+  record.has_places = orders.known.count > 0;
+  if (preemptions_.style() == Preemptions::Style::slow_places) {
+    make_places_slow(context, scope, orders);
+  }
+}
+
+void RaceSearch::make_places_slow(scenarios::RunContext& context, const PlaceScope& scope,
+                                  const RaceOrders& orders) {
+  const RaceTrial& trial = orders.trial;
+  if (trial.window || trial.moved) trial_.emplace(scope, trial, record_.passages);
   places_.emplace(context, scope, orders.known, draw_place_plan(context.choices, orders.seed),
-                  orders.trial.traces);
-  places_->on_stop = [this](int thread, Duration length, std::optional<std::uint64_t> place) {
-    preemptions_.note_delay(thread, length);
+                  trial.traces);
+  places_->on_delay = [this, &trial](PlaceDelay& delay, std::optional<std::uint64_t> place) {
+    if (trial.lengths.contains(delay.id)) delay.length = trial.lengths.at(delay.id);
+    if (trial_) trial_->on_delay(delay);
+    delays_end_at_ = std::max(delays_end_at_, world_.now() + delay.length);
+    record_.place_delays.push_back(delay);
     if (place) record_.struck.insert(*place);
+  };
+  starts_.emplace(context.choices, scope, orders.known);
+  if (starts_->is_late()) places_->wait_for_start(starts_->offset_of_late_start());
+  starts_->on_start = [this](int thread, std::optional<std::uint64_t> position) {
+    places_->start_afresh(thread);
+    if (position) record_.starts.insert(*position);
   };
 }
 
 void RaceSearch::watch(const sim::Machine& machine) {
   if (survey_) packaged::watch_places(machine, *survey_);
+  if (starts_) packaged::watch_places(machine, *starts_);
   if (places_) places_->watch(machine);
+  if (trial_) packaged::watch_places(machine, *trial_);
 }
 
 void RaceSearch::after_call(packaged::Caller& caller, const CommandProcesses::Known& process) {
-  ++record_.calls;
+  if (world_.now() < delays_end_at_) ++record_.calls_during_delays;
+  const std::uint64_t calls = ++record_.calls;
   preemptions_.after_call(caller, process);
+  record_.calls_during_delays += record_.calls - calls;
 }
 
 void RaceSearch::explain_failure() {

@@ -13,27 +13,30 @@
 #include <vector>
 
 #include "scenarios/run/command/preemptions.h"
+#include "scenarios/run/deployment/threads/fresh_starts.h"
 #include "scenarios/run/deployment/threads/slow_places.h"
 
 namespace keelson::programs {
-
-struct RaceTrial {
-  bool traces = false;
-};
 
 // These outlast the runs.
 struct RaceOrders {
   KnownPlaces known = {};  // The baseline fills it.
   bool uses_places = true;
+  bool surveys_again = false;  // This run adds the places that an early exit has hidden.
   std::uint64_t seed = 0;
   RaceTrial trial = {};
 };
 
 struct RaceRecord {
-  std::vector<ThreadDelay> delays = {};
-  std::set<std::uint64_t> struck = {};  // The numbers of the known places at which threads stood.
+  std::vector<ThreadDelay> delays = {};  // Those near system calls.
+  std::vector<PlaceDelay> place_delays = {};
+  std::set<std::uint64_t> struck = {};  // The numbers of the known places that have had a delay.
+  std::set<std::uint64_t> starts = {};  // These of KnownPlaces::starts were made.
+  bool has_places = false;
   std::uint64_t calls = 0;
-  std::string races = {};  // See SlowPlaces::explain_failure().
+  std::uint64_t calls_during_delays = 0;
+  std::vector<Passage> passages = {};       // See RaceTrial::window.
+  std::vector<scenarios::Race> races = {};  // See SlowPlaces::explain_failure().
 };
 
 class RaceSearch {
@@ -49,10 +52,17 @@ class RaceSearch {
   void explain_failure();
 
  private:
+  void make_places_slow(scenarios::RunContext& context, const PlaceScope& scope,
+                        const RaceOrders& orders);
+
   RaceRecord& record_;
+  const sim::World& world_;
+  sim::TrueTime delays_end_at_;
   Preemptions preemptions_;
   std::optional<PlaceSurvey> survey_;
   std::optional<SlowPlaces> places_;
+  std::optional<FreshStarts> starts_;
+  std::optional<TrialWatcher> trial_;
 };
 
 }  // namespace keelson::programs

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "scenarios/run/command/command_date.h"
@@ -102,6 +103,7 @@ class CommandSearch final : public scenarios::Search {
     }
     if (orders_.threads.known.count > 0 || orders_.threads.known.has_agent) try_without_places(run);
     chances_.end_baseline();
+    complete_survey(run);
     baseline_ = summarize(record_, chances_, test_);
     add_warnings_about_code(orders_, *baseline_);
     baseline_->date = date_->text();
@@ -170,11 +172,31 @@ class CommandSearch final : public scenarios::Search {
       if (orders_.threads.known.count > 0 && all[kind].struck.empty()) all.erase(kind);
     }
     if (const std::uint64_t places = orders_.threads.known.count) {
-      all["place"] = {.wording = "threads were held at {} places in the code",
+      all["place"] = {.wording = "threads were delayed at {} places in the code",
                       .chances = places,
                       .struck = record_.threads.struck};
     }
+    const std::vector<FreshStart>& starts = orders_.threads.known.starts;
+    if (std::ranges::any_of(starts, [](const auto& each) { return each.visit > 1; })) {
+      all["repetition"] = {.wording = "code that runs often was tried in {} parts of the run",
+                           .chances = starts.size(),
+                           .struck = record_.threads.starts};
+    }
     return all;
+  }
+
+  // Threads that are not joined may not have run yet. A long suite has little of its code there.
+  void complete_survey(const Run& run) {
+    constexpr std::uint64_t kCallsOfShortRun = 2000;
+    RaceOrders& orders = orders_.threads;
+    orders.known.calls = record_.threads.calls;
+    if (!orders.known.exits_early || orders.known.calls > kCallsOfShortRun) return;
+    const RunRecord baseline = record_;
+    sim::Choices no_faults{sim::ChoicesByStream()};
+    orders.surveys_again = true;
+    (void)run(no_faults);
+    orders.surveys_again = false;
+    record_ = baseline;
   }
 
   // A program may notice breakpoints or an agent, and must not get the blame for that.

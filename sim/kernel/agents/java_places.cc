@@ -177,16 +177,43 @@ void on_class(Handle tool, Handle /*jni*/, Handle /*thread*/, Handle type) {
   }
 }
 
+// Other threads run only during the calls, so it needs no lock.
+class ClearedBreakpoints {
+ public:
+  void clear(Handle tool, Handle method, long position) {
+    const bool is_cleared = call(tool, kClearBreakpoint, method, position);
+    if (is_cleared && count_ < kMaxCount) places_[count_++] = {method, position};
+  }
+  void set_again(Handle tool) {
+    while (count_ > 0) {
+      const Place place = places_[--count_];
+      call(tool, kSetBreakpoint, place.method, place.position);
+    }
+  }
+
+ private:
+  static constexpr int kMaxCount = 512;
+  struct Place {
+    Handle method;
+    long position;
+  };
+  Place places_[kMaxCount];
+  int count_;
+};
+
 // A method with a breakpoint is not compiled, so one that is not wanted goes after some visits.
 void on_breakpoint(Handle tool, Handle /*jni*/, Handle /*thread*/, Handle method, long position) {
-  constexpr int kUnwantedVisits = 32;
+  constexpr int kUnwantedVisits = 32, kUnitOfOrders = 1 << 29, kStartAnew = 2;
   static std::uint8_t unwanted[65521];
-  const long answer = ask(tool, "visit", method, position);
+  static ClearedBreakpoints cleared;
+  const long result = ask(tool, "visit", method, position);
+  const long answer = result % kUnitOfOrders;
+  if (result / kUnitOfOrders == kStartAnew) cleared.set_again(tool);
   const long span[] = {answer / 1'000'000, answer % 1'000'000 * 1000};
   if (answer > 1) system_call(SYS_nanosleep, reinterpret_cast<long>(span), nullptr);
   const std::uintptr_t key = reinterpret_cast<std::uintptr_t>(method) * 127 + position;
-  if (answer <= 0 && ++unwanted[key % sizeof unwanted] % kUnwantedVisits == 0) {
-    call(tool, kClearBreakpoint, method, position);
+  if (result <= 0 && ++unwanted[key % sizeof unwanted] % kUnwantedVisits == 0) {
+    cleared.clear(tool, method, position);
   }
 }
 

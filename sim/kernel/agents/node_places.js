@@ -10,9 +10,12 @@ const {setTimeout} = require("timers");
 const {wait} = Atomics;
 
 const FIRST_CALLS = 2000;  // Finding the caller takes time, so later only some calls are reported.
+const UNIT_OF_ORDERS = 1 << 29;
 const OPERATIONS = ["access", "appendFile", "copyFile", "link", "lstat", "mkdir", "open", "readFile", "readdir", "rename",
   "rm", "rmdir", "stat", "symlink", "truncate", "unlink", "writeFile"];
 const ATOMICS = ["add", "and", "compareExchange", "exchange", "load", "notify", "or", "store", "sub", "wait", "xor"];
+
+let orders = 0;  // After each one, all calls are reported again.
 
 // Returns nothing for a call by Node itself.
 function callerOf(wrapper) {
@@ -33,7 +36,9 @@ function ask(site, part) {
   const fields = ["visit", site.getLineNumber(), `${site.getColumnNumber()}${part}`, site.getFunctionName() || "",
     name.startsWith("file:///") ? fileURLToPath(name) : name];
   const text = Buffer.from(`${fields.join("\t")}\0`);
-  return Math.max(readSync(0x6b650000, text, 0, text.length, null) - 1, 0) / 1000;
+  const result = readSync(0x6b650000, text, 0, text.length, null);
+  if (result >= UNIT_OF_ORDERS) ++orders;
+  return Math.max(result % UNIT_OF_ORDERS - 1, 0) / 1000;
 }
 
 function delay(site, part) {
@@ -45,8 +50,9 @@ function delay(site, part) {
 function wrap(owner, names, around) {
   for (const name of names.filter((each) => owner[each])) {
     const original = owner[name];
-    let calls = 0;
+    let calls = 0, knownOrders = 0;
     const wrapper = function(...values) {
+      if (knownOrders !== orders) [calls, knownOrders] = [0, orders];
       const site = (++calls <= FIRST_CALLS || calls % 61 === 0) && callerOf(wrapper);
       return site ? around(site, original.bind(this), values) : original.apply(this, values);
     };

@@ -15,6 +15,9 @@ CALLS_OF_THREAD = 300000
 CALLS_ALONE = 500
 TEXT_OF_BYTES = bytes.__basicsize__ - 1
 STANDARD_LIBRARY = getattr(sys.modules.get("threading"), "__file__", "<none>/").rpartition("/")[0] + "/"
+OFFERED = tuple(STANDARD_LIBRARY + name for name in (
+    "threading.py", "queue.py", "concurrent/", "multiprocessing/", "socketserver.py", "sched.py", "test/"))
+UNIT_OF_ORDERS, START_ANEW = 1 << 29, 2
 FRAMEWORKS = ("/_pytest/", "/pluggy/", "/execnet/", "/xdist/", "/coverage/")
 # A test may replace these with mocks later.
 getpriority, allocate_lock, count_threads = posix.getpriority, _thread.allocate_lock, _thread._count
@@ -25,12 +28,13 @@ def is_traced(path: str) -> bool:
     if path not in traced_files:
         is_standard = path.startswith((STANDARD_LIBRARY, "<frozen", "<keelson")) and "-packages/" not in path
         traced_files[path] = not is_standard and not any(name in path for name in FRAMEWORKS)
+        if path.startswith(OFFERED):
+            traced_files[path] = ask(f"offer\t0\tmodule\t\t{path}") > 0
     return traced_files[path]
 
 
-def ask(frame: "FrameType", part: str) -> int:
-    code = frame.f_code
-    text = f"visit\t{frame.f_lineno}\t{part}\t{code.co_name}\t{code.co_filename}".encode(errors="replace")
+def ask(question: str) -> int:
+    text = question.encode(errors="replace")
     upper, lower = divmod(id(text) + TEXT_OF_BYTES, 1 << 32)
     return 20 - getpriority(0x6b650000 + upper, lower - (lower >> 31 << 32))
 
@@ -38,21 +42,30 @@ def ask(frame: "FrameType", part: str) -> int:
 class Tracer:
     """Follows one thread."""
 
+    starts = 0  # So often all threads were told to start anew.
+
     def __init__(self) -> None:
+        self.start_anew()
+
+    def start_anew(self) -> None:
+        self.own_starts = Tracer.starts
         self.visits: "dict[object, int]" = {}
         self.events: "dict[object, int]" = {}
         self.calls = self.calls_alone = 0
 
     def __call__(self, frame: "FrameType", event: str, argument: object) -> "Any":
+        if self.own_starts != Tracer.starts:
+            self.start_anew()
         self.calls += 1
         self.calls_alone = 0 if count_threads() else self.calls_alone + 1
         if self.calls > CALLS_OF_THREAD or self.calls_alone > CALLS_ALONE:
             sys.settrace(None)
-        elif is_traced(frame.f_code.co_filename):
-            return self.on_event if self.events.get(frame.f_code, 0) < EVENTS_OF_HOT_CODE else None
-        elif frame.f_back and frame.f_back.f_trace:
-            self.visit(frame.f_back, frame.f_code.co_name)
-        return None
+            return None
+        code, caller = frame.f_code, frame.f_back
+        has_places = is_traced(code.co_filename)
+        if caller and caller.f_trace and (not has_places or code.co_filename.startswith(OFFERED)):
+            self.visit(caller, code.co_name)
+        return self.on_event if has_places and self.events.get(code, 0) < EVENTS_OF_HOT_CODE else None
 
     def on_event(self, frame: "FrameType", event: str, argument: object) -> "Any":
         events = self.events[frame.f_code] = self.events.get(frame.f_code, 0) + 1
@@ -66,11 +79,18 @@ class Tracer:
     def visit(self, frame: "FrameType", part: str) -> None:
         if not count_threads():
             return
-        place = frame.f_code, frame.f_lineno, part
+        code = frame.f_code
+        place = code, frame.f_lineno, part
         nth = self.visits[place] = self.visits.get(place, 0) + 1
-        answer = ask(frame, part) if nth <= FIRST_VISITS or nth & (nth - 1) == 0 else 0
-        if answer > 0:
-            self.visits[place] = self.events[frame.f_code] = self.calls = 0
+        if nth > FIRST_VISITS and nth & (nth - 1):
+            return
+        order, answer = divmod(ask(f"visit\t{frame.f_lineno}\t{part}\t{code.co_name}\t{code.co_filename}"),
+                               UNIT_OF_ORDERS)
+        if order == START_ANEW:
+            Tracer.starts += 1
+            self.start_anew()
+        if answer or order:
+            self.visits[place] = self.events[code] = self.calls = 0
         if answer > 1:
             lock = allocate_lock()
             lock.acquire()

@@ -54,6 +54,12 @@ class Instruction {
     return nullptr;
   }
 
+  // Returns where it has a distance of 32 bits from its own end, or 0.
+  std::size_t distance_at() const {
+    if (head_.raw.imm[0].is_relative != 0) return head_.raw.imm[0].offset;
+    return (head_.attributes & ZYDIS_ATTRIB_IS_RELATIVE) != 0 ? head_.raw.disp.offset : 0;
+  }
+
  private:
   ZydisDecodedInstruction head_ = {};
   ZydisDecodedOperand operands_[ZYDIS_MAX_OPERAND_COUNT] = {};
@@ -106,6 +112,19 @@ bool is_start_of_instruction(std::string_view function, std::uint64_t offset) {
     is_start |= at == offset;
   }
   return is_start;
+}
+
+std::optional<MovableInstruction> as_movable(std::string_view code) {
+  Instruction next;
+  if (!next.decode(code) || next.distance_at() + sizeof(std::int32_t) > next.size()) return {};
+  MovableInstruction movable{std::string(code.substr(0, next.size())), next.distance_at(),
+                             next.is(ZYDIS_MNEMONIC_CALL)};
+  if (!movable.was_call) return movable;
+  if (movable.distance_at == 0) return std::nullopt;
+  char& kind = movable.bytes[movable.distance_at - 1];
+  if (kind != '\xe8' && kind != '\x15') return std::nullopt;  // It is direct, or through a table.
+  kind = kind == '\xe8' ? '\xe9' : '\x25';
+  return movable;
 }
 
 std::optional<Touch> touch_of(std::string_view code, const user_regs_struct& registers,

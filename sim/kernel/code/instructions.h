@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -22,6 +23,15 @@ std::vector<std::uint64_t> find_places(const ElfImage& image, const CodeFunction
 // `function` has all the code of one function. Returns false if that has bytes which are no
 // instructions, since these may be data.
 bool is_start_of_instruction(std::string_view function, std::uint64_t offset);
+
+// An instruction that can run at another address. A call has become the jump to its target.
+struct MovableInstruction {
+  std::string bytes;
+  std::size_t distance_at = 0;  // If not 0, 32 bits here count from the instruction's end.
+  bool was_call = false;
+};
+// `code` begins with a place. Returns nothing for a call whose target depends on registers.
+std::optional<MovableInstruction> as_movable(std::string_view code);
 
 // `code` begins with the instruction that a thread with these registers is about to execute.
 std::optional<Touch> touch_of(std::string_view code, const user_regs_struct& registers, bool is_go);

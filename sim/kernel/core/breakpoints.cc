@@ -25,7 +25,8 @@ void Breakpoints::set(const Tracee& thread, std::uint64_t address, char original
   if (original == kInt3) return;
   Site& site = sites_[address];
   site.original = original;
-  site.claims[owner] = {.credit = kFirstCredit};
+  const int threads = site.claims.contains(owner) ? new_threads_ : 0;
+  site.claims[owner] = {.credit = kFirstCredit, .threads = threads};
   update_code(thread, address);
   if (!site.has_trap) sites_.erase(address);
 }
@@ -49,6 +50,31 @@ void Breakpoints::ration(const Tracee& thread, std::uint64_t address, Owner owne
   resting_.emplace(calls_ + claim->rest, key);
 }
 
+void Breakpoints::skip(const Tracee& thread, std::uint64_t address, Owner owner,
+                       std::uint64_t visits, std::optional<Detour> detour) {
+  Site& site = sites_.at(address);
+  CHECK(site.skipper == 0 || site.skipper == owner);
+  site.skipper = owner;
+  site.visits_to_skip = visits;
+  site.detour = std::move(detour);
+  if (site.detour) (void)write_value(thread, site.detour->value_at, visits);
+  remove(thread, address, owner);
+}
+
+void Breakpoints::count_visit(const Tracee& thread, std::uint64_t address) {
+  Site& site = sites_.at(address);
+  std::uint64_t& left = site.visits_to_skip;
+  if (site.skipper != 0) {
+    if (site.detour) left = read_value<std::uint64_t>(thread, site.detour->value_at).value_or(0);
+    if (left-- == 0) {
+      site.claims[std::exchange(site.skipper, 0)] = {.credit = 1};
+    } else if (site.detour) {
+      (void)write_value(thread, site.detour->value_at, left);
+    }
+  }
+  if (site.detour) update_code(thread, address);
+}
+
 bool Breakpoints::has_had(std::uint64_t address, Owner owner) const {
   const auto site = sites_.find(address);
   return site != sites_.end() && site->second.claims.contains(owner);
@@ -67,6 +93,12 @@ void Breakpoints::step_over(Tracee& thread, bool always) {
   CHECK(!thread.has_more_to_tell());
   const std::uint64_t address = thread.registers().rip;
   const auto site = sites_.find(address);
+  if (site != sites_.end() && site->second.has_jump) {  // It would count this visit again.
+    thread.change_code(address, site->second.detour->original);
+    (void)thread.step();
+    if (!thread.has_ended()) thread.change_code(address, site->second.detour->jump);
+    return;
+  }
   const bool is_hidden = site != sites_.end() && site->second.has_trap;
   if (is_hidden) thread.change_code(address, {&site->second.original, 1});
   if (is_hidden || always) (void)thread.step();
@@ -106,11 +138,26 @@ void Breakpoints::add_credit(const Tracee& thread, Key key, int visits) {
 // A program may patch its own code, as libraries for mocking do. Its bytes then stay.
 void Breakpoints::update_code(const Tracee& thread, std::uint64_t address) {
   Site& site = sites_.at(address);
-  const bool needs_trap = next_owner(address, 0) != 0;
+  const bool needs_trap = next_owner(address, 0) != 0 || (site.skipper != 0 && !site.detour);
+  if (site.detour) return update_detour(thread, address, site, needs_trap);
   if (needs_trap == site.has_trap) return;
   const bool is_intact = read_value<char>(thread, address) == (needs_trap ? site.original : kInt3);
   if (is_intact) thread.change_code(address, {needs_trap ? &kInt3 : &site.original, 1});
   site.has_trap = needs_trap && is_intact;
+}
+
+void Breakpoints::update_detour(const Tracee& thread, std::uint64_t address, Site& site,
+                                bool needs_trap) {
+  const auto& [original, jump, value_at] = *site.detour;
+  CHECK(jump.size() == original.size());
+  const Bytes trap = kInt3 + original.substr(1);
+  Bytes present(original.size(), '\0');
+  const bool is_intact =
+      thread.read(address, present) && (present == original || present == jump || present == trap);
+  site.has_trap = is_intact && needs_trap;
+  site.has_jump = is_intact && !needs_trap && site.skipper != 0;
+  const Bytes& wanted = site.has_trap ? trap : site.has_jump ? jump : original;
+  if (is_intact && present != wanted) thread.change_code(address, wanted);
 }
 
 }  // namespace keelson::packaged

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "sim/kernel/tracing/tracee.h"
@@ -24,6 +25,19 @@ class Breakpoints {
   void remove(const Tracee& thread, std::uint64_t address, Owner owner);
   // Takes one visit from the owner's credit.
   void ration(const Tracee& thread, std::uint64_t address, Owner owner);
+
+  // A jump that counts visits inside the process (visit_counters.h).
+  struct Detour {
+    Bytes original;
+    Bytes jump;
+    std::uint64_t value_at = 0;
+  };
+  // The owner misses so many visits, and gets the next. Without a detour, each of them traps.
+  // REQUIRES: the owner has a breakpoint there, and no other owner skips it.
+  void skip(const Tracee& thread, std::uint64_t address, Owner owner, std::uint64_t visits,
+            std::optional<Detour> detour);
+  // Call it for each trap, before the owners hear of the visit.
+  void count_visit(const Tracee& thread, std::uint64_t address);
 
   bool has_had(std::uint64_t address) const { return sites_.contains(address); }
   bool has_had(std::uint64_t address, Owner owner) const;
@@ -48,12 +62,18 @@ class Breakpoints {
     char original = 0;
     bool has_trap = false;
     std::map<Owner, Claim> claims = {};
+    Owner skipper = 0;
+    std::uint64_t visits_to_skip = 0;  // With a detour, the process has this number.
+    std::optional<Detour> detour = {};
+    bool has_jump = false;
   };
   using Key = std::pair<std::uint64_t, Owner>;
 
   // Returns null if the memory has been unmapped.
   Claim* find(Key key);
   void add_credit(const Tracee& thread, Key key, int visits);
+  static void update_detour(const Tracee& thread, std::uint64_t address, Site& site,
+                            bool needs_trap);
   void update_code(const Tracee& thread, std::uint64_t address);
 
   std::map<std::uint64_t, Site> sites_;

@@ -11,6 +11,7 @@
 #include "sim/kernel/core/breakpoints.h"
 #include "sim/kernel/core/calls.h"
 #include "sim/kernel/core/description.h"
+#include "sim/kernel/core/visit_counters.h"
 #include "sim/kernel/files/file_system.h"
 #include "sim/kernel/tracing/address_space.h"
 
@@ -66,6 +67,7 @@ class Mappings {
   std::shared_ptr<CodeFile> code_at(std::uint64_t address);
 
   Breakpoints breakpoints;
+  VisitCounters visit_counters;
 
  private:
   struct Area {

@@ -133,9 +133,12 @@ std::optional<AgentPlace> question_of_agent(const Thread& thread) {
   return place;
 }
 
-void answer_agent(Thread& thread, std::optional<Duration> wait) {
+void answer_agent(Thread& thread, std::optional<Duration> wait, AgentOrder order) {
+  constexpr long kUnitOfOrders = 1 << 29;
   CHECK(!wait || *wait >= Duration::zero());
-  thread.tracee().answer(wait ? 1 + *wait / std::chrono::microseconds(1) : 0);
+  const long result = wait ? 1 + *wait / std::chrono::microseconds(1) : 0;
+  thread.tracee().answer(std::min(result, kUnitOfOrders - 1) +
+                         static_cast<long>(order) * kUnitOfOrders);
 }
 
 }  // namespace keelson::packaged

@@ -29,6 +29,6 @@ void run_python_stack_dump(Thread& thread, const std::function<void()>& then);
 
 // Returns nothing unless the thread's call is an agent's question.
 std::optional<AgentPlace> question_of_agent(const Thread& thread);
-void answer_agent(Thread& thread, std::optional<Duration> wait);
+void answer_agent(Thread& thread, std::optional<Duration> wait, AgentOrder order);
 
 }  // namespace keelson::packaged

@@ -35,7 +35,8 @@ WatchedThread as_watched(const Thread& thread) {
           .process = {own.id, own.parent, own.executable, own.loaded.command_line},
           .id = thread.id,
           .threads_of_process = own.threads().size(),
-          .processes_of_machine = thread.kernel.processes().size()};
+          .processes_of_machine = thread.kernel.processes().size(),
+          .now = thread.kernel.clocks.now()};
 }
 
 // Any word of the stack that points into the code may be a return address.
@@ -64,13 +65,46 @@ void set_breakpoints(Thread& thread, const CodeArea& area, const CodeFile& file,
   }
 }
 
+using Watchers = std::vector<PlaceWatcher*>;
+
+void ask_watchers(Thread& thread, const Watchers& watchers) {
+  Mappings& mappings = *thread.process.mappings;
+  const WatchedThread watched = as_watched(thread);
+  Owner owner = 0;
+  for (PlaceWatcher* const watcher : watchers) {
+    ++owner;
+    const std::uint64_t round = watcher->round_for(watched);
+    if (round == 0) continue;
+    for (const CodeArea& area : mappings.take_new_code(owner, round)) {
+      const auto file = watcher->watches_file(area.path) ? mappings.code_at(area.begin) : nullptr;
+      if (!file) continue;
+      const Offsets places = watcher->places_in({area.path, file}, offsets_on_stack(thread, area));
+      set_breakpoints(thread, area, *file, places, owner);
+    }
+  }
+}
+
+constexpr std::uint64_t kNoLabel = UINT64_MAX;
+
+void report_counts(Thread& thread, const Watchers& watchers, bool is_due) {
+  thread.process.mappings->visit_counters.read(thread.tracee(), is_due, [&](const auto& counter) {
+    if (counter.label == kNoLabel) return;
+    CHECK(counter.left <= Visit::kMaxCountedVisits);
+    watchers.at(counter.owner - 1)
+        ->on_counted(as_watched(thread), counter.label, Visit::kMaxCountedVisits - counter.left);
+  });
+}
+
+void move_to(Tracee& tracee, std::uint64_t address) {
+  user_regs_struct registers = tracee.registers();
+  registers.rip = address;
+  tracee.set_registers(registers);
+}
+
 class ThreadVisit final : public Visit {
  public:
-  // `before_wait` gives the other watchers the opportunity to set their breakpoints.
-  ThreadVisit(Thread& thread, std::function<void()> before_wait)
-      : address(thread.tracee().registers().rip),
-        thread_(thread),
-        before_wait_(std::move(before_wait)) {
+  ThreadVisit(Thread& thread, const Watchers& watchers)
+      : address(thread.tracee().registers().rip), thread_(thread), watchers_(watchers) {
     const MappedPlace place = thread.process.mappings->find(address).value_or(MappedPlace());
     code = {place.path, thread.process.mappings->code_at(address)};
     offset = place.offset;
@@ -78,6 +112,10 @@ class ThreadVisit final : public Visit {
   }
 
   WatchedThread thread() const override { return as_watched(thread_); }
+
+  std::uint64_t task() const override {
+    return code.file->is_go() ? thread_.tracee().registers().r14 : thread_.id;
+  }
 
   std::optional<Touch> touch() const override {
     return touch_of(code.file->code_at(offset), thread_.tracee().registers(), code.file->is_go());
@@ -106,6 +144,19 @@ class ThreadVisit final : public Visit {
     }
   }
 
+  void ask_for_rounds() override { ask_watchers(thread_, watchers_); }
+
+  void skip_visits(std::uint64_t visits) override {
+    // gdb writes its own breakpoints into the code.
+    skip(visits, DebugHooks::present() == nullptr ? add_counter(kNoLabel, visits) : std::nullopt);
+  }
+
+  void count_visits(std::uint64_t label) override {
+    if (auto detour = add_counter(label, kMaxCountedVisits)) skip(kMaxCountedVisits, detour);
+  }
+
+  void read_counts() override { report_counts(thread_, watchers_, false); }
+
   // On two processors even `n++` in one instruction can lose an update. The instruction gets the
   // value from before the wait, as if it had loaded it then and stored its result now.
   void hold(const std::function<void()>& wait) override {
@@ -116,11 +167,16 @@ class ThreadVisit final : public Visit {
       if (!thread_.tracee().read(loaded_from_, loaded_)) loaded_.clear();
     }
     was_held = true;
-    before_wait_();
+    ask_for_rounds();
     // The thread's time may be ahead of the machine's, and the wait begins at the thread's.
     thread_.kernel.env.scheduler.sleep_until(thread_.kernel.clocks.now());
     wait();
     thread_.process.wait_until_it_may_run();
+  }
+
+  void hold_for(Duration span) override {
+    was_held = true;
+    hold([&] { thread_.kernel.env.scheduler.sleep_for(span); });
   }
 
   void compute_for(Duration span) override {
@@ -132,6 +188,7 @@ class ThreadVisit final : public Visit {
 
   void execute() {
     (void)thread_.tracee().write(loaded_from_, loaded_);
+    if (!was_held && emulate_call()) return;
     thread_.process.mappings->breakpoints.step_over(thread_.tracee(), was_held);
   }
 
@@ -140,8 +197,32 @@ class ThreadVisit final : public Visit {
   bool was_held = false;
 
  private:
+  // Most places are direct calls, and a single step costs as much as the trap.
+  bool emulate_call() {
+    Tracee& tracee = thread_.tracee();
+    const bool has_trap = thread_.process.mappings->breakpoints.next_owner(address, 0) != 0;
+    if (!has_trap || !code.file->code_at(offset).starts_with('\xe8')) return false;
+    const auto distance = read_value<std::int32_t>(tracee, address + 1);
+    const std::uint64_t next = address + 1 + sizeof(std::int32_t);
+    user_regs_struct registers = tracee.registers();
+    registers.rsp -= sizeof next;
+    if (!distance || write_value(tracee, registers.rsp, next) != 0) return false;
+    registers.rip = next + *distance;
+    tracee.set_registers(registers);
+    return true;
+  }
+
+  std::optional<Breakpoints::Detour> add_counter(std::uint64_t label, std::uint64_t visits) {
+    return thread_.process.mappings->visit_counters.add(thread_, code.file->code_at(offset),
+                                                        {address, owner, label, visits});
+  }
+
+  void skip(std::uint64_t visits, const std::optional<Breakpoints::Detour>& detour) {
+    thread_.process.mappings->breakpoints.skip(thread_.tracee(), address, owner, visits, detour);
+  }
+
   Thread& thread_;
-  const std::function<void()> before_wait_;
+  const Watchers& watchers_;
   Bytes loaded_;
   std::uint64_t loaded_from_ = 0;
 };
@@ -155,13 +236,20 @@ class PlaceHooks final : public ThreadHooks {
 
   Taken on_call(Thread& thread) override {
     const std::optional<AgentPlace> place = question_of_agent(thread);
-    if (!place) return Taken::no;
+    if (!place) {
+      const bool exits = thread.tracee().call_number() == SYS_exit_group;
+      report_counts(thread, watchers_, exits);
+      if (exits && thread.process.threads().size() > 1) wait_before_exit(thread);
+      return Taken::no;
+    }
     const Instant began = thread.kernel.env.clock.now();
     std::optional<Duration> wait;
+    AgentOrder order = AgentOrder::none;
     for (PlaceWatcher* const watcher : std::vector(watchers_)) {
       wait = std::max(wait, watcher->on_agent(as_watched(thread), *place));
+      order = std::max(order, watcher->take_order());
     }
-    answer_agent(thread, wait);
+    answer_agent(thread, wait, order);
     return thread.kernel.env.clock.now() == began ? Taken::unseen : Taken::after_wait;
   }
 
@@ -175,12 +263,16 @@ class PlaceHooks final : public ThreadHooks {
 
   Taken on_signal(Thread& thread) override {
     Tracee& tracee = thread.tracee();
-    if (tracee.stop_signal() != SIGTRAP || !owns_trap(thread)) return Taken::no;
-    user_regs_struct registers = tracee.registers();
-    --registers.rip;
-    tracee.set_registers(registers);
+    const std::uint64_t at = tracee.registers().rip;
+    // A fault in a stub must seem to come from its place, or Go could not make a panic of it.
+    const auto counted = thread.process.mappings->visit_counters.place_of_stub(at);
+    const int signal = tracee.stop_signal();
+    if (counted && means_crash(signal)) move_to(tracee, *counted);
+    if (signal != SIGTRAP || (!counted && !owns_trap(thread))) return Taken::no;
+    move_to(tracee, counted.value_or(at - 1));
     Breakpoints& breakpoints = thread.process.mappings->breakpoints;
-    ThreadVisit visit(thread, [&] { ask_watchers(thread); });
+    ThreadVisit visit(thread, watchers_);
+    breakpoints.count_visit(tracee, visit.address);
     while ((visit.owner = breakpoints.next_owner(visit.address, visit.owner)) != 0) {
       if (visit.owner == kPythonAgent) {
         run_python_agent(thread, [&] { breakpoints.step_over(tracee, false); });
@@ -202,7 +294,7 @@ class PlaceHooks final : public ThreadHooks {
     if (thread.calls == 1 && thread.id != thread.process.id)
       breakpoints.on_new_thread(thread.tracee());
     breakpoints.on_call(thread.tracee());
-    ask_watchers(thread);
+    ask_watchers(thread, watchers_);
     for (const CodeArea& area : thread.process.mappings->take_new_code(kPythonAgent, 1)) {
       if (!may_be_python(area.path) || !wants_agent(as_watched(thread))) continue;
       if (const auto file = thread.process.mappings->code_at(area.begin)) {
@@ -231,25 +323,21 @@ class PlaceHooks final : public ThreadHooks {
     return std::ranges::any_of(watchers_, [&](auto* each) { return each->wants_agent(thread); });
   }
 
-  void ask_watchers(Thread& thread) const {
-    Mappings& mappings = *thread.process.mappings;
-    const WatchedThread watched = as_watched(thread);
-    Owner owner = 0;
+  void wait_before_exit(Thread& thread) const {
+    const bool could_another_run =
+        std::ranges::any_of(thread.process.threads(), [&](const auto& each) {
+          return each.first != thread.id && !each.second->is_over && !each.second->is_in_call();
+        });
+    Duration wait = {};
     for (PlaceWatcher* const watcher : watchers_) {
-      ++owner;
-      const std::uint64_t round = watcher->round_for(watched);
-      if (round == 0) continue;
-      for (const CodeArea& area : mappings.take_new_code(owner, round)) {
-        const auto file = watcher->watches_file(area.path) ? mappings.code_at(area.begin) : nullptr;
-        if (!file) continue;
-        const Offsets places =
-            watcher->places_in({area.path, file}, offsets_on_stack(thread, area));
-        set_breakpoints(thread, area, *file, places, owner);
-      }
+      wait = std::max(wait, watcher->before_exit(as_watched(thread), could_another_run));
     }
+    if (wait == Duration::zero()) return;
+    ask_watchers(thread, watchers_);
+    thread.kernel.env.scheduler.sleep_until(thread.kernel.clocks.in(wait).at);
   }
 
-  std::vector<PlaceWatcher*> watchers_;
+  Watchers watchers_;
 };
 
 }  // namespace

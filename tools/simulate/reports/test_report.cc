@@ -19,8 +19,8 @@ BOOST_DESCRIBE_STRUCT(Baseline, (),
 BOOST_DESCRIBE_STRUCT(Coverage, (), (wording, chances, outcomes, seeds_for_all, struck))
 BOOST_DESCRIBE_STRUCT(Diagnosis, (), (text, delay_ns, suspects))
 BOOST_DESCRIBE_STRUCT(FailedTest, (),
-                      (name, message, fails_anyway, is_unfinished, seeds, seed, is_first,
-                       diagnosis, is_timing_assumption))
+                      (name, message, fails_anyway, is_unfinished, seeds, seed, is_first, diagnosis,
+                       is_timing_assumption))
 BOOST_DESCRIBE_STRUCT(Findings, (),
                       (baseline, coverage, failures, seeds_failing_anyway, fingerprint_of_command))
 }  // namespace keelson::scenarios

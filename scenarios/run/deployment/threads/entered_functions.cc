@@ -42,6 +42,16 @@ bool EnteredFunctions::on_visit(packaged::Visit& visit) {
   return file.is_place(visit.offset);
 }
 
+packaged::Offsets places_in_block(packaged::CodeFile& file, std::uint64_t begin) {
+  packaged::Offsets offsets;
+  for (const auto& function : file.functions_between(begin, begin + kBytesOfBlock)) {
+    if (file.author_of(function) == packaged::Author::runtime) continue;
+    std::ranges::copy_if(file.places_in(function), std::back_inserter(offsets),
+                         [&](std::uint64_t place) { return place - begin < kBytesOfBlock; });
+  }
+  return offsets;
+}
+
 packaged::Author author_at(const packaged::MappedCode& code, std::uint64_t offset) {
   const packaged::CodeFunction* const function = code.file->function_at(offset);
   CHECK(function != nullptr);

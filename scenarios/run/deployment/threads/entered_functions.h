@@ -21,6 +21,11 @@ class EnteredFunctions {
   std::map<std::uint64_t, std::set<std::uint64_t>> entries_;  // By the shape of the file.
 };
 
+// Choices name code by its blocks, so this size is part of what a .repro file means.
+inline constexpr std::uint64_t kBytesOfBlock = 1024;
+// Leaves out the places of runtimes.
+packaged::Offsets places_in_block(packaged::CodeFile& file, std::uint64_t begin);
+
 // REQUIRES: a function has this offset.
 packaged::Author author_at(const packaged::MappedCode& code, std::uint64_t offset);
 

@@ -15,6 +15,8 @@ namespace {
 constexpr std::size_t kMaxShownProcesses = 8;
 constexpr std::size_t kMaxShownStacks = 12;
 constexpr std::size_t kMaxShownFrames = 6;
+// Once the stacks of a process have so many lines, each further one gets a single line.
+constexpr std::ptrdiff_t kLinesOfWholeStacks = 10;
 
 // Keeps the user's frames, and the one call with which they leave the user's code.
 std::vector<packaged::SourceLine> telling_frames(std::vector<packaged::SourceLine> stack) {
@@ -45,6 +47,14 @@ std::string stack_as_text(const packaged::ThreadState& thread, SourceTexts& text
   return text;
 }
 
+std::string stack_as_line(const packaged::ThreadState& thread) {
+  const std::vector<packaged::SourceLine> frames = telling_frames(thread.stack);
+  if (frames.empty()) return thread.state;
+  const packaged::SourceLine own = std::ranges::min(frames, {}, &packaged::SourceLine::author);
+  return fmt::format("{}: {}{}at {}", thread.state, own.function, own.function.empty() ? "" : " ",
+                     own.brief());
+}
+
 // Idle threads wait for work, too. They seldom wait for a lock, or to hand something over.
 bool is_suspect(const packaged::ThreadState& thread) {
   return std::ranges::any_of(
@@ -56,19 +66,21 @@ bool is_suspect(const packaged::ThreadState& thread) {
 std::string threads_as_text(std::vector<packaged::ThreadState> threads) {
   std::stable_partition(threads.begin(), threads.end(), is_suspect);
   SourceTexts texts;
-  std::vector<std::pair<std::string, std::string>> firsts;  // A name and a stack.
+  std::vector<std::pair<const packaged::ThreadState*, std::string>> firsts;  // With its stack.
   std::map<std::string, std::size_t> counts;
   for (const packaged::ThreadState& thread : threads) {
     const std::string stack = stack_as_text(thread, texts);
-    if (++counts[stack] == 1) firsts.emplace_back(thread.name, stack);
+    if (++counts[stack] == 1) firsts.emplace_back(&thread, stack);
   }
   firsts.resize(std::min(firsts.size(), kMaxShownStacks));
   std::string text;
   std::size_t left = threads.size();
-  for (const auto& [name, stack] : firsts) {
+  for (const auto& [thread, stack] : firsts) {
     const std::size_t alike = counts[stack] - 1;
-    text += fmt::format("\n    {}{} {}", name,
-                        alike > 0 ? fmt::format(" (like {} more)", alike) : "", stack);
+    const bool has_room = std::ranges::count(text, '\n') < kLinesOfWholeStacks;
+    text += fmt::format("\n    {}{} {}", thread->name,
+                        alike > 0 ? fmt::format(" (like {} more)", alike) : "",
+                        has_room ? stack : stack_as_line(*thread));
     left -= counts[stack];
   }
   return left == 0 ? text : fmt::format("{}\n    {} more are not shown", text, left);
@@ -76,7 +88,8 @@ std::string threads_as_text(std::vector<packaged::ThreadState> threads) {
 
 std::string circle_as_text(const std::vector<std::string>& circle) {
   if (circle.empty()) return "";
-  return fmt::format("\n  a circle of waits: {} -> {}", fmt::join(circle, " -> "), circle.front());
+  return fmt::format("\n  each of these threads waits for the next: {} -> {}",
+                     fmt::join(circle, " -> "), circle.front());
 }
 
 std::string title_of_process(const packaged::ProcessState& process) {

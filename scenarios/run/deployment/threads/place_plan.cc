@@ -6,6 +6,8 @@
 
 namespace keelson::programs {
 
+constexpr std::uint64_t kMaxSlowPlaces = 200;
+
 PlacePlan draw_place_plan(sim::Choices& choices, std::uint64_t turn) {
   constexpr PlacePlan kWays[] = {
       {200'000, 2, 6},
@@ -25,7 +27,6 @@ PlacePlan draw_place_plan(sim::Choices& choices, std::uint64_t turn) {
                                   Threads::not_first, Threads::not_first, Threads::not_first,
                                   Threads::half};
   constexpr std::uint64_t kPlaces[] = {256, 512, 1024};
-  constexpr std::uint64_t kMaxSlowPlaces = 200;
   sim::ChoiceStream& stream = choices.stream("plan/places");
   PlacePlan plan = kWays[turn % std::size(kWays)];
   plan.budget = std::min(sim::pick(stream, kPlaces), kMaxSlowPlaces * 1'000'000 / plan.share);
@@ -34,6 +35,18 @@ PlacePlan draw_place_plan(sim::Choices& choices, std::uint64_t turn) {
   plan.salt = stream.choose(1 << 20);
   plan.spares_starters = stream.chance(800'000);
   return plan;
+}
+
+// The other threads may have many rounds to go before they come to the race. So half of the plans
+// leave them alone, and delay one of the next few steps of this thread.
+PlacePlan for_late_start(const PlacePlan& plan) {
+  if (plan.salt % 2 == 0) return plan;
+  return {.share = 1'000'000,
+          .fastest_level = 4,
+          .slowest_level = 5,
+          .stops = 250'000,
+          .budget = kMaxSlowPlaces / 2,
+          .follows_one_thread = true};
 }
 
 }  // namespace keelson::programs

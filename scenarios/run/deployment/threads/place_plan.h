@@ -23,10 +23,13 @@ struct PlacePlan {
   // If the thread that starts the others is held up, they may not overlap any more.
   bool spares_starters = false;
   enum class Threads : std::uint8_t { all, not_first, half } threads = Threads::all;
-  std::uint64_t salt = 0;  // It picks that half.
+  std::uint64_t salt = 0;           // It picks that half.
+  bool follows_one_thread = false;  // It is the one that makes the late start.
 };
 
 // Consecutive turns get different ways.
 PlacePlan draw_place_plan(sim::Choices& choices, std::uint64_t turn);
+// Adapts the plan to a run whose delays begin at a chosen visit (fresh_starts.h).
+PlacePlan for_late_start(const PlacePlan& plan);
 
 }  // namespace keelson::programs

@@ -1,5 +1,5 @@
-// PlaceSurvey: lists the places that run while their thread has a rival. It changes nothing in the
-// run, and each place stops the program only once.
+// PlaceSurvey: lists the places that run while their thread has a rival, and counts their visits.
+// Each place in machine code stops the program only once.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +7,11 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "scenarios/run/deployment/threads/entered_functions.h"
+#include "scenarios/run/deployment/threads/hot_code.h"
 #include "scenarios/run/deployment/threads/place_scope.h"
 
 namespace keelson::programs {
@@ -24,6 +27,9 @@ struct KnownPlaces {
   std::map<std::string, Place> of_agents;  // By name_of_place().
   std::uint64_t count = 0;
   std::uint64_t of_user = 0;
+  std::vector<FreshStart> starts;  // In the order of the run.
+  std::uint64_t calls = 0;
+  bool exits_early = false;  // A process has ended while another of its threads could run.
   std::set<std::string> unreadable_files;
   bool has_agent = false;          // A process got one.
   bool has_shared_arrays = false;  // Node's threads use Atomics. Plain accesses are no places.
@@ -31,25 +37,48 @@ struct KnownPlaces {
 
 // Returns a name like "bank.py:14:return", which is fit for a stream of choices.
 std::string name_of_place(const packaged::AgentPlace& place);
+// Returns one like "bank+0x11c9".
+std::string name_of_place(const packaged::MappedCode& code, std::uint64_t offset);
 std::string say_unreadable(const std::string& path);
 
 class PlaceSurvey final : public ScopedWatcher {
  public:
-  // `known` outlives this object, which fills it.
+  // `known` outlives this object, which adds to it. If it has an early exit, then exits now wait
+  // for the other threads.
   PlaceSurvey(PlaceScope scope, KnownPlaces& known);
+  ~PlaceSurvey() override { hot_code_.end_bursts(); }
+  PlaceSurvey(const PlaceSurvey&) = delete;
+  PlaceSurvey& operator=(const PlaceSurvey&) = delete;
 
   std::uint64_t round_for(const packaged::WatchedThread& thread) override;
   packaged::Offsets places_in(const packaged::MappedCode& code,
                               const packaged::Offsets& running) override;
   Next on_visit(packaged::Visit& visit) override;
+  void on_counted(const packaged::WatchedThread& thread, std::uint64_t label,
+                  std::uint64_t visits) override;
+  Duration before_exit(const packaged::WatchedThread& thread, bool could_another_run) override;
   bool wants_agent(const packaged::WatchedThread& thread) override;
   std::optional<Duration> on_agent(const packaged::WatchedThread& thread,
                                    const packaged::AgentPlace& place) override;
+  packaged::AgentOrder take_order() override { return std::exchange(order_, {}); }
 
  private:
+  struct AgentVisits {
+    std::uint64_t label = 0;
+    std::map<int, std::uint64_t> by_process = {};
+    std::uint64_t counted_before = 0;  // The value of `counted_visits_` at its last visit.
+    bool is_counted = false;
+  };
+  void count_visit(const packaged::WatchedThread& thread, AgentVisits& place);
   void count(KnownPlaces::Place& place, packaged::Author author, int thread);
 
   KnownPlaces& known_;
+  const bool delays_exits_;
+  HotCode hot_code_;
+  std::map<std::string, AgentVisits> agent_visits_;
+  std::uint64_t counted_visits_ = 0;
+  std::uint64_t offers_ = 0;
+  packaged::AgentOrder order_ = {};
   EnteredFunctions functions_;
   std::map<int, std::size_t> threads_;                     // Each process last had so many.
   std::map<int, std::deque<KnownPlaces::Place*>> recent_;  // Each thread's last new places.

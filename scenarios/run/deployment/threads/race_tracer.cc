@@ -8,7 +8,6 @@
 #include <set>
 #include <tuple>
 
-#include "scenarios/run/deployment/threads/source_texts.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/scripted_run.h"
 #include "sim/kernel/code/code_file.h"
@@ -23,7 +22,8 @@ constexpr std::size_t kMaxPassages = 4096;
 constexpr std::size_t kMaxStopsOfScript = 12;
 
 packaged::SourceLine line_of_spot(const RaceTracer::Spot& spot) {
-  return spot.code.file ? spot.code.file->line_at(spot.offset, spot.code.path) : spot.line;
+  if (!spot.code.file || spot.line.number > 0) return spot.line;
+  return spot.code.file->line_at(spot.offset, spot.code.path);
 }
 
 // Returns 0 unless the two use the same memory, and more for a surer race.
@@ -57,8 +57,9 @@ std::set<std::string> names_in_line(const std::string& text) {
 }
 
 std::string race_as_text(const scenarios::Race& race) {
-  std::string text = fmt::format("\n  {} ({}{})", race.sentence(), scenarios::say(race.length),
-                                 race.stops > 1 ? fmt::format("; {} stops there", race.stops) : "");
+  std::string text =
+      fmt::format("\n  {} ({}{})", race.sentence(), scenarios::say(race.length),
+                  race.stops > 1 ? fmt::format("; {} delays there", race.stops) : "");
   const auto add = [&](const scenarios::ThreadAtLine& each) {
     if (!each.text.empty()) text += fmt::format("\n    {}: {}", each.place, each.text);
   };
@@ -68,6 +69,18 @@ std::string race_as_text(const scenarios::Race& race) {
 }
 
 }  // namespace
+
+bool is_asynchronous(const packaged::AgentPlace& place) {
+  return std::isdigit(static_cast<unsigned char>(place.part[0])) != 0 &&
+         (place.part.ends_with("start") || place.part.ends_with("end"));
+}
+
+scenarios::ThreadAtLine RaceTracer::Spot::describe(int thread, SourceTexts& texts) const {
+  const packaged::SourceLine found = line_of_spot(*this);
+  std::string text = texts.text_of(found);
+  if (text.empty() && !found.function.empty()) text = "in " + found.function;
+  return {thread, {}, scenarios::printable_text(found.brief()), scenarios::printable_text(text)};
+}
 
 RaceTracer::RaceTracer(scenarios::RunContext& context, const PlaceScope& scope, bool is_on)
     : ScopedWatcher(scope),
@@ -115,7 +128,7 @@ std::optional<Duration> RaceTracer::on_agent(const packaged::WatchedThread& thre
                                              const packaged::AgentPlace& place) {
   if (!is_on_ || place.is_offer || std::exchange(has_begun_stop_, false)) return std::nullopt;
   // Only Node's thread goes on with other work while an operation is put off.
-  if (!place.part.ends_with("start") && !place.part.ends_with("end")) end_stop(thread);
+  if (!is_asynchronous(place)) end_stop(thread);
   (void)note(thread, {.line = place.line});
   return std::nullopt;
 }
@@ -138,12 +151,9 @@ bool RaceTracer::note(const packaged::WatchedThread& thread, const Spot& spot) {
 scenarios::Race RaceTracer::race_at(const std::string& place) const {
   SourceTexts texts;
   const auto tell = [&](const Passage& passage) {
-    const packaged::SourceLine line = line_of_spot(passage.spot);
-    std::string text = texts.text_of(line);
-    if (text.empty() && !line.function.empty()) text = "in " + line.function;
-    return scenarios::ThreadAtLine{passage.thread, passage.at,
-                                   scenarios::printable_text(line.brief()),
-                                   scenarios::printable_text(text)};
+    scenarios::ThreadAtLine told = passage.spot.describe(passage.thread, texts);
+    told.at = passage.at;
+    return told;
   };
   const Stop* best = &*std::ranges::find(stops_, place, &Stop::place);
   const std::set<std::string> names = names_in_line(tell(best->own).text);
@@ -164,11 +174,12 @@ scenarios::Race RaceTracer::race_at(const std::string& place) const {
       std::tie(best_rank, best, ran) = std::tuple(rank, &stop, told);
     }
   }
-  return {best->machine, tell(best->own), best->length, ran, counts_.at(place)};
+  const bool shares_memory = std::get<0>(best_rank) == 2;
+  return {best->machine, tell(best->own), best->length, ran, counts_.at(place), shares_memory};
 }
 
-std::string RaceTracer::explain_failure() {
-  if (counts_.empty()) return "";
+std::vector<scenarios::Race> RaceTracer::explain_failure() {
+  if (counts_.empty()) return {};
   if (writes_script_) context_.script->record.drafts = scripts_of_stops(script_stops_);
   scenarios::RacesEvent event;
   for (const auto& [place, count] : counts_) {
@@ -179,7 +190,7 @@ std::string RaceTracer::explain_failure() {
   for (const scenarios::Race& race : event.races) text += race_as_text(race);
   context_.world.trace().note(0, event);
   context_.report.add_to_failure(text);
-  return text;
+  return event.races;
 }
 
 }  // namespace keelson::programs

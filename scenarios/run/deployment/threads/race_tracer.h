@@ -1,6 +1,6 @@
-// RaceTracer: finds the second line of a race. While a thread stands at a slow place, it notes the
-// places that other threads pass, and later picks the one that uses the same memory. It only looks,
-// so the run is the same with and without it.
+// RaceTracer: guesses the second line of a race from one run. While a thread is delayed, it notes
+// the places that other threads pass, and later picks the one that uses the same memory. It only
+// looks, so the run is the same with and without it. needed_places.h finds the line by experiment.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,7 @@
 #include "scenarios/run/deployment/threads/entered_functions.h"
 #include "scenarios/run/deployment/threads/place_scope.h"
 #include "scenarios/run/deployment/threads/race_script.h"
+#include "scenarios/run/deployment/threads/source_texts.h"
 #include "scenarios/stage/scenario.h"
 #include "scenarios/stage/thread_events.h"
 
@@ -19,6 +20,9 @@ namespace keelson::programs {
 
 // A report is of no use with more places than this.
 inline constexpr std::size_t kMaxExplainedPlaces = 4;
+
+// True for the start or the end of an operation of Node.
+bool is_asynchronous(const packaged::AgentPlace& place);
 
 class RaceTracer final : public ScopedWatcher {
  public:
@@ -30,6 +34,8 @@ class RaceTracer final : public ScopedWatcher {
     std::uint64_t offset = 0;
     std::optional<packaged::Touch> touch = {};
     packaged::SourceLine line = {};
+
+    scenarios::ThreadAtLine describe(int thread, SourceTexts& texts) const;
   };
   void begin_stop(const std::string& place, const packaged::WatchedThread& thread, Spot spot,
                   Duration length);
@@ -37,7 +43,7 @@ class RaceTracer final : public ScopedWatcher {
   void end_stop(const packaged::WatchedThread& thread);
 
   // See SlowPlaces::explain_failure().
-  std::string explain_failure();
+  std::vector<scenarios::Race> explain_failure();
 
   std::uint64_t round_for(const packaged::WatchedThread& thread) override;
   packaged::Offsets places_in(const packaged::MappedCode& code,

@@ -63,12 +63,12 @@ std::optional<Duration> ScriptedPlaces::on_agent(const packaged::WatchedThread& 
                                                  const packaged::AgentPlace& place) {
   const auto is_here = [&](const ScriptStep& step) {
     const std::optional<PlaceName> name = place_of_step(step);
-    return name && name->line == place.line.number &&
+    return name && (name->line == place.line.number || place.is_offer_of_module()) &&
            packaged::is_same_source(place.line.file, name->file);
   };
   const auto named = std::ranges::find_if(script_, is_here);
   if (named == script_.end()) return std::nullopt;
-  found_.insert(named->site);
+  if (!place.is_offer_of_module()) found_.insert(named->site);
   Duration wait = {};
   if (const ScriptStep* const step = awaited();
       step != nullptr && !place.is_offer && is_here(*step)) {

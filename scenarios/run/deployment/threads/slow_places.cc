@@ -15,8 +15,7 @@ namespace keelson::programs {
 
 namespace {
 
-// These two are part of what a .repro file means.
-constexpr std::uint64_t kBlockBytes = 1024;
+// This is part of what a .repro file means.
 constexpr std::uint64_t kLengthsOfLevel = 8;
 
 constexpr std::uint64_t kCertain = 1'000'000;
@@ -39,6 +38,7 @@ SlowPlaces::SlowPlaces(scenarios::RunContext& context, const PlaceScope& scope,
       context_(context),
       known_(known),
       plan_(plan),
+      traces_(traces),
       tracer_(context, scope, traces || is_short_replay(context)) {
   if (known.count > 0 && known.of_user == 0) plan_.has_libraries = true;
 }
@@ -46,6 +46,26 @@ SlowPlaces::SlowPlaces(scenarios::RunContext& context, const PlaceScope& scope,
 void SlowPlaces::watch(const sim::Machine& machine) {
   packaged::watch_places(machine, *this);
   packaged::watch_places(machine, tracer_);
+}
+
+void SlowPlaces::wait_for_start(std::uint64_t offset) {
+  is_waiting_ = true;
+  offset_of_start_ = offset;
+  plan_ = for_late_start(plan_);
+}
+
+void SlowPlaces::start_afresh(int thread) {
+  only_thread_ = std::exchange(is_waiting_, false) && plan_.follows_one_thread ? thread : 0;
+  ++round_;
+  for (auto& [key, place] : in_files_) place.stood.clear();
+  for (auto& [name, place] : of_agents_) {
+    place.stood.clear();
+    place.visits = 0;
+  }
+}
+
+std::uint64_t SlowPlaces::round_for(const packaged::WatchedThread& thread) {
+  return !is_waiting_ && scope_.may_race(thread) ? round_ : 0;
 }
 
 std::uint32_t SlowPlaces::rate_for(packaged::Author author) const {
@@ -61,9 +81,10 @@ std::uint32_t SlowPlaces::rate_of_block(const packaged::MappedCode& code,
                                         std::uint64_t begin) const {
   const auto surveyed = known_.in_files.find(code.file->shape());
   if (surveyed == known_.in_files.end()) return 0;
+  if (offset_of_start_ > 0 && offset_of_start_ - begin < kBytesOfBlock) return kCertain;
   std::uint32_t rate = 0;
   for (auto place = surveyed->second.lower_bound(begin);
-       place != surveyed->second.end() && place->first < begin + kBlockBytes; ++place) {
+       place != surveyed->second.end() && place->first < begin + kBytesOfBlock; ++place) {
     rate = std::max(rate, rate_for(place->second.author));
   }
   return rate;
@@ -82,44 +103,79 @@ packaged::Offsets SlowPlaces::places_in(const packaged::MappedCode& code,
   }
   // Code that the baseline has not run gets some attention, as errors and retries lead there.
   const std::uint64_t end = file.functions().back().end;
-  const std::uint64_t blocks = 1 + (end - file.functions().front().begin) / kBlockBytes;
+  const std::uint64_t blocks = 1 + (end - file.functions().front().begin) / kBytesOfBlock;
   const std::uint64_t blind_blocks = is_surveyed ? 4 : plan_.budget / (is_users ? 4 : 16);
   const std::uint32_t blind_rate =
       possible_rate(is_users || plan_.has_libraries ? kCertain * blind_blocks / blocks : 0);
   sim::ChoiceStream& stream = context_.choices.stream("places/" + plain_file_name(code.path));
-  for (std::uint64_t begin = 0; begin < end; begin += kBlockBytes) {
+  for (std::uint64_t begin = 0; begin < end; begin += kBytesOfBlock) {
     if (!stream.chance(std::max(blind_rate, rate_of_block(code, begin)))) continue;
-    for (const auto& function : file.functions_between(begin, begin + kBlockBytes)) {
-      if (file.author_of(function) == packaged::Author::runtime) continue;
-      std::ranges::copy_if(file.places_in(function), std::back_inserter(chosen->second),
-                           [&](std::uint64_t place) { return place - begin < kBlockBytes; });
+    for (const std::uint64_t offset : places_in_block(file, begin)) {
+      if (add_if_slow(code, offset)) chosen->second.push_back(offset);
     }
   }
   return chosen->second;
 }
 
-SlowPlaces::Next SlowPlaces::on_visit(packaged::Visit& visit) {
-  const std::uint64_t shape = visit.code.file->shape();
-  Place& place = in_files_[{shape, visit.offset}];
-  if (place.stream == nullptr) {
-    const bool is_wanted =
-        plan_.has_libraries || author_at(visit.code, visit.offset) == packaged::Author::user;
-    place = draw_place(fmt::format("{}+{:#x}", plain_file_name(visit.code.path), visit.offset),
-                       is_wanted ? plan_.share : 0);
-    place.has_main_thread = !visit.code.file->is_go();
-    const auto file = known_.in_files.find(shape);
-    if (file != known_.in_files.end() && file->second.contains(visit.offset)) {
-      place.known = &file->second.at(visit.offset);
-    }
+bool SlowPlaces::add_if_slow(const packaged::MappedCode& code, std::uint64_t offset) {
+  const bool is_wanted = plan_.has_libraries || author_at(code, offset) == packaged::Author::user;
+  Place place = draw_place(name_of_place(code, offset), plan_, is_wanted ? plan_.share : 0);
+  if (place.level == 0) return false;
+  place.has_main_thread = !code.file->is_go();
+  const auto file = known_.in_files.find(code.file->shape());
+  if (file != known_.in_files.end() && file->second.contains(offset)) {
+    place.known = &file->second.at(offset);
   }
-  if (place.level == 0) return Next::remove;
+  in_files_[{code.file->shape(), offset}] = std::move(place);
+  return true;
+}
+
+SlowPlaces::Next SlowPlaces::on_visit(packaged::Visit& visit) {
+  Place& place = in_files_.at({visit.code.file->shape(), visit.offset});
   const packaged::WatchedThread thread = visit.thread();
-  const Duration length = draw_stop(place, thread);
+  const Duration length = draw_stop(place, thread, rate_of_stop(place, thread), visit.task(),
+                                    [&] { return spot_of(visit); });
   if (length == Duration::zero()) return Next::ration;
-  tracer_.begin_stop(place.name, thread, {visit.code, visit.offset, visit.touch()}, length);
   visit.hold([&] { thread.machine.scheduler().sleep_for(length); });
   tracer_.end_stop(thread);
   return Next::ration;
+}
+
+// A line of a library says less than the user's call of it.
+RaceTracer::Spot SlowPlaces::spot_of(const packaged::Visit& visit) const {
+  RaceTracer::Spot spot{visit.code, visit.offset, visit.touch()};
+  if (!traces_ || author_at(visit.code, visit.offset) == packaged::Author::user) return spot;
+  const std::vector<packaged::SourceLine> stack = visit.stack();
+  const auto own = std::ranges::find(stack, packaged::Author::user, &packaged::SourceLine::author);
+  if (own != stack.end()) spot.line = *own;
+  return spot;
+}
+
+// Threads that are not joined run only if the exit waits, and for longer than they do.
+Duration SlowPlaces::before_exit(const packaged::WatchedThread& thread,
+                                 bool /*could_another_run*/) {
+  if (!scope_.may_race(thread)) return {};
+  const std::string program = plain_file_name(thread.process.executable);
+  Place& place = exits_[program];
+  if (place.stream == nullptr) {
+    place =
+        draw_place(program + std::string(kEndOfExitPlace), {.fastest_level = 5, .slowest_level = 6},
+                   known_.exits_early ? 750'000 : 200'000);
+  }
+  if (place.level == 0) return {};
+  return draw_stop(place, thread, kCertain, thread.id,
+                   [&] { return RaceTracer::Spot{.line = {"the exit of " + program}}; });
+}
+
+bool SlowPlaces::has_python_library() {
+  if (!has_python_library_) {
+    constexpr std::uint64_t kFewPlaces = 8;
+    const std::uint32_t rate = known_.of_user < kFewPlaces ? 500'000 : 200'000;
+    sim::ChoiceStream& stream = context_.choices.stream("places/of/python");
+    has_python_library_ = stream.chance(plan_.has_libraries ? kCertain : rate);
+    plan_.has_libraries |= *has_python_library_;
+  }
+  return *has_python_library_;
 }
 
 std::optional<Duration> SlowPlaces::on_agent(const packaged::WatchedThread& thread,
@@ -127,32 +183,34 @@ std::optional<Duration> SlowPlaces::on_agent(const packaged::WatchedThread& thre
   // The tracer must not change a run, so the first places report their visits in every run.
   constexpr std::size_t kPlacesAlwaysReported = 200;
   constexpr std::uint64_t kFirstVisits = 32, kVisitsOfThread = 8, kNsForVisit = 100'000'000;
+  const std::optional<Duration> go_on = Duration::zero();
+  if (asked.is_offer_of_module()) return has_python_library() ? go_on : std::nullopt;
   const std::string name = name_of_place(asked);
   Place& place = of_agents_[name];
   if (place.stream == nullptr) {
-    place = draw_place(name, std::uint64_t{plan_.share} * rate_for(asked.line.author) / kCertain);
+    place = draw_place(name, plan_,
+                       std::uint64_t{plan_.share} * rate_for(asked.line.author) / kCertain);
     place.has_main_thread = asked.line.file.ends_with(".py");
     if (known_.of_agents.contains(name)) place.known = &known_.of_agents.at(name);
   }
-  const std::optional<Duration> go_on = Duration::zero();
   if (asked.is_offer) {
     return place.level > 0 || of_agents_.size() <= kPlacesAlwaysReported ? go_on : std::nullopt;
   }
-  if (place.level == 0) return std::nullopt;
+  if (place.level == 0 || is_waiting_) return std::nullopt;
   place.stood.try_emplace(thread.id);
   const bool is_spent = place.visits > kFirstVisits + kVisitsOfThread * place.stood.size() +
                                            context_.world.now().ns / kNsForVisit;
   if (is_spent) return std::nullopt;
-  const Duration length = draw_stop(place, thread);
-  if (length > Duration::zero()) tracer_.begin_stop(name, thread, {.line = asked.line}, length);
-  return length;
+  return draw_stop(place, thread, rate_of_stop(place, thread), thread.id,
+                   [&] { return RaceTracer::Spot{.line = asked.line}; });
 }
 
-SlowPlaces::Place SlowPlaces::draw_place(const std::string& name, std::uint32_t per_million) {
+SlowPlaces::Place SlowPlaces::draw_place(const std::string& name, const PlacePlan& plan,
+                                         std::uint32_t per_million) {
   std::vector<std::uint32_t> weights(1 + kSlowLevels, 1);
   weights[0] = possible_rate(kCertain - per_million);
-  const std::uint64_t levels = 1 + plan_.slowest_level - plan_.fastest_level;
-  std::fill_n(&weights[plan_.fastest_level], levels, possible_rate(per_million / levels));
+  const std::uint64_t levels = 1 + plan.slowest_level - plan.fastest_level;
+  std::fill_n(&weights[plan.fastest_level], levels, possible_rate(per_million / levels));
   sim::ChoiceStream& stream = context_.choices.stream(std::string(kPlaceStreams) + name);
   return {.name = name, .stream = &stream, .level = stream.choose_weighted(weights)};
 }
@@ -160,6 +218,7 @@ SlowPlaces::Place SlowPlaces::draw_place(const std::string& name, std::uint32_t 
 std::uint32_t SlowPlaces::rate_of_stop(Place& place, const packaged::WatchedThread& thread) {
   using namespace std::chrono_literals;
   if (plan_.spares_starters && place.known != nullptr && place.known->starts_threads) return 1;
+  if (only_thread_ != 0 && thread.id != only_thread_) return 1;
   const bool is_first =
       place.has_main_thread && thread.threads_of_process > 1 && thread.id == thread.process.id;
   if (plan_.threads == PlacePlan::Threads::not_first && is_first) return 1;
@@ -177,14 +236,21 @@ std::uint32_t SlowPlaces::rate_of_stop(Place& place, const packaged::WatchedThre
   return possible_rate(plan_.stops >> std::min<std::int64_t>(place.stood[thread.id] / 8ms, 32));
 }
 
-Duration SlowPlaces::draw_stop(Place& place, const packaged::WatchedThread& thread) {
+Duration SlowPlaces::draw_stop(Place& place, const packaged::WatchedThread& thread,
+                               std::uint32_t rate, std::uint64_t task,
+                               const std::function<RaceTracer::Spot()>& spot) {
   using namespace std::chrono_literals;
   if (!scope_.may_race(thread)) return {};
   ++place.visits;
-  const std::uint64_t choice =
-      place.stream->rarely(rate_of_stop(place, thread), 1 + kLengthsOfLevel);
+  ++place.choices;
+  const std::uint64_t choice = place.stream->rarely(rate, 1 + kLengthsOfLevel);
   if (choice == 0) return {};
-  const Duration length = std::chrono::microseconds(3 * (3 + choice) << 2 * (place.level - 1));
+  PlaceDelay delay{{place.name, place.choices},
+                   std::chrono::microseconds(3 * (3 + choice) << 2 * (place.level - 1)),
+                   {thread.id, task, thread.now, spot()}};
+  if (on_delay)
+    on_delay(delay, place.known != nullptr ? std::optional(place.known->number) : std::nullopt);
+  const Duration length = delay.length;
   place.stood[thread.id] += length;
   last_stop_ = &place;
   const sim::TrueTime covered_until = std::max(stops_end_at_, context_.world.now());
@@ -196,9 +262,7 @@ Duration SlowPlaces::draw_stop(Place& place, const packaged::WatchedThread& thre
   context_.world.trace().line(
       thread.machine.index(), sim::Kind::log, "preemption",
       fmt::format("thread {} waits for {} us, at {}", thread.id, length / 1us, place.name));
-  if (on_stop)
-    on_stop(thread.id, length,
-            place.known != nullptr ? std::optional(place.known->number) : std::nullopt);
+  tracer_.begin_stop(place.name, thread, delay.passage.spot, length);
   return length;
 }
 

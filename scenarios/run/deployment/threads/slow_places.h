@@ -1,11 +1,13 @@
 // SlowPlaces: makes a share of a program's places slow for the threads that come there. START HERE.
 //
-// A race needs one thread to stand between two of its steps while another passes. A slow place does
+// A race needs a delay between two steps of one thread, while another passes. A slow place does
 // that for all threads at once, however far it is from a system call. The choices are:
 //
 //   places/FILE        the nth says whether the file's nth KiB gets breakpoints
 //   preempt/at/PLACE   the first says how slow the place is, and each later one decides a visit
+//   places/of/python   says whether the standard library's code for threads has places
 //
+// The exit of a process is a place, too. fresh_starts.h says how hot code is searched.
 // The baseline's survey and the plan only set the probabilities. So a .repro file
 // needs neither, and shrinks to three choices for each stop.
 #pragma once
@@ -19,12 +21,13 @@
 
 #include "scenarios/run/deployment/threads/place_plan.h"
 #include "scenarios/run/deployment/threads/place_survey.h"
-#include "scenarios/run/deployment/threads/race_tracer.h"
+#include "scenarios/run/deployment/threads/race_trial.h"
 #include "scenarios/stage/scenario.h"
 
 namespace keelson::programs {
 
 inline constexpr std::string_view kPlaceStreams = "preempt/at/";
+inline constexpr std::string_view kEndOfExitPlace = ":exit";
 
 class SlowPlaces final : public ScopedWatcher {
  public:
@@ -35,12 +38,20 @@ class SlowPlaces final : public ScopedWatcher {
 
   // REQUIRES: the machine's kernel runs.
   void watch(const sim::Machine& machine);
-  // Call it once, if the run has failed. Returns the lines that it has added to the failure.
-  std::string explain_failure() { return tracer_.explain_failure(); }
+  // Call it once, if the run has failed. Returns the races that it has added to the failure.
+  std::vector<scenarios::Race> explain_failure() { return tracer_.explain_failure(); }
 
-  // It is told of each stop, with the place's number in `known` if it has one.
-  std::function<void(int thread, Duration length, std::optional<std::uint64_t> place)> on_stop;
+  // No thread is delayed until the first call of start_afresh(), which should come at this offset.
+  void wait_for_start(std::uint64_t offset);
+  // The slow places forget the visits that they have had.
+  void start_afresh(int thread);
 
+  // It is told of each delay, with the place's number in `known` if it has one. It may change the
+  // length.
+  std::function<void(PlaceDelay& delay, std::optional<std::uint64_t> place)> on_delay;
+
+  std::uint64_t round_for(const packaged::WatchedThread& thread) override;
+  Duration before_exit(const packaged::WatchedThread& thread, bool could_another_run) override;
   packaged::Offsets places_in(const packaged::MappedCode& code,
                               const packaged::Offsets& running) override;
   Next on_visit(packaged::Visit& visit) override;
@@ -53,7 +64,8 @@ class SlowPlaces final : public ScopedWatcher {
     sim::ChoiceStream* stream = nullptr;
     std::uint64_t level = 0;  // 0: it is not slow.
     const KnownPlaces::Place* known = nullptr;
-    std::uint64_t visits = 0;
+    std::uint64_t choices = 0;
+    std::uint64_t visits = 0;            // Since the last fresh start.
     bool has_main_thread = false;        // In Go and Node, the first thread does ordinary work.
     std::map<int, Duration> stood = {};  // By thread.
   };
@@ -63,14 +75,25 @@ class SlowPlaces final : public ScopedWatcher {
   std::uint32_t rate_of_block(const packaged::MappedCode& code, std::uint64_t begin) const;
   std::uint32_t rate_of_stop(Place& place, const packaged::WatchedThread& thread);
 
-  Place draw_place(const std::string& name, std::uint32_t per_million);
+  Place draw_place(const std::string& name, const PlacePlan& plan, std::uint32_t per_million);
+  bool add_if_slow(const packaged::MappedCode& code, std::uint64_t offset);
   // Returns 0 if the thread goes on.
-  Duration draw_stop(Place& place, const packaged::WatchedThread& thread);
+  Duration draw_stop(Place& place, const packaged::WatchedThread& thread, std::uint32_t rate,
+                     std::uint64_t task, const std::function<RaceTracer::Spot()>& spot);
+  RaceTracer::Spot spot_of(const packaged::Visit& visit) const;
+  bool has_python_library();
 
   scenarios::RunContext& context_;
   const KnownPlaces& known_;
   PlacePlan plan_;
+  const bool traces_;
   RaceTracer tracer_;
+  std::uint64_t round_ = 1;
+  bool is_waiting_ = false;
+  std::uint64_t offset_of_start_ = 0;
+  int only_thread_ = 0;  // If it is not 0, other threads are seldom delayed.
+  std::optional<bool> has_python_library_;
+  std::map<std::string, Place> exits_;
   std::map<std::uint64_t, packaged::Offsets> chosen_;  // By the shape of the file.
   std::map<std::pair<std::uint64_t, std::uint64_t>, Place> in_files_;
   std::map<std::string, Place> of_agents_;

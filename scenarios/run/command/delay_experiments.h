@@ -1,0 +1,50 @@
+// DelayExperiments: repeats a run with other delays at places, within a budget of runs.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "scenarios/run/command/diagnosis.h"
+
+namespace keelson::programs {
+
+using PlaceDelays = std::vector<PlaceDelay>;
+
+// Computing takes no time, so few races need more than this. A test's timers are longer.
+inline constexpr Duration kShortDelay = std::chrono::milliseconds(1);
+
+// True if the other threads have mostly waited during delays of this length, and not worked.
+bool was_idle(const RaceRecord& record, Duration length);
+
+// The *effect* is what the delays are to explain. It is the test's failure, or that it passes if it
+// fails without any fault.
+class DelayExperiments {
+ public:
+  // The references outlive this object. REQUIRES: the run has that failure.
+  DelayExperiments(const ExperimentResult& failed, const std::string& fingerprint,
+                   const RunExperiment& run);
+
+  const scenarios::FailedTest& test() const { return test_; }
+  // Steps that only make the report shorter stop when this is 0.
+  std::uint64_t spare_runs() const { return spare_runs_; }
+
+  // Returns nothing unless the run has the effect.
+  std::optional<ExperimentResult> run(const Experiment& experiment);
+  // The calls of with() keep all of these choices but the delays.
+  void use_choices(const sim::ChoicesByStream& choices) { choices_ = choices; }
+  std::optional<RaceRecord> with(const PlaceDelays& delays, RaceTrial trial = {});
+
+ private:
+  const std::string& fingerprint_;
+  const scenarios::FailedTest& test_;
+  const RunExperiment& run_;
+  std::uint64_t spare_runs_;
+  sim::ChoicesByStream choices_;
+};
+
+// Returns as few delays as it can find that have the effect. REQUIRES: these have it.
+PlaceDelays fewest_delays(DelayExperiments& experiments, PlaceDelays delays);
+
+}  // namespace keelson::programs
