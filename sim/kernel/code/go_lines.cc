@@ -13,7 +13,7 @@ namespace keelson::packaged {
 
 namespace {
 
-constexpr std::uint64_t kFilesField = 16, kLinesField = 20, kUnitField = 28;
+constexpr std::uint64_t kFilesField = 16, kLinesField = 20, kTablesField = 24, kUnitField = 28;
 constexpr char kGo116 = '\xfa', kGo118 = '\xf0', kGo120 = '\xf1';
 
 // An external linker may merge the table into another section.
@@ -59,6 +59,19 @@ int value_at(const std::vector<std::pair<std::uint64_t, int>>& values, std::uint
   return after == values.begin() ? 0 : std::prev(after)->second;
 }
 
+// Returns where the inlined call at this address begins. Calls are numbered as they appear, but
+// callers first. So a lower number that appears later is a caller, whose line says more.
+std::uint64_t start_of_inlined_call(const std::vector<std::pair<std::uint64_t, int>>& calls,
+                                    std::uint64_t address) {
+  const auto first_of = [&](int call) {
+    return std::ranges::find(calls, call, &std::pair<std::uint64_t, int>::second);
+  };
+  const int call = value_at(calls, address);
+  if (calls.empty() || call < 0) return address;
+  const auto own = first_of(call), caller = first_of(call - 1);
+  return (call > 0 && caller != calls.end() && caller > own ? caller : own)->first;
+}
+
 }  // namespace
 
 bool GoLines::is_go(const ElfImage& image) {
@@ -99,6 +112,11 @@ std::optional<SourceLine> GoLines::line_at(std::uint64_t address) {
     return author_of_go(whole.symbol, path_at(*function, at), root_);
   };
   const Author author = author_at(whole.begin);
+  const bool has_inlined_calls = number_at(records_[*function] + kTablesField, 4) > 2;
+  if (has_inlined_calls && author == Author::user && author_at(address) != Author::user) {
+    const std::uint64_t field_of_calls = table_.front() == kGo120 ? 48 : 44;
+    address = start_of_inlined_call(values_of(*function, field_of_calls), address);
+  }
   while (author == Author::user && author_at(address) != Author::user) --address;
   CHECK(address >= whole.begin);
   return SourceLine{.file = std::string(path_at(*function, address)),
