@@ -39,7 +39,7 @@ RIGHT_LINES: dict[str, dict[str, tuple[str, ...]]] = {
         "close_against_send": ("queue <- 1", r"close\(queue"),
         "read_lock_twice": (r"lock.R(L|Unl)ock|!fixed\(\) |func fixed", r"lock.Lock"),
         "lost_wake_up": ("<-wake", "wake <- true"),
-        "double_close": (r"<-stopped|close\(stopped|if fixed\(\) {|func fixed", "<-stopped"),
+        "double_close": (r"close\(stopped|if fixed\(\) {|func fixed", "<-stopped"),
         "circle_of_three": (r"forks\[first\].Unlock|forks\[second\].Lock", r"forks\[first\].Lock"),
     },
     "bugs.py": {
