@@ -70,4 +70,10 @@ Likeness likeness_to_former(std::string_view recorded, std::string_view present)
   return Likeness::same;
 }
 
+bool is_listed_as(std::string_view entry, std::string_view fingerprint) {
+  const bool is_test =
+      fingerprint.starts_with("command/test ") || fingerprint.starts_with("command/unfinished ");
+  return likeness_of(entry, fingerprint) >= (is_test ? Likeness::same : Likeness::moved);
+}
+
 }  // namespace keelson::scenarios

@@ -19,4 +19,8 @@ Likeness likeness_of(std::string_view recorded, std::string_view present);
 // function and the reason.
 Likeness likeness_to_former(std::string_view recorded, std::string_view present);
 
+// True if an entry of a list of known failures means this failure. A place in the code may have
+// moved, but a test in another folder is another test.
+bool is_listed_as(std::string_view entry, std::string_view fingerprint);
+
 }  // namespace keelson::scenarios

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "scenarios/stage/fingerprint.h"
 #include "scenarios/stage/printed_text.h"
 
 namespace keelson::programs {
@@ -19,7 +20,13 @@ constexpr std::string_view kPassingPromises[] = {
     "invariant",  "replicas agree", "must grow", "only one",     "sanitizer",
     "one leader", "command",        "check",     "expect"};
 
+// An entry of a list of known failures has no reason, and its text is a fingerprint.
+bool is_from_list(const AcceptedFailure& entry) {
+  return entry.reason.empty();
+}
+
 std::string label_of(const AcceptedFailure& entry) {
+  if (is_from_list(entry)) return entry.text;
   return fmt::format("'{}' with \"{}\" ({})", entry.promise, entry.text, entry.reason);
 }
 
@@ -47,9 +54,12 @@ void AcceptedFailures::finish() {
 
 bool AcceptedFailures::accept(const scenarios::Failure& failure) {
   const std::string message = scenarios::printable_text(failure.message);
+  const std::string fingerprint = scenarios::printable_text(failure.fingerprint);
   bool is_accepted = false;
   for (const AcceptedFailure& entry : system_.accepted) {
-    if (entry.promise != failure.oracle || message.find(entry.text) == std::string::npos) continue;
+    const bool is_meant = is_from_list(entry) ? scenarios::is_listed_as(entry.text, fingerprint)
+                                              : message.find(entry.text) != std::string::npos;
+    if (entry.promise != failure.oracle || !is_meant) continue;
     is_accepted = true;
     if (std::exchange(context_.report.evidence().accepted[label_of(entry)], 1) > 0) continue;
     context_.world.trace().remark(fmt::format("accepted: {}: {}", failure.oracle, message));
