@@ -92,6 +92,22 @@ class WaitScope {
   Thread& thread_;
 };
 
+// A wait that ends long after its deadline has been through a pause. Linux accepts connections
+// meanwhile, and then runs the threads in any order. Here they would run in the order of their
+// wake-ups, so a short timer would always win against a request. Returns how much longer the
+// thread is to wait.
+Duration race_after_pause(Kernel& kernel, Instant began, Deadline deadline) {
+  using namespace std::chrono_literals;
+  if (deadline.at <= began || deadline.at > kernel.env.clock.now() - 100ms) return {};
+  constexpr Duration kDelays[] = {0us, 0us, 50us, 1ms};
+  const std::uint64_t choice = kernel.machine.world()
+                                   .choices()
+                                   .stream("resume/" + kernel.machine.name())
+                                   .rarely(900'000, std::size(kDelays));
+  if (choice > 0) kernel.env.scheduler.yield();
+  return kDelays[choice];
+}
+
 }  // namespace
 
 Thread::Thread(Process& its_process, std::unique_ptr<Tracee> its_tracee, int its_id)
@@ -253,7 +269,14 @@ Outcome Thread::wait(const std::function<Outcome()>& attempt, Deadline deadline,
     const Outcome outcome = attempt();
     if (outcome != -EAGAIN) return outcome;
     if (has_signal()) return kInterrupted;
-    if (const WaitScope scope(*this, deadline); kernel.wait_for_change(deadline)) continue;
+    {
+      const WaitScope scope(*this, deadline);
+      const Instant began = kernel.env.clock.now();
+      const bool has_changed = kernel.wait_for_change(deadline);
+      const Duration delay = race_after_pause(kernel, began, deadline);
+      if (delay > Duration()) kernel.env.scheduler.sleep_for(delay);
+      if (has_changed) continue;
+    }
     const Outcome last = attempt();
     return last == -EAGAIN ? when_late : last;
   }
@@ -264,7 +287,13 @@ Thread::Wakeup Thread::sleep(Deadline deadline) {
   is_woken_ = false;
   while (!is_woken_) {
     if (has_signal()) return Wakeup::signal;
-    if (!wakeups_.wait(deadline) && !is_woken_) return Wakeup::late;
+    const Instant began = kernel.env.clock.now();
+    if (wakeups_.wait(deadline)) continue;
+    // The waker of a futex lets no time pass until this thread has run, so it must end the delay.
+    const Duration delay = race_after_pause(kernel, began, deadline);
+    if (delay > Duration() && !is_woken_)
+      (void)wakeups_.wait(Deadline::in(kernel.env.clock, delay));
+    if (!is_woken_) return Wakeup::late;
   }
   return Wakeup::woken;
 }
