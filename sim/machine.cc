@@ -105,7 +105,7 @@ void Machine::restart() {
   if (program_ == nullptr) misuse("machine '" + name_ + "' has no program; give one to start()");
   ++starts_;
   world_.trace().record(index_, Kind::start, starts_,
-                        [&] { return fmt::format("starts, incarnation {}", starts_); });
+                        [&] { return std::string(starts_ == 1 ? "starts" : "starts again"); });
   const auto uptime_limit = static_cast<std::uint64_t>(world_.options().uptime_limit.count());
   ChoiceStream& origins = world_.choices().stream("clock/" + name_ + "/origin");
   clock_.boot(Instant{static_cast<std::int64_t>(origins.choose(uptime_limit + 1))});

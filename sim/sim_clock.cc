@@ -113,7 +113,7 @@ void SimClock::set_drift_ppm(std::int32_t ppm) {
 void SimClock::set_wall_offset(std::int64_t ms) {
   wall_offset_ms_ = ms;
   if (ms != 0) inject("clock.offset", offset);
-  on_change_(fmt::format("wall time is off by {} ms", ms));
+  on_change_(ms == 0 ? "wall time is right again" : fmt::format("wall time is off by {} ms", ms));
 }
 
 void SimClock::step_wall(std::int64_t ms) {

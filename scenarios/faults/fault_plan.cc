@@ -122,23 +122,39 @@ std::optional<FaultAction> draw_slot(sim::Choices& choices, std::size_t slot, co
   return action;
 }
 
+// Returns "0.5 %" for 5,000.
+std::string say_share(std::uint32_t per_million) {
+  std::string text = fmt::format("{}.{:04}", per_million / 10'000, per_million % 10'000);
+  text.erase(text.find_last_not_of('0') + 1);
+  if (text.ends_with('.')) text.pop_back();
+  return text + " %";
+}
+
 // Returns a line for each of the rarer conditions that is not as in a healthy world.
 std::string describe_unusual(const Conditions& conditions) {
   const auto lines_of = [](const Conditions& each) {
     const sim::LossShares& loss = each.disks.at_power_loss;
     return std::vector{
-        fmt::format("links: {} ppm of writes arrive in pieces\n", each.links.segment_per_million),
-        fmt::format("links: {} ppm of reads are short\n", each.links.short_read_per_million),
-        fmt::format("links: {} ppm of connections are refused\n", each.links.refuse_per_million),
+        fmt::format("links: {} of writes are late, typically by {}\n",
+                    say_share(each.links.tail_per_million), say(each.links.tail_unit)),
+        fmt::format("links: {} of writes are lost\n", say_share(each.links.loss_per_million)),
+        fmt::format("links: {} of writes arrive in pieces\n",
+                    say_share(each.links.segment_per_million)),
+        fmt::format("links: {} of reads are short\n", say_share(each.links.short_read_per_million)),
+        fmt::format("links: {} of connections are refused\n",
+                    say_share(each.links.refuse_per_million)),
         fmt::format("links: {} bytes a second\n", each.links.bytes_per_second),
         fmt::format("links: a window of {} bytes\n", each.links.window_bytes),
         fmt::format("links: a lost write is resent after {}\n", say(each.links.retransmit_after)),
         fmt::format("links: a stalled stream breaks after {}\n", say(each.links.give_up_after)),
         fmt::format("disks: a write takes {}\n", say(each.disks.write_latency)),
-        fmt::format("disks: of unsynced data, a power loss takes {} ppm of files, {} of writes "
-                    "and {} of names, and tears {} of writes\n",
-                    loss.lose_all_per_million, loss.lose_write_per_million,
-                    loss.lose_entry_per_million, loss.tear_write_per_million)};
+        fmt::format("disks: {} of operations are late, typically by {}\n",
+                    say_share(each.disks.tail_per_million), say(each.disks.tail_unit)),
+        fmt::format("disks: of unsynced data, a power loss takes {} of files, {} of writes "
+                    "and {} of directory entries, and tears {} of writes\n",
+                    say_share(loss.lose_all_per_million), say_share(loss.lose_write_per_million),
+                    say_share(loss.lose_entry_per_million),
+                    say_share(loss.tear_write_per_million))};
   };
   const std::vector<std::string> healthy = lines_of({});
   std::string text;
@@ -264,11 +280,9 @@ std::string describe(const FaultPlan& plan) { return describe(plan, {}); }
 std::string describe(const FaultPlan& plan, const std::vector<std::string>& names) {
   const sim::LinkConditions& links = plan.conditions.links;
   const sim::DiskConditions& disks = plan.conditions.disks;
-  std::string text = fmt::format(
-      "links: {} to {}, tail {} ppm of {}, loss {} ppm; disks: sync {}, tail {} ppm of {}\n",
-      say(links.base_delay_least), say(links.base_delay_most), links.tail_per_million,
-      say(links.tail_unit), links.loss_per_million, say(disks.sync_latency),
-      disks.tail_per_million, say(disks.tail_unit));
+  std::string text =
+      fmt::format("links: a message takes {} to {}; disks: a sync takes {}\n",
+                  say(links.base_delay_least), say(links.base_delay_most), say(disks.sync_latency));
   text += describe_unusual(plan.conditions);
   for (std::size_t node = 0; node < plan.conditions.clocks.size(); ++node) {
     const NodeClock& clock = plan.conditions.clocks[node];

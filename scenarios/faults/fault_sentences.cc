@@ -31,7 +31,8 @@ const char* words_before_length(const FaultEvent& fault, const FaultRow* row) {
 std::string phrase_of(const FaultEvent& fault, SayDuration say_duration) {
   if (fault.name == FaultEvent::kLostDisk) return fault.machines[0] + " loses its disk";
   if (fault.name == FaultEvent::kParted) {
-    return fmt::format("{} and {} are parted", fault.machines[0], fault.machines[1]);
+    return fmt::format("{} and {} are cut off from each other", fault.machines[0],
+                       fault.machines[1]);
   }
   const FaultRow* const row = find_fault(fault.name);
   std::string text = identity_of(fault);

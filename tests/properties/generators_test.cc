@@ -75,8 +75,8 @@ TEST(GeneratorsTest, WhatIsLeftOfAPlanIsOnlyWhatMatters) {
             "3 nodes, 1 group, election timeout 250ms, no leases, log segments of 65536 KiB, "
             "1 S3 client, seed S\n"
             "at a loss of power what is not synced is lost\n"
-            "links: 100us to 500us, tail 0 ppm of 200us, loss 0 ppm; "
-            "disks: sync 500us, tail 0 ppm of 1ms\n"
+            "links: a message takes 100us to 500us; "
+            "disks: a sync takes 500us\n"
             "0.000s: crash n1 for 10ms\n"
             "0.000s: isolate n1 for 10ms\n");
 }

@@ -58,18 +58,18 @@ TEST_F(ShrinkingTest, ABrokenPromiseShrinksToAPlanOfOneAction) {
     EXPECT_EQ(smallest_->shape.groups, 1u);
     EXPECT_EQ(smallest_->s3_clients, 1u);
     // The simplest fault that ends a reign, as early and as short as can be.
-    EXPECT_THAT(broken->told,
-                testing::MatchesRegex(
-                    "Falsifiable after [0-9]+ tests and [0-9]+ shrinks\n"
-                    "\n"
-                    "a story:\n"
-                    "[35] nodes, 1 group, election timeout 250ms, no leases, "
-                    "log segments of 65536 KiB, 1 S3 client, seed [0-9]+\n"
-                    "at a loss of power what is not synced is lost\n"
-                    "links: 100us to 500us, tail 0 ppm of 200us, loss 0 ppm; "
-                    "disks: sync 500us, tail 0 ppm of 1ms\n"
-                    "0\\.000s: [a-z_]+ n[1-5]( \\(or whoever leads\\))? for [0-9]+ms\n"
-                    "(.|\n)*a leader changed"));
+    EXPECT_THAT(
+        broken->told,
+        testing::MatchesRegex("Falsifiable after [0-9]+ tests and [0-9]+ shrinks\n"
+                              "\n"
+                              "a story:\n"
+                              "[35] nodes, 1 group, election timeout 250ms, no leases, "
+                              "log segments of 65536 KiB, 1 S3 client, seed [0-9]+\n"
+                              "at a loss of power what is not synced is lost\n"
+                              "links: a message takes 100us to 500us; "
+                              "disks: a sync takes 500us\n"
+                              "0\\.000s: [a-z_]+ n[1-5]( \\(or whoever leads\\))? for [0-9]+ms\n"
+                              "(.|\n)*a leader changed"));
   }
 }
 

@@ -258,7 +258,7 @@ TEST(WorldTest, ATraceReadsAsLines) {
   machine.resume();
   world.run_for(1s);
   EXPECT_EQ(out.str(),
-            "[  0.000s] n1 machine: starts, incarnation 1\n"
+            "[  0.000s] n1 machine: starts\n"
             "[  0.000s] world world: hello\n"
             "[  0.000s] n1 raft: term 2 -> 3\n"
             "[  0.500s] n1 clock: wall time steps by -20 ms\n"

@@ -43,8 +43,13 @@ def shrunk(programs, tmp_path_factory):
 
     simulate.folder = folder
     simulate("run", "token.toml", "--seeds", "200", "--until-failure", "--jobs", "1", "--out", "found", expect=1)
-    simulate("shrink", next((folder / "found").iterdir()), "--out", "least.repro")
+    simulate.said = simulate("shrink", next((folder / "found").iterdir()), "--out", "least.repro").stdout
     return simulate
+
+
+def test_shrink_says_in_one_screen_what_broke_what_it_needed_and_what_to_run(shrunk):
+    assert re.search(r"(?s)broke 'never printed'.*crash n1.*/srv/token lost writes.*replay least.repro", shrunk.said)
+    assert len(shrunk.said.splitlines()) <= 24
 
 
 def test_the_text_begins_with_the_fault_and_the_file(shrunk):

@@ -23,7 +23,7 @@ def shrunk_bugs(programs, tmp_path_factory):
         (sim.folder / "stored").mkdir()
         sim("run", "--seeds", "200", "--until-failure", "--jobs", "1", "--out", "found", *BUGS[name].scenario, expect=1)
         found = next((sim.folder / "found").iterdir())
-        return sim.folder, sim("shrink", found, "--jobs", "1", "--budget", "5m", "--out", STORED).stdout
+        return sim.folder, sim("shrink", found, "--jobs", "1", "--budget", "5m", "--verbose", "--out", STORED).stdout
 
     return shrink
 

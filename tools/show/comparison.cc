@@ -53,7 +53,7 @@ Comparison compare_runs(const std::vector<TraceLine>& failing,
                         const std::vector<TraceLine>& passing, const std::string& change) {
   const auto [own, other] =
       std::mismatch(failing.begin(), failing.end(), passing.begin(), passing.end());
-  Comparison::Part parting{"the two runs part here", INT64_MAX};
+  Comparison::Part parting{"the first difference", INT64_MAX};
   if (own != failing.end()) parting.at = own->at;
   if (other != passing.end()) parting.at = std::min(parting.at, other->at);
   if (parting.at == INT64_MAX) parting.at = failing.empty() ? 0 : failing.back().at;

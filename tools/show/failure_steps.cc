@@ -79,7 +79,7 @@ FailureStep step_of(const Timeline& timeline, const Violation& violation) {
   return {.kind = Kind::failure,
           .at = violation.at,
           .machine = first_machine_in(timeline, first_line),
-          .title = fmt::format("'{}' is broken", violation.oracle),
+          .title = fmt::format("the promise '{}' is broken", violation.oracle),
           .details = {first_line}};
 }
 
@@ -174,6 +174,19 @@ std::string to_text(const FailureSteps& steps) {
   for (const FailureStep& step : steps.steps) {
     text += fmt::format("  {} {}\n", time_stamp(step.at), step.title);
   }
+  return text;
+}
+
+std::string summary_of(const Timeline& timeline, std::vector<ExplainedFault> faults) {
+  // A wrong reply says more than what the servers have printed.
+  const bool has_wrong_reply = !contradicting_operations(timeline).empty();
+  for (ExplainedFault& fault : faults) {
+    fault.effects = step_of(fault).details;
+    const bool keeps_output = !has_wrong_reply && &fault == &faults.back();
+    fault.output.resize(keeps_output ? std::min(fault.output.size(), kMaxDetails) : 0);
+  }
+  std::string text = to_text(faults);
+  for (const std::string& line : lines_beside_faults(timeline.needs)) text += "  " + line + "\n";
   return text;
 }
 

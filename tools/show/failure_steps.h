@@ -36,4 +36,7 @@ FailureSteps steps_to_failure(const Timeline& timeline, const std::vector<Explai
 // format has the faults and the failure anyway.
 std::string to_text(const FailureSteps& steps);
 
+// Returns the faults and conditions of a failure, in few enough lines for a screen.
+std::string summary_of(const Timeline& timeline, std::vector<ExplainedFault> faults);
+
 }  // namespace keelson::show

@@ -33,6 +33,11 @@ constexpr StreamMeaning kMeaningsOfStreams[] = {
     {"plan/outcome", Need::Kind::condition, "bad_disk", "the loss of certain unsynced data"},
     {"plan/order/", Need::Kind::timing, "order", "connections that learn of a fault out of order"},
     {"plan/tactics/sl", Need::Kind::timing, "sleep", "sleeps that last longer than asked"},
+    {"plan/fit/values/", Need::Kind::input, "values", "large values"},
+    {"plan/fit/processors", Need::Kind::condition, "processors", "several processors"},
+    {"resume/", Need::Kind::timing, "resume", "a certain order of threads after a pause"},
+    {"plan/fit/"},
+    {"plan/known/"},
     {"plan/swarm"},
     {"plan/tactics/"},
     {"plan/aim"},
@@ -53,19 +58,22 @@ constexpr StreamMeaning kMeaningsOfStreams[] = {
     {"preempt", Need::Kind::timing, "preemption", "a preempted thread"},
     {"schedule/", Need::Kind::timing, "schedule", "a certain order of ready tasks"},
     {"net/", Need::Kind::timing, "network", "a late, split or lost message"},
-    {"disk/", Need::Kind::timing, "disk", "a slow disk, or a certain fate of unsynced data"},
+    {"disk/", Need::Kind::timing, "disk", "a slow disk, or the loss of only some unsynced data"},
     {"clock/", Need::Kind::input, "uptime", "a certain uptime"},
     {"random/", Need::Kind::input, "random", "certain random numbers"},
     {"client/", Need::Kind::input, "requests", "certain requests"},
     {"", Need::Kind::input, "choices", "certain choices of the scenario"}};
 
-// Returns what has happened to clocks, apart from the steps of faults.
+// Returns what has happened to clocks, apart from the steps of faults and from their healing.
 std::vector<std::string> settings_of_clocks(const Timeline& timeline) {
   std::vector<std::string> settings;
   std::int64_t last_fault_at = kNever;
+  const auto healing = std::find_if(timeline.events.rbegin(), timeline.events.rend(),
+                                    [](const Event& event) { return event.heals; });
   for (const Event& event : timeline.events) {
     if (event.fault) last_fault_at = event.at;
     if (event.kind != EventKind::clock || event.at == last_fault_at) continue;
+    if (healing != timeline.events.rend() && event.at == healing->at) continue;
     settings.push_back(fmt::format("{} at {:.3f} s: {}", timeline.machines[event.machine].name,
                                    static_cast<double>(event.at) / 1e9,
                                    timeline.texts.all()[event.text]));

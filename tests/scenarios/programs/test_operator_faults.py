@@ -22,7 +22,7 @@ def jumps(trace, machine):
 
 
 def starts(trace, machine):
-    return [line for line in trace.matching("starts, incarnation") if line.machine == machine]
+    return [line for line in trace.matching("starts") if (line.machine, line.component) == (machine, "machine")]
 
 
 def late_client(script):

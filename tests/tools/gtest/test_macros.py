@@ -34,7 +34,7 @@ def failure_in(output):
     ("Tripwire", r"std::random_device was called .*, in roll_dice\("),
     ("Exception", r"uncaught std::runtime_error 'no header', in parse_header\("),
     ("Segfault", r"SIGSEGV in follow_null\("),
-    ("OneOfSeven", r"ppm of 1ms\n    0.000s: kill last for 10ms\n  1 fault"),
+    ("OneOfSeven", r"a sync takes 500us\n    0.000s: kill last for 10ms\n  1 fault"),
     ("Cancellation", r"'napper' cannot be cancelled: .*noexcept.*, in nap\("),
     ("Abort", r"value 1:\n    \[0, 0\]\n  value 2:\n    10\n"),
     ("AfterAFault", r"\b1 fault\b.*crash"),
@@ -123,7 +123,7 @@ def test_a_run_leaves_its_trace(specimen, tmp_path):
     specimen("Fails.AfterAFault", KEELSON_TRACE="failed")
     assert (tmp_path / "failed").read_text().count("crash server") == 1
     specimen("Passes.ADead*", expect=0, KEELSON_TRACE="passed", KEELSON_SEED="3")
-    assert "incarnation 2" in (tmp_path / "passed").read_text()
+    assert "starts again" in (tmp_path / "passed").read_text()
 
 
 def test_a_budget_that_ran_out_is_told(specimen):

@@ -79,7 +79,7 @@ TEST_F(FailureStepsTest, PreemptionsExplainARunWithoutFaults) {
   EXPECT_EQ(titles().front(), "preemption: thread 7 waits for 6.4 ms");
   EXPECT_EQ(steps().faults_left_out, 1U);
   fault(5, "kill n1 for 1 s", 1, 1000);
-  EXPECT_THAT(titles(), testing::ElementsAre("kill n1 for 1 s", "'o' is broken"));
+  EXPECT_THAT(titles(), testing::ElementsAre("kill n1 for 1 s", "the promise 'o' is broken"));
 }
 
 TEST_F(FailureStepsTest, OfManyFaultsOnlyThoseAtWorkBetweenTheOperationsRemain) {
@@ -102,7 +102,7 @@ TEST_F(FailureStepsTest, WithoutOperationsTheFaultsOfTheFailedMachineLeadToTheFa
   fault(4, "kill n1 for 1 s", 1, 1000);
   fault(20, "kill n10 for 1 s", 2, 1000);
   EXPECT_THAT(titles(), testing::ElementsAre("crash n10 for 1 s", "pause n10 for 2 s",
-                                             "kill n10 for 1 s", "'o' is broken"));
+                                             "kill n10 for 1 s", "the promise 'o' is broken"));
   EXPECT_EQ(steps().steps.back().machine, 2U);
   EXPECT_EQ(to_text(steps()), "");
 }

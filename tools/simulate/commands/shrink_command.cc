@@ -7,13 +7,16 @@
 #include <memory>
 #include <optional>
 
+#include "core/base/check.h"
 #include "tools/files.h"
+#include "tools/shell_word.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/failures/new_runs.h"
 #include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reports/wording.h"
+#include "tools/simulate/runs/command_scenario.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
@@ -28,6 +31,7 @@ constexpr std::size_t kShown = 40;
 
 struct ShrinkOptions : StudyOptions {
   std::string out_file = {};
+  bool verbose = false;
 };
 
 std::string default_out_file(const ShrinkOptions& options) {
@@ -130,6 +134,21 @@ void print_text(const Shrunk& shrunk, std::int64_t took_ms, const std::string& o
   fmt::print("  repeat: {}\n", replay_line(this_program().called_as, out_file));
 }
 
+// Servers print too much for a screen, so their events are left to `show`.
+void print_summary_of_shrunk(const Shrunk& shrunk, const std::string& out_file,
+                             const Telling& telling) {
+  const std::optional<Outcome::Failure>& failure = shrunk.outcome.failure;
+  CHECK(failure.has_value());
+  fmt::print("the shrunk run {}\n", verdict_of(*failure));
+  if (!telling.text.empty()) fmt::print("what happens:\n{}", telling.text);
+  print_script(shrunk.repro.script);
+  print_rates(shrunk.repro);
+  const std::string& program = this_program().called_as;
+  fmt::print("  details: {} show {} --format text{}\n", shell_word(program), shell_word(out_file),
+             this_program().images_flag);
+  fmt::print("  repeat: {}\n", replay_line(program, out_file));
+}
+
 int shrink_run(const ShrinkOptions& options) {
   auto job = find_run(options.what, options.seed);
   if (!job) return usage(job.error().message);
@@ -141,7 +160,9 @@ int shrink_run(const ShrinkOptions& options) {
   if (!usable) return usage(usable.error().message);
   WorkerPool pool(options.workers, options.program);
   ShrinkSettings settings{.budget_ms = options.budget.count()};
-  if (!options.json) {
+  const bool is_summary =
+      !options.verbose && is_scenario_file(job->scenario) && !command_in(job->scenario);
+  if (!options.json && !is_summary) {
     settings.on_failing = print_failing;
     settings.on_fewer_faults = print_progress;
   }
@@ -149,9 +170,11 @@ int shrink_run(const ShrinkOptions& options) {
   if (!shrunk) return usage(shrunk.error().message);
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(
       std::chrono::steady_clock::now() - start);
-  const Telling telling = explain(pool, shrunk->repro, {}).telling;
+  const Telling telling = explain(pool, shrunk->repro, {.is_summary = is_summary}).telling;
   if (options.json) {
     print_json(*shrunk, took.count(), out_file, telling);
+  } else if (is_summary) {
+    print_summary_of_shrunk(*shrunk, out_file, telling);
   } else {
     print_text(*shrunk, took.count(), out_file, telling);
   }
@@ -168,6 +191,8 @@ void add_shrink(cli::Command& app, Command& chosen) {
   command.add("--out FILE", options->out_file, "The .repro file to write")
       .by_default("RUN.shrunk.repro");
   command.add_switch("--json", options->json, "Print the result as one JSON object");
+  command.add_switch("--verbose", options->verbose,
+                     "For a scenario file, also print the choices and the last events");
   command.on_chosen([&chosen, options] { chosen = [options] { return shrink_run(*options); }; });
 }
 

@@ -10,7 +10,8 @@ namespace keelson::simulate {
 
 namespace json = boost::json;
 
-BOOST_DESCRIBE_STRUCT(TellingOrder, (), (repeat, page, trace, is_brief, shrunk, comparison))
+BOOST_DESCRIBE_STRUCT(TellingOrder, (),
+                      (repeat, page, trace, is_brief, shrunk, comparison, is_summary))
 
 namespace {
 

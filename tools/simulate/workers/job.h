@@ -22,6 +22,7 @@ struct TellingOrder {
   bool is_brief = false;    // The text has only the last events, and not the failure itself.
   std::string shrunk = {};  // As in Repro.
   show::Comparison comparison = {};
+  bool is_summary = false;  // The text says only what the failure needs, and has no events.
 };
 
 struct Job {

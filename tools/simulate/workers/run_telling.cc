@@ -62,6 +62,7 @@ std::string RunTelling::text_of(show::Timeline timeline) const {
   constexpr std::size_t kLinesOfScreen = 40;
   constexpr std::size_t kLastLines = 8;
   const std::vector<show::ExplainedFault> faults = show::explain_faults(timeline);
+  if (order_.is_summary) return show::summary_of(timeline, faults);
   std::string text = to_text(faults);
   for (const std::string& line : lines_beside_faults(timeline.needs)) text += "  " + line + "\n";
   text += to_text(show::steps_to_failure(timeline, faults));
