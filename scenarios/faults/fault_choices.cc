@@ -25,7 +25,8 @@ struct FaultStreams {
 
 constexpr FaultStreams kFaultStreams[] = {{"plan/slot/", false, 3},  {"plan/follow/", false, 3},
                                           {"plan/named/", false, 2}, {"plan/operator/", false},
-                                          {"plan/rolling/", false},  {"plan/aimed/", true, 2}};
+                                          {"plan/rolling/", false},  {"plan/aimed/", true, 2},
+                                          {"plan/failover/", false}, {"plan/tour/", false}};
 
 // In these streams, the nth choice decides the nth visit of a site.
 constexpr std::string_view kStreamsOfVisits[] = {"plan/power/", "aws/"};

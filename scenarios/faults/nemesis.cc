@@ -147,6 +147,18 @@ void Nemesis::strike(const FaultAction& action) {
   if (!over_ && !is_held()) begin(action);
 }
 
+std::function<void()> Nemesis::strike_until(const FaultAction& action, const std::string& until) {
+  require_valid(action, states_.size());
+  announce(action, until);
+  return [this, ended = action, since = world_.now(), state = std::pair(holds_, over_),
+          end = row_of(action.kind).begin(*this, action)]() mutable {
+    if (state != std::pair(holds_, over_)) return;
+    ended.duration = world_.now() - since;
+    if (targets_.before_end) targets_.before_end(ended);
+    if (end) std::exchange(end, nullptr)();
+  };
+}
+
 void Nemesis::hold(Duration span) {
   if (plan_.strike_leaders_per_thousand > 0) misuse("a plan that strikes leaders cannot be held");
   if (over_) return;
@@ -236,13 +248,20 @@ FaultAction Nemesis::settle_targets(FaultAction action) const {
   return action;
 }
 
-void Nemesis::begin(const FaultAction& action) {
+void Nemesis::announce(const FaultAction& action, const std::string& until) {
   ++begun_[action.kind];
   ++world_.ledger().plans().begun[name_of(action.kind)];
   std::vector<std::string> names;
   for (const sim::Machine* const machine : targets_.nodes) names.push_back(machine->name());
-  record_fault(world_, event_of(action, names));
+  FaultEvent event = event_of(action, names);
+  if (!until.empty()) event.length.reset();
+  event.remark = until;
+  record_fault(world_, std::move(event));
   if (targets_.before_begin) targets_.before_begin(action);
+}
+
+void Nemesis::begin(const FaultAction& action) {
+  announce(action, "");
   later(action.duration, [this, action, end = row_of(action.kind).begin(*this, action)] {
     if (targets_.before_end) targets_.before_end(action);
     if (end) end();

@@ -84,6 +84,10 @@ class Nemesis {
 
   // Does this too, now; nothing once the plan is over. REQUIRES: start() was called.
   void strike(const FaultAction& action);
+  // Begins a fault that lasts until the result is called or everything is healed. It also works
+  // when the plan is over. `until` tells people what will end it. REQUIRES: the kind does not
+  // schedule its own steps, as swizzle, crash_loop and freeze_clock do.
+  std::function<void()> strike_until(const FaultAction& action, const std::string& until);
 
   // The node loses its disk now, whatever the budget says, and is started again with an empty one.
   void lose_disk(std::size_t node);
@@ -138,6 +142,7 @@ class Nemesis {
   void strike_leader(std::size_t leader);
   FaultAction settle_targets(FaultAction action) const;
   void begin(const FaultAction& action);
+  void announce(const FaultAction& action, const std::string& until);
   // These begin a fault for FaultEffects, and return what ends it.
   using End = std::function<void()>;
   End cut_where(const std::function<bool(std::size_t from, std::size_t to)>& separates);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "scenarios/run/calibrator.h"
 #include "scenarios/run/system_run.h"
 #include "scenarios/stage/scenario_name.h"
 #include "scenarios/stage/search.h"
@@ -24,12 +25,17 @@ namespace {
 
 // The scenario's function owns this, and with it what the scenario's texts refer to.
 struct Described {
+  Described(std::string its_name, System its_system)
+      : name(std::move(its_name)), system(std::move(its_system)) {}
+
   std::string name;
   System system;
   std::vector<scenarios::Control> controls = {};
   PreparedDisks disks = {};
+  Calibrator calibrator{system, disks};
 
   void run(scenarios::RunContext& context) {
+    if (calibrator.is_at_work()) return calibrator.take_run(context);
     scenarios::ScriptedRun* const script = context.script;
     if (script != nullptr) script->record = {.bounds = bounds_of(system)};
     if (script == nullptr || script->given.empty()) return run_variant(context, system);
@@ -47,16 +53,19 @@ struct Described {
     const bool is_baseline = system.search && system.search->chances().is_baseline();
     const bool is_cut =
         !base.script.empty() && given_choice(context.choices, scenarios::kScriptCutStream, 2) != 0;
-    if (!is_former && control == 0 && !is_baseline && !is_cut) {
-      return run_system(context, base, disks);
-    }
     System variant = is_former ? with_former_rules(base) : base;
     if (is_cut) variant.script.pop_back();
     if (is_baseline) variant.script.clear();  // Its faults would strike without a choice.
     if (control != 0) {
       variant = with_control(std::move(variant), controls[control - 1]);
+      variant.omits_damage = given_choice(context.choices, scenarios::kNoDamageStream, 2) != 0;
       // The choices of the first instant are fixed, and a seed draws the later ones.
       (void)context.run_for(std::chrono::milliseconds(1));
+    }
+    variant = fitted(std::move(variant), calibrator.calibration(), context.choices);
+    if (context.choices.fixed_count() == 0) calibrator.add_warnings(context.report);
+    if (context.script != nullptr && variant.longest_fault != base.longest_fault) {
+      context.script->record.bounds = bounds_of(variant);
     }
     run_system(context, variant, disks);
   }
@@ -83,7 +92,7 @@ Result<scenarios::Scenario> read_scenario(const std::string& name, const SystemR
     return Error{ErrorCode::unsupported,
                  fmt::format("{}: {}", path, without_margins(packaged::missing(abilities)))};
   }
-  const auto described = std::make_shared<Described>(Described{name, std::move(system)});
+  const auto described = std::make_shared<Described>(name, std::move(system));
   const auto run = [described](scenarios::RunContext& context) { described->run(context); };
   scenarios::Scenario scenario{.name = described->name,
                                .promise = described->system.about,
@@ -92,7 +101,8 @@ Result<scenarios::Scenario> read_scenario(const std::string& name, const SystemR
   // A tested command has ended when a control would strike.
   if (described->system.search) return scenario;
   described->controls = controls_for(described->system);
-  scenario.run = scenarios::ControlledRun{run, described->controls};
+  const auto calibrate = [described](const auto& once) { described->calibrator.calibrate(once); };
+  scenario.run = scenarios::ControlledRun{run, described->controls, calibrate};
   return scenario;
 }
 

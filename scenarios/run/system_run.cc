@@ -19,10 +19,12 @@
 #include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/run/deployment/sabotage.h"
 #include "scenarios/run/deployment/setup.h"
+#include "scenarios/run/deployment/storm/forced_failovers.h"
 #include "scenarios/run/deployment/storm/run_evidence.h"
 #include "scenarios/run/deployment/storm/system_storm.h"
 #include "scenarios/run/deployment/threads/service_threads.h"
 #include "scenarios/run/harness/antithesis.h"
+#include "scenarios/run/outages.h"
 #include "scenarios/stage/clean_stop.h"
 #include "scenarios/stage/scripted_run.h"
 #include "sim/disk/sim_disk.h"
@@ -61,7 +63,7 @@ class SystemRun : public Deployment {
   SystemRun& operator=(const SystemRun&) = delete;
 
   void run() {
-    (void)(boot() && get_ready() && run_storm() && recover());
+    if (boot() && get_ready() && run_storm() && recover() && system_.fit.has_tour) take_tour();
     note_losses_beyond_ext4(context_, system_);
     runner_.name_unsupported_calls();
     complete_evidence(context_, system_, storm_ ? storm_->tried_faults() : Counts());
@@ -70,9 +72,23 @@ class SystemRun : public Deployment {
     if (scenarios::CleanStop::is_wanted(context_)) stop_cleanly();
   }
 
-  void note_script() {
-    if (context_.script == nullptr || !storm_ || storm_->script().empty()) return;
-    context_.script->record.drafts = {storm_->script()};
+  void calibrate(Calibration& calibration) {
+    if (!boot() || !get_ready()) return;
+    context_.report.set_excuse([](const scenarios::Failure& failure) {
+      return failure.oracle != scenarios::kSimulatorFault;
+    });
+    begin_storm();
+    if (storm_) time_outages(running(*storm_), calibration);
+  }
+
+  void note_struck_faults() {
+    if (!storm_ || storm_->script().empty()) return;
+    note_faults(context_.report, storm_->fault_titles());
+    if (context_.script == nullptr) return;
+    // A script must end within the length that the file sets.
+    std::vector<std::string> lines = storm_->script();
+    if (system_.has_storm_length) lines.resize(std::min(lines.size(), lines_before_tour_));
+    if (!lines.empty()) context_.script->record.drafts = {std::move(lines)};
   }
 
   RunContext& context() override { return context_; }
@@ -95,12 +111,15 @@ class SystemRun : public Deployment {
   bool are_faults_held() const override { return context_.world.now() < held_until_; }
 
   Duration time_to_recover() const override {
-    return system_.answer_within + (storm_ ? storm_->aftermath() : Duration());
+    return system_.answer_within + allowance_for_recovery(system_) + clients_.aftermath() +
+           (storm_ ? storm_->aftermath() : Duration());
   }
   const AimedResets* aimed_resets() const override {
     return storm_ ? &storm_->aimed_resets() : nullptr;
   }
   void end_storm() override { is_storm_cut_short_ = true; }
+  // A history does not say when a write was sent. One that ends just after a fault is older.
+  void note_write() override { on_write("", context_.world.now() + -50ms); }
 
   std::string last_lines() const override {
     std::string lines;
@@ -122,6 +141,7 @@ class SystemRun : public Deployment {
     if (context_.report.failed()) return false;
     roles_ = std::make_shared<Roles>(context_.world, system_, nodes_with_faults());
     leader_watch_ = std::make_unique<LeaderWatch>(*this, runner_, *roles_);
+    failover_watch_ = std::make_unique<FailoverWatch>(*this, *roles_);
     extensions_.push_back(run_antithesis(*this));
     for (const auto& make : system_.extensions) extensions_.push_back(make(*this));
     // No two machines boot in the same instant. Programs that seed their random numbers by the
@@ -145,8 +165,10 @@ class SystemRun : public Deployment {
     if (context_.report.failed()) return false;
     wait_for_servers(*this, nodes_);
     if (context_.report.failed()) return false;
+    clients_.tell_writes_to(std::bind_front(&SystemRun::on_write, this));
     clients_.start(client_machines_);
-    leader_watch_->start(tactics_.prefers_roles || !system_.script.empty());
+    leader_watch_->start(tactics_.prefers_roles || !system_.script.empty() ||
+                         system_.fit.forces_failovers);
     if (!all_are_answered(&Clients::wait_for_answers, system_.start_within)) return false;
     for (const auto& extension : extensions_) {
       extension->on_ready();
@@ -154,13 +176,44 @@ class SystemRun : public Deployment {
       // The first extension runs the setup of a harness, and the others begin to write.
       if (extension == extensions_.front()) sabotage_.after_setup();
     }
-    if (!make_setup_durable()) return false;
+    if (!await_first_leader() || !make_setup_durable()) return false;
     check_alive_before_storm(*this, nodes_);
     return !context_.report.failed();
   }
 
+  // If none comes, the storm begins all the same, and the verdict has a warning.
+  bool await_first_leader() {
+    if (system_.fit.awaits_leader && roles_->size() > 0) {
+      (void)wait_until([this] { return roles_->has_had_claim(); },
+                       context_.world.now() + system_.start_within);
+    }
+    return !context_.report.failed();
+  }
+
+  void on_write(const std::string& server, sim::TrueTime asked_at) {
+    failover_watch_->note_write(server, asked_at);
+    sabotage_.note_write(server.empty() ? context_.world.now() : asked_at);
+  }
+
+  RunningSystem running(SystemStorm& storm) {
+    return {context_, system_, nodes_with_faults(), storm, *roles_, *failover_watch_, clients_};
+  }
+
+  void take_tour() {
+    // With a damaged disk, the loss of another server may be more than the system can bear.
+    const auto is_damaged = [this](const auto& node) {
+      return storm_ && storm_->has_damaged(node);
+    };
+    if (!storm_ || std::ranges::any_of(nodes_, is_damaged)) return;
+    lines_before_tour_ = storm_->script().size();
+    supervision_.phase = Phase::storm;
+    supervision_.shortest_sleep = tactics_.shortest_sleep;
+    tour_replicas(running(*storm_));
+  }
+
   void note_states_of_machines() {
     note_dead_services(context_.report, nodes_);
+    note_silent_services(context_.report, nodes_);
     note_lost_messages(context_.report, storm_->aimed_resets().losses());
     for (const Supervisor& node : nodes_) {
       const std::string& name = node.host().name;
@@ -322,11 +375,20 @@ class SystemRun : public Deployment {
     supervision_.shortest_sleep = tactics_.shortest_sleep;
     storm_.emplace(*this, std::move(targets));
     hold_storm();
+    failover_watch_->start();
+    if (system_.fit.forces_failovers) force_failovers(*storm_);
     if (!system_.has_fault(kPreemption) || tactics_.skips_preemption) return;
     // The least is not 0, so that a shrunk run can have a single preemption.
     constexpr std::uint32_t kPerMillion[] = {1'000, 200, 5'000, 25'000};
     first_preemption_rate_ = sim::pick(context_.choices.stream("plan/preemption"), kPerMillion);
     set_preemption_rate();
+  }
+
+  void force_failovers(SystemStorm& storm) {
+    forced_failovers_.emplace(
+        *this, ForcedFailovers::Means{storm, *roles_, *failover_watch_,
+                                      std::bind_front(&Clients::begin_burst, &clients_),
+                                      std::bind_front(&Clients::is_bursting, &clients_)});
   }
 
   void hold_storm() {
@@ -410,7 +472,10 @@ class SystemRun : public Deployment {
   std::vector<std::unique_ptr<Extension>> extensions_;
   std::shared_ptr<Roles> roles_;
   std::unique_ptr<LeaderWatch> leader_watch_;
+  std::unique_ptr<FailoverWatch> failover_watch_;
   std::optional<SystemStorm> storm_;
+  std::optional<ForcedFailovers> forced_failovers_;
+  std::size_t lines_before_tour_ = SIZE_MAX;
   ServiceThreads threads_{*this, supervision_, tactics_.slows_places,
                           [this] { return storm_ ? &storm_->aimed_faults() : nullptr; }};
   sim::TrueTime held_until_;
@@ -426,7 +491,15 @@ void run_system(RunContext& context, const System& system, PreparedDisks& disks)
   system_run.run();
   scenarios::stop_machines(context.world);
   accepted.finish();
-  system_run.note_script();
+  system_run.note_struck_faults();
+}
+
+void time_system(RunContext& context, const System& system, PreparedDisks& disks,
+                 Calibration& calibration) {
+  const AcceptedFailures accepted(context, system);
+  SystemRun system_run(context, system, disks);
+  system_run.calibrate(calibration);
+  scenarios::stop_machines(context.world);
 }
 
 }  // namespace keelson::programs

@@ -10,4 +10,9 @@ namespace keelson::programs {
 // `disks` are kept from run to run. No process of the world runs afterwards.
 void run_system(scenarios::RunContext& context, const System& system, PreparedDisks& disks);
 
+// Starts the system, and measures how it gets over the loss of a server. It checks no promise.
+struct Calibration;
+void time_system(scenarios::RunContext& context, const System& system, PreparedDisks& disks,
+                 Calibration& calibration);
+
 }  // namespace keelson::programs

@@ -7,12 +7,14 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/stage/run.h"
 #include "scenarios/stage/scenario.h"
 
 namespace keelson::scenarios {
 
 // The caller of a run fixes the first choice of these streams. No seed draws it.
 inline constexpr const char* kControlStream = "given/control";  // Its position, counted from 1.
+inline constexpr const char* kNoDamageStream = "given/control without damage";
 inline constexpr const char* kFormerRulesStream = "given/rules of 0.5";
 
 // Returns that choice, which is 0 unless the caller has fixed it.
@@ -22,6 +24,11 @@ inline std::uint64_t given_choice(sim::Choices& choices, const char* stream, std
 
 // A run counts this when its control strikes.
 inline constexpr const char* kControlStruck = "controls that struck";
+// It counts one of these if a write was acknowledged while the disks refused all.
+inline constexpr const char* kIgnoredDiskError = "writes acknowledged despite a disk error";
+inline constexpr const char* kWriteWithoutDisk = "writes acknowledged without use of a disk";
+// Only a system that may fail over has this count.
+inline constexpr const char* kFailovers = "failovers";
 
 struct Control {
   std::string name;          // A scenario file uses it: "lost_data".
@@ -36,6 +43,9 @@ struct Control {
 struct ControlledRun {
   std::function<void(RunContext& context)> run;
   std::vector<Control> controls;
+  // Makes the calibration runs, unless that is done. Call it before a run that draws from a seed.
+  using Run = std::function<RunResult(sim::Choices& choices)>;
+  std::function<void(const Run& run)> calibrate = {};
 
   void operator()(RunContext& context) const { run(context); }
 };

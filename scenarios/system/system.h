@@ -108,6 +108,7 @@ struct Host {
   std::string image_digest = {};  // Set for a container.
   // Machines with the same name here count as replicas of each other, whatever they run.
   std::string replica_group = {};
+  bool has_processor_count = false;  // The file sets it, so no seed draws it.
 };
 
 // An operator's command.
@@ -156,7 +157,14 @@ struct StoreRequests {
   bool uses_grpc = false;                          // etcd: and not the JSON gateway.
   std::optional<std::uint32_t> read_percent = {};  // kv and register. Default: four in nine.
   bool has_default_sessions = false;
-  bool has_former_rules = false;  // See System.
+  bool has_former_rules = false;                  // See System.
+  std::optional<std::size_t> largest_value = {};  // In bytes, if the file sets it.
+
+  // Each run sets these, as it does System::fit.
+  std::size_t value_bytes = 0;   // Some values are padded, up to this size.
+  bool pads_all_values = false;  // All are, to just that size.
+  bool followers_refuse = false;
+  bool writes_cold_after_outage = false;
 };
 
 // It asks in one of three ways: by its command (the program of `host`), `request` or `store`.
@@ -204,6 +212,19 @@ struct LeaderSign {
 
 // This machine sends the HTTP probes of that promise.
 inline constexpr const char* kLeaderProbeMachine = "keelson-probe";
+
+// How one run fits its storm to the system. The defaults change nothing.
+struct StormFit {
+  // The measured times until another server takes over, and until a restarted one serves. 0 means
+  // unknown.
+  Duration failover = {};
+  Duration recovery = {};
+  bool awaits_leader = false;
+  bool forces_failovers = false;
+  bool skips_random_faults = false;
+  bool has_tour = false;
+  std::uint32_t processors = 1;  // For the servers whose number the file leaves open.
+};
 
 struct System {
   std::string about;
@@ -255,6 +276,12 @@ struct System {
   std::string control_machine = {};
   bool has_former_rules = false;
   std::vector<std::string> former_faults = {};  // Those rules add these to `faults`.
+  bool omits_damage = false;                    // The control does everything else.
+
+  bool has_fault_length = false;  // The file sets `shortest_fault` or `longest_fault`.
+  bool has_answer_limit = false;  // The file sets `answer_within`.
+  bool has_own_history = false;   // A workload records its operations.
+  StormFit fit = {};
 
   bool has_fault(std::string_view name) const;
   bool has_named_fault(std::string_view name) const;

@@ -3,6 +3,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "scenarios/protocols/base/padded_values.h"
 #include "scenarios/protocols/base/store.h"
 #include "scenarios/protocols/base/store_history.h"
 #include "scenarios/stage/client_trace.h"
@@ -16,20 +19,49 @@ class StoreWorkload : public GeneratedWorkload {
   StoreWorkload(const Setting& setting, MakeStore make_store)
       : setting_(setting),
         make_store_(make_store),
-        history_(setting.context, setting.machine, setting.client) {}
+        history_(setting.context, setting.machine, setting.client),
+        values_(setting.client.store) {
+    history_.tell_writes_to(setting.on_write);
+  }
 
   std::unique_ptr<Session> open(Env& env, std::size_t session) override {
     const StoreRequests& requests = setting_.client.store;
     std::vector<StoreHistory::Link> links;
     for (const std::string& server : servers_of_session(requests, session)) {
-      links.push_back({.server = server, .store = make_store_(env, requests, server)});
+      links.push_back({.server = server, .store = connect(env, server)});
     }
     return std::make_unique<StoreSession>(history_, env, session, std::move(links));
   }
-  void begin_last_look() override { history_.begin_last_look(); }
+  void begin_last_look() override {
+    values_.stop();
+    history_.begin_last_look();
+  }
   void check() override { history_.check(); }
 
+  void read_all(Env& env, std::size_t session, const std::function<bool()>& goes_on) override {
+    history_.read_all(*connect(env, setting_.server(session)), session, env, goes_on);
+  }
+
+  void write_burst(Env& env, const std::string& server,
+                   const std::function<bool()>& goes_on) override {
+    constexpr std::size_t kKeys = 64;
+    constexpr std::size_t kMostBytes = 1000;
+    const StoreRequests& requests = setting_.client.store;
+    const auto store = make_store_(env, requests, server);
+    for (std::size_t failures = 0; failures < requests.servers.size() && goes_on();) {
+      checker::Operation write;
+      write.kind = checker::Kind::write;
+      write.key = fmt::format("{}-b{}", setting_.client.host.name, ++burst_writes_ % kKeys);
+      write.value = padded_to(std::min(requests.value_bytes, kMostBytes), "0");
+      if (!store->perform(write, Deadline::in(env.clock, kPatience)).empty()) ++failures;
+    }
+  }
+
  private:
+  std::unique_ptr<Store> connect(Env& env, const std::string& server) {
+    return values_.around(make_store_(env, setting_.client.store, server));
+  }
+
   class StoreSession : public Session {
    public:
     StoreSession(StoreHistory& history, Env& env, std::size_t number,
@@ -49,6 +81,8 @@ class StoreWorkload : public GeneratedWorkload {
   const Setting setting_;
   const MakeStore make_store_;
   StoreHistory history_;
+  PaddedValues values_;
+  std::size_t burst_writes_ = 0;
 };
 
 }  // namespace

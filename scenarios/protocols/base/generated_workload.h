@@ -31,6 +31,7 @@ class GeneratedWorkload {
     scenarios::RunContext& context;
     sim::Machine& machine;  // The client's.
     const Client& client;
+    OnWrite on_write = {};  // It may be empty.
 
     // "clients.1" for session 0.
     std::string session_name(std::size_t session) const;
@@ -50,6 +51,16 @@ class GeneratedWorkload {
   virtual void begin_last_look() = 0;
   // Fails the run if the replies so far cannot all be true.
   virtual void check() = 0;
+
+  // These two suspend, use connections of their own, and give up when `goes_on` returns false.
+  // Only the models kv and register have them.
+
+  // Reads the session's share of all keys once more.
+  virtual void read_all(Env& /*env*/, std::size_t /*session*/,
+                        const std::function<bool()>& /*goes_on*/) {}
+  // Writes without a pause, to keys that are no part of the history.
+  virtual void write_burst(Env& /*env*/, const std::string& /*server*/,
+                           const std::function<bool()>& /*goes_on*/) {}
 };
 
 // Reads and writes of keys, or a queue, through the stores that `make_store` makes. They must be

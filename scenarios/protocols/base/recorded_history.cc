@@ -47,6 +47,11 @@ void RecordedHistory::complete(const Invocation& invocation, checker::Outcome ou
       fmt::format("line {}: {}", lines_.size(), is_ok ? checker::short_text_of(value) : trouble));
 }
 
+void RecordedHistory::note_write(const Invocation& invocation) const {
+  const auto write = operations_.describe(invocation.number);
+  if (setting_.on_write) setting_.on_write(write.server, write.called);
+}
+
 void RecordedHistory::check(bool is_final) {
   if (!is_final && lines_.size() <= checked_lines_ + checked_lines_ / 4) return;
   checked_lines_ = lines_.size();

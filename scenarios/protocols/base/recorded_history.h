@@ -30,6 +30,9 @@ class RecordedHistory {
   void complete(const Invocation& invocation, checker::Outcome outcome,
                 const boost::json::value& value, const std::string& trouble);
 
+  // Call it when an operation that changes something has completed with success.
+  void note_write(const Invocation& invocation) const;
+
   // Fails the run if the history is invalid. Unless `is_final`, the history is checked only when it
   // has grown by a quarter, which keeps the total work linear.
   void check(bool is_final);

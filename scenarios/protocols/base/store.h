@@ -21,6 +21,9 @@ struct FinalStep {
   bool is_last = true;
 };
 
+// Is told that the machine `server` has just acknowledged a write, which was sent at `asked_at`.
+using OnWrite = std::function<void(const std::string& server, sim::TrueTime asked_at)>;
+
 class Store {
  public:
   virtual ~Store() = default;

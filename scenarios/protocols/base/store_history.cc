@@ -132,10 +132,17 @@ std::string StoreHistory::ask(std::span<const Link> links, std::size_t session, 
   checker::Operation operation = draw(session);
   const bool must_read = plan_.must_read(session, context_.world.now());
   if (must_read) operation.kind = Kind::read;
+  Progress& progress = sessions_[session];
+  if (!must_read && !progress.outage_key.empty()) return write_after_outage(store, session, env);
   std::string trouble = perform(operation, store, session, env);
-  if (!trouble.empty() || !plan_.writes()) return trouble;
+  if (!plan_.writes()) return trouble;
+  if (!trouble.empty()) {
+    const bool is_outage = client_.store.writes_cold_after_outage && progress.was_answered;
+    if (is_outage && progress.outage_key.empty()) progress.outage_key = plan_.fresh_key();
+    return trouble;
+  }
   // The storm waits for the first answer to each session, so this write meets a healthy server.
-  if (!std::exchange(sessions_[session].was_answered, true)) {
+  if (!std::exchange(progress.was_answered, true)) {
     const std::string name = plan_.fresh_key();
     if (!write(name, store, session, env).empty()) return "";
     plan_.note_first_write(session);
@@ -145,6 +152,30 @@ std::string StoreHistory::ask(std::span<const Link> links, std::size_t session, 
     if (name && write(*name, store, session, env).empty()) plan_.note_cold_write(*name);
   }
   return "";
+}
+
+// A new leader's first writes are the likeliest to be lost, and a hot key would soon hide that.
+std::string StoreHistory::write_after_outage(Store& store, std::size_t session, Env& env) {
+  std::string& name = sessions_[session].outage_key;
+  std::string trouble = write(name, store, session, env);
+  if (trouble.empty()) plan_.note_cold_write(std::exchange(name, ""));
+  return trouble;
+}
+
+void StoreHistory::read_all(Store& store, std::size_t session, Env& env,
+                            const std::function<bool()>& goes_on) {
+  for (std::size_t done = 0; goes_on();) {
+    const auto name = done < keys_ ? key(done) : plan_.cold_key(session, done - keys_);
+    if (!name) return;
+    checker::Operation read;
+    read.key = *name;
+    read.kind = Kind::read;
+    if (perform(read, store, session, env).empty()) {
+      ++done;
+    } else {
+      env.scheduler.sleep_for(std::chrono::milliseconds(200));
+    }
+  }
 }
 
 FinalStep StoreHistory::finish(std::span<const Link> links, std::size_t session, Env& env) {
@@ -225,11 +256,11 @@ std::string StoreHistory::compare_replicas(std::span<const Link> links,
 std::string StoreHistory::perform(checker::Operation& operation, Store& store, std::size_t session,
                                   Env& env) {
   operation.process = fmt::format("{}.{}", client_.host.name, session + 1);
-  if (operation.kind == Kind::write || operation.kind == Kind::enqueue) {
-    operation.value = std::to_string(++values_);
-  }
+  const bool is_write = operation.kind == Kind::write || operation.kind == Kind::enqueue;
+  if (is_write) operation.value = std::to_string(++values_);
   const std::size_t position = history_.operations.size();
-  operation.called_at = context_.world.now().ns;
+  const sim::TrueTime asked_at = context_.world.now();
+  operation.called_at = asked_at.ns;
   history_.operations.push_back(operation);
   history_.events.push_back({position, false});
   const std::vector<std::string>& servers = client_.store.servers;
@@ -245,6 +276,7 @@ std::string StoreHistory::perform(checker::Operation& operation, Store& store, s
   if (const std::string last = store.last_server(); !last.empty()) {
     servers_[position] = scenarios::host_of(last);
   }
+  if (is_write && trouble.empty() && on_write_) on_write_(servers_[position], asked_at);
   // What was given up on may still happen afterwards.
   if (operation.outcome != checker::Outcome::unknown) history_.events.push_back({position, true});
   scenarios::trace_return(machine_, call, outcome_for_trace(operation.outcome),

@@ -34,6 +34,9 @@ class StoreHistory {
   void begin_last_look() { is_last_look_ = true; }
   // Reads the next cold key, or else writes a key and reads it back. Suspends.
   FinalStep finish(std::span<const Link> links, std::size_t session, Env& env);
+  // Reads the hot keys and the session's cold keys, and retries while `goes_on`. Suspends.
+  void read_all(Store& store, std::size_t session, Env& env, const std::function<bool()>& goes_on);
+  void tell_writes_to(OnWrite on_write) { on_write_ = std::move(on_write); }
   // Fails the run if no order of the operations explains what the client was told so far.
   void check();
 
@@ -43,8 +46,10 @@ class StoreHistory {
     std::size_t cold_keys_read = 0;
     std::size_t refused_writes = 0;
     std::string final_key = {};  // It was written after the storm, and is to be read back.
+    std::string outage_key = {};  // A request has failed, and this cold key is to be written next.
   };
 
+  std::string write_after_outage(Store& store, std::size_t session, Env& env);
   checker::Operation draw(std::size_t session);
   std::string write(const std::string& name, Store& store, std::size_t session, Env& env);
   std::string look_at(const std::string& name, std::span<const Link> links, std::size_t session,
@@ -71,6 +76,7 @@ class StoreHistory {
   bool is_last_look_ = false;
   StorePlan plan_;
   std::vector<Progress> sessions_;
+  OnWrite on_write_;
 };
 
 }  // namespace keelson::programs

@@ -1,7 +1,8 @@
 // HttpStore: a store that makes one HTTP request of each operation. By itself it speaks plain GET,
-// PUT and DELETE.
+// PUT and DELETE. It follows redirects, and leaves a follower that refuses for the next server.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "scenarios/protocols/base/store.h"
@@ -12,10 +13,11 @@ namespace keelson::programs {
 class HttpStore : public Store {
  public:
   HttpStore(Env& env, const StoreRequests& requests, const std::string& server)
-      : path_(requests.path),
-        http_(env.network, env.scheduler, server, scenarios::HttpClient::Replies::any_valid) {}
+      : env_(env), requests_(requests), own_(server), next_(server) {}
 
   std::string perform(checker::Operation& operation, Deadline deadline) override;
+  std::string compare_replicas(const checker::Operation& read, Deadline deadline) override;
+  std::string last_server() const override { return last_; }
 
  protected:
   virtual scenarios::HttpRequest request_of(const checker::Operation& operation) const;
@@ -23,8 +25,15 @@ class HttpStore : public Store {
   virtual bool take(const scenarios::HttpResponse& response, checker::Operation& operation) const;
 
  private:
-  const std::string path_;
-  scenarios::HttpClient http_;
+  scenarios::HttpClient& client_of(const std::string& server);
+  scenarios::CallResult call_with_redirects(scenarios::HttpRequest request, Deadline deadline);
+
+  Env& env_;
+  const StoreRequests& requests_;
+  const std::string own_;
+  std::string next_;  // The next request goes to this server first.
+  std::string last_;
+  std::map<std::string, scenarios::HttpClient> clients_;
 };
 
 }  // namespace keelson::programs

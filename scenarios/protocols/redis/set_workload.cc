@@ -72,7 +72,10 @@ class SetWorkload : public GeneratedWorkload {
       const RedisReply reply = client_.write({"SADD", key_, std::to_string(element)},
                                              Deadline::in(env_.clock, kPatience));
       workload_.history_.complete(call, reply.outcome, element, reply.trouble);
-      if (reply.outcome == checker::Outcome::ok) workload_.acknowledged_.push_back(element);
+      if (reply.outcome == checker::Outcome::ok) {
+        workload_.acknowledged_.push_back(element);
+        workload_.history_.note_write(call);
+      }
       return reply.trouble;
     }
 

@@ -155,6 +155,7 @@ class ListWorkload : public GeneratedWorkload {
       }
       history.complete(call, outcome, steps_as_json(steps), reply.trouble);
       last_operation_ = call.number;
+      history.note_write(call);
       for (const ListStep& step : steps) {
         if (outcome != checker::Outcome::ok || step.appended == 0) continue;
         workload_.committed_[step.key].push_back(step.appended);

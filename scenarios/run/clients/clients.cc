@@ -38,7 +38,10 @@ void Clients::start(const std::vector<sim::Machine*>& machines) {
     const Client& client = system_.clients[i];
     sim::Machine& machine = *machines[i];
     if (!client.store.protocol.empty()) {
-      workloads_.push_back(make_workload({context_, machine, client}));
+      workloads_.push_back(make_workload({context_, machine, client, on_write_}));
+      if (client.store.model == "kv" || client.store.model == "register") {
+        keyed_stores_.push_back({client.store, machine, *workloads_.back()});
+      }
       start_sessions(machine, client, *workloads_.back());
       continue;
     }
@@ -211,6 +214,59 @@ std::optional<Clients::Unanswered> Clients::finish(Duration within) {
   return Unanswered{.client = name,
                     .message = fmt::format("did not let {} finish within {}: {}", name,
                                            scenarios::say(within), stuck->trouble)};
+}
+
+void Clients::begin_burst(const std::string& machine, std::size_t writes) {
+  constexpr std::size_t kWriters = 16;
+  // A register has no other keys, and a file that sets `sessions` limits the connections.
+  const auto store = std::ranges::find_if(keyed_stores_, [](const KeyedStore& each) {
+    const StoreRequests& asked = each.requests;
+    return asked.model == "kv" && asked.has_default_sessions && asked.read_percent != 100U;
+  });
+  if (store == keyed_stores_.end() || burst_writers_ > kWriters) return;
+  std::string server = store->requests.servers.front();
+  for (const std::string& each : store->requests.servers) {
+    if (scenarios::host_of(each) == machine) server = each;
+  }
+  context_.world.trace().remark(fmt::format("a burst of {} writes goes to {}", writes, server));
+  const auto goes_on = [this, left = std::make_shared<std::size_t>(writes)] {
+    if (is_last_look_ || *left == 0) return false;
+    --*left;
+    ++burst_writes_;
+    return true;
+  };
+  burst_writers_ += kWriters;
+  for (std::size_t writer = 0; writer < kWriters; ++writer) {
+    store->machine.spawn("burst", [this, store, server, goes_on](Env& env) {
+      store->workload.write_burst(env, server, goes_on);
+      --burst_writers_;
+    });
+  }
+}
+
+// Some replicas catch up by one entry with each heartbeat.
+Duration Clients::aftermath() const {
+  return std::min<Duration>(std::chrono::ceil<std::chrono::seconds>(burst_writes_ * 100ms), 5min);
+}
+
+bool Clients::can_read_all() const {
+  return !keyed_stores_.empty();
+}
+
+bool Clients::read_all(const std::string& away, Duration within) {
+  const sim::TrueTime limit = context_.world.now() + within;
+  const auto readers = std::make_shared<std::size_t>(0);
+  for (const KeyedStore& store : keyed_stores_) {
+    for (std::size_t session = 0; session < store.requests.sessions; ++session) {
+      if (scenarios::host_of(servers_of_session(store.requests, session)[0]) == away) continue;
+      ++*readers;
+      store.machine.spawn("tour", [this, &store, session, limit, readers](Env& env) {
+        store.workload.read_all(env, session, [&] { return context_.world.now() <= limit; });
+        --*readers;
+      });
+    }
+  }
+  return context_.run_until([&] { return *readers == 0; }, limit);
 }
 
 void Clients::check() {

@@ -24,6 +24,8 @@ class Clients {
   Clients(scenarios::RunContext& context, const System& system, Runner& runner)
       : context_(context), system_(system), runner_(runner) {}
 
+  // Call it before start().
+  void tell_writes_to(OnWrite on_write) { on_write_ = std::move(on_write); }
   // Begins to ask. `machines` are by client.
   void start(const std::vector<sim::Machine*>& machines);
 
@@ -44,7 +46,24 @@ class Clients {
   // Fails the run if what stores have answered so far cannot be true.
   void check();
 
+  // Makes many writes at once, at this machine if a client knows it. They end with the storm.
+  void begin_burst(const std::string& machine, std::size_t writes);
+  bool is_bursting() const { return burst_writers_ > 0; }
+  // Returns how much longer than usual a replica may need for the writes of all bursts.
+  Duration aftermath() const;
+  bool can_read_all() const;
+  // Lets the world run until all keys were read again at each server but `away`. Returns false if
+  // that takes longer than `within`.
+  bool read_all(const std::string& away, Duration within);
+
  private:
+  // A client whose keys can be read again and again.
+  struct KeyedStore {
+    const StoreRequests& requests;
+    sim::Machine& machine;
+    GeneratedWorkload& workload;
+  };
+
   // A reply that was as expected.
   struct GoodReply {
     const Client* client;
@@ -86,6 +105,10 @@ class Clients {
   std::map<std::string, std::shared_ptr<LeaderPromise>> groups_;  // By Request::only_one.
   bool is_last_look_ = false;
   FinalSteps final_steps_{context_};
+  OnWrite on_write_;
+  std::vector<KeyedStore> keyed_stores_;
+  std::size_t burst_writers_ = 0;
+  std::int64_t burst_writes_ = 0;
 };
 
 }  // namespace keelson::programs

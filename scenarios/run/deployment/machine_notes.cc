@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cctype>
 #include <optional>
 #include <string_view>
@@ -72,6 +73,48 @@ void note_dead_services(scenarios::Report& report, const std::deque<Supervisor>&
   report.withdraw_failure();
   report.fail(failure->oracle, fmt::format("{}: {}", kind, fmt::join(causes, ": ")),
               failure->message + notes, failure->at);
+}
+
+void note_silent_services(scenarios::Report& report, const std::deque<Supervisor>& nodes) {
+  constexpr std::size_t kServices = 3;
+  constexpr std::size_t kLines = 3;
+  const std::optional<scenarios::Failure>& failure = report.failure();
+  if (!failure || failure->oracle != "answer within") return;
+  std::size_t shown = 0;
+  // The machine that the client has asked comes first, but it may only wait for another one.
+  for (const bool is_named : {true, false}) {
+    for (const Supervisor& node : nodes) {
+      if (is_failure_about(report, node.host().name) != is_named) continue;
+      for (const Supervisor::Status& status : node.statuses()) {
+        const std::string lines = status.is_up ? status.output.show(status.name, kLines) : "";
+        if (!lines.empty() && shown++ < kServices) report.add_to_failure(lines);
+      }
+    }
+  }
+}
+
+void note_faults(scenarios::Report& report, std::vector<std::string> faults) {
+  constexpr std::string_view kPromises[] = {"linearizable", "history",      "must grow",
+                                            "one leader",   "only one",     "revisions",
+                                            "lease",        "answer within"};
+  constexpr std::size_t kShown = 5;
+  const std::optional<scenarios::Failure>& failure = report.failure();
+  if (!failure || faults.empty() || std::ranges::count(kPromises, failure->oracle) == 0) return;
+  // Power losses are the usual cause, and the simplest faults are the next likeliest.
+  std::ranges::sort(faults, {}, [](const std::string& fault) {
+    const scenarios::FaultRow& row = scenarios::fault_named(fault.substr(0, fault.find(' ')));
+    const scenarios::FaultRow& plain = row.carried_out_as ? row_of(*row.carried_out_as) : row;
+    return std::pair(plain.effects[0] == "machine.crash" ? 0 : plain.complexity, fault);
+  });
+  std::vector<std::string> parts;
+  auto next = faults.begin();
+  while (next != faults.end() && parts.size() < kShown) {
+    const auto times = std::ranges::count(faults, *next);
+    parts.push_back(times == 1 ? *next : fmt::format("{} ({} times)", *next, times));
+    next += times;
+  }
+  if (next != faults.end()) parts.push_back(fmt::format("and {} more", faults.end() - next));
+  report.add_to_failure(fmt::format("\n  faults of this run: {}", fmt::join(parts, ", ")));
 }
 
 void note_lost_messages(scenarios::Report& report, const std::vector<std::string>& losses) {

@@ -16,6 +16,12 @@ class Supervisor;
 // down. Where the failure is that no answer came, their causes join its fingerprint.
 void note_dead_services(scenarios::Report& report, const std::deque<Supervisor>& nodes);
 
+// If no answer came, this adds the last words of the services that still run.
+void note_silent_services(scenarios::Report& report, const std::deque<Supervisor>& nodes);
+
+// If a client got a wrong answer or none, this names the `faults`, each such as "crash n1".
+void note_faults(scenarios::Report& report, std::vector<std::string> faults);
+
 // If a program of the user's has found something wrong, this adds the last of the `losses`.
 void note_lost_messages(scenarios::Report& report, const std::vector<std::string>& losses);
 

@@ -22,11 +22,18 @@ std::optional<std::size_t> clearly_largest(const std::vector<std::uint64_t>& num
   return static_cast<std::size_t>(largest - numbers.begin());
 }
 
+// A look must span a few heartbeats, and still see a new leader soon.
+Duration time_between_looks(const System& system) {
+  if (system.fit.failover == Duration() || !system.script.empty()) return system.longest_fault / 6;
+  return std::max<Duration>(system.fit.failover / 8, std::chrono::milliseconds(250));
+}
+
 }  // namespace
 
 Roles::Roles(sim::World& world, const System& system, std::vector<Supervisor*> nodes)
     : world_(world),
       longest_fault_(system.longest_fault),
+      between_looks_(time_between_looks(system)),
       nodes_(std::move(nodes)),
       recovers_until_(nodes_.size()),
       traffic_(nodes_.size()) {
@@ -72,7 +79,7 @@ void Roles::set_leader(std::size_t node) {
 void Roles::look_at_traffic() {
   if (has_had_claim_ || size() < 2 || size() > kMaxNodesForGuess) return;
   if (world_.now() < next_look_) return;
-  next_look_ = world_.now() + longest_fault_ / 6;
+  next_look_ = world_.now() + between_looks_;
   const std::vector<Traffic> before = std::exchange(traffic_, traffic_so_far());
   std::vector<std::uint64_t> messages;
   std::vector<std::uint64_t> bytes;

@@ -59,6 +59,7 @@ class Roles {
 
   sim::World& world_;
   const Duration longest_fault_;
+  const Duration between_looks_;
   const std::vector<Supervisor*> nodes_;
   std::vector<std::vector<std::size_t>> groups_;
   std::vector<Claim> claims_;  // The oldest is first.

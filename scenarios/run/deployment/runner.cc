@@ -30,8 +30,17 @@ void add_named_paths(const packaged::Program& program, packaged::Program& settin
   for (const auto& [name, value] : program.environment) texts.push_back(value);
 }
 
+// More processors mean more threads and memory, so a machine with limits keeps its one.
+bool may_draw_processors(const Host& host) {
+  const packaged::Resources& has = host.program.resources;
+  return host.has_faults && !host.services.empty() && !host.has_processor_count &&
+         has.processors == 1 && has.cpuset.none() && !has.processor_quota && !has.memory &&
+         !has.max_threads && has.limits.empty();
+}
+
 packaged::Program kernel_settings(const Host& host, const System& system) {
   packaged::Program settings = host.program;
+  if (may_draw_processors(host)) settings.resources.processors = system.fit.processors;
   for (const Service& service : host.services) {
     add_named_paths(service.program, settings);
     if (service.check) add_named_paths(service.check->command, settings);

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "core/runtime/scheduler.h"
+#include "scenarios/faults/fault_table.h"
 #include "scenarios/system/variants.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/kernel/observer.h"
@@ -32,7 +33,7 @@ class HangingService final : public packaged::Observer {
 }  // namespace
 
 void Sabotage::prepare(sim::Machine& machine, packaged::Program& service) const {
-  if (machine.name() != system_.control_machine) return;
+  if (machine.name() != system_.control_machine || system_.omits_damage) return;
   service.observer = std::make_shared<HangingService>(*this, machine);
 }
 
@@ -59,20 +60,30 @@ bool Sabotage::is_victim(const Supervisor& node) const {
          !std::ranges::all_of(node.statuses(), &Supervisor::Status::has_completed);
 }
 
+void Sabotage::note_write(sim::TrueTime asked_at) {
+  if (system_.control != kRefusedWrites || !has_struck_ || asked_at < struck_at_) return;
+  const sim::FaultLedger& ledger = context_.world.ledger();
+  const bool has_met_error = row_of(scenarios::FaultKind::write_error).had_effect(ledger) ||
+                             row_of(scenarios::FaultKind::sync_error).had_effect(ledger);
+  context_.report.count(has_met_error ? scenarios::kIgnoredDiskError
+                                      : scenarios::kWriteWithoutDisk);
+}
+
 void Sabotage::strike() {
   if (system_.control.empty() || context_.report.failed()) return;
   for (const Supervisor& node : nodes_) {
     if (!is_victim(node)) continue;
     sim::Machine& machine = node.machine();
     has_struck_ = true;
+    struck_at_ = context_.world.now();
     context_.report.count(scenarios::kControlStruck);
-    if (system_.control == kRefusedWrites) {
+    if (system_.control == kRefusedWrites && !system_.omits_damage) {
       constexpr std::uint32_t kAll = 1'000'000;
       machine.disk().set_conditions(
           {.write_error_per_million = kAll, .sync_error_per_million = kAll});
-    } else if (system_.control != kDeadServer) {
+    } else if (copies_.contains(machine.name())) {
       scenarios::end_process(machine);
-      machine.disk().fill(copies_.at(machine.name()));
+      if (!system_.omits_damage) machine.disk().fill(copies_.at(machine.name()));
       machine.restart();
     }
   }

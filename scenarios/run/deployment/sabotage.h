@@ -25,6 +25,9 @@ class Sabotage {
   void before_storm();
   void strike();
 
+  // Call it for each acknowledged write.
+  void note_write(sim::TrueTime asked_at);
+
   bool has_struck() const { return has_struck_; }
 
  private:
@@ -36,6 +39,7 @@ class Sabotage {
   const std::deque<Supervisor>& nodes_;
   std::map<std::string, sim::DiskContent> copies_;  // By machine.
   bool has_struck_ = false;
+  sim::TrueTime struck_at_;
 };
 
 }  // namespace keelson::programs

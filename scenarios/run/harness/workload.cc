@@ -239,6 +239,7 @@ class WorkloadRun final : public Extension {
     using Step = HistoryProgress::Step;
     if (step == Step::failed_to_read) copy.failed_at = now();
     if (step == Step::wrote) copy.wrote_at = now();
+    if (step == Step::wrote) deployment_.note_write();
     copy.is_unanswered = step != Step::read && step != Step::wrote;
     if (copy.is_unanswered) return;
     copy.succeeded_at = now();

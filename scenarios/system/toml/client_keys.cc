@@ -10,6 +10,7 @@
 #include "core/runtime/address.h"
 #include "scenarios/checker/check_options.h"
 #include "scenarios/protocols/protocols.h"
+#include "scenarios/system/sizes.h"
 #include "scenarios/system/toml/host_keys.h"
 
 namespace keelson::programs {
@@ -112,6 +113,16 @@ void read_redis_keys(const Keys& keys, const std::vector<Host>& machines, StoreR
   }
 }
 
+void read_largest_value(const Keys& keys, StoreRequests& store) {
+  if (!keys.has("largest_value")) return;
+  constexpr std::size_t kLeast = 8;  // The number of a write must fit.
+  constexpr std::size_t kMost = std::size_t{1} << 20;
+  store.largest_value = parse_size(keys.text("largest_value"));
+  if (store.largest_value < kLeast || store.largest_value > kMost) {
+    keys.refuse("largest_value", R"(must be a size from "8" to "1MiB", such as "255" or "4KiB")");
+  }
+}
+
 void refuse_misplaced_keys(const Keys& keys, const StoreRequests& store) {
   const auto only_for = [&](const Texts& names, bool applies, std::string_view what) {
     for (const std::string& name : names) {
@@ -121,6 +132,8 @@ void refuse_misplaced_keys(const Keys& keys, const StoreRequests& store) {
   only_for({"sentinel", "replicas"}, store.protocol == "redis", "the protocol redis");
   const bool has_plain_keys = store.model == "kv" || store.model == "register";
   only_for({"reads"}, has_plain_keys, "the models kv and register");
+  only_for({"largest_value"}, has_plain_keys || store.model == "queue",
+           "the models kv, register and queue");
   only_for({"api"}, store.protocol == "etcd" && has_plain_keys,
            "the protocol etcd with the model kv or register");
   only_for({"isolation", "expect_isolation"}, store.model == "list-append",
@@ -143,6 +156,7 @@ StoreRequests read_store(const Keys& keys, const std::vector<Host>& machines) {
       static_cast<std::size_t>(keys.number("sessions", static_cast<std::int64_t>(sessions)));
   store.uses_grpc = keys.word("api") == "grpc";
   if (keys.has("reads")) store.read_percent = static_cast<std::uint32_t>(keys.number("reads", 0));
+  read_largest_value(keys, store);
   read_path(keys, store);
   read_sql_keys(keys, store);
   read_redis_keys(keys, machines, store);

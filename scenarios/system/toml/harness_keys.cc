@@ -163,6 +163,7 @@ void read_harness(const Keys& file, const std::filesystem::path& beside, System&
   }
   names.clear();
   for (const Keys& keys : file.each("workload")) {
+    system.has_own_history |= keys.has("model");
     system.extensions.emplace_back(
         [workload = read_workload(keys, read_unique_name(keys, "workload", names), beside, system)](
             Deployment& deployment) { return run_workload(deployment, workload); });

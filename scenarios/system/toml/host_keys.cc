@@ -144,6 +144,7 @@ Host read_host(const Keys& keys, std::size_t position, const std::filesystem::pa
   host.program.data_directories = host.data;
   host.program.mount_points = read_mounts(keys, host);
   host.program.resources = read_resources(keys);
+  host.has_processor_count = keys.has("processors");
   read_files(keys, beside, host.program);
   if (!host.prepare.empty()) {
     host.prepare.front() = find_program(keys, host.prepare.front(), host.program);

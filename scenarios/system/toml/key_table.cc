@@ -137,7 +137,8 @@ const KeyTable& host_table() {
     texts("prepare", "none", "A command and its arguments, such as `initdb`. It runs once, without "
           "faults, and its files are on the disk when a run begins. Hosts with the same command "
           "get the same files, unless it needs their `files`."),
-    number("processors", 1, 256, "1", "How many processors its programs see."),
+    number("processors", 1, 256, "1, and for a server 2 or 4 in some seeds",
+           "How many processors its programs see."),
     text("memory", "4 GiB, not enforced", "A size such as `\"512MiB\"`. A process is "
          "[killed](linux.md#processors-and-memory) when it is used up."),
   }};
@@ -234,6 +235,9 @@ const KeyTable& store_table() {
     number("sessions", 1, 100, "two for each server, and at least 3",
            "The number of concurrent sessions. They take turns among the servers."),
     number("reads", 0, 100, "44", "For `kv` and `register`: the percentage of reads."),
+    text("largest_value", "`\"80KiB\"`, or what a MySQL `text` holds",
+         "For `kv`, `register` and `queue`: some seeds write [values](calibration.md#values) of up "
+         "to this size."),
     word("api", {"json", "grpc"}, "`\"json\"`",
          "For `etcd` with `kv` or `register`. gRPC shows no texts of errors."),
     text("path", "`\"/\"`, or `\"bucket\"`",
@@ -294,7 +298,7 @@ const KeyTable& action_table() {
 const KeyTable& storm_table() {
   static const KeyTable kTable{"storm", "[storm]",
       "[The storm](scenario-file.md#the-storm) lists the faults.", {}, {
-    span("length", "`\"10s\"`",
+    span("length", "`\"10s\"`, or longer for [a slow system](calibration.md)",
          "The time during which faults begin. If you set `shortest_fault` or `longest_fault`, "
          "the default is at least three times `longest_fault`. Drivers of a harness "
          "can make the storm longer."),
@@ -316,7 +320,7 @@ const KeyTable& storm_table() {
          "The mean time between two random faults. Follow-ups and aimed faults come on top."),
     texts("script", "none", "[Faults in a fixed order](scripts.md), in place of the random ones."),
     span("shortest_fault", "no limit", "A fault lasts at least this long."),
-    span("longest_fault", System{}.longest_fault,
+    span("longest_fault", "`\"3s\"`, or longer for [a slow system](calibration.md)",
          "A fault lasts at most this long. Longer faults begin less often."),
     span("longest_clock_jump", System{}.longest_clock_jump,
          "Clocks jump by an hour up to this, at most 1,000 days."),
@@ -347,7 +351,7 @@ const KeyTable& promises_table() {
   static const KeyTable kTable{"promises", "[promises]",
       "These keys change [what every run checks](scenario-file.md#promises).", {}, {
     span("start_within", System{}.start_within, "The time limit for each step before the storm."),
-    span("answer_within", System{}.answer_within,
+    span("answer_within", "`\"10s\"`, or longer for [a slow system](calibration.md)",
          "How soon after the storm each client must get its expected reply."),
     other("may_crash", "boolean or list of strings",
           "{ anyOf = [{ type = 'boolean' }, { type = 'array', items = { type = 'string' } }] }",

@@ -78,6 +78,7 @@ void read_lengths(const Keys& keys, System& system) {
   system.longest_fault =
       keys.time("longest_fault", std::max(system.longest_fault, 2 * system.shortest_fault));
   const bool are_faults_set = keys.has("longest_fault") || keys.has("shortest_fault");
+  system.has_fault_length = are_faults_set;
   if (are_faults_set) system.storm = std::max(system.storm, 3 * system.longest_fault);
   system.storm = keys.time("length", system.storm);
   system.has_storm_length = keys.has("length");

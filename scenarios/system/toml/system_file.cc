@@ -29,6 +29,7 @@ void read_promises(const Keys& keys, System& system) {
   system.never_printed = keys.texts("never_printed", system.never_printed);
   system.start_within = keys.time("start_within", system.start_within);
   system.answer_within = keys.time("answer_within", system.answer_within);
+  system.has_answer_limit = keys.has("answer_within");
   for (const std::string& path : keys.texts("files")) {
     if (!path.starts_with('/')) {
       keys.refuse("files", fmt::format("has '{}', which is no path such as /var/log/my.log", path));

@@ -81,6 +81,21 @@ def test_a_server_that_cannot_restart_has_not_noticed_lost_data(sim):
     assert [each["name"] for each in controls(sim, text, "undecided")] == ["lost_data", "rolled_back_disks"]
 
 
+def test_a_slow_restart_has_not_noticed_lost_data(sim):
+    text = store(at_start="sleep 5", at_request="return 200") + '[[client]]\nname = "c"\nget = "http://n1:80/"\n'
+    results = sim.passes(text + ONE_KILL.replace("kill", "pause"), "--controls")["controls"]
+    assert [each["result"] for each in results] == ["undecided", "undecided", "blind", "noticed"]
+    assert "also fails without the damage" in results[0]["detail"]
+
+
+@pytest.mark.parametrize("saves, words", [('open(F, ">log"), syswrite(F, 1);', "server's bug: when the disks refused"),
+                                          ("", "acknowledged a write without using these disks")])
+def test_a_write_that_succeeds_on_a_dead_disk_is_not_the_fault_of_the_scenario(sim, saves, words):
+    server = store(at_request=saves + '$m{$key} = $body if $verb ne "GET"; return $m{$key} ? (200, $m{$key}) : 404')
+    said = sim.run(server + CLIENT + ONE_KILL.replace("kill", "pause"), "--controls").stdout
+    assert words in said and "write again" not in said
+
+
 @pytest.mark.parametrize("keys, error", [
     (SPOT % '["lost_dta"]', "lost_data"), (SPOT % "[]", "'controls' is empty"),
     ('[[blind_spot]]\ncontrols = ["lost_data"]\n', "'reason' is missing"),

@@ -15,7 +15,8 @@ namespace {
 
 using ControlKind = ControlResult::Kind;
 
-constexpr const char* kControlKindNames[] = {"noticed", "blind", "intended", "undecided"};
+constexpr const char* kControlKindNames[] = {"noticed", "blind", "intended", "undecided",
+                                             "ignored"};
 
 std::size_t count_of_kind(const ControlResults& results, ControlKind kind) {
   return static_cast<std::size_t>(std::ranges::count(results, kind, &ControlResult::kind));
@@ -38,22 +39,30 @@ std::string blind_spots_as_text(const ControlResults& results) {
       text += fmt::format("  intended blind spot '{}': {}\n", name, detail);
     } else if (kind == ControlKind::undecided) {
       text += fmt::format("  the control '{}' showed nothing, because {}\n", name, detail);
+    } else if (kind == ControlKind::ignored) {
+      text += fmt::format(
+          "  server's bug: when {}, {}; if it need not be durable, name '{}' in a [[blind_spot]]\n",
+          damage, detail, name);
     }
   }
   return text;
 }
 
 std::string say_controls(const ControlResults& results) {
-  const std::size_t tried = results.size() - count_of_kind(results, ControlKind::intended);
-  if (tried == 0) return "";
+  const std::size_t ignored = count_of_kind(results, ControlKind::ignored);
+  const char* const bug =
+      ignored > 0 ? " But a server acknowledged a write while its disk refused all." : "";
+  const std::size_t tried =
+      results.size() - count_of_kind(results, ControlKind::intended) - ignored;
+  if (tried == 0) return bug;
   std::vector<std::string> missed;
   for (const ControlResult& each : results) {
     if (each.kind == ControlKind::blind) missed.push_back(each.damage);
   }
-  return fmt::format(" The scenario noticed {} of {}{}{}.",
+  return fmt::format(" The scenario noticed {} of {}{}{}.{}",
                      count_of_kind(results, ControlKind::noticed), counted(tried, "control"),
                      missed.empty() ? "" : ", but would not notice if ",
-                     fmt::join(missed, ", or if "));
+                     fmt::join(missed, ", or if "), bug);
 }
 
 boost::json::value controls_as_json(const ControlResults& results) {

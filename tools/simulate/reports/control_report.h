@@ -9,7 +9,8 @@
 namespace keelson::simulate {
 
 struct ControlResult {
-  enum class Kind : std::uint8_t { noticed, blind, intended, undecided };
+  // `ignored`: the scenario has looked, but a server hid the damage from it.
+  enum class Kind : std::uint8_t { noticed, blind, intended, undecided, ignored };
 
   std::string name;
   std::string damage;  // See Control.

@@ -8,6 +8,7 @@
 #include <functional>
 #include <utility>
 
+#include "scenarios/stage/controls.h"
 #include "scenarios/stage/request_record.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/reports/world_evidence.h"
@@ -178,6 +179,10 @@ std::string say_evidence(const Summary& summary) {
   std::vector<std::string> parts = {counted(evidence.operations, "operation")};
   if (evidence.health_checks > 0) parts.push_back(counted(evidence.health_checks, "health check"));
   parts.push_back(say_struck_faults(evidence.faults));
+  if (summary.counts.contains(scenarios::kFailovers)) {
+    const std::uint64_t failovers = summary.counts.at(scenarios::kFailovers);
+    parts.push_back(failovers == 0 ? "no observed failover" : counted(failovers, "failover"));
+  }
   const std::vector<std::string> promises = quoted_names(evidence.promises, false);
   parts.push_back(promises.empty() ? "no checked promise"
                                    : fmt::format("the promise{} {}", promises.size() > 1 ? "s" : "",

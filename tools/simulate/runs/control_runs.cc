@@ -15,13 +15,19 @@ namespace keelson::simulate {
 namespace {
 
 // The seed is always the same, so every campaign and shard finds the same blind spots.
-Job job_for_control(const std::string& scenario, std::size_t position, const RunTimes& times) {
+Job job_for_control(const std::string& scenario, std::size_t position, const RunTimes& times,
+                    bool has_damage) {
   sim::ChoicesByStream given;
+  if (!has_damage) given[scenarios::kNoDamageStream] = {{.nth = 0, .value = 1}};
   given[scenarios::kControlStream] = {{.nth = 0, .value = position + 1}};
   return {.scenario = scenario,
           .fixed = std::move(given),
           .redraw = sim::Choices::Redraw{.from = {1}, .seed = 1},
           .times = times};
+}
+
+std::string first_line_of_failure(const Outcome::Failure& failure) {
+  return failure.message.substr(0, failure.message.find('\n'));
 }
 
 // Returns nothing if the control found no server to strike, as its machine only runs a job.
@@ -35,13 +41,19 @@ std::optional<ControlResult> result_of_control(const scenarios::Control& control
   const bool has_struck = outcome.counts.contains(scenarios::kControlStruck);
   if (!outcome.failure) {
     const bool was_accepted = outcome.evidence.promises.empty();
+    if (outcome.counts.contains(scenarios::kIgnoredDiskError)) {
+      return result(ignored, "a server got a disk error, and still acknowledged a write");
+    }
+    if (outcome.counts.contains(scenarios::kWriteWithoutDisk)) {
+      return result(blind, "the servers acknowledged a write without using these disks");
+    }
     if (has_struck)
       return result(blind, was_accepted ? "an [[accept]] hides that" : control.advice);
     if (was_accepted) return result(undecided, "an accepted failure ended its run");
     return std::nullopt;
   }
   const Outcome::Failure& failure = *outcome.failure;
-  const std::string first_line = failure.message.substr(0, failure.message.find('\n'));
+  const std::string first_line = first_line_of_failure(failure);
   if (!has_struck || failure.oracle == "stuck" || exit_code_of(failure) != ExitCode::broken) {
     return result(undecided, "its run failed for another reason: " + first_line);
   }
@@ -49,6 +61,14 @@ std::optional<ControlResult> result_of_control(const scenarios::Control& control
     return result(undecided, "a server did not come back: " + first_line);
   }
   return result(noticed, failure.oracle);
+}
+
+// A failure says something about the damage only if the same run passes without it.
+void discount(ControlResult& result, const Outcome& undamaged) {
+  if (!undamaged.failure) return;
+  result.kind = ControlResult::Kind::undecided;
+  result.detail =
+      "its run also fails without the damage: " + first_line_of_failure(*undamaged.failure);
 }
 
 }  // namespace
@@ -59,13 +79,25 @@ void run_controls(WorkerPool& pool, Summary& summary, const RunTimes& times) {
   std::vector<Job> jobs;
   for (std::size_t position = 0; position < controls.size(); ++position) {
     if (!controls[position].excuse.empty()) continue;
-    jobs.push_back(job_for_control(summary.scenario, position, times));
+    jobs.push_back(job_for_control(summary.scenario, position, times, true));
+  }
+  // Without their damage, controls differ only in whether they restart the servers.
+  std::map<bool, std::size_t> undamaged_jobs;
+  for (std::size_t position = 0; position < controls.size(); ++position) {
+    const scenarios::Control& control = controls[position];
+    if (!control.excuse.empty() || undamaged_jobs.contains(control.restarts)) continue;
+    undamaged_jobs[control.restarts] = jobs.size();
+    jobs.push_back(job_for_control(summary.scenario, position, times, false));
   }
   const std::vector<Outcome> outcomes = run_all(pool, jobs, "controls");
   auto next = outcomes.begin();
   for (const scenarios::Control& control : controls) {
-    const auto result = result_of_control(control, control.excuse.empty() ? *next++ : Outcome());
-    if (result) summary.controls.push_back(*result);
+    auto result = result_of_control(control, control.excuse.empty() ? *next++ : Outcome());
+    if (!result) continue;
+    if (result->kind == ControlResult::Kind::noticed) {
+      discount(*result, outcomes[undamaged_jobs.at(control.restarts)]);
+    }
+    summary.controls.push_back(*result);
   }
 }
 

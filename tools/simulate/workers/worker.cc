@@ -16,6 +16,7 @@
 #include "core/base/version.h"
 #include "core/runtime/fiber.h"
 #include "core/runtime/unwinding.h"
+#include "scenarios/stage/controls.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/search.h"
 #include "sim/kernel/program.h"
@@ -290,6 +291,10 @@ Outcome diagnose(const scenarios::Scenario& scenario, const Job& job, const OnEn
 void run_baseline(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
   scenarios::Search* const search = search_of(scenario);
   if (search != nullptr) search->look_first(runs_for_search(scenario, job, on_end));
+  const auto* const servers = scenario.run.target<scenarios::ControlledRun>();
+  if (servers != nullptr && servers->calibrate && (!job.fixed || job.redraw)) {
+    servers->calibrate(runs_for_search(scenario, job, on_end));
+  }
 }
 
 Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choices& choices,

@@ -35,9 +35,14 @@ void LastLines::add(std::string_view output) {
 }
 
 std::string LastLines::show(const std::string& program) const {
+  return show(program, kShownLines);
+}
+
+std::string LastLines::show(const std::string& program, std::size_t count) const {
   std::vector<std::string_view> lines = lines_with_text(output_);
   if (lines.empty()) return "";
-  if (lines.size() > kShownLines) lines.erase(lines.begin(), lines.end() - kShownLines);
+  const auto shown = static_cast<std::ptrdiff_t>(std::min(lines.size(), count));
+  lines.erase(lines.begin(), lines.end() - shown);
   return fmt::format("\n  last lines of {}:\n    {}", program, fmt::join(lines, "\n    "));
 }
 

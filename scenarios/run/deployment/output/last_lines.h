@@ -12,6 +12,8 @@ class LastLines {
   // Returns the last twenty lines below a heading that names the program. Each line begins with a
   // line break and an indent. Empty if nothing was printed.
   std::string show(const std::string& program) const;
+  // The same with at most `count` lines.
+  std::string show(const std::string& program, std::size_t count) const;
   // Returns the last line that is not empty.
   std::string last() const;
 

@@ -31,6 +31,7 @@ void ScriptWriter::add(ScriptStep step, sim::TrueTime last_visit) {
   }
   awaits_action_ = scenarios::fault_named(step.fault).carried_out_as.has_value();
   lines_.push_back(to_line(step));
+  titles_.push_back(has_victim ? step.fault + " " + victim : step.fault);
   struck_.push_back(std::move(victim));
   last_at_ = now;
 }
@@ -43,6 +44,13 @@ void ScriptWriter::add(const scenarios::FaultAction& action) {
   for (const std::size_t node : action.targets) step.machines.push_back(roles_.name(node));
   if (action.kind == scenarios::FaultKind::partition) step.machines.resize(action.others);
   add(std::move(step));
+}
+
+void ScriptWriter::set_length(std::size_t line, Duration length) {
+  Result<ScriptStep> step = parse_step(lines_.at(line));
+  if (!step) return;
+  step->length = std::max<Duration>(length, std::chrono::milliseconds(1));
+  lines_[line] = to_line(*step);
 }
 
 std::string ScriptWriter::word_for(const std::string& machine) const {

@@ -23,7 +23,12 @@ class ScriptWriter {
   // The same, unless the action only carries out the step before.
   void add(const scenarios::FaultAction& action);
 
+  // Corrects the line at this position, whose fault has just ended.
+  void set_length(std::size_t line, Duration length);
+
   const std::vector<std::string>& lines() const { return lines_; }
+  // Returns the fault of each line with the name of its first machine, such as "crash n1".
+  const std::vector<std::string>& titles() const { return titles_; }
 
  private:
   std::string word_for(const std::string& machine) const;
@@ -31,6 +36,7 @@ class ScriptWriter {
   const sim::World& world_;
   const Roles& roles_;
   std::vector<std::string> lines_;
+  std::vector<std::string> titles_;
   std::vector<std::string> struck_;  // By line: the name of its first machine, or an empty text.
   sim::TrueTime last_at_;
   bool awaits_action_ = false;

@@ -103,7 +103,7 @@ SystemStorm::SystemStorm(Deployment& deployment, Targets targets)
 scenarios::FaultPlan SystemStorm::draw_plan() {
   scenarios::FaultPlan plan = scenarios::draw_fault_plan_in_time(
       world_.choices(), targets_.nodes.size(), system_.storm, profile_);
-  if (!system_.script.empty()) {
+  if (!system_.script.empty() || system_.fit.skips_random_faults) {
     plan.draw_later = {};
     plan.slots = 0;
   }
@@ -181,6 +181,35 @@ void SystemStorm::strike_named(FaultKind kind, sim::ChoiceStream& stream) {
   const Duration share = system_.storm / static_cast<std::int64_t>(named_faults_.size());
   action.duration = std::min(action.duration, std::max(share, system_.shortest_fault));
   nemesis_.strike(action);
+}
+
+bool SystemStorm::allows(FaultKind kind) const {
+  return profile_.on_per_thousand[static_cast<std::size_t>(kind)] > 0;
+}
+
+scenarios::FaultAction SystemStorm::action_on(FaultKind kind, std::size_t node,
+                                              Duration length) const {
+  const std::size_t nodes = targets_.nodes.size();
+  std::vector<std::size_t> targets(row_of(kind).targets_among(nodes));
+  for (std::size_t& target : targets) target = node++ % nodes;
+  return {.kind = kind,
+          .at = world_.now() - began_,
+          .duration = std::clamp(length, system_.shortest_fault, system_.longest_fault),
+          .targets = std::move(targets)};
+}
+
+void SystemStorm::strike(FaultKind kind, std::size_t node, Duration length) {
+  nemesis_.strike(action_on(kind, node, length));
+}
+
+std::function<void()> SystemStorm::strike_until(FaultKind kind, std::size_t node,
+                                                const std::string& until) {
+  const std::size_t line = script().size();
+  return [this, line, since = world_.now(),
+          end = nemesis_.strike_until(action_on(kind, node, system_.longest_fault), until)] {
+    if (line < script().size()) script_writer_.set_length(line, world_.now() - since);
+    end();
+  };
 }
 
 void SystemStorm::prolong(Duration span) {

@@ -54,6 +54,16 @@ class SystemStorm {
   scenarios::Evidence::Counts tried_faults() const;
   // Returns the faults so far as the lines of a script.
   const std::vector<std::string>& script() const { return script_writer_.lines(); }
+  const std::vector<std::string>& fault_titles() const { return script_writer_.titles(); }
+
+  // These serve those that add faults of their own.
+  const scenarios::Nemesis& nemesis() const { return nemesis_; }
+  bool allows(scenarios::FaultKind kind) const;
+  // The length is kept within the file's bounds.
+  void strike(scenarios::FaultKind kind, std::size_t node, Duration length);
+  // As Nemesis::strike_until().
+  std::function<void()> strike_until(scenarios::FaultKind kind, std::size_t node,
+                                     const std::string& until);
 
   // True if a fault has destroyed durable data of the node. It may then need an operator.
   bool has_damaged(const Supervisor& node);
@@ -63,6 +73,8 @@ class SystemStorm {
  private:
   scenarios::NemesisTargets nemesis_targets();
   scenarios::FaultPlan draw_plan();
+  scenarios::FaultAction action_on(scenarios::FaultKind kind, std::size_t node,
+                                   Duration length) const;
   scenarios::FaultAction adjusted(scenarios::FaultAction action) const;
   scenarios::FaultAction aimed(const scenarios::FaultAction& action, const std::string& stream);
   void strike_follow_up(scenarios::FaultKind kind, sim::ChoiceStream& stream);

@@ -31,14 +31,15 @@ Tactics draw_tactics(sim::Choices& choices, const System& system) {
   constexpr Duration kSlack = std::chrono::microseconds(100);
   if (!system.control.empty()) return {.shortest_sleep = kSlack, .shortest_calm_sleep = kSlack};
   if (system.faults.empty()) return tactics;
-  if (system.script.empty()) {
+  if (system.script.empty() && !system.fit.skips_random_faults) {
     tactics.prefers_roles = stream("roles").chance(750'000);
     constexpr std::uint32_t kFollowUps[] = {0, 500'000, 0, 900'000};
     tactics.follow_ups_per_million = sim::pick(stream("follow"), kFollowUps);
     tactics.rolling_period = draw_rolling_period(stream("rolling"), system);
   }
   tactics.reorders_connections = stream("order").chance(750'000);
-  tactics.aims_at_calls = !system.occasional_faults.empty() && stream("calls").chance(333'333);
+  tactics.aims_at_calls = !system.occasional_faults.empty() && !system.fit.skips_random_faults &&
+                          stream("calls").chance(333'333);
   if (!tactics.aims_at_calls && system.shortest_fault == Duration::zero() &&
       system.has_fault("pause") && std::ranges::count(system.occasional_faults, kAimedPark) > 0) {
     tactics.parks_briefly = stream("parks").chance(250'000);
