@@ -45,7 +45,7 @@ class StoreHistory {
     bool was_answered = false;
     std::size_t cold_keys_read = 0;
     std::size_t refused_writes = 0;
-    std::string final_key = {};  // It was written after the storm, and is to be read back.
+    std::string final_key = {};   // It was written after the storm, and is to be read back.
     std::string outage_key = {};  // A request has failed, and this cold key is to be written next.
   };
 

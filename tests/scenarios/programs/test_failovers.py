@@ -13,7 +13,8 @@ AT_ONCE = "plan/failover/0 2 1\n"
 TOUR = "plan/fit/tour 0 1\nplan/tour/0 0 1\nplan/tour/1 0 1\n"
 LEADER = '[leader]\non = "n*"\nget = "/c-c1"\n'
 # It says what it has seen first after a pause.
-WAITER = r"""use Socket; $| = 1; socket(L, PF_INET, SOCK_STREAM, 0); bind(L, sockaddr_in(80, INADDR_ANY)); listen(L, 50);
+WAITER = r"""use Socket; $| = 1; socket(L, PF_INET, SOCK_STREAM, 0);
+bind(L, sockaddr_in(80, INADDR_ANY)); listen(L, 50);
 while (1) { vec($set = "", fileno(L), 1) = 1; $before = time; WAIT;
   print $ready ? "connection\n" : "timeout\n" if time > $before + 1; accept(C, L), close C if $ready }"""
 
@@ -57,7 +58,7 @@ def test_a_burst_of_writes_comes_while_the_replica_is_away(sim):
 def test_the_tour_accuses_only_a_wrong_replica(sim, lease, flaw, choices, is_found):
     trace = replay(sim, pair(lease, flaw=flaw, storm='faults = ["kill"]\nlength = "1s"\n'), choices)
     assert bool(times_of(trace, "while the others are read")) == bool(choices)
-    assert ("broke 'linearizable'" if is_found else "no promise was broken") in sim("replay", "my.repro", expect=None).stdout
+    assert ("broke 'linearizable'" in sim("replay", "my.repro", expect=int(is_found)).stdout) == is_found
 
 
 def test_a_correct_pair_holds_and_the_verdict_counts_its_failovers(sim):
