@@ -117,6 +117,22 @@ class WakingWatcher final : public ChangeWatcher {
   WaitQueue& wakeups_;
 };
 
+// A wait that ends long after its deadline has been through a pause. Linux accepts connections
+// meanwhile, and then runs the threads in any order. Here they would run in the order of their
+// wake-ups, so a short timer would always win against a request. Returns how much longer the
+// thread is to wait.
+Duration race_after_pause(Kernel& kernel, Instant began, Deadline deadline) {
+  using namespace std::chrono_literals;
+  if (deadline.at <= began || deadline.at > kernel.env.clock.now() - 100ms) return {};
+  constexpr Duration kDelays[] = {0us, 0us, 50us, 1ms};
+  const std::uint64_t choice = kernel.machine.world()
+                                   .choices()
+                                   .stream("resume/" + kernel.machine.name())
+                                   .rarely(900'000, std::size(kDelays));
+  if (choice > 0) kernel.env.scheduler.yield();
+  return kDelays[choice];
+}
+
 }  // namespace
 
 Thread::Thread(Process& its_process, std::unique_ptr<Tracee> its_tracee, int its_id)
@@ -283,14 +299,20 @@ Outcome Thread::wait_on(const Sources& sources, const std::function<Outcome()>& 
     const Outcome outcome = attempt();
     if (outcome != -EAGAIN) return outcome;
     if (has_signal()) return kInterrupted;
-    if (wait_for_change(sources, deadline)) continue;
+    {
+      const WaitScope scope(*this, deadline);
+      const Instant began = kernel.env.clock.now();
+      const bool has_changed = wait_for_change(sources, deadline);
+      const Duration delay = race_after_pause(kernel, began, deadline);
+      if (delay > Duration()) kernel.env.scheduler.sleep_for(delay);
+      if (has_changed) continue;
+    }
     const Outcome last = attempt();
     return last == -EAGAIN ? when_late : last;
   }
 }
 
 bool Thread::wait_for_change(const Sources& sources, Deadline deadline) {
-  const WaitScope scope(*this, deadline);
   if (!sources || !kernel.is_crowded()) return kernel.wait_for_change(deadline);
   std::list<WakingWatcher> watchers;
   for (Description* const source : sources()) {
@@ -304,7 +326,13 @@ Thread::Wakeup Thread::sleep(Deadline deadline) {
   is_woken_ = false;
   while (!is_woken_) {
     if (has_signal()) return Wakeup::signal;
-    if (!wakeups_.wait(deadline) && !is_woken_) return Wakeup::late;
+    const Instant began = kernel.env.clock.now();
+    if (wakeups_.wait(deadline)) continue;
+    // The waker of a futex lets no time pass until this thread has run, so it must end the delay.
+    const Duration delay = race_after_pause(kernel, began, deadline);
+    if (delay > Duration() && !is_woken_)
+      (void)wakeups_.wait(Deadline::in(kernel.env.clock, delay));
+    if (!is_woken_) return Wakeup::late;
   }
   return Wakeup::woken;
 }
