@@ -28,6 +28,12 @@ Preemptions::Style draw_style(sim::Choices& choices, Preemptions::Style of_seed)
   return static_cast<Preemptions::Style>(choices.stream(kStyleStream).choose_weighted(weights));
 }
 
+// A script that runs one program after another has nothing to gain from a slow one.
+std::uint32_t rate_of_slowing_one(const scenarios::Chances& chances) {
+  using scenarios::ChanceKind;
+  return chances.count(ChanceKind::thread) + chances.count(ChanceKind::process) > 0 ? 600'000 : 1;
+}
+
 }  // namespace
 
 Preemptions::Preemptions(scenarios::RunContext& context, scenarios::Chances& chances, Style of_seed,
@@ -38,7 +44,7 @@ Preemptions::Preemptions(scenarios::RunContext& context, scenarios::Chances& cha
       style_(draw_style(context.choices, of_seed)),
       spares_first_threads_(context.choices.stream("plan/test/first").chance(500'000)),
       slows_one_((style_ == Style::slow_threads || style_ == Style::plain_delays) &&
-                 context.choices.stream("plan/test/one").chance(600'000)) {}
+                 context.choices.stream("plan/test/one").chance(rate_of_slowing_one(chances))) {}
 
 void Preemptions::after_call(Caller& caller, const CommandProcesses::Known& process) {
   if (style_ == Style::slow_places) return;
