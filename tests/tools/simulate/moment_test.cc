@@ -1,7 +1,8 @@
-#include "scenarios/stage/time_grammar.h"
 #include "tools/simulate/workers/moment.h"
 
 #include <gtest/gtest.h>
+
+#include "scenarios/stage/time_grammar.h"
 
 namespace keelson::simulate {
 namespace {
