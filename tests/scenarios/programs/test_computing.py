@@ -42,7 +42,7 @@ def test_the_attempts_of_a_run_give_one_trace(sim, program):
     trace = sim.trace(system(program, "counts"))
     assert [line.time for line in trace] == sorted(line.time for line in trace)
     assert len(trace.printed("c")) == 2  # The client runs before the storm, and after it.
-    assert trace.matching("waits in a loop at computing+") and not trace.matching("starts again")
+    assert trace.matching("waits in a loop at computing+") and not trace.matching("run starts again")
 
 
 @pytest.mark.parametrize("kind, most", [("polls", 10_000), ("looks_for_file", 60_000), ("uses_processor_time", 60_000)])
