@@ -31,7 +31,7 @@ Result<std::vector<kv::KeyRange>> Salvage::save_rows(GroupId group) {
   SOMETIMES(env_.marks, "recovery: rows were salvaged");
   kv::StateStore::SetAside& old = state_.set_aside_state();
   if (!old.missing(group)) TRY(old.salvage(group));
-  const std::vector<kv::KeyRange> everything(1);
+  std::vector<kv::KeyRange> everything(1);
   const raft::Raft& core = raft_.core(group);
   const raft::StateLabel label = state_.label(group);
   // The entries in between may have changed any key.

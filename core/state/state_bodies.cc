@@ -79,7 +79,7 @@ Result<void> StateBodies::open(SqliteDatabase& database, FiberLock& writing) {
     files_.stay_below(lowest.place.segment);
     return false;
   };
-  const auto walked = walk(storage::BodyFiles::kLowestNumber, UINT32_MAX, stay_below);
+  auto walked = walk(storage::BodyFiles::kLowestNumber, UINT32_MAX, stay_below);
   // One damaged row must not keep the node from serving the others.
   if (!walked && walked.error().code != ErrorCode::corrupt) return walked;
   return {};

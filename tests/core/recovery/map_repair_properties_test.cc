@@ -1,6 +1,7 @@
 // Random splits and moves of shards, and then repair_map() from an old map and old lost groups.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <random>
 #include <set>
 
@@ -56,7 +57,7 @@ class Disaster {
       const bool serves = group.ownership.serves(key);
       const bool has_say = id == owner || (moves && id == move->target);
       if (serves && rows_[id].contains(key) && !has_say) return "a served row is cut off";
-      if (const std::string flaw = flaw_in_move(id, key); !flaw.empty()) return flaw;
+      if (std::string flaw = flaw_in_move(id, key); !flaw.empty()) return flaw;
       const bool is_fenced = moves && group.ownership.find(move->number, kFenced) != nullptr;
       if (id == owner && !serves && !is_fenced) return "the owner does not serve the key";
     }
