@@ -10,6 +10,7 @@ from tests.scenarios.programs.small_store import CLIENT, ONE_KILL, OWN_DATA, pai
 
 FORCED = "plan/known/failover 0 50\nplan/fit/scale 0 1\nplan/fit/failovers 0 1\nplan/failover/0 0 1\n"
 AT_ONCE = "plan/failover/0 2 1\n"
+FIRST_PART, SECOND_PART = "plan/failover/0 9 1\n", "plan/failover/0 10 1\n"
 TOUR = "plan/fit/tour 0 1\nplan/tour/0 0 1\nplan/tour/1 0 1\n"
 LEADER = '[leader]\non = "n*"\nget = "/c-c1"\n'
 # It says what it has seen first after a pause.
@@ -31,22 +32,24 @@ def times_of(trace, text):
 
 @pytest.mark.parametrize("lease", [2, 7])
 def test_a_fault_lasts_until_the_takeover(sim, lease):
-    trace = replay(sim, pair(lease) + LEADER, FORCED + AT_ONCE)
+    trace = replay(sim, pair(lease) + LEADER, FORCED + AT_ONCE + FIRST_PART)
     assert lease - 1.5 < times_of(trace, "starts again")[0] - times_of(trace, "until others serve")[0] < lease + 1
 
 
 @pytest.mark.parametrize("pattern, faults", [(7, ["isolate", "stuck_disk"]), (8, ["pause", "freeze_clock"])])
 def test_a_pair_strikes_one_machine_at_once_if_both_are_allowed(sim, pattern, faults):
-    choices = FORCED + f"plan/failover/0 1 {pattern}\n" + AT_ONCE
+    choices = FORCED + f"plan/failover/0 1 {pattern}\n" + AT_ONCE + FIRST_PART + SECOND_PART
     one, other = faults_of(replay(sim, pair(storm=f'length = "6s"\nfaults = {faults}\n'), choices))
     assert [one.name, other.name] == faults and (one.time, one.machine) == (other.time, other.machine)
     [alone] = faults_of(replay(sim, pair(storm=f'length = "6s"\nfaults = {faults[:1]}\n'), choices))
     assert alone.name == faults[0]
+    [left] = faults_of(replay(sim, pair(storm=f'length = "6s"\nfaults = {faults}\n'), choices.replace(FIRST_PART, "")))
+    assert left.name == faults[1]
 
 
 def test_a_burst_of_writes_comes_while_the_replica_is_away(sim):
     text = pair(flaw=r'warn "ballast\n" if $key =~ /-b/') + LEADER
-    choices = FORCED + AT_ONCE + "plan/failover/0 7 1\n"
+    choices = FORCED + AT_ONCE + "plan/failover/0 7 1\n" + FIRST_PART
     trace = [line for line in replay(sim, text, choices) if line.component != "call"]
     writes = times_of(trace, "ballast")
     assert len(writes) == 150 and writes[-1] < times_of(trace, "starts again")[0]

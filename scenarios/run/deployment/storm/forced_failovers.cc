@@ -97,6 +97,10 @@ ForcedFailovers::Round ForcedFailovers::draw_round() {
                                   FaultKind::isolate};
   const std::uint64_t brief = stream.rarely(200'000, 1 + std::size(kBrief));
   if (brief > 0 && means_.storm.allows(kBrief[brief - 1])) round.in_election = kBrief[brief - 1];
+  // A seed takes every part. Each is a choice all the same, so that shrinking can drop it alone.
+  for (std::size_t part = 0; part < parts.size(); ++part) {
+    if (stream.chance(1'000'000)) round.struck_parts.push_back(part);
+  }
   return round;
 }
 
@@ -125,7 +129,8 @@ void ForcedFailovers::strike() {
   victim_ = choose_victim();
   struck_at_ = world_.now();
   Duration longest = {};
-  for (const auto& [kind, percent] : failover_patterns()[round_.pattern].parts) {
+  for (const std::size_t part : round_.struck_parts) {
+    const auto& [kind, percent] = failover_patterns()[round_.pattern].parts[part];
     const Duration length = (failover_ * 3 / 4 + round_.part / 2) * percent / 100;
     longest = std::max(longest, length);
     if (percent > 0) {

@@ -37,6 +37,7 @@ class ForcedFailovers {
   struct Round {
     Victim victim = Victim::none;
     std::size_t pattern = 0;
+    std::vector<std::size_t> struck_parts = {};  // Positions in the pattern.
     Moment moment = Moment::recovered;
     std::uint64_t other = 0;  // It picks one of several machines.
     Duration part = {};       // Of a failover: the time until a fault that strikes in between.
