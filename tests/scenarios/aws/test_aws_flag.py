@@ -30,9 +30,15 @@ def test_a_command_meets_the_faults_and_its_failure_names_the_request(cli):
     assert "there is no copy" in message and "CopyObject photos/a to photos/z: an error inside a 200" in message
 
 
-def test_a_timeout_of_the_client_only_needs_a_slow_request(cli):
+def test_a_timeout_of_the_client_is_a_warning(cli):
+    done = cli("run", "--faults", "aws_slow", "--seeds", "10", "--", "sh", "-c", "curl -sf -m 2 $AWS_ENDPOINT_URL")
+    assert "warning: the command only ran into its time limit" in done.stdout, done.stdout
+
+
+def test_an_assertion_about_time_only_needs_a_slow_request(cli):
+    is_quick = "curl -so /dev/null -w %{time_total} $AWS_ENDPOINT_URL | grep '^[01][.]'"
     done = cli("run", "--faults", "aws_slow", "--jobs", "1", "--seeds", "40", "--until-failure",
-               "--", "sh", "-c", "curl -sf -m 2 $AWS_ENDPOINT_URL", expect=1)
+               "--", "sh", "-c", is_quick, expect=1)
     assert re.search(r"only needs a request to be delayed by about 2\d{3} ms", done.stdout), done.stdout
 
 
