@@ -10,7 +10,8 @@ import subprocess
 WALKS = 400
 # The number of seeds of each storm.
 STORMS = dict(split_votes=40, lost_majority=14, membership_change=6, replace_node=4, transfer=4, figure_eight=4,
-              leader_probe=2, snapshot_catch_up=2, slow_disks=2, liveness=3, crash_loop=4, torn_write=4)
+              leader_probe=2, snapshot_catch_up=2, slow_disks=2, liveness=3, crash_loop=4, torn_write=4,
+              damaged_values=4, damaged_pages=14, last_copy=4)
 # The depth to which each bound is searched.
 BOUNDS = dict(split_vote=4, only_voter=9, probe_transfer=5, probe_membership=5, replication_crash=5)
 # The suites of each program that are tried.
