@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Of a larger system, only so many machines are taken away.
+// At most this many machines are taken away, however large the system is.
 constexpr std::size_t kMostOutages = 5;
 
 // Lets the world run. The condition gets the time at which the wait began.

@@ -44,7 +44,7 @@ class FileHistory {
   };
   struct File {
     std::string named_by;
-    Data data;  // As the next two, it is from just before the power loss.
+    Data data;  // This field and the next two are from just before the power loss.
     std::optional<sim::FileBytes> content;
     const void* identity = nullptr;  // Only compared: the power loss may free it.
   };
