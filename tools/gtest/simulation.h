@@ -11,7 +11,7 @@ namespace keelson::gtest {
 struct SimulatedTest {
   std::string name;  // "Suite.Name".
   std::function<void(scenarios::RunContext&)> body;
-  // Whether the program has a test of that name. May be null.
+  // Returns whether the program has a test of that name. It may be null.
   bool (*has_test)(const std::string& name) = nullptr;
 };
 

@@ -20,7 +20,7 @@ struct TellingOrder {
   std::string page = {};    // These two are files to write, or empty.
   std::string trace = {};
   bool is_brief = false;    // The text has only the last events, and not the failure itself.
-  std::string shrunk = {};  // As in Repro.
+  std::string shrunk = {};  // It has the values of Repro::shrunk.
   show::Comparison comparison = {};
   bool is_summary = false;  // The text says only what the failure needs, and has no events.
 };
@@ -43,7 +43,7 @@ struct Job {
   bool wants_lines = false;   // The outcome is to have the trace, without system calls.
   bool wants_events = false;  // The outcome is to have all events, as event_trace.h reads them.
   std::optional<TellingOrder> telling = {};
-  bool may_print = false;  // Otherwise, what a forked run prints is dropped.
+  bool may_print = false;         // Otherwise, what a forked run prints is dropped.
   std::int64_t diagnosis_ms = 0;  // The processor time for `diagnoses`.
   bool wants_build = false;  // No seed is run. The outcome only identifies what would be tested.
 };

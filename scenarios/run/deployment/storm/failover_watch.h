@@ -19,7 +19,7 @@ class FailoverWatch {
 
   // Begins to count.
   void start();
-  // As OnWrite. `server` is empty if it is unknown.
+  // Notes an acknowledged write. `server` is empty if it is unknown.
   void note_write(const std::string& server, sim::TrueTime asked_at);
   // It is called after each write, on a client's fiber.
   void set_on_write(std::function<void()> on_write) { on_write_ = std::move(on_write); }

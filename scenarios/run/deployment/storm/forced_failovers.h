@@ -40,7 +40,7 @@ class ForcedFailovers {
     std::vector<std::size_t> struck_parts = {};  // Positions in the pattern.
     Moment moment = Moment::recovered;
     std::uint64_t other = 0;  // It picks one of several machines.
-    Duration part = {};       // Of a failover: the time until a fault that strikes in between.
+    Duration part = {};       // A fault in the middle of a failover strikes after this time.
     Duration linger = {};     // The faults stay this long after the takeover.
     bool floods_victim = false;
     std::size_t burst = 0;  // So many writes follow the takeover.
