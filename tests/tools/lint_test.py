@@ -78,6 +78,21 @@ class Lint(unittest.TestCase):
         for name in names:
             self.assertEqual(f"{name}:3:" in told, name != "old.cc", told)
 
+    def test_small_units_share_a_call_unless_their_names_clash(self):
+        lint = load_lint()
+        lint.ROOT = self.folder
+        self.write(".clang-tidy", "Checks: '-*,clang-analyzer-core.*'\n")
+        os.mkdir(os.path.join(self.folder, "core"))
+        files = ["core/a.cc", "core/b.cc"]
+        lint.units_of_build = lambda: [lint.Unit([path], ["-I."]) for path in files]
+        check = next(one for one in lint.CHECKS if one.command[0] == "clang-tidy")
+        self.write(files[1], "static int b;\n")
+        for text, expected in (("static int a;\n", (True, 1)), ("static int b;\n", (True, 3)),
+                               (OFFENDERS["clang-tidy"][1], (False, 2))):  # b.cc has passed before.
+            self.write(files[0], text)
+            with mock.patch.object(lint.ClangTidy, "call", wraps=check.call) as call:
+                self.assertEqual((check.run(files)[0], call.call_count), expected, text)
+
     def test_clang_tidy_skips_a_file_until_it_or_its_includes_or_the_rules_change(self):
         files = {"a.cc": '#include "a.h"\nint f() { return 1 / g(); }\n', "a.h": '#include "b.h"\n',
                  "b.h": "inline int g() { return 1; }\n", ".clang-tidy": "Checks: '-*,clang-analyzer-core.*'\n"}
