@@ -59,6 +59,14 @@ def test_the_cause_is_named(project, cause):
     assert "--env NAME" not in report
 
 
+def test_the_boundary_is_where_the_test_passes_and_not_where_it_hangs_instead(project):
+    build(project, "high = 1", 'write(1, "=== RUN   TestA\\n", 16); usleep(3000); wrong = !high; usleep(3000); '
+          'if (wrong && high) pause(); write(1, wrong ? "--- FAIL: TestA (0s)\\n" : "--- PASS: TestA (0s)\\n", 21)')
+    report = project("run", "--json", "--seeds", "200", "--explain", "1m", "--", "./t", expect=1).stdout
+    diagnosis = json.loads(report)["command"]["failures"]["command/test TestA"]["diagnosis"]
+    assert "t.c:2 takes under 3 ms" in diagnosis["text"]
+
+
 def test_threads_that_are_not_joined_are_searched(project):
     build(project, TWO_STEPS, "if (low > high) _exit(1)", joined=0)
     assert re.search(RACE.format("fails", ""), project.search("./t", seeds=50))

@@ -44,7 +44,9 @@ def test_a_diagnosis_that_ran_out_claims_nothing(sim):
     assert "the budget for explaining ran out" in text and "hold with an fsync()" not in text
 
 
-def test_a_test_of_a_long_suite_is_explained_alone(sim):
+@pytest.mark.parametrize("test", ["race", "hang"])
+def test_a_test_of_a_long_suite_is_explained_alone(sim, test):
     report = report_of(sim, "run", "--jobs", "1", "--until-failure", "--seeds", "200",
-                       "--", "./suite", "race", *["fine"] * 100, expect=1)
-    assert "running the test alone" in report["command"]["failures"]["command/test S.race"]["diagnosis"]["text"]
+                       "--", "stdbuf", "-oL", "./suite", *["fine"] * 100, test, expect=1)
+    [failure] = report["command"]["failures"].values()
+    assert failure["name"] == f"S.{test}" and "running the test alone" in failure["diagnosis"]["text"]

@@ -257,6 +257,7 @@ class CommandRun final : public Extension {
     }
     record_.has_ended = true;
     record_.system_calls = watch_->calls;
+    record_.calls_of_baseline = orders_.threads.known.calls;
     record_.tests = watch_->output.finish();
     record_.processes = watch_->processes.count();
     record_.tool_processes = watch_->processes.tools();

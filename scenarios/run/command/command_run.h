@@ -25,7 +25,7 @@ struct RunOrders {
   bool preempts_by_rate = false;  // See stored_preemptions.h.
   bool may_skip_to_new_year = true;
   AddedSyncs syncs = {};
-  // Asked after each system call of the baseline. If it returns true, the run is given up.
+  // Asked after each system call. If it returns true, the run is given up.
   std::function<bool(const CommandProcesses&)> is_void = {};
   // The baseline adds to these two.
   RaceOrders threads = {};
@@ -48,6 +48,7 @@ struct RunRecord {
   scenarios::RequestRecord requests = {};
   TimedOutTests timed_out = {};
   std::uint64_t system_calls = 0;
+  std::uint64_t calls_of_baseline = 0;
 };
 
 // The arguments outlive the result.

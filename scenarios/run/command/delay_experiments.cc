@@ -13,6 +13,14 @@ namespace {
 // There are so many spare runs, with so many system calls in all.
 constexpr std::uint64_t kSpareRuns = 120;
 constexpr std::uint64_t kSpareCalls = 1'000'000;
+// A test that hangs among timers would go on until its timeout, at the cost of thousands of runs.
+constexpr std::uint64_t kCallsOfAnyExperiment = 50'000;
+
+Duration total_length(const PlaceDelays& delays) {
+  Duration all = {};
+  for (const PlaceDelay& each : delays) all += each.length;
+  return all;
+}
 
 class DelayShrinker {
  public:
@@ -21,13 +29,16 @@ class DelayShrinker {
 
   PlaceDelays shrink() {
     // Short delays come first, so that a timeout of the same test cannot hide its race.
-    if (!try_shorter()) try_only_long();
+    if (!try_shorter()) {
+      try_only_long();
+      try_one_for_task();
+    }
     drop_groups([](const PlaceDelay& each) { return PlaceDelay::Id(each.id.first, 0); });
     try_one(kShortDelay);
     const std::size_t before = delays_.size();
     drop_groups([](const PlaceDelay& each) { return each.id; });
     if (delays_.size() < before) try_one(kShortDelay);
-    if (delays_.size() > 1 && !try_shorter()) try_one(sum());
+    if (delays_.size() > 1 && !try_shorter()) try_one(total_length(delays_));
     return delays_;
   }
 
@@ -39,19 +50,9 @@ class DelayShrinker {
     return record.has_value();
   }
 
-  Duration sum() const {
-    Duration all = {};
-    for (const PlaceDelay& each : delays_) all += each.length;
-    return all;
-  }
-
   // Returns true if the delays are short now.
   bool try_shorter() {
-    constexpr Duration kShortest = std::chrono::microseconds(10);
-    const std::int64_t divisor = 1 + sum() / kShortDelay;
-    PlaceDelays shorter = delays_;
-    for (PlaceDelay& each : shorter) each.length = std::max(each.length / divisor, kShortest);
-    return divisor == 1 || try_with(shorter);
+    return total_length(delays_) < kShortDelay || try_with(shortened_delays(delays_));
   }
 
   void try_only_long() {
@@ -71,6 +72,27 @@ class DelayShrinker {
       if (delays_.size() <= 1 || places.size() == kTries) return;
       each.length = length;
       if (places.insert(each.id.first).second || all.size() <= kTries) (void)try_with({each});
+    }
+  }
+
+  // Dropping groups of delays takes many runs if they add up to a timeout. So a slow task gets all
+  // of its lost time at once, at one of the places where it has lost most.
+  void try_one_for_task() {
+    constexpr std::size_t kManyDelays = 12, kTries = 10;
+    std::map<std::uint64_t, Duration> lost;
+    std::map<std::pair<std::uint64_t, std::string>, PlaceDelay> sums;
+    for (const PlaceDelay& each : delays_) {
+      lost[each.passage.task] += each.length;
+      const auto [sum, is_new] = sums.try_emplace({each.passage.task, each.id.first}, each);
+      if (!is_new) sum->second.length += each.length;
+    }
+    PlaceDelays tries;
+    for (const auto& [key, sum] : sums) tries.push_back(sum);
+    std::ranges::stable_sort(tries, std::greater(), &PlaceDelay::length);
+    for (std::size_t i = 0; i < std::min(kTries, tries.size()) && delays_.size() > kManyDelays;
+         ++i) {
+      tries[i].length = lost.at(tries[i].passage.task);
+      (void)try_with({tries[i]});
     }
   }
 
@@ -109,6 +131,13 @@ class DelayShrinker {
 
 }  // namespace
 
+PlaceDelays shortened_delays(PlaceDelays delays) {
+  constexpr Duration kShortest = std::chrono::microseconds(10);
+  const std::int64_t divisor = 1 + total_length(delays) / kShortDelay;
+  for (PlaceDelay& each : delays) each.length = std::max(each.length / divisor, kShortest);
+  return delays;
+}
+
 // A call takes a microsecond.
 bool was_idle(const RaceRecord& record, Duration length) {
   return std::chrono::microseconds(2 * record.calls_during_delays) < length;
@@ -119,18 +148,26 @@ DelayExperiments::DelayExperiments(const ExperimentResult& failed, const std::st
     : fingerprint_(fingerprint),
       test_(failed.record.findings.failures.at(fingerprint)),
       run_(run),
-      spare_runs_(std::min(kSpareRuns, kSpareCalls / (failed.record.threads.calls + 1))) {}
+      spare_runs_(std::min(kSpareRuns, kSpareCalls / (failed.record.threads.calls + 1))),
+      most_calls_(kCallsOfAnyExperiment +
+                  4 * std::max(failed.record.system_calls, failed.record.calls_of_baseline)) {}
 
-std::optional<ExperimentResult> DelayExperiments::run(const Experiment& experiment) {
+std::optional<ExperimentResult> DelayExperiments::run(Experiment experiment) {
   if (spare_runs_ > 0) --spare_runs_;
+  // A baseline that fails early does not tell how long a run is that passes.
+  if (!test_.fails_anyway) experiment.most_calls = most_calls_;
   ExperimentResult result = run_(experiment);
   const auto& failures = result.record.findings.failures;
-  if (failures.contains(fingerprint_) == test_.fails_anyway) return std::nullopt;
+  bool has_failed = failures.contains(fingerprint_);
   // A test has not passed if it fails in another way, or if the command never came to it.
-  const auto is_old = [](const auto& each) { return each.second.fails_anyway; };
-  if (test_.fails_anyway && !(result.record.has_ended && std::ranges::all_of(failures, is_old))) {
-    return std::nullopt;
+  bool has_passed = !has_failed && result.record.has_ended;
+  for (const auto& [fingerprint, other] : failures) {
+    const bool is_same_test = other.name == test_.name;
+    if (!other.fails_anyway && (is_same_test || test_.fails_anyway)) has_passed = false;
+    has_failed |= counts_hang_ && is_same_test && other.is_unfinished && !other.name.empty();
   }
+  had_opposite_ = test_.fails_anyway ? has_failed : has_passed;
+  if (!(test_.fails_anyway ? has_passed : has_failed)) return std::nullopt;
   return result;
 }
 

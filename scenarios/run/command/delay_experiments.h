@@ -15,6 +15,9 @@ using PlaceDelays = std::vector<PlaceDelay>;
 // Computing takes no time, so few races need more than this. A test's timers are longer.
 inline constexpr Duration kShortDelay = std::chrono::milliseconds(1);
 
+// Scales the delays down, so that together they take about kShortDelay.
+PlaceDelays shortened_delays(PlaceDelays delays);
+
 // True if the other threads have mostly waited during delays of this length, and not worked.
 bool was_idle(const RaceRecord& record, Duration length);
 
@@ -31,7 +34,11 @@ class DelayExperiments {
   std::uint64_t spare_runs() const { return spare_runs_; }
 
   // Returns nothing unless the run has the effect.
-  std::optional<ExperimentResult> run(const Experiment& experiment);
+  std::optional<ExperimentResult> run(Experiment experiment);
+  // A run without the effect may have failed in another way, or may have been given up.
+  bool last_run_had_opposite() const { return had_opposite_; }
+  // A test that has failed may then hang in its clean-up, so that the failure is never printed.
+  void count_hang_as_failure(bool counts) { counts_hang_ = counts; }
   // The calls of with() keep all of these choices but the delays.
   void use_choices(const sim::ChoicesByStream& choices) { choices_ = choices; }
   std::optional<RaceRecord> with(const PlaceDelays& delays, RaceTrial trial = {});
@@ -41,6 +48,9 @@ class DelayExperiments {
   const scenarios::FailedTest& test_;
   const RunExperiment& run_;
   std::uint64_t spare_runs_;
+  const std::uint64_t most_calls_;
+  bool had_opposite_ = false;
+  bool counts_hang_ = false;
   sim::ChoicesByStream choices_;
 };
 

@@ -17,6 +17,8 @@ struct Experiment {
   AddedSyncs syncs = {};
   std::optional<Duration> longest_request_delay = {};
   RaceTrial race_trial = {};
+  // A run with more system calls is given up. Its record then has not ended, and has no failure.
+  std::uint64_t most_calls = UINT64_MAX;
 };
 
 struct ExperimentResult {

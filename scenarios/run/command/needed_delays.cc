@@ -108,6 +108,15 @@ std::optional<Duration> shortest_long_delay(Duration failing,
   return std::chrono::ceil<std::chrono::milliseconds>(failing);
 }
 
+bool fails_with_short_delays(const ExperimentResult& failed, const std::string& fingerprint,
+                             const RunExperiment& run) {
+  const RaceRecord& threads = failed.record.threads;
+  if (threads.place_delays.empty()) return longest_of_one_thread(threads.delays) < kLongDelay;
+  DelayExperiments experiments(failed, fingerprint, run);
+  experiments.use_choices(failed.choices);
+  return experiments.with(shortened_delays(threads.place_delays)).has_value();
+}
+
 scenarios::Diagnosis diagnose_threads(const ExperimentResult& failed,
                                       const std::string& fingerprint, const RunExperiment& run) {
   if (!failed.record.findings.failures.contains(fingerprint)) return {};

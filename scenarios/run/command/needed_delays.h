@@ -13,6 +13,11 @@ namespace keelson::programs {
 scenarios::Diagnosis diagnose_threads(const ExperimentResult& failed,
                                       const std::string& fingerprint, const RunExperiment& run);
 
+// If so, no timing assumption is the only cause. It takes at most one run.
+// REQUIRES: the run has that failure.
+bool fails_with_short_delays(const ExperimentResult& failed, const std::string& fingerprint,
+                             const RunExperiment& run);
+
 // Returns about the shortest delay that fails, or nothing if that is not a long one.
 // REQUIRES: `failing` fails.
 std::optional<Duration> shortest_long_delay(Duration failing,

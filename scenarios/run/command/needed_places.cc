@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <set>
 #include <utility>
@@ -41,12 +42,15 @@ class BoundarySearch {
   }
 
   Boundary find() {
+    // The boundary lies where the test begins to pass, not between two ways to fail.
+    experiments_.count_hang_as_failure(true);
     shorten();
     const bool needs_line = !with(found_.long_enough, {.window = window(true, 0)});
     if (needs_line) found_.rival = find_rival(false);
     if (needs_line && !found_.rival) found_.rival = find_rival(true);
     found_.is_timing = waits_for_timer() && (!needs_line || can_move());
     found_.is_central = found_.rival && (delays_.size() == 1 || shares_memory() || !can_move());
+    experiments_.count_hang_as_failure(false);
     return found_;
   }
 
@@ -94,11 +98,23 @@ class BoundarySearch {
   }
 
   // A race needs the delay between two certain steps, even if its other thread waits for a timer. A
-  // thread that is only too late can lose its time anywhere.
+  // thread that is only too late can lose its time anywhere. Among many timers, a moved delay can
+  // give the run another course, so one try that passes proves little.
   bool can_move() {
-    PlaceDelay moved = own_;
-    moved.length = std::max(own_.length, found_.long_enough + kShortDelay);
-    return experiments_.with(without_delay(delays_, found_.delay), {.moved = moved}).has_value();
+    const PlaceDelays others = without_delay(delays_, found_.delay);
+    const Duration enough = found_.long_enough + kShortDelay;
+    const auto has_effect = [&](Duration earlier, Duration length) {
+      PlaceDelay moved = own_;
+      moved.passage.at = moved.passage.at - earlier;
+      moved.length = length;
+      return experiments_.with(others, {.moved = moved}).has_value();
+    };
+    if (has_effect(0ms, std::max(own_.length, enough))) return true;
+    if (found_.too_short < kShortDelay) return false;
+    // These delays begin earlier still, but end when the real one had to.
+    return std::ranges::any_of(
+        std::array<Duration, 4>{0ms, 200us, 1ms, 5ms},
+        [&](Duration earlier) { return has_effect(earlier, enough + earlier); });
   }
 
   std::optional<Passage> find_rival(bool has_libraries) {
@@ -122,7 +138,8 @@ class BoundarySearch {
     // the order has decided, and not the time that this wait takes.
     const Duration length = std::min<Duration>(length_up_to(low + 1), length_up_to(low) + 200us);
     const bool is_proven = !passages[low].is_in_hot_loop && has_effect(low + 1, length) &&
-                           !has_effect(low, length) && has_effect(low + 1, length, 3);
+                           !has_effect(low, length) && experiments_.last_run_had_opposite() &&
+                           has_effect(low + 1, length, 3);
     return is_proven ? std::optional(passages[low]) : std::nullopt;
   }
 

@@ -79,8 +79,9 @@ const std::vector<TestFormat> kTestFormats = {
     {"=== RUN~{%}", begins}, {"=== CONT~{%}", begins}, {"=== NAME~{%}", details},
     {"=== PAUSE~{%}", stops}, {"--- SKIP: {%} (*", is_skipped}, {"--- PASS: {%} (*", passes},
     {"--- FAIL: {%} (*", fails_below},
-    // After a deadlock or a timeout, only the stacks name the test.
-    {"panic: *", panics}, {"fatal error: *", panics},
+    // Only a recovered panic belongs to the test above. Otherwise the stacks name the test.
+    {"panic: * [recovered*", panics}, {"panic: *", is_output, kInSection},
+    {"panic: *", opens_section}, {"fatal error: *", opens_section},
     {"%.Test%.func*", is_output}, {"%.TestMain(*", is_output},
     {"%.{Test%}(0x*", begins, kInSection},
     {"ok~%~*[no tests to run]", none_ran}, {"?~%~[no test files]", none_ran},

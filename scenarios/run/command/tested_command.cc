@@ -11,6 +11,7 @@
 #include "scenarios/run/command/command_run.h"
 #include "scenarios/run/command/diagnosis.h"
 #include "scenarios/run/command/environment.h"
+#include "scenarios/run/command/needed_delays.h"
 #include "scenarios/run/command/slowness.h"
 #include "scenarios/run/command/stored_preemptions.h"
 #include "scenarios/run/command/test_filter.h"
@@ -95,6 +96,44 @@ void add_warnings_about_code(const RunOrders& orders, scenarios::Baseline& basel
     baseline.warnings.push_back(scenarios::printable_text(each));
 }
 
+// Returns nothing if the command has failed as a whole.
+std::optional<TestResults::Test> failed_test_in(const RunRecord& record,
+                                                const std::string& fingerprint) {
+  const auto failure = record.findings.failures.find(fingerprint);
+  if (failure == record.findings.failures.end() || failure->second.name.empty())
+    return std::nullopt;
+  const std::string& name = failure->second.name;
+  const auto& tests = failure->second.is_unfinished ? record.tests.unfinished : record.tests.failed;
+  const auto test = std::ranges::find(tests, name, &TestResults::Test::name);
+  if (test != tests.end()) return *test;
+  // The only other source of a name is the stack of a goroutine.
+  return TestResults::Test{.name = name, .short_name = name, .format = "Go"};
+}
+
+// Searches the seeds for the failure. Hundreds of delays tend to depend on each other, so that few
+// can be dropped. A seed that has fewer is cheaper to find.
+std::optional<ExperimentResult> simple_failure(const std::string& fingerprint,
+                                               const RunExperiment& run,
+                                               std::uint64_t calls_of_suite,
+                                               const std::function<bool()>& is_over) {
+  constexpr std::size_t kFewDelays = 150;
+  std::optional<ExperimentResult> simplest;
+  std::size_t fewest = SIZE_MAX;
+  std::uint64_t calls = 0;
+  for (std::uint64_t seed = 1; seed <= kSeedsToFailAlone && fewest > kFewDelays; ++seed) {
+    if (calls >= kSuitesToFailAlone * calls_of_suite || is_over()) break;
+    ExperimentResult result = run({.seed = seed, .most_calls = 2 * calls_of_suite});
+    const RunRecord& record = result.record;
+    calls += record.has_ended ? record.system_calls : calls_of_suite;
+    std::size_t delays = record.threads.place_delays.size();
+    if (delays == 0 && record.threads.has_places) delays = SIZE_MAX - 1;  // It leads to no lines.
+    if (!record.findings.failures.contains(fingerprint) || delays >= fewest) continue;
+    fewest = delays;
+    simplest = std::move(result);
+  }
+  return simplest;
+}
+
 class CommandSearch final : public scenarios::Search {
  public:
   CommandSearch(TestedCommand test, std::shared_ptr<CommandDate> date)
@@ -164,7 +203,10 @@ class CommandSearch final : public scenarios::Search {
       found = diagnose_failure(*alone, fingerprint, experiment, is_over);
     }
     *this = whole;
-    if (found[fingerprint].text.empty())
+    // A timeout of the test alone does not excuse a race in the suite.
+    const bool is_other_cause =
+        found[fingerprint].delay_ns > 0 && fails_with_short_delays(failed, fingerprint, experiment);
+    if (found[fingerprint].text.empty() || is_other_cause)
       return diagnose_failure(failed, fingerprint, experiment, is_over);
     found[fingerprint].text += "\n      This was found by running the test alone.";
     return found;
@@ -203,7 +245,10 @@ class CommandSearch final : public scenarios::Search {
       sim::Choices choices = experiment.choices
                                  ? sim::Choices(*experiment.choices)
                                  : sim::Choices(experiment.seed, sim::Choices::Recording::on);
+      std::uint64_t calls = 0;
+      orders_.is_void = [&](const CommandProcesses&) { return ++calls > experiment.most_calls; };
       const bool has_failed = run(choices).failure.has_value();
+      orders_.is_void = {};
       return ExperimentResult{has_failed, record_, choices.recorded()};
     };
   }
@@ -229,11 +274,8 @@ class CommandSearch final : public scenarios::Search {
   // runs of the whole suite explain many tests at once.
   std::optional<ExperimentResult> fail_alone(const RunRecord& whole, const std::string& fingerprint,
                                              const Run& run, const std::function<bool()>& is_over) {
-    const auto test = std::ranges::find_if(whole.tests.failed, [&](const auto& each) {
-      return fingerprint == "command/test " + each.name;
-    });
-    if (test == whole.tests.failed.end() || whole.has_aws || whole.system_calls < kCallsOfLongSuite)
-      return std::nullopt;
+    const std::optional<TestResults::Test> test = failed_test_in(whole, fingerprint);
+    if (!test || whole.has_aws || whole.system_calls < kCallsOfLongSuite) return std::nullopt;
     const std::optional<packaged::Program> filtered = with_only_test(test_.program, *test);
     if (!filtered) return std::nullopt;
     // The copy keeps this baseline from moving the date of later seeds.
@@ -242,15 +284,7 @@ class CommandSearch final : public scenarios::Search {
     look_first(run);
     if (!orders_.failing_anyway.empty() || 2 * record_.system_calls > whole.system_calls)
       return std::nullopt;
-    std::uint64_t calls = 0;
-    for (std::uint64_t seed = 1;
-         seed <= kSeedsToFailAlone && calls < kSuitesToFailAlone * whole.system_calls && !is_over();
-         ++seed) {
-      ExperimentResult result = experiments_with(run)({.seed = seed});
-      if (result.record.findings.failures.contains(fingerprint)) return result;
-      calls += result.record.system_calls;
-    }
-    return std::nullopt;
+    return simple_failure(fingerprint, experiments_with(run), whole.system_calls, is_over);
   }
 
   // Only some seeds take their share of the stretches, so the number for all would be wrong.

@@ -45,7 +45,8 @@ AssertionError: wrong
 Ran 2 tests in 0.001s
 )"},
     {"TestSum/big", 0, "--- FAIL: TestSum (0.00s)\n  --- FAIL: TestSum/big (0.00s)\n wrong\nFAIL"},
-    {"TestSum", 0, "--- FAIL: TestSum (0.00s)\npanic: wrong\ncart.TestSum(0xc0)\nFAIL"},
+    {"TestSum", 0, "--- FAIL: TestSum (0.00s)\npanic: wrong [recovered]\ncart.TestSum(0xc0)\nFAIL"},
+    {"TestSum", 0, "--- FAIL: TestSum (0.00s)\n wrong\npanic: other\nFAIL"},
     {"TestSum", 0, R"(
 === RUN   TestAdd
     other
