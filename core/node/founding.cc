@@ -106,7 +106,7 @@ std::optional<Founders> Founding::agree(const std::vector<NodeId>& others, bool 
       Round again = ask_all(others);
       if (again.present == round.present && with_callers(others, callers) == others) {
         again.present.emplace(self_, incarnation_);
-        env_.log.event("founding", fmt::format("founds a cluster of {}", again.present.size()));
+        env_.log.event("founding", fmt::format("starts a cluster of {}", again.present.size()));
         return std::move(again.present);
       }
     }

@@ -139,7 +139,7 @@ TEST_F(FoundingTest, ThreeNewDirectoriesAgreeOnTheThree) {
   for (std::size_t number = 1; number <= 3; ++number) start(number, true);
   ASSERT_TRUE(run_until_all_know());
   for (std::size_t number = 1; number <= 3; ++number) EXPECT_EQ(founders(number), kAllThree);
-  EXPECT_EQ(lines_with(1, {"founds a cluster of 3"}), 1u);
+  EXPECT_EQ(lines_with(1, {"starts a cluster of 3"}), 1u);
   EXPECT_EQ(lines_with(2, {"founds"}) + lines_with(3, {"founds"}), 0u);
 }
 
@@ -205,7 +205,7 @@ TEST_F(FoundingTest, AWipedConvenerJoinsTheClusterThatAnyPeerIsIn) {
   start(1, true);
   ASSERT_TRUE(run_until_all_know());
   EXPECT_EQ(founders(1), kAllThree);
-  EXPECT_EQ(lines_with(1, {"founds a cluster"}), 1u);  // The first time.
+  EXPECT_EQ(lines_with(1, {"starts a cluster"}), 1u);  // The first time.
 }
 
 TEST_F(FoundingTest, AConvenerThatLostItsDirectoryBeforeAnybodyWasToldFoundsAnew) {

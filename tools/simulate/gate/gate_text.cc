@@ -9,6 +9,7 @@
 
 #include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
@@ -40,10 +41,12 @@ std::vector<std::string> say_failures(const Summary& all, std::size_t lines_of_f
                                       std::size_t lines_of_others) {
   std::vector<std::string> texts;
   for (const Outcome* const each : all.kinds_of_failures()) {
-    texts.push_back(fmt::format(
-        "BROKEN '{}' in {}: {}\n  repeat: {}\n", each->failure->oracle, each->scenario,
-        first_lines(each->failure->message, texts.empty() ? lines_of_first : lines_of_others),
-        repeat_line(*each)));
+    const std::size_t lines = texts.empty() ? lines_of_first : lines_of_others;
+    const std::string& message = each->failure->message;
+    texts.push_back(
+        fmt::format("BROKEN '{}' in {}: {}\n  repeat: {}\n", each->failure->oracle, each->scenario,
+                    lines == SIZE_MAX ? message : first_lines(with_short_output(message), lines),
+                    repeat_line(*each)));
   }
   return texts;
 }
@@ -112,7 +115,7 @@ std::string say_stored_failures(const std::vector<Regression>& all) {
   if (runs > 0) text += fmt::format(", and were not found in {} like them", counted(runs, "run"));
   const auto undecided = std::ranges::count(all, true, &Regression::is_undecided);
   if (undecided > 0)
-    text += fmt::format("; for {}, the gate could not tell how likely a find was", undecided);
+    text += fmt::format("; for {}, that search may have been too short", undecided);
   return text + "\n";
 }
 
@@ -186,10 +189,14 @@ std::string head_of(const std::string& message) {
 // Returns a few lines for each problem, the worst first.
 std::vector<std::string> problems_of(const GateReport& report, const Summary& all) {
   std::vector<std::string> problems = say_failures(all, kLinesOfAMessage, kLinesOfAMessage);
+  // One bug can bring back many stored failures. Beside its own report, their names are enough.
+  const bool has_failures = !problems.empty();
   for (const Regression& each : report.regressions) {
     if (is_well(each)) continue;
-    problems.push_back("regression " + each.file + ": " + head_of(verdict(each)) +
-                       say_answer(each));
+    const std::string text = has_failures && each.failure
+                                 ? fmt::format("BROKEN by '{}'\n", each.failure->oracle)
+                                 : head_of(verdict(each)) + say_answer(each);
+    problems.push_back(fmt::format("regression {}: {}", each.file, text));
   }
   for (const std::string& each : all.divergences) {
     problems.push_back("NOT DETERMINISTIC: " + head_of(each));

@@ -10,6 +10,7 @@
 
 #include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/command_scenario.h"
@@ -184,6 +185,9 @@ void FailurePrinter::print(const Outcome& outcome) {
   Outcome shown = outcome;
   replace_suspects(shown, {});  // The table has those that the failure needs.
   const bool is_in_table = outcome.findings && !outcome.findings->failures.empty();
+  // One fault of AWS can fail a whole suite, which the table sums up in a line.
+  const bool is_of_aws = shown.failure->message != outcome.failure->message;
+  if (!is_verbose_) shown.failure->message = with_short_output(shown.failure->message);
   if (!fingerprints_.insert(outcome.failure->fingerprint).second) {
     if (is_in_table || printed_ >= Summary::kFailuresKept) return;
     shown.failure->message =
@@ -193,8 +197,6 @@ void FailurePrinter::print(const Outcome& outcome) {
   if (isatty(STDERR_FILENO) == 1) std::fputs("\r\033[K", stderr);  // The line of progress.
   std::string text = failure_as_text(shown, repeat_line(shown));
   if (is_in_table && !is_verbose_ && lines_ >= kLinesOfOutputs) {
-    // One fault of AWS can fail a whole suite, which the table sums up in a line.
-    const bool is_of_aws = shown.failure->message != outcome.failure->message;
     text.resize(is_of_aws ? 0 : text.find('\n') + 1);
   }
   lines_ += std::ranges::count(text, '\n');

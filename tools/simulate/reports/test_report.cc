@@ -9,6 +9,7 @@
 #include <cctype>
 
 #include "scenarios/stage/request_record.h"
+#include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/command_scenario.h"
 #include "tools/simulate/this_program.h"
@@ -142,7 +143,8 @@ std::string outputs_of_tests(const Summary& summary, bool is_verbose) {
   for (const FailedTest* const test : by_importance(*summary.findings)) {
     const bool is_full = std::ranges::count(text, '\n') >= std::ptrdiff_t{kLinesOfOutputs};
     if (test->is_first || (!is_verbose && (is_full || !test->diagnosis.fault.empty()))) continue;
-    text += fmt::format("  in seed {}, {}\n  repeat: {}\n", test->seed, test->message,
+    text += fmt::format("  in seed {}, {}\n  repeat: {}\n", test->seed,
+                        is_verbose ? test->message : with_short_output(test->message),
                         repeat_of_test(*test, summary));
   }
   return text;
@@ -230,6 +232,8 @@ std::string say_coverage(const Summary& summary) {
   if (!summary.findings) return "";
   std::string text;
   for (const auto& [kind, coverage] : summary.findings->coverage) {
+    // Where threads have places, delays near system calls only help out. The JSON counts them.
+    if (kind == "thread" && summary.findings->coverage.contains("place")) continue;
     text += fmt::format(" {}.", say_covered(coverage, summary.seeds));
   }
   return text;

@@ -1,0 +1,83 @@
+// Tested by tests/tools/simulate/quoted_output_test.cc.
+#include "tools/simulate/reports/quoted_output.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cctype>
+#include <numeric>
+#include <span>
+#include <vector>
+
+namespace keelson::simulate {
+
+namespace {
+
+// A quotation that takes more rows of a terminal than this is cut down to fewer.
+constexpr std::size_t kColumnsOfTerminal = 120;
+constexpr std::size_t kRowsOfLongQuotation = 22;
+constexpr std::size_t kRowsOfExcerpt = 8;
+
+std::size_t rows_of_line(std::string_view line) {
+  return 1 + line.size() / kColumnsOfTerminal;
+}
+
+bool opens_quotation(std::string_view line) {
+  return line.starts_with("  last lines of ") || line.starts_with("  output of ");
+}
+
+bool mentions_error(std::string_view line) {
+  std::string lower(line);
+  for (char& each : lower) each = static_cast<char>(std::tolower(each & 0xff));
+  constexpr std::string_view kMarks[] = {"error", "panic", "fatal", "assert", "expected"};
+  return std::ranges::any_of(kMarks, [&](auto mark) { return lower.find(mark) != lower.npos; });
+}
+
+// The first error is often the cause of the others, and the last one has ended the program.
+std::vector<std::size_t> lines_by_importance(std::span<const std::string_view> lines) {
+  std::vector<std::size_t> order(lines.size());
+  std::iota(order.rbegin(), order.rend(), 0);
+  const auto others = std::stable_partition(order.begin(), order.end(),
+                                            [&](auto nth) { return mentions_error(lines[nth]); });
+  if (others != order.begin()) std::rotate(order.begin(), others - 1, others);
+  return order;
+}
+
+std::string excerpt_of(std::span<const std::string_view> lines) {
+  std::size_t rows = 0;
+  for (const std::string_view line : lines) rows += rows_of_line(line);
+  if (rows <= kRowsOfLongQuotation) return fmt::format("{}", fmt::join(lines, "\n"));
+  std::vector<std::size_t> kept;
+  rows = 0;
+  for (const std::size_t nth : lines_by_importance(lines)) {
+    rows += rows_of_line(lines[nth]);
+    if (rows > kRowsOfExcerpt && !kept.empty()) break;
+    kept.push_back(nth);
+  }
+  std::ranges::sort(kept);
+  std::string text;
+  for (const std::size_t nth : kept) text += fmt::format("{}\n", lines[nth]);
+  return text + "    [an excerpt; --verbose prints more]";
+}
+
+}  // namespace
+
+std::string with_short_output(const std::string& message) {
+  std::vector<std::string_view> lines;
+  for (std::size_t begin = 0; begin <= message.size(); begin += lines.back().size() + 1) {
+    lines.push_back(std::string_view(message).substr(begin, message.find('\n', begin) - begin));
+  }
+  std::vector<std::string> parts;
+  for (auto line = lines.begin(); line != lines.end();) {
+    parts.emplace_back(*line++);
+    if (!opens_quotation(parts.back())) continue;
+    const auto end =
+        std::find_if(line, lines.end(), [](auto each) { return !each.starts_with("    "); });
+    if (end != line) parts.push_back(excerpt_of({line, end}));
+    line = end;
+  }
+  return fmt::format("{}", fmt::join(parts, "\n"));
+}
+
+}  // namespace keelson::simulate

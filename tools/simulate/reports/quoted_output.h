@@ -1,0 +1,11 @@
+// The message of a failure quotes what programs have printed. A log can fill many screens.
+#pragma once
+
+#include <string>
+
+namespace keelson::simulate {
+
+// Cuts each long quotation down to its errors and its last lines. Short ones stay as they are.
+std::string with_short_output(const std::string& message);
+
+}  // namespace keelson::simulate
