@@ -35,6 +35,12 @@ def test_a_file_tests_the_checkout_that_it_lies_in(programs, tmp_path, scenario,
     assert "the same failure as recorded" in CommandLine(programs, first)("replay", copy, expect=1).stdout
 
 
+@pytest.mark.parametrize("scenario", [COMMAND, ["canary", "--seed", "10"]], ids=" ".join)
+def test_a_traced_run_writes_its_file_too(programs, tmp_path, scenario):
+    repro = record(programs, tmp_path / "app", ["--trace", str(tmp_path / "trace"), *scenario], "found")
+    assert "the same failure as recorded" in CommandLine(programs, tmp_path)("replay", repro, expect=1).stdout
+
+
 def test_a_file_of_the_last_release_does_so_too(programs, tmp_path):
     repro = record(programs, tmp_path / "app", COMMAND, "found")
     repro.write_text(re.sub(r"(rules|landmark): .*\n", "", repro.read_text()).replace(": ..\n", ": ../../app\n"))

@@ -87,18 +87,30 @@ int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
   scenarios::RunOptions options;
   options.listener = sim::print_to(file);
   options.detail = sim::Trace::Detail::all;
+  Job job{.scenario = command.scenario, .seed = command.seed, .times = times};
+  if (!command.out_directory.empty()) {
+    job.repro_path =
+        fmt::format("{}/{}.repro", command.out_directory, file_stem(job.scenario, job.seed));
+    (void)inputs_of(job.scenario);  // After a crash it would be too late to read them.
+  }
+  sim::Choices choices = choices_of(job);
   const auto report = [&](const Outcome& outcome) {
     file.flush();  // The file has the trace that led to the end.
     Summary summary;
     summary.scenario = command.scenario;
     summary.add(outcome);
     summary.wall_ns = outcome.wall_ns;
-    if (!command.json) FailurePrinter(command.seed).take(outcome);
+    if (outcome.failure && !job.repro_path.empty()) {
+      write_repro(job.repro_path, outcome, choices);
+      summary.repro_files[outcome.failure->fingerprint] = {job.seed, job.repro_path};
+    }
+    if (command.twice || command.twice_in_process || command.explain_ms) {
+      summary.notes.insert("--trace makes one run, which is neither repeated nor explained");
+    }
+    if (!command.json) FailurePrinter(command.seed, command.verbose).take(outcome);
     print_summary(summary, command);
     return summary.exit_code();
   };
-  const Job job{.scenario = command.scenario, .seed = command.seed, .times = times};
-  sim::Choices choices = choices_of(job);
   const ExitCode code = report(run_seed(scenario, job, choices, options, report, times));
   if (!file.flush() && command.trace_file != "-") {
     return usage("--trace: cannot write '" + command.trace_file + "'");
@@ -161,6 +173,8 @@ int run(RunCommand command) {
   if (command.jobs == 0 && !command.twice) return usage("--jobs must be at least 1");
   const auto can_report = check_flags({{"--junit", files::check_writable(command.junit_file)}});
   if (!can_report) return usage(can_report.error().message);
+  const auto usable = check_flags({{"--out", files::prepare_directory(command.out_directory)}});
+  if (!usable) return usage(usable.error().message);
   const RunTimes times = times_within(command.limit);
   if (!command.trace_file.empty()) {
     if (command.time.count() > 0) return usage("--trace needs a whole run: remove --time");
@@ -168,8 +182,6 @@ int run(RunCommand command) {
     if (command.controls) return usage("--trace needs a single run: remove --controls");
     return run_traced(**scenario, command, times);
   }
-  const auto usable = check_flags({{"--out", files::prepare_directory(command.out_directory)}});
-  if (!usable) return usage(usable.error().message);
   catch_stop_signals();
   return exit_code_unless_stopped(run_many(command, times));
 }
@@ -187,7 +199,7 @@ void add_run_flags(cli::Command& command, RunCommand& options) {
   add_explain_flag(command, options.explain_ms);
   command.add("--jobs N", options.jobs, "Number of worker processes").by_default("one per core");
   command.add_switch("--json", options.json, "Print the result as one JSON object");
-  command.add_switch("--verbose", options.verbose, "Also print the counters of faults and paths");
+  command.add_switch("--verbose", options.verbose, "Print all details and counters");
   command.add_switch("--until-failure", options.until_failure, "Stop at the first failure");
   const cli::Option twice = command.add_switch(
       "--twice", options.twice, "Run each seed in two processes and compare the runs");
