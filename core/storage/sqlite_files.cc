@@ -162,6 +162,15 @@ Result<void> SqliteFiles::read_page(std::span<char> into, std::uint64_t offset) 
   return check_page(into, offset);
 }
 
+Result<void> SqliteFiles::read_part_of_page(std::span<char> into, std::uint64_t offset) {
+  const std::size_t within = offset % kPageSize;
+  CHECK(within + into.size() <= kPageSize);
+  std::array<char, kPageSize> page;
+  TRY(read_page(page, offset - within));
+  std::copy_n(page.data() + within, into.size(), into.begin());
+  return {};
+}
+
 // Only the checkpointing connection writes here.
 Result<void> SqliteFiles::write_page(BytesView page, std::uint64_t offset) {
   if (failure_) return *failure_;

@@ -90,6 +90,8 @@ class SqliteFiles {
   Result<std::size_t> read_header(std::span<char> into, std::uint64_t offset);
   // A whole page. Errors: corrupt.
   Result<void> read_page(std::span<char> into, std::uint64_t offset);
+  // Newer versions of SQLite read long values past their cache. The whole page is still checked.
+  Result<void> read_part_of_page(std::span<char> into, std::uint64_t offset);
   Result<void> write_page(BytesView page, std::uint64_t offset);
   Result<void> truncate_database(std::uint64_t size);
   // Takes the room for pages to come, by zeros, if the file is shorter than that. REQUIRES: nothing

@@ -107,6 +107,8 @@ struct SqliteVfsMethods {
         TRY(count, files.read_wal(span, at));
       } else if (span.size() == SqliteFiles::kPageSize) {
         TRY(files.read_page(span, at));
+      } else if (at >= SqliteFiles::kPageSize) {
+        TRY(files.read_part_of_page(span, at));
       } else {
         TRY(count, files.read_header(span, at));
       }

@@ -219,6 +219,21 @@ TEST_F(SqliteVfsTest, AFlippedBitOfAPageIsFoundByWhoeverReadsIt) {
   });
 }
 
+// The SQLite of Debian 12 never asks for a part, so this test does.
+TEST_F(SqliteVfsTest, APartOfAPageIsCheckedWithItsWholePage) {
+  make_checkpointed();
+  const Bytes file = *machine_.disk().read_visible(kPath);
+  ASSERT_TRUE(machine_.disk().harm_at(HarmKind::flipped_bits, kPath, 9 * kPageSize + 4000, 1));
+  machine_.run([&](Env& env) {
+    const auto texts = opened(env);
+    Bytes part(100, ' ');
+    EXPECT_TRUE(texts->files->read_part_of_page(part, 8 * kPageSize + 4));
+    EXPECT_EQ(part, file.substr(8 * kPageSize + 4, part.size()));
+    const Result<void> damaged = texts->files->read_part_of_page(part, 9 * kPageSize);
+    EXPECT_EQ(damaged.error().code, ErrorCode::corrupt);
+  });
+}
+
 TEST_F(SqliteVfsTest, APageOfAnotherPlaceIsFound) {
   make_checkpointed();
   machine_.run([&](Env& env) {
