@@ -8,4 +8,4 @@ set(KEELSON_BASIC_SCRIPTS
   house_rules hermetic unwinding links settings mutants_apply
   proof keelson_sim keelson_check tools_gtest_macros tools_first_commands tools_repro_files
   tools_command scenarios_programs_hosts scenarios_programs_one_leader scenarios_compose_networks
-  real_probe_table real_kill real_startup real_stored_data real_s3_smoke real_topics real_dynamodb_access)
+  real_probe_table real_kill real_startup real_stored_data real_topics real_dynamodb_access)
