@@ -46,8 +46,12 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   endif()
   list(APPEND usual_options -fno-plt ${quiet})
   list(APPEND hot_options -fno-plt ${quiet})
-  # These passes take a tenth of the compiler's time, and gain little in code that is not hot.
-  list(APPEND usual_options -fno-inline-functions-called-once -fno-tree-pta -fno-tree-dominator-opts -fno-ipa-modref)
+  # These passes take a fifth of the compiler's time, and gain little in code that is not hot.
+  list(APPEND usual_options -fno-inline-functions-called-once -fno-tree-pta -fno-tree-dominator-opts -fno-ipa-modref
+                            -fno-ipa-reference -fno-thread-jumps -fno-tree-bit-ccp -fno-tree-ch -fno-tree-copy-prop
+                            -fno-tree-loop-optimize -fno-tree-reassoc -fno-tree-sink -fno-tree-slsr -fno-cprop-registers
+                            -fno-dce -fno-dse -fno-forward-propagate -fno-if-conversion -fno-if-conversion2
+                            -fno-move-loop-invariants -fno-shrink-wrap -fno-split-wide-types -fira-region=one)
   if(NOT KEELSON_SANITIZE)
     # In a unity file GCC soon uses up its budget for inlining, and then calls even string_view::substr(). These flags
     # save about a tenth of the instructions.
