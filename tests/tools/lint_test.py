@@ -82,8 +82,8 @@ class Lint(unittest.TestCase):
         lint = load_lint()
         lint.ROOT = self.folder
         self.write(".clang-tidy", "Checks: '-*,clang-analyzer-core.*'\n")
-        os.mkdir(os.path.join(self.folder, "core"))
-        files = ["core/a.cc", "core/b.cc"]
+        os.mkdir(os.path.join(self.folder, "sub"))
+        files = ["sub/a.cc", "sub/b.cc"]
         lint.units_of_build = lambda: [lint.Unit([path], ["-I."]) for path in files]
         check = next(one for one in lint.CHECKS if one.command[0] == "clang-tidy")
         self.write(files[1], "static int b;\n")
