@@ -140,6 +140,7 @@ TEST_F(FoundingTest, ThreeNewDirectoriesAgreeOnTheThree) {
   ASSERT_TRUE(run_until_all_know());
   for (std::size_t number = 1; number <= 3; ++number) EXPECT_EQ(founders(number), kAllThree);
   EXPECT_EQ(lines_with(1, {"starts a cluster of 3"}), 1u);
+  EXPECT_EQ(lines_with(2, {"starts a cluster"}) + lines_with(3, {"starts a cluster"}), 0u);
   EXPECT_EQ(lines_with(2, {"founds"}) + lines_with(3, {"founds"}), 0u);
 }
 
