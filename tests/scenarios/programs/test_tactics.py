@@ -109,6 +109,32 @@ def test_a_machine_that_wakes_may_hear_all_its_clients_before_its_peers(sim, ord
     assert re.findall(r"n1 program: (\w+)", after)[0] == "CDEFG"
 
 
+# Every 100 ms, n1 sends a byte to each of two peers. It prints if their echoes come late.
+BROADCASTER = r"""
+[[machine]]
+name = "n1"
+program = "/usr/bin/perl"
+arguments = ["-e", '''use Socket; $| = 1; socket(L, PF_INET, SOCK_STREAM, 0); bind(L, sockaddr_in(80, INADDR_ANY));
+  listen(L, 5); accept($peer[$_], L) for 0, 1;
+  while (1) { select undef, undef, undef, 0.1; $sent = time; syswrite($_, "x") for @peer;
+    sysread($_, $echo, 1) for @peer; print "late echo\n" if time > $sent + 1 }''']
+[[machine]]
+name = "s{{number}}"
+count = 2
+program = "/usr/bin/perl"
+arguments = ["-e", '''use Socket; select undef, undef, undef, 0.1; socket(S, PF_INET, SOCK_STREAM, 0);
+  connect(S, sockaddr_in(80, inet_aton("10.0.0.1"))); syswrite(S, $byte) while sysread(S, $byte, 1)''']
+""" + IDLE_CLIENT
+
+
+@pytest.mark.parametrize("is_on", [False, True])
+def test_a_pause_may_wait_until_replies_of_peers_are_due(sim, is_on):
+    text = BROADCASTER + '[storm]\nfaults = ["pause"]\nshortest_fault = "2s"\nlength = "5s"\n'
+    trace = replay(sim, text, *["plan/tactics/broadcast 0 1"] * is_on, "plan/tactics/order 0 1",
+                   "plan/tactics/follow 0 1", "plan/follow/6 0 1")
+    assert ": pause n1" in trace and ("program: late echo" in trace) == is_on
+
+
 def test_in_some_default_storms_threads_stop_often_and_briefly(sim):
     text = CLUSTER + '[storm]\nlength = "2s"\nwithout = ["rot", "misdirected_write", "wiped_disk", "preemption"]\n'
     parks = sim.trace_where(text, lambda trace: len(trace.matching("aimed_park")) > 20).matching("aimed_park")

@@ -127,6 +127,14 @@ void ForcedFailovers::await_write() {
 void ForcedFailovers::strike() {
   if (means_.storm.nemesis().is_held()) return after(failover_, &ForcedFailovers::strike);
   victim_ = choose_victim();
+  is_due_ = [] { return false; };
+  means_.storm.await_moment(failover_patterns()[round_.pattern].parts[0].kind, victim_,
+                            [this] { strike_victim(); });
+}
+
+void ForcedFailovers::strike_victim() {
+  if (means_.storm.nemesis().is_over()) return;
+  if (means_.storm.nemesis().is_held()) return strike();
   struck_at_ = world_.now();
   Duration longest = {};
   for (const std::size_t part : round_.struck_parts) {

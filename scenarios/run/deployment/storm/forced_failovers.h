@@ -54,6 +54,7 @@ class ForcedFailovers {
   void begin_round();
   void await_write();
   void strike();
+  void strike_victim();
   void write_while_away();
   void linger();
   void release();

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "core/base/bytes.h"
 #include "scenarios/stage/words.h"
@@ -41,6 +42,21 @@ void HearingOrder::hear_newer_streams_last(const sim::Machine& machine, sim::Tru
       if (is_from_client(stream) || pipe.has_under_way()) continue;
       pipe.pace(from + span / 2, span / 16, from + span);
     }
+  });
+}
+
+void HearingOrder::await_broadcast(const sim::Machine& machine, Duration limit,
+                                   std::function<void()> then) {
+  std::set<std::size_t> peers;
+  for (const Incoming& stream : streams_into(machine)) {
+    const std::size_t peer = 1 - stream.reader;
+    if (is_from_client(stream) || !stream.wire->into(peer).has_under_way()) continue;
+    peers.insert(stream.wire->end(peer).host->machine->index());
+  }
+  if (peers.size() >= 2 || limit <= Duration::zero()) return then();
+  constexpr Duration kStep = std::chrono::microseconds(50);  // Less than a link's usual delay.
+  world_.at(world_.now() + kStep, [this, &machine, left = limit - kStep, then = std::move(then)] {
+    await_broadcast(machine, left, then);
   });
 }
 

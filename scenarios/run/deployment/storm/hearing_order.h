@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -28,6 +29,9 @@ class HearingOrder {
   void before_pause(const sim::Machine& machine, const scenarios::FaultAction& action);
   // Call it just before the links of the action heal.
   void before_healing(const scenarios::FaultAction& action);
+  // Calls `then` as soon as the machine has data under way to two peers, or after `limit`. If it
+  // pauses at that moment, it will hear outdated replies when it wakes.
+  void await_broadcast(const sim::Machine& machine, Duration limit, std::function<void()> then);
 
  private:
   struct Incoming {

@@ -111,7 +111,10 @@ scenarios::FaultPlan SystemStorm::draw_plan() {
     plan.draw_later = [this, draw = plan.draw_later](std::size_t slot) {
       std::optional<scenarios::FaultAction> action = draw(slot);
       if (!action) return action;
-      return std::optional(adjusted(aimed(*action, fmt::format("plan/aim/{}", slot))));
+      action = adjusted(aimed(*action, fmt::format("plan/aim/{}", slot)));
+      if (!needs_moment(action->kind)) return action;
+      world_.at(began_ + action->at, [this, due = *action] { strike_soon(due); });
+      return std::optional<scenarios::FaultAction>();
     };
   }
   if (!system_.lose_names) plan.conditions.disks.at_power_loss.lose_entry_per_million = 0;
@@ -140,11 +143,28 @@ scenarios::FaultAction SystemStorm::aimed(const scenarios::FaultAction& action,
                           world_.choices().stream(stream));
 }
 
+bool SystemStorm::needs_moment(FaultKind kind) const {
+  return kind == FaultKind::pause && targets_.tactics.pauses_after_broadcasts;
+}
+
+void SystemStorm::await_moment(FaultKind kind, std::size_t node, std::function<void()> then) {
+  if (!needs_moment(kind)) return then();
+  constexpr Duration kLongestWait = 120ms;  // Most leaders send a heartbeat in this time.
+  hearing_order_.await_broadcast(targets_.nodes[node]->machine(), kLongestWait, std::move(then));
+}
+
+void SystemStorm::strike_soon(scenarios::FaultAction action) {
+  await_moment(action.kind, action.targets.empty() ? 0 : action.targets[0],
+               [this, action]() mutable {
+                 action.at = world_.now() - began_;
+                 nemesis_.strike(action);
+               });
+}
+
 void SystemStorm::strike_follow_up(FaultKind kind, sim::ChoiceStream& stream) {
   scenarios::FaultAction action =
       scenarios::draw_fault_action(stream, kind, targets_.nodes.size(), profile_);
-  action.at = world_.now() - began_;
-  nemesis_.strike(adjusted(targeting_.aimed(action, Targeting::kFollowUp, stream)));
+  strike_soon(adjusted(targeting_.aimed(action, Targeting::kFollowUp, stream)));
 }
 
 void SystemStorm::before_begin(const scenarios::FaultAction& action) {

@@ -61,6 +61,8 @@ class SystemStorm {
   bool allows(scenarios::FaultKind kind) const;
   // The length is kept within the file's bounds.
   void strike(scenarios::FaultKind kind, std::size_t node, Duration length);
+  // Calls `then` at a moment that suits this fault on the node: at once, or a little later.
+  void await_moment(scenarios::FaultKind kind, std::size_t node, std::function<void()> then);
   // As Nemesis::strike_until().
   std::function<void()> strike_until(scenarios::FaultKind kind, std::size_t node,
                                      const std::string& until);
@@ -77,6 +79,8 @@ class SystemStorm {
                                    Duration length) const;
   scenarios::FaultAction adjusted(scenarios::FaultAction action) const;
   scenarios::FaultAction aimed(const scenarios::FaultAction& action, const std::string& stream);
+  bool needs_moment(scenarios::FaultKind kind) const;
+  void strike_soon(scenarios::FaultAction action);
   void strike_follow_up(scenarios::FaultKind kind, sim::ChoiceStream& stream);
   void before_begin(const scenarios::FaultAction& action);
   void add_named_faults();

@@ -38,6 +38,10 @@ Tactics draw_tactics(sim::Choices& choices, const System& system) {
     tactics.rolling_period = draw_rolling_period(stream("rolling"), system);
   }
   tactics.reorders_connections = stream("order").chance(750'000);
+  if (tactics.reorders_connections && system.script.empty() && system.has_fault("pause") &&
+      system.machines.size() >= 3) {
+    tactics.pauses_after_broadcasts = stream("broadcast").chance(750'000);
+  }
   tactics.aims_at_calls = !system.occasional_faults.empty() && !system.fit.skips_random_faults &&
                           stream("calls").chance(333'333);
   if (!tactics.aims_at_calls && system.shortest_fault == Duration::zero() &&

@@ -22,6 +22,7 @@ struct Tactics {
   bool aims_at_requests = false;      // Single requests and replies are lost (aimed_resets.h).
   Duration rolling_period = {};  // If not 0, machines are cut off in turn (rolling_isolation.h).
   bool slows_places = false;     // Preemption is by slow_places.h, and not by single steps.
+  bool pauses_after_broadcasts = false;  // See hearing_order.h.
 };
 
 Tactics draw_tactics(sim::Choices& choices, const System& system);
