@@ -93,17 +93,18 @@ class Shrinker {
   }
 
   // Takes the first of the moves that still fails, and returns its number. Moves that were tried
-  // before are left out.
+  // before, or that change nothing, are left out.
   std::optional<std::size_t> take_first(const Moves& move) {
     std::vector<std::size_t> numbers;  // Of the candidates.
     std::vector<std::uint64_t> hashes;
     std::size_t next = 0;
+    const std::uint64_t unchanged = hash_of(by_stream(now_));
     const auto candidate = [&](std::size_t) -> std::optional<ChoicesByStream> {
       while (const auto list = move(next)) {
         ChoicesByStream choices = by_stream(*list);
         const std::uint64_t hash = hash_of(choices);
         ++next;
-        if (tried_.contains(hash)) continue;
+        if (hash == unchanged || tried_.contains(hash)) continue;
         numbers.push_back(next - 1);
         hashes.push_back(hash);
         return choices;
@@ -208,28 +209,39 @@ class Shrinker {
   // All streams that begin alike at once; the larger ones first.
   bool remove_streams() {
     bool removed = false;
-    for (const int parts : {1, 2, 3}) {
-      std::map<std::string, std::size_t> sizes;
-      for (const DrawnChoice& each : now_) ++sizes[std::string(beginning(each.stream, parts))];
-      std::vector<std::pair<std::size_t, std::string>> groups;
-      for (const auto& [name, size] : sizes) groups.emplace_back(size, name);
-      std::sort(groups.rbegin(), groups.rend());
-      std::size_t first = 0;
-      while (const auto taken = take_first([&](std::size_t number) -> std::optional<List> {
-               if (first + number >= groups.size()) return std::nullopt;
-               List rest;
-               std::copy_if(now_.begin(), now_.end(), std::back_inserter(rest),
-                            [&](const DrawnChoice& each) {
-                              return beginning(each.stream, parts) !=
-                                     groups[first + number].second;
-                            });
-               return rest;
-             })) {
-        first += *taken + 1;
-        removed = true;
-      }
-    }
+    for (const int parts : {1, 2, 3}) removed = remove_streams(parts) || removed;
     return removed;
+  }
+
+  // Most groups are noise. So while removals succeed, each takes twice as many as the last.
+  bool remove_streams(int parts) {
+    std::map<std::string, std::size_t> sizes;
+    for (const DrawnChoice& each : now_) ++sizes[std::string(beginning(each.stream, parts))];
+    std::vector<std::pair<std::size_t, std::string>> groups;
+    for (const auto& [name, size] : sizes) groups.emplace_back(size, name);
+    std::sort(groups.rbegin(), groups.rend());
+    std::size_t first = 0;
+    std::size_t batch = 1;
+    // The moves are the batch, if it has several groups, and then each group alone.
+    const auto range_of = [&](std::size_t number) {
+      const std::size_t begin = first + number - (batch > 1 && number > 0 ? 1 : 0);
+      return std::pair(begin, std::min(begin + (number == 0 ? batch : 1), groups.size()));
+    };
+    while (const auto taken = take_first([&](std::size_t number) -> std::optional<List> {
+             const auto [begin, end] = range_of(number);
+             if (begin >= end) return std::nullopt;
+             std::set<std::string_view> gone;
+             for (std::size_t i = begin; i < end; ++i) gone.insert(groups[i].second);
+             List rest = now_;
+             std::erase_if(rest, [&](const DrawnChoice& each) {
+               return gone.contains(beginning(each.stream, parts));
+             });
+             return rest;
+           })) {
+      first = range_of(*taken).second;
+      batch = *taken == 0 ? batch * 2 : 1;
+    }
+    return first > 0;
   }
 
   // Stretches of so many neighbours, from the last to the first.
