@@ -66,7 +66,7 @@ def test_an_ordinary_user_with_only_busybox_finds_shrinks_and_draws_a_bug(releas
         {find} || [ $? = 1 ]
         {shrink}
         {show} || [ $? = 1 ]""")
-    assert "10 tickets were drawn" in said and re.search(r"^\d+ choices are left", said, re.MULTILINE)
+    assert "10 tickets were drawn" in said and "the shrunk run broke" in said
     page = (home / "keelson-sim/examples/first/page.html").read_text()
     assert "10 tickets were drawn" in page and "preemption: thread" in page
 

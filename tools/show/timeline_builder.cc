@@ -59,7 +59,7 @@ void add_lanes_of_threads(Timeline& timeline) {
                               .text = timeline.texts.add(text),
                               .program = timeline.texts.add(lane)});
     };
-    add(race.stood, fmt::format("stands for {} at", round_duration(race.length)));
+    add(race.stood, fmt::format("is delayed for {} at", round_duration(race.length)));
     if (race.ran) add(*race.ran, "runs");
   }
 }

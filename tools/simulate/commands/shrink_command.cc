@@ -16,7 +16,6 @@
 #include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reports/wording.h"
-#include "tools/simulate/runs/command_scenario.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
@@ -134,7 +133,7 @@ void print_text(const Shrunk& shrunk, std::int64_t took_ms, const std::string& o
   fmt::print("  repeat: {}\n", replay_line(this_program().called_as, out_file));
 }
 
-// Servers print too much for a screen, so their events are left to `show`.
+// Programs print too much for a screen, so their events are left to `show`.
 void print_summary_of_shrunk(const Shrunk& shrunk, const std::string& out_file,
                              const Telling& telling) {
   const std::optional<Outcome::Failure>& failure = shrunk.outcome.failure;
@@ -160,8 +159,7 @@ int shrink_run(const ShrinkOptions& options) {
   if (!usable) return usage(usable.error().message);
   WorkerPool pool(options.workers, options.program);
   ShrinkSettings settings{.budget_ms = options.budget.count()};
-  const bool is_summary =
-      !options.verbose && is_scenario_file(job->scenario) && !command_in(job->scenario);
+  const bool is_summary = !options.verbose && is_scenario_file(job->scenario);
   if (!options.json && !is_summary) {
     settings.on_failing = print_failing;
     settings.on_fewer_faults = print_progress;
@@ -191,8 +189,9 @@ void add_shrink(cli::Command& app, Command& chosen) {
   command.add("--out FILE", options->out_file, "The .repro file to write")
       .by_default("RUN.shrunk.repro");
   command.add_switch("--json", options->json, "Print the result as one JSON object");
-  command.add_switch("--verbose", options->verbose,
-                     "For a scenario file, also print the choices and the last events");
+  command.add_switch(
+      "--verbose", options->verbose,
+      "For a scenario file or a command, also print the choices and the last events");
   command.on_chosen([&chosen, options] { chosen = [options] { return shrink_run(*options); }; });
 }
 
