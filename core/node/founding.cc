@@ -187,7 +187,7 @@ std::string Founding::waiting_for(const std::vector<NodeId>& others, const Round
     text = fmt::format("waits for a cluster to join, or for {}, started with --bootstrap or asked "
                        "by `keelsonctl bootstrap`, to found one", to_string(lowest));
   } else if (may_convene) {
-    text = "founds the cluster when all peers have answered";
+    text = "bootstraps the cluster when all peers have answered";
   } else {
     text = "waits for a cluster to join; to found a new one, run `keelsonctl bootstrap` here "
            "(or, for a test, start this node with --bootstrap)";

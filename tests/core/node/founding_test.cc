@@ -141,7 +141,7 @@ TEST_F(FoundingTest, ThreeNewDirectoriesAgreeOnTheThree) {
   for (std::size_t number = 1; number <= 3; ++number) EXPECT_EQ(founders(number), kAllThree);
   EXPECT_EQ(lines_with(1, {"starts a cluster of 3"}), 1u);
   EXPECT_EQ(lines_with(2, {"starts a cluster"}) + lines_with(3, {"starts a cluster"}), 0u);
-  EXPECT_EQ(lines_with(2, {"founds"}) + lines_with(3, {"founds"}), 0u);
+  EXPECT_EQ(lines_with(2, {"bootstraps the"}) + lines_with(3, {"bootstraps the"}), 0u);
 }
 
 TEST_F(FoundingTest, NobodyFoundsAClusterWhileAPeerIsMissingAndTheLogNamesIt) {
@@ -154,7 +154,7 @@ TEST_F(FoundingTest, NobodyFoundsAClusterWhileAPeerIsMissingAndTheLogNamesIt) {
     EXPECT_EQ(lines_with(number, {"no answer from n1"}), 0u);
     EXPECT_EQ(lines_with(number, {"no answer from n2"}), 0u);
   }
-  EXPECT_EQ(lines_with(1, {"founds the cluster when all peers have answered"}), 7u);
+  EXPECT_EQ(lines_with(1, {"bootstraps the cluster when all peers have answered"}), 7u);
   EXPECT_EQ(lines_with(2, {"waits for a cluster to join, or for n1"}), 7u);
   start(3, true);
   ASSERT_TRUE(run_until_all_know());

@@ -24,7 +24,7 @@ class Startup(RealTest):
         cluster = Cluster(self.children, self.binary, nodes)
         alone = nodes[0]
         cluster.start_node(alone, log_name="alone")
-        said = "founds the cluster when all peers have answered; no answer from n2, n3"
+        said = "bootstraps the cluster when all peers have answered; no answer from n2, n3"
         wait_until("it says for whom it waits", lambda: said in self.children.log_of("alone"), 30)
         self.assertIsNone(alone.process.poll())
         self.assertEqual(alone.probe_leader().status, None)  # No listener yet, hence no wrong yes.
