@@ -207,6 +207,12 @@ add_executable(model-steps proof/model_steps.cc)
 target_link_libraries(model-steps PRIVATE keelson_scenarios)
 keelson_test_options(model-steps)
 
-keelson_optimized(state_test storage_test placement_test)
+keelson_optimized(storage_test placement_test)
+if(NOT KEELSON_SANITIZE)
+  # These spend a sixth of their time in glibc's allocator. The programs that ship use tcmalloc, too.
+  foreach(name state_test properties_test)
+    target_link_libraries(${name} PRIVATE ${TCMALLOC})
+  endforeach()
+endif()
 
 add_subdirectory(fuzz)

@@ -4,6 +4,7 @@ This is no compiler. It knows just enough of the language not to be fooled by a 
 comment or a string, and to tell a variable inside a function from a member of a class.
 """
 
+import functools
 import re
 
 _TOKEN = re.compile(
@@ -36,6 +37,7 @@ def without_comments_and_literals(text):
     return _TOKEN.sub(replace, text)
 
 
+@functools.cache
 def comments(text):
     """(line, text) of every comment."""
     found = []
@@ -60,6 +62,7 @@ def string_literals(text):
     return found
 
 
+@functools.cache
 def without_preprocessor(code):
     """Blanks directives, with their continuation lines. `code` has no comments any more."""
     return re.sub(r"^[ \t]*#(?:[^\n]*\\\n)*[^\n]*", lambda m: _blank(m.group(0)), code, flags=re.M)
@@ -85,7 +88,8 @@ def statements(code):
     start_line = 1
     depth = 0  # of parentheses: a `;` in a for-header ends nothing, a lambda's body is a function's.
     depths = []
-    for position, char in enumerate(code):
+    for match in re.finditer(r"[\n(){};]", code):
+        position, char = match.start(), match[0]
         if char == "\n":
             line += 1
         elif char == "(":

@@ -350,25 +350,20 @@ def two_draws(tree):
         code = without_preprocessor(tree.code(path))
         brackets = []
         drawn = False
-        position = 0
-        while position < len(code):
-            char = code[position]
-            if char in "([{":
-                brackets.append(char)
-            elif char in ")]}" and brackets:
-                brackets.pop()
-            in_list = not brackets or brackets[-1] == "{"
-            if char in ";{}?" or code.startswith(("&&", "||"), position) or (char == "," and in_list):
-                drawn = False
-            match = DRAWS.match(code, position)
-            if match:
+        for match in re.finditer(rf"(?P<draw>{DRAWS.pattern})|&&|\|\||[][(){{}};?,]", code):
+            token = match[0]
+            if match["draw"]:
                 if drawn:
-                    yield path, code.count("\n", 0, position) + 1, "two draws in one expression; name each first"
+                    yield path, code.count("\n", 0, match.start()) + 1, "two draws in one expression; name each first"
                 drawn = True
                 brackets.append("(")
-                position = match.end()
-                continue
-            position += 1
+            elif token in "([{":
+                brackets.append(token)
+            elif token in ")]}" and brackets:
+                brackets.pop()
+            in_list = not brackets or brackets[-1] == "{"
+            if token in (";", "{", "}", "?", "&&", "||") or (token == "," and in_list):
+                drawn = False
 
 
 def macros(tree):

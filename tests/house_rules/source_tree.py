@@ -1,5 +1,6 @@
 """The files that the house rules read."""
 
+import functools
 import os
 import re
 
@@ -16,6 +17,7 @@ class Tree:
     def __init__(self, files):
         self.files = dict(sorted(files.items()))
         self._code = {}
+        self.includes = functools.cache(self._includes)
 
     @classmethod
     def of_folder(cls, root):
@@ -47,7 +49,7 @@ class Tree:
             self._code[path] = without_comments_and_literals(self.files[path])
         return self._code[path]
 
-    def includes(self, path):
+    def _includes(self, path):
         """(line, target, in angle brackets) of each #include."""
         found = []
         raw = self.files[path].split("\n")

@@ -18,21 +18,20 @@ run = functools.partial(commands.run, PROGRAM, expect=None)
 
 
 class LinuxGuests(unittest.TestCase):
-    def test_the_commands_of_the_page(self):
+    def test_the_commands_of_the_page_find_the_known_bugs_and_no_others(self):
         with open(os.path.join(ROOT, "docs", "testing", "shared-objects.md"), encoding="utf-8") as page:
             lines = re.findall(r"^    \$ build/bin/linux-sim (.*)$", page.read(), re.MULTILINE)
         self.assertGreater(len(lines), 3)
+        oracles = set()
         with tempfile.TemporaryDirectory() as folder:
             for command in lines:
                 with self.subTest(command):
-                    done = run(*command.split(), cwd=folder)
-                    # The library's bugs are failures, too.
-                    self.assertEqual(done.returncode, 1 if command.startswith("run raft_uv") else 0, done.stderr)
-
-    def test_known_bugs_are_found_and_no_others(self):
-        report = json.loads(run("run", "raft_uv", "--seeds", "1000", "--json").stdout)
-        oracles = {failure["oracle"] for failure in report["failures"]}
-        self.assertEqual(oracles, {"crash", "agreement"}, report["failures"])
+                    finds_bugs = command.startswith("run raft_uv")
+                    done = run(*command.split(), *(["--json"] if finds_bugs else []), cwd=folder)
+                    self.assertEqual(done.returncode, 1 if finds_bugs else 0, done.stderr)
+                    if finds_bugs:
+                        oracles |= {failure["oracle"] for failure in json.loads(done.stdout)["failures"]}
+        self.assertEqual(oracles, {"crash", "agreement"})
 
     def test_a_seed_has_one_digest_in_two_processes(self):
         for scenario, seeds in (("raft_uv", "300"), ("dqlite", "10")):

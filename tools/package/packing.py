@@ -1,6 +1,7 @@
 """What the packaging scripts share: a program's libraries, and tar files and images that are the same every time."""
 
 import datetime
+import functools
 import io
 import json
 import os
@@ -51,12 +52,17 @@ def libraries(program: str, sysroot: str = "") -> dict[str, str]:
     return found
 
 
+@functools.cache
+def lists_of_packages(sysroot: str) -> dict[str, bytes]:
+    folder = f"{sysroot}/DEBIAN" if sysroot else "/var/lib/dpkg/info"
+    return {name: read(f"{folder}/{name}") for name in sorted(os.listdir(folder)) if name.endswith(".list")}
+
+
 def licence_of(library: str, sysroot: str) -> str:
     """Returns the path, below `sysroot`, of the copyright file of the library's Debian package."""
     path = os.path.realpath(library).removeprefix(sysroot).removeprefix("/usr")
-    lists = f"{sysroot}/DEBIAN" if sysroot else "/var/lib/dpkg/info"
-    for name in sorted(os.listdir(lists)):
-        if name.endswith(".list") and f"{path}\n".encode() in read(f"{lists}/{name}"):
+    for name, files in lists_of_packages(sysroot).items():
+        if f"{path}\n".encode() in files:
             return f"usr/share/doc/{name.removesuffix('.list').split(':')[0]}/copyright"
     raise SystemExit(f"no Debian package has {library}")
 
