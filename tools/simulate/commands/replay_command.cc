@@ -184,6 +184,7 @@ int run_again(const ReplayCommand& command, const Job& job, const sim::Repro& re
     Summary summary;
     summary.scenario = outcome.scenario;
     summary.add(outcome);
+    summary.wall_ns = outcome.wall_ns;
     if (outcome.failure) fmt::print("{}", failure_as_text(outcome, repeat_of(command, outcome)));
     fmt::print("{}", conclusion_as_text(summary, command.verbose));
     std::fflush(stdout);
