@@ -238,6 +238,7 @@ class Shrinker {
              });
              return rest;
            })) {
+      CHECK(range_of(*taken).second > first);  // So the loop ends.
       first = range_of(*taken).second;
       batch = *taken == 0 ? batch * 2 : 1;
     }
