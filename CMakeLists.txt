@@ -66,7 +66,7 @@ if(CCACHE)
   set(huge_pages GLIBC_TUNABLES=glibc.malloc.hugetlb=1)  # The compiler has fewer page faults with them.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${base}
       CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=--param=ggc-* CCACHE_SLOPPINESS=pch_defines,time_macros
-      ${huge_pages} ${CCACHE})
+      CCACHE_PCH_EXTSUM=1 ${huge_pages} ${CCACHE})
 endif()
 # Linked by GNU ld: tests/hermetic/unwinding.py says what LLD does to killed fibers.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=${PROJECT_BINARY_DIR}/=)

@@ -24,6 +24,8 @@ function(keelson_level level)
   target_link_libraries(${name} PRIVATE fmt::fmt ${its_LIBRARIES})
   target_compile_options(${name} PRIVATE ${its_OPTIONS} -Wpedantic)  # This warning changes a predefined macro.
   target_precompile_headers(${name} PRIVATE ${its_HEADERS} ${KEELSON_COMMON_HEADERS})
+  set_property(TARGET ${name} PROPERTY CXX_COMPILER_LAUNCHER ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/with_checksum
+               ${CMAKE_CXX_COMPILER_LAUNCHER})
 endfunction()
 
 function(keelson_use_level name level)
