@@ -1,6 +1,7 @@
 #include "scenarios/node/model/group_model.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>

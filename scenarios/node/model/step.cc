@@ -2,6 +2,7 @@
 #include "scenarios/node/model/step.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
