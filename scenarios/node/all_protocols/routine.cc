@@ -28,7 +28,7 @@ JsonText::JsonText(std::string_view text) {
 }
 
 const boost::json::value* JsonText::find(const std::string& pointer) const {
-  boost::json::error_code error;
+  boost::system::error_code error;
   return document_ ? document_->find_pointer(pointer, error) : nullptr;
 }
 

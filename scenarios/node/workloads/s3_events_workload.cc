@@ -20,7 +20,7 @@ constexpr Duration kDeliveryBound = std::chrono::seconds(10);
 // Returns "" if the JSON pointer leads to no text.
 std::string text_at_pointer(const Result<boost::json::value>& document,
                             const std::string& pointer) {
-  boost::json::error_code error;
+  boost::system::error_code error;
   const boost::json::value* const found =
       document ? document->find_pointer(pointer, error) : nullptr;
   return found != nullptr && found->is_string() ? std::string(found->get_string()) : "";
