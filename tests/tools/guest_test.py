@@ -2,6 +2,7 @@
 
 usage: guest_test.py PATH_TO_C_RAFT_SIM
 """
+import functools
 import json
 import os
 import sys
@@ -19,8 +20,9 @@ def run(*arguments, expect):
     return commands.run(PROGRAM, *arguments, expect=expect).stdout
 
 
-def adapter_report(*options):
-    return json.loads(run("run", "adapter", *options, "--json", expect=None))
+@functools.cache
+def adapter_report():
+    return json.loads(run("run", "adapter", "--seeds", "2000", "--twice", "--json", expect=None))
 
 
 class Guest(unittest.TestCase):
@@ -46,7 +48,7 @@ class Guest(unittest.TestCase):
                 self.assertIn(failure["message"], run(*arguments, expect=1))
 
     def test_the_adapter_keeps_its_own_promise(self):
-        failures = adapter_report("--seeds", SEEDS)["failures"]
+        failures = adapter_report()["failures"]
         self.assertEqual([failure for failure in failures if failure["oracle"] == "adapter"], [])
 
     def test_a_crash_is_shrunk_like_any_failure(self):
@@ -59,7 +61,7 @@ class Guest(unittest.TestCase):
             self.assertLess(shrunk["choices"], shrunk["choices_before"])
 
     def test_a_seed_has_one_digest_in_two_processes(self):
-        self.assertEqual(adapter_report("--seeds", "300", "--twice")["divergences"], [])
+        self.assertEqual(adapter_report()["divergences"], [])
 
 
 if __name__ == "__main__":
