@@ -209,10 +209,8 @@ keelson_test_options(model-steps)
 
 keelson_optimized(storage_test placement_test)
 if(NOT KEELSON_SANITIZE)
-  # These spend a sixth of their time in glibc's allocator. The programs that ship use tcmalloc, too.
-  foreach(name state_test properties_test)
-    target_link_libraries(${name} PRIVATE ${TCMALLOC})
-  endforeach()
+  # SQLite allocates much in this test. The programs that ship use tcmalloc, too.
+  target_link_libraries(state_test PRIVATE ${TCMALLOC})
 endif()
 
 add_subdirectory(fuzz)
