@@ -66,7 +66,8 @@ class Library(unittest.TestCase):
         source = os.path.join(self.folder, "all_headers.cc")
         with open(source, "w", encoding="ascii") as file:
             file.writelines(f'#include "{path}"\n' for path in released)
-        output_of("c++", "-std=c++20", "-fsyntax-only", "-I", self.headers, source)
+        # GCC would spend a third of its time on collecting garbage.
+        output_of("c++", "-std=c++20", "-fsyntax-only", "--param=ggc-min-heapsize=2097152", "-I", self.headers, source)
 
     def test_the_list_of_released_headers_only_grows(self):
         changes = releases.git("log", "--patch", "--format=", "--", "tools/package/released_headers.txt")
