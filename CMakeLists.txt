@@ -63,7 +63,7 @@ if(CCACHE)
     cmake_path(GET base PARENT_PATH base)
     cmake_path(IS_PREFIX base ${PROJECT_BINARY_DIR} has_both)
   endwhile()
-  set(huge_pages GLIBC_TUNABLES=glibc.malloc.hugetlb=1)  # The compiler has fewer page faults with them.
+  include(tools/compile/huge_pages.cmake)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${base}
       CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=--param=ggc-* CCACHE_SLOPPINESS=pch_defines,time_macros
       CCACHE_PCH_EXTSUM=1 ${huge_pages} ${CCACHE})
