@@ -6,10 +6,10 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executable)" OUTPUT_VARIABLE Python3_EXECUTABLE
                 OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 
-# Test code is not optimized, which nearly halves its compile time. The libraries under test are optimized.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
   set(fold -ffold-simple-inlines)  # Otherwise std::move and std::forward become a function for each type.
 endif()
+# Test code is not optimized, which nearly halves its compile time. The libraries under test are optimized.
 keelson_level(test OPTIONS -O0 ${fold} $<$<AND:$<CONFIG:Release>,$<NOT:$<BOOL:${KEELSON_SANITIZE}>>>:-g0>
               HEADERS <gmock/gmock.h> <gtest/gtest.h> <filesystem> <fstream> LIBRARIES GTest::gtest GTest::gmock)
 

@@ -31,8 +31,8 @@ extern "C" void* mmap(void* address, std::size_t size, int protection, int flags
   if (size > rest_size) {
     void* region = kernel_mmap(nullptr, kRegionSize, protection, flags, -1, 0);
     if (region == MAP_FAILED) return kernel_mmap(address, size, protection, flags, file, offset);
-    madvise(region, kRegionSize,
-            MADV_HUGEPAGE);  // A kernel without huge pages refuses, which does no harm.
+    // A kernel without huge pages refuses, which does no harm.
+    madvise(region, kRegionSize, MADV_HUGEPAGE);
     rest = static_cast<char*>(region);
     rest_size = kRegionSize;
   }
