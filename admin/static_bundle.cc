@@ -14,7 +14,7 @@ namespace keelson::admin {
 
 namespace {
 
-constexpr std::string_view kIndex = "index.html";
+constexpr std::string_view kIndexPage = "index.html";
 
 std::string_view content_type_of(std::string_view path) {
   using Entry = std::pair<std::string_view, std::string_view>;
@@ -80,10 +80,10 @@ StaticBundle::StaticBundle(std::map<std::string, Bytes> files) {
                               .etag = '"' + to_hex(hash) + '"',
                               .is_hashed = has_hashed_name(path)};
   }
-  CHECK(find(kIndex) != nullptr);
+  CHECK(find(kIndexPage) != nullptr);
 }
 
-const StaticFile& StaticBundle::index() const { return *find(kIndex); }
+const StaticFile& StaticBundle::index() const { return *find(kIndexPage); }
 
 const StaticFile* StaticBundle::find(std::string_view path) const {
   const auto found = files_.find(path);

@@ -7,14 +7,6 @@ keelson_test_library(test_promise properties/promise.cc)
 file(GLOB conformance_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/conformance/*_properties.cc)
 keelson_test_library(test_conformance ${conformance_sources} conformance/sim_world.cc)
 
-keelson_alone(
-  admin/admin_router_test.cc core/http/http_server_test.cc core/http/request_body_test.cc core/node/snapshot_test.cc
-  core/s3/body_test.cc core/state/state_bodies_test.cc core/state/state_mark_test.cc core/state/state_snapshot_test.cc core/state/state_store_test.cc
-  core/state/transaction_properties_test.cc core/storage/wal_compaction_test.cc core/storage/wal_upkeep_test.cc core/transport/transport_test.cc
-  scenarios/checker/queue_rules_test.cc scenarios/checker/smallest_test.cc scenarios/node/oracles/probe_claim_test.cc scenarios/node/oracles/quorum_checks_test.cc
-  scenarios/node/oracles/raft_checks_test.cc scenarios/node/oracles/store_models_test.cc scenarios/node/oracles/wire_tap_test.cc
-  sim/disk_harm_test.cc sim/world_test.cc tools/show/story_test.cc)
-
 keelson_tests(base_test core/base keelson_base)
 keelson_tests(digest_test core/digest keelson_digest)
 keelson_tests(runtime_test core/runtime keelson_runtime)

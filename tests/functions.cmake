@@ -10,7 +10,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GRE
   set(fold -ffold-simple-inlines)  # Otherwise std::move and std::forward become a function for each type.
 endif()
 # Test code is not optimized, which nearly halves its compile time. The libraries under test are optimized.
-keelson_level(test OPTIONS -O0 ${fold} $<$<AND:$<CONFIG:Release>,$<NOT:$<BOOL:${KEELSON_SANITIZE}>>>:-g0>
+keelson_level(test BATCH 48 OPTIONS -O0 ${fold} $<$<AND:$<CONFIG:Release>,$<NOT:$<BOOL:${KEELSON_SANITIZE}>>>:-g0>
               HEADERS <gmock/gmock.h> <gtest/gtest.h> <filesystem> <fstream> LIBRARIES GTest::gtest GTest::gmock)
 
 function(keelson_test_options name)

@@ -14,7 +14,7 @@ namespace json = boost::json;
 namespace {
 
 constexpr std::string_view kHeader = R"({"alg":"HS256","typ":"JWT"})";
-constexpr std::size_t kTokenBytesMax = 2048;
+constexpr std::size_t kSessionBytesMax = 2048;
 
 std::optional<SessionClaims> parse_claims(BytesView text) {
   const auto object = parse_object(text, 2);
@@ -58,7 +58,7 @@ std::optional<SessionClaims> verify_session(std::string_view token, const AdminK
                                             std::int64_t now_seconds) {
   const std::size_t first = token.find('.');
   const std::size_t last = token.rfind('.');
-  if (token.size() > kTokenBytesMax || first == std::string_view::npos || first == last) {
+  if (token.size() > kSessionBytesMax || first == std::string_view::npos || first == last) {
     return std::nullopt;
   }
   if (token.substr(0, first) != base64url_encode(kHeader)) return std::nullopt;

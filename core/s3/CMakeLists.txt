@@ -1,4 +1,3 @@
 keelson_proto(keelson_s3_proto s3.proto)
 keelson_library(keelson_s3 keelson_access keelson_aws keelson_kv PARTS wire store access buckets objects jobs)
-keelson_alone(wire/api_table.cc objects/listing.cc objects/listing_versions.cc objects/multipart.cc wire/request.cc)
-keelson_alone(jobs/bucket_repair.cc jobs/object_repair.cc jobs/version_repair.cc)
+keelson_alone(wire/api_table.cc wire/request.cc)

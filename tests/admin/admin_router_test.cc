@@ -11,7 +11,7 @@ namespace keelson::admin {
 namespace {
 
 constexpr std::string_view kPage = "<!doctype html>console";
-constexpr std::string_view kScript = "console.log(1)";
+constexpr std::string_view kSource = "console.log(1)";
 
 // Leads without a doubt, so that whatever is not checked would be 200.
 class SureLeader : public kv::Leadership {
@@ -59,7 +59,7 @@ class AdminRouterTest : public ListenerTest {
   api::Probes probes{clock, &leadership, metrics,
                      {.style = api::ProbeStyle::admin, .listener = "admin"}};
   StaticBundle console{
-      {{"index.html", Bytes(kPage)}, {"assets/app-Bx3kQ9zT.js", Bytes(kScript)}}};
+      {{"index.html", Bytes(kPage)}, {"assets/app-Bx3kQ9zT.js", Bytes(kSource)}}};
 };
 
 const char kOk[] = "ok\n";
@@ -68,7 +68,7 @@ const char kUnknownEndpoint[] = R"({"error":"unknown_endpoint"})";
 const char kOnlyReads[] =
     R"({"error":"method_not_allowed","message":"only GET or HEAD supported"})";
 
-struct Row {
+struct RouteRow {
   std::string method;
   std::string target;
   int status;
@@ -76,7 +76,7 @@ struct Row {
 };
 
 TEST_F(AdminRouterTest, EveryPathIsAnsweredByTheFirstStepThatClaimsIt) {
-  const std::vector<Row> rows = {
+  const std::vector<RouteRow> rows = {
       // 1. Probes.
       {"GET", "/admin/healthz", 200, kOk},
       {"HEAD", "/admin/healthz", 200, kOk},
@@ -113,9 +113,9 @@ TEST_F(AdminRouterTest, EveryPathIsAnsweredByTheFirstStepThatClaimsIt) {
       {"GET", "/admin/api/v2/cluster", 404, kNotFound},
       {"POST", "/admin/api/v2/cluster", 404, kNotFound},
       // 4. Assets.
-      {"GET", "/admin/assets/app-Bx3kQ9zT.js", 200, kScript},
-      {"HEAD", "/admin/assets/app-Bx3kQ9zT.js", 200, kScript},
-      {"GET", "/admin/assets/app%2DBx3kQ9zT.js", 200, kScript},
+      {"GET", "/admin/assets/app-Bx3kQ9zT.js", 200, kSource},
+      {"HEAD", "/admin/assets/app-Bx3kQ9zT.js", 200, kSource},
+      {"GET", "/admin/assets/app%2DBx3kQ9zT.js", 200, kSource},
       {"GET", "/admin/assets/app-bx3kq9zt.js", 404, kNotFound},
       {"GET", "/admin/assets/none.js", 404, kNotFound},
       {"GET", "/admin/assets", 404, kNotFound},
@@ -155,7 +155,7 @@ TEST_F(AdminRouterTest, EveryPathIsAnsweredByTheFirstStepThatClaimsIt) {
       {"GET", "/admin/api/v1/../v1/cluster", 404, kNotFound},
       {"GET", "/admin/assets/../index.html", 404, kNotFound},
   };
-  for (const Row& row : rows) {
+  for (const RouteRow& row : rows) {
     const api::HttpResponse response = ask(row.method, row.target);
     EXPECT_EQ(response.status, row.status) << row.method << ' ' << row.target;
     EXPECT_EQ(response.body, row.body) << row.method << ' ' << row.target;

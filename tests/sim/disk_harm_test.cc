@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const Deadline kNever = Deadline::never();
+const Deadline kNoEnd = Deadline::never();
 
 class DiskHarmTest : public DiskTest {
  protected:
@@ -32,7 +32,7 @@ class DiskHarmTest : public DiskTest {
                                    std::size_t size = 1 << 20) {
     auto file = open(env, path);
     std::string into(size, '?');
-    const auto got = file->pread(into, offset, kNever);
+    const auto got = file->pread(into, offset, kNoEnd);
     return got.has_value() ? std::nullopt : std::optional(got.error().code);
   }
 };
@@ -57,13 +57,13 @@ TEST_F(DiskHarmTest, ARuleHitsItsFilesAndTheSharesAllOthers) {
     EXPECT_EQ(reading(env, "state/db"), ErrorCode::io_error);
     EXPECT_EQ(reading(env, "wal/1"), std::nullopt) << "the first rule that fits";
     EXPECT_EQ(reading(env, "IDENTITY"), std::nullopt);
-    EXPECT_FALSE(open(env, "wal/1")->pwrite("x", 0, kNever).has_value());
-    EXPECT_TRUE(open(env, "IDENTITY")->pwrite("x", 0, kNever).has_value());
-    EXPECT_TRUE(open(env, "wal/1")->sync(kNever).has_value());
-    EXPECT_FALSE(open(env, "IDENTITY")->sync(kNever).has_value());
+    EXPECT_FALSE(open(env, "wal/1")->pwrite("x", 0, kNoEnd).has_value());
+    EXPECT_TRUE(open(env, "IDENTITY")->pwrite("x", 0, kNoEnd).has_value());
+    EXPECT_TRUE(open(env, "wal/1")->sync(kNoEnd).has_value());
+    EXPECT_FALSE(open(env, "IDENTITY")->sync(kNoEnd).has_value());
     disk().heal();
     EXPECT_EQ(reading(env, "state/db"), std::nullopt);
-    EXPECT_TRUE(open(env, "IDENTITY")->sync(kNever).has_value());
+    EXPECT_TRUE(open(env, "IDENTITY")->sync(kNoEnd).has_value());
   });
 }
 
@@ -73,10 +73,10 @@ TEST_F(DiskHarmTest, ARuleForADirectoryHitsItsListingAndItsSync) {
             .read_error_per_million = kAlways,
             .sync_error_per_million = kAlways});
   run([&](Env& env) {
-    EXPECT_FALSE(env.disk.list("wal", kNever).has_value());
-    EXPECT_FALSE(env.disk.sync_directory("wal", kNever).has_value());
-    EXPECT_TRUE(env.disk.list("", kNever).has_value());
-    EXPECT_TRUE(env.disk.sync_directory("", kNever).has_value());
+    EXPECT_FALSE(env.disk.list("wal", kNoEnd).has_value());
+    EXPECT_FALSE(env.disk.sync_directory("wal", kNoEnd).has_value());
+    EXPECT_TRUE(env.disk.list("", kNoEnd).has_value());
+    EXPECT_TRUE(env.disk.sync_directory("", kNoEnd).has_value());
     EXPECT_EQ(reading(env, "wall"), std::nullopt);
   });
 }
@@ -101,9 +101,9 @@ TEST_F(DiskHarmTest, ArmedFailuresWaitForTheirFile) {
   fill({{"wal/1", "log"}, {"state/db", "state"}});
   run([&](Env& env) {
     disk().fail_next(DiskOperation::sync, 1, "state/");
-    EXPECT_TRUE(open(env, "wal/1")->sync(kNever).has_value());
-    EXPECT_FALSE(open(env, "state/db")->sync(kNever).has_value());
-    EXPECT_TRUE(open(env, "state/db")->sync(kNever).has_value());
+    EXPECT_TRUE(open(env, "wal/1")->sync(kNoEnd).has_value());
+    EXPECT_FALSE(open(env, "state/db")->sync(kNoEnd).has_value());
+    EXPECT_TRUE(open(env, "state/db")->sync(kNoEnd).has_value());
   });
   EXPECT_EQ(count("disk.eio_sync").effective, 1u);
 }
@@ -113,10 +113,10 @@ TEST_F(DiskHarmTest, OnlySoMuchIsLeftFreeUntilSpaceReturns) {
   run([&](Env& env) {
     disk().leave_free(3);
     EXPECT_EQ(*env.disk.free_bytes(), 3u);
-    EXPECT_EQ(open(env, "log")->pwrite("6789", 5, kNever).error().code, ErrorCode::no_space);
+    EXPECT_EQ(open(env, "log")->pwrite("6789", 5, kNoEnd).error().code, ErrorCode::no_space);
     EXPECT_EQ(visible("log"), "12345678");
     disk().set_capacity(std::nullopt);
-    EXPECT_TRUE(open(env, "log")->pwrite("6789", 5, kNever).has_value());
+    EXPECT_TRUE(open(env, "log")->pwrite("6789", 5, kNoEnd).has_value());
   });
   EXPECT_TRUE(had_effect("disk.no_space"));
 }
@@ -163,7 +163,7 @@ TEST_F(DiskHarmTest, RotNeverTouchesWhatIsNotSynced) {
     }
     EXPECT_EQ(visible("log").substr(40), std::string(60, '#'));
     EXPECT_EQ(durable("log").substr(40), std::string(60, '.'));
-    EXPECT_TRUE(file->truncate(0, kNever).has_value());
+    EXPECT_TRUE(file->truncate(0, kNoEnd).has_value());
     EXPECT_EQ(disk().harm(HarmKind::flipped_bits), std::nullopt) << "nothing is at rest";
   });
 }
@@ -232,9 +232,9 @@ TEST_F(DiskHarmTest, HarmGoesWithItsFileAndWithTheDisk) {
   };
   harm();
   run([&](Env& env) {
-    EXPECT_TRUE(env.disk.rename("a/log", "b", kNever).has_value());
+    EXPECT_TRUE(env.disk.rename("a/log", "b", kNoEnd).has_value());
     EXPECT_EQ(disk().harms().size(), 2u) << "by the name it has and the one it may have again";
-    EXPECT_TRUE(env.disk.remove("b", kNever).has_value());
+    EXPECT_TRUE(env.disk.remove("b", kNoEnd).has_value());
     EXPECT_TRUE(disk().is_harmed()) << "a loss of power may bring it back";
     sync_directory(env, "a");
     sync_directory(env, "");
@@ -371,7 +371,7 @@ TEST_F(DiskHarmTest, FaultsOfOneKindDoNotDisturbTheDrawsOfOthers) {
       sync(*file);
       sync_directory(env);
       for (std::uint64_t i = 0; i < 30; ++i) write(*file, "#", i * 7);
-      (void)env.stop_requested.wait(kNever);
+      (void)env.stop_requested.wait(kNoEnd);
     });
     world.run_for(1s);
     machine.crash();

@@ -21,7 +21,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr WorldOptions kPlain{.shuffle_fibers = false, .uptime_limit = Duration::zero()};
+constexpr WorldOptions kQuiet{.shuffle_fibers = false, .uptime_limit = Duration::zero()};
 
 // Notes the order of its events, and may schedule more.
 struct Recorder : EventTarget {
@@ -71,7 +71,7 @@ TEST(EventQueueTest, TheOrderHoldsWhileNearAndFarEventsComeAndGo) {
 
 TEST(WorldTest, RunsUntilATimeInclusiveOrUntilACondition) {
   Choices choices(1);
-  World world(choices, kPlain);
+  World world(choices, kQuiet);
   Recorder recorder;
   for (std::uint64_t second = 1; second <= 5; ++second) {
     world.events().schedule(TrueTime{} + second * 1s, recorder, second);
@@ -88,7 +88,7 @@ TEST(WorldTest, RunsUntilATimeInclusiveOrUntilACondition) {
 
 TEST(WorldTest, ActionsOfTheHarnessComeAtTheirTimeInOrderAndMayAddMore) {
   Choices choices(1);
-  World world(choices, kPlain);
+  World world(choices, kQuiet);
   std::string order;
   world.at(TrueTime{} + 2s, [&] { order += 'c'; });
   world.at(TrueTime{} + 1s, [&] {
@@ -101,19 +101,19 @@ TEST(WorldTest, ActionsOfTheHarnessComeAtTheirTimeInOrderAndMayAddMore) {
 
 TEST(WorldTest, DestroyingAWorldUnwindsEveryMachineAndCallsNobody) {
   std::string order;
-  struct Note {
+  struct Mark {
     std::string& order;
     char name;
-    ~Note() { order += name; }
+    ~Mark() { order += name; }
   };
   {
     Choices choices(1);
-    World world(choices, kPlain);
+    World world(choices, kQuiet);
     for (const char name : {'a', 'b'}) {
       Machine& machine = world.add_machine(std::string(1, name));
       machine.set_on_ended([](EndReason, const std::string&) { ADD_FAILURE(); });
       machine.start([&order, name](Env& env) {
-        const Note note{order, name};
+        const Mark note{order, name};
         env.scheduler.sleep_for(1h);
       });
     }
@@ -241,7 +241,7 @@ TEST(WorldTest, ListeningToTheTraceDoesNotChangeTheRun) {
 
 TEST(WorldTest, ATraceReadsAsLines) {
   Choices choices(1);
-  World world(choices, kPlain);
+  World world(choices, kQuiet);
   std::ostringstream out;
   world.trace().set_listener(print_to(out));
   Machine& machine = world.add_machine("n1");
@@ -288,7 +288,7 @@ using WorldDeathTest = testing::Test;
 
 void run_armed(const Machine::Program& program) {
   Choices choices(1);
-  World world(choices, kPlain);
+  World world(choices, kQuiet);
   world.add_machine("n1").start(program);
   const TripwireArmed armed;
   world.run_for(1s);
@@ -346,7 +346,7 @@ TEST(WorldDeathTest, ALoopThatWaitsForNothingIsFound) {
   EXPECT_DEATH(
       {
         Choices choices(1);
-        World world(choices, kPlain);
+        World world(choices, kQuiet);
         Loop loop(world);
         world.events().schedule(world.now(), loop);
         world.run_for(1s);

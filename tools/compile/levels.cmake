@@ -10,11 +10,13 @@ if(KEELSON_LIBRARY_boost_json)
   list(APPEND KEELSON_COMMON_HEADERS <boost/json.hpp>)
 endif()
 
-# keelson_level(LEVEL OPTIONS OPTION... [HEADERS HEADER...] [LIBRARIES LIBRARY...]): defines a level. Each has its own
-# precompiled header, because GCC takes the options of optimisation from that header.
+# keelson_level(LEVEL BATCH FILES OPTIONS OPTION... [HEADERS HEADER...] [LIBRARIES LIBRARY...]): defines a level. Each has
+# its own precompiled header, because GCC takes the options of optimisation from that header. A unity file takes up to
+# FILES files, which then share the cost of their headers and templates.
 function(keelson_level level)
-  cmake_parse_arguments(PARSE_ARGV 1 its "" "" "OPTIONS;HEADERS;LIBRARIES")
+  cmake_parse_arguments(PARSE_ARGV 1 its "" BATCH "OPTIONS;HEADERS;LIBRARIES")
   set_property(GLOBAL PROPERTY KEELSON_OPTIONS_${level} ${its_OPTIONS})
+  set_property(GLOBAL PROPERTY KEELSON_BATCH_${level} ${its_BATCH})
   if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU OR CMAKE_DISABLE_PRECOMPILE_HEADERS)
     return()  # ccache can share only GCC's precompiled headers between checkouts.
   endif()
@@ -31,6 +33,8 @@ endfunction()
 function(keelson_use_level name level)
   get_property(options GLOBAL PROPERTY KEELSON_OPTIONS_${level})
   target_compile_options(${name} PRIVATE ${options})
+  get_property(batch GLOBAL PROPERTY KEELSON_BATCH_${level})
+  set_target_properties(${name} PROPERTIES UNITY_BUILD_BATCH_SIZE ${batch})
   if(TARGET keelson_headers_${level})
     target_link_libraries(${name} PRIVATE $<BUILD_INTERFACE:fmt::fmt>)
     target_precompile_headers(${name} REUSE_FROM keelson_headers_${level})
@@ -61,8 +65,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
                             --param=max-inline-insns-auto=40 --param=max-inline-insns-single=200)
   endif()
 endif()
-keelson_level(usual OPTIONS ${usual_options})
-keelson_level(hot OPTIONS ${hot_options})
+keelson_level(usual BATCH 48 OPTIONS ${usual_options})
+keelson_level(hot BATCH 16 OPTIONS ${hot_options})
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/hot_files.txt)
 file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/hot_files.txt KEELSON_HOT_FILES REGEX "^[^#]")

@@ -13,5 +13,4 @@ target_link_libraries(keelson_main PUBLIC keelson_scenario keelson_engine
 foreach(name keelson_engine keelson_main)
   keelson_options(${name})
   keelson_install_library(${name})
-  set_target_properties(${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 21)
 endforeach()

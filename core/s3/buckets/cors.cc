@@ -57,7 +57,7 @@ std::vector<std::string> split(std::string_view list) {
   return words;
 }
 
-Outcome<CorsRule> parse_rule(const XmlElement& element) {
+Outcome<CorsRule> parse_cors_rule(const XmlElement& element) {
   CorsRule rule;
   for (const auto& [name, text, children] : element.children) {
     if (name == "ID") {
@@ -147,7 +147,7 @@ Answer Cors::put(const Call& call) {
   std::vector<CorsRule> rules;
   for (const XmlElement& element : configuration.children) {
     if (element.name != "CORSRule") continue;
-    TRY(CorsRule rule, parse_rule(element));
+    TRY(CorsRule rule, parse_cors_rule(element));
     TRY(check_rule(rule));
     rules.push_back(std::move(rule));
   }

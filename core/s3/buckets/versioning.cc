@@ -13,7 +13,6 @@ namespace keelson::api::s3 {
 namespace {
 
 constexpr std::string_view kVersioningSetting = "versioning";
-using State = VersioningRecord::State;
 
 constexpr int kSwitchAttemptsMax = 8;
 
@@ -38,7 +37,7 @@ Answer get_versioning(const Context& context, const Call& call) {
         context.store.get({versioning_record_key(call.request.bucket)}, call.deadline()));
     if (!row[0]) return Refusal{error::no_such_bucket};  // It was deleted in between.
     TRY(const VersioningRecord record, decode_record<VersioningRecord>(row[0]->value));
-    xml.add("Status", record.state == State::enabled ? "Enabled" : "Suspended");
+    xml.add("Status", record.state == VersioningRecord::State::enabled ? "Enabled" : "Suspended");
   } else if (find_setting(found.record, kVersioningSetting) != nullptr) {
     // From a release without versions, which accepted nothing else.
     xml.add("Status", "Suspended");
@@ -97,6 +96,7 @@ Answer put_versioning(const Context& context, const Call& call) {
                      "An Object Lock configuration is present on this bucket, so the versioning "
                      "state cannot be changed"};
     }
+    using State = VersioningRecord::State;
     record.state = is_enabled ? State::enabled : State::suspended;
     return {};
   }));

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::array<std::string_view, 5> kAttributes = {"ETag", "Checksum", "ObjectParts",
                                                          "StorageClass", "ObjectSize"};
-constexpr std::size_t kPartsOnPage = 1000;
+constexpr std::size_t kPartsShown = 1000;
 constexpr std::uint64_t kIntegerMax = 0x7fffffff;
 
 // "ETag,ObjectSize", in one field or in several.
@@ -40,9 +40,9 @@ Outcome<std::set<std::string_view>> asked_attributes(const HttpHeaders& headers)
 }
 
 // Which parts of an object are listed: those behind the marker, up to a limit.
-struct PartsPage {
+struct ShownParts {
   std::size_t marker = 0;
-  std::size_t limit = kPartsOnPage;
+  std::size_t limit = kPartsShown;
 };
 
 Outcome<std::size_t> number_in(const HttpHeaders& headers, std::string_view name,
@@ -55,16 +55,16 @@ Outcome<std::size_t> number_in(const HttpHeaders& headers, std::string_view name
                  "Provided " + std::string(name) + " not an integer or within integer range"};
 }
 
-Outcome<PartsPage> asked_page(const HttpHeaders& headers) {
-  PartsPage page;
+Outcome<ShownParts> asked_page(const HttpHeaders& headers) {
+  ShownParts page;
   TRY(page.marker, number_in(headers, "x-amz-part-number-marker", page.marker));
   TRY(page.limit, number_in(headers, "x-amz-max-parts", page.limit));
-  page.limit = std::min(page.limit, kPartsOnPage);
+  page.limit = std::min(page.limit, kPartsShown);
   return page;
 }
 
 // Like S3, this lists the parts only if they have checksums, and otherwise gives their number.
-void add_parts(const PartsPage& page, const ObjectRecord& record, XmlWriter& xml) {
+void add_parts(const ShownParts& page, const ObjectRecord& record, XmlWriter& xml) {
   const std::size_t count = record.pieces.size();
   xml.begin("ObjectParts");
   xml.add("PartsCount", std::to_string(count));
@@ -92,7 +92,7 @@ void add_parts(const PartsPage& page, const ObjectRecord& record, XmlWriter& xml
 
 Answer get_object_attributes(const Context& context, const Call& call) {
   TRY(const auto asked, asked_attributes(call.http.headers));
-  TRY(const PartsPage page, asked_page(call.http.headers));
+  TRY(const ShownParts page, asked_page(call.http.headers));
   TRY(const FoundVersion found, find_version(context, call));
   const ObjectRecord& record = found.record;
   XmlWriter xml("GetObjectAttributesResponse", kS3Namespace);

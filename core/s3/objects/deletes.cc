@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t kKeysMax = 1000;
 constexpr std::size_t kKeysAtOnce = 16;
 
-struct Asked {
+struct Item {
   std::string key;
   std::string version;             // As it was asked for; "" if it was not.
   std::optional<VersionId> id;     // The same.
@@ -30,7 +30,7 @@ struct Asked {
 
 struct Deletion {
   bool is_quiet = false;
-  std::vector<Asked> objects;
+  std::vector<Item> objects;
 };
 
 // So much is at stake that a damaged list is not believed.
@@ -44,8 +44,8 @@ Outcome<void> check_has_digest(const HttpHeaders& headers) {
   return Refusal{error::invalid_request, "Missing required header for this request: Content-MD5"};
 }
 
-Outcome<Asked> parse_object(const XmlElement& object) {
-  Asked asked{std::string(object.get("Key")), std::string(object.get("VersionId")), {}, {}};
+Outcome<Item> parse_object(const XmlElement& object) {
+  Item asked{std::string(object.get("Key")), std::string(object.get("VersionId")), {}, {}};
   if (asked.key.empty()) return Refusal{error::malformed_xml};
   // Any other element, such as ETag, is a condition. To ignore it would delete too much.
   TRY(check_children(object, {"Key", "VersionId"}));
@@ -64,7 +64,7 @@ Outcome<Deletion> parse_deletion(const Call& call) {
     if (element.name == "Quiet") {
       deletion.is_quiet = equal_without_case(trim(element.text), "true");
     } else if (element.name == "Object") {
-      TRY(Asked asked, parse_object(element));
+      TRY(Item asked, parse_object(element));
       deletion.objects.push_back(std::move(asked));
     }
   }
@@ -80,7 +80,7 @@ Outcome<void> refuse_without_right(const Context& context, const Call& call, Del
   const std::string& bucket = call.request.bucket;
   TRY(const BucketRules rules, BucketRules::read(context, call.deadline(), {bucket, {}}));
   const bool depends_on_tags = rules.ask_for_tags(*call.who);
-  for (Asked& asked : deletion.objects) {
+  for (Item& asked : deletion.objects) {
     if (asked.refusal) continue;
     BucketRules with_tags;
     if (depends_on_tags) {
@@ -98,7 +98,7 @@ Outcome<void> refuse_without_right(const Context& context, const Call& call, Del
 
 HttpResponse result_of(const Deletion& deletion) {
   XmlWriter xml("DeleteResult", kS3Namespace);
-  for (const Asked& asked : deletion.objects) {
+  for (const Item& asked : deletion.objects) {
     if (!asked.refusal && deletion.is_quiet) continue;
     xml.begin(asked.refusal ? "Error" : "Deleted");
     xml.add("Key", asked.key);
@@ -121,7 +121,7 @@ HttpResponse result_of(const Deletion& deletion) {
 Outcome<bool> delete_at_once(const Context& context, const Call& call, const Deletion& deletion) {
   const std::string& bucket = call.request.bucket;
   std::set<Bytes> rows;  // A key may have been asked for twice.
-  for (const Asked& asked : deletion.objects) {
+  for (const Item& asked : deletion.objects) {
     const bool is_there = !asked.id || asked.id->write.empty();
     if (!asked.refusal && is_there) rows.insert(object_record_key(bucket, asked.key));
   }
@@ -141,8 +141,8 @@ Outcome<bool> delete_at_once(const Context& context, const Call& call, const Del
 // Each version is a step of its own. Some keys at a time; those of one key in the order that was
 // asked for.
 void delete_each(const Context& context, const Call& call, Deletion& deletion) {
-  std::map<std::string_view, std::vector<Asked*>> keys;
-  for (Asked& asked : deletion.objects) {
+  std::map<std::string_view, std::vector<Item*>> keys;
+  for (Item& asked : deletion.objects) {
     if (!asked.refusal) keys[asked.key].push_back(&asked);
   }
   const RemovalOptions options{.bypasses_governance = bypasses_governance(call.http.headers),
@@ -150,7 +150,7 @@ void delete_each(const Context& context, const Call& call, Deletion& deletion) {
   const auto delete_next = [&] {
     while (!keys.empty()) {
       const auto next = keys.extract(keys.begin());
-      for (Asked* const asked : next.mapped()) {
+      for (Item* const asked : next.mapped()) {
         auto removed = remove_object(context, call.deadline(), call.request.bucket, asked->key,
                                      asked->id, options);
         if (removed) {

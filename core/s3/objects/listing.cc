@@ -17,17 +17,17 @@ namespace {
 constexpr std::size_t kKeysOnPage = 1000;
 
 // What both listings of objects are asked alike.
-struct Asked {
+struct Query {
   NameFilter filter;
   NameEncoding encoding;
   std::size_t limit;
   std::string from;  // The first name that may be on the page.
 
-  static Outcome<Asked> of(const Request& request) {
+  static Outcome<Query> of(const Request& request) {
     TRY(const std::size_t limit, page_limit(request, "max-keys", kKeysOnPage));
     TRY(const NameEncoding encoding, NameEncoding::of(request));
     TRY(NameFilter filter, NameFilter::of(request));
-    return Asked{std::move(filter), encoding, limit, {}};
+    return Query{std::move(filter), encoding, limit, {}};
   }
 };
 
@@ -53,7 +53,7 @@ struct Page {
   }
 };
 
-Outcome<Page> find_page(const Context& context, const Call& call, const Asked& asked) {
+Outcome<Page> find_page(const Context& context, const Call& call, const Query& asked) {
   const std::string& bucket = call.request.bucket;
   if (!is_valid_bucket_name(bucket)) return Refusal{error::invalid_bucket_name};
   const Bytes root = object_record_prefix(bucket);
@@ -87,12 +87,12 @@ Outcome<Page> find_page(const Context& context, const Call& call, const Asked& a
 
 // --- documents ---
 
-void add_name(XmlWriter& xml, const Asked& asked, std::string_view element, std::string_view name) {
+void add_name(XmlWriter& xml, const Query& asked, std::string_view element, std::string_view name) {
   xml.add(element, asked.encoding(name));
 }
 
 // What they all begin with, but for their own markers.
-void add_asked(XmlWriter& xml, const Call& call, const Asked& asked, const Page& page) {
+void add_asked(XmlWriter& xml, const Call& call, const Query& asked, const Page& page) {
   xml.add("Name", call.request.bucket);
   add_name(xml, asked, "Prefix", asked.filter.prefix);
   xml.add("MaxKeys", std::to_string(asked.limit));
@@ -101,7 +101,7 @@ void add_asked(XmlWriter& xml, const Call& call, const Asked& asked, const Page&
   xml.add("IsTruncated", page.is_truncated ? "true" : "false");
 }
 
-void add_rows(XmlWriter& xml, const Asked& asked, const Page& page, bool has_owner) {
+void add_rows(XmlWriter& xml, const Query& asked, const Page& page, bool has_owner) {
   for (const auto& [key, head] : page.objects) {
     xml.begin("Contents");
     add_name(xml, asked, "Key", key);
@@ -125,7 +125,7 @@ void add_rows(XmlWriter& xml, const Asked& asked, const Page& page, bool has_own
 
 Answer Listing::objects_v2(const Call& call) {
   const Request& request = call.request;
-  TRY(Asked asked, Asked::of(request));
+  TRY(Query asked, Query::of(request));
   const std::string_view start_after = request.get("start-after");
   TRY(check_key(start_after));
   const std::string* const token = request.parameter("continuation-token");
@@ -147,7 +147,7 @@ Answer Listing::objects_v2(const Call& call) {
 }
 
 Answer Listing::objects_v1(const Call& call) {
-  TRY(Asked asked, Asked::of(call.request));
+  TRY(Query asked, Query::of(call.request));
   const std::string_view marker = call.request.get("marker");
   TRY(check_key(marker));
   asked.from = asked.filter.behind_marker(marker);

@@ -12,7 +12,7 @@ namespace {
 
 // The octet in front of what a token holds.
 constexpr char kTokenVersion = 1;
-constexpr std::uint64_t kIntegerMax = 0x7fffffff;
+constexpr std::uint64_t kCountMax = 0x7fffffff;
 
 }  // namespace
 
@@ -20,7 +20,7 @@ Outcome<std::size_t> page_limit(const Request& request, std::string_view name, s
   const std::string_view text = request.get(name);
   if (text.empty()) return most;
   const auto count = parse_count(text);
-  if (!count || *count > kIntegerMax) {
+  if (!count || *count > kCountMax) {
     return Refusal{error::invalid_argument,
                    "Provided " + std::string(name) + " not an integer or within integer range"};
   }

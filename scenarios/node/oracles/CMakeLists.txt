@@ -1,2 +1,1 @@
 keelson_library(keelson_oracles keelson_clients keelson_faults keelson_checker)
-keelson_alone(bucket_model.cc)

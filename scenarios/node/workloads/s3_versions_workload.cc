@@ -16,7 +16,7 @@ namespace {
 using std::chrono::milliseconds;
 
 // One is a prefix of another: their versions must not mix.
-constexpr const char* kKeys[] = {"a", "a/b", "c"};
+constexpr const char* kVersionedKeys[] = {"a", "a/b", "c"};
 constexpr std::size_t kBodyBytesMost = 300;
 
 std::string target(const std::string& key, const std::string& query = {}) {
@@ -94,7 +94,7 @@ bool S3VersionsWorkload::look_at_all(Client& client) {
     }
     if (!is_answered) return false;
   }
-  for (const char* key : kKeys) {
+  for (const char* key : kVersionedKeys) {
     if (!read(client.protocol, key, {})) return false;
   }
   return true;
@@ -252,7 +252,7 @@ void S3VersionsWorkload::judge(const VersionHistory::Verdict& verdict) {
 }
 
 std::string S3VersionsWorkload::draw_key(Protocol& client) const {
-  return kKeys[client.chance.choose(std::size(kKeys))];
+  return kVersionedKeys[client.chance.choose(std::size(kVersionedKeys))];
 }
 
 }  // namespace keelson::scenarios

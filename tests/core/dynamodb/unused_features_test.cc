@@ -10,7 +10,7 @@ class UnusedFeaturesTest : public DynamoDbFixture {
   UnusedFeaturesTest() { create_simple("abc"); }
 };
 
-struct Row {
+struct FeatureRow {
   std::string operation, request;
   // The name in the refusal; empty if the request is carried out.
   std::string refused = {};
@@ -18,7 +18,7 @@ struct Row {
 
 // Members of the service's model, with the values that switch them on and off.
 TEST_F(UnusedFeaturesTest, EachMemberIsAcceptedOrRefusedByName) {
-  const std::vector<Row> kTable = {
+  const std::vector<FeatureRow> kTable = {
       // The service does not know the member, or not there.
       {"UpdateTable", "'NoSuchMember':{'Enabled':true},'DeletionProtectionEnabled':false"},
       {"DescribeTable", "'StreamSpecification':{'StreamEnabled':true}"},
@@ -72,7 +72,7 @@ TEST_F(UnusedFeaturesTest, EachMemberIsAcceptedOrRefusedByName) {
       {"CreateBackup", "'BackupName':'b'", "CreateBackup"},
       {"UpdateTableReplicaAutoScaling", "", "UpdateTableReplicaAutoScaling"},
   };
-  for (const Row& row : kTable) {
+  for (const FeatureRow& row : kTable) {
     const std::string before = ask("DescribeTable", "{'TableName':'abc'}");
     const std::string answer = ask(
         row.operation, "{'TableName':'abc'" + (row.request.empty() ? "" : "," + row.request) + "}");

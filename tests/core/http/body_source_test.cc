@@ -63,12 +63,12 @@ class BodySourceTest : public HttpWorld {
   std::unique_ptr<Connection> client_;
 };
 
-constexpr std::string_view kGet = "GET / HTTP/1.1\r\nHost: h\r\n\r\n";
+constexpr std::string_view kGetRoot = "GET / HTTP/1.1\r\nHost: h\r\n\r\n";
 constexpr std::string_view kPlain = "GET /plain HTTP/1.1\r\nHost: h\r\n\r\n";
 
 TEST_F(BodySourceTest, ABodyOfUnknownSizeGoesInChunksAndTheConnectionGoesOn) {
   streams_.plan.pieces = {Bytes("hello "), Bytes(17, 'x')};
-  send(kGet);
+  send(kGetRoot);
   const std::string answer = receive();
   EXPECT_NE(answer.find("Transfer-Encoding: chunked\r\n"), std::string::npos);
   EXPECT_EQ(answer.find("Content-Length"), std::string::npos);
@@ -81,7 +81,7 @@ TEST_F(BodySourceTest, ABodyOfUnknownSizeGoesInChunksAndTheConnectionGoesOn) {
 TEST_F(BodySourceTest, ABodyOfKnownSizeHasALength) {
   streams_.plan.pieces = {Bytes("hello "), Bytes("world")};
   streams_.plan.size = 11;
-  send(kGet);
+  send(kGetRoot);
   const std::string answer = receive();
   EXPECT_NE(answer.find("Content-Length: 11\r\n"), std::string::npos);
   EXPECT_EQ(body_of(answer), "hello world");
@@ -91,7 +91,7 @@ TEST_F(BodySourceTest, ABodyOfKnownSizeHasALength) {
 
 TEST_F(BodySourceTest, AnErrorBreaksTheConnectionSoThatAPartIsNotTakenForTheWhole) {
   streams_.plan.pieces = {Bytes("begun"), Error{ErrorCode::io_error, "disk"}};
-  send(kGet);
+  send(kGetRoot);
   const std::string answer = receive();
   EXPECT_TRUE(answer.ends_with("<reset>")) << answer;
   EXPECT_EQ(answer.find("0\r\n\r\n"), std::string::npos);
@@ -103,7 +103,7 @@ TEST_F(BodySourceTest, PiecesThatAreNotTheAnnouncedSizeBreakTheConnection) {
     streams_.plan.size = size;
     streams_.plan.given = 0;
     client_ = connect();
-    send(kGet);
+    send(kGetRoot);
     EXPECT_TRUE(receive().ends_with("<reset>")) << size;
   }
 }
@@ -130,7 +130,7 @@ TEST_F(BodySourceTest, ForHttp10TheEndOfTheConnectionIsTheEndOfTheBody) {
 TEST_F(BodySourceTest, AClientThatDoesNotReadMakesTheSourceWait) {
   network_.set_capacity(1000);
   for (int i = 0; i < 100; ++i) streams_.plan.pieces.push_back(Bytes(100, 'x'));
-  send(kGet);
+  send(kGetRoot);
   EXPECT_LE(streams_.plan.given, 11u);
   EXPECT_EQ(server_.requests_in_flight(), 1u);
   std::size_t read = 0;
@@ -143,7 +143,7 @@ TEST_F(BodySourceTest, AClientThatDoesNotReadMakesTheSourceWait) {
 TEST_F(BodySourceTest, AClientThatStopsReadingIsDroppedAfterTheWriteTime) {
   network_.set_capacity(1000);
   streams_.plan.pieces = {Bytes(5000, 'x')};
-  send(kGet);
+  send(kGetRoot);
   run_until(network_, scheduler_, clock_, clock_.now() + 29s);
   EXPECT_EQ(streams_.plan.living, 1);
   run_until(network_, scheduler_, clock_, clock_.now() + 2s);
@@ -154,7 +154,7 @@ TEST_F(BodySourceTest, ASourceEndsWhenItsClientGoesAway) {
   Event gate(scheduler_);
   streams_.plan.gate = &gate;
   streams_.plan.pieces = {Bytes("one"), Bytes("two")};
-  send(kGet);
+  send(kGetRoot);
   EXPECT_EQ(streams_.plan.living, 1);
   EXPECT_EQ(server_.requests_in_flight(), 1u);
   client_->reset();
@@ -168,7 +168,7 @@ TEST_F(BodySourceTest, ADrainLetsAStreamFinishAndEndsItsConnection) {
   Event gate(scheduler_);
   streams_.plan.gate = &gate;
   streams_.plan.pieces = {Bytes("one"), Bytes("two")};
-  send(kGet);
+  send(kGetRoot);
   bool orderly = false;
   clients_.spawn("drain", [&] { orderly = server_.drain(Deadline{clock_.now() + 5s}); });
   network_.settle();

@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t kBodyLimit = 3'000'000;
+constexpr std::size_t kMostBytes = 3'000'000;
 
 // Reads every body under "/in" to its end; "/refuse" reads nothing, "/first" one piece, and "/step"
 // opens a gate before each piece. Everything else is read by the server.
@@ -19,7 +19,7 @@ class Reads : public HttpHandler {
   bool streams_body(const HttpRequest& head) const override {
     return head.raw_path != "/whole";
   }
-  std::size_t body_limit(const HttpRequest&) const override { return kBodyLimit; }
+  std::size_t body_limit(const HttpRequest&) const override { return kMostBytes; }
 
   HttpResponse handle(const HttpRequest& request, Deadline) override {
     struct Note {
@@ -243,7 +243,7 @@ TEST_F(RequestBodyTest, ARestThatNeverComesEndsTheConnection) {
 }
 
 TEST_F(RequestBodyTest, ABodyBeyondTheLimitIsRefusedByItsHeadOrFailsOnTheWay) {
-  send(head("/in", kBodyLimit + 1, kExpect));
+  send(head("/in", kMostBytes + 1, kExpect));
   EXPECT_EQ(status_line(receive()), "HTTP/1.1 413 Content Too Large");
   EXPECT_EQ(reads_.begun, 0);
 

@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr GroupId kGroup{0};
+constexpr GroupId kFirst{0};
 
 class SnapshotTest : public testing::Test {
  protected:
@@ -40,15 +40,15 @@ class SnapshotTest : public testing::Test {
     disk.fill(content);
   }
   const raft::Raft& core(std::size_t number) {
-    return nodes_.cluster().node(number)->raft().core(kGroup);
+    return nodes_.cluster().node(number)->raft().core(kFirst);
   }
   bool all_agree() {
     std::set<std::uint64_t> digests;
     for (std::size_t number = 1; number <= nodes_.cluster().size(); ++number) {
       Node* const node = nodes_.cluster().node(number);
       if (node == nullptr) return false;
-      if (node->state().label(kGroup).index != core(nodes_.leader()).commit_index()) return false;
-      digests.insert(node->state().digest(kGroup));
+      if (node->state().label(kFirst).index != core(nodes_.leader()).commit_index()) return false;
+      digests.insert(node->state().digest(kFirst));
     }
     return digests.size() == 1;
   }

@@ -61,12 +61,12 @@ class S3ListingVersionsTest : public S3Fixture {
   }
 };
 
-constexpr const char* kAll = "a:3* a:2 a:1 b/1:marker* b/1:1 b/2:2* b/2:1 c:1* d:1* ";
+constexpr const char* kVersions = "a:3* a:2 a:1 b/1:marker* b/1:1 b/2:2* b/2:1 c:1* d:1* ";
 
 TEST_F(S3ListingVersionsTest, PagesOfAnySizeHaveEachVersionOnce) {
   fill();
   for (const char* size : {"1", "2", "3", "4", "5", "9", "1000"}) {
-    EXPECT_EQ(pages(std::string("&max-keys=") + size), kAll) << size;
+    EXPECT_EQ(pages(std::string("&max-keys=") + size), kVersions) << size;
   }
   EXPECT_EQ(pages("&max-keys=1&delimiter=/"), "a:3* a:2 a:1 b/ c:1* d:1* ");
   EXPECT_EQ(pages("&max-keys=1&prefix=b/"), "b/1:marker* b/1:1 b/2:2* b/2:1 ");

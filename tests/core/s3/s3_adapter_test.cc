@@ -170,14 +170,14 @@ TEST_F(S3AdapterTest, ABodyThatStopsComingIsA400AndStoresNothing) {
 }
 
 TEST_F(S3AdapterTest, ABodyThatComesInPiecesIsReadUnlessTheHeadIsRefused) {
-  struct Pieces : BodySource {
+  struct Sending : BodySource {
     Result<Bytes> next(Deadline) override {
       return ++reads <= 3 ? Bytes("piece ") : Bytes();
     }
     int reads = 0;
   };
   const auto answer = [&](S3Adapter& s3, HttpRequest request, int reads) {
-    Pieces pieces;
+    Sending pieces;
     request.body_source = &pieces;
     request.step_time = kLimit;
     EXPECT_TRUE(s3.streams_body(request));

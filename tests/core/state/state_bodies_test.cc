@@ -17,7 +17,7 @@ namespace {
 
 using storage::Wal;
 
-constexpr std::uint64_t kLog = 5;  // The seed of the group's log.
+constexpr std::uint64_t kSeed = 5;  // The seed of the group's log.
 constexpr std::uint64_t kBodyBytes = 30;
 
 // What a node does with its log and its state.
@@ -55,7 +55,7 @@ class LogAndState {
 
   // The next entries become durable, and are applied.
   void write(std::uint64_t count) {
-    const auto entries = next_entries(*store_, kLog, count);
+    const auto entries = next_entries(*store_, kSeed, count);
     for (const raft::Committed& committed : entries) {
       wal_->append(kGroup, std::nullopt, {committed.entry});
       CHECK(wal_->write_and_sync(Deadline::never()).has_value());
@@ -318,7 +318,7 @@ TEST(EntryValuesTest, AReferenceIsReadAsItWasWrittenAndSortsByItsPlace) {
 // --- crash points ---
 
 std::string compare(StateStore& store) {
-  const auto model = model_of(kLog, store.label(kGroup).index, kTokens);
+  const auto model = model_of(kSeed, store.label(kGroup).index, kTokens);
   const auto digest = store.content_digest(kGroup);
   if (!digest) return digest.error().message;
   return *digest == model->content_digest() ? "" : "the state is not what its log says";

@@ -18,14 +18,14 @@ constexpr GroupId kInstalls{2};
 constexpr std::uint64_t kSnapshotIndex = 40;
 
 // A snapshot as another node sends it.
-struct Sent {
+struct Offer {
   raft::SnapshotId id;
   raft::StateLabel label;
   std::vector<raft::SnapshotChunk> chunks;
 };
 
-Sent snapshot_of_another_node() {
-  Sent sent;
+Offer snapshot_of_another_node() {
+  Offer sent;
   OneMachine machine;
   machine.run([&](Env& env) {
     const auto store = opened(env);
@@ -75,7 +75,7 @@ void make_durable(StateStore& store, sim::CrashJournal& journal) {
   }
 }
 
-void stage_all(StateStore& store, sim::CrashJournal& journal, const Sent& sent) {
+void stage_all(StateStore& store, sim::CrashJournal& journal, const Offer& sent) {
   for (const raft::SnapshotChunk& chunk : sent.chunks) {
     CHECK(*store.staged(kInstalls, sent.id) == chunk.number);
     CHECK(store.stage(kInstalls, sent.id, chunk).has_value());
@@ -83,7 +83,7 @@ void stage_all(StateStore& store, sim::CrashJournal& journal, const Sent& sent) 
   }
 }
 
-void live(Env& env, sim::CrashJournal& journal, const Sent& sent, bool promises_too_early) {
+void work(Env& env, sim::CrashJournal& journal, const Offer& sent, bool promises_too_early) {
   const auto store = opened(env);
   for (const std::uint64_t count : {3, 9, 1}) {
     apply_some(*store, journal, kGrows, count);
@@ -126,7 +126,7 @@ std::string check_promises(StateStore& store, const Known& known) {
 }
 
 // Sends the snapshot on from wherever it has come to, and applies what comes next.
-std::string go_on(StateStore& store, const Known& known, const Sent& sent) {
+std::string go_on(StateStore& store, const Known& known, const Offer& sent) {
   if (store.label(kInstalls).index.value < kSnapshotIndex) {
     const auto staged = store.staged(kInstalls, sent.id);
     if (!staged) return staged.error().message;
@@ -147,7 +147,7 @@ std::string go_on(StateStore& store, const Known& known, const Sent& sent) {
   return "";
 }
 
-std::string check_image(Env& env, const sim::CrashPoint& point, const Sent& sent) {
+std::string check_image(Env& env, const sim::CrashPoint& point, const Offer& sent) {
   const Known known(point.notes);
   std::map<GroupId, raft::StateLabel> labels;
   for (const bool is_first : {true, false}) {
@@ -174,13 +174,13 @@ std::string check_image(Env& env, const sim::CrashPoint& point, const Sent& sent
 }
 
 sim::CrashReport check(bool promises_too_early) {
-  const Sent sent = snapshot_of_another_node();
+  const Offer sent = snapshot_of_another_node();
   CHECK(sent.chunks.size() > 2);
   sim::CrashOptions options;
   options.torn_writes_most = 8;  // Enough for a transaction of some pages.
   options.torn_boundaries_most = 4;
   return sim::check_crash_points(
-      [&](Env& env, sim::CrashJournal& journal) { live(env, journal, sent, promises_too_early); },
+      [&](Env& env, sim::CrashJournal& journal) { work(env, journal, sent, promises_too_early); },
       [&](Env& env, const sim::CrashPoint& point) {
         // Up to the first note, the script with the bug is the one that the other test checks.
         return promises_too_early && point.notes.empty() ? "" : check_image(env, point, sent);

@@ -14,8 +14,8 @@ namespace {
 using sim::HarmKind;
 
 constexpr char kMark[] = "state/DURABLE";
-constexpr char kDatabase[] = "state/state.db";
-constexpr char kWal[] = "state/state.db-wal";
+constexpr char kDbFile[] = "state/state.db";
+constexpr char kDbWal[] = "state/state.db-wal";
 constexpr std::uint64_t kSlotBytes = 64 << 10;
 constexpr std::uint64_t kFrames = 32;  // Where they begin in the -wal file.
 constexpr std::uint64_t kFrame = 24 + 4096;
@@ -128,7 +128,7 @@ TEST(StateMarkTest, RotOfAnyDurableFrameIsFoundAtTheStart) {
   {
     OneMachine machine;
     machine.run(live);
-    size = machine.disk().read_visible(kWal)->size();
+    size = machine.disk().read_visible(kDbWal)->size();
   }
   const std::uint64_t frames = (size - kFrames) / kFrame;
   ASSERT_GT(frames, 10u);
@@ -136,7 +136,7 @@ TEST(StateMarkTest, RotOfAnyDurableFrameIsFoundAtTheStart) {
     for (const std::uint64_t within : {std::uint64_t{2}, std::uint64_t{18}, std::uint64_t{2000}}) {
       OneMachine machine;
       machine.run(live);
-      ASSERT_TRUE(machine.disk().harm_at(HarmKind::flipped_bits, kWal,
+      ASSERT_TRUE(machine.disk().harm_at(HarmKind::flipped_bits, kDbWal,
                                          kFrames + frame * kFrame + within, 1));
       std::string message;
       EXPECT_EQ(code_at_open(machine, message), "corrupt") << frame << " " << within;
@@ -149,7 +149,7 @@ TEST(StateMarkTest, RotOfTheHeaderOfTheFramesIsFoundAtTheStart) {
   for (std::uint64_t at = 0; at < kFrames; ++at) {
     OneMachine machine;
     machine.run(live);
-    ASSERT_TRUE(machine.disk().harm_at(HarmKind::flipped_bits, kWal, at, 1));
+    ASSERT_TRUE(machine.disk().harm_at(HarmKind::flipped_bits, kDbWal, at, 1));
     std::string message;
     EXPECT_EQ(code_at_open(machine, message), "corrupt") << at;
     EXPECT_EQ(message.find(kMark), 0u) << message;
@@ -161,7 +161,7 @@ TEST(StateMarkTest, AnOlderStateIsFoundOut) {
   OneMachine machine;
   std::map<std::string, Bytes> before;
   machine.run(live);
-  for (const char* const path : {kDatabase, kWal}) {
+  for (const char* const path : {kDbFile, kDbWal}) {
     before[path] = *machine.disk().read_visible(path);
   }
   machine.run([&](Env& env) {

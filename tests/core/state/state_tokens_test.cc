@@ -9,7 +9,7 @@
 namespace keelson::kv {
 namespace {
 
-using Numbers = std::vector<std::uint64_t>;
+using Serials = std::vector<std::uint64_t>;
 
 TEST(TokenIndexTest, TheNewestTokensAreFoundByTheirHash) {
   TokenIndex index(3);
@@ -18,9 +18,9 @@ TEST(TokenIndexTest, TheNewestTokensAreFoundByTheirHash) {
     EXPECT_EQ(index.next(), number + 1);
     EXPECT_EQ(index.count(), std::min<std::uint64_t>(3, number + 1));
   }
-  EXPECT_EQ(index.find(101), (Numbers{9, 7}));
-  EXPECT_EQ(index.find(100), Numbers{8});
-  EXPECT_EQ(index.find(7), Numbers{});
+  EXPECT_EQ(index.find(101), (Serials{9, 7}));
+  EXPECT_EQ(index.find(100), Serials{8});
+  EXPECT_EQ(index.find(7), Serials{});
 }
 
 // Against a list, with hashes that crowd the same cells.
@@ -39,12 +39,12 @@ TEST(TokenIndexTest, ItIsTheListOfTheNewest) {
       }
       ASSERT_EQ(index.next(), all.size());
       for (std::uint64_t hash = 0; hash < 12; ++hash) {
-        Numbers expected;
+        Serials expected;
         const std::size_t first = all.size() - std::min<std::size_t>(limit, all.size());
         for (std::size_t i = first; i < all.size(); ++i) {
           if (all[i].first == hash - 6) expected.push_back(all[i].second);
         }
-        Numbers found = index.find(hash - 6);
+        Serials found = index.find(hash - 6);
         std::sort(found.begin(), found.end());
         ASSERT_EQ(found, expected);
       }

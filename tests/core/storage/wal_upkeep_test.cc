@@ -11,8 +11,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr const char* kFirst = "wal/00000001.log";
-constexpr const char* kSecond = "wal/00000002.log";
+constexpr const char* kFile1 = "wal/00000001.log";
+constexpr const char* kFile2 = "wal/00000002.log";
 
 class WalUpkeepTest : public WalTest {
  protected:
@@ -69,7 +69,7 @@ TEST_F(WalUpkeepTest, WhoNeverStopsWritingDoesNotKeepOthersFromGivingBack) {
     has_given_back = true;
   });
   EXPECT_TRUE(has_given_back);
-  EXPECT_FALSE(disk_.exists(kFirst));
+  EXPECT_FALSE(disk_.exists(kFile1));
   is_over = true;
   idle(20ms);
 }
@@ -77,8 +77,8 @@ TEST_F(WalUpkeepTest, WhoNeverStopsWritingDoesNotKeepOthersFromGivingBack) {
 TEST_F(WalUpkeepTest, RoomIsMadeAheadAndDurable) {
   options_.preallocate_bytes = 8192;
   start();
-  EXPECT_EQ(disk_.content(kFirst).size(), 12288u);  // Whole pages.
-  EXPECT_EQ(disk_.after_power_loss()->content(kFirst).size(), 12288u);
+  EXPECT_EQ(disk_.content(kFile1).size(), 12288u);  // Whole pages.
+  EXPECT_EQ(disk_.after_power_loss()->content(kFile1).size(), 12288u);
   EXPECT_EQ(wal_->bytes(), 12288u);
 
   std::vector<Bytes> data;
@@ -87,7 +87,7 @@ TEST_F(WalUpkeepTest, RoomIsMadeAheadAndDurable) {
   for (std::uint64_t index = 1; index <= 30; ++index) {
     data.push_back(Bytes(1000, 'x'));
     put_entry(index, data.back());
-    const std::uint64_t size = disk_.content(kFirst).size();
+    const std::uint64_t size = disk_.content(kFile1).size();
     EXPECT_EQ(size % 4096, 0u);  // A batch never has to make the file longer.
     grew += size > size_before;
     size_before = size;
@@ -102,7 +102,7 @@ TEST_F(WalUpkeepTest, RoomEndsWithTheSegment) {
   options_.preallocate_bytes = 1 << 20;
   options_.segment_bytes = 3000;
   start();
-  EXPECT_EQ(disk_.content(kFirst).size(), 3000u);
+  EXPECT_EQ(disk_.content(kFile1).size(), 3000u);
   std::vector<Bytes> data;
   for (std::uint64_t index = 1; index <= 10; ++index) {
     data.push_back(Bytes(900, 'x'));
@@ -133,12 +133,12 @@ TEST_F(WalUpkeepTest, WithALongerSegmentLimitBeforeZerosMayEndAClosedSegment) {
   const auto disk = disk_.after_power_loss();
   options_ = {.segment_bytes = 150, .preallocate_bytes = 0, .seal_after = {}};
   put(*open(*disk), 2, "b");
-  ASSERT_TRUE(disk->exists(kSecond));
+  ASSERT_TRUE(disk->exists(kFile2));
   EXPECT_EQ(recover(*disk), log_of({Bytes(100, 'x'), "b"}));
   // Zeros in the place of a batch are not taken for such an end.
-  Bytes content = disk->content(kFirst);
+  Bytes content = disk->content(kFile1);
   const Bytes zeros(content.size() - wal_format::kSegmentHeaderBytes, '\0');
-  disk->put(kFirst, content.replace(wal_format::kSegmentHeaderBytes, zeros.size(), zeros));
+  disk->put(kFile1, content.replace(wal_format::kSegmentHeaderBytes, zeros.size(), zeros));
   EXPECT_FALSE(try_open(*disk));
 }
 
@@ -167,7 +167,7 @@ TEST_F(WalUpkeepTest, WithoutSpaceForRoomTheLogGoesOn) {
   disk_.space_left.reset();
   put_entry(2, Bytes(8000, 'x'));
   put_entry(3, "c");
-  EXPECT_EQ(disk_.content(kFirst).size() % 4096, 0u);
+  EXPECT_EQ(disk_.content(kFile1).size() % 4096, 0u);
   EXPECT_EQ(recover_after_power_loss(), log_of({"a", Bytes(8000, 'x'), "c"}));
 }
 
@@ -233,7 +233,7 @@ TEST_F(WalUpkeepTest, RotAnywhereInASealedLogIsCorruptionButInTheSealItself) {
   put_entry(2, "two");
   idle(200ms);
   ASSERT_TRUE(wal_->is_sealed());
-  const Bytes content = disk_.after_power_loss()->content(kFirst);
+  const Bytes content = disk_.after_power_loss()->content(kFile1);
   const std::size_t end = content.find_last_not_of('\0') + 1;
   const std::size_t seal = end - wal_format::kBatchHeaderBytes;
   options_.seal_after = {};
@@ -242,12 +242,12 @@ TEST_F(WalUpkeepTest, RotAnywhereInASealedLogIsCorruptionButInTheSealItself) {
     const auto disk = disk_.after_power_loss();
     Bytes harmed = content;
     harmed[offset] = static_cast<char>(harmed[offset] ^ 0x10);
-    disk->put(kFirst, harmed);
+    disk->put(kFile1, harmed);
     const auto opened = try_open(*disk);
     if (offset < seal) {
       ASSERT_FALSE(opened);
       EXPECT_EQ(opened.error().code, ErrorCode::corrupt);
-      EXPECT_EQ(disk->content(kFirst), harmed);
+      EXPECT_EQ(disk->content(kFile1), harmed);
     } else {
       ASSERT_TRUE(opened);
       EXPECT_EQ(groups_of(**opened), log_of({"one", "two"}));
@@ -289,9 +289,9 @@ TEST_F(WalUpkeepTest, ABatchTornInsideTheRoomIsATornTail) {
   options_.preallocate_bytes = 8192;
   start();
   put_entry(1, "one");
-  const Bytes before = disk_.content(kFirst);
+  const Bytes before = disk_.content(kFile1);
   put_entry(2, Bytes(300, 'x'));
-  const Bytes after = disk_.content(kFirst);
+  const Bytes after = disk_.content(kFile1);
   ASSERT_EQ(before.size(), after.size());
   const std::size_t begin = before.find_last_not_of('\0') + 1;
   const std::size_t end = after.find_last_not_of('\0') + 1;
@@ -303,7 +303,7 @@ TEST_F(WalUpkeepTest, ABatchTornInsideTheRoomIsATornTail) {
       Bytes torn = before;
       torn.replace(kept_from, kept_to - kept_from, after, kept_from, kept_to - kept_from);
       const auto disk = disk_.after_power_loss();
-      disk->put(kFirst, torn);
+      disk->put(kFile1, torn);
       ASSERT_EQ(recover(*disk), log_of({"one"}));
       put(*open(*disk), 2, "two");
       ASSERT_EQ(recover(*disk->after_power_loss()), log_of({"one", "two"}));
@@ -385,10 +385,10 @@ TEST_F(WalUpkeepTest, ALongTailWithoutABatchIsReadOnce) {
   put(*open(disk_), 1, "a");
   for (const char filling : {'\0', '\x01', '\xff'}) {
     const auto disk = disk_.after_power_loss();
-    Bytes content = disk->content(kFirst) + "torn";
+    Bytes content = disk->content(kFile1) + "torn";
     content.append(32 << 20, filling);
     content.push_back('x');
-    disk->put(kFirst, content);
+    disk->put(kFile1, content);
     EXPECT_EQ(recover(*disk), log_of({"a"}));
   }
 }

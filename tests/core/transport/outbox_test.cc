@@ -9,7 +9,7 @@ namespace {
 
 using Lane = Outbox::Lane;
 
-AppendEntries beat(std::uint64_t term, std::uint64_t round) {
+AppendEntries heartbeat(std::uint64_t term, std::uint64_t round) {
   AppendEntries append;
   append.term = Term(term);
   append.round = Round(round);
@@ -37,7 +37,7 @@ std::string take(Outbox& outbox) {
 
 TEST(OutboxTest, AHeartbeatDoesNotAskForTheEntriesThatItOvertakes) {
   const auto after = [](std::uint64_t index, std::uint64_t term = 2) {
-    AppendEntries append = beat(term, 7);
+    AppendEntries append = heartbeat(term, 7);
     append.prev_log_index = LogIndex(index);
     append.prev_log_term = Term(index < 15 ? 1 : 2);
     return append;
@@ -79,7 +79,7 @@ TEST(OutboxTest, WhatIsControlGoesFirstWhateverWaits) {
   put(outbox, Lane::snapshot, 10, 's');
   put(outbox, Lane::log, 10, 'l');
   put(outbox, Lane::control, 10, 'c');
-  outbox.put_beat(GroupId(0), beat(1, 1));
+  outbox.put_beat(GroupId(0), heartbeat(1, 1));
   EXPECT_EQ(take(outbox), "chls");
   EXPECT_TRUE(outbox.empty());
 }
@@ -113,7 +113,7 @@ TEST(OutboxTest, SmallFramesShareAWriteInTheirOrder) {
 TEST(OutboxTest, HeartbeatsOfAllGroupsShareAFrame) {
   Outbox outbox;
   for (std::uint64_t group = 0; group < 100; ++group) {
-    outbox.put_beat(GroupId(group), beat(1, 1));
+    outbox.put_beat(GroupId(group), heartbeat(1, 1));
   }
   EXPECT_EQ(take(outbox), "h");
   EXPECT_TRUE(outbox.empty());
@@ -122,7 +122,7 @@ TEST(OutboxTest, HeartbeatsOfAllGroupsShareAFrame) {
 TEST(OutboxTest, WhatIsClearedIsGone) {
   Outbox outbox;
   put(outbox, Lane::log, 100, 'l');
-  outbox.put_beat(GroupId(0), beat(1, 1));
+  outbox.put_beat(GroupId(0), heartbeat(1, 1));
   outbox.clear();
   EXPECT_TRUE(outbox.empty());
   EXPECT_EQ(take(outbox), "");

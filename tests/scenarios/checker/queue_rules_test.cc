@@ -21,7 +21,7 @@ std::optional<LinearizabilityResult> refute(const History& history) {
   return refute_queue(history, [&](std::size_t op) { return describe(history.operations[op]); });
 }
 
-struct Tally {
+struct Counts {
   std::size_t by_rule = 0;
   std::size_t by_search_alone = 0;
 };
@@ -41,7 +41,7 @@ History drawn_history(std::uint32_t values, std::uint32_t unknown_one_in) {
   return history;
 }
 
-void compare(const History& history, Tally& tally) {
+void compare(const History& history, Counts& tally) {
   const auto refuted = refute(history);
   const bool expected = some_order_explains(history, ModelKind::queues);
   if (refuted) RC_LOG() << refuted->message;
@@ -50,7 +50,7 @@ void compare(const History& history, Tally& tally) {
 }
 
 TEST(QueueRulesTest, NothingThatSomeOrderExplainsIsRefuted) {
-  Tally tally;
+  Counts tally;
   EXPECT_TRUE(holds("what breaks a rule is explained by no order", 20'000, [&] {
     compare(drawn_history(*rc::gen::inRange(0u, 4u), *rc::gen::inRange(2u, 8u)), tally);
   }));
@@ -59,7 +59,7 @@ TEST(QueueRulesTest, NothingThatSomeOrderExplainsIsRefuted) {
 
 // Then the rules are complete (Henzinger et al.), as far as tiny histories tell.
 TEST(QueueRulesTest, WhatIsKnownInFullAndNamesEachValueOnceIsRefutedByRule) {
-  Tally tally;
+  Counts tally;
   EXPECT_TRUE(holds("what no order explains breaks a rule", 30'000, [&] {
     History history = drawn_history(0, 1'000'000);
     std::set<std::string> enqueued;

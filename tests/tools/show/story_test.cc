@@ -6,7 +6,7 @@ namespace keelson::show {
 namespace {
 
 // n1 leads, is paused, and answers once too often.
-Timeline a_failure() {
+Timeline a_bad_run() {
   Timeline timeline;
   timeline.machines = {{"world", false}, {"n1", true}, {"n2", true}, {"p1", false}};
   const auto text = [&](std::string_view words) { return timeline.texts.add(words); };
@@ -36,7 +36,7 @@ Timeline a_failure() {
 }
 
 TEST(Story, TellsWhatAFailureNeedsByTime) {
-  EXPECT_EQ(to_story(a_failure(), 40),
+  EXPECT_EQ(to_story(a_bad_run(), 40),
             "  [  0.000600s] n1: leads g0 in term 1\n"
             "  [  0.002000s] nemesis: pause n1\n"
             "  [  0.002000s] n1: pauses\n"
@@ -48,7 +48,7 @@ TEST(Story, TellsWhatAFailureNeedsByTime) {
 }
 
 TEST(Story, OfALongOneTheEndIsToldAndHowMuchIsLeftOut) {
-  EXPECT_EQ(to_story(a_failure(), 2),
+  EXPECT_EQ(to_story(a_bad_run(), 2),
             "  6 lines before\n"
             "  [  0.008000s] p1: GET /healthz/leader at n1, asked at 0.007500s: ok 200\n"
             "  [  0.008000s] BROKEN: probe claim: n1 answered\n");
@@ -73,7 +73,7 @@ TEST(Story, ToldInFullItHasMessagesAndWhatNodesLog) {
 }
 
 TEST(Story, ARunThatHeldHasNoEnd) {
-  Timeline held = a_failure();
+  Timeline held = a_bad_run();
   held.violation.reset();
   EXPECT_EQ(to_story(held, 1), "  5 lines before\n  [  0.006000s] n2: rot in a.wal\n");
 }

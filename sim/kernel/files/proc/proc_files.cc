@@ -45,7 +45,7 @@ struct Described {
 };
 
 std::string stat_text(const Described& of) {
-  constexpr Duration kTick = std::chrono::milliseconds(10);
+  constexpr Duration kJiffy = std::chrono::milliseconds(10);
   const Process& process = of.process;
   const MemorySizes& memory = process.memory->recent();  // Redis reads this ten times a second.
   const Scheduling scheduling = of.scheduling();
@@ -54,8 +54,8 @@ std::string stat_text(const Described& of) {
       "{} ({}) {} {} {} {} 0 -1 4194304 0 0 0 0 {} 0 {} 0 {} {} {} 0 {} {} {} {} 0 0 {} "
       "0 0 0 0 0 0 0 0 0 {} {} {} {} 0 0 0 0 0 0 0 0 0 0 0\n",
       of.id(), of.name(), of.state().front(), process.parent, process.group, process.session,
-      of.processor_time() / kTick, process.processor_time_of_children / kTick, priority,
-      scheduling.nice, of.threads(), Duration(process.started_at.ns) / kTick, memory.mapped,
+      of.processor_time() / kJiffy, process.processor_time_of_children / kJiffy, priority,
+      scheduling.nice, of.threads(), Duration(process.started_at.ns) / kJiffy, memory.mapped,
       memory.resident() / kPageBytes, process.limits[RLIMIT_RSS].rlim_cur,
       process.loaded.stack_pointer, process.signal_at_end, scheduling.processor,
       scheduling.priority, scheduling.policy);

@@ -6,6 +6,7 @@
 #include "core/storage/wal.h"
 #include "scenarios/stage/scenario.h"
 #include "sim/machine.h"
+#include "tests/scenarios/node/oracles/node_ids.h"
 
 namespace keelson::scenarios {
 namespace {
@@ -14,7 +15,6 @@ using namespace std::chrono_literals;
 using raft::LogIndex;
 using raft::Term;
 
-constexpr NodeId kN1{1};
 constexpr GroupId kGroup{0};
 
 class LogTapTest : public testing::Test {

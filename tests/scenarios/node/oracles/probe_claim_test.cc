@@ -2,14 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/scenarios/node/oracles/node_ids.h"
+
 namespace keelson::scenarios {
 namespace {
 
 using sim::TrueTime;
-
-constexpr NodeId kN1{1};
-constexpr NodeId kN2{2};
-constexpr NodeId kN3{3};
 
 constexpr TrueTime ms(std::int64_t count) { return TrueTime{count * 1'000'000}; }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "core/raft/messages.h"
+#include "tests/scenarios/node/oracles/node_ids.h"
 
 namespace keelson::scenarios {
 namespace {
@@ -12,8 +13,7 @@ using raft::Entry;
 using raft::LogIndex;
 using raft::Term;
 
-constexpr GroupId kGroup{0};
-constexpr NodeId kN1{1}, kN2{2}, kN3{3}, kN4{4};
+constexpr GroupId kFirst{0};
 
 Configuration voters(const std::set<NodeId>& nodes, const std::set<NodeId>& learners = {}) {
   Configuration configuration;
@@ -40,16 +40,16 @@ class QuorumChecksTest : public testing::Test {
   }
   void votes(NodeId candidate, std::uint64_t term, const std::set<NodeId>& voters) {
     for (const NodeId voter : voters) {
-      checks_.on_durable_vote(voter, kGroup, Term(term), candidate);
+      checks_.on_durable_vote(voter, kFirst, Term(term), candidate);
     }
   }
   void durable(const std::set<NodeId>& nodes, const Entry& entry) {
-    for (const NodeId node : nodes) checks_.on_durable_entry(node, kGroup, entry, now_);
+    for (const NodeId node : nodes) checks_.on_durable_entry(node, kFirst, entry, now_);
   }
   void leads(NodeId node, std::uint64_t term) {
-    checks_.on_leader(node, kGroup, Term(term), now_);
+    checks_.on_leader(node, kFirst, Term(term), now_);
   }
-  void applied(const Entry& entry) { checks_.on_first_applied(kGroup, entry, now_); }
+  void applied(const Entry& entry) { checks_.on_first_applied(kFirst, entry, now_); }
   std::string fingerprint() {
     checks_.finish();
     return report_.failure() ? report_.failure()->fingerprint : "held";
@@ -131,7 +131,7 @@ TEST_F(QuorumChecksTest, WhatIsSentALittleLaterCountsAsWell) {
   applied(first);
   durable({kN1, kN2}, entry(2, 1));
   applied(entry(2, 1));
-  checks_.on_sent_entry(kGroup, entry(3, 1, voters({kN1, kN2, kN3})), now_);
+  checks_.on_sent_entry(kFirst, entry(3, 1, voters({kN1, kN2, kN3})), now_);
   EXPECT_EQ(fingerprint(), "held");
 }
 
@@ -139,7 +139,7 @@ TEST_F(QuorumChecksTest, ALogThatStandsOnASnapshotGoesByWhatWasAppliedThere) {
   const Entry first = entry(1, 1, voters({kN1, kN2, kN3, kN4}));
   durable({kN1, kN2, kN3}, first);
   applied(first);
-  checks_.on_durable_start(kN4, kGroup, {LogIndex(1), Term(1)}, true);
+  checks_.on_durable_start(kN4, kFirst, {LogIndex(1), Term(1)}, true);
   votes(kN4, 2, {kN4, kN1});
   leads(kN4, 2);
   durable({kN4}, entry(2, 2));

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/scenarios/node/oracles/node_ids.h"
+
 namespace keelson::scenarios {
 namespace {
 
@@ -9,10 +11,7 @@ using raft::LogIndex;
 using raft::Term;
 using sim::TrueTime;
 
-constexpr NodeId kN1{1};
-constexpr NodeId kN2{2};
-constexpr NodeId kN3{3};
-constexpr GroupId kGroup{1};
+constexpr GroupId kShard{1};
 
 class RaftChecksTest : public testing::Test {
  protected:
@@ -26,27 +25,27 @@ class RaftChecksTest : public testing::Test {
     append.prev_log_index = LogIndex(prev_index);
     append.prev_log_term = Term(prev_term);
     append.entries = std::move(entries);
-    checks_.on_append_entries(from, kGroup, append, now_);
+    checks_.on_append_entries(from, kShard, append, now_);
   }
   void vote(NodeId from, NodeId to, std::uint64_t term, bool pre_vote = false) {
     checks_.on_vote_reply(
-        from, to, kGroup, {.term = Term(term), .vote_granted = true, .pre_vote = pre_vote}, now_);
+        from, to, kShard, {.term = Term(term), .vote_granted = true, .pre_vote = pre_vote}, now_);
   }
   void acknowledge(NodeId from, NodeId to, std::uint64_t term, std::uint64_t match) {
     raft::AppendEntriesReply reply;
     reply.term = Term(term);
     reply.success = true;
     reply.match_index = LogIndex(match);
-    checks_.on_append_reply(from, to, kGroup, reply, now_);
+    checks_.on_append_reply(from, to, kShard, reply, now_);
   }
   void durable_state(NodeId node, std::uint64_t term, std::optional<NodeId> vote = {}) {
-    checks_.on_durable_state(node, kGroup, {Term(term), vote}, now_);
+    checks_.on_durable_state(node, kShard, {Term(term), vote}, now_);
   }
   void durable(NodeId node, const raft::Entry& entry) {
-    checks_.on_durable_entry(node, kGroup, entry, now_);
+    checks_.on_durable_entry(node, kShard, entry, now_);
   }
   void apply(NodeId node, const raft::Entry& entry) {
-    checks_.on_applied(node, kGroup, entry, now_);
+    checks_.on_applied(node, kShard, entry, now_);
   }
   std::string fingerprint() const {
     return report_.failure() ? report_.failure()->fingerprint : "held";
@@ -88,7 +87,7 @@ TEST_F(RaftChecksTest, AnOrdinaryRunHolds) {
   append(kN1, 2, 1, 2, {entry(2, 2)});  // What a deposed leader still sends.
   EXPECT_EQ(fingerprint(), "held");
   EXPECT_EQ(checks_.seen().appends, 3u);
-  EXPECT_EQ(checks_.highest_applied(kGroup), LogIndex(1));
+  EXPECT_EQ(checks_.highest_applied(kShard), LogIndex(1));
 }
 
 TEST_F(RaftChecksTest, TwoLeadersInATermAreSeen) {
@@ -196,10 +195,10 @@ TEST_F(RaftChecksTest, AnAcknowledgedEntryThatIsCutInTheSameTermIsSeen) {
   acknowledge(kN2, kN1, 4, 3);
   // Written again, all of them: nothing is lost.
   for (std::uint64_t index = 2; index <= 3; ++index) durable(kN2, entry(index, 4));
-  checks_.on_durable_append_end(kN2, kGroup, now_);
+  checks_.on_durable_append_end(kN2, kShard, now_);
   EXPECT_EQ(fingerprint(), "held");
   durable(kN2, entry(2, 4));
-  checks_.on_durable_append_end(kN2, kGroup, now_);
+  checks_.on_durable_append_end(kN2, kShard, now_);
   EXPECT_EQ(fingerprint(), "durable promise/acknowledged entries cut");
 }
 
@@ -210,7 +209,7 @@ TEST_F(RaftChecksTest, WhatWasAcknowledgedInATermMayBeCutInTheNext) {
   acknowledge(kN2, kN1, 4, 3);
   durable_state(kN2, 5);
   durable(kN2, entry(2, 5));
-  checks_.on_durable_append_end(kN2, kGroup, now_);
+  checks_.on_durable_append_end(kN2, kShard, now_);
   EXPECT_EQ(fingerprint(), "held");
 }
 
@@ -249,7 +248,7 @@ TEST_F(RaftChecksTest, AGapInAnAppendOrInADurableLogIsSeen) {
   EXPECT_EQ(fingerprint(), "log matching/malformed append");
   Report other;
   RaftChecks checks(other);
-  checks.on_durable_entry(kN1, kGroup, {.term = Term(1), .index = LogIndex(2), .data = {}}, now_);
+  checks.on_durable_entry(kN1, kShard, {.term = Term(1), .index = LogIndex(2), .data = {}}, now_);
   EXPECT_EQ(other.failure()->fingerprint, "log matching/gap in a durable log");
 }
 
@@ -298,14 +297,14 @@ TEST_F(RaftChecksTest, AQuorumHasHeldATermWhenAQuorumOfTheFoundersEverDid) {
   raft::Configuration founders;
   for (const NodeId node : {kN1, kN2, kN3}) founders.members[node] = {};
   checks_.set_founders(founders);
-  EXPECT_FALSE(checks_.quorum_has_held(kGroup, Term(1)));
+  EXPECT_FALSE(checks_.quorum_has_held(kShard, Term(1)));
   durable(kN1, entry(1, 1));
   durable(kN1, entry(2, 1));
-  EXPECT_FALSE(checks_.quorum_has_held(kGroup, Term(1)));
+  EXPECT_FALSE(checks_.quorum_has_held(kShard, Term(1)));
   durable(kN2, entry(1, 1));
   durable(kN2, entry(1, 2));
-  EXPECT_TRUE(checks_.quorum_has_held(kGroup, Term(1)));
-  EXPECT_FALSE(checks_.quorum_has_held(kGroup, Term(2)));
+  EXPECT_TRUE(checks_.quorum_has_held(kShard, Term(1)));
+  EXPECT_FALSE(checks_.quorum_has_held(kShard, Term(2)));
 }
 
 }  // namespace

@@ -8,20 +8,20 @@ namespace keelson::scenarios {
 namespace {
 
 using sim::TrueTime;
-using Kind = Call::Kind;
+using Verb = Call::Kind;
 
 class ObjectHistoryTest : public testing::Test {
  protected:
-  History::Id call(Kind kind, Bytes value = {}, Bytes expected = {}) {
+  History::Id call(Verb kind, Bytes value = {}, Bytes expected = {}) {
     return history_.call(next_client_++, "x", {kind, std::move(value), std::move(expected)}, "n1",
                          TrueTime{++now_});
   }
   void ok(History::Id id, Answer answer = {}) {
     history_.ok(id, std::move(answer), TrueTime{++now_});
   }
-  void put(const Bytes& value) { ok(call(Kind::put, value)); }
+  void put(const Bytes& value) { ok(call(Verb::put, value)); }
   void get(std::optional<Bytes> value) {
-    ok(call(Kind::get), {.value = std::move(value), .condition_held = true});
+    ok(call(Verb::get), {.value = std::move(value), .condition_held = true});
   }
   Verdict verdict() { return check_objects(history_).verdict; }
 
@@ -44,7 +44,7 @@ TEST_F(ObjectHistoryTest, AReadOfAnOverwrittenValueIsRefutedInWords) {
 
 TEST_F(ObjectHistoryTest, AReadThatOverlapsAPutMaySeeItOrNotButNotThenUnsee) {
   put("a");
-  const History::Id pending = call(Kind::put, "b");
+  const History::Id pending = call(Verb::put, "b");
   get("b");
   EXPECT_EQ(verdict(), Verdict::linearizable);
   get("a");
@@ -55,7 +55,7 @@ TEST_F(ObjectHistoryTest, AReadThatOverlapsAPutMaySeeItOrNotButNotThenUnsee) {
 
 TEST_F(ObjectHistoryTest, APutOfUnknownOutcomeMayTakeEffectLongAfterTheClientGaveUp) {
   put("a");
-  const History::Id lost = call(Kind::put, "b");
+  const History::Id lost = call(Verb::put, "b");
   history_.unknown(lost, TrueTime{++now_});
   get("a");
   get("a");
@@ -67,15 +67,15 @@ TEST_F(ObjectHistoryTest, APutOfUnknownOutcomeMayTakeEffectLongAfterTheClientGav
 
 TEST_F(ObjectHistoryTest, APutThatSurelyFailedMustNotBeSeen) {
   put("a");
-  const History::Id failed = call(Kind::put, "b");
+  const History::Id failed = call(Verb::put, "b");
   history_.fail(failed, TrueTime{++now_});
   get("b");
   EXPECT_EQ(verdict(), Verdict::not_linearizable);
 }
 
 TEST_F(ObjectHistoryTest, TwoPutsIfAbsentCannotBothSucceed) {
-  const History::Id one = call(Kind::put_if_absent, "a");
-  const History::Id two = call(Kind::put_if_absent, "b");
+  const History::Id one = call(Verb::put_if_absent, "a");
+  const History::Id two = call(Verb::put_if_absent, "b");
   ok(one);
   History refused = history_;
   refused.ok(two, {.value = {}, .condition_held = false}, TrueTime{++now_});
@@ -87,7 +87,7 @@ TEST_F(ObjectHistoryTest, TwoPutsIfAbsentCannotBothSucceed) {
 TEST_F(ObjectHistoryTest, APutIfMatchOfAValueThatIsGoneCannotSucceed) {
   put("a");
   put("b");
-  ok(call(Kind::put_if_match, "c", "a"));
+  ok(call(Verb::put_if_match, "c", "a"));
   EXPECT_EQ(verdict(), Verdict::not_linearizable);
 }
 
@@ -99,7 +99,7 @@ TEST_F(ObjectHistoryTest, OneLostAcknowledgedPutIsSeen) {
 
 TEST_F(ObjectHistoryTest, KeysAreIndependent) {
   put("a");
-  ok(history_.call(9, "y", {Kind::get, {}, {}}, "n1", TrueTime{++now_}));
+  ok(history_.call(9, "y", {Verb::get, {}, {}}, "n1", TrueTime{++now_}));
   const HistoryVerdict verdict = check_objects(history_);
   EXPECT_EQ(verdict.verdict, Verdict::linearizable);
   EXPECT_EQ(verdict.keys, 2u);
@@ -107,7 +107,7 @@ TEST_F(ObjectHistoryTest, KeysAreIndependent) {
 
 TEST_F(ObjectHistoryTest, ASpentBudgetIsUndecidedAndNeverAYes) {
   for (int i = 0; i < 12; ++i) {
-    (void)call(Kind::put, "v" + std::to_string(i));
+    (void)call(Verb::put, "v" + std::to_string(i));
   }
   for (int i = 0; i < 12; ++i) get("v" + std::to_string(i));
   EXPECT_EQ(verdict(), Verdict::linearizable);
@@ -119,7 +119,7 @@ TEST_F(ObjectHistoryTest, ASpentBudgetIsUndecidedAndNeverAYes) {
 
 TEST_F(ObjectHistoryTest, ManyUnknownPutsDoNotExplode) {
   for (int round = 0; round < 60; ++round) {
-    (void)call(Kind::put, "u" + std::to_string(round));
+    (void)call(Verb::put, "u" + std::to_string(round));
     put("p" + std::to_string(round));
     get(round % 7 == 3 ? "u" + std::to_string(round - 1) : "p" + std::to_string(round));
     if (round % 7 == 3) put("q" + std::to_string(round));

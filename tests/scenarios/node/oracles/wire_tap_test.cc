@@ -9,7 +9,7 @@
 namespace keelson::scenarios {
 namespace {
 
-constexpr GroupId kDefault{0};
+constexpr GroupId kTapped{0};
 
 class WireTapTest : public testing::Test {
  protected:
@@ -50,7 +50,7 @@ class WireTapTest : public testing::Test {
   Report report_;
   RaftChecks checks_{report_};
   ProbeClaim claim_;
-  WireTap tap_{world_, kDefault, checks_, claim_, report_};
+  WireTap tap_{world_, kTapped, checks_, claim_, report_};
 };
 
 TEST_F(WireTapTest, SealedFramesAndFramesOfHeartbeatsAreHeardToo) {
@@ -58,7 +58,7 @@ TEST_F(WireTapTest, SealedFramesAndFramesOfHeartbeatsAreHeardToo) {
   with_secret.has_secret = true;
   raft::FrameSeal seal("key");
   Bytes beats;
-  raft::append_beat(beats, kDefault, append(3));
+  raft::append_beat(beats, kTapped, append(3));
   raft::append_beat(beats, GroupId(1), append(4));
   Bytes stream;
   raft::append_frame(stream, raft::FrameKind::hello, {}, raft::encode(with_secret));
@@ -70,7 +70,7 @@ TEST_F(WireTapTest, SealedFramesAndFramesOfHeartbeatsAreHeardToo) {
 }
 
 TEST_F(WireTapTest, FramesArePutTogetherHoweverTheyWereWritten) {
-  const Bytes stream = hello() + frame(kDefault, append(3)) + frame(kDefault, append(4));
+  const Bytes stream = hello() + frame(kTapped, append(3)) + frame(kTapped, append(4));
   for (std::size_t piece : {std::size_t{1}, std::size_t{5}, std::size_t{13}, stream.size()}) {
     const std::uint64_t before = tap_.raft_messages();
     for (std::size_t at = 0; at < stream.size(); at += piece) {
@@ -84,7 +84,7 @@ TEST_F(WireTapTest, FramesArePutTogetherHoweverTheyWereWritten) {
 }
 
 TEST_F(WireTapTest, DirectionsAndConnectionsAreKeptApart) {
-  const Bytes stream = hello() + frame(kDefault, append(3));
+  const Bytes stream = hello() + frame(kTapped, append(3));
   tap_.on_write(n1_, n2_, 1, BytesView(stream).substr(0, 20));
   tap_.on_write(n2_, n1_, 1, hello());
   tap_.on_write(n1_, n2_, 2, hello());
@@ -100,22 +100,22 @@ TEST_F(WireTapTest, LeadingAnotherGroupIsNoClaimOnTheDefaultGroup) {
 }
 
 TEST_F(WireTapTest, TwoLeadersOnTheWireAreSeen) {
-  tap_.on_write(n1_, n2_, 1, hello() + frame(kDefault, append(9)));
-  tap_.on_write(n2_, n1_, 1, hello() + frame(kDefault, append(9)));
+  tap_.on_write(n1_, n2_, 1, hello() + frame(kTapped, append(9)));
+  tap_.on_write(n2_, n1_, 1, hello() + frame(kTapped, append(9)));
   ASSERT_TRUE(report_.failed());
   EXPECT_EQ(report_.failure()->oracle, "election safety");
 }
 
 TEST_F(WireTapTest, OtherProtocolsAndOtherMachinesAreLeftAlone) {
   tap_.on_write(n1_, n2_, 1, "GET / HTTP/1.1\r\nHost: n2\r\n\r\n");
-  tap_.on_write(n1_, n2_, 1, frame(kDefault, append(9)));
-  tap_.on_write(c1_, n2_, 2, hello() + frame(kDefault, append(9)));
+  tap_.on_write(n1_, n2_, 1, frame(kTapped, append(9)));
+  tap_.on_write(c1_, n2_, 2, hello() + frame(kTapped, append(9)));
   EXPECT_EQ(tap_.frames(), 0u);
   EXPECT_FALSE(report_.failed());
 }
 
 TEST_F(WireTapTest, ABrokenFrameAfterTheHelloIsAViolation) {
-  Bytes broken = frame(kDefault, append(9));
+  Bytes broken = frame(kTapped, append(9));
   broken.back() ^= 1;
   tap_.on_write(n1_, n2_, 1, hello() + broken);
   ASSERT_TRUE(report_.failed());

@@ -1,0 +1,13 @@
+// The nodes that the tests of the oracles speak of.
+#pragma once
+
+#include "core/raft/types.h"
+
+namespace keelson::scenarios {
+
+inline constexpr NodeId kN1{1};
+inline constexpr NodeId kN2{2};
+inline constexpr NodeId kN3{3};
+inline constexpr NodeId kN4{4};
+
+}  // namespace keelson::scenarios
