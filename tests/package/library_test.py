@@ -4,8 +4,8 @@
     tests/package/library_test.py BUILD-FOLDER
 
 What is installed runs a storm over whole nodes (example/storm.cc) to the digest that keelson-sim has of its seed. Both
-build the program of the tutorial, whose seeds have one digest each, though one is made with optimisation and the other
-without.
+build the program of the tutorial, whose seeds have one digest each, though one compiles it with optimisation and the
+other without. tools/determinism compares builds of the libraries themselves.
 """
 
 import json
@@ -38,16 +38,14 @@ class Library(unittest.TestCase):
         prefix = os.path.join(cls.folder, "prefix")
         cls.headers = os.path.join(prefix, "include", "keelson")
         output_of("cmake", "--install", cls.build, "--prefix", prefix)
-        cls.installed = cls.build_example("installed", ["all"], f"-DCMAKE_PREFIX_PATH={prefix}",
-                                          f"-DTUTORIAL={TUTORIAL}")
+        cls.installed = cls.build_example("installed", "all", f"-DCMAKE_PREFIX_PATH={prefix}", f"-DTUTORIAL={TUTORIAL}")
 
     @classmethod
-    def build_example(cls, how, targets, *options):
-        build = os.path.join(cls.folder, "build-" + how)
-        # Without optimisation, as that halves the time that all sources take.
+    def build_example(cls, how, target, *options):
+        build = tempfile.mkdtemp(prefix=f"build-{how}-", dir=cls.folder)
         output_of("cmake", "-S", os.path.join(cls.folder, "example", how), "-B", build, "-G", "Ninja",
                   "-DCMAKE_BUILD_TYPE=None", *options)
-        output_of("cmake", "--build", build, "--target", *targets)
+        output_of("cmake", "--build", build, "--target", target)
         return build
 
     def digest_of_run(self, program, scenario):
@@ -91,11 +89,27 @@ class Library(unittest.TestCase):
         self.assertEqual(output_of(os.path.join(self.installed, "released_system")),
                          "by hand: port 80\nchanged after reading: port 81\n")
 
-    def test_a_project_fetches_the_sources(self):
+    def fetch(self, target, *options):
         commit = output_of("git", "-c", "safe.directory=*", "-C", ROOT, "rev-parse", "HEAD").strip()
-        fetched = self.build_example("fetched", ["all"], f"-DKEELSON_URL=file://{ROOT}", f"-DKEELSON_COMMIT={commit}",
-                                     "-DCMAKE_DISABLE_FIND_PACKAGE_OpenSSL=ON",
-                                     "-DCMAKE_DISABLE_FIND_PACKAGE_Protobuf=ON")
+        return self.build_example("fetched", target, f"-DKEELSON_URL=file://{ROOT}", f"-DKEELSON_COMMIT={commit}",
+                                  "-DCMAKE_DISABLE_FIND_PACKAGE_OpenSSL=ON", "-DCMAKE_DISABLE_FIND_PACKAGE_Protobuf=ON",
+                                  *options)
+
+    def options_that_share_the_cache(self):
+        """With the folders and flags of our own build, ccache already has the libraries' objects."""
+        with open(os.path.join(self.build, "CMakeCache.txt"), encoding="utf-8") as file:
+            ours = ["-D" + line.strip() for line in file if line.startswith(("KEELSON_WERROR:", "CMAKE_BUILD_TYPE:"))]
+        tree = os.path.join(self.folder, "keelson")
+        launcher = [f"-DCCACHE={HERE}/ccache_in_build"] if shutil.which("ccache") else []
+        return [*ours, *launcher, "-DCMAKE_CXX_FLAGS_RELEASE=-O1 -g1",
+                f"-DKEELSON_FOLDERS=SOURCE_DIR;{tree};BINARY_DIR;{tree}/build"]
+
+    def test_fetched_sources_compile_in_the_default_folders(self):
+        fetched = self.fetch("keelson_base")
+        self.assertTrue(os.path.isfile(os.path.join(fetched, "_deps/keelson-build/core/base/libkeelson_base.a")))
+
+    def test_a_project_fetches_the_sources(self):
+        fetched = self.fetch("all", *self.options_that_share_the_cache())
         self.assertEqual(*(output_of("ninja", "-C", fetched, "-t", "commands", target).count(" -c ")
                            for target in ("all", "counter")))
         output_of("cmake", "--install", fetched, "--prefix", os.path.join(self.folder, "unused"))

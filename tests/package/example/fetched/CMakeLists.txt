@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(example LANGUAGES CXX)
 include(FetchContent)
-FetchContent_Declare(keelson GIT_REPOSITORY ${KEELSON_URL} GIT_TAG ${KEELSON_COMMIT})
+FetchContent_Declare(keelson GIT_REPOSITORY ${KEELSON_URL} GIT_TAG ${KEELSON_COMMIT} ${KEELSON_FOLDERS})
 FetchContent_MakeAvailable(keelson)
 add_executable(counter ${keelson_SOURCE_DIR}/tools/simulate/tutorial/counter.cc)
 target_link_libraries(counter PRIVATE keelson::main)
