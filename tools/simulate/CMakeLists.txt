@@ -4,6 +4,7 @@ add_subdirectory(crashes)
 file(GLOB engine CONFIGURE_DEPENDS workers/*.cc runs/*.cc failures/*.cc reports/*.cc)
 add_library(keelson_engine STATIC ${engine} subprocess.cc this_program.cc)
 target_link_libraries(keelson_engine PUBLIC keelson_faults keelson_crashes PRIVATE keelson_show keelson_files boost_json)
+keelson_alone(runs/trials.cc)  # CI plants a bug in this file, and compiles it again.
 
 # The subcommands, for Keelson or another project: program.h. The program keelson-sim is in keelson_sim.
 file(GLOB commands CONFIGURE_DEPENDS gate/*.cc commands/*.cc)
