@@ -102,10 +102,10 @@ class Library(unittest.TestCase):
         tree = os.path.join(self.folder, "keelson")
         launcher = [f"-DCCACHE={HERE}/ccache_in_build"] if shutil.which("ccache") else []
         return [*ours, *launcher, "-DCMAKE_CXX_FLAGS_RELEASE=-O1 -g1",
-                f"-DKEELSON_FOLDERS=SOURCE_DIR;{tree};BINARY_DIR;{tree}/build"]
+                f"-DKEELSON_FOLDERS=SOURCE_DIR;{tree};BINARY_DIR;{tree}/build;PATCH_COMMAND;mkdir;-p;build"]
 
     def test_fetched_sources_compile_in_the_default_folders(self):
-        fetched = self.fetch("keelson_base")
+        fetched = self.fetch("keelson_base", "-DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON")
         self.assertTrue(os.path.isfile(os.path.join(fetched, "_deps/keelson-build/core/base/libkeelson_base.a")))
 
     def test_a_project_fetches_the_sources(self):
