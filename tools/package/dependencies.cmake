@@ -22,6 +22,7 @@ if(PROJECT_IS_TOP_LEVEL OR KEELSON_TESTS)
 else()
   find_package(OpenSSL QUIET)
   find_package(Protobuf QUIET)
+  find_library(KEELSON_LIBRARY_boost_json boost_json)  # If it is installed, its header is precompiled.
   foreach(target OpenSSL::Crypto OpenSSL::SSL protobuf::libprotobuf-lite)
     if(NOT TARGET ${target})
       message(STATUS "Keelson: ${target} was not found, so keelson::cluster cannot be built")
