@@ -127,7 +127,8 @@ class Lint(unittest.TestCase):
         lint.ROOT, lint.RELEASES = self.folder, [self.git("rev-parse", "HEAD")]
         for count, changed in enumerate(["README", "new.cc", "a.cc", "sub/.clang-tidy", ".clang-tidy"]):
             self.write(changed, "changed\n")
-            self.assertEqual(lint.changed_since_release(files), files[:count], changed)
+            self.assertEqual(lint.changed_since_release(files, ".clang-tidy"), files[:count], changed)
+        self.assertEqual(lint.changed_since_release(files, ".clang-format"), files[:2])
 
     def test_what_moves_is_as_old_as_it_was(self):
         self.git("init", "-q")
