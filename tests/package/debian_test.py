@@ -39,7 +39,7 @@ class Debian(unittest.TestCase):
         cls.children = Children()
         cls.addClassCleanup(cls.children.stop)
         cls.root = os.path.join(cls.children.folder, "root")
-        run("debootstrap", "--variant=minbase", "bookworm", cls.root, mirror())
+        run("mmdebstrap", "--variant=apt", "--skip=chroot/mount", "bookworm", cls.root, mirror())
         for path in APT_FILES:
             source, target = "/" + path, os.path.join(cls.root, path)
             if os.path.isdir(source):
@@ -105,7 +105,7 @@ class Debian(unittest.TestCase):
 if __name__ == "__main__":
     if len(sys.argv) < 2:
         sys.exit(f"usage: {sys.argv[0]} BUILD-FOLDER [unittest's arguments]")
-    require_programs("debootstrap", "apt-get", "cpack")
+    require_programs("mmdebstrap", "apt-get", "cpack")
     if os.geteuid() != 0:
         skip("only root can make another root")
     Debian.build = os.path.abspath(sys.argv.pop(1))
