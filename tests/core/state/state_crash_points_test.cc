@@ -179,11 +179,15 @@ sim::CrashReport check(bool promises_too_early) {
   sim::CrashOptions options;
   options.torn_writes_most = 8;  // Enough for a transaction of some pages.
   options.torn_boundaries_most = 4;
+  bool is_found = false;
   return sim::check_crash_points(
       [&](Env& env, sim::CrashJournal& journal) { work(env, journal, sent, promises_too_early); },
       [&](Env& env, const sim::CrashPoint& point) {
         // Up to the first note, the script with the bug is the one that the other test checks.
-        return promises_too_early && point.notes.empty() ? "" : check_image(env, point, sent);
+        if (promises_too_early && (point.notes.empty() || is_found)) return std::string();
+        std::string wrong = check_image(env, point, sent);
+        is_found = !wrong.empty();
+        return wrong;
       },
       options);
 }

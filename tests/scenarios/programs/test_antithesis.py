@@ -94,7 +94,7 @@ def test_a_planted_bug_is_found_shrunk_and_shown(programs, harness):
         return sum(component == "test" and text.endswith("started") for _, _, component, text in sim.replayed(*run))
 
     run = ["my.toml", "--seed", str(failure["seed"])]
-    sim("shrink", *run, "--budget", "5s", "--out", "small.repro")
+    sim("shrink", *run, "--budget", "5s", "--jobs", "1", "--out", "small.repro")
     assert 3 <= starts("small.repro") <= starts(*run)
     assert words in sim("show", "small.repro", "--format", "text", expect=None).stdout
     sim("show", "small.repro", "--out", "page.html", expect=None)

@@ -49,8 +49,8 @@ def test_a_use_after_free_behind_a_fault_is_shrunk_and_shown_with_its_stack(sim,
     machine = f'[[machine]]\nname = "n1"\nprogram = "{build("gcc", "address")}"\narguments = ["serve"]\n{IDLE_CLIENT}'
     sim.passes(machine + NO_STORM)
     seed = sim.failure(machine + '[storm]\nlength = "5s"\nfaults = ["aimed_error"]\n', "--seeds", "5")["seed"]
-    shown = commands.run(sim.program, "shrink", "my.toml", "--seed", str(seed), "--budget", "3s", cwd=sim.folder,
-                         expect=None).stdout
+    shown = commands.run(sim.program, "shrink", "my.toml", "--seed", str(seed), "--budget", "3s", "--jobs", "1",
+                         cwd=sim.folder, expect=None).stdout
     assert "heap-use-after-free" in shown and "in save" in shown and "freed by thread" in shown
 
 

@@ -33,7 +33,7 @@ def test_a_planted_bug_is_found_through_the_history_and_shrunk(sim):
     planted = EXAMPLE.replace("os.fsync(directory)", "pass") + '[storm]\nlength = "2s"\nfaults = ["crash"]\n'
     failure = sim.failure(planted, "--seeds", "40", "--until-failure")
     assert failure["oracle"] == "history" and "lost" in failure["fingerprint"]
-    sim("shrink", "my.toml", "--seed", str(failure["seed"]), "--budget", "5m", "--out", "small.repro")
+    sim("shrink", "my.toml", "--seed", str(failure["seed"]), "--budget", "5m", "--jobs", "1", "--out", "small.repro")
     text = sim("show", "small.repro", "--format", "text", expect=None).stdout
     lost = re.search(r"lost element: (\d+) was acknowledged", text)[1]
     beginning = "\n".join(text.splitlines()[:10])
