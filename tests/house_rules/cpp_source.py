@@ -8,12 +8,13 @@ import functools
 import re
 
 _TOKEN = re.compile(
-    r"""(?P<line_comment>//[^\n]*(?:\\\n[^\n]*)*)
+    r"""(?=[/R"'\d])(?:  # Most characters begin no token, and this passes them quickly.
+        (?P<line_comment>//[^\n]*(?:\\\n[^\n]*)*)
       | (?P<block_comment>/\*.*?\*/)
       | (?P<raw_string>R"(?P<delimiter>[^()\\\s]{0,16})\(.*?\)(?P=delimiter)")
       | (?P<string>"(?:[^"\\\n]|\\.)*")
       | (?P<number>\b\d(?:'?[\w.])*)
-      | (?P<character>'(?:[^'\\\n]|\\.)+')
+      | (?P<character>'(?:[^'\\\n]|\\.)+'))
     """,
     re.VERBOSE | re.DOTALL,
 )
@@ -76,7 +77,12 @@ class Statement:
         self.opens = opens
 
 
+@functools.cache
 def statements(code):
+    return tuple(_statements(code))
+
+
+def _statements(code):
     """Splits code (no comments, no directives) into statements.
 
     scope is "namespace", "class", "enum" or "function"; everything inside a function is "function",

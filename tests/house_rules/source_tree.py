@@ -54,7 +54,7 @@ class Tree:
         found = []
         raw = self.files[path].split("\n")
         for number, line in enumerate(self.code(path).split("\n"), 1):
-            if re.match(r"\s*#\s*include\b", line):
+            if "#" in line and re.match(r"\s*#\s*include\b", line):
                 match = re.match(r'\s*#\s*include\s*(?:"([^"]*)"|<([^>]*)>)', raw[number - 1])
                 if match:
                     found.append((number, match.group(1) or match.group(2), match.group(2) is not None))
