@@ -168,6 +168,10 @@ keelson_script_test(package_library package/library_test.py ${PROJECT_BINARY_DIR
 keelson_script_test(package_debian package/debian_test.py ${PROJECT_BINARY_DIR})
 keelson_script_test(package_image package/image_test.py ${PROJECT_BINARY_DIR})
 keelson_script_test(package_tutorial package/tutorial_test.py ${PROJECT_BINARY_DIR})
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # These tests mostly compile, so GCC gets the heap that it has in our own build.
+  set_property(TEST package_library package_tutorial PROPERTY ENVIRONMENT CXXFLAGS=--param=ggc-min-heapsize=1048576)
+endif()
 
 # Promises over generated stories, shrunk by rapidcheck.
 keelson_tests(properties_test properties keelson_scenarios keelson_property test_promise)

@@ -7,10 +7,12 @@ execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executab
                 OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
-  set(fold -ffold-simple-inlines)  # Otherwise std::move and std::forward become a function for each type.
+  set(less_work -ffold-simple-inlines)  # Otherwise std::move and std::forward become a function for each type.
+  # GCC marks the end of each object's life for its optimizer, and an assertion has many objects.
+  list(APPEND less_work -fstack-reuse=none -fno-lifetime-dse)
 endif()
 # Test code is not optimized, which nearly halves its compile time. The libraries under test are optimized.
-keelson_level(test BATCH 48 OPTIONS -O0 ${fold} $<$<AND:$<CONFIG:Release>,$<NOT:$<BOOL:${KEELSON_SANITIZE}>>>:-g0>
+keelson_level(test BATCH 64 OPTIONS -O0 ${less_work} $<$<AND:$<CONFIG:Release>,$<NOT:$<BOOL:${KEELSON_SANITIZE}>>>:-g0>
               HEADERS <gmock/gmock.h> <gtest/gtest.h> <filesystem> <fstream> LIBRARIES GTest::gtest GTest::gmock)
 
 function(keelson_test_options name)

@@ -48,6 +48,10 @@ class Library(unittest.TestCase):
         output_of("cmake", "--build", build, "--target", target)
         return build
 
+    def check_syntax(self, source):
+        # GCC would spend a third of its time on collecting garbage.
+        output_of("c++", "-std=c++20", "-fsyntax-only", "--param=ggc-min-heapsize=2097152", "-I", self.headers, source)
+
     def digest_of_run(self, program, scenario):
         command = [program, "run", scenario, "--seed", "1", "--trace", os.path.join(self.folder, "trace"), "--json"]
         # Whether the seed breaks the promise is not asked here: the tutorial's one does.
@@ -64,8 +68,7 @@ class Library(unittest.TestCase):
         source = os.path.join(self.folder, "all_headers.cc")
         with open(source, "w", encoding="ascii") as file:
             file.writelines(f'#include "{path}"\n' for path in released)
-        # GCC would spend a third of its time on collecting garbage.
-        output_of("c++", "-std=c++20", "-fsyntax-only", "--param=ggc-min-heapsize=2097152", "-I", self.headers, source)
+        self.check_syntax(source)
 
     def test_the_list_of_released_headers_only_grows(self):
         changes = releases.git("log", "--patch", "--format=", "--", "tools/package/released_headers.txt")
@@ -83,7 +86,7 @@ class Library(unittest.TestCase):
                 source = os.path.join(self.folder, "released.cc")
                 with open(source, "w", encoding="utf-8") as file:
                     file.write(text)
-                output_of("c++", "-std=c++20", "-fsyntax-only", "-I", self.headers, source)
+                self.check_syntax(source)
 
     def test_a_system_with_the_fields_of_an_earlier_release_runs(self):
         self.assertEqual(output_of(os.path.join(self.installed, "released_system")),

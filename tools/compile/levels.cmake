@@ -65,7 +65,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
                             --param=max-inline-insns-auto=40 --param=max-inline-insns-single=200)
   endif()
 endif()
-keelson_level(usual BATCH 48 OPTIONS ${usual_options})
+keelson_level(usual BATCH 64 OPTIONS ${usual_options})
 keelson_level(hot BATCH 16 OPTIONS ${hot_options})
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/hot_files.txt)
