@@ -375,9 +375,9 @@ api::HttpResponse TablesApi::write(const api::HttpRequest& request, const std::s
   }
   const bool must_be_new = expected->empty();
   const auto act = [&]() -> dynamodb::Outcome<void> {
-    using Kind = dynamodb::ItemAction::Kind;
+    using Verb = dynamodb::ItemAction::Kind;
     TRY(dynamodb::Item written, dynamodb::parse_attribute_map(item, "Item"));
-    dynamodb::ItemAction action{.kind = is_put ? Kind::put : Kind::remove,
+    dynamodb::ItemAction action{.kind = is_put ? Verb::put : Verb::remove,
                                 .table = name,
                                 .item = std::move(written),
                                 .expected = *std::move(expected)};

@@ -79,11 +79,11 @@ Bytes session_row(std::string_view id) {
 
 bool is_valid_user_name(std::string_view name) {
   constexpr std::size_t kSizeMax = 64;
-  constexpr std::string_view kMarks = "+=,.@_-";
+  constexpr std::string_view kAllowedMarks = "+=,.@_-";
   return !name.empty() && name.size() <= kSizeMax &&
          std::all_of(name.begin(), name.end(), [&](char c) {
            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                  kMarks.find(c) != kMarks.npos;
+                  kAllowedMarks.find(c) != kAllowedMarks.npos;
          });
 }
 

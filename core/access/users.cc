@@ -53,11 +53,11 @@ void write_user(const UserRecord* before, const UserRecord* after, kv::Batch& ba
 
 AccessKey make_access_key(std::string_view prefix, const Clock& clock, RandomSource& random) {
   constexpr std::size_t kIdSize = 20;
-  constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+  constexpr std::string_view kBase32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
   AccessKey key{.id = std::string(prefix), .secret = {}, .created_ms = clock.wall_ms()};
   const Bytes chance = random.identifier();
   for (std::size_t i = 0; key.id.size() < kIdSize; ++i) {
-    key.id += kDigits[static_cast<unsigned char>(chance[i]) % kDigits.size()];
+    key.id += kBase32[static_cast<unsigned char>(chance[i]) % kBase32.size()];
   }
   Bytes secret = random.identifier();
   secret += random.identifier();

@@ -317,7 +317,7 @@ Outcome<bool> Multipart::try_to_complete(const Call& call, BytesView id,
   batch.mutations.push_back({upload_key, std::nullopt});
   const auto note = [&](const ObjectHead& head) -> kv::Mutation {
     done.version = head.write.empty() ? std::string() : VersionId::of(head).text();
-    return {completed_record_key(bucket, id), done.encode()};
+    return {completed_record_key(call.request.bucket, id), done.encode()};
   };
   TRY(const auto failed, commit_object(context_, call, condition, record, std::move(batch), note));
   return !failed;

@@ -67,7 +67,7 @@ Result<void> Subnets::declare(const std::string& network, const Node& declared) 
 // Docker takes 172.18.0.0/16 and those after it, and then smaller ranges; so does this. Docker's
 // network "bridge" has 172.17.0.0/16.
 void Subnets::choose_missing_ranges() {
-  constexpr std::uint32_t kBridge = 0xac110000, kEndOfLarge = 0xac200000, kFirstSmall = 0xc0a80000;
+  constexpr std::uint32_t kFirst = 0xac110000, kEndOfLarge = 0xac200000, kFirstSmall = 0xc0a80000;
   const auto is_used = [this](const Range& range) {
     return std::ranges::any_of(subnets_,
                                [&](const auto& each) { return each.second.whole.overlaps(range); });
@@ -75,7 +75,7 @@ void Subnets::choose_missing_ranges() {
   for (const std::string& network : order_) {
     Subnet& subnet = subnets_.at(network);
     if (subnet.whole.bits != 0) continue;
-    Range range{network == "bridge" ? kBridge : kBridge + 0x10000, 16};
+    Range range{network == "bridge" ? kFirst : kFirst + 0x10000, 16};
     // The end is for files whose own subnets cover everything. No address is given twice anyway.
     while (is_used(range) && range.first < kFirstSmall + 0x100000) {
       range.first += range.size();

@@ -140,7 +140,7 @@ TEST_F(ReadmissionTest, ARemovalDeletesNoSnapshotThatTheCoreReliesOn) {
 }
 
 TEST_F(ReadmissionTest, ALeaderThatCrashesAsItsRemovalIsCommittedDeletesItsStateLater) {
-  nodes_.begin_on(1, [this](Node& at) {
+  nodes_.begin_on(1, [](Node& at) {
     (void)at.raft().change_configuration({}, raft::Remove{kLeader}, {}, Deadline::never());
   });
   ASSERT_TRUE(

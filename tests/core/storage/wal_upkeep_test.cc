@@ -59,7 +59,8 @@ TEST_F(WalUpkeepTest, WhoNeverStopsWritingDoesNotKeepOthersFromGivingBack) {
   start();
   bool is_over = false;
   tasks_.spawn("writer", [&, this] {
-    for (std::uint64_t index = 1; !is_over; ++index) put(*wal_, index, Bytes(100, 'x'));
+    std::uint64_t index = 0;
+    while (!is_over) put(*wal_, ++index, Bytes(100, 'x'));
   });
   idle(50ms);
   bool has_given_back = false;
