@@ -80,7 +80,7 @@ TEST(GroupLogTest, WhatDoesNotFitIsRefusedAndChangesNothing) {
   EXPECT_FALSE(log.compact(start_at(2, 2)));
   EXPECT_FALSE(log.restart(start_at(1, 1)));
   EXPECT_EQ(log.summary(), before);
-  EXPECT_TRUE(log.compact(start_at(2, 1)));  // Where it is already.
+  EXPECT_TRUE(log.compact(start_at(2, 1)));  // The log already starts there.
   EXPECT_EQ(log.summary(), before);
 }
 
@@ -93,7 +93,7 @@ TEST(GroupLogTest, ALogOfWhichOnlyTheSummaryIsKnownGoesOn) {
   EXPECT_FALSE(log->put(run(7, 4, 51, 51)));
   EXPECT_TRUE(log->put(run(7, 5, 51, 60)));
   EXPECT_FALSE(log->compact(start_at(50, 4)));
-  EXPECT_TRUE(log->compact(start_at(30, 3)));  // Of which term it is was not known.
+  EXPECT_TRUE(log->compact(start_at(30, 3)));  // The log does not know this entry's term.
   EXPECT_EQ(log->oldest_segment(), 6u);
   EXPECT_TRUE(log->compact(start_at(50, 5)));
   EXPECT_EQ(log->oldest_segment(), 7u);

@@ -15,7 +15,7 @@ namespace {
 
 using properties::holds;
 
-LinearizabilityResult judge(const History& history, ModelKind model) {
+LinearizabilityResult result_of(const History& history, ModelKind model) {
   return check_object(history, {.model = model}, {},
                       [&](std::size_t op) { return describe(history.operations[op]); });
 }
@@ -70,7 +70,7 @@ TEST(SmallestPartTest, LeavingOutASetKeepsWhatIsLinearizableSo) {
 
 void the_part_is_refuted_and_no_set_of_it_can_go(ModelKind model, std::size_t& refuted) {
   const History history = drawn_history(model, 5);
-  const LinearizabilityResult result = judge(history, model);
+  const LinearizabilityResult result = result_of(history, model);
   if (result.verdict != Verdict::not_linearizable) return;
   ++refuted;
   const SmallestPart part = smallest(history, model, result);
@@ -122,7 +122,7 @@ TEST_F(LongHistoryTest, AStaleReadAmongThousandsIsThreeOperations) {
     if (i == 3'000) overwrite = op, stale_read = perform(Kind::read, "2999");
   }
   const SmallestPart part =
-      smallest(history_, ModelKind::objects, judge(history_, ModelKind::objects));
+      smallest(history_, ModelKind::objects, result_of(history_, ModelKind::objects));
   // The write of what was read need not be shown: whatever was there before, it is gone.
   EXPECT_TRUE(part.starts_anywhere);
   EXPECT_EQ(part.operations, (std::vector<std::size_t>{overwrite, stale_read}));
@@ -137,7 +137,7 @@ TEST_F(LongHistoryTest, OfAChainOfConditionsOnlyTheEndIsShown) {
   }
   const std::size_t lost = perform(Kind::write, "x", true, "999");
   const SmallestPart part =
-      smallest(history_, ModelKind::objects, judge(history_, ModelKind::objects));
+      smallest(history_, ModelKind::objects, result_of(history_, ModelKind::objects));
   EXPECT_TRUE(part.starts_anywhere);
   EXPECT_EQ(part.found.op, lost);
   EXPECT_EQ(part.operations, (std::vector<std::size_t>{lost - 1, lost}));
@@ -151,7 +151,7 @@ TEST_F(LongHistoryTest, AValueThatLeftBeforeItsElderIsThreeOperations) {
   perform(Kind::dequeue, "996");
   perform(Kind::dequeue, "995");
   const SmallestPart part =
-      smallest(history_, ModelKind::queues, judge(history_, ModelKind::queues));
+      smallest(history_, ModelKind::queues, result_of(history_, ModelKind::queues));
   ASSERT_EQ(part.operations.size(), 3u);
   const auto value_of = [&](std::size_t i) {
     return *history_.operations[part.operations[i]].value;

@@ -1,4 +1,4 @@
-// The nodes that the tests of the oracles speak of.
+// The tests of the oracles share these node ids.
 #pragma once
 
 #include "core/raft/types.h"
