@@ -8,7 +8,7 @@ import time
 
 from tests.real.server.recordings import Puts, Recordings
 from tests.support.namespaces import Fabric, reenter_in_namespace, require_kernel_support
-from tests.support.processes import main, require_programs
+from tests.support.processes import main, require_programs, wait_until
 
 
 class CutRecorder(Recordings):
@@ -21,7 +21,9 @@ class CutRecorder(Recordings):
         with Puts(cluster, "kept") as puts:
             lonely = cluster.wait_settled()
             fabric.pull_cable(lonely)
-            time.sleep(3)
+            wait_until("another node leads",
+                       lambda: any(node.probe_leader().status == 200 for node in cluster.others(lonely)), 20)
+            time.sleep(1.5)
             fabric.heal(lonely)
             victim = self.kill_leader(cluster)
         bench.wait(timeout=30)

@@ -6,7 +6,7 @@ add_executable(keelson-gate gate_main.cc)
 target_link_libraries(keelson-gate PRIVATE keelson_built_in_storms)
 keelson_program(keelson-gate)
 
-add_executable(keelson-sim main.cc explore_command.cc replay_recording.cc resemble_command.cc)
+add_executable(keelson-sim main.cc explore_command.cc recorded_faults.cc replay_recording.cc resemble_command.cc)
 target_link_libraries(keelson-sim PRIVATE keelson_built_in_storms keelson_explored_cluster keelson_server)
 if(KEELSON_LINUX_PROGRAMS)
   target_sources(keelson-sim PRIVATE keys_command.cc packaged_debugger.cc refused_command.cc scenario_files.cc

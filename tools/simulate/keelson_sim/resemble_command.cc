@@ -11,6 +11,7 @@
 #include "sim/shrinking/repro.h"
 #include "tools/files.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/keelson_sim/recorded_faults.h"
 #include "tools/simulate/keelson_sim/replay_recording.h"
 #include "tools/simulate/this_program.h"
 
@@ -19,7 +20,6 @@ namespace keelson::simulate {
 namespace {
 
 using scenarios::FaultAction;
-using scenarios::FaultKind;
 
 // As the storms have them: storm.cc, and scenarios/faults/fault_plan.cc for the draws.
 constexpr Duration kElectionTimeout = std::chrono::milliseconds(250);
@@ -32,41 +32,16 @@ struct ResembleOptions {
   std::string out_file = "near.repro";
 };
 
-// Whom a node takes for the leader.
-enum class Knows : std::uint8_t { no_leader, another, itself };
-
-// One process of a node, from its start to its end.
-struct Life {
-  std::size_t node = 0;  // Its position.
-  std::size_t nodes = 0;
-  Duration election_timeout{};
-  recorder::Replay::Report report;
-  std::map<std::int64_t, Knows> known;  // From when on, by the wall clock.
-
-  Knows knows_at(std::int64_t ms) const {
-    const auto next = known.upper_bound(ms);
-    return next == known.begin() ? Knows::no_leader : std::prev(next)->second;
-  }
-  bool led_at(std::int64_t ms) const { return knows_at(ms) == Knows::itself; }
-};
-
-struct RealFault {
-  FaultKind kind;
-  std::size_t node;
-  std::int64_t at_ms;
-  std::int64_t end_ms;
-  bool led;
-};
-
-Result<Life> read_life(const std::string& file) {
-  Life life;
-  const auto watch = [&life](const std::string& line) {
+Result<RecordedProcess> read_life(const std::string& file) {
+  RecordedProcess life;
+  std::map<std::int64_t, KnownLeader> known;
+  const auto watch = [&known](const std::string& line) {
     if (line.find(": raft: g0: term ") == std::string::npos) return;
     const double seconds = std::strtod(line.c_str() + 1, nullptr);  // "[  1.200s] ..."
-    life.known[static_cast<std::int64_t>(seconds * 1000)] =
-        line.find(" -> leader,") != std::string::npos ? Knows::itself
-        : line.ends_with(", leader unknown")          ? Knows::no_leader
-                                                      : Knows::another;
+    known[static_cast<std::int64_t>(seconds * 1000)] =
+        line.find(" -> leader,") != std::string::npos ? KnownLeader::itself
+        : line.ends_with(", leader unknown")          ? KnownLeader::none
+                                                      : KnownLeader::another;
   };
   TRY(auto played, play(file, watch));
   if (played.report.parting) {
@@ -76,69 +51,12 @@ Result<Life> read_life(const std::string& file) {
   const auto own = peers.find(played.config.node_id);
   life.node = static_cast<std::size_t>(std::distance(peers.begin(), own));
   life.nodes = peers.size();
-  life.election_timeout = played.config.election_timeout;
+  life.election_timeout_ms = played.config.election_timeout / std::chrono::milliseconds(1);
   life.report = std::move(played.report);
-  std::map<std::int64_t, Knows> known;
-  for (const auto& [from_ms, leader] : life.known) known[from_ms + life.report.start_ms] = leader;
-  life.known = std::move(known);
+  for (const auto& [from_ms, leader] : known) {
+    life.leader_changes[from_ms + life.report.start_ms] = leader;
+  }
   return life;
-}
-
-// A node was cut off while it knew no leader though others had one, for longer than an election.
-void find_cuts(const Life& life, const std::vector<Life>& lives, std::vector<RealFault>& faults) {
-  const std::int64_t election_ms = life.election_timeout.count() / 1'000'000;
-  const auto others_have_one_at = [&](std::int64_t ms) {
-    return std::any_of(lives.begin(), lives.end(), [&](const Life& other) {
-      return other.node != life.node && ms <= other.report.end_ms &&
-             other.knows_at(ms) != Knows::no_leader;
-    });
-  };
-  for (auto change = life.known.begin(); change != life.known.end();) {
-    const std::int64_t from_ms = change->first;
-    const bool knew_one = life.knows_at(from_ms - 1) != Knows::no_leader;
-    const bool knows_one = change->second != Knows::no_leader;
-    ++change;
-    if (knows_one || !knew_one) continue;
-    const auto end = std::find_if(change, life.known.end(), [](const auto& later) {
-      return later.second != Knows::no_leader;
-    });
-    const std::int64_t end_ms = end == life.known.end() ? life.report.end_ms : end->first;
-    if (end_ms - from_ms < 2 * election_ms || !others_have_one_at(end_ms - election_ms)) continue;
-    faults.push_back({.kind = FaultKind::isolate,
-                      .node = life.node,
-                      .at_ms = from_ms,
-                      .end_ms = end_ms,
-                      .led = life.led_at(from_ms - 1)});
-  }
-}
-
-// What happened to the nodes, by time. `lives` are by node and time.
-std::vector<RealFault> find_faults(const std::vector<Life>& lives, std::int64_t end_ms) {
-  std::vector<RealFault> faults;
-  for (std::size_t i = 0; i < lives.size(); ++i) {
-    const Life& life = lives[i];
-    find_cuts(life, lives, faults);
-    for (const auto& [at_ms, span] : life.report.pauses) {
-      // Shorter than a heartbeat's time nobody notices.
-      if (span < life.election_timeout / 5) continue;
-      faults.push_back({.kind = FaultKind::pause,
-                        .node = life.node,
-                        .at_ms = at_ms,
-                        .end_ms = at_ms + span.count() / 1'000'000,
-                        .led = life.led_at(at_ms)});
-    }
-    const bool comes_back = i + 1 < lives.size() && lives[i + 1].node == life.node;
-    const bool was_killed = life.report.end == "the process was killed";
-    if (!comes_back && !was_killed) continue;
-    faults.push_back({.kind = was_killed ? FaultKind::kill : FaultKind::stop,
-                      .node = life.node,
-                      .at_ms = life.report.end_ms,
-                      .end_ms = comes_back ? lives[i + 1].report.start_ms : end_ms,
-                      .led = life.led_at(life.report.end_ms)});
-  }
-  std::sort(faults.begin(), faults.end(),
-            [](const RealFault& a, const RealFault& b) { return a.at_ms < b.at_ms; });
-  return faults;
 }
 
 // A number of thousandths on the way from one to the other.
@@ -172,13 +90,13 @@ std::vector<sim::Choice> draws_of(const FaultAction& action, std::size_t nodes) 
   return choices;
 }
 
-Result<std::vector<Life>> read_lives(const std::vector<std::string>& files) {
-  std::vector<Life> lives;
+Result<std::vector<RecordedProcess>> read_lives(const std::vector<std::string>& files) {
+  std::vector<RecordedProcess> lives;
   for (const std::string& file : files) {
-    TRY(Life life, read_life(file));
+    TRY(RecordedProcess life, read_life(file));
     lives.push_back(std::move(life));
   }
-  std::sort(lives.begin(), lives.end(), [](const Life& a, const Life& b) {
+  std::sort(lives.begin(), lives.end(), [](const RecordedProcess& a, const RecordedProcess& b) {
     return std::pair(a.node, a.report.start_ms) < std::pair(b.node, b.report.start_ms);
   });
   if (lives.front().nodes == 3 || lives.front().nodes == 5) return lives;
@@ -191,28 +109,25 @@ int resemble(const ResembleOptions& options) {
   }
   const auto lives = read_lives(options.recordings);
   if (!lives) return usage(lives.error().message);
-  std::int64_t end_ms = 0;
-  std::int64_t begin_ms = INT64_MAX;
-  for (const Life& life : *lives) {
-    end_ms = std::max(end_ms, life.report.end_ms);
-    begin_ms = std::min(begin_ms, life.report.start_ms);
-  }
-  // Elections take here what they took there, and what was last matters most.
-  const std::int64_t timeout_ms = (*lives).front().election_timeout.count() / 1'000'000;
+  // Times are scaled, so that an election takes as long in the storm as it did in the cluster.
+  const std::int64_t timeout_ms = (*lives).front().election_timeout_ms;
   const Duration a_millisecond = kElectionTimeout / timeout_ms;
-  begin_ms = std::max(begin_ms, end_ms - static_cast<std::int64_t>(kSlots) * timeout_ms);
+  const std::vector<RecordedFault> faults = find_faults(*lives);
+  const std::int64_t begin_ms =
+      start_of_last_faults(*lives, faults, static_cast<std::int64_t>(kSlots) * timeout_ms);
   const std::size_t nodes = (*lives).front().nodes;
 
   sim::Repro repro{.scenario = options.scenario};
   if (nodes == 5) repro.choices["storm/knobs"] = {{.nth = 0, .value = 1}};
   std::size_t next_slot = 0;
-  for (const RealFault& fault : find_faults(*lives, end_ms)) {
+  std::size_t left_out = faults.size();
+  for (const RecordedFault& fault : faults) {
     if (fault.at_ms < begin_ms) continue;
     FaultAction action{.kind = fault.kind,
                        .at = a_millisecond * (fault.at_ms - begin_ms),
                        .duration = a_millisecond * (fault.end_ms - fault.at_ms),
                        .targets = {fault.node},
-                       .aims_at_leader = fault.led};
+                       .aims_at_leader = fault.hit_leader};
     // At most one begins in each slot.
     const auto slot = std::max(next_slot, static_cast<std::size_t>(action.at / kSlot));
     if (slot >= kSlots) break;
@@ -220,6 +135,12 @@ int resemble(const ResembleOptions& options) {
     next_slot = slot + 1;
     repro.choices[fmt::format("plan/slot/{}", slot)] = draws_of(action, nodes);
     fmt::print("{}\n", scenarios::describe(action));
+    --left_out;
+  }
+  if (faults.empty()) fmt::print("the recordings show no fault\n");
+  if (left_out > 0) {
+    fmt::print("left out {} of {} faults, because the storm has only {} election timeouts\n",
+               left_out, faults.size(), kSlots);
   }
   const auto written = files::write(options.out_file, sim::to_text(repro));
   if (!written) return usage("--out: " + written.error().message);
