@@ -24,7 +24,7 @@ std::string setting_of(std::string_view listener) {
 
 Result<void> wait_to_listen(Env& env, Duration span, const std::function<Result<void>()>& listen) {
   constexpr Duration kTryAgainAfter = std::chrono::milliseconds(200);
-  constexpr Duration kTellAgainAfter = std::chrono::seconds(5);
+  constexpr Duration kLogAgainAfter = std::chrono::seconds(5);
   const Deadline patience = Deadline::in(env.clock, span);
   Instant tell_at = env.clock.now();
   while (true) {
@@ -33,7 +33,7 @@ Result<void> wait_to_listen(Env& env, Duration span, const std::function<Result<
     if (env.clock.now() >= patience.at) return listening;
     if (env.clock.now() >= tell_at) {
       env.log.event("node", "waits: " + listening.error().message);
-      tell_at = env.clock.now() + kTellAgainAfter;
+      tell_at = env.clock.now() + kLogAgainAfter;
     }
     if (env.stop_requested.wait(Deadline::in(env.clock, kTryAgainAfter))) return listening;
   }

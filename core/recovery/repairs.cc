@@ -69,10 +69,10 @@ Result<RepairOrder> Repairs::read_order(Deadline deadline) {
 
 // The order is read first, so a report that says "done" has all findings.
 Result<RepairReport> Repairs::report(Deadline deadline) {
-  using State = RepairReport::State;
   TRY(const RepairOrder order, read_order(deadline));
   if (!order.is_due() && order.last_end == 0) return RepairReport();
-  RepairReport report{.state = order.is_due() ? State::due : State::done};
+  RepairReport report{.state = order.is_due() ? RepairReport::State::due
+                                              : RepairReport::State::done};
   TRY(const std::vector<kv::Row> rows, read_findings(deadline));
   for (const kv::Row& row : rows) {
     if (order.is_due() && row.value.version <= order.last_end) continue;

@@ -11,6 +11,8 @@ foreach(folder calls code core debugger descriptors files instruments network pr
   keelson_options(keelson_kernel_${folder})
   target_sources(keelson_packaged PRIVATE $<TARGET_OBJECTS:keelson_kernel_${folder}>)
 endforeach()
+# This makes an object file of any files. LLD, which CMake prefers with Clang, must be told the machine.
+set(embed ${CMAKE_LINKER} -m elf_x86_64 -r -z noexecstack -b binary)
 # What programs find in the place of the kernel's vDSO: a shared object that lies in the library as it is.
 set(vdso ${CMAKE_CURRENT_SOURCE_DIR}/vdso)
 add_custom_command(
@@ -18,7 +20,7 @@ add_custom_command(
   COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -O2 -fPIC -shared -nostdlib -fno-exceptions -fno-rtti -fno-stack-protector
           -fcf-protection=none -fno-asynchronous-unwind-tables -I${PROJECT_SOURCE_DIR} -Wl,-T,${vdso}/vdso.lds
           -Wl,--hash-style=both,--build-id=none,-soname,linux-vdso.so.1 -o vdso.so ${vdso}/vdso.cc
-  COMMAND ${CMAKE_LINKER} -r -z noexecstack -b binary -o vdso.o vdso.so
+  COMMAND ${embed} -o vdso.o vdso.so
   DEPENDS ${vdso}/vdso.cc ${vdso}/clock_page.h ${vdso}/vdso.lds
   WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 target_sources(keelson_packaged PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/vdso.o)
@@ -32,7 +34,7 @@ add_custom_command(
   COMMAND ${without_libc} -fPIC -shared -Wl,--hash-style=both,--no-undefined,-soname,libvoidstar.so -o voidstar.so
           ${sdk}/voidstar.cc
   COMMAND ${without_libc} -static -o stop_faults ${sdk}/stop_faults.cc
-  COMMAND ${CMAKE_LINKER} -r -z noexecstack -b binary -o sdk_files.o voidstar.so stop_faults
+  COMMAND ${embed} -o sdk_files.o voidstar.so stop_faults
   DEPENDS ${sdk}/voidstar.cc ${sdk}/stop_faults.cc ${sdk}/channel_call.h
   WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 target_sources(keelson_packaged PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/sdk_files.o)
@@ -45,7 +47,7 @@ add_custom_command(
   OUTPUT agents.o
   COMMAND ${without_libc} -fPIC -shared -Wl,--hash-style=both,--no-undefined -o java_places.so ${agents}/java_places.cc
   COMMAND ${CMAKE_COMMAND} -E copy ${script_paths} .
-  COMMAND ${CMAKE_LINKER} -r -z noexecstack -b binary -o agents.o java_places.so ${scripts}
+  COMMAND ${embed} -o agents.o java_places.so ${scripts}
   DEPENDS ${agents}/java_places.cc ${script_paths}
   WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 target_sources(keelson_packaged PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/agents.o)
