@@ -268,8 +268,8 @@ SessionService::Outcome<SessionService::Session> SessionService::begin(const Sig
   }
   session.key = make_access_key(session_key_prefix(record.ends_ms), clock_, random_);
   record.secret = session.key.secret;
-  record.token =
-      api::base64_encode(random_.identifier()) + api::base64_encode(random_.identifier());
+  const Bytes second_half = random_.identifier();
+  record.token = api::base64_encode(random_.identifier()) + api::base64_encode(second_half);
   TRY(store_session(session, now_ms, deadline));
   return session;
 }

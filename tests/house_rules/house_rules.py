@@ -194,7 +194,7 @@ FUNCTION_LINES_MAX = 80
 CHECKS_PER_1000_LINES = 20
 KERNEL_CHECKS_PER_1000_LINES = 12
 # Methods that draw, and calls of functions that are handed a stream to draw from.
-DRAWS = re.compile(r"(?:\.|->)(?:below|choose|chance|rarely)\s*\("
+DRAWS = re.compile(r"(?:\.|->)(?:below|choose|choose_weighted|chance|rarely|identifier)\s*\("
                    r"|\b(?:between|pick(?:<[\w:]+>)?|draw_\w+)\s*\((?=\w*(?:stream|chance|swarm))")
 # Joined, so that this file does not break its own rule.
 MACHINES = "|".join(["wo" + "rk", "ho" + "me", "t" + "mp", "ro" + "ot", "Us" + "ers"])

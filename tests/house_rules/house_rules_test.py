@@ -73,6 +73,8 @@ OFFENDERS = [
     ("named_path", "sim/README.md", "Start at `world.h`.\n`core/gone` has the rest.\n", 2),
     ("two_draws", "sim/a.cc", "int f() { return g(a.below(2), b.below(3)); }\n", 1),
     ("two_draws", "scenarios/node/storms/a.cc", "int f() {\n  return between(stream, 1, 2) * (stream.choose(2) == 0 ? 1 : -1);\n}\n", 2),
+    ("two_draws", "sim/a.cc", "auto f() { return hex(r.identifier()) + hex(r.identifier()); }\n", 1),
+    ("two_draws", "sim/a.cc", "int f() { return s.choose_weighted(a) - s.choose_weighted(b); }\n", 1),
     ("two_draws", "sim/a.cc", "int f() {\n  return s->choose(2) -\n      s->choose(3);\n}\n", 3),
     ("mutable_static", "sim/a.cc", "int f() {\n  static int calls = 0;\n  return ++calls;\n}\n", 2),
     ("mutable_static", "sim/a.cc", "int f() { return [] { static Cache cache(4); return 1; }(); }\n", 1),

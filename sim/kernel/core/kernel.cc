@@ -56,7 +56,8 @@ void Kernel::give_up(const std::string& why) {
 // Random bytes are no decisions: shrinking a run must not turn them into zeros, on which programs
 // draw again for ever. Identifiers are unique, and one draw ties them to the seed.
 void Kernel::fill_randomly(std::span<char> into) {
-  std::uint64_t state = hash64(env.random.identifier(), random_->below(UINT64_MAX));
+  const std::uint64_t seed = random_->below(UINT64_MAX);
+  std::uint64_t state = hash64(env.random.identifier(), seed);
   for (std::size_t at = 0; at < into.size(); at += sizeof state) {
     state = hash64({reinterpret_cast<const char*>(&at), sizeof at}, state);
     std::memcpy(into.data() + at, &state, std::min(sizeof state, into.size() - at));
