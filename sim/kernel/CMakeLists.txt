@@ -17,11 +17,10 @@ set(embed ${CMAKE_LINKER} -m elf_x86_64 -r -z noexecstack -b binary)
 set(vdso ${CMAKE_CURRENT_SOURCE_DIR}/vdso)
 add_custom_command(
   OUTPUT vdso.o
-  COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -O2 -fPIC -shared -nostdlib -fno-exceptions -fno-rtti -fno-stack-protector
-          -fcf-protection=none -fno-asynchronous-unwind-tables -I${PROJECT_SOURCE_DIR} -Wl,-T,${vdso}/vdso.lds
-          -Wl,--hash-style=both,--build-id=none,-soname,linux-vdso.so.1 -o vdso.so ${vdso}/vdso.cc
+  COMMAND ${CMAKE_CXX_COMPILER} -s -shared -nostdlib -Wl,-T,${vdso}/vdso.lds
+          -Wl,--hash-style=both,--build-id=none,-soname,linux-vdso.so.1 -o vdso.so ${vdso}/vdso.S
   COMMAND ${embed} -o vdso.o vdso.so
-  DEPENDS ${vdso}/vdso.cc ${vdso}/clock_page.h ${vdso}/vdso.lds
+  DEPENDS ${vdso}/vdso.S ${vdso}/vdso.lds
   WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 target_sources(keelson_packaged PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/vdso.o)
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/vdso.o PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)
