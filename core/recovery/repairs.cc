@@ -71,8 +71,8 @@ Result<RepairOrder> Repairs::read_order(Deadline deadline) {
 Result<RepairReport> Repairs::report(Deadline deadline) {
   TRY(const RepairOrder order, read_order(deadline));
   if (!order.is_due() && order.last_end == 0) return RepairReport();
-  RepairReport report{.state = order.is_due() ? RepairReport::State::due
-                                              : RepairReport::State::done};
+  RepairReport report{.state =
+                          order.is_due() ? RepairReport::State::due : RepairReport::State::done};
   TRY(const std::vector<kv::Row> rows, read_findings(deadline));
   for (const kv::Row& row : rows) {
     if (order.is_due() && row.value.version <= order.last_end) continue;
