@@ -125,10 +125,16 @@ class Lint(unittest.TestCase):
         self.git("commit", "-qm", "a release")
         lint = load_lint()
         lint.ROOT, lint.RELEASES = self.folder, [self.git("rev-parse", "HEAD")]
+        rules = {check.command[0]: check.rules for check in lint.CHECKS}
         for count, changed in enumerate(["README", "new.cc", "a.cc", "sub/.clang-tidy", ".clang-tidy"]):
             self.write(changed, "changed\n")
-            self.assertEqual(lint.changed_since_release(files, ".clang-tidy"), files[:count], changed)
-        self.assertEqual(lint.changed_since_release(files, ".clang-format"), files[:2])
+            self.assertEqual(lint.changed_since_release(files, rules["clang-tidy"]), files[:count], changed)
+        self.assertEqual(lint.changed_since_release(files, rules["clang-format"]), files[:2])
+        console = ["admin/web/src/a.ts"]
+        for changed, checked in (("admin/web/CMakeLists.txt", []), ("admin/web/src/other/b.ts", console)):
+            os.makedirs(os.path.join(self.folder, os.path.dirname(changed)))
+            self.write(changed, "changed\n")
+            self.assertEqual(lint.changed_since_release(console, rules["node"]), checked, changed)
 
     def test_what_moves_is_as_old_as_it_was(self):
         self.git("init", "-q")
