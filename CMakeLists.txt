@@ -29,6 +29,7 @@ if(PROJECT_IS_TOP_LEVEL)
   # CHECK is on in every build, and so is assert() in the libraries we include.
   set(CMAKE_CXX_FLAGS_RELEASE "-O1 -g1")  # tools/compile/levels.cmake says which files get more.
   set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
+  set(CMAKE_CXX_ARCHIVE_FINISH "")  # ar writes the index, and ranlib would copy the archive to write it again.
   enable_testing()
 elseif(NOT KEELSON_INSTALL AND NOT KEELSON_TESTS)
   set_property(DIRECTORY PROPERTY EXCLUDE_FROM_ALL ON)
@@ -64,7 +65,7 @@ if(CCACHE)
     cmake_path(IS_PREFIX base ${PROJECT_BINARY_DIR} has_both)
   endwhile()
   include(tools/compile/huge_pages.cmake)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${base}
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${base}
       CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=--param=ggc-* CCACHE_SLOPPINESS=pch_defines,time_macros
       CCACHE_PCH_EXTSUM=1 ${huge_pages} ${CCACHE})
 endif()

@@ -206,8 +206,9 @@ keelson_test_options(model-steps)
 
 keelson_optimized(storage_test placement_test)
 if(NOT KEELSON_SANITIZE)
-  # SQLite allocates much in this test. The programs that ship use tcmalloc, too.
+  # SQLite allocates much in these tests. The programs that ship use tcmalloc, too.
   target_link_libraries(state_test PRIVATE ${TCMALLOC})
+  target_link_libraries(properties_test PRIVATE ${TCMALLOC})
 endif()
 
 add_subdirectory(fuzz)

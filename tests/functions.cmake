@@ -45,8 +45,9 @@ endfunction()
 
 # keelson_optimized(NAME...): test programs that spend their time in their own code, such as a model or a slow oracle.
 function(keelson_optimized)
+  get_property(options GLOBAL PROPERTY KEELSON_OPTIONS_usual)
   foreach(name ${ARGN})
-    target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1> $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+    target_compile_options(${name} PRIVATE ${options})
     set_target_properties(${name} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   endforeach()
 endfunction()
