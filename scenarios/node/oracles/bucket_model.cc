@@ -98,6 +98,13 @@ bool BucketModel::holds(const Objects& objects, const BucketCall& call) {
 }
 
 std::optional<BucketModel::State> BucketModel::step(State state, std::size_t op) {
+  if (op >= next_states_.size()) next_states_.resize(op + 1);
+  const auto [next, is_new] = next_states_[op].try_emplace(state);
+  if (is_new) next->second = compute_step(state, op);
+  return next->second;
+}
+
+std::optional<BucketModel::State> BucketModel::compute_step(State state, std::size_t op) {
   const auto& [call, answer, outcome, who] = operations_[op];
   const bool is_known = outcome == Outcome::ok;
   Objects objects = states_[state];

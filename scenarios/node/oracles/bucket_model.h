@@ -76,11 +76,14 @@ class BucketModel : public checker::Model {
   using Objects = std::map<std::string, std::string>;
 
   State number_of(Objects objects);
+  std::optional<State> compute_step(State state, std::size_t op);
   static bool holds(const Objects& objects, const BucketCall& call);
 
   const std::vector<BucketOperation>& operations_;
   std::vector<Objects> states_;
   std::map<Objects, State> numbers_;
+  // A long search takes the same few steps again and again. The index is the operation's.
+  std::vector<std::map<State, std::optional<State>>> next_states_;
 };
 
 // Operations that cannot be evidence: a put of unknown outcome whose ETag nothing shows, of a key
