@@ -130,8 +130,8 @@ class Lint(unittest.TestCase):
             self.write(changed, "changed\n")
             self.assertEqual(lint.changed_since_release(files, rules["clang-tidy"]), files[:count], changed)
         self.assertEqual(lint.changed_since_release(files, rules["clang-format"]), files[:2])
-        console = ["admin/web/src/a.ts"]
-        for changed, checked in (("admin/web/CMakeLists.txt", []), ("admin/web/src/other/b.ts", console)):
+        console = ["admin/web/build.js"]
+        for changed, checked in (("admin/web/CMakeLists.txt", []), ("admin/web/src/action.ts", console)):
             os.makedirs(os.path.join(self.folder, os.path.dirname(changed)))
             self.write(changed, "changed\n")
             self.assertEqual(lint.changed_since_release(console, rules["node"]), checked, changed)
