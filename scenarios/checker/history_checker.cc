@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "core/base/text.h"
+#include "scenarios/checker/check_in_progress.h"
 #include "scenarios/checker/model_checker.h"
 
 namespace keelson::checker {
@@ -24,6 +25,7 @@ HistoryChecker::HistoryChecker(const CheckOptions& options)
 HistoryChecker::~HistoryChecker() = default;
 
 Result<void> HistoryChecker::add_line(std::string_view line, std::string_view client) {
+  const CheckInProgress in_progress;
   ++state_->lines;
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
   if (line.starts_with(kByteOrderMark)) line.remove_prefix(kByteOrderMark.size());
@@ -41,6 +43,7 @@ void HistoryChecker::begin_final_phase(std::string_view client) {
 }
 
 Conclusion HistoryChecker::check() {
+  const CheckInProgress in_progress;
   state_->reader.end_all();
   return conclude(state_->options, state_->reader, *state_->model);
 }

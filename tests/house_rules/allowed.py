@@ -70,6 +70,7 @@ ALLOWED = [
     Allowed("mutable_static", "sim/kernel/tracing/cpuid.cc", "own_trap", "what a signal's handler can reach"),
     Allowed("mutable_static", "sim/kernel/tracing/cpuid.cc", "kept", "answers of the processor, which never change"),
     Allowed("mutable_static", "sim/kernel/tracing/call_listener.cc", "reception", "what a signal's handler can reach"),
+    Allowed("banned_name", "scenarios/checker/check_in_progress.h", "std::atomic", "what a signal's handler can reach"),
     Allowed("mutable_static", "sim/kernel/tracing/watch.cc", "state", "what a signal's handler can reach"),
     Allowed("mutable_static", "sim/kernel/core/debug_hooks.cc", "present_hooks",
             "who stops a run stands outside of the scenario that starts its programs"),

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/checker/check_in_progress.h"
 #include "scenarios/checker/linearizability/object_model.h"
 #include "scenarios/checker/linearizability/queue_model.h"
 #include "scenarios/checker/linearizability/queue_rules.h"
@@ -187,6 +188,7 @@ std::vector<ObjectHistory> cut_by_key(const History& history) {
 
 LinearizabilityResult check_object(const History& history, const ObjectOptions& options,
                                    const Budget& budget, const Describe& describe) {
+  const CheckInProgress in_progress;
   CHECK(options.model == ModelKind::objects || !options.starts_anywhere);
   const ObjectHistory evidence = Evidence(history, options.starts_anywhere).gather();
   const Describe describe_source = [&](std::size_t op) { return describe(evidence.source[op]); };
@@ -217,6 +219,7 @@ LinearizabilityResult check_object(const History& history, const ObjectOptions& 
 
 HistoryResult check_history(const History& history, ModelKind model, const Budget& budget,
                             const Describe& describe) {
+  const CheckInProgress in_progress;
   HistoryResult all;
   for (const ObjectHistory& object : cut_by_key(history)) {
     const Describe describe_source = [&](std::size_t op) { return describe(object.source[op]); };

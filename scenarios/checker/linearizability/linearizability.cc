@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/checker/check_in_progress.h"
 #include "scenarios/checker/linearizability/slot_set.h"
 
 namespace keelson::checker {
@@ -303,6 +304,7 @@ class Search {
 
 LinearizabilityResult check_linearizability(Model& model, const std::vector<HistoryEvent>& events,
                                             const Budget& budget) {
+  const CheckInProgress in_progress;
   const Slots slots = give_slots(events);
   if (slots.count <= 64) return Search<1>(model, events, slots, budget).run();
   if (slots.count <= 128) return Search<2>(model, events, slots, budget).run();

@@ -10,6 +10,8 @@
 #include <string>
 #include <utility>
 
+#include "scenarios/checker/check_in_progress.h"
+
 namespace keelson::checker {
 
 namespace {
@@ -293,6 +295,7 @@ History restrict(const History& history, const std::vector<std::size_t>& kept) {
 SmallestPart smallest_part(const History& history, ModelKind model,
                            const LinearizabilityResult& refuted, const Describe& describe,
                            const std::function<bool()>& is_spent) {
+  const CheckInProgress in_progress;
   return Shrinking(history, model, refuted, describe, is_spent).run();
 }
 

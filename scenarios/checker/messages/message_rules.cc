@@ -7,6 +7,7 @@
 #include <limits>
 #include <utility>
 
+#include "scenarios/checker/check_in_progress.h"
 #include "scenarios/checker/messages/message_lives.h"
 
 namespace keelson::checker {
@@ -275,6 +276,7 @@ class MessageJudge {
 }  // namespace
 
 MessageVerdict check_messages(const MessageHistory& history) {
+  const CheckInProgress in_progress;
   return MessageJudge(history).judge();
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/checker/check_in_progress.h"
 #include "scenarios/checker/transactions/dependencies.h"
 #include "scenarios/checker/transactions/read_anomalies.h"
 #include "scenarios/stage/words.h"
@@ -258,6 +259,7 @@ std::string_view name_of(Anomaly anomaly) {
 }
 
 SerializabilityReport check_serializability(const TransactionHistory& history, Readers readers) {
+  const checker::CheckInProgress in_progress;
   constexpr std::string_view kStrict = "strict-serializable";
   if (readers == Readers::in_real_time) return SerializabilityCheck(history, kStrict).run();
   SerializabilityReport report = SerializabilityCheck(history, "serializable").run();

@@ -8,7 +8,10 @@
 #include <cstdlib>
 #include <iostream>
 
+#include "core/base/check.h"
 #include "core/runtime/env.h"
+#include "scenarios/checker/history_checker.h"
+#include "scenarios/checker/linearizability/check_history.h"
 #include "sim/machine.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/crashes/places.h"
@@ -61,6 +64,48 @@ TEST(WatchdogTest, ARunThatGoesOnForEverIsEnded) {
   };
   EXPECT_EXIT(run(body, {.run_ms = 60, .event_ms = 20}), testing::ExitedWithCode(1),
               "in which the run has not ended");
+}
+
+checker::History many_reads() {
+  checker::History history;
+  for (std::size_t op = 0; op < 5000; ++op) {
+    history.operations.emplace_back().outcome = checker::Outcome::ok;
+    history.events.insert(history.events.end(), {{op, false}, {op, true}});
+  }
+  return history;
+}
+
+void check_many_lines() {
+  checker::HistoryChecker lines({.model = "register"});
+  for (int i = 0; i < 1000; ++i) {
+    CHECK(lines.add_line(R"({"event":"invoke","process":1,"op":"read"})").has_value());
+    CHECK(lines.add_line(R"({"event":"ok","process":1,"value":null})").has_value());
+  }
+  CHECK(lines.check().kind == checker::Conclusion::Kind::valid);
+}
+
+TEST(WatchdogTest, TheCheckOfAHistoryCountsOnlyTowardTheWholeRun) {
+  const checker::History history = many_reads();
+  const std::function<void()> checks[] = {
+      [&] { checker::check_object(history, {}, {}, {}); },
+      [&] { checker::check_history(history, checker::ModelKind::objects, {}, {}); },
+      check_many_lines};
+  for (const auto& check : checks) {
+    const auto body = [&check](Env&) {
+      while (true) check();
+    };
+    EXPECT_EXIT(run(body, {.run_ms = 120, .event_ms = 40}), testing::ExitedWithCode(1),
+                "in which the run has not ended");
+  }
+}
+
+TEST(WatchdogTest, AFiberThatNeverWaitsAfterACheckIsNamed) {
+  volatile bool ends = false;
+  const auto body = [&ends](Env&) {
+    check_many_lines();
+    goes_in_circles(ends);
+  };
+  EXPECT_EXIT(run(body, {.event_ms = 40}), testing::ExitedWithCode(1), "has not waited for 40 ms");
 }
 
 TEST(WatchdogTest, ARunThatEndsIsLeftAlone) {

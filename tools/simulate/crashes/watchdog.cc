@@ -17,6 +17,7 @@
 
 #include "core/base/check.h"
 #include "core/runtime/fiber.h"
+#include "scenarios/checker/check_in_progress.h"
 #include "sim/machine.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/crashes/crashes.h"
@@ -139,6 +140,7 @@ void on_look(int signal, siginfo_t*, void* context) {
   const std::uint64_t event = world == nullptr ? 0 : world->events().taken();
   if (event != state.event) state.of_processor = state.of_wall = 0;
   state.event = event;
+  if (checker::CheckInProgress::exists()) state.of_processor = 0;
   if (signal == SIGALRM && world != nullptr) show_progress(*world);
   if (signal == SIGPROF) ++state.of_run;
   if (is_run_too_long()) {

@@ -12,7 +12,7 @@ namespace keelson::simulate {
 
 struct RunTimes {
   // The most that the processor may work for one run, and for one event of it. Honest runs take
-  // seconds, and their events microseconds.
+  // seconds, and their events microseconds. The check of a history counts only toward the run.
   std::int64_t run_ms = 600'000;
   std::int64_t event_ms = 20'000;
 };
