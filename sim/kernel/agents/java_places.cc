@@ -152,27 +152,10 @@ bool is_users_class(Handle tool, Handle type) {
       !call(tool, kGetSourceFileName, type, &file.items)) {
     return false;
   }
-  // Clang would fill a local list with memcpy(), which the agent does not have.
-  static constexpr const char* kLibraries[] = {"Ljava/",
-                                               "Ljavax/",
-                                               "Ljdk/",
-                                               "Lsun/",
-                                               "Lcom/sun/",
-                                               "Lkotlin/",
-                                               "Lscala/",
-                                               "Lgroovy/",
-                                               "Ljunit/",
-                                               "Lorg/junit/",
-                                               "Lorg/testng/",
-                                               "Lorg/hamcrest/",
-                                               "Lorg/mockito/",
-                                               "Lorg/slf4j/",
-                                               "Lnet/bytebuddy/",
-                                               "Lorg/gradle/",
-                                               "Lorg/apache/maven/",
-                                               "Lorg/codehaus/",
-                                               "Lpicocli/"};
-  for (const char* const prefix : kLibraries) {
+  for (const char* const prefix :
+       {"Ljava/", "Ljavax/", "Ljdk/", "Lsun/", "Lcom/sun/", "Lkotlin/", "Lscala/", "Lgroovy/",
+        "Ljunit/", "Lorg/junit/", "Lorg/testng/", "Lorg/hamcrest/", "Lorg/mockito/", "Lorg/slf4j/",
+        "Lnet/bytebuddy/", "Lorg/gradle/", "Lorg/apache/maven/", "Lorg/codehaus/", "Lpicocli/"}) {
     if (begins_with(signature.items, prefix)) return false;
   }
   return true;

@@ -2,7 +2,6 @@
 // and the functions that a program finds in the place of the kernel's vDSO read it.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 
 namespace keelson::packaged {
@@ -20,9 +19,9 @@ struct ClockPage {
 
 // Computing takes no time here, so a loop that doubles its work until the clock has moved would
 // never end. Instead, reads in a row take longer and longer: up to 2.5 us, and now and then up to 3
-// ms. vdso.S does the same for the reads that need no call.
+// ms.
 inline constexpr std::int64_t kLastQuickRead = 26;
-inline void read_clock(ClockPage& page) {
+[[gnu::always_inline]] inline void read_clock(ClockPage& page) {
   constexpr std::int64_t kFirstGrowingRead = 14, kLastSlowRead = 47, kSteadyNs = 2500;
   const std::int64_t nth = ++page.reads;
   if (nth < kFirstGrowingRead) {
@@ -37,12 +36,5 @@ inline void read_clock(ClockPage& page) {
 // Where each process has its own vDSO and this page: see tracing/address_space.h.
 inline constexpr std::uint64_t kVdsoAddress = 0x7ffff7f00000;
 inline constexpr std::uint64_t kClockPageAddress = 0x7ffff7f10000;
-
-// vdso.S has these numbers, too.
-static_assert(kClockPageAddress == 0x7ffff7f10000 && offsetof(ClockPage, now) == 0 &&
-              offsetof(ClockPage, to_wall) == 8 && offsetof(ClockPage, per_read) == 16 &&
-              offsetof(ClockPage, turn_end) == 24 && offsetof(ClockPage, reads) == 4032 &&
-              offsetof(ClockPage, may_read_slowly) == 4040 &&
-              offsetof(ClockPage, processor) == 4044);
 
 }  // namespace keelson::packaged
