@@ -28,6 +28,7 @@ class Machine;
 class SimNetwork;
 
 class Hindsight;
+class HostedSystem;
 
 struct WorldOptions {
   // Fibers' stacks, to be reused from world to world, as mapping them is slow. It outlives the
@@ -64,6 +65,9 @@ class World {
   Machine* find_machine(std::string_view name);
   // In the order of add_machine.
   const std::vector<std::unique_ptr<Machine>>& machines() const { return machines_; }
+  // The system on these machines, if it has introduced itself (sim/hosted_system.h). May be null.
+  HostedSystem* system() const { return system_; }
+  void set_system(HostedSystem* system) { system_ = system; }
 
   // --- the passing of time; none of these is called by a fiber or from within an event ---
 
@@ -123,6 +127,7 @@ class World {
   const std::uint32_t shuffle_per_million_;
   std::unique_ptr<SimNetwork> network_;
   std::vector<std::unique_ptr<Machine>> machines_;
+  HostedSystem* system_ = nullptr;
 
   std::vector<Machine*> touched_;  // To be run, in the order of touching.
   bool in_loop_ = false;

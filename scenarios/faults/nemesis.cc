@@ -12,6 +12,7 @@
 #include "scenarios/faults/fault_event.h"
 #include "scenarios/faults/fault_table.h"
 #include "sim/disk/sim_disk.h"
+#include "sim/hosted_system.h"
 #include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
@@ -165,13 +166,22 @@ void Nemesis::hold(Duration span) {
   ++holds_;
   held_until_ = std::max(held_until_, world_.now() + span);
   undo_all();
-  // The clocks have kept their conditions.
-  later(held_until_ - world_.now(), [this] {
-    world_.network().set_conditions(plan_.conditions.links);
-    for (sim::Machine* const machine : targets_.nodes) {
-      machine->disk().set_conditions(plan_.conditions.disks);
-    }
-  });
+  later(held_until_ - world_.now(), [this] { restore_conditions(); });
+}
+
+void Nemesis::resume(Duration span) {
+  if (over_ || !is_held()) return;
+  held_until_ = world_.now();
+  restore_conditions();
+  prolong(world_.now() + span - began_);
+}
+
+// The clocks have kept theirs.
+void Nemesis::restore_conditions() {
+  world_.network().set_conditions(plan_.conditions.links);
+  for (sim::Machine* const machine : targets_.nodes) {
+    machine->disk().set_conditions(plan_.conditions.disks);
+  }
 }
 
 void Nemesis::heal_everything() {
@@ -235,9 +245,17 @@ void Nemesis::later(Duration span, std::function<void()> action) {
   });
 }
 
+std::optional<std::size_t> Nemesis::leader() const {
+  if (targets_.leader) return targets_.leader();
+  if (world_.system() == nullptr) return std::nullopt;
+  const auto found = std::ranges::find(targets_.nodes, world_.system()->leader());
+  if (found == targets_.nodes.end()) return std::nullopt;
+  return found - targets_.nodes.begin();
+}
+
 FaultAction Nemesis::settle_targets(FaultAction action) const {
-  if (!action.aims_at_leader || !targets_.leader) return action;
-  const std::optional<std::size_t> leader = targets_.leader();
+  if (!action.aims_at_leader) return action;
+  const std::optional<std::size_t> leader = this->leader();
   if (!leader) return action;
   const auto found = std::find(action.targets.begin(), action.targets.end(), *leader);
   if (found != action.targets.end()) {

@@ -1,6 +1,5 @@
 // Nemesis: carries out a fault plan against the nodes of a world, and undoes it.
 //
-// Whoever leads is known to it from the oracle (ProbeClaim::latest), never from a node's own word.
 // Faults of one kind may overlap: a link is open again when every cut of it is over, a machine
 // starts again when nothing keeps it down.
 #pragma once
@@ -27,7 +26,8 @@ namespace keelson::scenarios {
 struct NemesisTargets {
   std::vector<sim::Machine*> nodes;         // Started already: restart() repeats their program.
   std::vector<sim::Machine*> clients = {};  // For cut_clients.
-  // The position of the node that was last seen to become leader; may be empty.
+  // The position of the node that was last seen to become leader. If it is empty, the world's hosted
+  // system is asked.
   std::function<std::optional<std::size_t>()> leader = {};
   // How many leaders were seen so far, the same node again included. May be empty: then a leader is
   // new when it is another than before.
@@ -95,6 +95,8 @@ class Nemesis {
   // Undoes all faults, as heal_everything() does, but the plan goes on after `span`. Actions that
   // are due until then are skipped. REQUIRES: the plan does not strike leaders.
   void hold(Duration span);
+  // Ends a hold now, and draws further actions for this long.
+  void resume(Duration span);
   bool is_held() const { return world_.now() < held_until_; }
 
   // The node's disk drops these writes (SimDisk::lose_writes), whatever the budget says.
@@ -137,6 +139,8 @@ class Nemesis {
 
   void schedule_slots(std::size_t count);
   void set_conditions();
+  void restore_conditions();
+  std::optional<std::size_t> leader() const;
   void undo_all();
   void watch_for_leaders(std::uint64_t seen);
   void strike_leader(std::size_t leader);

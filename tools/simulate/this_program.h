@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/result.h"
@@ -21,13 +22,19 @@ using InputDigests = std::map<std::string, std::string>;
 // The promise that a program exists to test. A gate of all scenarios must put it to the test.
 struct Claim {
   std::string sentence;
-  std::vector<std::string> scenarios;  // They share a third of such a gate.
+  std::vector<std::string> scenarios;  // They get half as much of such a gate as all others.
   // The names of two counts: the chances to break the claim, and those that broke it.
   std::string trials;
   std::string violations;
   // These words follow the two numbers in a verdict.
   std::string words_for_trials;
   std::string words_for_violations;
+  // These counts say in which situations the trials were made, each by its name and its words.
+  std::vector<std::pair<std::string, std::string>> situations = {};
+  // This scenario draws from what the others do. It gets as much of a gate as they do together.
+  std::string broadest_scenario = {};
+  // This scenario runs only the core of the system. Its many cheap seeds are counted apart.
+  std::string walk = {};
 };
 
 struct Job;
