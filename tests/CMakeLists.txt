@@ -132,6 +132,9 @@ target_sources(simulate_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/simulate/keelso
 add_executable(gtest-specimens tools/gtest/specimens.cc tools/gtest/situations.cc)
 target_link_libraries(gtest-specimens PRIVATE keelson_gtest keelson_main GTest::gtest)
 keelson_test_options(gtest-specimens)
+add_executable(cluster-specimens tools/gtest/cluster_specimens.cc)
+target_link_libraries(cluster-specimens PRIVATE keelson_gtest keelson_cluster GTest::gtest_main)
+keelson_test_options(cluster-specimens)
 if(NOT CMAKE_CROSSCOMPILING)
   add_executable(sanitized-specimen tools/gtest/sanitized.cc)
   target_link_libraries(sanitized-specimen PRIVATE keelson_gtest -fsanitize=address)
@@ -174,9 +177,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   set_property(TEST package_library package_tutorial PROPERTY ENVIRONMENT CXXFLAGS=--param=ggc-min-heapsize=1048576)
 endif()
 
-# Promises over generated stories, shrunk by rapidcheck.
-keelson_tests(properties_test properties keelson_scenarios keelson_property test_promise)
-target_sources(properties_test PRIVATE scenarios/property/property_test.cc properties/stories.cc properties/story.cc)
+# Promises over generated storms, shrunk by rapidcheck.
+keelson_tests(properties_test properties keelson_scenarios keelson_gtest test_promise)
+set_property(TEST properties_test PROPERTY ENVIRONMENT KEELSON_SEEDS=25)
+target_sources(properties_test PRIVATE scenarios/property/property_test.cc)
 
 # Races between a read and the write that depends on it, and which conditions of batches they need.
 keelson_tests(conditions_test conditions keelson_scenarios)

@@ -26,8 +26,8 @@ namespace keelson::scenarios {
 struct NemesisTargets {
   std::vector<sim::Machine*> nodes;         // Started already: restart() repeats their program.
   std::vector<sim::Machine*> clients = {};  // For cut_clients.
-  // The position of the node that was last seen to become leader. If it is empty, the world's hosted
-  // system is asked.
+  // The position of the node that was last seen to become leader. If it is empty, the world's
+  // hosted system is asked.
   std::function<std::optional<std::size_t>()> leader = {};
   // How many leaders were seen so far, the same node again included. May be empty: then a leader is
   // new when it is another than before.

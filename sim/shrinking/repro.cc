@@ -36,14 +36,12 @@ std::optional<std::pair<std::string_view, std::string_view>> split_last(std::str
 
 // These two return the names of headers, with their fields. `repro` may be constant.
 auto single_fields(auto& repro) {
-  return std::array{std::pair{"scenario", &repro.scenario},
-                    std::pair{"location", &repro.location},
-                    std::pair{"folder", &repro.folder},
-                    std::pair{"build", &repro.build_id},
-                    std::pair{"oracle", &repro.oracle},
-                    std::pair{"fingerprint", &repro.fingerprint},
-                    std::pair{"rules", &repro.rules},
-                    std::pair{"shrunk", &repro.shrunk}};
+  return std::array{
+      std::pair{"scenario", &repro.scenario}, std::pair{"location", &repro.location},
+      std::pair{"folder", &repro.folder},     std::pair{"build", &repro.build_id},
+      std::pair{"oracle", &repro.oracle},     std::pair{"fingerprint", &repro.fingerprint},
+      std::pair{"rules", &repro.rules},       std::pair{"shrunk", &repro.shrunk},
+      std::pair{"program", &repro.program}};
 }
 
 auto list_fields(auto& repro) {

@@ -2,7 +2,7 @@
 //
 //   file    = "keelson-repro 1" LF  { header | list }  LF  { choice LF }
 //   header  = ( "scenario" | "location" | "folder" | "build" | "oracle" | "fingerprint" | "seed"
-//             | "rules" | "shrunk" ) ":" SP value LF
+//             | "rules" | "shrunk" | "program" ) ":" SP value LF
 //   list    = ( "input:" SP name SP digest
 //             | ( "fault" | "landmark" ) ":" SP value
 //             | [ "played" SP ] ( "script" | "with" | "without" ) ":" SP value
@@ -58,6 +58,8 @@ struct Repro {
   ChoicesByStream passes_with = {};
   // "fully", or "partly" if the budget ran out. Files of 0.6.0 and before do not say.
   std::string shrunk = {};
+  // For a simulated test: the path from the folder of the .repro file to the test's program.
+  std::string program = {};
 
   bool operator==(const Repro&) const = default;
 };

@@ -96,7 +96,7 @@ MAY_INCLUDE = {
     "scenarios/stage": RUNTIME + ["sim"],
     "scenarios/faults": RUNTIME + ["sim", "scenarios/stage"],
     "scenarios/property": RUNTIME + ["sim", "scenarios/stage", "scenarios/faults"],
-    "scenarios/node/cluster": STAGE,
+    "scenarios/node/cluster": STAGE + ["scenarios/stage", "scenarios/node/walk/raft_narration.h", "scenarios/system/s3_keys.h"],
     "scenarios/node/model": STAGE + ["scenarios/stage", "scenarios/node/cluster"],
     "scenarios/guests/c_raft": RUNTIME + ["sim", "scenarios/stage", "scenarios/faults"],
     "scenarios/guests/linux": RUNTIME + ["sim", "sim/posix", "scenarios/stage", "scenarios/faults"],
@@ -124,9 +124,9 @@ MAY_INCLUDE = {
     "scenarios/node/clients": STORMS,
     "scenarios/node/oracles": STORMS + ["scenarios/node/clients"],
     "scenarios/node/workloads": STORMS + ["scenarios/node/clients", "scenarios/node/oracles"],
-    "scenarios/node/all_protocols": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads"],
+    "scenarios/node/routines": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads"],
     "scenarios/node/storms": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads",
-                                       "scenarios/node/all_protocols", "scenarios/node/walk"],
+                                       "scenarios/node/routines", "scenarios/node/walk", "scenarios/property/fault_plans.h"],
 }
 # These folders are one module each. Their subfolders without a rule above are their parts, and share their rule.
 WITH_PARTS = ["admin", "core/dynamodb", "core/s3", "core/sqs", "scenarios/checker", "scenarios/run/deployment", "sim",

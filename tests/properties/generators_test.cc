@@ -6,16 +6,17 @@
 #include <algorithm>
 #include <set>
 
+#include "scenarios/property/fault_plans.h"
 #include "tests/properties/promise.h"
-#include "tests/properties/stories.h"
 
 namespace keelson::properties {
 namespace {
 
 using namespace std::chrono_literals;
+using namespace scenarios;
 
-bool has(const Story& story, FaultKind kind) {
-  return std::any_of(story.plan.actions.begin(), story.plan.actions.end(),
+bool has(const FaultPlan& plan, FaultKind kind) {
+  return std::any_of(plan.actions.begin(), plan.actions.end(),
                      [&](const FaultAction& action) { return action.kind == kind; });
 }
 
@@ -23,17 +24,17 @@ TEST(GeneratorsTest, EveryActionIsValidInOrderAndEndsInTime) {
   std::set<FaultKind> seen;
   std::set<std::size_t> sizes;
   EXPECT_TRUE(holds("every generated plan is one that the nemesis takes", 400, [&] {
-    const Story story = *stories();
+    const std::size_t nodes = *rc::gen::element(3, 5);
+    const FaultPlan plan = (*open_fault_plans({.kinds = kinds_by_simplicity()}))(nodes);
     Duration previous = 0ms;
-    for (const FaultAction& action : story.plan.actions) {
-      RC_ASSERT(is_valid(action, story.shape.nodes));
+    for (const FaultAction& action : plan.actions) {
+      RC_ASSERT(is_valid(action, nodes));
       RC_ASSERT(action.at >= previous);
       RC_ASSERT(action.at + action.duration <= Duration(3s));
       previous = action.at;
       seen.insert(action.kind);
     }
-    RC_ASSERT(!story.shape.leases || !has(story, FaultKind::freeze_clock));
-    sizes.insert(story.plan.actions.size());
+    sizes.insert(plan.actions.size());
   }));
   if (is_reproducing()) return;
   EXPECT_EQ(seen.size(), scenarios::kFaultKinds);
@@ -43,9 +44,9 @@ TEST(GeneratorsTest, EveryActionIsValidInOrderAndEndsInTime) {
 TEST(GeneratorsTest, APlanAboutOneVictimTouchesNoLinkBetweenTheOthers) {
   std::set<std::size_t> victims;
   EXPECT_TRUE(holds("every action is about the victim", 200, [&] {
-    const Story story = *stories({.plan = {.one_victim = true}, .nodes = 3});
+    const FaultPlan plan = *fault_plans(3, {.kinds = kinds_by_simplicity(), .one_victim = true});
     std::set<std::size_t> common{0, 1, 2};
-    for (const FaultAction& action : story.plan.actions) {
+    for (const FaultAction& action : plan.actions) {
       RC_ASSERT(!action.aims_at_leader);
       RC_ASSERT(action.kind != FaultKind::crash_all);
       std::set<std::size_t> named(action.targets.begin(), action.targets.end());
@@ -64,17 +65,11 @@ TEST(GeneratorsTest, APlanAboutOneVictimTouchesNoLinkBetweenTheOthers) {
 // is involved, so the text cannot change with the node.
 TEST(GeneratorsTest, WhatIsLeftOfAPlanIsOnlyWhatMatters) {
   const auto broken = falsify(1, [] {
-    const Story story = *stories();
-    RC_ASSERT(!(has(story, FaultKind::crash) && has(story, FaultKind::isolate)));
+    const FaultPlan plan = *fault_plans(3);
+    RC_ASSERT(!(has(plan, FaultKind::crash) && has(plan, FaultKind::isolate)));
   });
   ASSERT_TRUE(broken.has_value());
-  std::string told = broken->counterexample;
-  const std::size_t seed = told.find("seed ");  // It is not shrunk.
-  told.replace(seed, told.find('\n') - seed, "seed S");
-  EXPECT_EQ(told,
-            "3 nodes, 1 group, election timeout 250ms, no leases, log segments of 65536 KiB, "
-            "1 S3 client, seed S\n"
-            "at a loss of power what is not synced is lost\n"
+  EXPECT_EQ(broken->counterexample,
             "links: a message takes 100us to 500us; "
             "disks: a sync takes 500us\n"
             "0.000s: crash n1 for 10ms\n"

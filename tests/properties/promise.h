@@ -1,5 +1,5 @@
-// Promise: a property of all stories, judged by rapidcheck, with a verdict for GoogleTest. A body
-// draws its case with rapidcheck's operator* and fails by RC_ASSERT or RC_FAIL.
+// Promise: a property of generated cases, judged by rapidcheck, with a verdict for GoogleTest. A
+// body draws its case with rapidcheck's operator* and fails by RC_ASSERT or RC_FAIL.
 //
 // Without RC_PARAMS the seed is fixed, so that the verdict of a test run is a function of the
 // sources. With it, it is what it says ("seed=7 max_success=1000", or the "reproduce=..." that a

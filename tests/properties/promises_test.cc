@@ -1,122 +1,109 @@
-// What Keelson promises, of every story: production nodes in a simulated world, under whatever plan
-// the generators think of, with every oracle watching.
-#include <gtest/gtest.h>
-#include <rapidcheck.h>
+// What Keelson promises, as users write it: properties over the one storm, under all its oracles.
+#include "tools/gtest/cluster.h"
 
-#include <algorithm>
-#include <iostream>
-
-#include "core/runtime/fiber.h"
-#include "scenarios/stage/words.h"
-#include "tests/properties/promise.h"
-#include "tests/properties/stories.h"
-
-namespace keelson::properties {
+namespace keelson::scenarios {
 namespace {
 
 using namespace std::chrono_literals;
 
-class PromisesTest : public testing::Test {
- protected:
-  // Plays the story and fails the case when an oracle fired.
-  Seen play_well(const Story& story, PlayOptions options = {}) {
-    options.stacks = &stacks_;
-    Seen seen = play(story, options);
-    if (seen.failure) {
-      RC_FAIL(scenarios::say(seen.failure->at) + " " + seen.failure->oracle + ": " +
-              seen.failure->message);
-    }
-    return seen;
+// Repeats a call until it is done, and returns its value.
+template <typename Call>
+auto insist(Call call) {
+  while (true) {
+    if (auto reply = call(); reply.is_done()) return reply.value;
   }
-
- private:
-  StackPool stacks_;
-};
-
-TEST_F(PromisesTest, AStaleLeaderNeverAnswers200OnALeaderProbe) {
-  std::uint64_t answered = 0;
-  std::uint64_t contested = 0;
-  std::uint64_t changes = 0;
-  EXPECT_TRUE(holds("a stale leader never answers 200 on a leader probe", 200, [&] {
-    const Story story =
-        *stories({.plan = {.leader_aim_percent = 80}, .s3_clients_most = 1}).as("a story");
-    const Seen seen = play_well(
-        story, {.probe_interval = 25ms, .s3_interval = 200ms, .only_the_storm = true});
-    answered += seen.answered_200;
-    contested += seen.contested_200;
-    changes += seen.reigns.size() - 1;
-  }));
-  if (is_reproducing()) return;
-  EXPECT_GT(answered, 1'000u);
-  EXPECT_GT(changes, 60u);   // Leaders did change under the probes,
-  EXPECT_GT(contested, 0u);  // some while a 200 was on its way.
 }
 
-TEST_F(PromisesTest, S3ObjectsAreLinearizableThroughAnyFaultPlan) {
-  std::uint64_t answered = 0;
-  EXPECT_TRUE(holds("S3 objects are linearizable through any fault plan", 100, [&] {
-    const Story story = *stories({.s3_clients_most = 4}).as("a story");
-    const Seen seen =
-        play_well(story, {.probe_interval = std::nullopt, .s3_interval = 25ms});
-    answered += seen.counts.at("s3 operations ok");
-  }));
-  if (is_reproducing()) return;
-  EXPECT_GT(answered, 2'000u);
+KEELSON_TEST(Promises, AStaleLeaderNeverAnswers200OnALeaderProbe) {
+  ClusterStorm storm(
+      context,
+      {.with = {"replaced_leader"}, .draws_parts = false, .faults = {.leader_aim_percent = 80}});
+  storm.add_workload(
+      rc::gen::inRange<std::size_t>(1, 4), [&](ClusterClient& client, std::size_t node) {
+        const raft::Term newest = std::ranges::max(storm.reigns(), {}, &Reign::term).term;
+        if (!client.probe(node).value) return;
+        EXPECT_TRUE(std::ranges::any_of(storm.reigns(), [&](const Reign& reign) {
+          return reign.node == NodeId(node) && reign.term >= newest;
+        }));
+      });
+  storm.run();
 }
 
-TEST_F(PromisesTest, ReadsUnderALeaseAreLinearizableWhileClocksDrift) {
-  EXPECT_TRUE(holds("reads under a lease are linearizable while clocks drift by 4 in 100", 80,
-                    [&] {
-    const Story story = *stories({.plan = {.drift_ppm_most = 40'000, .leader_aim_percent = 80},
-                                  .leases = true,
-                                  .s3_clients_most = 4})
-                             .as("a story");
-    (void)play_well(story, {.probe_interval = 200ms, .s3_interval = 25ms,
-                            .drift_ppm_most = 40'000});
-  }));
+// The storm's own clients read and write objects, and its oracle checks their history.
+KEELSON_TEST(Promises, ReadsUnderALeaseAreLinearizableWhileClocksDrift) {
+  const auto with_lease = [](NodeConfig& config) {
+    config.lease = config.election_timeout * 9 / 10;
+  };
+  ClusterStorm(context, {.draws_parts = false,
+                         .faults = {.drift_ppm_most = 40'000, .leader_aim_percent = 80},
+                         .configure = with_lease})
+      .run();
 }
 
-TEST_F(PromisesTest, AHealedMajorityServesWithinItsBoundAndItsReplicasBecomeEqual) {
-  Duration longest{};
-  EXPECT_TRUE(holds("a healed majority serves within its bound, and its replicas become equal", 100,
-                    [&] {
-    const Story story = *stories().as("a story");
-    // Clients wait for an answer up to 1.5 s; then a few elections may be needed.
-    const Duration bound = 2s + 8 * story.shape.election_timeout;
-    const Seen seen = play_well(story, {.liveness_bound = bound, .probe_interval = std::nullopt});
-    for (const auto& [group, replicas] : seen.replicas) {
-      RC_ASSERT(replicas.size() > story.shape.nodes / 2);
-      for (const std::string& replica : replicas) RC_ASSERT(replica == replicas.front());
-    }
-    longest = std::max(longest, seen.served_after);
-  }));
-  std::cout << "the longest took " << scenarios::say(longest) << std::endl;
+// Clients wait for an answer up to 1.5 s. Then a few elections may be needed.
+KEELSON_TEST(Promises, AHealedMajorityServesWithinItsBoundAndItsReplicasBecomeEqual) {
+  ClusterStorm(context, {.voters = *rc::gen::inRange<std::size_t>(1, 6),
+                         .draws_parts = false,
+                         .liveness_bound = 2s + 8 * 400ms})
+      .run();
 }
 
-TEST_F(PromisesTest, WhatDisturbsOneNodeOfThreeHoldsWritesUpOnlyForABoundedTime) {
-  Duration longest{};
-  EXPECT_TRUE(holds("what disturbs one node of three holds writes up only for a bounded time", 100,
-                    [&] {
-    const Story story = *stories({.plan = {.bad_conditions = false, .one_victim = true},
-                                  .nodes = 3,
-                                  .groups = 1,
-                                  .s3_clients_most = 1})
-                             .as("a story");
-    const Seen seen = play_well(story, {.probe_interval = std::nullopt,
-                                        .s3_interval = 200ms,
-                                        .only_the_storm = true,
-                                        .writers = true});
-    longest = std::max(longest, seen.longest_without_write);
-    // The others notice within two election timeouts, may need a second election, and a client
-    // that waits for the old leader tries again after half a second.
-    const Duration bound = 500ms + 6 * story.shape.election_timeout;
-    if (seen.longest_without_write > bound) {
-      RC_FAIL("no write succeeded for " + scenarios::say(seen.longest_without_write) +
-              ", more than " + scenarios::say(bound));
-    }
-  }));
-  std::cout << "the longest time without a write was " << scenarios::say(longest) << std::endl;
+KEELSON_TEST(Promises, WhatDisturbsOneNodeOfThreeHoldsWritesUpOnlyForABoundedTime) {
+  Duration bound{};
+  // The others notice within two election timeouts, and may need a second election. A request that
+  // waits for the old leader is given up after half a second.
+  const auto configure = [&](NodeConfig& config) {
+    config.group_count = 1;
+    config.request_timeout = 500ms;
+    bound = config.request_timeout + 6 * config.election_timeout;
+  };
+  ClusterStorm storm(context, {.draws_parts = false,
+                               .faults = {.bad_conditions = false, .one_victim = true},
+                               .configure = configure});
+  storm.before_faults(
+      [](ClusterClient& client) { insist([&] { return client.create_bucket("busy"); }); });
+  Duration last_write{};
+  for (const std::size_t node : {1, 2, 3}) {
+    storm.add_client([&, node](ClusterClient& client) {
+      for (; !storm.is_healed(); client.sleep_for(40ms)) {
+        client.use_node(node);
+        if (client.put_object("busy", std::to_string(node), "w").is_done())
+          last_write = storm.elapsed();
+      }
+    });
+  }
+  storm.add_invariant("writes go on",
+                      [&] { return storm.is_healed() || storm.elapsed() - last_write <= bound; });
+  storm.run();
+}
+
+KEELSON_PROPERTY(Promises, AllServicesKeepAUsersTextThroughAnyStorm, (const std::string& bytes)) {
+  const std::string text = "a \"b\" \\ <c> & d+e/f?%20 \u00e9";
+  const ClusterClient::Item item{{"id", text}, {text, text}};
+  ClusterStorm storm(context);
+  storm.before_faults([&](ClusterClient& client) {
+    insist([&] { return client.create_bucket("mine"); });
+    insist([&] { return client.put_object("mine", text, bytes); });
+    insist([&] { return client.create_table("mine"); });
+    insist([&] { return client.put_item("mine", item); });
+    insist([&] { return client.create_queue("mine", {{"VisibilityTimeout", "0"}}); });
+    insist([&] { return client.send_message("mine", text); });
+  });
+  storm.after_faults([&](ClusterClient& client) {
+    EXPECT_EQ(insist([&] { return client.get_object("mine", text); }), bytes);
+    EXPECT_EQ(insist([&] { return client.list_objects("mine"); }), std::vector{text});
+    insist([&] { return client.delete_object("mine", text); });
+    EXPECT_EQ(insist([&] { return client.get_object("mine", text); }), std::nullopt);
+    EXPECT_EQ(insist([&] { return client.get_item("mine", text); }), item);
+    insist([&] { return client.delete_item("mine", text); });
+    EXPECT_EQ(insist([&] { return client.get_item("mine", text); }), std::nullopt);
+    std::vector<ClusterClient::Message> messages;
+    while (messages.empty()) messages = client.receive_messages("mine").value;
+    EXPECT_EQ(messages[0].body, text);
+    insist([&] { return client.delete_message("mine", messages[0].receipt); });
+  });
+  storm.run();
 }
 
 }  // namespace
-}  // namespace keelson::properties
+}  // namespace keelson::scenarios

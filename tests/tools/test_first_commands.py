@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import runpy
 import shutil
 
@@ -60,6 +61,16 @@ def test_fuzz_builds_the_smallest_program_that_will_do(host, arguments, program)
     host.stand_in(f"build/bin/{program}", "exit 0")
     said = host.run("fuzz", *arguments.split())
     assert f"--target {program}\n" in said and said.splitlines()[-1].startswith("HELD")
+
+
+def test_fuzz_goes_on_with_new_seeds_only_after_a_run_that_held(host):
+    def base_of(code, *arguments):
+        host.stand_in("build/bin/keelson-gate", f'echo "$@"; exit {code}')
+        return re.findall(r"--base (\S+)", host.run("fuzz", *arguments, expect=code))
+
+    host.stand_in("bin/cmake", "exit 0")
+    assert [base_of(code) for code in (0, 1, 0, 0)] == [[], ["keelson-2"], ["keelson-2"], ["keelson-3"]]
+    assert base_of(0, "--base", "mine") == ["mine"] and base_of(0, "--shard", "1/2") == []
 
 
 def test_a_failed_build_shows_the_compilers_message(host):

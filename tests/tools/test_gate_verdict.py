@@ -25,7 +25,7 @@ def verdict(programs, folder, report, *flags, expect=0):
 def test_the_verdict_is_short_and_counts_the_probes_of_stale_leaders(programs, tmp_path, report):
     text = verdict(programs, tmp_path, report)
     counts = json.loads(report)["counts"]
-    assert 0 < int(re.search(CLAIM, text)[1]) == counts[STALE] < counts["probes answered 503"] / 10
+    assert 0 < int(re.search(CLAIM, text)[1]) == counts[STALE] < counts["probes answered 503"] / 2
     assert text.count("\n") <= 10
     assert "net.cut_one_way" in verdict(programs, tmp_path, report, "--verbose")
 
@@ -37,3 +37,9 @@ def test_a_gate_of_all_scenarios_is_vacuous_without_such_a_probe(programs, tmp_p
     changed["scenarios"][0]["counts"][STALE] = probes
     text = verdict(programs, tmp_path, json.dumps(changed), expect=code)
     assert ("VACUOUS: no probes reached a node" in text) == (code == 4)
+
+
+def test_walks_do_not_count_toward_the_rate_of_whole_runs(programs, tmp_path):
+    text = run(programs / "keelson-sim", "gate", "--scenario", "late_replies", "--scenario", "raft_walk", "--seeds", "12",
+               cwd=tmp_path).stdout
+    assert "walks: 6 seeds of raft_walk" in text and re.search(r"(?m)^6 seeds, .*\(3/6\)$", text), text

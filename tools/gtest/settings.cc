@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdlib>
+#include <thread>
 
 #include "core/base/number.h"
 #include "scenarios/stage/time_grammar.h"
@@ -10,6 +12,8 @@
 namespace keelson::gtest {
 
 namespace {
+
+constexpr std::size_t kJobsMax = 256;  // Each job takes a file descriptor.
 
 std::string variable(const char* name) {
   const char* const value = std::getenv(name);
@@ -46,6 +50,7 @@ Result<std::optional<std::uint64_t>> number_in(const char* name, std::uint64_t l
 Result<Settings> read_settings() {
   TRY(const auto seed, number_in("KEELSON_SEED", 0));
   TRY(const auto seeds, number_in("KEELSON_SEEDS", 1));
+  TRY(const auto jobs, number_in("KEELSON_JOBS", 1));
   TRY(const auto shrink_ms, milliseconds_in("KEELSON_SHRINK_SECONDS", "1m"));
   TRY(const auto search_ms, milliseconds_in("KEELSON_SEARCH", "2m"));
   const std::string out = variable("KEELSON_OUT");
@@ -55,7 +60,9 @@ Result<Settings> read_settings() {
                   .search_ms = search_ms,
                   .replay = variable("KEELSON_REPLAY"),
                   .out = out.empty() ? "keelson-failures" : out,
-                  .trace = variable("KEELSON_TRACE")};
+                  .trace = variable("KEELSON_TRACE"),
+                  .jobs = std::clamp<std::size_t>(
+                      jobs.value_or(std::thread::hardware_concurrency()), 1, kJobsMax)};
 }
 
 }  // namespace keelson::gtest

@@ -16,6 +16,7 @@ struct Settings {
   std::string replay;  // A .repro file to run in place of seeds, or empty.
   std::string out;     // The folder for the files of failures.
   std::string trace;   // The file for the trace of one run, or empty.
+  std::size_t jobs = 1;
 };
 
 // Errors: invalid_argument, with the name of the variable.

@@ -4,18 +4,21 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "tools/files.h"
 #include "tools/gtest/settings.h"
 #include "tools/gtest/test_scenario.h"
 #include "tools/shell_word.h"
+#include "tools/simulate/command.h"
 #include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/failures/regressions.h"
 #include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/runs/test_program.h"
 
 namespace keelson::gtest {
 
@@ -53,27 +56,32 @@ class TestFront {
   TestVerdict run_seeds() {
     std::optional<TestVerdict> early;
     std::uint64_t seed = settings_.first_seed;
-    std::uint64_t judged = 0;
+    std::uint64_t counting = 0;  // These seeds have begun, and were not discarded.
+    bool has_failed = false;
     std::uint64_t discarded = 0;
     const auto next_job = [&]() -> std::optional<simulate::Job> {
-      if (early || judged == settings_.seeds) return std::nullopt;
+      if (early || counting == settings_.seeds) return std::nullopt;
+      ++counting;
       return simulate::Job{.scenario = test_.name, .seed = seed++, .may_print = true};
     };
     const auto take = [&](const Outcome& outcome) {
       discarded = outcome.discarded.empty() ? 0 : discarded + 1;
-      if (discarded == 0) ++judged;
+      if (discarded > 0) --counting;
+      has_failed = has_failed || outcome.failure;
       if (!outcome.skipped.empty()) early = {Ending::skipped, outcome.skipped};
       if (discarded < kDiscardsInARowMax) return;
       early = {Ending::failed, fmt::format("{} seeds in a row were discarded, the last by {}",
                                            discarded, outcome.discarded)};
     };
-    const simulate::CampaignOptions options{
-        .workers = 1,
-        .runs = simulate::CampaignOptions::Runs::twice_in_one_process,
-        .until_failure = true,
-        .jobs_run_twice = kSeedsRunTwice};
-    const auto summaries = run_campaign(options, next_job, settings_.seeds, take);
-    return early ? *early : judge(summaries.at(0));
+    simulate::CampaignOptions options{.workers = settings_.jobs,
+                                      .runs = simulate::CampaignOptions::Runs::twice_in_one_process,
+                                      .until_failure = true,
+                                      .jobs_run_twice = kSeedsRunTwice};
+    // A seed may be discarded after the last one has begun.
+    while (!early && !has_failed && counting < settings_.seeds) {
+      options.earlier = run_campaign(options, next_job, settings_.seeds - counting, take);
+    }
+    return early ? *early : judge(options.earlier.at(0));
   }
 
   Result<TestVerdict> replay() {
@@ -87,8 +95,9 @@ class TestFront {
           whose +
               ", but this program has no such test; if it was renamed, edit the file's 'scenario'"};
     }
-    const simulate::SearchSettings search{
-        .budget_ms = settings_.search_ms, .workers = 1, .out_directory = settings_.out + "/found"};
+    const simulate::SearchSettings search{.budget_ms = settings_.search_ms,
+                                          .workers = settings_.jobs,
+                                          .out_directory = settings_.out + "/found"};
     TRY(const simulate::Regression found, run_regression(settings_.replay, search));
     const std::string& file = found.new_file.empty() ? settings_.replay : found.new_file;
     TRY(const sim::Repro repro, simulate::read_repro(file));
@@ -106,8 +115,10 @@ class TestFront {
     std::string text;
     if (summary.failures.empty()) {
       write_trace({.scenario = test_.name, .seed = settings_.first_seed});
-    } else if (const auto& failure = summary.failures[0].failure) {
-      text = shrink_and_explain(summary.failures[0].seed, *failure);
+    } else {
+      // The report must not depend on which worker was faster.
+      const Outcome& first = *std::ranges::min_element(summary.failures, {}, &Outcome::seed);
+      if (first.failure) text = shrink_and_explain(first.seed, *first.failure);
     }
     if (!summary.divergences.empty())
       text += fmt::format("{}\n  {}\n", kNotDeterministic, summary.divergences[0]);
@@ -161,12 +172,33 @@ class TestFront {
 
   const SimulatedTest& test_;
   Settings settings_;
-  simulate::WorkerPool pool_{1};
+  simulate::WorkerPool pool_{settings_.jobs};
 };
+
+// Returns the exit code of a command such as `keelson-sim show`, with this test as its scenario.
+int run_command([[maybe_unused]] const SimulatedTest& test, std::vector<std::string> words) {
+#ifdef KEELSON_TEST_COMMANDS
+  std::vector<char*> arguments;
+  arguments.reserve(words.size());
+  for (std::string& word : words) arguments.push_back(word.data());
+  const simulate::ThisProgram program = program_of(test);
+  return simulate::run_program(static_cast<int>(arguments.size()), arguments.data(),
+                               {.about = "Runs " + test.name,
+                                .version = {},
+                                .scenarios = program.scenarios,
+                                .forks = program.forks});
+#else
+  fmt::print(stderr, "{}: build the test with -DKEELSON_TEST_COMMANDS=ON to open its files\n",
+             words.front());
+  return 2;
+#endif
+}
 
 }  // namespace
 
 TestVerdict run_seeds(const SimulatedTest& test) {
+  if (auto words = simulate::take_handed_command(); !words.empty())
+    std::exit(run_command(test, std::move(words)));
   const auto settings = read_settings();
   if (!settings) return {Ending::failed, settings.error().message};
   if (const auto usable = files::check_writable(settings->trace); !usable) {

@@ -10,6 +10,7 @@
 #include "scenarios/faults/fault_sentences.h"
 #include "scenarios/faults/fault_table.h"
 #include "scenarios/stage/client_trace.h"
+#include "sim/hosted_system.h"
 #include "sim/machine.h"
 #include "sim/trace_events.h"
 #include "tools/show/round_durations.h"
@@ -334,38 +335,50 @@ void TimelineBuilder::on_broken(const sim::TraceEvent& event) {
 void TimelineBuilder::on_narrator(Narrator* narrator) {
   // Which machines are clients is known as long as somebody can tell.
   note_clients();
-  narrator_ = narrator != nullptr ? narrator : &plain_;
-  timeline_.is_told_in_full = timeline_.is_told_in_full && narrator_->tells_everything();
+  given_narrator_ = narrator;
+  if (narrator != nullptr && !narrator->tells_everything()) timeline_.is_told_in_full = false;
+}
+
+// A run that has named no narrator may host a system that explains itself.
+scenarios::Narrator* TimelineBuilder::narrator() const {
+  if (given_narrator_ != nullptr || world_ == nullptr) return given_narrator_;
+  return dynamic_cast<Narrator*>(world_->system());
 }
 
 void TimelineBuilder::note_clients() {
-  if (narrator_ == &plain_) return;
+  const Narrator* const present = narrator();
+  if (present == nullptr) return;
+  timeline_.is_told_in_full = timeline_.is_told_in_full && present->tells_everything();
   for (const auto& machine : world_->machines()) {
-    if (!narrator_->is_node(*machine)) clients_.insert(machine->index());
+    if (!present->is_node(*machine)) clients_.insert(machine->index());
   }
 }
 
 bool TimelineBuilder::is_node(const sim::Machine& machine) const {
-  return !clients_.contains(machine.index()) && narrator_->is_node(machine);
+  const Narrator* const present = narrator();
+  return !clients_.contains(machine.index()) && (present == nullptr || present->is_node(machine));
 }
 
 void TimelineBuilder::on_write(const sim::Machine& from, const sim::Machine& to,
                         std::uint64_t connection, BytesView bytes) {
   Stream& stream = streams_[{connection, from.index()}];
+  // A hosted system does not say when it goes.
+  if (stream.written == 0 && given_narrator_ == nullptr) note_clients();
   stream.reader = to.index();
   stream.written += bytes.size();
   if (is_node(from) && is_node(to)) {
-    narrator_->hear(from, to, connection, bytes, stream.written,
-                    [&](const scenarios::HeardMessage& heard) {
-                      timeline_.groups = std::max(timeline_.groups, heard.group + 1);
-                      add_message(stream,
-                                  {.kind = heard.kind,
-                                   .from = from.index(),
-                                   .to = to.index(),
-                                   .group = heard.group,
-                                   .term = heard.term},
-                                  heard.end, heard.text);
-                    });
+    Narrator& listening = narrator() != nullptr ? *narrator() : plain_;
+    listening.hear(from, to, connection, bytes, stream.written,
+                   [&](const scenarios::HeardMessage& heard) {
+                     timeline_.groups = std::max(timeline_.groups, heard.group + 1);
+                     add_message(stream,
+                                 {.kind = heard.kind,
+                                  .from = from.index(),
+                                  .to = to.index(),
+                                  .group = heard.group,
+                                  .term = heard.term},
+                                 heard.end, heard.text);
+                   });
     return look_at_nodes();
   }
   const std::string_view line = http_line(bytes);
@@ -408,10 +421,11 @@ void TimelineBuilder::lose(Stream& stream) {
 // --- nodes and links ---
 
 void TimelineBuilder::look_at_nodes() {
-  if (narrator_ == &plain_) return;
+  Narrator* const present = narrator();
+  if (present == nullptr) return;
   for (const auto& machine : world_->machines()) {
     if (!running_[machine->index()] || !is_node(*machine)) continue;
-    narrator_->look_at(*machine, [&](const scenarios::NodeState& state) {
+    present->look_at(*machine, [&](const scenarios::NodeState& state) {
       note_state({.at = now(),
                   .machine = machine->index(),
                   .group = state.group,

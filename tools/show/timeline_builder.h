@@ -72,6 +72,7 @@ class TimelineBuilder : public scenarios::Watcher {
   void on_broken(const sim::TraceEvent& event);
   void add_event(const sim::TraceEvent& event, EventKind kind);
 
+  Narrator* narrator() const;  // May be null.
   void note_clients();
   bool is_node(const sim::Machine& machine) const;
   void add_message(Stream& stream, Message message, std::uint64_t end, std::string_view text);
@@ -85,7 +86,7 @@ class TimelineBuilder : public scenarios::Watcher {
 
   sim::World* world_ = nullptr;
   Narrator plain_;  // In force while there is no other.
-  Narrator* narrator_ = &plain_;
+  Narrator* given_narrator_ = nullptr;
   std::set<std::uint32_t> clients_;  // Machines that a narrator called none of the system's.
   Timeline timeline_;
   // By connection and the writer's index.

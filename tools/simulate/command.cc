@@ -18,6 +18,14 @@ int usage(const std::string& what) {
   return static_cast<int>(ExitCode::usage);
 }
 
+std::function<void(const Outcome&)> as_end_of_run(std::function<int(const Outcome&)> finish) {
+  return [finish = std::move(finish)](const Outcome& outcome) {
+    const int exit_code = finish(outcome);
+    std::fflush(stdout);
+    if (this_program().forks) std::_Exit(exit_code);
+  };
+}
+
 Result<void> check_flags(std::initializer_list<std::pair<const char*, Result<void>>> checks) {
   for (const auto& [flag, checked] : checks) {
     if (checked) continue;

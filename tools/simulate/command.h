@@ -56,6 +56,7 @@ struct ProgramParts {
   InputDigests (*digest_inputs)(const std::string& path) = nullptr;  // See ThisProgram.
   std::optional<Claim> claim = {};                                   // See ThisProgram.
   std::string (*host_limits)() = nullptr;                            // See ThisProgram.
+  std::optional<ForkedRuns> forks = {};                              // See ThisProgram.
 };
 
 // Returns the exit code. program.h has a simpler one for other projects.
@@ -63,6 +64,10 @@ int run_program(int argc, char** argv, ProgramParts parts);
 
 // Prints what is wrong, and returns the exit code for it.
 int usage(const std::string& what);
+
+// Makes a command's last step fit for run_seed(). Each run of a test ends its process, which then
+// gets the exit code that `finish` returns.
+std::function<void(const Outcome&)> as_end_of_run(std::function<int(const Outcome&)> finish);
 
 // Returns the first failure among these checks, with its flag in front of the message.
 Result<void> check_flags(std::initializer_list<std::pair<const char*, Result<void>>> checks);

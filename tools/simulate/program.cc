@@ -23,6 +23,7 @@
 #include "tools/simulate/runs/command_scenario.h"
 #include "tools/simulate/runs/faults_flag.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/runs/test_program.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/inputs.h"
 #include "tools/simulate/workers/time_limit.h"
@@ -282,7 +283,11 @@ int run_program(int argc, char** argv, ProgramParts parts) {
                     .debug_processes = parts.debug_processes,
                     .digest_inputs = parts.digest_inputs,
                     .claim = parts.claim,
-                    .host_limits = parts.host_limits});
+                    .host_limits = parts.host_limits,
+                    .forks = parts.forks});
+  const auto of_test = hand_to_test_program({argv, argv + argc});
+  if (!of_test) return usage(of_test.error().message);
+  if (const std::optional<int> exit_code = *of_test) return *exit_code;
   cli::Program app(program_name(), parts.about, parts.version);
   app.require_commands(1);
   std::string images;

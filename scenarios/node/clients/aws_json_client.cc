@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/digest/checksums.h"
-#include "scenarios/node/cluster/cluster.h"
+#include "scenarios/node/clients/endpoint.h"
 #include "scenarios/stage/client_trace.h"
 
 namespace keelson::scenarios {
@@ -69,8 +69,8 @@ AwsJsonAnswer AwsJsonClient::ask(const AwsJsonRequest& request, Duration patienc
 HttpClient& AwsJsonClient::connection() {
   auto& connection = connections_[node_];
   if (!connection) {
-    connection = std::make_unique<HttpClient>(env_.network, env_.scheduler,
-                                              Cluster::address(node_, service_.port));
+    const Endpoint endpoint{machine_.world(), node_, service_.port};
+    connection = std::make_unique<HttpClient>(env_.network, env_.scheduler, endpoint.address());
   }
   return *connection;
 }
@@ -89,7 +89,7 @@ HttpRequest AwsJsonClient::encode(const AwsJsonRequest& request, const std::stri
   if (service_.is_told_attempts) {
     encoded.headers.push_back({"amz-sdk-request", fmt::format("attempt={}; max=99", attempt)});
   }
-  return encoded;
+  return Endpoint{machine_.world(), node_, service_.port}.signed_request(std::move(encoded));
 }
 
 bool AwsJsonClient::is_answered(const CallResult& result, AwsJsonAnswer& answer) const {

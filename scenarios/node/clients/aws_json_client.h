@@ -58,6 +58,7 @@ class AwsJsonClient {
 
   // The next request goes to another node than the last one.
   void move_on() { node_ = 1 + node_ % nodes_; }
+  void move_to(std::size_t node) { node_ = node; }
   // Names the last sending that got no final answer, and says what it got.
   const std::string& last_failure() const { return last_failure_; }
 

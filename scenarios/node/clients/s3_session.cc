@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "scenarios/node/clients/endpoint.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/protocols/s3/s3_client.h"
 #include "scenarios/stage/client_trace.h"
@@ -41,16 +42,17 @@ void heed_late_error(S3Told& told) {
 
 S3Told ask_s3(const S3Asking& asking, S3Session& session, const HttpRequest& request,
               const Manners& manners) {
+  const Endpoint endpoint{asking.world, session.node, kS3Port};
   auto& connection = session.connections[session.node];
   if (!connection) {
     connection = std::make_unique<HttpClient>(session.env.network, session.env.scheduler,
-                                              Cluster::address(session.node, kS3Port));
+                                              endpoint.address());
   }
   const bool is_write = request.method != "GET";
   const std::uint64_t traced =
       trace_call(session.machine, say(request), fmt::format("n{}", session.node));
-  CallResult result =
-      connection->call(request, Deadline::in(session.env.clock, asking.patience), manners);
+  CallResult result = connection->call(endpoint.signed_request(request),
+                                       Deadline::in(session.env.clock, asking.patience), manners);
   S3Told told{.response = std::move(result.response)};
   switch (result.end) {
     case CallResult::End::never_sent:

@@ -6,6 +6,8 @@
 #include "core/base/check.h"
 #include "core/node/siblings.h"
 #include "core/runtime/address.h"
+#include "scenarios/node/cluster/cluster_narrator.h"
+#include "sim/hosted_system.h"
 
 namespace keelson::scenarios {
 
@@ -70,6 +72,38 @@ class Cluster::CoreRoutes : public Network {
   Network& network_;
 };
 
+// The nemesis and the report of a run find the cluster through this object.
+class Cluster::Hosted : public sim::HostedSystem, public ClusterNarrator {
+ public:
+  explicit Hosted(const Cluster& its_cluster)
+      : ClusterNarrator(its_cluster), cluster(its_cluster) {}
+
+  const sim::Machine* leader() const override {
+    const auto number = cluster.leader_of(GroupId(0));
+    return number ? cluster.machines()[*number - 1] : nullptr;
+  }
+
+  const Cluster& cluster;
+};
+
+ClientAccess Cluster::client_access(const sim::World& world) {
+  const auto* const hosted = dynamic_cast<const Hosted*>(world.system());
+  return hosted == nullptr ? ClientAccess() : hosted->cluster.client_access_;
+}
+
+std::optional<std::size_t> Cluster::leader_of(GroupId group) const {
+  std::optional<std::size_t> leader;
+  raft::Term highest;
+  for (std::size_t number = 1; number <= size(); ++number) {
+    if (node(number) == nullptr || !node(number)->raft().has_group(group)) continue;
+    const raft::Raft& core = node(number)->raft().core(group);
+    if (core.role() != raft::Role::leader || core.current_term() < highest) continue;
+    leader = number;
+    highest = core.current_term();
+  }
+  return leader;
+}
+
 Address Cluster::address(std::size_t node, int port) { return fmt::format("n{}:{}", node, port); }
 
 Cluster::Cluster(sim::World& world, const NodeConfig& config, ApplyObserver* observer,
@@ -87,11 +121,14 @@ Cluster::Cluster(sim::World& world, const NodeConfig& config, ApplyObserver* obs
     observers_.push_back(
         std::make_unique<Observer>(machine, nodes_[number - 1], observer, observe_replica_));
   }
+  hosted_ = std::make_unique<Hosted>(*this);
+  world_.set_system(hosted_.get());
 }
 
 Cluster::~Cluster() {
   // Programs refer to this object.
   for (sim::Machine* const machine : machines_) machine->kill();
+  world_.set_system(nullptr);
 }
 
 NodeConfig Cluster::config_of(std::size_t number) const {
@@ -104,6 +141,7 @@ NodeConfig Cluster::config_of(std::size_t number) const {
   config.dynamodb_listen = address(number, kDynamodbPort);
   config.sqs_listen = address(number, kSqsPort);
   config.admin_listen = address(number, kAdminPort);
+  if (!config.shared_listen.empty()) config.shared_listen = address(number, kSharedPort);
   if (Observer* const observer = observers_[number - 1].get()) {
     config.on_state_row = [observer] { observer->on_row(); };
   }

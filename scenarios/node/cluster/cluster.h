@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "core/node/node.h"
 #include "core/raft/replica_observer.h"
 #include "core/runtime/task_group.h"
+#include "scenarios/system/s3_keys.h"
 #include "sim/machine.h"
 #include "sim/world.h"
 
@@ -21,6 +23,14 @@ constexpr int kS3Port = 9000;
 constexpr int kDynamodbPort = 9001;
 constexpr int kSqsPort = 9002;
 constexpr int kAdminPort = 8080;
+constexpr int kSharedPort = 4566;  // Only if NodeConfig::shared_listen is not empty.
+
+// How all clients of a run reach the cluster, whichever workload they belong to.
+struct ClientAccess {
+  std::optional<std::size_t> nodes = {};  // It replaces the number that a workload assumes.
+  std::optional<S3Keys> keys = {};        // Requests are signed with these.
+  bool uses_shared_port = false;
+};
 
 // Tells of which machine an entry was applied. Only for state machine safety and digests: what a
 // node says of itself proves nothing about what it told its clients.
@@ -79,6 +89,8 @@ class Cluster {
   // process that is told to stop waits for it first, as it does for requests. REQUIRES: all that it
   // asks has deadlines.
   bool spawn_client(std::size_t number, std::function<void(Env&, Node&)> body);
+  // Returns the number of the node that leads the group in the highest term, by its own word.
+  std::optional<std::size_t> leader_of(GroupId group) const;
   // Why the last start of the node failed; empty if it did not.
   const std::string& start_failure(std::size_t number) const {
     return start_failures_.at(number - 1);
@@ -104,9 +116,14 @@ class Cluster {
 
   static Address address(std::size_t node, int port);
 
+  void set_client_access(ClientAccess access) { client_access_ = std::move(access); }
+  // Returns the defaults if the world has no cluster.
+  static ClientAccess client_access(const sim::World& world);
+
  private:
   class Observer;
   class CoreRoutes;
+  class Hosted;
 
   NodeConfig config_of(std::size_t number) const;
 
@@ -128,6 +145,8 @@ class Cluster {
   std::vector<AdminKeys> admin_keys_;
   std::function<void(NodeConfig&)> change_flags_;
   ObserveReplica observe_replica_;
+  ClientAccess client_access_;
+  std::unique_ptr<Hosted> hosted_;
 };
 
 // The configuration that scenarios start from: short timeouts, so that rare things happen soon.

@@ -195,6 +195,11 @@ void RaftChecks::on_durable_entry(NodeId node, GroupId id, const raft::Entry& en
   log.push_back(term);
   groups_[id].holders[term].insert(node);
   note_entry(groups_[id], id, node, index, term, hash_of(entry), previous, now);
+  if (on_lone_leader_ && !groups_[id].leaders.contains(term) &&
+      quorums_.would_elect(id, node, {node})) {
+    note_leader(groups_[id], node, id, term, now);
+    on_lone_leader_(node, id, term);
+  }
   quorums_.on_durable_entry(node, id, entry, now);
 }
 

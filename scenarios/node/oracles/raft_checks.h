@@ -24,6 +24,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -77,6 +78,10 @@ class RaftChecks {
   void on_founded(GroupId group, const raft::Configuration& founders, sim::TrueTime now) {
     quorums_.on_founded(group, founders, now);
   }
+
+  // The only voter of a group need not send anything, so its first durable entry shows its term.
+  using OnLoneLeader = std::function<void(NodeId node, GroupId group, raft::Term term)>;
+  void tell_lone_leaders_to(OnLoneLeader tell) { on_lone_leader_ = std::move(tell); }
 
   // --- what was applied ---
 
@@ -197,6 +202,7 @@ class RaftChecks {
 
   Report& report_;
   QuorumChecks quorums_;
+  OnLoneLeader on_lone_leader_;
   bool sees_disks_ = false;
   std::map<GroupId, Group> groups_;
   std::map<std::pair<NodeId, GroupId>, Member> members_;

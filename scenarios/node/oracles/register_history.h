@@ -8,15 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/node/clients/time_span.h"
 #include "scenarios/stage/history.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {
-
-struct TimeSpan {
-  sim::TrueTime begin;
-  sim::TrueTime end = sim::TrueTime::end();  // A write of unknown outcome never ends.
-};
 
 class RegisterHistory {
  public:

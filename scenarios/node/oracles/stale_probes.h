@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "scenarios/node/oracles/probe_claim.h"
@@ -21,6 +22,11 @@ class Cluster;
 // The names of the report's counts.
 inline constexpr const char* kStaleProbes = "probes that reached a stale leader";
 inline constexpr const char* kStaleProbesWith200 = "probes that a stale leader answered with 200";
+// These count the same probes again, by their situation.
+inline constexpr const char* kStaleProbesInChange = "stale probes during a change of members";
+inline constexpr const char* kStaleProbesInTransfer = "stale probes during a transfer";
+inline constexpr const char* kStaleProbesWithSiblings = "stale probes at a machine with siblings";
+inline constexpr const char* kStaleProbesAtSharedPort = "stale probes at the shared port";
 
 class StaleProbes {
  public:
@@ -29,7 +35,7 @@ class StaleProbes {
 
   // A client begins a leader probe. `call` is unique in the run.
   void on_start(std::uint64_t call, const sim::Machine& client, std::string_view method,
-                const ProbeObservation& probe);
+                const ProbeObservation& probe, int port = 0);
   void on_read(const sim::Machine& writer, BytesView bytes) {
     if (!under_way_.empty()) note_arrival(writer, bytes);
   }
@@ -40,10 +46,12 @@ class StaleProbes {
     const sim::Machine* client = nullptr;
     NodeId node;
     std::string beginning;  // The first bytes of its request.
+    std::vector<const char*> situations;
     bool has_arrived = false;
   };
 
   bool is_stale_leader(NodeId node) const;
+  std::vector<const char*> situations_of(NodeId node, int port) const;
   void note_arrival(const sim::Machine& writer, BytesView bytes);
 
   const Cluster& cluster_;

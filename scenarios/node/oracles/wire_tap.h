@@ -13,7 +13,7 @@
 
 #include "core/raft/types.h"
 #include "core/transport/heartbeats.h"
-#include "scenarios/node/oracles/peer_stream.h"
+#include "scenarios/node/cluster/peer_stream.h"
 #include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/oracles/raft_checks.h"
 #include "scenarios/node/oracles/stale_probes.h"

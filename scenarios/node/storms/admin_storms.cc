@@ -1,32 +1,15 @@
 #include "scenarios/node/storms/admin_storms.h"
 
-#include "scenarios/node/storms/staged_storm.h"
-#include "scenarios/node/workloads/admin_workload.h"
+#include "scenarios/node/storms/parts/draft.h"
 
 namespace keelson::scenarios {
 
 namespace {
 
-using std::chrono::milliseconds;
-
 void run_admin_storm(RunContext& context) {
-  StagedStorm staged{.storm = {.nodes = 3,
-                               .probes = false,
-                               .s3_clients = 1,
-                               .s3_interval = milliseconds(200),
-                               .adjust =
-                                   [](NodeConfig& config) {
-                                     config.admin_keys = admin_operators();
-                                     config.admin_token = kAdminToken;
-                                   }},
-                     .protocol = "admin",
-                     .no_set_up = "a healthy cluster let no client make a bucket",
-                     .no_end = "the audit and the ended sessions were not looked at"};
-  staged.storm.profile.strike_leaders_per_thousand = 300;
-  run_staged_storm(context, std::move(staged), [&](Storm& storm) {
-    return AdminWorkload(context.world, storm.cluster(), storm.claim(),
-                         storm.nemesis().disturbances(), context.report);
-  });
+  StormOptions options = beside_workload();
+  options.profile.strike_leaders_per_thousand = 300;
+  run_preset(context, options, {{"admin"}});
 }
 
 }  // namespace

@@ -1,11 +1,9 @@
 #include "scenarios/node/storms/catalogue.h"
 
-#include "scenarios/node/all_protocols/all_protocols.h"
 #include "scenarios/node/storms/admin_storms.h"
 #include "scenarios/node/storms/bootstrap_storm.h"
 #include "scenarios/node/storms/claim_storms.h"
-#include "scenarios/node/storms/crowds.h"
-#include "scenarios/node/storms/damage/damage_storms.h"
+#include "scenarios/node/storms/damage/last_copy.h"
 #include "scenarios/node/storms/deleted_space.h"
 #include "scenarios/node/storms/disk_storms.h"
 #include "scenarios/node/storms/dynamodb_storms.h"
@@ -17,6 +15,7 @@
 #include "scenarios/node/storms/lost_majority.h"
 #include "scenarios/node/storms/lost_writes.h"
 #include "scenarios/node/storms/membership_storms.h"
+#include "scenarios/node/storms/parts/one_storm.h"
 #include "scenarios/node/storms/probe_bounds.h"
 #include "scenarios/node/storms/s3_storms.h"
 #include "scenarios/node/storms/shard_storms.h"
@@ -43,12 +42,12 @@ const std::vector<Scenario>& all_scenarios() {
     all.push_back(lost_disks());
     all.push_back(lost_majority());
     all.push_back(lost_writes());
-    for (Scenario& scenario : damage_storms()) all.push_back(std::move(scenario));
+    for (Scenario& scenario : episode_presets()) all.push_back(std::move(scenario));
+    all.push_back(last_copy());
     all.push_back(foreign_directory());
     all.push_back(bootstrap_storm());
     all.push_back(probe_bounds());
     all.push_back(without_leader());
-    all.push_back(crowds());
     all.push_back(deleted_space());
     all.push_back(full_disks());
     all.push_back(liveness_storm());
@@ -58,7 +57,7 @@ const std::vector<Scenario>& all_scenarios() {
     for (Scenario& scenario : sqs_storms()) all.push_back(std::move(scenario));
     all.push_back(event_storm());
     all.push_back(admin_storm());
-    all.push_back(all_protocols());
+    all.push_back(one_storm());
     all.push_back(canary());
     return all;
   }();

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "scenarios/node/model/step.h"
-#include "scenarios/node/storms/storm.h"
+#include "scenarios/node/storms/parts/draft.h"
 
 namespace keelson::scenarios {
 
@@ -167,86 +167,29 @@ void stale_leader(RunContext& context) {
 constexpr const char* kWasReplaced = "stale leader: it was replaced unawares";
 constexpr const char* kRepliesCameLate = "stale leader: replies were held across an election";
 
-// Returns false if no other node has become leader by then.
-bool probe_when_replaced(Storm& storm, std::size_t leader, sim::TrueTime limit) {
-  RunContext& context = storm.context();
-  if (!context.run_until([&] { return storm.latest_leader() != leader; }, limit)) return false;
-  context.report.reached(kWasReplaced);
-  // The old leader's clients still wait for answers to earlier probes, so they start afresh.
-  sim::Machine& clients = context.world.machine(fmt::format("p{}", leader + 1));
-  end_process(clients);
-  clients.restart();
-  return true;
-}
-
-// Random faults seldom put the claim to the test: a leader that is cut off gives up before the
-// others elect a new one. Here it cannot notice in time, because it is paused or its clock stops.
-void replace_leader_unawares(Storm& storm, sim::ChoiceStream& chance) {
-  RunContext& context = storm.context();
-  const Duration timeout = storm.config().election_timeout;
-  const std::size_t leader = storm.latest_leader().value_or(0);
-  const Duration unaware = timeout * static_cast<std::int64_t>(3 + chance.choose(2));
-  // The links come back before the leader does, with it, or after it.
-  const Duration cut = unaware + timeout / 2 * (1 - static_cast<std::int64_t>(chance.choose(3)));
-  const FaultKind kind = chance.choose(2) == 0 ? FaultKind::pause : FaultKind::freeze_clock;
-  const sim::TrueTime end = context.world.now() + unaware;
-  storm.nemesis().strike({.kind = FaultKind::isolate, .duration = cut, .targets = {leader}});
-  storm.nemesis().strike({.kind = kind, .duration = unaware, .targets = {leader}});
-  (void)probe_when_replaced(storm, leader, end);
-  (void)context.run_until(end + 2 * timeout);
-}
-
-// The followers echo one last round, and then elect another leader. Their echoes arrive when new
-// probes wait at the old leader, and before it hears of its successor.
-void hold_replies_across_election(Storm& storm, sim::ChoiceStream& chance) {
-  RunContext& context = storm.context();
-  const Duration timeout = storm.config().election_timeout;
-  const std::size_t leader = storm.latest_leader().value_or(0);
-  const Duration held = timeout * static_cast<std::int64_t>(8 + chance.choose(6)) / 4;
-  const sim::TrueTime release = context.world.now() + held;
-  const sim::TrueTime end = release + timeout / 4;
-  const auto strike = [&](FaultKind kind, std::vector<std::size_t> targets, sim::TrueTime until) {
-    storm.nemesis().strike(
-        {.kind = kind, .duration = until - context.world.now(), .targets = std::move(targets)});
-  };
-  strike(FaultKind::freeze_clock, {leader}, end);
-  strike(FaultKind::cut_receives, {leader}, release);
-  if (!context.run_for(timeout / 3)) return;
-  strike(FaultKind::cut_sends, {leader}, end);
-  if (probe_when_replaced(storm, leader, release)) {
-    context.report.reached(kRepliesCameLate);
-    strike(FaultKind::cut_one_way, {storm.latest_leader().value_or(0), leader}, end);
-  }
-  (void)context.run_until(end + 2 * timeout);
-}
-
-using Replacement = void (*)(Storm& storm, sim::ChoiceStream& chance);
-
-void replace_leaders(RunContext& context, bool has_model, const std::vector<Replacement>& ways) {
-  Storm storm(
-      context,
-      {.broken_clocks = true, .s3_clients = 1, .plan = FaultPlan{}, .has_model = has_model});
-  if (!storm.set_up()) return;
-  storm.nemesis().start();
-  sim::ChoiceStream& chance = context.choices.stream("replaced_leader");
-  for (int round = 0; round < 3; ++round) {
-    // The fault falls anywhere between two heartbeats, and into rounds that are under way.
-    if (!context.run_for(std::chrono::microseconds(chance.choose(200'000)))) return;
-    ways[context.choices.stream("replaced_leader/way").choose(ways.size())](storm, chance);
-  }
-  if (context.report.failed()) return;
-  storm.heal();
-  storm.demand_progress();
-  if (!context.report.failed()) storm.check();
+// No other fault gets in the way, and leases stay on while clocks stop.
+void replace_leaders(RunContext& context, bool has_model, std::vector<Odds> parts) {
+  StormOptions options = small_storm();
+  options.safety_span = {};
+  options.broken_clocks = true;
+  options.s3_clients = 1;
+  options.plan = FaultPlan();
+  options.has_model = has_model;
+  parts.insert(parts.end(), {{"member_changes", 250},
+                             {"transfers", 300},
+                             {"two_cores", 200},
+                             {"five_voters", 200},
+                             {"shared_port", 300}});
+  run_preset(context, options, parts);
 }
 
 void replaced_leader(RunContext& context) {
-  replace_leaders(context, true, {replace_leader_unawares, hold_replies_across_election});
+  replace_leaders(context, true, {{"replaced_leader"}, {"late_replies", 500}});
 }
 
 // The model would fail a run long before a client is misled, so this storm does without it.
 void late_replies(RunContext& context) {
-  replace_leaders(context, false, {hold_replies_across_election});
+  replace_leaders(context, false, {{"late_replies"}});
 }
 
 }  // namespace

@@ -1,10 +1,7 @@
 #include "scenarios/node/storms/shard_storms.h"
 
-#include <utility>
-
-#include "scenarios/node/storms/staged_storm.h"
+#include "scenarios/node/storms/parts/draft.h"
 #include "scenarios/node/storms/transaction_storms.h"
-#include "scenarios/node/workloads/bulk_workload.h"
 
 namespace keelson::scenarios {
 
@@ -22,20 +19,11 @@ FaultProfile aimed_at_leaders() {
 // One run in five moves hundreds of rows instead, which a copy needs several commands for.
 bool moves_bulk(RunContext& context) {
   if (!context.choices.stream("shards/bulk").chance(200'000)) return false;
-  ShardOperatorOptions shards{.interval = milliseconds(100), .splits_per_thousand = 100};
-  shards.keys.assign(24, BulkWorkload::first_key());  // The storm adds those of its own clients.
-  run_staged_storm(
-      context,
-      {.storm = {.groups = 3,
-                 .profile = aimed_at_leaders(),
-                 .shards = std::move(shards),
-                 .probes = false,
-                 .s3_clients = 1,
-                 .s3_interval = milliseconds(200)},
-       .protocol = "shards",
-       .no_set_up = "a healthy cluster took no rows",
-       .no_end = "the rows that had moved were not read"},
-      [&](Storm& storm) { return BulkWorkload(context.world, storm.cluster(), context.report); });
+  StormOptions options = beside_workload(3);
+  options.nodes = 0;
+  options.profile = aimed_at_leaders();
+  options.shards = {.interval = milliseconds(100), .splits_per_thousand = 100};
+  run_preset(context, options, {{"bulk"}});
   return true;
 }
 

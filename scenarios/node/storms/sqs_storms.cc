@@ -1,52 +1,19 @@
 #include "scenarios/node/storms/sqs_storms.h"
 
-#include <utility>
-
-#include "scenarios/node/oracles/log_clock.h"
-#include "scenarios/node/storms/staged_storm.h"
-#include "scenarios/node/workloads/sqs_workload.h"
-#include "scenarios/node/workloads/topics_workload.h"
+#include "scenarios/node/storms/parts/draft.h"
 
 namespace keelson::scenarios {
 
 namespace {
 
-using std::chrono::milliseconds;
-using std::chrono::seconds;
-
-void run_queue(RunContext& context, SqsKind kind) {
-  LogClock clock;
-  const auto tell_clock = [&clock](GroupId group, const raft::Entry& entry) {
-    clock.on_applied(group, entry);
-  };
-  run_staged_storm(context,
-                   {.storm = {.nodes = 3,
-                              .safety_span = seconds(6),  // Visibility is a second at least.
-                              .probes = false,
-                              .s3_clients = 1,
-                              .s3_interval = milliseconds(200),
-                              .on_applied = tell_clock},
-                    .protocol = "sqs",
-                    .no_set_up = "a healthy cluster made no queue",
-                    .no_end = "the queues were not emptied"},
-                   [&] { return SqsWorkload(context.world, kind, clock, context.report); });
+void run_queue(RunContext& context, std::string_view part) {
+  StormOptions options = beside_workload();
+  options.safety_span = std::chrono::seconds(6);  // Visibility is a second at least.
+  run_preset(context, options, {{part}});
 }
 
 void run_topics(RunContext& context) {
-  const auto make_workload = [&](Storm& storm) {
-    // Topics are refused while a node is older.
-    for (std::size_t node = 1; node <= storm.cluster().size(); ++node) {
-      storm.cluster().set_protocol_version(node, raft::kProtocolVersionMax);
-    }
-    return TopicsWorkload(context.world, context.report);
-  };
-  run_staged_storm(
-      context,
-      {.storm = {.nodes = 3, .probes = false, .s3_clients = 1, .s3_interval = milliseconds(200)},
-       .protocol = "sns",
-       .no_set_up = "a healthy cluster made no topic",
-       .no_end = "the queues of the topics were not emptied"},
-      make_workload);
+  run_preset(context, beside_workload(), {{"topics"}});
 }
 
 }  // namespace
@@ -68,7 +35,7 @@ std::vector<Scenario> sqs_storms() {
        .must_reach = {kAgain, kKept, kDeleted, kDead, kRepeated, kWaited, kInvalid,
                       "sqs: a message was received after its delay",
                       "sqs: an older receipt deleted nothing"},
-       .run = [](RunContext& context) { run_queue(context, SqsKind::standard); }},
+       .run = [](RunContext& context) { run_queue(context, "sqs_standard"); }},
       {.name = "sqs_fifo",
        .promise = "A group's messages come in their order, one batch at a time, and each once, "
                   "however often it is sent.",
@@ -76,7 +43,7 @@ std::vector<Scenario> sqs_storms() {
                       "sqs: a message followed another of its group", kRepeated, kWaited, kInvalid,
                       "sqs: what was acknowledged was sent again and known",
                       "sqs: a receive was tried again under its attempt's id"},
-       .run = [](RunContext& context) { run_queue(context, SqsKind::fifo); }},
+       .run = [](RunContext& context) { run_queue(context, "sqs_fifo"); }},
       {.name = "topics",
        .promise = "A published message reaches all queues of its topic or none, each once, and "
                   "those of a FIFO topic in order.",

@@ -7,7 +7,6 @@
 #include "core/s3/store/records.h"
 #include "scenarios/node/clients/s3_signing.h"
 #include "scenarios/node/cluster/condition_trial.h"
-#include "scenarios/node/workloads/spread_groups.h"
 #include "scenarios/stage/words.h"
 #include "sim/network/sim_network.h"
 
@@ -44,12 +43,11 @@ Storm::Storm(RunContext& context, StormOptions options)
   draw_operations();
   cluster_ = std::make_unique<Cluster>(context_.world, config_, this, options_.joiners);
   if (options_.has_model) model_ = std::make_unique<ModelCheck>(context_, *cluster_);
-  narrator_ = std::make_unique<ClusterNarrator>(*cluster_);
-  narration_.emplace(context_, *narrator_);
   for (std::size_t i = 0; i < cluster_->size(); ++i) {
     core_.push_back(i);
     // A rolling upgrade that has come so far.
-    const bool is_old = chance_.chance(200'000) && !options_.places_groups;
+    const bool is_old =
+        chance_.chance(200'000) && !options_.places_groups && options_.has_old_nodes;
     if (is_old) cluster_->set_protocol_version(i + 1, raft::kProtocolVersionMin);
   }
   was_wiped_.resize(cluster_->size());
@@ -90,6 +88,7 @@ Storm::Storm(RunContext& context, StormOptions options)
   probe_options.nodes = cluster_->size();
   probe_options.first_nodes = cluster_->first_nodes();
   if (options_.model_sees_probes) probe_options.model = model_.get();
+  probe_options.has_shared_port = !config_.shared_listen.empty();
   probe_options.interval = options_.probe_interval;
   probe_options.bound.budget = config_.probe_timeout;
   probe_options.bound.allowance = allowance(nemesis_->plan().conditions.links);
@@ -128,6 +127,7 @@ NemesisTargets Storm::nemesis_targets() {
     claim_.started_again(NodeId(node + 1));
     claim_.handed_over(NodeId(node + 1));
     if (options_.versions_change) draw_version(node);
+    if (!is_first_epoch_) return;
     log_taps_[node]->on_restart();
     raft_checks_.on_restart(cluster_->id_of(node + 1));
   };
@@ -140,9 +140,10 @@ NemesisTargets Storm::nemesis_targets() {
     was_wiped_[node] = true;
   };
   targets.is_whole = [this](std::size_t node) { return is_whole(node); };
+  if (options_.joiners > 0) targets.harmed_most = FaultBudget::minority_of(config_.peers.size());
   if (options_.operations && options_.operations->changes_membership) {
-    CHECK(options_.operations->voters_least >= 3);
-    targets.harmed_most = 1;
+    const bool has_three = std::min(options_.operations->voters_least, config_.peers.size()) >= 3;
+    targets.harmed_most = has_three ? 1 : 0;
   }
   // A group of three survives one lost disk, however large the cluster is.
   if (options_.places_groups) targets.harmed_most = options_.dies_after_storm ? 0 : 1;
@@ -156,7 +157,6 @@ NemesisTargets Storm::nemesis_targets() {
 
 Storm::~Storm() {
   stop_machines(context_.world);
-  narration_.reset();
   context_.world.network().set_tap(nullptr);
   for (sim::Machine* const machine : cluster_->machines()) machine->disk().set_tap(nullptr);
 }
@@ -182,6 +182,12 @@ void Storm::draw_operations() {
 // groups itself has its own shapes. The planner would also undo an operator's changes of members,
 // such as those that let a single node grow.
 Storm::Reshaping Storm::draw_reshaping() {
+  using Spread = StormOptions::Spread;
+  if (options_.spread == Spread::none) return Reshaping::none;
+  if (options_.spread != Spread::drawn) {
+    options_.places_groups = true;
+    return options_.spread == Spread::placement ? Reshaping::placement : Reshaping::two_cores;
+  }
   if (options_.plan || options_.groups == 1 || options_.places_groups) return Reshaping::none;
   const auto drawn =
       static_cast<Reshaping>(context_.choices.stream("storm/shape").choose_weighted({32, 2, 3, 3}));
@@ -251,6 +257,7 @@ FaultPlan Storm::draw_plan() {
   if (config_.lease > Duration::zero() && !options_.broken_clocks) {
     profile.set(FaultKind::freeze_clock, 0);
   }
+  if (options_.make_plan) return options_.make_plan(cluster_->size(), profile);
   return draw_fault_plan_in_time(context_.choices, cluster_->size(), options_.safety_span, profile);
 }
 
@@ -260,6 +267,9 @@ void Storm::add_oracles() {
   raft::Configuration founders;
   for (const auto& [id, address] : config_.peers) founders.members[id] = {};
   raft_checks_.set_founders(std::move(founders));
+  raft_checks_.tell_lone_leaders_to([this](NodeId node, GroupId group, raft::Term term) {
+    if (group == GroupId(0)) claim_.leads(node, term, context_.world.now());
+  });
   claim_.demand_own_entry([this](raft::Term term) {
     return raft_checks_.quorum_has_held(GroupId(0), term);
   });
@@ -272,13 +282,28 @@ void Storm::add_oracles() {
   }
 }
 
+void Storm::end_epoch() {
+  if (!std::exchange(is_first_epoch_, false)) return;
+  probes_->stop();
+  context_.world.network().set_tap(nullptr);
+  for (sim::Machine* const machine : cluster_->machines()) machine->disk().set_tap(nullptr);
+  if (lease_checks_) lease_checks_->set_groups(0);
+}
+
 std::optional<std::size_t> Storm::latest_leader() const {
+  if (!is_first_epoch_) {
+    const auto number = cluster_->leader_of(GroupId(0));
+    return number ? std::optional(*number - 1) : std::nullopt;
+  }
   const auto reign = claim_.latest();
   if (!reign) return std::nullopt;
   return reign->node.value - 1;
 }
 
 void Storm::on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) {
+  for (ApplyObserver* const observer : observers_) observer->on_applied(machine, group, entry);
+  for (const auto& episode : episodes_) episode->on_applied(group, entry);
+  if (!is_first_epoch_) return;
   raft_checks_.on_applied(cluster_->id_of(machine.index()), group, entry, context_.world.now());
   stamp_check_.on_applied(group, entry, context_.world.now());
   shard_checks_.on_applied(group, entry, context_.world.now());
@@ -293,6 +318,7 @@ void Storm::on_applied(const sim::Machine& machine, GroupId group, const raft::E
 
 void Storm::on_installed(const sim::Machine& machine, GroupId group,
                          const raft::StateLabel& label) {
+  if (!is_first_epoch_) return;
   raft_checks_.on_installed(cluster_->id_of(machine.index()), group, label, context_.world.now());
 }
 
@@ -300,6 +326,7 @@ void Storm::on_founded(const sim::Machine& /*machine*/, GroupId group,
                        const raft::Configuration& founders) {
   if (group.value < config_.group_count) return;
   group_count_ = std::max<std::size_t>(group_count_, group.value + 1);
+  if (!is_first_epoch_) return;
   configurations_.try_emplace(group, Committed{.index = {}, .configuration = founders});
   raft_checks_.on_founded(group, founders, context_.world.now());
   if (lease_checks_) lease_checks_->set_groups(group_count_);
@@ -312,6 +339,8 @@ void Storm::on_removed(const sim::Machine& machine, GroupId group) {
 
 void Storm::on_state(const sim::Machine& machine, GroupId group, raft::LogIndex index,
                      std::uint64_t digest) {
+  for (ApplyObserver* const each : observers_) each->on_state(machine, group, index, digest);
+  if (!is_first_epoch_) return;
   const NodeId node = cluster_->id_of(machine.index());
   raft_checks_.on_state(node, group, index, digest, context_.world.now());
 }
@@ -348,6 +377,7 @@ bool Storm::is_admitted(std::size_t node) {
 
 // True asks for a new disk: what is durable cannot be used any more, and the node says so.
 bool Storm::node_ended(std::size_t node, sim::EndReason reason, const std::string& why) {
+  if (damaged_.contains(node)) return false;
   const sim::TrueTime now = context_.world.now();
   const std::string& failure = cluster_->start_failure(node + 1);
   const bool excused = nemesis_->may_fail(node);
@@ -370,104 +400,6 @@ bool Storm::node_ended(std::size_t node, sim::EndReason reason, const std::strin
 
 void run_storm(RunContext& context, StormOptions options) {
   Storm(context, std::move(options)).run();
-}
-
-// --- phases ---
-
-void Storm::run(Workload* workload, const StagedStorm& words) {
-  constexpr Duration kBound = seconds(20);
-  const auto demand = [&](const std::string& what, const auto& condition) {
-    if (context_.demand(words.protocol, what, kBound, condition)) return true;
-    const auto& failure = context_.report.failure();
-    if (failure && failure->oracle == "liveness" && !workload->last_failure().empty()) {
-      context_.report.add_to_failure("; last of all, " + workload->last_failure());
-    }
-    return false;
-  };
-  if (!set_up()) return;
-  if (workload != nullptr) {
-    workload->start();
-    const auto is_set_up = [&] { return workload->is_set_up(); };
-    if (!demand(words.no_set_up, is_set_up)) return;
-    if (context_.choices.stream("storm/has holds").chance(400'000)) holds_.start();
-  }
-  rage();
-  holds_.stop();
-  context_.report.reached("storm: a batch was held after its read", holds_.count());
-  if (context_.report.failed()) return;
-  heal();
-  if (workload != nullptr) workload->stop();
-  if (members_change() && !settle_membership()) return;
-  demand_progress();
-  if (context_.report.failed()) return;
-  if (workload != nullptr) {
-    workload->settle();
-    const auto has_ended = [&] { return workload->is_settled() && workload->has_stopped(); };
-    if (!demand(words.no_end, has_ended)) return;
-  }
-  stop_orderly();
-  check();
-  if (workload != nullptr && !context_.report.failed()) workload->check();
-}
-
-bool Storm::set_up() {
-  cluster_->start();
-  if (is_spread() && !spread_groups(context_, *cluster_)) return false;
-  s3_->start();
-  const bool is_up = context_.demand("set-up", "a healthy cluster took no writes", seconds(20),
-                                     [this] { return s3_->is_set_up(); });
-  if (is_up && options_.probes) probes_->start();
-  return is_up;
-}
-
-void Storm::rage() {
-  nemesis_->start();
-  if (lease_checks_) lease_checks_->start();
-  if (operator_) operator_->start();
-  if (shard_operator_) shard_operator_->start();
-  rage_ends_ = context_.world.now() + options_.safety_span;
-  if (options_.stop_clocks_per_thousand > 0) watch_for_leaders();
-  context_.run_until(rage_ends_);
-  for (const auto& [kind, count] : nemesis_->begun()) {
-    context_.report.count(name_of(kind), count);
-  }
-}
-
-// Looks every millisecond whether somebody new leads.
-void Storm::watch_for_leaders() {
-  if (nemesis_->is_over()) return;
-  const auto leader = latest_leader();
-  if (leader && claim_.reigns().size() > reigns_seen_) {
-    reigns_seen_ = claim_.reigns().size();
-    sim::ChoiceStream& chance = context_.choices.stream("storm/strike");
-    chance.begin_item();
-    if (chance.chance(options_.stop_clocks_per_thousand * 1000)) {
-      stop_clock_of_leader(*leader);
-    };
-  }
-  context_.world.at(context_.world.now() + milliseconds(1), [this] { watch_for_leaders(); });
-}
-
-// It is cut off for about as long as the others need to elect another, but not for so long that
-// they give up its connections: what they had answered before comes late, to a leader whose clock
-// says that no time has passed.
-void Storm::stop_clock_of_leader(std::size_t leader) {
-  sim::ChoiceStream& chance = context_.choices.stream("storm/strike");
-  const Duration step = config_.election_timeout / 100;
-  const Duration delay = step * static_cast<std::int64_t>(chance.choose(200));
-  FaultAction isolation;
-  isolation.kind = FaultKind::isolate;
-  isolation.duration = step * static_cast<std::int64_t>(100 + chance.choose(150));
-  isolation.targets = {leader};
-  FaultAction freeze = isolation;
-  freeze.kind = FaultKind::freeze_clock;
-  freeze.duration += config_.election_timeout / 2;
-  context_.world.at(context_.world.now() + delay, [this, isolation, freeze] {
-    // Nothing thaws a clock early.
-    if (context_.world.now() + freeze.duration >= rage_ends_) return;
-    nemesis_->strike(freeze);
-    nemesis_->strike(isolation);
-  });
 }
 
 }  // namespace keelson::scenarios

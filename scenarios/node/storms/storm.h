@@ -1,6 +1,7 @@
 // Storm: a cluster of production nodes, clients, every oracle, and a nemesis, in two phases. First
 // safety under any fault; then a majority core is healed for good and must make progress in a
-// bounded time. The cluster scenarios are storms that differ in their options.
+// bounded time. The cluster scenarios are storms that differ in their options, and
+// parts/draft.h lets a seed draw those.
 //
 // One run in five gives the cluster another shape than the options say: more groups, five machines
 // with placement, or three with two cores each. See draw_reshaping() for the exceptions.
@@ -10,12 +11,14 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "scenarios/faults/fault_plan.h"
 #include "scenarios/faults/nemesis.h"
 #include "scenarios/node/cluster/batch_holds.h"
 #include "scenarios/node/cluster/cluster.h"
+#include "scenarios/node/cluster/cluster_narrator.h"
 #include "scenarios/node/model/model_check.h"
 #include "scenarios/node/oracles/lease_checks.h"
 #include "scenarios/node/oracles/log_tap.h"
@@ -25,7 +28,7 @@
 #include "scenarios/node/oracles/stamp_check.h"
 #include "scenarios/node/oracles/turn_check.h"
 #include "scenarios/node/oracles/wire_tap.h"
-#include "scenarios/node/storms/cluster_narrator.h"
+#include "scenarios/node/storms/episode.h"
 #include "scenarios/node/workloads/operator.h"
 #include "scenarios/node/workloads/probe_workload.h"
 #include "scenarios/node/workloads/s3_workload.h"
@@ -79,6 +82,12 @@ struct StormOptions {
   std::optional<std::size_t> dies_after_storm = {};  // A node's position; for places_groups.
   bool model_sees_probes = true;  // Otherwise only ProbeClaim checks what the clients are told.
   bool has_model = true;          // Otherwise the model does not see the replicas either.
+  enum class Spread { drawn, none, placement, two_cores };
+  Spread spread = Spread::drawn;
+  bool has_old_nodes = true;  // One node in five speaks only the oldest version.
+  bool keeps_writes = true;   // Otherwise an operator may give up acknowledged ones.
+  // It takes the place of drawing a plan. The profile says which faults this cluster must survive.
+  std::function<FaultPlan(std::size_t nodes, const FaultProfile& profile)> make_plan = {};
 };
 
 // More clients than those of S3 objects, and how to say that they got nowhere.
@@ -87,6 +96,14 @@ struct StagedStorm {
   std::string protocol;   // For failures: "dynamodb".
   std::string no_set_up;  // "a healthy cluster made no table"
   std::string no_end;     // "no item was read"
+};
+
+// How to say that a workload got nowhere, and after how long.
+struct WorkloadDemands {
+  std::string protocol;
+  std::string no_set_up;
+  std::string no_end;
+  Duration bound = std::chrono::seconds(20);
 };
 
 class Storm : public ApplyObserver {
@@ -100,6 +117,36 @@ class Storm : public ApplyObserver {
   // The same with a workload, which creates what it needs while the cluster is healthy, works while
   // the storm rages, and looks at everything once the cluster serves again. It may be null.
   void run(Workload* workload, const StagedStorm& words);
+
+  // run() has these, too. REQUIRES: it has not begun, and `observer` outlives the nodes' processes.
+  void add(std::unique_ptr<Workload> workload, WorkloadDemands demands);
+  void add(std::unique_ptr<Episode> episode) { episodes_.push_back(std::move(episode)); }
+  void add_observer(ApplyObserver& observer) { observers_.push_back(&observer); }
+
+  // --- for episodes ---
+
+  // Ends all faults for now, and waits until the founders run. False if the run has failed.
+  // REQUIRES: the plan freezes no clock, because nothing thaws one early.
+  bool calm_down();
+  // Random faults strike again, for at least this long.
+  void rage_on(Duration span);
+  void let_clients_rest(bool do_rest);
+  bool is_raging() const { return has_begun_ && !nemesis_->is_over() && !nemesis_->is_held(); }
+  // A recovery or a restore will begin new logs. The model goes on, but the oracles that follow one
+  // log from its first entry end here, and so do the probes.
+  void end_epoch();
+  // This node's disk is damaged beyond the fault budget. It may end, and keeps its disk.
+  void excuse_ends_of(std::size_t node) { damaged_.insert(node); }
+  // The healing leaves no node dead.
+  void keep_all_nodes() { keeps_all_nodes_ = true; }
+
+  const StormOptions& options() const { return options_; }
+  // Returns the positions of the nodes that must serve after the healing.
+  const std::vector<std::size_t>& core() const { return core_; }
+  ProbeWorkload& probes() { return *probes_; }
+  // These two may be null.
+  Operator* member_operator() { return operator_.get(); }
+  ShardOperator* shard_operator() { return shard_operator_.get(); }
 
   // --- its phases, for scenarios that do more ---
 
@@ -132,6 +179,11 @@ class Storm : public ApplyObserver {
  private:
   // How the cluster of this run differs from the one that the options describe.
   enum class Reshaping { none, more_groups, placement, two_cores };
+  struct Clients {
+    Workload& workload;
+    WorkloadDemands demands;
+    std::unique_ptr<Workload> owned = {};
+  };
 
   void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) override;
   void on_installed(const sim::Machine& machine, GroupId group,
@@ -144,6 +196,11 @@ class Storm : public ApplyObserver {
   }
   void on_state(const sim::Machine& machine, GroupId group, raft::LogIndex index,
                 std::uint64_t digest) override;
+  bool start_workloads();
+  bool finish_workloads();
+  bool demand_of(const Clients& clients, const std::string& what,
+                 const std::function<bool()>& condition);
+  bool tell_episodes(void (Episode::*step)());
   void draw_operations();
   Reshaping draw_reshaping();
   bool is_spread() const { return reshaping_ >= Reshaping::placement; }
@@ -183,8 +240,6 @@ class Storm : public ApplyObserver {
   std::vector<std::unique_ptr<LogTap>> log_taps_;
   std::unique_ptr<Cluster> cluster_;
   std::unique_ptr<ModelCheck> model_;
-  std::unique_ptr<ClusterNarrator> narrator_;
-  std::optional<Narration> narration_;
   std::unique_ptr<LeaseChecks> lease_checks_;  // Null without leases, or with broken clocks.
   std::unique_ptr<Nemesis> nemesis_;
   std::unique_ptr<ProbeWorkload> probes_;
@@ -202,6 +257,13 @@ class Storm : public ApplyObserver {
   std::size_t reigns_seen_ = 0;
   sim::TrueTime rage_ends_;
   std::vector<std::size_t> core_;     // Positions of the nodes that are healed.
+  std::set<std::size_t> damaged_;
+  bool keeps_all_nodes_ = false;
+  bool has_begun_ = false;
+  bool is_first_epoch_ = true;
+  std::vector<Clients> clients_;
+  std::vector<std::unique_ptr<Episode>> episodes_;
+  std::vector<ApplyObserver*> observers_;
 };
 
 // A storm with these options, from its set-up to its checks: what most scenarios are.

@@ -21,8 +21,8 @@ void Storm::heal() {
   if (shard_operator_) shard_operator_->stop();
   // A node that was harmed cannot stand in for one that is dead, and who is a majority is another
   // question when members change.
-  const bool may_leave_dead =
-      !members_change() && !options_.places_groups && nemesis_->budget().harmed_count() == 0;
+  const bool may_leave_dead = !members_change() && !options_.places_groups && !keeps_all_nodes_ &&
+                              nemesis_->budget().harmed_count() == 0;
   if (options_.dies_after_storm) {
     std::erase(core_, *options_.dies_after_storm);
     nemesis_->heal_core(core_);
@@ -76,6 +76,7 @@ bool Storm::core_serves(Env& env) {
   if (!leader) return false;
   S3Client s3(env, Cluster::address(*leader + 1, kS3Port), "bucket-a",
               root_keys(config_.credentials));
+  if (!options_.keeps_writes) (void)s3.create_bucket(Deadline::in(env.clock, seconds(1)));
   return s3.perform("progress", {.kind = Call::Kind::put, .value = "made", .expected = {}},
                     Deadline::in(env.clock, seconds(1)))
              .outcome == Outcome::ok;
@@ -83,7 +84,16 @@ bool Storm::core_serves(Env& env) {
 
 // Goes by the logs. Without a planner, the whole core must belong to every group.
 bool Storm::belongs_to(GroupId group, std::size_t node) const {
-  if (!options_.places_groups) return true;
+  if (!is_first_epoch_) {
+    // No oracle follows these logs, so the leader is asked.
+    const auto leader = cluster_->leader_of(group);
+    if (!leader) return true;
+    const raft::Raft& core = cluster_->node(*leader)->raft().core(group);
+    return core.configuration().find(cluster_->id_of(node + 1)) != nullptr;
+  }
+  // A machine that joins by itself only becomes a learner of the default group.
+  const bool has_joined_itself = node >= config_.peers.size() && !members_change();
+  if (!options_.places_groups && !has_joined_itself) return true;
   const auto changed = configurations_.find(group);
   const NodeId id = cluster_->id_of(node + 1);
   if (changed == configurations_.end()) return config_.peers.contains(id);
@@ -114,7 +124,8 @@ void Storm::demand_progress() {
                     .admin_token = config_.admin_token});
   }
   if (made && !context_.report.failed()) compare_contents();
-  const bool all_are_there = core_.size() == cluster_->size() && core_.size() > 2;
+  const bool all_are_there =
+      core_.size() == cluster_->size() && core_.size() > 2 && is_first_epoch_;
   if (context_.report.failed() || !all_are_there || !chance_.chance(300'000)) return;
   demand_undisturbed_leader();
 }
@@ -245,9 +256,9 @@ void Storm::stop_orderly() {
 }
 
 void Storm::check() {
-  raft_checks_.finish();
+  if (is_first_epoch_) raft_checks_.finish();
   if (context_.report.failed()) return;
-  s3_->check();
+  if (options_.keeps_writes) s3_->check();
   context_.report.count("raft messages seen", wire_tap_->raft_messages());
   for (const auto& tap : log_taps_) context_.report.count("log batches seen", tap->batches());
   context_.report.count("entries applied", raft_checks_.seen().applied);
@@ -259,8 +270,9 @@ void Storm::check() {
   if (lease_checks_) context_.report.count("leases seen", lease_checks_->seen());
   context_.report.count("quorums recomputed", quorums.elections + quorums.commits);
   // The oracles must have looked: a run in which they saw nothing proves nothing.
-  if (wire_tap_->raft_messages() == 0 || raft_checks_.seen().durable_records == 0 ||
-      quorums.elections == 0 || quorums.commits == 0) {
+  const bool is_deaf = config_.peers.size() > 1 && wire_tap_->raft_messages() == 0;
+  if (is_deaf || raft_checks_.seen().durable_records == 0 || quorums.elections == 0 ||
+      quorums.commits == 0) {
     context_.fail("vacuity", "blind", "the oracles saw no message, record or quorum");
   }
 }

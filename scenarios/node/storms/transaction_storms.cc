@@ -1,10 +1,6 @@
 #include "scenarios/node/storms/transaction_storms.h"
 
-#include <utility>
-
-#include "scenarios/node/storms/staged_storm.h"
-#include "scenarios/node/workloads/append_workload.h"
-#include "scenarios/node/workloads/cycle_workload.h"
+#include "scenarios/node/storms/parts/draft.h"
 
 namespace keelson::scenarios {
 
@@ -12,19 +8,6 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-template <typename Clients, typename Options>
-void run_with(RunContext& context, StormOptions storm, const Options& options) {
-  if (storm.shards) storm.shards->keys = Clients::keys(options);
-  run_staged_storm(context,
-                   {.storm = std::move(storm),
-                    .protocol = "transactions",
-                    .no_set_up = "a healthy cluster committed no transaction",
-                    .no_end = "no transaction over all keys was committed"},
-                   [&](Storm& its_storm) {
-                     return Clients(context.world, its_storm.cluster(), options, context.report);
-                   });
-}
 
 StormOptions beside_transactions() {
   FaultProfile profile;
@@ -59,12 +42,14 @@ void late_messages(RunContext& context) {
 }  // namespace
 
 void run_storm_with_cycle(RunContext& context, StormOptions options) {
-  run_with<CycleWorkload>(context, std::move(options), CycleOptions{});
+  run_preset(context, std::move(options), {{"cycle"}});
 }
 
 void run_storm_with_appends(RunContext& context, StormOptions options,
                             const TransactionClients& clients) {
-  run_with<AppendWorkload>(context, std::move(options), AppendOptions{.clients = clients});
+  StormDraft draft(context, std::move(options), {.odds = {{"appends"}}});
+  draft.transaction_clients = clients;
+  draft.run();
 }
 
 std::vector<Scenario> transaction_storms() {

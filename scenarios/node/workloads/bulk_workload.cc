@@ -23,10 +23,12 @@ Bytes bulk_key(std::size_t row) {
 
 }  // namespace
 
-BulkWorkload::BulkWorkload(sim::World& world, Cluster& cluster, Report& report)
+BulkWorkload::BulkWorkload(sim::World& world, Cluster& cluster, Report& report,
+                           RegisterHistory::MayUndo may_undo)
     : world_(world),
       cluster_(cluster),
       report_(report),
+      may_undo_(std::move(may_undo)),
       chance_(world.choices().stream("bulk")),
       rows_(kBulkRows) {}
 
@@ -96,9 +98,9 @@ void BulkWorkload::read_all(Env& env, Node& node) {
   is_settled_ = true;
 }
 
-void BulkWorkload::check(const RegisterHistory::MayUndo& may_undo) {
+void BulkWorkload::check() {
   for (std::size_t row = 0; row < kBulkRows; ++row) {
-    const auto wrong = rows_[row].check(may_undo);
+    const auto wrong = rows_[row].check(may_undo_);
     if (!wrong) continue;
     return report_.fail("moved rows", "wrong value", fmt::format("row {}: {}", row, *wrong),
                         world_.now());

@@ -15,14 +15,14 @@ namespace keelson::scenarios {
 class BulkWorkload : public Workload {
  public:
   // The references outlive this object, and the world does not run on after it is gone.
-  BulkWorkload(sim::World& world, Cluster& cluster, Report& report);
+  BulkWorkload(sim::World& world, Cluster& cluster, Report& report,
+               RegisterHistory::MayUndo may_undo);
 
   static Bytes first_key();
 
   void start() override { tick(); }
   bool has_stopped() const override { return is_settled_; }
-  void check() override { check({}); }
-  void check(const RegisterHistory::MayUndo& may_undo);
+  void check() override;
 
  private:
   void tick();
@@ -32,6 +32,7 @@ class BulkWorkload : public Workload {
   sim::World& world_;
   Cluster& cluster_;
   Report& report_;
+  const RegisterHistory::MayUndo may_undo_;
   sim::ChoiceStream& chance_;
   std::vector<RegisterHistory> rows_;
   std::size_t batches_ = 0;

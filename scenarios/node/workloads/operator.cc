@@ -73,11 +73,27 @@ void Operator::act() {
   if (change) carry_out(*leader, group, *change);
 }
 
+void Operator::order_transfer() {
+  chance_.begin_item();
+  if (Node* const leader = leader_of(GroupId(0))) transfer(*leader, GroupId(0));
+}
+
+void Operator::order_change() {
+  Node* const leader = leader_of(GroupId(0));
+  // Most kinds of change do not fit the present members.
+  for (int attempt = 0; attempt < 8 && leader != nullptr; ++attempt) {
+    chance_.begin_item();
+    const auto change = draw_change(leader->raft().core(GroupId(0)).configuration());
+    if (change) return carry_out(*leader, GroupId(0), *change);
+  }
+}
+
 Node* Operator::leader_of(GroupId group) const {
   Node* leader = nullptr;
   for (std::size_t number = 1; number <= cluster_.size(); ++number) {
     Node* const node = cluster_.node(number);
     if (node == nullptr || !cluster_.machine(number).is_running()) continue;
+    if (!node->raft().has_group(group)) continue;
     const raft::Raft& core = node->raft().core(group);
     if (core.role() != raft::Role::leader || node->coordinator().is_draining()) continue;
     const bool is_newer =
@@ -96,7 +112,7 @@ void Operator::transfer(Node& leader, GroupId group) {
   if (is_targeted) target = pick(chance_, voters);
   const std::string what = fmt::format("hands {} to {}", to_string(group),
                                        target ? to_string(*target) : "the most up-to-date voter");
-  sim::Machine& machine = cluster_.machine(leader.config().node_id.value);
+  sim::Machine& machine = cluster_.machine(cluster_.number_of(leader.config().node_id));
   world_.trace().remark(fmt::format("operator: {} {}", machine.name(), what));
   const std::uint64_t traced = trace_call(machine, "operator: " + what, machine.name());
   machine.spawn("operator", [this, &leader, &machine, group, target, traced,
@@ -150,7 +166,7 @@ std::optional<Operator::Change> Operator::draw_change(const raft::Configuration&
 
 void Operator::carry_out(Node& leader, GroupId group, const Change& change) {
   const raft::LogIndex expected = leader.raft().core(group).configuration().index;
-  sim::Machine& machine = cluster_.machine(leader.config().node_id.value);
+  sim::Machine& machine = cluster_.machine(cluster_.number_of(leader.config().node_id));
   const std::string what = fmt::format("{} of {}", name_of(change), to_string(group));
   world_.trace().remark(fmt::format("{} is asked for, at {}", what, machine.name()));
   const std::uint64_t traced = trace_call(machine, what, machine.name());

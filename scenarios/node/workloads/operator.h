@@ -44,6 +44,10 @@ class Operator {
   // Begins nothing more, except to settle.
   void stop() { is_stopped_ = true; }
 
+  // Gives the leader of the default group one more order, now.
+  void order_transfer();
+  void order_change();
+
   // From now on makes every group's membership that of the default group, without learners.
   void settle();
   // True when every leader reports the membership that settle() asked for, after a quorum has

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 
@@ -15,8 +16,10 @@ bool achieve_in_node(RunContext& context, Cluster& cluster, std::size_t number, 
     const auto client = [outcome, work](Env& env, Node& node) {
       *outcome = work(node, Deadline::in(env.clock, std::chrono::seconds(1)));
     };
-    if (cluster.spawn_client(number == 0 ? 1 + turn % cluster.size() : number, client)) {
-      (void)context.run_until([&] { return outcome->has_value(); }, limit);
+    const std::size_t asked = number == 0 ? 1 + turn % cluster.size() : number;
+    if (cluster.spawn_client(asked, client)) {
+      const auto is_over = [&] { return outcome->has_value() || cluster.node(asked) == nullptr; };
+      (void)context.run_until(is_over, limit);
     }
     if (*outcome == true) return true;
     context.run_for(std::chrono::milliseconds(5));
@@ -27,7 +30,9 @@ bool achieve_in_node(RunContext& context, Cluster& cluster, std::size_t number, 
 
 HttpResponse ask_admin(RunContext& context, sim::Machine& client, std::size_t number,
                        HttpRequest request, const std::function<void()>& meanwhile) {
-  request.headers.push_back({"Authorization", fmt::format("Bearer {}", kOperatorToken)});
+  if (std::ranges::count(request.headers, "Authorization", &HttpField::name) == 0) {
+    request.headers.push_back({"Authorization", fmt::format("Bearer {}", kOperatorToken)});
+  }
   std::optional<HttpResponse> response;
   client.start([&](Env& env) {
     HttpClient http(env.network, env.scheduler, Cluster::address(number, kAdminPort));

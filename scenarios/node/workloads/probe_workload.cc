@@ -6,6 +6,7 @@
 #include "scenarios/node/workloads/operation_paths.h"
 #include "scenarios/protocols/http/http_client.h"
 #include "scenarios/stage/client_trace.h"
+#include "scenarios/stage/scenario.h"
 #include "scenarios/stage/words.h"
 #include "sim/machine.h"
 
@@ -59,12 +60,14 @@ const std::vector<Listener>& http_listeners() {
 class ProbeCaller {
  public:
   ProbeCaller(Env& env, sim::Choices& choices, std::size_t the_node, const Listener& the_listener)
-      : node(the_node), listener(the_listener), node_name(fmt::format("n{}", the_node)),
+      : node(the_node),
+        listener(the_listener),
+        node_name(fmt::format("n{}", the_node)),
         client(env.network, env.scheduler, Cluster::address(the_node, the_listener.port)),
         chance(choices.stream(fmt::format("probe/n{}/{}", the_node, the_listener.name))),
-        targets(probe_targets(the_listener.name)), odd_targets(odd_probe_targets(listener.name)),
-        leader{.target = leader_target(the_listener.name),
-               .expectation = ProbeExpectation::leader} {}
+        targets(probe_targets(listener.paths)),
+        odd_targets(odd_probe_targets(listener.paths)),
+        leader{.target = leader_target(listener.paths), .expectation = ProbeExpectation::leader} {}
 
   // Mostly the leader probe, which is what the claim is about.
   ProbeTarget draw_target(std::uint32_t odd_per_thousand) {
@@ -95,18 +98,48 @@ ProbeWorkload::ProbeWorkload(sim::World& world, const ProbeWorkloadOptions& opti
   for (std::size_t node = 1; node <= options_.nodes; ++node) {
     machines_.push_back(&world_.add_machine(fmt::format("p{}", node)));
   }
+  if (!options_.has_shared_port) return;
+  listeners_.push_back({"shared", kSharedPort, "sqs"});
+  listeners_.push_back({"shared admin", kSharedPort, "admin"});
 }
 
 void ProbeWorkload::start() {
   for (std::size_t node = 1; node <= options_.nodes; ++node) {
     machines_[node - 1]->start([this, node](Env& env) {
       TaskGroup listeners(env.scheduler);
-      for (const Listener& listener : http_listeners()) {
+      for (const Listener& listener : listeners_) {
         listeners.spawn("probe client", [&] { probe_listener(env, node, listener); });
       }
       (void)listeners.join(Deadline::never());
     });
   }
+}
+
+void ProbeWorkload::stop() {
+  for (sim::Machine* const machine : machines_) end_process(*machine);
+}
+
+void ProbeWorkload::send_burst(std::size_t node) {
+  constexpr int kClientsOfListener = 3;
+  for (; node <= options_.nodes; node += options_.first_nodes.value_or(options_.nodes)) {
+    if (!machines_[node - 1]->is_running()) continue;
+    for (const Listener& listener : listeners_) {
+      for (int client = 0; client < kClientsOfListener; ++client) {
+        machines_[node - 1]->spawn("probe client", [this, node, &listener](Env& env) {
+          probe_in_burst(env, node, listener);
+        });
+      }
+    }
+  }
+}
+
+// Some probes arrive together, and others while the round of an earlier one is under way.
+void ProbeWorkload::probe_in_burst(Env& env, std::size_t node, const Listener& listener) {
+  ProbeCaller caller(env, world_.choices(), node, listener);
+  caller.chance.begin_item();
+  env.scheduler.sleep_for(std::chrono::microseconds(caller.chance.rarely(500'000, 20'000)));
+  caller.chance.begin_item();
+  probe_once(env, caller);
 }
 
 void ProbeWorkload::probe_listener(Env& env, std::size_t node, const Listener& listener) {
@@ -141,7 +174,7 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
   const std::uint64_t traced = trace_call(
       machine, concat({call.method, " ", call.target.target, " ", call.listener}), call.node);
   StaleProbes* const stale = is_leader_probe(call) ? options_.stale_probes : nullptr;
-  if (stale != nullptr) stale->on_start(traced, machine, call.method, seen);
+  if (stale != nullptr) stale->on_start(traced, machine, call.method, seen, caller.listener.port);
   const std::uint64_t number = options_.model != nullptr ? options_.model->begin_probe() : 0;
   const CallResult result =
       caller.client.call(draw_request(caller.chance, call), Deadline::in(env.clock, kProbePatience),

@@ -22,6 +22,7 @@ namespace keelson::scenarios {
 struct Listener {
   std::string name;  // "s3"
   int port;
+  std::string paths = name;  // It has the probe paths of this listener.
 };
 // The four HTTP listeners of every node.
 const std::vector<Listener>& http_listeners();
@@ -37,6 +38,7 @@ struct ProbeWorkloadOptions {
   ProbeBound bound;
   StaleProbes* stale_probes = nullptr;  // May be null. It outlives the workload.
   ModelCheck* model = nullptr;          // If set, it checks each 200 of a leader probe.
+  bool has_shared_port = false;
 };
 
 class ProbeCaller;
@@ -50,9 +52,13 @@ class ProbeWorkload {
   const std::vector<sim::Machine*>& machines() const { return machines_; }
   // Begins to probe; ends when the machines do.
   void start();
+  void stop();
+  // Several more clients probe each listener of this node and of its siblings, all at once.
+  void send_burst(std::size_t node);
 
  private:
   void probe_listener(Env& env, std::size_t node, const Listener& listener);
+  void probe_in_burst(Env& env, std::size_t node, const Listener& listener);
   void probe_once(Env& env, ProbeCaller& caller);
   void judge(const ProbeCall& call, const ProbeObservation& seen, const CallResult& result);
 
@@ -61,6 +67,7 @@ class ProbeWorkload {
   ProbeClaim& claim_;
   const Disturbances& disturbances_;
   Report& report_;
+  std::vector<Listener> listeners_ = http_listeners();
   std::vector<sim::Machine*> machines_;
 };
 

@@ -27,7 +27,7 @@ void ShardOperator::start() {
   const Duration delay = options_.interval / 2 + Duration(chance_.choose(spread));
   world_.at(world_.now() + delay, [this] {
     if (is_stopped_) return;
-    act();
+    if (!is_paused_) act();
     start();
   });
 }

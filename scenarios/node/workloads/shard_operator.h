@@ -32,6 +32,7 @@ class ShardOperator {
 
   void start();
   void stop() { is_stopped_ = true; }
+  void set_paused(bool is_paused) { is_paused_ = is_paused; }
 
   // Whether no shard is moving, by what every one of these nodes (from 1) knows.
   bool is_settled(const std::vector<std::size_t>& nodes) const;
@@ -47,6 +48,7 @@ class ShardOperator {
   Report& report_;
   sim::ChoiceStream& chance_;
   bool is_stopped_ = false;
+  bool is_paused_ = false;
 };
 
 }  // namespace keelson::scenarios

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "core/runtime/env.h"
+#include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/workloads/workload.h"
 #include "scenarios/stage/report.h"
 #include "sim/choices.h"
@@ -32,12 +33,17 @@ template <typename Protocol>
 class StagedWorkload : public Workload {
  public:
   // Adds client machines to the world, d1, d2, ... if `letter` is "d". They draw from the streams
-  // "<name>/1/op" and so on. References outlive it.
+  // "<name>/1/op" and so on. A second workload of that letter goes on with the next numbers.
+  // References outlive it.
   StagedWorkload(sim::World& world, const StagedOptions& options, Report& report, std::string name,
                  const std::string& letter)
-      : world_(world), options_(options), report_(report), name_(std::move(name)) {
+      : world_(world), options_(fitted(options, world)), report_(report), name_(std::move(name)) {
+    const auto name_of = [&](std::size_t client) {
+      return fmt::format("{}{}", letter, earlier_clients_ + client);
+    };
+    while (world_.find_machine(name_of(1)) != nullptr) ++earlier_clients_;
     for (std::size_t client = 1; client <= options_.clients; ++client) {
-      machines_.push_back(&world_.add_machine(fmt::format("{}{}", letter, client)));
+      machines_.push_back(&world_.add_machine(name_of(client)));
     }
   }
 
@@ -71,6 +77,11 @@ class StagedWorkload : public Workload {
   Report& report_;
 
  private:
+  static StagedOptions fitted(StagedOptions options, const sim::World& world) {
+    options.nodes = Cluster::client_access(world).nodes.value_or(options.nodes);
+    return options;
+  }
+
   static std::string last_failure_of(const Protocol& protocol) {
     if constexpr (requires { protocol.last_failure(); }) return protocol.last_failure();
     return {};
@@ -78,7 +89,8 @@ class StagedWorkload : public Workload {
 
   void run_client(Env& env, std::uint32_t number) {
     ++working_;
-    sim::ChoiceStream& chance = world_.choices().stream(fmt::format("{}/{}/op", name_, number));
+    sim::ChoiceStream& chance =
+        world_.choices().stream(fmt::format("{}/{}/op", name_, earlier_clients_ + number));
     Client client{number, env, chance,
                   Protocol(env, *machines_[number - 1], chance, options_.nodes)};
     while (number == 1 && !is_set_up_) {
@@ -92,7 +104,7 @@ class StagedWorkload : public Workload {
       const auto spread = static_cast<std::uint64_t>(1 + options_.interval.count());
       env.scheduler.sleep_for(options_.interval * 3 / 2 -
                               Duration(static_cast<std::int64_t>(chance.choose(spread))));
-      work(client);
+      if (!is_resting_) work(client);
     }
     while (number == 1 && !is_settled_) {
       env.scheduler.sleep_for(std::chrono::milliseconds(50));
@@ -106,6 +118,7 @@ class StagedWorkload : public Workload {
 
   const std::string name_;
   std::vector<sim::Machine*> machines_;
+  std::size_t earlier_clients_ = 0;
   std::size_t working_ = 0;
 };
 

@@ -7,6 +7,7 @@
 
 #include "core/base/number.h"
 #include "core/http/json.h"
+#include "scenarios/node/clients/endpoint.h"
 #include "scenarios/node/cluster/cluster.h"
 
 namespace keelson::scenarios {
@@ -32,8 +33,10 @@ TopicsWorkload::TopicsWorkload(sim::World& world, Report& report)
 
 CallResult TopicsWorkload::call(Client& client, const HttpRequest& request, Duration patience) {
   std::size_t& node = client.protocol.node;
-  HttpClient http(client.env.network, client.env.scheduler, Cluster::address(node, kSqsPort));
-  CallResult result = http.call(request, Deadline::in(client.env.clock, patience));
+  const Endpoint endpoint{world_, node, kSqsPort};
+  HttpClient http(client.env.network, client.env.scheduler, endpoint.address());
+  CallResult result =
+      http.call(endpoint.signed_request(request), Deadline::in(client.env.clock, patience));
   if (result.end != CallResult::End::answered || result.response.status >= 500) {
     node = node % options_.nodes + 1;
   }

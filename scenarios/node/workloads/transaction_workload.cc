@@ -43,7 +43,7 @@ void TransactionWorkload::tick(std::size_t client) {
   const auto spread = static_cast<std::uint64_t>(1 + interval_.count());
   const Duration pause = interval_ / 2 + Duration(turns.chance->choose(spread));
   world_.at(world_.now() + pause, [this, client] { tick(client); });
-  if (is_busy(turns)) return;
+  if (is_resting_ || is_busy(turns)) return;
   const std::size_t node = 1 + turns.chance->choose(cluster_.size());
   const bool begun = cluster_.spawn_client(
       node, [this, client](Env& env, Node& its_node) { take_turn(env, its_node, client); });

@@ -14,6 +14,8 @@ class Workload {
   virtual void start() = 0;
   bool is_set_up() const { return is_set_up_; }
   void stop() { is_stopping_ = true; }
+  // Resting clients begin no work, so that a long wait costs little.
+  void set_resting(bool is_resting) { is_resting_ = is_resting; }
   virtual bool has_stopped() const = 0;
   // From now on the cluster must give the answers that the last look needs: then is_settled().
   virtual void settle() { is_settling_ = true; }
@@ -27,6 +29,7 @@ class Workload {
  protected:
   bool is_set_up_ = false;
   bool is_stopping_ = false;
+  bool is_resting_ = false;
   bool is_settling_ = false;
   bool is_settled_ = false;
   std::string last_failure_;

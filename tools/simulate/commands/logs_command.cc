@@ -47,11 +47,14 @@ int print_logs(const LogsCommand& command) {
     if (!only_programs || show::program_in(event.component)) print_log_line(event);
   };
   sim::Choices choices = choices_of(*job);
-  const auto flush = [](const Outcome&) { std::fflush(stdout); };
-  flush(run_seed(*find_scenario(job->scenario), *job, choices, options, flush));
-  if (command.machine.empty() || machines.contains(command.machine)) return 0;
-  return usage(fmt::format("--machine: this run has no machine '{}'; it has {}", command.machine,
-                           fmt::join(machines, ", ")));
+  const auto finish = [&](const Outcome&) {
+    std::fflush(stdout);
+    if (command.machine.empty() || machines.contains(command.machine)) return 0;
+    return usage(fmt::format("--machine: this run has no machine '{}'; it has {}", command.machine,
+                             fmt::join(machines, ", ")));
+  };
+  return finish(
+      run_seed(*find_scenario(job->scenario), *job, choices, options, as_end_of_run(finish)));
 }
 
 }  // namespace

@@ -179,6 +179,7 @@ int run_again(const ReplayCommand& command, const Job& job, const sim::Repro& re
   constexpr std::int64_t kDayMs = 86'400'000;
   const RunTimes times =
       stop != nullptr ? RunTimes{.run_ms = kDayMs, .event_ms = kDayMs} : RunTimes{};
+  sim::Choices choices = choices_of(job);
   const auto report = [&](const Outcome& outcome) {
     if (trace) trace->flush();
     Summary summary;
@@ -187,22 +188,18 @@ int run_again(const ReplayCommand& command, const Job& job, const sim::Repro& re
     summary.wall_ns = outcome.wall_ns;
     if (outcome.failure) fmt::print("{}", failure_as_text(outcome, repeat_of(command, outcome)));
     fmt::print("{}", conclusion_as_text(summary, command.verbose));
-    std::fflush(stdout);
-    return summary.exit_code();
+    if (job.fixed) {
+      fmt::print("choices asked for: {} of {} in the file\n", choices.matched(),
+                 choices.fixed_count());
+    }
+    if (!recorded.fingerprint.empty()) fmt::print("{}\n", say_likeness(command, recorded, outcome));
+    if (stop != nullptr && stop->is_due()) {
+      fmt::print("it ended before --stop-at {}\n", command.stop_at);
+    }
+    return static_cast<int>(summary.exit_code());
   };
-  sim::Choices choices = choices_of(job);
-  const Outcome outcome =
-      run_seed(*find_scenario(job.scenario), job, choices, options, report, times);
-  const ExitCode code = report(outcome);
-  if (job.fixed) {
-    fmt::print("choices asked for: {} of {} in the file\n", choices.matched(),
-               choices.fixed_count());
-  }
-  if (!recorded.fingerprint.empty()) fmt::print("{}\n", say_likeness(command, recorded, outcome));
-  if (stop != nullptr && stop->is_due()) {
-    fmt::print("it ended before --stop-at {}\n", command.stop_at);
-  }
-  return static_cast<int>(code);
+  return report(
+      run_seed(*find_scenario(job.scenario), job, choices, options, as_end_of_run(report), times));
 }
 
 }  // namespace

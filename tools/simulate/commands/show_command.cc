@@ -75,15 +75,15 @@ int show(const ShowCommand& command) {
              : command.format == "text" ? telling.text_of(timeline)
                                         : show::to_perfetto(timeline));
     file.flush();
-    if (path == kStandardOutput) return;
+    if (!file) return usage("cannot write " + path);
+    if (path == kStandardOutput) return 0;
     fmt::print("{}: {} messages, {} operations, {} events; digest {:016x}\n", path,
                timeline.messages.size(), timeline.operations.size(), timeline.events.size(),
                timeline.digest);
     if (outcome.failure) fmt::print("{}: {}\n", outcome.failure->oracle, outcome.failure->message);
-    std::fflush(stdout);
+    return 0;
   };
-  finish(run_seed(scenario, *job, choices, options, finish));
-  return file ? 0 : usage("cannot write " + path);
+  return finish(run_seed(scenario, *job, choices, options, as_end_of_run(finish)));
 }
 
 }  // namespace

@@ -19,10 +19,33 @@ namespace keelson::simulate {
 
 namespace {
 
-// With these limits the short text has at most 26 lines.
+// With these limits the short text has at most 28 lines.
 constexpr std::size_t kLinesOfProblems = 17;
 constexpr std::size_t kLinesOfAMessage = 4;
 constexpr std::size_t kExamplesShown = 3;
+
+// Returns the walk if the report has it beside whole runs. Its seeds and its faults are so cheap
+// that they would hide how few the others have.
+const Summary* walk_of(const GateReport& report) {
+  const std::optional<Claim>& claim = this_program().claim;
+  if (!claim || report.scenarios.size() < 2) return nullptr;
+  const auto walk = std::ranges::find(report.scenarios, claim->walk, &Summary::scenario);
+  return walk == report.scenarios.end() ? nullptr : &*walk;
+}
+
+Summary without_walk(Summary all, const GateReport& report) {
+  const Summary* const walk = walk_of(report);
+  if (walk == nullptr) return all;
+  all.seeds -= walk->seeds;
+  all.seeds_run_once -= walk->seeds_run_once;
+  all.virtual_ns -= walk->virtual_ns;
+  for (const auto& [kind, count] : walk->faults) {
+    all.faults[kind].injected -= count.injected;
+    all.faults[kind].effective -= count.effective;
+    if (all.faults[kind].injected == 0) all.faults.erase(kind);
+  }
+  return all;
+}
 
 // The seeds of one scenario, or of all, have held only if the whole gate has.
 std::string bound(const Summary& each, const GateReport& report, ExitCode whole) {
@@ -93,14 +116,28 @@ std::string say_seeds(const Summary& all, const std::string& outcome) {
                      wall, wall > 0 ? static_cast<double>(all.seeds) / wall : 0, outcome);
 }
 
+std::string say_walks_and_seeds(const Summary& all, const GateReport& report, ExitCode code) {
+  const Summary whole = without_walk(all, report);
+  std::string seeds = say_seeds(whole, bound(whole, report, code));
+  const Summary* const walk = walk_of(report);
+  if (walk == nullptr) return seeds;
+  return fmt::format("walks: {} of {} ran without whole nodes, and are not counted below\n{}",
+                     counted(walk->seeds, "seed"), walk->scenario, seeds);
+}
+
 std::string say_claim(const Summary& all) {
   const std::optional<Claim>& claim = this_program().claim;
   if (!claim || !all.counts.contains(claim->trials)) return "";
-  const auto violations = all.counts.find(claim->violations);
-  return fmt::format("claim: {}\n  {} {}; {} {}\n", claim->sentence, all.counts.at(claim->trials),
-                     claim->words_for_trials,
-                     violations == all.counts.end() ? 0 : violations->second,
-                     claim->words_for_violations);
+  const auto say_count = [&](const std::string& name, const std::string& words) {
+    return fmt::format("{} {}", all.counts.contains(name) ? all.counts.at(name) : 0, words);
+  };
+  std::string situations;
+  for (const auto& [name, words] : claim->situations) {
+    situations += (situations.empty() ? "\n  among them: " : ", ") + say_count(name, words);
+  }
+  return fmt::format("claim: {}\n  {}; {}{}\n", claim->sentence,
+                     say_count(claim->trials, claim->words_for_trials),
+                     say_count(claim->violations, claim->words_for_violations), situations);
 }
 
 std::string say_answer(const Regression& regression) {
@@ -177,7 +214,7 @@ std::string full_text(const GateReport& report, const Summary& all, ExitCode cod
   text += at_most(examples, labelled("written", report.artifacts));
   // What follows is still to be seen when all that is above has scrolled away.
   if (with_counters) text += "\n" + say_faults(all) + say_paths(all);
-  text += say_claim(all) + say_seeds(all, bound(all, report, code));
+  text += say_claim(all) + say_walks_and_seeds(all, report, code);
   text += at_most(is_verbose ? SIZE_MAX : kLinesOfProblems, labelled("VACUOUS", all.vacuities));
   return is_verbose ? text + failures : text;
 }
@@ -223,16 +260,17 @@ std::string say_problems(const std::vector<std::string>& problems) {
 
 std::string short_text(const GateReport& report, const Summary& all, ExitCode code) {
   const auto was_taken = [](const auto& path) { return path.second > 0; };
+  const Summary whole = without_walk(all, report);
   std::string text =
       fmt::format("storms: {}, {:.0f} virtual seconds\n",
-                  counted(report.scenarios.size(), "scenario"), seconds_number(all.virtual_ns));
-  text += say_faults(all);
+                  counted(report.scenarios.size(), "scenario"), seconds_number(whole.virtual_ns));
+  text += say_faults(whole);
   text += fmt::format("paths: {} of {} taken\n", std::ranges::count_if(all.reached, was_taken),
                       all.reached.size());
   if (!report.regressions.empty()) text += say_stored_failures(report.regressions);
   if (!report.canary.empty()) text += "canary: this planted bug " + report.canary + "\n";
   if (!all.known.empty()) text += news_as_text(all) + known_as_text(all);
-  return text + say_claim(all) + say_seeds(all, bound(all, report, code)) +
+  return text + say_claim(all) + say_walks_and_seeds(all, report, code) +
          say_problems(problems_of(report, all));
 }
 

@@ -29,6 +29,7 @@ SeedSource::SeedSource(const GateOptions& options, std::vector<std::string> name
   if (!claim || !options.scenarios.empty()) return;
   const std::uint64_t all = std::accumulate(weights_.begin(), weights_.end(), std::uint64_t{0});
   for (std::size_t i = 0; i < names_.size(); ++i) {
+    if (names_[i] == claim->broadest_scenario) weights_[i] = all;
     if (std::ranges::count(claim->scenarios, names_[i]) == 0) continue;
     weights_[i] = std::max(weights_[i], all / 2 / claim->scenarios.size());
   }

@@ -22,7 +22,13 @@ ProgramParts built_in_storms() {
                  .violations = scenarios::kStaleProbesWith200,
                  .words_for_trials =
                      "probes reached a node that believed itself leader after another was elected",
-                 .words_for_violations = "of them got 200"};
+                 .words_for_violations = "of them got 200",
+                 .situations = {{scenarios::kStaleProbesInChange, "in a change of members"},
+                                {scenarios::kStaleProbesInTransfer, "in a transfer"},
+                                {scenarios::kStaleProbesWithSiblings, "beside siblings"},
+                                {scenarios::kStaleProbesAtSharedPort, "at the shared port"}},
+                 .broadest_scenario = "storm",
+                 .walk = "raft_walk"};
   return parts;
 }
 

@@ -9,6 +9,7 @@
 #include "scenarios/stage/scenario_name.h"
 #include "tools/files.h"
 #include "tools/simulate/runs/command_scenario.h"
+#include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -162,6 +163,12 @@ std::string locate_command(CommandScenario command, const sim::Repro& repro,
 }  // namespace
 
 void record_location(sim::Repro& repro, const std::string& repro_path) {
+  if (this_program().forks) {
+    std::error_code ignored;
+    const std::string program =
+        fs::canonical(kThisProgram, ignored).lexically_relative(folder_of_file(repro_path));
+    if (program.find('\n') == program.npos) repro.program = program;
+  }
   if (!is_scenario_file(repro.scenario)) return;
   const std::optional<CommandScenario> command = command_in(repro.scenario);
   const fs::path place = command

@@ -323,6 +323,7 @@ void run_baseline(const scenarios::Scenario& scenario, const Job& job, const OnE
 
 Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choices& choices,
                  scenarios::RunOptions options, const OnEnd& on_end, const RunTimes& times) {
+  if (const auto& forks = this_program().forks) forks->prepare(job);
   run_baseline(scenario, job, on_end);
   scenarios::Search* const search = search_of(scenario);
   if (search != nullptr) search->prepare(job.seed, job.fixed ? &*job.fixed : nullptr);

@@ -58,7 +58,7 @@ void WorkerPool::spawn(Worker& worker) {
   worker.from = output[0];
 }
 
-void WorkerPool::fork_for_job(Worker& worker, const ForkedRuns& forks) {
+void WorkerPool::fork_for_job(Worker& worker) {
   std::cout.flush();  // The child would print it again.
   std::fflush(nullptr);
   int output[2];
@@ -74,7 +74,6 @@ void WorkerPool::fork_for_job(Worker& worker, const ForkedRuns& forks) {
       dup2(nowhere, STDOUT_FILENO);
       dup2(nowhere, STDERR_FILENO);
     }
-    forks.prepare(worker.job);
     answer_job(worker.job, output[1], nullptr);
     std::_Exit(0);
   }
@@ -97,7 +96,7 @@ void WorkerPool::begin(std::size_t index, Job job) {
   worker.job = std::move(job);
   worker.busy = true;
   worker.tries = 1;
-  if (const auto& forks = this_program().forks) return fork_for_job(worker, *forks);
+  if (this_program().forks) return fork_for_job(worker);
   if (worker.pid < 0) spawn(worker);
   // A worker that cannot be written to has died, and wait() will find out.
   write_to_pipe(worker.to, to_json_line(worker.job) + "\n");

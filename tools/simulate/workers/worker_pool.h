@@ -51,7 +51,7 @@ class WorkerPool {
     int tries = 1;  // Of its job.
   };
 
-  void fork_for_job(Worker& worker, const ForkedRuns& forks);
+  void fork_for_job(Worker& worker);
   void spawn(Worker& worker);
   void end(Worker& worker);
   bool repeat(std::size_t index, const Worker& lost);

@@ -1,5 +1,5 @@
-// DamagedCluster: a cluster with a bucket of known objects, and the steps that the storms of
-// damage_storms.h share. Each step lets the world run, and does nothing once the run has failed.
+// DamagedCluster: a cluster with a bucket of known objects, and the steps that scripts about
+// damage share. Each step lets the world run, and does nothing once the run has failed.
 #pragma once
 
 #include <functional>

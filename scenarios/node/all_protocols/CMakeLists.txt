@@ -1,1 +1,0 @@
-keelson_library(keelson_all_protocols keelson_workloads)

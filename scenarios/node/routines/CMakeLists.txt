@@ -1,0 +1,1 @@
+keelson_library(keelson_all_protocols keelson_workloads)  # Releases have installed it under this name.

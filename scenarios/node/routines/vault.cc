@@ -1,0 +1,240 @@
+#include "scenarios/node/routines/vault.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/s3/store/bucket_keys.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+//   name  = "vault-" ("o" | "i" | "m" | "f") digit digit
+//   value = name "=" hex*
+constexpr std::string_view kVaultMark = "vault-";
+constexpr std::size_t kVaultNameBytes = kVaultMark.size() + 3;
+enum class RecordKind : char { object = 'o', item = 'i', message = 'm', fifo_message = 'f' };
+
+RecordKind kind_of_record(std::string_view name) {
+  return static_cast<RecordKind>(name[kVaultMark.size()]);
+}
+
+class VaultRoutine : public Routine {
+ public:
+  VaultRoutine(const RoutineGround& ground, Vault& vault)
+      : Routine(ground, "keeper", std::chrono::milliseconds(25)), vault_(vault) {}
+
+ private:
+  static constexpr const char* kName = "vault";  // The bucket, the table and a queue have it.
+  static constexpr const char* kFifo = "vault.fifo";
+  static constexpr const char* kDeadLetters = "vault_dead";
+  static constexpr std::size_t kRewritten = 4;  // Every fourth record is overwritten.
+
+  bool set_up() override {
+    const std::string policy = fmt::format(
+        R"(,"RedrivePolicy":"{{\"deadLetterTargetArn\":\"{}\",\"maxReceiveCount\":2}}")",
+        queue_arn(kDeadLetters));
+    const auto has_fifo = [this] {
+      return client()
+          .create_queue(kFifo, {{"FifoQueue", "true"}, {"VisibilityTimeout", "1"}})
+          .is_done();
+    };
+    return create_bucket(kName) && create_queue(kDeadLetters) && create_queue(kName, policy) &&
+           await("no queue was created", has_fifo) &&
+           await("no table was created", [this] { return has_table(); }) &&
+           fill(RecordKind::object, 32) && fill(RecordKind::item, 16) &&
+           fill(RecordKind::message, 6) && fill(RecordKind::fifo_message, 4);
+  }
+
+  bool has_table() {
+    const JsonReply reply = dynamodb(
+        "CreateTable",
+        R"({"TableName":"vault","BillingMode":"PAY_PER_REQUEST","AttributeDefinitions":[)"
+        R"({"AttributeName":"id","AttributeType":"S"},{"AttributeName":"on","AttributeType":"S"}],)"
+        R"("KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],"GlobalSecondaryIndexes":[)"
+        R"({"IndexName":"shelves","KeySchema":[{"AttributeName":"on","KeyType":"HASH"}],)"
+        R"("Projection":{"ProjectionType":"INCLUDE","NonKeyAttributes":["label"]}}]})");
+    return reply.is_done() || reply.error == "ResourceInUseException";
+  }
+
+  // Small records follow each other, so that some pages have nothing else.
+  bool fill(RecordKind kind, std::size_t count) {
+    for (std::size_t number = 0; number < count; ++number) {
+      const std::string name =
+          fmt::format("{}{}{:02}", kVaultMark, static_cast<char>(kind), number);
+      sizes_[name] =
+          number < std::max<std::size_t>(4, count / 3) ? 3 * Vault::kLargeBytes / 2 : 400;
+      if (kind == RecordKind::object || kind == RecordKind::item) registers_.push_back(name);
+      if (!await("the vault was not filled", [&] { return write(name); })) return false;
+    }
+    return true;
+  }
+
+  Bytes draw_value(const std::string& name, std::uint64_t number) const {
+    Bytes value = name + "=";
+    while (value.size() < sizes_.at(name))
+      value += fmt::format("{:016x}", hash64(name, number << 32 | value.size()));
+    return value;
+  }
+  static std::string digest_of(const Bytes& value) { return fmt::format("{:016x}", hash64(value)); }
+
+  bool write(const std::string& name) {
+    const RecordKind kind = kind_of_record(name);
+    if (kind == RecordKind::message || kind == RecordKind::fifo_message) return send(name);
+    const Bytes value = draw_value(name, next_number());
+    const Bytes label = draw_value(name, next_number()).substr(kVaultNameBytes);
+    const Reply<> reply =
+        kind == RecordKind::object
+            ? client().put_object(kName, name, value)
+            : client().put_item(
+                  kName, {{"id", name}, {"on", "shelf"}, {"label", label}, {"value", value}});
+    RegisterHistory& history = histories_[name];
+    history.end_write(history.begin_write(digest_of(value), reply.span.begin), reply.outcome,
+                      now());
+    return reply.is_done();
+  }
+
+  bool send(const std::string& name) {
+    unreceived_.insert(name);
+    const Bytes body = draw_value(name, 0);
+    if (kind_of_record(name) == RecordKind::message)
+      return client().send_message(kName, body).is_done();
+    const std::string members =
+        fmt::format(R"("MessageBody":"{}","MessageGroupId":"all","MessageDeduplicationId":"{}")",
+                    body, digest_of(body));
+    return sqs("SendMessage", kFifo, members).is_done();
+  }
+
+  void round() override {
+    const std::size_t draw = choose(8);
+    const std::size_t record = choose(registers_.size());
+    if (draw < 3) {
+      write(registers_[record / kRewritten * kRewritten]);
+    } else if (draw < 6) {
+      read(registers_[record]);
+    } else if (vault_.is_damaged) {
+      (void)client().receive_messages(kName);  // Nothing is deleted, so they become dead letters.
+    }
+  }
+
+  // Returns "" for a record that does not exist, and nothing without an answer.
+  std::optional<Bytes> fetch(const std::string& name) {
+    if (kind_of_record(name) == RecordKind::object) {
+      const auto reply = client().get_object(kName, name);
+      return reply.is_done() ? std::optional(reply.value.value_or("")) : std::nullopt;
+    }
+    const auto reply = client().get_item(kName, name);
+    if (!reply.is_done()) return std::nullopt;
+    return reply.value.value_or(ClusterClient::Item())["value"];
+  }
+
+  // Returns true if the answer was final: a value, or that a lost record is lost.
+  bool read(const std::string& name) {
+    const sim::TrueTime begun = now();
+    const std::optional<Bytes> value = fetch(name);
+    const bool is_called_lost =
+        !value && client().last_answer().find("no replica has a good copy") != Bytes::npos;
+    if (vault_.lost.contains(name) && (is_called_lost || value == "")) {
+      ground_.report.reached(sizes_.at(name) > Vault::kLargeBytes
+                                 ? "damage: a value had no good copy"
+                                 : "damage: a row had no good copy");
+      if (value && kind_of_record(name) == RecordKind::object)
+        vault_.missing.insert(api::s3::object_record_key(kName, name));
+      return true;
+    }
+    if (is_called_lost)
+      blame("a good copy was not used",
+            client().last_answer() + ", although a disk had a good copy");
+    if (!value) return false;
+    histories_[name].note_read(value->empty() ? "" : digest_of(*value), {begun, now()});
+    if (const auto wrong = histories_[name].check({})) blame("wrong bytes", name + ": " + *wrong);
+    const auto position = std::ranges::find(registers_, name) - registers_.begin();
+    if (kind_of_record(name) == RecordKind::object && position % kRewritten != 0 &&
+        !vault_.lost.contains(name)) {
+      vault_.objects[name] = *value;
+    }
+    return true;
+  }
+
+  void blame(std::string_view kind, const std::string& message) {
+    ground_.report.fail("damage", kind, message, now());
+  }
+
+  bool audit() override {
+    for (const std::string& name : registers_) {
+      if (!await("a damaged record got no final answer", [&] { return read(name); })) return false;
+    }
+    if (!await("a scan lacked an item with a good copy", [this] { return scans_all(""); }) ||
+        !await("an index lacked an item with a good copy",
+               [this] { return scans_all(R"(,"IndexName":"shelves")"); }) ||
+        !await("a message with a good copy did not arrive", [this] { return receives_all(); })) {
+      return false;
+    }
+    // A client heals a lost record by writing it. Some stay lost, for the backup.
+    return std::ranges::all_of(registers_, [this](const std::string& name) {
+      if (!vault_.lost.contains(name) || choose(3) == 2) return true;
+      if (!await("a lost record was not overwritten", [&] { return write(name); })) return false;
+      vault_.lost.erase(name);
+      return await("an overwritten record was not read", [&] { return read(name); });
+    });
+  }
+
+  bool scans_all(const std::string& members) {
+    const JsonReply reply = dynamodb("Scan", R"({"TableName":"vault")" + members + "}");
+    std::set<std::string> found = vault_.lost;
+    for (const std::string& item : reply.elements("/Items"))
+      found.insert(reply.text(item + "/id/S"));
+    const auto lacking = std::ranges::find_if(registers_, [&](const std::string& name) {
+      return kind_of_record(name) == RecordKind::item && !found.contains(name);
+    });
+    if (lacking != registers_.end() && reply.is_done()) note_detail("it lacks " + *lacking);
+    return lacking == registers_.end();
+  }
+
+  bool receives_all() {
+    for (const char* const queue : {kName, kDeadLetters, kFifo}) {
+      for (const ClusterClient::Message& message : client().receive_messages(queue).value) {
+        const std::string name = message.body.substr(0, kVaultNameBytes);
+        if (!sizes_.contains(name) || message.body != draw_value(name, 0)) {
+          blame("wrong bytes", fmt::format("{} has a message that was never sent", queue));
+        }
+        unreceived_.erase(name);
+        (void)client().delete_message(queue, message.receipt);
+      }
+    }
+    std::erase_if(unreceived_,
+                  [this](const std::string& name) { return vault_.lost.contains(name); });
+    if (!unreceived_.empty()) note_detail("no queue has " + *unreceived_.begin());
+    return unreceived_.empty();
+  }
+
+  Vault& vault_;
+  std::map<std::string, std::size_t> sizes_;
+  std::vector<std::string> registers_;  // The names of objects and items.
+  std::map<std::string, RegisterHistory> histories_;
+  std::set<std::string> unreceived_;
+};
+
+}  // namespace
+
+bool Vault::owns(const kv::Row& row) {
+  return kv::is_user_key(row.key) && (row.key.find(kVaultMark) != Bytes::npos ||
+                                      row.value.value.find(kVaultMark) != Bytes::npos);
+}
+
+// An index entry has its item's name, but not its value.
+void Vault::give_up(const kv::Row& row) {
+  const Bytes text = row.key + row.value.value;
+  for (auto at = text.find(kVaultMark); at != Bytes::npos; at = text.find(kVaultMark, at + 1)) {
+    const std::string name = text.substr(at, kVaultNameBytes);
+    if (kind_of_record(name) != RecordKind::item || text.find(name + "=") != Bytes::npos)
+      lost.insert(name);
+  }
+}
+
+std::unique_ptr<Routine> vault_routine(const RoutineGround& ground, Vault& vault) {
+  return std::make_unique<VaultRoutine>(ground, vault);
+}
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,116 @@
+#include "scenarios/node/storms/parts/draft.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "scenarios/faults/fault_table.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+template <typename... Arguments>
+void append_call(std::function<void(Arguments...)>& calls, std::function<void(Arguments...)> next) {
+  calls = [earlier = std::move(calls), next = std::move(next)](Arguments... arguments) {
+    if (earlier) earlier(arguments...);
+    next(arguments...);
+  };
+}
+
+void spare_durable_data(FaultProfile& profile) {
+  for (std::size_t number = 0; number < kFaultKinds; ++number) {
+    const auto kind = static_cast<FaultKind>(number);
+    if (row_of(kind).has(FaultRow::damages)) profile.set(kind, 0);
+  }
+}
+
+}  // namespace
+
+StormDraft::StormDraft(RunContext& its_context, StormOptions base, const PartWishes& wishes)
+    : context(its_context), options(std::move(base)) {
+  auto selected = select_parts(context.choices, wishes);
+  if (!selected) misuse(selected.error().message);
+  parts = *std::move(selected);
+  for (const StormPart* const part : parts) {
+    if (part->add != nullptr) part->add(*this);
+  }
+  // Random faults and shapes must keep the guarantees, too.
+  if (needs(kNewVersions)) options.has_old_nodes = false;
+  if (needs(kRunningClocks)) options.profile.set(FaultKind::freeze_clock, 0);
+  if (needs(kFaultBudget)) spare_durable_data(options.profile);
+  if (options.shards) std::ranges::copy(shard_keys, std::back_inserter(options.shards->keys));
+}
+
+void StormDraft::run() {
+  made_storm = std::make_unique<Storm>(context, options);
+  Storm& storm = *made_storm;
+  // Workloads assume three nodes, and presets that leave the shape to Storm have those.
+  if (options.spread != StormOptions::Spread::drawn) access.nodes = storm.cluster().size();
+  storm.cluster().set_client_access(access);
+  storm.cluster().set_flags([this](NodeConfig& config) {
+    for (const auto& change : flags) change(config);
+  });
+  for (const auto& add : additions) add(storm);
+  std::vector<std::string_view> names;
+  names.reserve(parts.size());
+  for (const StormPart* const part : parts) names.push_back(part->name);
+  const std::string list = fmt::format("parts: {}", fmt::join(names, ", "));
+  if (access.nodes) context.world.trace().remark(list);  // A crash has no message to add it to.
+  storm.run();
+  stop_machines(context.world);
+  if (!names.empty()) context.report.add_to_failure(" (" + list + ")");
+}
+
+bool StormDraft::has(std::string_view part) const {
+  CHECK(std::ranges::count(storm_parts(), part, &StormPart::name) == 1);
+  return std::ranges::count(parts, part, &StormPart::name) > 0;
+}
+
+bool StormDraft::needs(Guarantee guarantee) const {
+  return std::ranges::any_of(parts, [=](const StormPart* part) { return part->needs & guarantee; });
+}
+
+sim::ChoiceStream& StormDraft::stream(std::string_view name) const {
+  return context.choices.stream(fmt::format("storm/{}", name));
+}
+
+void StormDraft::configure(std::function<void(NodeConfig&)> change) {
+  append_call(options.adjust, std::move(change));
+}
+
+void StormDraft::follow_logs(std::function<void(GroupId, const raft::Entry&)> on_applied) {
+  append_call(options.on_applied, std::move(on_applied));
+}
+
+void StormDraft::add_workload(WorkloadDemands demands,
+                              std::function<std::unique_ptr<Workload>(Storm&)> make) {
+  additions.emplace_back([demands = std::move(demands), make = std::move(make)](Storm& storm) {
+    storm.add(make(storm), demands);
+  });
+}
+
+StormOptions small_storm() {
+  return {.nodes = 3,
+          .safety_span = std::chrono::milliseconds(2500),
+          .profile = whole_fault_model(),
+          .probe_interval = std::chrono::milliseconds(400),
+          .s3_interval = std::chrono::milliseconds(150),
+          .spread = StormOptions::Spread::none,
+          .has_old_nodes = false};
+}
+
+StormOptions beside_workload(std::size_t groups) {
+  return {.nodes = 3,
+          .groups = groups,
+          .probes = false,
+          .s3_clients = 1,
+          .s3_interval = std::chrono::milliseconds(200)};
+}
+
+void run_preset(RunContext& context, StormOptions options, std::vector<Odds> parts) {
+  StormDraft(context, std::move(options), {.odds = std::move(parts)}).run();
+}
+
+}  // namespace keelson::scenarios

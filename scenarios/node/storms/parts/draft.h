@@ -1,0 +1,62 @@
+// StormDraft: a storm while its parts are added to it. It lasts until the run has ended.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "scenarios/node/oracles/data_loss.h"
+#include "scenarios/node/storms/parts/selection.h"
+#include "scenarios/node/storms/storm.h"
+#include "scenarios/node/workloads/transaction_workload.h"
+
+namespace keelson::scenarios {
+
+struct StormDraft {
+  // Adds the parts. A wish that cannot be met ends the run as a misuse.
+  StormDraft(RunContext& its_context, StormOptions base, const PartWishes& wishes);
+  StormDraft(const StormDraft&) = delete;
+  StormDraft& operator=(const StormDraft&) = delete;
+
+  // No machine runs afterwards.
+  void run();
+
+  // REQUIRES: the table has a part of this name.
+  bool has(std::string_view part) const;
+  bool needs(Guarantee guarantee) const;
+  sim::ChoiceStream& stream(std::string_view name) const;
+
+  // The change follows those that were asked for earlier.
+  void configure(std::function<void(NodeConfig&)> change);
+  void follow_logs(std::function<void(GroupId, const raft::Entry&)> on_applied);
+  // `Kind` is an Episode, with the constructor (Storm&, StormDraft&).
+  template <typename Kind>
+  void add_episode() {
+    additions.emplace_back([this](Storm& made) { made.add(std::make_unique<Kind>(made, *this)); });
+  }
+  void add_workload(WorkloadDemands demands, std::function<std::unique_ptr<Workload>(Storm&)> make);
+  // An episode will call Storm::calm_down().
+  void allow_calm() { options.profile.set(FaultKind::freeze_clock, 0); }
+
+  RunContext& context;
+  StormOptions options;
+  std::vector<const StormPart*> parts;
+  ClientAccess access;
+  std::vector<Bytes> shard_keys;  // An operator of shards prefers to split and move at these.
+  std::vector<std::function<void(NodeConfig&)>> flags;  // These are called at each start of a node.
+  std::vector<std::function<void(Storm&)>> additions;   // These are called before the nodes start.
+  TransactionClients transaction_clients;
+  DataLoss loss;
+  std::unique_ptr<Storm> made_storm;  // run() makes it. It refers to the fields above.
+};
+
+// Returns the options of a small run, to which parts add everything else.
+StormOptions small_storm();
+
+// Returns the options of a preset that is about one workload, beside which little else goes on.
+StormOptions beside_workload(std::size_t groups = 0);
+
+// A named scenario fixes some options and some parts of the one storm.
+void run_preset(RunContext& context, StormOptions options, std::vector<Odds> parts);
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,13 @@
+// The storm whose seed draws all its parts, and the presets that make some episode certain.
+#pragma once
+
+#include <vector>
+
+#include "scenarios/stage/scenario.h"
+
+namespace keelson::scenarios {
+
+Scenario one_storm();
+std::vector<Scenario> episode_presets();
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,56 @@
+// The parts of the one storm: shapes, workloads, operators and episodes. START HERE.
+//
+// A seed draws each part by itself, so any two meet unless one weakens a guarantee that the other
+// needs. A new part is one row of part_table.cc, and the function that the row names.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+namespace keelson::scenarios {
+
+struct StormDraft;
+
+// Each of these holds in a run unless one of its parts weakens it.
+enum Guarantee : std::uint32_t {
+  kUsualShape = 1 << 0,    // No part has chosen the number of machines.
+  kThreeVoters = 1 << 1,   // Every group always has at least three.
+  kNoPlanner = 1 << 2,     // Placement is off.
+  kFixedMembers = 1 << 3,  // No operator adds or removes a member.
+  kFixedShards = 1 << 4,   // No operator moves a shard.
+  kNewVersions = 1 << 5,   // All nodes have all features.
+  kOpenServices = 1 << 6,  // A request succeeds without a key of the workload's own.
+  kOpenAdmin = 1 << 7,     // The admin API asks for no token.
+  kTrueDate = 1 << 8,      // Wall clocks are wrong by minutes at most.
+  kRunningClocks = 1 << 9,
+  kLargeChunks = 1 << 10,     // An object of some kilobytes is one value.
+  kFreeListeners = 1 << 11,   // No listener reaches its limit of connections.
+  kFaultBudget = 1 << 12,     // No part has used up the damage that a group survives.
+  kReadableValues = 1 << 13,  // Every row has a good copy.
+  kOneEpoch = 1 << 14,        // No recovery begins a new log.
+  kKeptWrites = 1 << 15,      // No operator gives up an acknowledged write.
+};
+
+// How likely a part is. With kAlways, what asks for the part cannot do without it.
+struct Odds {
+  static constexpr std::uint32_t kAlways = 1000;
+
+  std::string_view part;
+  std::uint32_t per_thousand = kAlways;
+};
+
+struct StormPart {
+  std::string_view name;
+  void (*add)(StormDraft& draft);  // It may be null.
+  std::uint32_t per_thousand;      // This share of the runs draws it, and has it if it fits.
+  std::uint32_t needs = 0;         // These two are sets of guarantees.
+  std::uint32_t weakens = 0;
+  // It has more effect beside these later parts, so it makes them this likely.
+  std::vector<Odds> brings = {};
+};
+
+// Of two parts that do not fit, the earlier one stays. Episodes play in this order, too.
+const std::vector<StormPart>& storm_parts();
+
+}  // namespace keelson::scenarios

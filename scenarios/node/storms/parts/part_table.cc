@@ -1,0 +1,131 @@
+// Tested by tests/scenarios/storm_parts_test.cc. docs/testing/cluster.md describes each part.
+#include "scenarios/node/storms/parts/adders.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+// These workloads compare with the logs, or count deliveries, which a recovery may repeat.
+constexpr std::uint32_t kWholeLogs = kOneEpoch | kKeptWrites;
+constexpr std::uint32_t kPlainClients = kOpenServices | kKeptWrites;
+constexpr std::uint32_t kJobs = kOpenServices | kNewVersions | kTrueDate;
+// Days pass in these workloads, and a majority of the clocks outvotes one that is wrong.
+constexpr std::uint32_t kCalendar = kWholeLogs | kJobs | kThreeVoters | kFixedMembers;
+constexpr std::uint32_t kStableReplicas = kFaultBudget | kFixedMembers | kNoPlanner | kNewVersions;
+constexpr std::uint32_t kBeforeLoss =
+    kFaultBudget | kThreeVoters | kFixedMembers | kNewVersions | kOpenAdmin | kKeptWrites;
+constexpr std::uint32_t kLoss = kFaultBudget | kOpenAdmin | kWholeLogs;
+
+std::vector<Odds> with_jobs(std::vector<Odds> odds) {
+  for (const char* const part : {"object_jobs", "expiry_jobs", "item_jobs", "table_jobs",
+                                 "topic_jobs", "redrive_jobs", "shard_moves"}) {
+    odds.push_back({part, 500});
+  }
+  return odds;
+}
+
+// clang-format off
+std::vector<StormPart> episode_rows() {
+  return {
+    // name, function, runs in 1,000, needs, weakens, brings
+    {"wiped_machine", add_wiped_machine, 30, kThreeVoters | kFixedMembers | kReadableValues},
+    {"joining_machine", add_joining_machine, 30,
+     kThreeVoters | kFixedMembers | kReadableValues | kNewVersions},
+    {"replaced_leader", add_replaced_leader, 250, 0, 0,
+     {{"member_changes", 300}, {"transfers", 400}, {"two_cores", 200}, {"shared_port", 400}}},
+    {"late_replies", add_late_replies, 100, 0, kRunningClocks},
+    {"outage", add_outage, 200, 0, 0,
+     {{"placement", 350}, {"three_groups", 900}, {"cycle", 750}, {"appends", 250}}},
+    {"drain", add_drain, 30, 0, 0, {{"two_cores", 300}}},
+    {"crowds", add_crowds, 60, kPlainClients | kLargeChunks | kFreeListeners},
+    {"full_listener", add_full_listener, 30, 0, kFreeListeners},
+    {"wrong_row", add_wrong_row, 15, kStableReplicas | kThreeVoters | kFixedShards,
+     kFaultBudget | kReadableValues},
+    {"recovery", add_disaster, 50, kBeforeLoss, kLoss,
+     with_jobs({{"placement", 500}, {"three_groups", 700}})},
+    {"restore", add_disaster, 10, kBeforeLoss, kLoss, with_jobs({})},
+    {"partial_restore", add_disaster, 10, kBeforeLoss, kLoss, with_jobs({{"placement"}})},
+    {"damaged_values", nullptr, 100, 0, 0, {{"damage"}, {"damaged_pages", 250}}},
+    {"damaged_pages", nullptr, 50, 0, kOneEpoch, {{"damage"}}},
+    {"damaged_logs", nullptr, 40, 0, 0, {{"damage"}}},
+    {"damaged_files", nullptr, 20, 0, kOneEpoch, {{"damage"}}},
+    {"passing_errors", nullptr, 30, 0, 0, {{"damage"}}},
+    {"damage", add_damage, 0, kStableReplicas | kJobs | kLargeChunks,
+     kFaultBudget | kReadableValues,
+     {{"one_voter", 200}}},
+  };
+}
+
+std::vector<StormPart> shape_rows() {
+  return {
+    {"member_changes", add_member_changes, 120, kNoPlanner, kFixedMembers, {{"few_voters", 400}}},
+    {"few_voters", add_few_voters, 0, 0, kThreeVoters, {{"member_changes"}}},
+    {"transfers", add_transfers, 120},
+    {"shard_moves", add_shard_moves, 200, 0, kFixedShards, {{"three_groups", 800}, {"bulk", 100}}},
+    {"placement", add_placement, 50, kUsualShape | kNewVersions, kUsualShape | kNoPlanner},
+    {"two_cores", add_two_cores, 40, kUsualShape | kNewVersions, kUsualShape | kNoPlanner},
+    {"one_voter", add_one_voter, 80, kUsualShape, kUsualShape | kThreeVoters},
+    {"two_voters", add_two_voters, 50, kUsualShape, kUsualShape | kThreeVoters},
+    {"three_voters", nullptr, 0, kUsualShape, kUsualShape},
+    {"four_voters", add_four_voters, 50, kUsualShape, kUsualShape},
+    {"five_voters", add_five_voters, 80, kUsualShape, kUsualShape},
+    {"three_groups", add_three_groups, 0},
+    {"many_groups", add_many_groups, 30},
+    {"shared_port", add_shared_port, 200},
+    {"keys", add_keys, 200, kOpenServices | kTrueDate},
+    {"mixed_versions", add_mixed_versions, 100, 0, kNewVersions},
+    {"failed_batches", add_failed_batches, 100},
+  };
+}
+
+std::vector<StormPart> workload_rows() {
+  const std::vector<Odds> chunks = {{"small_chunks"}};
+  const std::vector<Odds> jobs = {{"small_chunks", 700}, {"stored_rows", 800}};
+  return {
+    {"s3_permissions", add_s3_permissions, 30, kCalendar | kOpenAdmin | kRunningClocks,
+     kTrueDate | kOpenServices, chunks},
+    {"s3_locks", add_s3_locks, 30, kCalendar, kTrueDate, chunks},
+    {"s3_expiry", add_s3_expiry, 30, kCalendar, kTrueDate, chunks},
+    {"s3_versions", add_s3_versions, 50, kPlainClients | kJobs, 0, chunks},
+    {"s3_full", add_s3_full, 60, kPlainClients | kTrueDate, 0, chunks},
+    {"s3_events", add_s3_events, 50, kWholeLogs | kJobs},
+    {"streams", add_streams, 30, kWholeLogs | kJobs, kTrueDate},
+    {"cycle", add_cycle, 50, kKeptWrites},
+    {"appends", add_appends, 50, kKeptWrites},
+    {"bulk", add_bulk, 0},
+    {"dynamodb_item", add_dynamodb_item, 50, kPlainClients | kTrueDate},
+    {"dynamodb_bank", add_dynamodb_bank, 50, kPlainClients | kTrueDate},
+    {"dynamodb_append", add_dynamodb_append, 40, kPlainClients | kTrueDate},
+    {"dynamodb_index", add_dynamodb_index, 40, kPlainClients},
+    {"dynamodb_expiry", add_dynamodb_expiry, 40, kPlainClients | kTrueDate},
+    {"sqs_standard", add_sqs_standard, 50, kWholeLogs | kOpenServices | kTrueDate | kFixedShards},
+    {"sqs_fifo", add_sqs_fifo, 50, kWholeLogs | kOpenServices | kTrueDate | kFixedShards},
+    {"topics", add_topics, 40, kWholeLogs | kJobs},
+    {"admin", add_admin, 40, kWholeLogs | kOpenAdmin | kTrueDate | kFixedMembers | kFreeListeners,
+     kOpenAdmin},
+    {"object_jobs", add_object_jobs, 40, kJobs, 0, jobs},
+    {"expiry_jobs", add_expiry_jobs, 30, kJobs, 0, jobs},
+    {"item_jobs", add_item_jobs, 40, kJobs, 0, jobs},
+    {"table_jobs", add_table_jobs, 30, kJobs, 0, jobs},
+    {"topic_jobs", add_topic_jobs, 30, kJobs, 0, jobs},
+    {"redrive_jobs", add_redrive_jobs, 30, kJobs, 0, jobs},
+    {"small_chunks", add_small_chunks, 50, 0, kLargeChunks},
+    {"stored_rows", add_stored_rows, 200, kReadableValues | kNewVersions | kTrueDate},
+  };
+}
+// clang-format on
+
+}  // namespace
+
+const std::vector<StormPart>& storm_parts() {
+  static const std::vector<StormPart> parts = [] {
+    std::vector<StormPart> all;
+    for (const auto& rows : {episode_rows(), shape_rows(), workload_rows()}) {
+      all.insert(all.end(), rows.begin(), rows.end());
+    }
+    return all;
+  }();
+  return parts;
+}
+
+}  // namespace keelson::scenarios

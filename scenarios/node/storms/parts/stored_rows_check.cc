@@ -1,0 +1,70 @@
+// At rest, the rows on the disks must show that every job has finished (oracles/stored_rows.h).
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/kv/command.h"
+#include "scenarios/node/oracles/stored_rows.h"
+#include "scenarios/node/storms/parts/drawn_episode.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+class StoredRowsCheck : public DrawnEpisode {
+ public:
+  StoredRowsCheck(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "inspector") {
+    storm.keep_all_nodes();  // The clock of a dead node would hold the log's time back.
+  }
+
+  void on_applied(GroupId, const raft::Entry& entry) override {
+    if (entry.kind != raft::EntryKind::command) return;
+    if (const auto stamped = kv::decode_command(entry.data))
+      latest_ = std::max(latest_, stamped->stamp.at);
+  }
+
+  // Time leaps, so that decisions, old versions and old messages are due for removal at once.
+  void at_rest() override {
+    storm_.probes().stop();
+    stored_.forgotten_before = latest_;
+    for (const auto& machine : context_.world.machines()) machine->clock().step_wall(1'800'000);
+    const sim::TrueTime limit =
+        now() + std::chrono::seconds(80);  // Queues are swept once a minute.
+    std::optional<StrayRow> stray;
+    do {
+      if (!context_.run_for(std::chrono::milliseconds(500)) || !read_rows()) return;
+      stray = find_stray_row(stored_);
+    } while (stray && now() < limit);
+    if (!stray) return context_.report.reached("all protocols: no stray row was stored");
+    context_.fail("stored rows", stray->kind,
+                  fmt::format("{} in a cluster at rest: {}", stray->kind, stray->where));
+  }
+
+ private:
+  bool read_rows() {
+    for (GroupId group(0); group.value < storm_.group_count(); group = group.next()) {
+      const auto read = [this, group](Node& node, Deadline) {
+        if (!node.raft().has_group(group) || !node.coordinator().client().leads(group))
+          return false;
+        auto rows = node.state().scan(group, {}, {}, SIZE_MAX);
+        if (!rows) return false;
+        stored_.groups[group] = *std::move(rows);
+        stored_.cluster = node.cluster();
+        return true;
+      };
+      if (!achieve_in_node(context_, cluster_, 0, "a group had no leader", read)) return false;
+    }
+    return true;
+  }
+
+  kv::Timestamp latest_;
+  StoredRows stored_;
+};
+
+}  // namespace
+
+void add_stored_rows(StormDraft& draft) {
+  draft.add_episode<StoredRowsCheck>();
+}
+
+}  // namespace keelson::scenarios

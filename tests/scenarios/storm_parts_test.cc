@@ -1,0 +1,84 @@
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <set>
+
+#include "scenarios/node/storms/parts/draft.h"
+#include "scenarios/stage/run.h"
+
+namespace keelson::scenarios {
+namespace {
+
+std::vector<std::string_view> parts_of_seed(std::uint64_t seed, const PartWishes& wishes) {
+  sim::Choices choices(seed);
+  const auto parts = *select_parts(choices, wishes);
+  std::vector<std::string_view> names;
+  for (const StormPart* const part : parts) {
+    names.push_back(part->name);
+    for (const StormPart* const other : parts) {
+      EXPECT_TRUE(part == other || (part->needs & other->weakens) == 0)
+          << part->name << " and " << other->name;
+    }
+  }
+  return names;
+}
+
+TEST(StormPartsTest, SeedsDrawEveryPartAndMostRunsAreSmall) {
+  std::set<std::string_view> drawn{"three_voters"};  // It only keeps other shapes out.
+  int small = 0;
+  for (std::uint64_t seed = 1; seed <= 2000; ++seed) {
+    const auto parts = parts_of_seed(seed, {.draws_others = true});
+    drawn.insert(parts.begin(), parts.end());
+    if (parts.size() <= 7) ++small;
+  }
+  for (const StormPart& part : storm_parts()) EXPECT_TRUE(drawn.contains(part.name)) << part.name;
+  EXPECT_GT(small, 1200);
+}
+
+TEST(StormPartsTest, APartMakesOnlyLaterPartsLikely) {
+  const auto& table = storm_parts();
+  for (auto part = table.begin(); part != table.end(); ++part) {
+    for (const Odds& odds : part->brings) {
+      const auto from = odds.per_thousand == Odds::kAlways ? table.begin() : part + 1;
+      EXPECT_EQ(std::ranges::count(from, table.end(), odds.part, &StormPart::name), 1) << odds.part;
+    }
+  }
+}
+
+TEST(StormPartsTest, WishesAreKept) {
+  const PartWishes wishes{
+      .odds = {{"keys"}, {"damage", 0}}, .draws_others = true, .needs = kKeptWrites};
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    const auto parts = parts_of_seed(seed, wishes);
+    EXPECT_EQ(std::ranges::count(parts, "keys"), 1);
+    EXPECT_EQ(std::ranges::count(parts, "damaged_values") + std::ranges::count(parts, "recovery"),
+              0);
+  }
+}
+
+// A rare episode could stop having an effect without any gate noticing.
+TEST(StormPartsTest, EachRareEpisodeTakesItsPath) {
+  const std::pair<const char*, const char*> paths[] = {
+      {"wiped_machine", "node: came back without its disk"},
+      {"joining_machine", "all protocols: a machine joined"},
+      {"drain", "operator: a node was drained"},
+      {"full_listener", "probe: it met a full listener"},
+      {"wrong_row", "scrub: found damage"},
+      {"partial_restore", "all protocols: a partial backup was restored"}};
+  for (const auto& [part, path] : paths) {
+    const auto run = [name = part](RunContext& context) {
+      run_preset(context, small_storm(), {{name}});
+    };
+    bool is_taken = false;
+    for (std::uint64_t seed = 1; seed <= 10 && !is_taken; ++seed) {
+      sim::Choices choices(seed);
+      const RunResult result = run_scenario({part, {}, {}, run}, choices);
+      EXPECT_EQ(result.failure.value_or(Failure()).message, "") << part;
+      is_taken = result.reached.contains(path);
+    }
+    EXPECT_TRUE(is_taken) << part;
+  }
+}
+
+}  // namespace
+}  // namespace keelson::scenarios
