@@ -116,6 +116,11 @@ bool RaftNode::CatchUp::await_leadership() {
       Deadline::in(node_.env_.clock, options.snapshot_patience * options.snapshot_tries_max);
   while (!core.leader() && core.may_stand() && group_.leader_changed.wait(deadline)) {
   }
+  // The only voter leads before its vote is durable, and no follower may hear of that term yet.
+  while (progress() != nullptr && !core.promises_are_durable()) {
+    if (node_.env_.clock.now() >= deadline.at) return false;
+    node_.env_.scheduler.sleep_for(std::chrono::milliseconds(1));
+  }
   if (progress() == nullptr) return false;
   if (core.current_term() == term_) return true;
   SOMETIMES(node_.env_.marks, "raft: a snapshot outlasted an election");
