@@ -14,13 +14,13 @@ jobs:
       SHARDS: 4
       COMMIT: ${{ github.sha }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - name: build
         run: |
           tools/setup
           cmake --preset release
           cmake --build --preset release --target keelson-sim
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: out/shares.json
           key: gate-shares-${{ matrix.shard }}-${{ github.sha }}
@@ -30,7 +30,7 @@ jobs:
           mkdir -p out
           build/bin/keelson-sim gate --time 5m --base "$COMMIT" --shard "$SHARD/$SHARDS" \
             --shares out/shares.json --out "out/shard-$SHARD" --json > "out/shard-$SHARD.json"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: shard-${{ matrix.shard }}
@@ -42,7 +42,7 @@ jobs:
     runs-on: ubuntu-latest
     container: debian:12
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - name: planted bugs
         run: |
           tools/setup
@@ -55,8 +55,8 @@ jobs:
     env:
       COMMIT: ${{ github.sha }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v5
+      - uses: actions/download-artifact@v7
         with:
           merge-multiple: true
       - name: merge
@@ -64,7 +64,7 @@ jobs:
           tools/setup
           chmod +x build/bin/keelson-sim
           build/bin/keelson-sim merge out/shard-*.json --junit out/junit.xml
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         if: always()
         with:
           path: out/reports
@@ -78,7 +78,7 @@ jobs:
             cp "$report" "out/reports/$COMMIT-$(basename "$report")"
           done
           tools/release_check out/reports || echo "not enough for a release"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: junit

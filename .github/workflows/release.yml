@@ -13,7 +13,7 @@ jobs:
     steps:
       - name: git  # Without it, the checkout has no history, and so no time for the archive's files.
         run: apt-get update && apt-get install -y git ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - name: build
         run: |
           git config --global --add safe.directory "$PWD"
@@ -25,7 +25,7 @@ jobs:
         run: tools/pytest tests/package/test_archive.py --programs=build/bin
       - name: pack
         run: tools/package/release --out out/release
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: release
           path: out/release
@@ -35,7 +35,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: release
       - name: publish

@@ -89,6 +89,13 @@ def test_the_image_runs_an_example_as_its_user(release, tmp_path):
     assert "the power failed" in said
 
 
+def test_both_lists_of_the_image_have_its_names(release):
+    with tarfile.open(release / "keelson-sim-image.tar") as image:
+        index, [saved] = (json.load(image.extractfile(name)) for name in ("index.json", "manifest.json"))
+    names = [each["annotations"]["io.containerd.image.name"].split("/")[-1] for each in index["manifests"]]
+    assert names == saved["RepoTags"] and "keelson-sim:latest" in names
+
+
 def test_the_same_programs_give_the_same_bytes(programs, release, tmp_path):
     run(RELEASE, "--programs", programs, "--out", tmp_path)
     assert filecmp.cmp(release / "SHA256SUMS", tmp_path / "SHA256SUMS", shallow=False)
@@ -126,7 +133,8 @@ def test_the_github_action_finds_a_failure_in_a_users_repository(release, tmp_pa
               "GITHUB_SHA": "c0ffee", "DOWNLOAD": release.as_uri(), "TIME": "6s"}
     run("bash", "-eo", "pipefail", "-c", install["run"], env=runner)
     runner["PATH"] += ":" + (tmp_path / "path").read_text().strip()
-    for given in ({"SCENARIO": used["scenario"]}, {"COMMAND": "true", "CHECK": "echo planted; false"}):
+    for given in ({"SCENARIO": used["scenario"]}, {"COMMAND": "true", "CHECK": "echo planted; false\ntrue"},
+                  {"COMMAND": "echo planted; false\ntrue\n", "FLAGS": "--jobs 1 --seeds 2"}):
         done = run("bash", "-eo", "pipefail", "-c", gate["run"], cwd=tmp_path / "mine", env=runner | given, expect=1)
         assert "planted" in done.stdout
     assert list((tmp_path / "keelson-failures").glob("*.repro"))
@@ -139,3 +147,36 @@ def test_the_gitlab_job_finds_a_failure_in_a_users_repository(release, tmp_path)
         env={"PATH": "/usr/bin:/bin", "HOME": str(tmp_path), "CI_COMMIT_SHA": "c0ffee",
              "KEELSON_DOWNLOAD": release.as_uri()})
     assert "planted" in (tmp_path / "junit.xml").read_text()
+
+
+@pytest.mark.parametrize("sums", ["", f"{'0' * 64}  {ARCHIVE}\n"])
+def test_the_gitlab_job_unpacks_no_archive_without_its_sum(release, tmp_path, sums):
+    script = "\n".join(yaml.safe_load((RECIPES / "gitlab-ci.yml").read_text())["storms"]["script"])
+    (tmp_path / "files").mkdir()
+    (tmp_path / "files" / ARCHIVE).symlink_to(release / ARCHIVE)
+    (tmp_path / "files/SHA256SUMS").write_text(sums)
+    run("sh", "-ec", script, cwd=tmp_path, expect=2,
+        env={"PATH": "/usr/bin:/bin", "HOME": str(tmp_path), "KEELSON_DOWNLOAD": (tmp_path / "files").as_uri()})
+    assert not (tmp_path / "keelson-sim").exists()
+
+
+def arguments_of_action(folder, **inputs):
+    step = yaml.safe_load((RECIPES / "action/action.yml").read_text())["runs"]["steps"][1]
+    assert set(inputs) <= set(step["env"])
+    script = """keelson-sim() { printf '%s\\0' "$@"; }\n""" + step["run"]
+    runner = {"PATH": "/usr/bin:/bin", "RUNNER_TEMP": str(folder), "GITHUB_SHA": "c0ffee", "TIME": "5m"}
+    return run("bash", "-eo", "pipefail", "-c", script, cwd=folder, env=runner | inputs).stdout.split("\0")[1:-1]
+
+
+@pytest.mark.parametrize("line, words", [
+    ("make -C ./a check\n", ["make", "-C", "./a", "check"]), ("""make 'a $b' "c d" """, ["make", "a $b", "c d"]),
+    *((line, None) for line in ("make\nmake", "make | cat", "make; make", "make *.c", 'make "$HOME"', "make `pwd`",
+                                "A=1 make", "cd a", "make >log", "make ~", "make 'a"))])
+def test_the_action_uses_a_shell_only_for_what_needs_one(tmp_path, line, words):
+    arguments = arguments_of_action(tmp_path, COMMAND=line)
+    assert arguments[arguments.index("--") + 1:] == (words or ["bash", "-eo", "pipefail", "-c", line])
+
+
+def test_the_flags_of_the_action_replace_its_defaults(tmp_path):
+    assert arguments_of_action(tmp_path, FLAGS="--aws --env 'A=b *'\n--base=x \\\n  --out o\n") == \
+        ["--aws", "--env", "A=b *", "--base=x", "--out", "o", "--time", "5m"]

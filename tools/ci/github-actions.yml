@@ -6,7 +6,7 @@ jobs:
   storms:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       # Build your programs here.
       - uses: OWNER/keelson/tools/ci/action@TAG
         with:

@@ -13,10 +13,10 @@ jobs:
       matrix:
         shard: [0, 1, 2, 3]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       # Get your programs here. All shards need the same bytes.
       - uses: OWNER/keelson/tools/ci/action@TAG
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         with:
           path: ${{ runner.temp }}/shard
           key: keelson-${{ github.sha }}-${{ matrix.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
@@ -33,12 +33,12 @@ jobs:
             case $status in 0|1|3|4|5) exit 0 ;; 2) exit 2 ;; esac
           done
           exit "$status"
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v5
         if: always()
         with:
           path: ${{ runner.temp }}/shard
           key: keelson-${{ github.sha }}-${{ matrix.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: shard-${{ matrix.shard }}
@@ -50,7 +50,7 @@ jobs:
     if: always()
     steps:
       - uses: OWNER/keelson/tools/ci/action@TAG
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           pattern: shard-*
           path: shards

@@ -126,12 +126,23 @@ def docker_manifest(layout: str, tags: list[str]) -> bytes:
                         "Layers": [blob(layer) for layer in manifest["layers"]]}]).encode()
 
 
+def named_index(layout: str, tags: list[str]) -> bytes:
+    """Podman and containerd take an image's names from the index, where umoci writes only a tag."""
+    index = json.loads(read(os.path.join(layout, "index.json")))
+    [image] = index["manifests"]
+    index["manifests"] = [image | {"annotations": {"io.containerd.image.name": f"docker.io/library/{tag}",
+                                                   "org.opencontainers.image.ref.name": tag.split(":")[1]}}
+                          for tag in tags]
+    return json.dumps(index).encode()
+
+
 def write_archive(out: str, layout: str, tags: list[str]) -> None:
     contents = {"manifest.json": docker_manifest(layout, tags)}
     for folder, _, names in os.walk(layout):
         for name in names:
             path = os.path.join(folder, name)
             contents[os.path.relpath(path, layout)] = read(path)
+    contents["index.json"] = named_index(layout, tags)
     with tarfile.open(out + ".new", "w", format=tarfile.PAX_FORMAT) as archive:
         for path in sorted(contents):
             entry = tarfile.TarInfo(path)

@@ -4,12 +4,14 @@ inputs:
   scenario:
     description: A scenario file or a Compose file. Without it and `command`, the action only installs keelson-sim.
   command:
-    description: A shell line that must always succeed, in place of `scenario`.
+    description: Shell lines that must always succeed, in place of `scenario`.
   check:
-    description: A shell line that must succeed after a power loss during `command`.
+    description: Shell lines that must succeed after a power loss during `command`.
   time:
     description: How long the gate may take.
     default: 5m
+  flags:
+    description: Any other flags of `keelson-sim gate`, such as "--aws --twice 10". Quotes keep words together.
   images:
     description: A folder with the saved images of a Compose file.
   version:
@@ -46,15 +48,29 @@ runs:
         CHECK: ${{ inputs.check }}
         TIME: ${{ inputs.time }}
         IMAGES: ${{ inputs.images }}
+        FLAGS: ${{ inputs.flags }}
       run: |
-        flags=(--time "$TIME" --base "$GITHUB_SHA" --out "$RUNNER_TEMP/keelson-failures")
+        xargs -r printf '%s\0' <<<"${FLAGS//$'\\\n'/ }" >"$RUNNER_TEMP/keelson-flags"
+        mapfile -d '' flags <"$RUNNER_TEMP/keelson-flags"
+        by_default() { grep -qzE -e "^$1(=|$)" "$RUNNER_TEMP/keelson-flags" || flags+=("$@"); }
+        by_default --time "$TIME"
+        by_default --base "$GITHUB_SHA"
+        by_default --out "$RUNNER_TEMP/keelson-failures"
         if [ -n "$IMAGES" ]; then flags+=(--images "$IMAGES"); fi
         if [ -n "$SCENARIO" ]; then flags+=(--scenario "$SCENARIO"); fi
-        if [ -n "$CHECK" ]; then flags+=(--check "$CHECK"); fi
-        if [ -n "$COMMAND" ]; then flags+=(-- sh -c "$COMMAND"); fi
+        if [ -n "$CHECK" ]; then flags+=(--check "set -e; $CHECK"); fi
+        # Without a shell in between, the tester can give the runner a filter, and explain one test alone.
+        COMMAND=$(printf %s "$COMMAND")
+        read -r program _ <<<"$COMMAND"
+        only_words="^([[:alnum:][:blank:]_./:=,@%+-]|'[^']*'|\"[^\"\$\`\\]*\")+\$"
+        if [[ $COMMAND =~ $only_words && $(type -t -- "$program") = file ]]; then
+          eval "flags+=(-- $COMMAND)"
+        elif [ -n "$COMMAND" ]; then
+          flags+=(-- bash -eo pipefail -c "$COMMAND")
+        fi
         keelson-sim gate "${flags[@]}"
     - if: failure()
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v6
       with:
         name: ${{ inputs.artifact }}
         path: ${{ runner.temp }}/keelson-failures
