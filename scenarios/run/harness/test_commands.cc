@@ -98,6 +98,12 @@ bool is_likely_to_report_setup(const Host& host) {
   });
 }
 
+bool has_test_commands(const Host& host) {
+  return std::ranges::any_of(template_files_of(host), [](const std::string& name) {
+    return kind_of_command(name).has_value();
+  });
+}
+
 bool has_drivers(const Host& host) {
   return std::ranges::any_of(template_files_of(host), [](const std::string& name) {
     const std::optional<TestCommand::Kind> kind = kind_of_command(name);

@@ -37,6 +37,7 @@ Result<std::vector<TestCommand>> find_test_commands(Deployment& deployment);
 bool uses_antithesis(const Host& host);
 // True if the machine has a catalog, or the command or script of a service speaks of the message.
 bool is_likely_to_report_setup(const Host& host);
+bool has_test_commands(const Host& host);
 bool has_drivers(const Host& host);
 
 }  // namespace keelson::programs

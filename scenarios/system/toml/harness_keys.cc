@@ -11,6 +11,7 @@
 #include "scenarios/run/harness/python_catalog.h"
 #include "scenarios/run/harness/test_commands.h"
 #include "scenarios/run/harness/workload.h"
+#include "scenarios/run/harness/workload_machines.h"
 #include "scenarios/system/toml/host_keys.h"
 #include "scenarios/system/toml/program_keys.h"
 #include "scenarios/system/toml/variables.h"
@@ -123,13 +124,6 @@ OwnWorkload read_workload(const Keys& keys, std::string name, const std::filesys
   return workload;
 }
 
-// Harnesses keep their records on the machines of their drivers, and expect those to stay up.
-void spare_driver_machines(System& system) {
-  const auto is_target = [](const Host& host) { return host.has_faults && !has_drivers(host); };
-  if (std::ranges::none_of(system.machines, is_target)) return;
-  for (Host& host : system.machines) host.has_faults = is_target(host);
-}
-
 void look_for_harness(System& system) {
   AntithesisSettings& settings = system.antithesis;
   settings.expects_setup = std::ranges::any_of(system.machines, is_likely_to_report_setup);
@@ -149,7 +143,7 @@ void read_antithesis(const Keys& file, System& system) {
   settings.setup_within = keys.time("setup_within", settings.setup_within);
   settings.command_within = keys.time("command_within", settings.command_within);
   settings.drivers_within = keys.time("drivers_within", settings.drivers_within);
-  if (settings.is_on && !file.table("storm").contains("machines")) spare_driver_machines(system);
+  if (settings.is_on && !file.table("storm").contains("machines")) spare_workload_machines(system);
 }
 
 }  // namespace
