@@ -8,7 +8,7 @@ keelson_options(keelson_http_clients)
 keelson_install_library(keelson_http_clients)
 
 if(KEELSON_LINUX_PROGRAMS)
-  keelson_library(keelson_protocols keelson_system keelson_http_clients keelson_checker nghttp2)
+  keelson_library(keelson_protocols keelson_system keelson_http_clients keelson_checker keelson_tripwire nghttp2)
   file(GLOB sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */*.cc)
   list(REMOVE_ITEM sources ${http_clients})
   target_sources(keelson_protocols PRIVATE ${sources})

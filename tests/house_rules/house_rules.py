@@ -105,9 +105,10 @@ MAY_INCLUDE = {
     "scenarios/system/compose": TESTER + ["scenarios/system/images", "scenarios/system/toml", "scenarios/run/deployment"],
     "scenarios/system/toml": TESTER + ["scenarios/protocols", "scenarios/run/harness", "scenarios/run/command"],
     "scenarios/protocols/base": TESTER,
-    **{folder: TESTER + ["core/digest", "core/http", "scenarios/protocols/base", "scenarios/protocols/http"] for folder in PROTOCOLS},
+    **{folder: TESTER + ["core/digest", "core/http", "sim/tripwire", "scenarios/protocols/base", "scenarios/protocols/http"]
+       for folder in PROTOCOLS},
     "scenarios/protocols": TESTER + ["scenarios/protocols/base", *PROTOCOLS],
-    "scenarios/run/deployment": TESTER + ["sim/tripwire"],
+    "scenarios/run/deployment": TESTER + ["sim/tripwire", "sim/kernel/code/dwarf_lines.h"],
     "scenarios/run/harness": TESTER + ["scenarios/run/deployment", "scenarios/protocols/base"],
     "scenarios/run/command": TESTER + ["scenarios/run/deployment", "scenarios/run/harness"],
     "scenarios/run/clients": TESTER + ["scenarios/protocols", "scenarios/protocols/base", "scenarios/protocols/http",

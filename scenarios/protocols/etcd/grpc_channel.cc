@@ -11,6 +11,12 @@
 
 #include "core/base/check.h"
 #include "scenarios/protocols/base/wire.h"
+#include "sim/tripwire/tripwire.h"
+
+// It is null before nghttp2 1.67. The library may be newer than its header was.
+// NOLINTNEXTLINE(readability-redundant-declaration)
+extern "C" [[gnu::weak]] void nghttp2_option_set_glitch_rate_limit(nghttp2_option*, std::uint64_t,
+                                                                   std::uint64_t);
 
 namespace keelson::programs {
 
@@ -96,7 +102,13 @@ GrpcChannel::Session::Session() {
   watch_replies(callbacks);
   watch_connection(callbacks);
   nghttp2_session_callbacks_set_select_padding_callback(callbacks, pad_headers);
-  CHECK(nghttp2_session_client_new(&http2_, callbacks, this) == 0);
+  nghttp2_option* options = nullptr;
+  CHECK(nghttp2_option_new(&options) == 0);
+  // nghttp2 limits ignored frames, such as late replies, by the real time. No run may depend on it.
+  if (nghttp2_option_set_glitch_rate_limit != nullptr)
+    nghttp2_option_set_glitch_rate_limit(options, UINT64_MAX, 0);
+  CHECK(nghttp2_session_client_new2(&http2_, callbacks, this, options) == 0);
+  nghttp2_option_del(options);
   nghttp2_session_callbacks_del(callbacks);
   CHECK(nghttp2_submit_settings(http2_, NGHTTP2_FLAG_NONE, nullptr, 0) == 0);
   // With so large a window, a run sends no further updates for the connection.
@@ -202,6 +214,7 @@ std::string_view GrpcChannel::Session::trouble() const {
 // Single bytes let this stop right after a frame. Each frame's answer is then a write of its own,
 // however the network has divided the input.
 Result<void> GrpcChannel::Session::advance() {
+  const sim::TripwireLifted lifted;  // nghttp2 reads the clock even for a limit that is off.
   std::size_t used = 0;
   while (used < input_.size() && output_.empty() && !call_.has_ended) {
     const auto byte = static_cast<std::uint8_t>(input_[used++]);

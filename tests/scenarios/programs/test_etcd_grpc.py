@@ -6,6 +6,7 @@ import pytest
 
 from tests.scenarios.programs.scenario_runs import NO_STORM, shell, simulator  # noqa: F401
 from tests.scenarios.programs.small_cluster import storm
+from tests.support import commands
 
 pytestmark = pytest.mark.skipif(not shutil.which("etcd"), reason="needs etcd")
 START = ("exec etcd --data-dir=/srv/etcd --listen-client-urls=http://10.0.0.1:2379 "
@@ -22,6 +23,28 @@ def test_etcd_passes_through_timeouts_and_restarts(sim):
                    more='faults = []\nlength = "7s"\n')
     counts = sim.passes(system() + script)["counts"]
     assert counts["answered as expected"] > 30 and counts["not answered"] > 0
+
+
+# Since 1.67, nghttp2 has a limit by the real time. This stands in for it, and demands that it is switched off.
+NEWER_NGHTTP2 = """
+#include <dlfcn.h>
+#include <time.h>
+static unsigned long limit;
+void nghttp2_option_set_glitch_rate_limit(void* options, unsigned long burst, unsigned long rate) { limit = burst; }
+long nghttp2_session_mem_recv(void* session, void* bytes, size_t size) {
+  long (*real)(void*, void*, size_t) = dlsym(RTLD_NEXT, __func__);
+  clock_gettime(CLOCK_MONOTONIC, &(struct timespec){0});
+  return limit == -1UL ? real(session, bytes, size) : -1;
+}
+"""
+
+
+def test_the_library_may_read_the_real_clock(sim, monkeypatch):
+    library = sim.folder / "newer.so"
+    commands.run("cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-x", "c", "-", "-o", library, stdin=NEWER_NGHTTP2)
+    monkeypatch.setenv("LD_PRELOAD", str(library))
+    monkeypatch.setenv("ASAN_OPTIONS", "verify_asan_link_order=0", prepend=":")
+    assert sim.passes(system() + NO_STORM)["counts"]["answered as expected"] > 0
 
 
 def test_a_loss_of_data_is_noticed(sim):

@@ -41,6 +41,9 @@ struct Described {
   Duration processor_time() const {
     return is_whole_process ? process.processor_time : thread->processor_time;
   }
+  std::uint64_t blocked() const {
+    return thread == nullptr || thread->is_over ? 0 : thread->tracee().blocked_signals();
+  }
   std::size_t threads() const { return std::max<std::size_t>(process.threads().size(), 1); }
 };
 
@@ -111,7 +114,7 @@ std::string status_text(const Described& of) {
   return fmt::format(
       "Name:\t{}\nUmask:\t{:04o}\nState:\t{}\nTgid:\t{}\nPid:\t{}\nPPid:\t{}\nTracerPid:\t0\n"
       "Uid:\t{}\nGid:\t{}\nGroups:\t{} \nNSpid:\t{}\n{}Threads:\t{}\nSigPnd:\t{:016x}\n"
-      "ShdPnd:\t{:016x}\nSigIgn:\t{:016x}\nSigCgt:\t{:016x}\nCapInh:\t{:016x}\n"
+      "ShdPnd:\t{:016x}\nSigBlk:\t{:016x}\nSigIgn:\t{:016x}\nSigCgt:\t{:016x}\nCapInh:\t{:016x}\n"
       "CapPrm:\t{:016x}\nCapEff:\t{:016x}\nCapBnd:\t{:016x}\nCapAmb:\t0000000000000000\n"
       "NoNewPrivs:\t{:d}\nSeccomp:\t0\nCpus_allowed:\t{}\nCpus_allowed_list:\t{}\n"
       "Mems_allowed:\t1\nMems_allowed_list:\t0\n"
@@ -119,7 +122,7 @@ std::string status_text(const Described& of) {
       of.name(), process.paths.umask, of.state(), process.id, of.id(), process.parent,
       ids(own.user), ids(own.group), fmt::join(own.groups, " "), of.id(), memory_status(process),
       of.threads(), of.thread != nullptr ? of.thread->signals.mask() : 0, process.signals.mask(),
-      ignored, caught, own.capabilities.inheritable, own.capabilities.permitted,
+      of.blocked(), ignored, caught, own.capabilities.inheritable, own.capabilities.permitted,
       own.capabilities.effective, own.capabilities.bounding, process.gains_no_privileges,
       mask_of_processors(affinity, process.kernel.resources.processors),
       list_of_processors(affinity));

@@ -2,6 +2,7 @@
 import errno
 import fcntl
 import os
+import signal
 import socket
 import struct
 import subprocess
@@ -23,6 +24,20 @@ class Proc(unittest.TestCase):
         self.assertEqual(os.readlink("/proc/self/cwd"), os.getcwd())
         self.assertTrue(os.path.samefile("/proc/self/exe", sys.executable))
         self.assertIn(str(threading.get_native_id()), os.listdir("/proc/self/task"))
+
+    def test_each_thread_shows_the_signals_that_it_blocks(self):
+        def blocks(thread):
+            mask = text_of(f"/proc/self/task/{thread.native_id}/status").split("SigBlk:")[1].split()[0]
+            return bool(int(mask, 16) >> (signal.SIGUSR2 - 1) & 1)
+
+        done = threading.Event()
+        other = threading.Thread(target=done.wait)
+        signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR2])
+        other.start()
+        self.addCleanup(other.join)
+        self.addCleanup(done.set)
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGUSR2])
+        self.assertEqual((blocks(other), blocks(threading.current_thread())), (True, False))
 
     def test_another_process_comes_and_goes(self):
         with subprocess.Popen(["/bin/cat"], stdin=subprocess.PIPE) as child:
