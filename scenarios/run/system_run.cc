@@ -64,6 +64,7 @@ class SystemRun : public Deployment {
 
   void run() {
     if (boot() && get_ready() && run_storm() && recover() && system_.fit.has_tour) take_tour();
+    sabotage_.note_last_exit(supervision_.last_exit_at);
     note_losses_beyond_ext4(context_, system_);
     runner_.name_unsupported_calls();
     complete_evidence(context_, system_, storm_ ? storm_->tried_faults() : Counts());
@@ -119,7 +120,8 @@ class SystemRun : public Deployment {
   }
   void end_storm() override { is_storm_cut_short_ = true; }
   // A history does not say when a write was sent. One that ends just after a fault is older.
-  void note_write() override { on_write("", context_.world.now() + -50ms); }
+  void note_write() override { failover_watch_->note_write("", context_.world.now() + -50ms); }
+  void note_stored_value(sim::TrueTime invoked_at) override { sabotage_.note_write(invoked_at); }
 
   std::string last_lines() const override {
     std::string lines;
@@ -192,7 +194,7 @@ class SystemRun : public Deployment {
 
   void on_write(const std::string& server, sim::TrueTime asked_at) {
     failover_watch_->note_write(server, asked_at);
-    sabotage_.note_write(server.empty() ? context_.world.now() : asked_at);
+    sabotage_.note_write(asked_at);
   }
 
   RunningSystem running(SystemStorm& storm) {

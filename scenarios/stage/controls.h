@@ -27,6 +27,10 @@ inline constexpr const char* kControlStruck = "controls that struck";
 // It counts one of these if a write was acknowledged while the disks refused all.
 inline constexpr const char* kIgnoredDiskError = "writes acknowledged despite a disk error";
 inline constexpr const char* kWriteWithoutDisk = "writes acknowledged without use of a disk";
+// Any control's run counts the writes that were sent after it struck, and were acknowledged.
+inline constexpr const char* kWriteAfterControl = "writes acknowledged after a control struck";
+// It counts this if a service has exited or crashed since then.
+inline constexpr const char* kExitAfterControl = "exits after a control struck";
 // Only a system that may fail over has this count.
 inline constexpr const char* kFailovers = "failovers";
 

@@ -155,7 +155,9 @@ class ListWorkload : public GeneratedWorkload {
       }
       history.complete(call, outcome, steps_as_json(steps), reply.trouble);
       last_operation_ = call.number;
-      history.note_write(call);
+      const auto appends = [](const ListStep& step) { return step.appended != 0; };
+      if (outcome == checker::Outcome::ok && std::ranges::any_of(steps, appends))
+        history.note_write(call);
       for (const ListStep& step : steps) {
         if (outcome != checker::Outcome::ok || step.appended == 0) continue;
         workload_.committed_[step.key].push_back(step.appended);

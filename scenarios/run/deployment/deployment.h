@@ -47,6 +47,8 @@ class Deployment {
   virtual const AimedResets* aimed_resets() const { return nullptr; }
   // Call it when a workload has recorded an acknowledged write.
   virtual void note_write() {}
+  // Call it too if that write had a value to store, and the history has its invocation.
+  virtual void note_stored_value(sim::TrueTime /*invoked_at*/) {}
 };
 
 }  // namespace keelson::programs

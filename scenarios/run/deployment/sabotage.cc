@@ -61,12 +61,18 @@ bool Sabotage::is_victim(const Supervisor& node) const {
 }
 
 void Sabotage::note_write(sim::TrueTime asked_at) {
-  if (system_.control != kRefusedWrites || !has_struck_ || asked_at < struck_at_) return;
+  if (!has_struck_ || asked_at < struck_at_) return;
+  context_.report.count(scenarios::kWriteAfterControl);
+  if (system_.control != kRefusedWrites) return;
   const sim::FaultLedger& ledger = context_.world.ledger();
   const bool has_met_error = row_of(scenarios::FaultKind::write_error).had_effect(ledger) ||
                              row_of(scenarios::FaultKind::sync_error).had_effect(ledger);
   context_.report.count(has_met_error ? scenarios::kIgnoredDiskError
                                       : scenarios::kWriteWithoutDisk);
+}
+
+void Sabotage::note_last_exit(sim::TrueTime at) {
+  if (has_struck_ && at > struck_at_) context_.report.count(scenarios::kExitAfterControl);
 }
 
 void Sabotage::strike() {

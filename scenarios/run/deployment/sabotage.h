@@ -27,6 +27,8 @@ class Sabotage {
 
   // Call it for each acknowledged write.
   void note_write(sim::TrueTime asked_at);
+  // Call it at the end, with the last time that a service exited by itself.
+  void note_last_exit(sim::TrueTime at);
 
   bool has_struck() const { return has_struck_; }
 

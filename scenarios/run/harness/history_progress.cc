@@ -40,7 +40,9 @@ bool is_transaction(const boost::json::value* value) {
 
 }  // namespace
 
-HistoryProgress::Step HistoryProgress::add(std::string_view line, std::string_view writer) {
+HistoryProgress::Step HistoryProgress::add(std::string_view line, std::string_view writer,
+                                           sim::TrueTime now) {
+  stored_since_.reset();
   boost::system::error_code failed;
   const boost::json::value parsed = boost::json::parse(line, failed);
   if (failed || !parsed.is_object()) return Step::none;
@@ -49,6 +51,7 @@ HistoryProgress::Step HistoryProgress::add(std::string_view line, std::string_vi
   const std::string process = std::string(writer) + " " + word_of_field(record, "process");
   Request request{word_of_field(record, "op", "f"), word_of_field(record, "key")};
   if (event == "invoke") {
+    request.invoked_at = now;
     open_[process] = request;
     return Step::none;
   }
@@ -57,7 +60,8 @@ HistoryProgress::Step HistoryProgress::add(std::string_view line, std::string_vi
   if (!is_transaction(record.if_contains("value"))) return succeed(request);
   Step result = Step::read;
   for (const boost::json::value& step : record.at("value").get_array()) {
-    result = std::max(result, succeed({plain_word(step.at(0)), plain_word(step.at(1))}));
+    const Request part{plain_word(step.at(0)), plain_word(step.at(1)), request.invoked_at};
+    result = std::max(result, succeed(part));
   }
   return result;
 }
@@ -66,7 +70,9 @@ HistoryProgress::Step HistoryProgress::succeed(const Request& request) {
   const bool is_read = is_reading(request.op);
   if (is_read || request.op == "cas") has_read_back_ |= written_keys_.contains(request.key);
   if (is_read) return Step::read;
-  if (!has_read_back_ && request.op != "delete") written_keys_.insert(request.key);
+  if (request.op == "delete") return Step::wrote;  // Its key may not have been there.
+  stored_since_ = request.invoked_at;
+  if (!has_read_back_) written_keys_.insert(request.key);
   return Step::wrote;
 }
 

@@ -3,9 +3,12 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+
+#include "sim/true_time.h"
 
 namespace keelson::programs {
 
@@ -14,7 +17,9 @@ class HistoryProgress {
   enum class Step : std::uint8_t { none, read, wrote, failed_to_read };
 
   // Takes a line in either format. Each `writer` has its own processes.
-  Step add(std::string_view line, std::string_view writer);
+  Step add(std::string_view line, std::string_view writer, sim::TrueTime now = {});
+  // If the last line has acknowledged a value, this is when that write was invoked.
+  std::optional<sim::TrueTime> stored_since() const { return stored_since_; }
 
   // True once a key was read after a write to it was acknowledged. Until then, a store that keeps
   // nothing would give the same history.
@@ -24,12 +29,14 @@ class HistoryProgress {
   struct Request {
     std::string op;
     std::string key;
+    std::optional<sim::TrueTime> invoked_at = {};
   };
 
   Step succeed(const Request& request);
 
   std::map<std::string, Request> open_;  // By process.
   std::set<std::string> written_keys_;
+  std::optional<sim::TrueTime> stored_since_;
   bool has_read_back_ = false;
 };
 

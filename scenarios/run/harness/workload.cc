@@ -232,7 +232,8 @@ class WorkloadRun final : public Extension {
     }
     if (phase_ == Phase::storm) early_check_.add(name_of(copy), line);
     operations_.add_line(line, lines_, now(), name_of(copy));
-    note_progress(copy, progress_.add(line, name_of(copy)));
+    note_progress(copy, progress_.add(line, name_of(copy), now()));
+    if (const auto since = progress_.stored_since()) deployment_.note_stored_value(*since);
   }
 
   void note_progress(Copy& copy, HistoryProgress::Step step) const {

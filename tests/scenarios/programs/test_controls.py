@@ -6,7 +6,7 @@ import pytest
 
 from tests.scenarios.programs.harness_support import IDLE, command_line  # noqa: F401
 from tests.scenarios.programs.scenario_runs import IDLE_CLIENT, shell
-from tests.scenarios.programs.small_store import CLIENT, ONE_KILL, store, workload
+from tests.scenarios.programs.small_store import CLIENT, FRONT, ONE_KILL, store, workload
 
 ALL = {"lost_data", "rolled_back_disks", "refused_writes", "dead_server"}
 WRITE = "ask n1 PUT $KEELSON_START x || exit 75; echo $KEELSON_START >>/srv/keys"
@@ -88,12 +88,41 @@ def test_a_slow_restart_has_not_noticed_lost_data(sim):
     assert "also fails without the damage" in results[0]["detail"]
 
 
-@pytest.mark.parametrize("saves, words", [('open(F, ">log"), syswrite(F, 1);', "server's bug: when the disks refused"),
-                                          ("", "acknowledged a write without using these disks")])
-def test_a_write_that_succeeds_on_a_dead_disk_is_not_the_fault_of_the_scenario(sim, saves, words):
-    server = store(at_request=saves + '$m{$key} = $body if $verb ne "GET"; return $m{$key} ? (200, $m{$key}) : 404')
-    said = sim.run(server + CLIENT + ONE_KILL.replace("kill", "pause"), "--controls").stdout
+LOG = 'open(F, ">log"), syswrite(F, 1);'
+IN_MEMORY = '$m{$key} = $body if $verb ne "GET"; return $m{$key} ? (200, $m{$key}) : 404'
+ONE_PAUSE = ONE_KILL.replace("kill", "pause")
+
+
+@pytest.mark.parametrize("saves, spot, words, code", [
+    (LOG, "", "server's bug: when the disks refused", 1),
+    (LOG, SPOT % '["refused_writes"]', "intended blind spot", 0),
+    (LOG, SPOT % '["lost_data"]', "their data may not be on these disks", 0),
+    ("", "", "acknowledged a write without using these disks", 0)])
+def test_a_write_that_succeeds_on_a_dead_disk_is_not_the_fault_of_the_scenario(sim, saves, spot, words, code):
+    sim.save(store(at_request=saves + IN_MEMORY) + CLIENT + ONE_PAUSE + spot)
+    said = sim("run", "my.toml", "--controls", expect=code).stdout
     assert words in said and "write again" not in said
+    assert said.splitlines()[-1].startswith("Broken" if code else "Held")
+    sim.gate("--seeds", "1", "--out", "out", expect=code)
+    sim("merge", "out", "--junit", "out.xml", expect=code)
+    assert ('message="a server acknowledged' in (sim.folder / "out.xml").read_text()) == bool(code)
+
+
+def test_a_server_whose_data_are_on_a_spared_machine_may_fail_to_log(sim):
+    front = store(at_request=LOG + FRONT.split("$me =")[0] + "return db($_)")
+    report = sim.passes(store("db") + front + CLIENT + ONE_PAUSE + 'machines = "n1"\n', "--controls")
+    assert "may not be on these disks" in report["controls"][2]["detail"]
+
+
+@pytest.mark.parametrize("gives_up", ["exit 1", "kill ABRT => $$"])
+@pytest.mark.parametrize("user, result", [
+    ('[[client]]\nname = "c"\nget = "http://n1:80/health"\n', "undecided"),
+    (workload("ask n1 GET health || exit 75"), "undecided"),
+    (CLIENT, "noticed")], ids=["pings", "a workload pings", "writes"])
+def test_a_server_that_gives_up_shows_only_what_a_writer_would_notice(sim, gives_up, user, result):
+    server = store(at_request=f'open(F, ">log") && syswrite(F, 1) or {gives_up}; return 200 if $key eq "health"')
+    control = sim.passes(server + user + ONE_PAUSE, "--controls")["controls"][2]
+    assert (control["name"], control["result"]) == ("refused_writes", result)
 
 
 @pytest.mark.parametrize("keys, error", [

@@ -172,9 +172,9 @@ void add_cases_of(pugi::xml_node suite, const std::string& group, const Summary&
     if (!caveats.empty()) test.append_child("system-out").text() = caveats.c_str();
     return;
   }
-  add_failure(test,
-              summary.failures.empty() ? "not deterministic or vacuous"
-                                       : summary.failures.front().failure->message,
+  const char* const other =
+      has_ignored_damage(summary.controls) ? kIgnoredDamage : "not deterministic or vacuous";
+  add_failure(test, summary.failures.empty() ? other : summary.failures.front().failure->message,
               to_text(summary));
   const std::string scenario = scenarios::printable_text(summary.scenario);
   for (const TestCase& each : failed_test_cases(summary)) {
@@ -289,6 +289,8 @@ ExitCode exit_code(const GateReport& report) {
   const Summary all = judge(report);
   const auto& regressions = report.regressions;
   if (std::any_of(regressions.begin(), regressions.end(), broken)) return ExitCode::broken;
+  if (std::ranges::any_of(report.scenarios, has_ignored_damage, &Summary::controls))
+    return ExitCode::broken;
   if (all.failure_count > 0) return all.exit_code();
   if (std::any_of(regressions.begin(), regressions.end(), parted)) {
     return ExitCode::not_deterministic;

@@ -29,6 +29,10 @@ bool is_blind_to_all(const ControlResults& results) {
          count_of_kind(results, ControlKind::blind) > 0;
 }
 
+bool has_ignored_damage(const ControlResults& results) {
+  return count_of_kind(results, ControlKind::ignored) > 0;
+}
+
 std::string blind_spots_as_text(const ControlResults& results) {
   std::string text;
   for (const auto& [name, damage, kind, detail] : results) {
@@ -50,8 +54,7 @@ std::string blind_spots_as_text(const ControlResults& results) {
 
 std::string say_controls(const ControlResults& results) {
   const std::size_t ignored = count_of_kind(results, ControlKind::ignored);
-  const char* const bug =
-      ignored > 0 ? " But a server acknowledged a write while its disk refused all." : "";
+  std::string bug = ignored > 0 ? fmt::format(" But {}.", kIgnoredDamage) : "";
   const std::size_t tried =
       results.size() - count_of_kind(results, ControlKind::intended) - ignored;
   if (tried == 0) return bug;

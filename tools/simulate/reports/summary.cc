@@ -158,6 +158,7 @@ ExitCode Summary::exit_code() const {
   for (const Outcome& each : failures) {
     if (exit_code_of(*each.failure) == ExitCode::broken) return ExitCode::broken;
   }
+  if (has_ignored_damage(controls)) return ExitCode::broken;
   if (failure_count > 0) return failures.empty() ? ExitCode::broken : ExitCode::simulator_fault;
   if (!divergences.empty()) return ExitCode::not_deterministic;
   if (!vacuities.empty()) return ExitCode::vacuous;

@@ -20,6 +20,10 @@ namespace keelson::simulate {
 namespace {
 
 std::string say_broken(const Summary& summary) {
+  if (summary.failure_count == 0) {
+    return fmt::format("Broken: no seed failed, but {}. Any run with --controls repeats that.",
+                       kIgnoredDamage);
+  }
   std::set<std::string> promises;
   for (const Outcome& each : summary.failures) {
     if (exit_code_of(*each.failure) != ExitCode::broken) continue;

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <optional>
 
@@ -71,6 +72,33 @@ void discount(ControlResult& result, const Outcome& undamaged) {
       "its run also fails without the damage: " + first_line_of_failure(*undamaged.failure);
 }
 
+// A server that gives up or complains breaks promises that have nothing to do with its data. The
+// scenario would see a silent one only if it is known to use those data after the storm.
+void discount_server_that_gave_up(ControlResult& result, const Outcome& damaged,
+                                  const Outcome& undamaged) {
+  constexpr std::string_view kPromisesOfProcesses[] = {"program", "alive", "never printed",
+                                                       "sanitizer"};
+  if (!damaged.failure || undamaged.counts.contains(scenarios::kWriteAfterControl)) return;
+  if (!damaged.counts.contains(scenarios::kExitAfterControl) &&
+      std::ranges::count(kPromisesOfProcesses, damaged.failure->oracle) == 0) {
+    return;
+  }
+  result.kind = ControlResult::Kind::undecided;
+  result.detail = "a server exited or complained, and no history has a write after the storm";
+}
+
+// A server may fail to write its log, and keep its data on a machine that the controls spare.
+void spare_servers_without_data(ControlResults& results) {
+  using enum ControlResult::Kind;
+  const auto loss = std::ranges::find(results, "lost_data", &ControlResult::name);
+  if (loss == results.end() || (loss->kind != blind && loss->kind != intended)) return;
+  for (ControlResult& each : results) {
+    if (each.kind != ignored) continue;
+    each.kind = blind;
+    each.detail = "the servers acknowledged a write, but their data may not be on these disks";
+  }
+}
+
 }  // namespace
 
 void run_controls(WorkerPool& pool, Summary& summary, const RunTimes& times) {
@@ -92,13 +120,17 @@ void run_controls(WorkerPool& pool, Summary& summary, const RunTimes& times) {
   const std::vector<Outcome> outcomes = run_all(pool, jobs, "controls");
   auto next = outcomes.begin();
   for (const scenarios::Control& control : controls) {
-    auto result = result_of_control(control, control.excuse.empty() ? *next++ : Outcome());
+    const Outcome damaged = control.excuse.empty() ? *next++ : Outcome();
+    auto result = result_of_control(control, damaged);
     if (!result) continue;
     if (result->kind == ControlResult::Kind::noticed) {
-      discount(*result, outcomes[undamaged_jobs.at(control.restarts)]);
+      const Outcome& undamaged = outcomes[undamaged_jobs.at(control.restarts)];
+      if (control.machine.empty()) discount_server_that_gave_up(*result, damaged, undamaged);
+      discount(*result, undamaged);
     }
     summary.controls.push_back(*result);
   }
+  spare_servers_without_data(summary.controls);
 }
 
 }  // namespace keelson::simulate
