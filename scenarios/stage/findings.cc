@@ -6,6 +6,24 @@
 
 namespace keelson::scenarios {
 
+namespace {
+
+std::map<std::string, SeedGroup> groups_of_both(const FailedTest& one, const FailedTest& other) {
+  constexpr std::size_t kMaxGroups = 100;
+  std::map<std::string, SeedGroup> groups = one.groups;
+  for (const auto& [symptom, more] : other.groups) {
+    const auto [known, is_new] = groups.try_emplace(symptom, more);
+    if (is_new) continue;
+    const std::uint64_t seeds = known->second.seeds + more.seeds;
+    if (more.seed < known->second.seed) known->second = more;
+    known->second.seeds = seeds;
+  }
+  while (groups.size() > kMaxGroups) groups.erase(std::prev(groups.end()));
+  return groups;
+}
+
+}  // namespace
+
 std::uint64_t Coverage::struck_chances() const {
   std::set<std::uint64_t> numbers;
   for (const std::uint64_t each : struck) numbers.insert(each / outcomes);
@@ -33,7 +51,9 @@ void Findings::add(const Findings& other) {
     const auto [known, is_new] = failures.try_emplace(fingerprint, test);
     if (is_new) continue;
     const std::uint64_t seeds = known->second.seeds + test.seeds;
+    auto groups = groups_of_both(known->second, test);
     if (rank(test) < rank(known->second)) known->second = test;
+    known->second.groups = std::move(groups);
     known->second.seeds = seeds;
   }
 }

@@ -42,6 +42,13 @@ struct Diagnosis {
   bool is_cut_short = false;  // The budget ran out, or the diagnosis was never begun.
 };
 
+// Seeds in which a test has failed in the same way, so that one diagnosis holds for all of them.
+struct SeedGroup {
+  std::uint64_t seeds = 1;
+  std::uint64_t seed = 0;  // The lowest. The message is from this one.
+  std::string message = {};
+};
+
 struct FailedTest {
   std::string name = {};  // Empty: the command or the check has failed as a whole.
   std::string message = {};
@@ -53,6 +60,9 @@ struct FailedTest {
   Diagnosis diagnosis = {};
   // The diagnosis has shown that its only cause is an assumption about how long something takes.
   bool is_timing_assumption = false;
+  std::string symptom = {};  // It identifies the way in which `seed` has failed.
+  // By symptom. Only Search::group_failures() makes groups, and a sum keeps a limited number.
+  std::map<std::string, SeedGroup> groups = {};
 };
 
 // A test that only ran into its time limit, because the simulator made its requests slow.

@@ -34,6 +34,9 @@ class Search {
   // Call it after each run, which has recorded its `choices`. It withdraws the failures of tests
   // that were only too slow, which may take a further run.
   virtual void excuse_slowness(const sim::Choices& choices, RunResult& result, const Run& run) = 0;
+  // Call it next if a diagnosis is to excuse failures. It gives each failed test its SeedGroup,
+  // which may take two further runs.
+  virtual void group_failures(const sim::Choices& /*choices*/, const Run& /*run*/) {}
   // Varies the seed's run until `is_over`, to learn what one of its failures needs. The result may
   // also explain other failures that have the same cause.
   using Diagnoses = std::map<std::string, Diagnosis>;  // By fingerprint.

@@ -96,3 +96,10 @@ def test_shards_share_out_stored_failures_and_controls(sim):
 def test_a_failure_runs_twice_even_if_other_seeds_do_not(sim):
     report = report_of(sim, *GATE, "--seeds", "24", "--twice", "0", "--explain", "0", *RACE, expect=1)
     assert report["seeds_run_once"] == 24 - report["failure_count"] > 0
+
+
+def test_one_worker_runs_the_same_seeds_twice(sim):
+    one, two = (report_of(sim, *GATE, "--jobs", jobs, "--seeds", "12", "--", "./suite", "broken", expect=1)
+                for jobs in "12")
+    assert (one["seeds"], one["seeds_run_once"]) == (12, 0)
+    assert (one["digest"], one["artifacts"]) == (two["digest"], two["artifacts"])

@@ -52,6 +52,20 @@ def test_a_race_is_found_and_named(project, kind):
     project.search(f"{command} fixed", seeds=3, expect=0)
 
 
+@pytest.mark.parametrize("source", ["bugs.c", "-gdwarf-4 bugs.c", "lib/bugs.c", "$PWD/lib/bugs.c"])
+def test_lines_are_quoted_if_the_build_has_dropped_its_folder(project, source):
+    project.build(f"mkdir lib; cp bugs.c lib; cc -g -ffile-prefix-map=$PWD= -pthread {source} -o bugs")
+    assert re.search(r"bugs.c:\d+: \*to = \*to \+ 1;", project.search("./bugs two_locks"))
+
+
+@pytest.mark.parametrize("change", ["--compress-debug-sections=zlib", "--compress-debug-sections=zstd",
+                                    "--update-section .debug_info=bugs.c"])
+def test_a_report_has_lines_or_says_why_not(project, change):
+    project.build(f"{PLAIN} && objcopy {change} bugs")
+    report = project.search("./bugs two_locks")
+    assert ("delayed at bugs.c:" in report) != ("so reports lack its lines" in report), report
+
+
 def test_the_waits_of_many_threads_under_one_lock_do_not_add_up_to_a_timeout(project):
     project.build(PLAIN)
     project.search("./bugs one_of_100 fixed", "--timeout", "2s", seeds=20, expect=0)

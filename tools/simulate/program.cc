@@ -123,14 +123,13 @@ int run_many(const RunCommand& command, const RunTimes& times) {
   // With fewer seeds, the controls would take much of the time.
   constexpr std::uint64_t kSeedsForControls = 10;
   using Runs = CampaignOptions::Runs;
-  CampaignOptions options{
-      .workers = command.twice ? std::max<std::size_t>(2, command.jobs) : command.jobs,
-      .runs = command.twice              ? Runs::twice_in_two_processes
-              : command.twice_in_process ? Runs::twice_in_one_process
-                                         : Runs::once,
-      .until_failure = command.until_failure,
-      .out_directory = command.out_directory,
-      .explain_ms = command.explain_ms};
+  CampaignOptions options{.workers = command.jobs,
+                          .runs = command.twice              ? Runs::twice_in_two_processes
+                                  : command.twice_in_process ? Runs::twice_in_one_process
+                                                             : Runs::once,
+                          .until_failure = command.until_failure,
+                          .out_directory = command.out_directory,
+                          .explain_ms = command.explain_ms};
   if (command.controls || (seeds >= kSeedsForControls && !command.no_controls)) {
     options.with_controls = {command.scenario};
   }

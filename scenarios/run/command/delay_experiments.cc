@@ -143,14 +143,17 @@ bool was_idle(const RaceRecord& record, Duration length) {
   return std::chrono::microseconds(2 * record.calls_during_delays) < length;
 }
 
+std::uint64_t most_calls_after(const RunRecord& failed) {
+  return kCallsOfAnyExperiment + 4 * std::max(failed.system_calls, failed.calls_of_baseline);
+}
+
 DelayExperiments::DelayExperiments(const ExperimentResult& failed, const std::string& fingerprint,
                                    const RunExperiment& run)
     : fingerprint_(fingerprint),
       test_(failed.record.findings.failures.at(fingerprint)),
       run_(run),
       spare_runs_(std::min(kSpareRuns, kSpareCalls / (failed.record.threads.calls + 1))),
-      most_calls_(kCallsOfAnyExperiment +
-                  4 * std::max(failed.record.system_calls, failed.record.calls_of_baseline)) {}
+      most_calls_(most_calls_after(failed.record)) {}
 
 std::optional<ExperimentResult> DelayExperiments::run(Experiment experiment) {
   if (spare_runs_ > 0) --spare_runs_;
@@ -171,8 +174,8 @@ std::optional<ExperimentResult> DelayExperiments::run(Experiment experiment) {
   return result;
 }
 
-std::optional<RaceRecord> DelayExperiments::with(const PlaceDelays& delays, RaceTrial trial) {
-  sim::ChoicesByStream choices = choices_;
+Experiment with_place_delays(sim::ChoicesByStream choices, const PlaceDelays& delays,
+                             RaceTrial trial) {
   for (auto& [name, drawn] : choices) {
     if (name.starts_with(kPlaceStreams)) drawn.resize(1);  // This one only makes the place slow.
   }
@@ -185,7 +188,11 @@ std::optional<RaceRecord> DelayExperiments::with(const PlaceDelays& delays, Race
     return each.first.starts_with(kPlaceStreams) && each.second.size() == 1 &&
            each.first.find("+0x") != std::string::npos;
   });
-  std::optional<ExperimentResult> result = run({.choices = choices, .race_trial = trial});
+  return {.choices = std::move(choices), .race_trial = std::move(trial)};
+}
+
+std::optional<RaceRecord> DelayExperiments::with(const PlaceDelays& delays, RaceTrial trial) {
+  auto result = run(with_place_delays(choices_, delays, std::move(trial)));
   return result ? std::optional(std::move(result->record.threads)) : std::nullopt;
 }
 

@@ -21,6 +21,12 @@ PlaceDelays shortened_delays(PlaceDelays delays);
 // True if the other threads have mostly waited during delays of this length, and not worked.
 bool was_idle(const RaceRecord& record, Duration length);
 
+// Returns a run that has these delays at places, and keeps all other choices.
+Experiment with_place_delays(sim::ChoicesByStream choices, const PlaceDelays& delays,
+                             RaceTrial trial = {});
+// Returns Experiment::most_calls for the variations of a run.
+std::uint64_t most_calls_after(const RunRecord& failed);
+
 // The *effect* is what the delays are to explain. It is the test's failure, or that it passes if it
 // fails without any fault.
 class DelayExperiments {

@@ -80,8 +80,13 @@ bool needs_order_of_threads(DelayExperiments& experiments, sim::ChoicesByStream 
   return !experiments.run({.choices = choices});
 }
 
+struct OtherSeed {
+  scenarios::Diagnosis diagnosis;
+  scenarios::Findings findings;
+};
+
 // Only delays at places lead to lines, and a seed may have had its effect without those.
-scenarios::Diagnosis explain_by_other_seed(DelayExperiments& experiments) {
+OtherSeed explain_by_other_seed(DelayExperiments& experiments) {
   const std::uint64_t runs_to_leave = experiments.spare_runs() / 2;
   const std::uint64_t last = experiments.test().fails_anyway ? 24 : UINT64_MAX;
   for (std::uint64_t seed = 1; seed <= last && experiments.spare_runs() > runs_to_leave; ++seed) {
@@ -90,7 +95,7 @@ scenarios::Diagnosis explain_by_other_seed(DelayExperiments& experiments) {
     scenarios::Diagnosis found = explain_by_places(experiments, *run);
     if (found.text.empty()) continue;
     found.text += fmt::format("\n      This was shown with seed {}.", seed);
-    return found;
+    return {found, run->record.findings};
   }
   return {};
 }
@@ -108,13 +113,42 @@ std::optional<Duration> shortest_long_delay(Duration failing,
   return std::chrono::ceil<std::chrono::milliseconds>(failing);
 }
 
+std::set<std::string> failures_by_long_delays(const ExperimentResult& failed,
+                                              const RunExperiment& run) {
+  const RaceRecord& threads = failed.record.threads;
+  if (threads.place_delays.empty() && threads.delays.empty()) return {};
+  std::set<std::string> found;
+  for (const auto& [fingerprint, test] : failed.record.findings.failures) {
+    if (!test.is_unfinished && !test.fails_anyway) found.insert(fingerprint);
+  }
+  const auto keep_those_that = [&](bool fail, Experiment experiment) {
+    if (found.empty()) return;
+    experiment.most_calls = most_calls_after(failed.record);
+    const RunRecord record = run(experiment).record;
+    std::erase_if(found, [&](const std::string& each) {
+      return !record.has_ended || record.findings.failures.contains(each) != fail;
+    });
+  };
+  if (!threads.place_delays.empty()) {
+    const PlaceDelays shorter = shortened_delays(threads.place_delays);
+    keep_those_that(false, with_place_delays(failed.choices, shorter));
+    return found;
+  }
+  // A plain delay lies right after its system call, which alone ends a race between instructions.
+  // So the failure must survive that move. But the move may also give a timeout another course.
+  // After a long delay, such races are therefore left to the seeds that have slow places.
+  std::vector<ThreadDelay> delays = threads.delays;
+  if (!threads.has_places || longest_of_one_thread(delays) < kLongDelay)
+    keep_those_that(true, {.choices = Preemptions::with_plain_delays(failed.choices, delays)});
+  const std::int64_t divisor = 1 + longest_of_one_thread(delays) / kShortDelay;
+  for (ThreadDelay& each : delays) each.length /= divisor;
+  keep_those_that(false, {.choices = Preemptions::with_plain_delays(failed.choices, delays)});
+  return found;
+}
+
 bool fails_with_short_delays(const ExperimentResult& failed, const std::string& fingerprint,
                              const RunExperiment& run) {
-  const RaceRecord& threads = failed.record.threads;
-  if (threads.place_delays.empty()) return longest_of_one_thread(threads.delays) < kLongDelay;
-  DelayExperiments experiments(failed, fingerprint, run);
-  experiments.use_choices(failed.choices);
-  return experiments.with(shortened_delays(threads.place_delays)).has_value();
+  return !failures_by_long_delays(failed, run).contains(fingerprint);
 }
 
 scenarios::Diagnosis diagnose_threads(const ExperimentResult& failed,
@@ -123,16 +157,20 @@ scenarios::Diagnosis diagnose_threads(const ExperimentResult& failed,
   DelayExperiments experiments(failed, fingerprint, run);
   const bool has_places = failed.record.threads.has_places;
   if (experiments.test().fails_anyway) {
-    return has_places ? explain_by_other_seed(experiments) : scenarios::Diagnosis();
+    return has_places ? explain_by_other_seed(experiments).diagnosis : scenarios::Diagnosis();
   }
   scenarios::Diagnosis own = explain_by_places(experiments, failed);
   if (!own.text.empty()) return own;
   own = PlainDelays(experiments, failed).explain();
   if (!has_places || !failed.record.requests.suspects.empty()) return own;
   if (!needs_order_of_threads(experiments, failed.choices)) return own;
-  // The timeout of another seed does not excuse this one.
-  const scenarios::Diagnosis other = explain_by_other_seed(experiments);
-  return other.text.empty() || (other.delay_ns > 0 && own.delay_ns == 0) ? own : other;
+  const auto [other, findings] = explain_by_other_seed(experiments);
+  if (other.text.empty()) return own;
+  if (other.delay_ns == 0) return other;
+  // The timeout of another seed excuses this one only if the two are alike.
+  const bool is_alike = findings.failures.at(fingerprint).symptom == experiments.test().symptom &&
+                        (own.delay_ns > 0 || !fails_with_short_delays(failed, fingerprint, run));
+  return is_alike ? other : own;
 }
 
 }  // namespace keelson::programs

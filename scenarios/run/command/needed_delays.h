@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "scenarios/run/command/diagnosis.h"
@@ -13,8 +14,12 @@ namespace keelson::programs {
 scenarios::Diagnosis diagnose_threads(const ExperimentResult& failed,
                                       const std::string& fingerprint, const RunExperiment& run);
 
-// If so, no timing assumption is the only cause. It takes at most one run.
-// REQUIRES: the run has that failure.
+// Returns the fingerprints of the run's failures that go away when its delays are cut short. Only
+// those can be timing assumptions. It takes at most two runs.
+std::set<std::string> failures_by_long_delays(const ExperimentResult& failed,
+                                              const RunExperiment& run);
+
+// True unless the failure is one of those. REQUIRES: the run has that failure.
 bool fails_with_short_delays(const ExperimentResult& failed, const std::string& fingerprint,
                              const RunExperiment& run);
 

@@ -88,6 +88,13 @@ void add_warnings_about_code(const RunOrders& orders, scenarios::Baseline& basel
   for (const std::string& path : orders.threads.known.unreadable_files) {
     warnings.push_back(say_unreadable(path));
   }
+  for (const auto& [path, error] : orders.threads.known.errors_of_dwarf) {
+    if (error.empty()) continue;
+    warnings.push_back(
+        fmt::format("the debug information of {} cannot be read ({}), so reports lack its lines; "
+                    "if it is compressed, use zlib",
+                    path, error));
+  }
   if (!orders.threads.uses_places) {
     warnings.emplace_back(
         "the command fails when its code is watched, so races are found only near system calls");
@@ -193,19 +200,36 @@ class CommandSearch final : public scenarios::Search {
     if (!left.failures.contains(result.failure->fingerprint)) take_next_failure(result.failure);
   }
 
+  // Two seeds are alike if the test says the same in both, and both need their long delays.
+  void group_failures(const sim::Choices& choices, const Run& run) override {
+    if (record_.findings.failures.empty()) return;
+    const CommandSearch before = *this;
+    const std::set<std::string> by_long_delays =
+        failures_by_long_delays({true, record_, choices.recorded()}, experiments_with(run));
+    *this = before;
+    for (auto& [fingerprint, test] : record_.findings.failures) {
+      if (test.is_unfinished || test.fails_anyway) continue;
+      if (!by_long_delays.contains(fingerprint)) test.symptom = fmt::format("seed {}", seed_);
+      test.groups[test.symptom] = {.seed = seed_, .message = test.message};
+    }
+  }
+
   Diagnoses diagnose(std::uint64_t seed, const std::string& fingerprint, const Run& run,
                      const std::function<bool()>& is_over) override {
     const RunExperiment experiment = experiments_with(run);
     const ExperimentResult failed = experiment({.seed = seed});
     const CommandSearch whole = *this;
     Diagnoses found;
-    if (const auto alone = fail_alone(failed.record, fingerprint, run, is_over)) {
-      found = diagnose_failure(*alone, fingerprint, experiment, is_over);
-    }
+    const auto alone = fail_alone(failed.record, fingerprint, run, is_over);
+    if (alone) found = diagnose_failure(*alone, fingerprint, experiment, is_over);
     *this = whole;
     // A timeout of the test alone does not excuse a race in the suite.
-    const bool is_other_cause =
-        found[fingerprint].delay_ns > 0 && fails_with_short_delays(failed, fingerprint, experiment);
+    const auto symptom_of = [&](const ExperimentResult& each) {
+      return each.record.findings.failures.at(fingerprint).symptom;
+    };
+    const bool is_other_cause = alone && found[fingerprint].delay_ns > 0 &&
+                                (symptom_of(*alone) != symptom_of(failed) ||
+                                 fails_with_short_delays(failed, fingerprint, experiment));
     if (found[fingerprint].text.empty() || is_other_cause)
       return diagnose_failure(failed, fingerprint, experiment, is_over);
     found[fingerprint].text += "\n      This was found by running the test alone.";

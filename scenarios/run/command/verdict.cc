@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "scenarios/run/command/slowness.h"
+#include "scenarios/run/command/symptom.h"
 #include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/secrets.h"
@@ -17,6 +18,7 @@ namespace {
 
 constexpr std::size_t kLossesShown = 5;
 constexpr int kExitCodeOfTimeout = 124;  // That of timeout(1).
+constexpr int kExitCodeOfAlarm = 142;    // SIGALRM has ended the command.
 // If more tests were under way, the output does not tell which one is to blame.
 constexpr std::size_t kMaxUnfinishedTests = 3;
 
@@ -61,8 +63,9 @@ OneFailure failure_of_whole(const Ending& ending, Duration timeout) {
           {.message = fmt::format("{}the {} {}{}{}{}{}{}", ending.prelude, ending.promise, how,
                                   reason.empty() ? "" : ": ", reason, losses_as_text(ending.losses),
                                   ending.hang.threads.lines, output.show("the " + ending.promise)),
-           .is_unfinished = is_late(result) || has_crashed(ending)},
-          result.exit_code == kExitCodeOfTimeout ||
+           .is_unfinished = is_late(result) || has_crashed(ending),
+           .symptom = symptom_in(result.output)},
+          result.exit_code == kExitCodeOfTimeout || result.exit_code == kExitCodeOfAlarm ||
               has_run_into_limit(result.output, ending.was_waiting)};
 }
 
@@ -81,7 +84,7 @@ OneFailure failure_of_test(const TestResults::Test& test, const Ending& ending) 
     message += output.show("the command");
   }
   return {"test " + test.name,
-          {.name = test.name, .message = message},
+          {.name = test.name, .message = message, .symptom = symptom_in(test.output)},
           has_run_into_limit(test.output, test.was_waiting),
           test.short_name};
 }

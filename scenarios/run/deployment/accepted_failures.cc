@@ -4,10 +4,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "scenarios/stage/fingerprint.h"
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/system/accepted_test.h"
 
 namespace keelson::programs {
 
@@ -23,6 +25,20 @@ constexpr std::string_view kPassingPromises[] = {
 // An entry of a list of known failures has no reason, and its text is a fingerprint.
 bool is_from_list(const AcceptedFailure& entry) {
   return entry.reason.empty();
+}
+
+// `--accept TEST` has this form in a scenario, also in the files that `init` has written.
+std::optional<std::string> test_of_flag(const AcceptedFailure& entry) {
+  constexpr std::string_view kAfterName = "' failed";
+  if (entry.reason != "--accept" || !entry.text.ends_with(kAfterName)) return std::nullopt;
+  return entry.text.substr(0, entry.text.size() - kAfterName.size());
+}
+
+bool is_meant_by(const AcceptedFailure& entry, std::string_view fingerprint,
+                 std::string_view message) {
+  if (is_from_list(entry)) return scenarios::is_listed_as(entry.text, fingerprint);
+  if (const auto test = test_of_flag(entry)) return is_failure_of_test(fingerprint, *test);
+  return message.find(entry.text) != message.npos;
 }
 
 std::string label_of(const AcceptedFailure& entry) {
@@ -57,9 +73,7 @@ bool AcceptedFailures::accept(const scenarios::Failure& failure) {
   const std::string fingerprint = scenarios::printable_text(failure.fingerprint);
   bool is_accepted = false;
   for (const AcceptedFailure& entry : system_.accepted) {
-    const bool is_meant = is_from_list(entry) ? scenarios::is_listed_as(entry.text, fingerprint)
-                                              : message.find(entry.text) != std::string::npos;
-    if (entry.promise != failure.oracle || !is_meant) continue;
+    if (entry.promise != failure.oracle || !is_meant_by(entry, fingerprint, message)) continue;
     is_accepted = true;
     if (std::exchange(context_.report.evidence().accepted[label_of(entry)], 1) > 0) continue;
     context_.world.trace().remark(fmt::format("accepted: {}: {}", failure.oracle, message));

@@ -21,6 +21,13 @@ Dwarf_Word number_attribute(Dwarf_Die& entry, unsigned name) {
   return dwarf_formudata(dwarf_attr(&entry, name, &attribute), &number) == 0 ? number : 0;
 }
 
+// After -ffile-prefix-map=$PWD= the folder is empty, and libdw turns "a.c" into "/a.c".
+std::string path_of_source(const std::string& name, const char* folder) {
+  if (folder == nullptr) return name;
+  if (*folder == '\0') return name.rfind('/') == 0 ? name.substr(1) : name;
+  return name.starts_with('/') ? name : std::string(folder) + '/' + name;
+}
+
 class CompilationUnit {
  public:
   struct Row {
@@ -64,8 +71,7 @@ class CompilationUnit {
     if (dwarf_getsrcfiles(&entry_, &files, &count) != 0) count = 0;
     for (std::size_t i = 0; i < count; ++i) {
       const char* const name = dwarf_filesrc(files, i, nullptr, nullptr);
-      std::string path = name != nullptr ? name : "";
-      if (!path.starts_with('/') && folder != nullptr) path = std::string(folder) + '/' + path;
+      const std::string path = path_of_source(name != nullptr ? name : "", folder);
       files_.push_back({.file = path, .author = author_of_source(path)});
     }
     files_.push_back({.author = Author::library});  // A damaged table may name any file.
@@ -191,6 +197,20 @@ std::unique_ptr<LineTable> read_dwarf_lines(const ElfImage& image) {
   std::unique_ptr<LineTable> table;
   on_large_stack([&] { table = std::make_unique<DwarfLines>(image); });
   return table;
+}
+
+std::string error_of_dwarf(const ElfImage& image) {
+  if (!image.section(".debug_info")) return "";
+  std::string error;
+  on_large_stack([&] {
+    Dwarf* const dwarf = dwarf_begin_elf(image.handle(), DWARF_C_READ, nullptr);
+    Dwarf_CU* unit = nullptr;
+    // libdw leaves out a section that it cannot decompress, and then finds no unit.
+    const int found = dwarf_get_units(dwarf, nullptr, &unit, nullptr, nullptr, nullptr, nullptr);
+    if (found != 0) error = found < 0 ? dwarf_errmsg(-1) : "no compilation unit";
+    dwarf_end(dwarf);
+  });
+  return error;
 }
 
 }  // namespace keelson::packaged

@@ -15,10 +15,15 @@ signal.alarm(2)
 MOCHA = "Error: Timeout of 2000ms exceeded."
 
 
-@pytest.mark.parametrize("words", [MOCHA, ""])
+@pytest.mark.parametrize("words", [MOCHA, "# timed out"])
 def test_a_time_limit_that_only_a_delay_has_reached_is_a_warning(python, words):
     text = python(CREATE + LIMIT.format(words) + 'put("a")', "--faults", "aws_slow", "--seeds", "16")
     assert "'saves' only ran into its time limit" in text and "a request was delayed by" in text
+
+
+@pytest.mark.parametrize("words", ["", "# the order is missing"])
+def test_to_end_during_a_delay_is_no_excuse(python, words):
+    python(CREATE + LIMIT.format(words) + 'put("a")', "--faults", "aws_slow", "--seeds", "16", expect=1)
 
 
 @pytest.mark.parametrize("faults, program", [

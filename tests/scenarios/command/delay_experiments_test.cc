@@ -80,11 +80,15 @@ TEST_F(DelayExperimentsTest, ALongDelayIsShortenedToTellARaceFromATimeout) {
 }
 
 TEST_F(DelayExperimentsTest, DelaysNearSystemCallsAddUpOnlyWithinAThread) {
+  const RunExperiment passes = [](const Experiment&) { return ended_with({}); };
+  failed_.record.threads.has_places = true;
   std::vector<ThreadDelay>& delays = failed_.record.threads.delays;
   delays = {{.stream = "reader", .length = 5ms}, {.stream = "writer", .length = 5ms}};
-  EXPECT_TRUE(fails_with_short_delays(failed_, fingerprint_, nullptr));
+  EXPECT_TRUE(fails_with_short_delays(failed_, fingerprint_, passes));
   delays.push_back({.stream = "writer", .length = 5ms});
-  EXPECT_FALSE(fails_with_short_delays(failed_, fingerprint_, nullptr));
+  EXPECT_FALSE(fails_with_short_delays(failed_, fingerprint_, passes));
+  failed_.record.threads.has_places = false;  // No other seed would find a race.
+  EXPECT_TRUE(fails_with_short_delays(failed_, fingerprint_, passes));
 }
 
 }  // namespace

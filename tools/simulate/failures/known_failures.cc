@@ -14,6 +14,7 @@
 #include "core/base/text.h"
 #include "scenarios/stage/fingerprint.h"
 #include "scenarios/stage/report.h"
+#include "scenarios/system/accepted_test.h"
 #include "tools/files.h"
 #include "tools/simulate/this_program.h"
 
@@ -110,6 +111,50 @@ void withdraw_kind(Summary& summary, const std::string& fingerprint) {
   if (summary.findings) summary.findings->failures.erase(fingerprint);
 }
 
+// Returns for how many seeds the test's diagnosis holds.
+std::uint64_t explained_seeds(const scenarios::FailedTest& test) {
+  const auto group = test.groups.find(test.symptom);
+  return group == test.groups.end() ? 1 : group->second.seeds;
+}
+
+// Returns the test without its explained seeds, or nothing if the others are in no group.
+std::optional<scenarios::FailedTest> with_next_group(scenarios::FailedTest test) {
+  const std::uint64_t left = test.seeds - explained_seeds(test);
+  test.groups.erase(test.symptom);
+  if (test.groups.empty()) return std::nullopt;
+  const auto& [symptom, group] = *test.groups.begin();
+  return scenarios::FailedTest{.name = test.name,
+                               .message = group.message,
+                               .seeds = left,
+                               .seed = group.seed,
+                               .symptom = symptom,
+                               .groups = test.groups};
+}
+
+// Returns the fingerprints of the tests that have lost some of their seeds, but not all.
+std::set<std::string> set_timing_assumptions_aside(Summary& summary) {
+  std::set<std::string> changed;
+  if (!summary.findings) return changed;
+  const auto tests = summary.findings->failures;
+  for (const auto& [fingerprint, test] : tests) {
+    if (!test.is_timing_assumption) continue;
+    const std::optional<scenarios::FailedTest> rest = with_next_group(test);
+    if (!rest && explained_seeds(test) < test.seeds) {
+      summary.notes.insert(fmt::format(
+          "{} counts as new, because only some of its seeds were shown to be timing assumptions",
+          fingerprint));
+      continue;
+    }
+    summary.known[kTimingAssumption] += explained_seeds(test);
+    withdraw_kind(summary, fingerprint);
+    if (!rest) continue;
+    summary.findings->failures[fingerprint] = *rest;
+    summary.seeds_by_kind[fingerprint] = rest->seeds;
+    changed.insert(fingerprint);
+  }
+  return changed;
+}
+
 }  // namespace
 
 bool KnownFailures::accepts_timing_assumptions() const {
@@ -121,8 +166,7 @@ std::optional<std::string> KnownFailures::entry_for(const std::string& fingerpri
     if (scenarios::is_listed_as(entry, fingerprint)) return entry;
   }
   for (const std::string& test : tests) {
-    if (fingerprint.starts_with("command/test ") && fingerprint.ends_with(test))
-      return "--accept " + test;
+    if (programs::is_failure_of_test(fingerprint, test)) return "--accept " + test;
   }
   return std::nullopt;
 }
@@ -201,30 +245,29 @@ bool may_prove_known(const Outcome& outcome) {
   });
 }
 
-void set_known_aside(Summary& summary) {
+std::set<std::string> set_known_aside(Summary& summary) {
   const KnownFailures& list = known_failures();
   for (const std::string& entry : list.entries) summary.known.try_emplace(entry, 0);
-  std::uint64_t seeds_of_news = 0;
-  bool has_withdrawn = false;
+  const auto known_before = summary.known;
   for (const FailureKind& kind : summary.kinds()) {
-    std::optional<std::string> entry = list.entry_for(kind.failure.fingerprint);
-    if (!entry && kind.is_timing_assumption && list.accepts_timing_assumptions())
-      entry = kTimingAssumption;
-    if (!entry || !can_be_known(summary.scenario, kind.failure)) {
-      seeds_of_news += kind.seeds;
-      continue;
-    }
+    const std::optional<std::string> entry = list.entry_for(kind.failure.fingerprint);
+    if (!entry || !can_be_known(summary.scenario, kind.failure)) continue;
     summary.known[*entry] += kind.seeds;
     withdraw_kind(summary, kind.failure.fingerprint);
-    has_withdrawn = true;
   }
-  if (!has_withdrawn) return;
-  // This is an upper bound if several of the tests that are left have failed in one seed.
-  summary.failure_count = std::min(summary.failure_count, seeds_of_news);
-  if (!summary.failures.empty()) return;
+  std::set<std::string> changed;
+  if (list.accepts_timing_assumptions()) changed = set_timing_assumptions_aside(summary);
+  if (summary.known == known_before) return changed;
+  const bool has_examples = !summary.failures.empty();
+  std::uint64_t seeds_of_news = 0;
   for (const FailureKind& kind : summary.kinds()) {
+    seeds_of_news += kind.seeds;
+    if (has_examples && !changed.contains(kind.failure.fingerprint)) continue;
     summary.keep({.scenario = summary.scenario, .seed = kind.seed, .failure = kind.failure});
   }
+  // This is an upper bound if several of the tests that are left have failed in one seed.
+  summary.failure_count = std::min(summary.failure_count, seeds_of_news);
+  return changed;
 }
 
 }  // namespace keelson::simulate

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,8 @@ Outcome without_known(Outcome outcome);
 // and the list accepts those.
 bool may_prove_known(const Outcome& outcome);
 // Withdraws what a diagnosis has shown to be known, or what was listed after the runs were made.
-void set_known_aside(Summary& summary);
+// A diagnosis excuses only the SeedGroup of its seed. Returns the fingerprints of the tests that
+// now show another group, which has no diagnosis yet.
+std::set<std::string> set_known_aside(Summary& summary);
 
 }  // namespace keelson::simulate

@@ -98,7 +98,7 @@ void add_gate(cli::Command& app, Command& chosen) {
   command.add("--base TEXT", options.base, "New seeds are derived from this, such as a commit id");
   command.add("--shard I/N", flags->shard, "Run every Nth seed, starting at index I")
       .by_default("0/1");
-  command.add("--jobs N", options.workers, "Number of worker processes").range(2, 64);
+  command.add("--jobs N", options.workers, "Number of worker processes").range(1, 64);
   command.add("--regressions DIR", options.regressions, "Directory of stored failures")
       .by_default(options.regressions + ", if it exists");
   command

@@ -22,9 +22,10 @@ BOOST_DESCRIBE_STRUCT(Baseline, (),
 BOOST_DESCRIBE_STRUCT(Coverage, (), (wording, chances, outcomes, seeds_for_all, struck))
 BOOST_DESCRIBE_STRUCT(Diagnosis, (), (text, delay_ns, suspects, fault, is_cut_short))
 BOOST_DESCRIBE_STRUCT(SlowTest, (), (seeds, delay_ns))
+BOOST_DESCRIBE_STRUCT(SeedGroup, (), (seeds, seed, message))
 BOOST_DESCRIBE_STRUCT(FailedTest, (),
                       (name, message, fails_anyway, is_unfinished, seeds, seed, is_first, diagnosis,
-                       is_timing_assumption))
+                       is_timing_assumption, symptom, groups))
 BOOST_DESCRIBE_STRUCT(Findings, (),
                       (baseline, coverage, failures, seeds_failing_anyway, fingerprint_of_command,
                        slow_tests))
@@ -260,10 +261,12 @@ std::optional<scenarios::Findings> findings_in(const boost::json::object& owner)
   const boost::json::value* const value = owner.if_contains("command");
   if (value == nullptr || value->is_null()) return std::nullopt;
   boost::json::value findings = *value;
-  // Reports of 0.6.0 lack these members.
+  // Reports of earlier releases lack these members.
   findings.as_object().emplace("slow_tests", boost::json::object());
   for (auto& test : findings.at("failures").as_object()) {
     test.value().as_object().emplace("is_timing_assumption", false);
+    test.value().as_object().emplace("symptom", "");
+    test.value().as_object().emplace("groups", boost::json::object());
     test.value().at("diagnosis").as_object().emplace("fault", "");
     test.value().at("diagnosis").as_object().emplace("is_cut_short", false);
   }

@@ -9,13 +9,13 @@
 #include <deque>
 
 #include "core/base/bytes.h"
-#include "core/base/check.h"
 #include "scenarios/stage/controls.h"
 #include "scenarios/stage/printed_text.h"
 #include "tools/simulate/failures/known_failures.h"
 #include "tools/simulate/runs/control_runs.h"
 #include "tools/simulate/runs/diagnoses.h"
 #include "tools/simulate/runs/divergence.h"
+#include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/time_limit.h"
 
@@ -73,10 +73,7 @@ class Campaign {
         own_pool_(options.workers),
         pool_(options.pool != nullptr ? *options.pool : own_pool_),
         running_(options.workers),
-        summaries_(options.earlier) {
-    // The second run of a seed must not happen in the process of the first.
-    CHECK(options.runs != Runs::twice_in_two_processes || options.workers >= 2);
-  }
+        summaries_(options.earlier) {}
 
   std::vector<Summary> run() {
     while (true) {
@@ -98,6 +95,7 @@ class Campaign {
     for (Summary& summary : summaries_) {
       explain(summary);
       set_known_aside(summary);
+      store_uncovered_failures(summary);
       add_controls(summary);
       if (unfinished_.contains(summary.scenario))
         summary.notes.insert(unfinished_.at(summary.scenario));
@@ -128,6 +126,26 @@ class Campaign {
     diagnose_failures(pool_, summary, times_, budget);
   }
 
+  // The file of a test goes with its excused seeds, so a failure behind those needs a new one.
+  void store_uncovered_failures(Summary& summary) {
+    if (!summary.findings || !known_failures().accepts_timing_assumptions()) return;
+    for (Outcome& kept : summary.failures) {
+      if (!kept.failure || !needs_repro(kept, UINT64_MAX)) continue;
+      const Job job{.scenario = kept.scenario,
+                    .seed = kept.seed,
+                    .repro_path = repro_path_of(kept),
+                    .times = times_};
+      const Outcome again = run_one(pool_, job);
+      if (!again.failure || again.failure->fingerprint != kept.failure->fingerprint) continue;
+      summary.repro_files[again.failure->fingerprint] = {job.seed, job.repro_path};
+      kept.failure = again.failure;
+    }
+  }
+
+  std::string repro_path_of(const Outcome& run) const {
+    return fmt::format("{}/{}.repro", options_.out_directory, file_stem(run.scenario, run.seed));
+  }
+
   void add_controls(Summary& summary) {
     if (std::ranges::count(options_.with_controls, summary.scenario) == 0 ||
         !summary.controls.empty())
@@ -156,6 +174,8 @@ class Campaign {
   }
 
   void give_work_to(std::size_t worker) {
+    if (pool_.size() == 1 && !second_runs_.empty()) repeat_in_spare_process();
+    if (pool_.is_busy(worker)) return;
     // Second runs first: those of seeds whose first run was in another process.
     for (auto it = second_runs_.begin(); it != second_runs_.end(); ++it) {
       if (it->first_worker == worker) continue;
@@ -173,6 +193,14 @@ class Campaign {
     }
     times_ = job->times;
     start(worker, InFlight{.job = *std::move(job), .first = {}, .number = jobs_given_++});
+  }
+
+  // The second run of a seed must not happen in the process of the first. A lone worker waits.
+  void repeat_in_spare_process() {
+    InFlight& second = running_.front() = std::move(second_runs_.front());
+    second_runs_.pop_front();
+    second.began = WallClock::now();
+    on_done(0, run_one(spare_pool_, second.job));
   }
 
   void start(std::size_t worker, InFlight in_flight) {
@@ -214,8 +242,7 @@ class Campaign {
     if (!needs_repro(outcome, done.number)) return count(outcome);
     // The failure is counted, and so printed, when its file is there.
     done.job.may_print = false;
-    done.job.repro_path = fmt::format("{}/{}.repro", options_.out_directory,
-                                      file_stem(outcome.scenario, outcome.seed));
+    done.job.repro_path = repro_path_of(outcome);
     done.first = std::move(outcome);
     start(worker, std::move(done));
   }
@@ -317,6 +344,7 @@ class Campaign {
 
   WorkerPool own_pool_;
   WorkerPool& pool_;
+  WorkerPool spare_pool_{1};
   std::vector<InFlight> running_;  // By worker.
   std::deque<InFlight> second_runs_;
   std::vector<Summary> summaries_;

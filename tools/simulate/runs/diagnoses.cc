@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <deque>
+#include <utility>
 
+#include "tools/simulate/failures/known_failures.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/runs/ordered_runs.h"
 
@@ -74,27 +76,15 @@ void take_diagnoses(const Outcome& outcome, FailedTests& tests, std::vector<Outc
   }
 }
 
-}  // namespace
-
-DiagnosisBudget usual_diagnosis_budget(std::int64_t seeds_ms, bool is_short) {
-  const std::int64_t in_proportion = seeds_ms * 3 / 2;
-  const std::int64_t for_first = std::max(in_proportion, kMsForFirstDiagnosis);
-  return {is_short ? for_first : in_proportion, for_first};
-}
-
-void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times,
-                       DiagnosisBudget budget) {
-  if (!summary.findings || summary.failures.empty()) return;
+void run_diagnoses(OrderedRuns& runs, std::size_t workers, std::deque<std::string> plan,
+                   Summary& summary, const RunTimes& times, DiagnosisBudget budget) {
+  if (!summary.findings) return;
   FailedTests& tests = summary.findings->failures;
-  std::deque<std::string> plan = plan_diagnoses(tests, summary);
-  OrderedRuns runs(pool);
-  runs.set_activity("looking for the causes of failures");
   // The first goes alone, because it may explain the others too.
   for (const bool is_first : {true, false}) {
     const std::int64_t budget_ms = is_first ? budget.for_first_ms : budget.for_all_ms;
     runs.set_budget(budget_ms);
-    const auto at_once =
-        static_cast<std::int64_t>(is_first ? 1 : std::min(pool.size(), plan.size()));
+    const auto at_once = static_cast<std::int64_t>(is_first ? 1 : std::min(workers, plan.size()));
     const auto next = [&](std::size_t number) -> std::optional<Job> {
       std::erase_if(plan, [&](const auto& each) { return !tests.at(each).diagnosis.is_cut_short; });
       if (plan.empty() || (is_first && number > 0)) return std::nullopt;
@@ -110,6 +100,30 @@ void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times
       take_diagnoses(outcome, tests, summary.failures);
       return true;
     });
+  }
+}
+
+}  // namespace
+
+DiagnosisBudget usual_diagnosis_budget(std::int64_t seeds_ms, bool is_short) {
+  const std::int64_t in_proportion = seeds_ms * 3 / 2;
+  const std::int64_t for_first = std::max(in_proportion, kMsForFirstDiagnosis);
+  return {is_short ? for_first : in_proportion, for_first};
+}
+
+void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times,
+                       DiagnosisBudget budget) {
+  if (!summary.findings || summary.failures.empty()) return;
+  FailedTests& tests = summary.findings->failures;
+  std::deque<std::string> plan = plan_diagnoses(tests, summary);
+  OrderedRuns runs(pool);
+  runs.set_activity("looking for the causes of failures");
+  while (!plan.empty()) {
+    run_diagnoses(runs, pool.size(), std::exchange(plan, {}), summary, times, budget);
+    for (const std::string& fingerprint : set_known_aside(summary)) {
+      tests.at(fingerprint).diagnosis.is_cut_short = true;
+      plan.push_back(fingerprint);
+    }
   }
   drop_hint_at_variables(summary);
 }

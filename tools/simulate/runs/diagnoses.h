@@ -17,7 +17,7 @@ struct DiagnosisBudget {
 DiagnosisBudget usual_diagnosis_budget(std::int64_t seeds_ms, bool is_short);
 
 // Fills in the diagnoses of the summary's findings, and marks those for which the budget or the
-// time ran out. REQUIRES: no worker is busy.
+// time ran out. What proves to be known is set aside. REQUIRES: no worker is busy.
 void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times,
                        DiagnosisBudget budget);
 

@@ -333,6 +333,8 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
   scenarios::RunResult result = run_guarded(in_progress, choices, std::move(options), times);
   if (search != nullptr)
     search->excuse_slowness(choices, result, runs_for_search(scenario, job, on_end));
+  if (search != nullptr && !job.fixed && known_failures().accepts_timing_assumptions())
+    search->group_failures(choices, runs_for_search(scenario, job, on_end));
   Outcome outcome = to_outcome(scenario, job.seed, result);
   outcome.script = with_printable_lines(std::move(script.record));
   if (search != nullptr) outcome.findings = search->findings();

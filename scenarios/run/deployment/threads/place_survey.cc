@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "scenarios/run/deployment/file_name.h"
+#include "sim/kernel/code/dwarf_lines.h"
 #include "sim/kernel/code/go_statements.h"
 
 namespace keelson::programs {
@@ -45,6 +46,8 @@ packaged::Offsets PlaceSurvey::places_in(const packaged::MappedCode& code,
                                          const packaged::Offsets& running) {
   const bool is_users = packaged::author_of_binary(code.path) == packaged::Author::user;
   if (is_users && code.file->functions().empty()) known_.unreadable_files.insert(code.path);
+  if (is_users && !code.file->is_go() && !known_.errors_of_dwarf.contains(code.path))
+    known_.errors_of_dwarf[code.path] = packaged::error_of_dwarf(code.file->image());
   const auto& seen = known_.in_files[code.file->shape()];
   packaged::Offsets offsets = functions_.places_in(code, running);
   std::erase_if(offsets, [&](std::uint64_t each) { return seen.contains(each); });

@@ -33,6 +33,7 @@ struct KnownPlaces {
   std::set<std::string> unreadable_files;
   bool has_agent = false;          // A process got one.
   bool has_shared_arrays = false;  // Node's threads use Atomics. Plain accesses are no places.
+  std::map<std::string, std::string> errors_of_dwarf;  // By the path of a file. Most are empty.
 };
 
 // Returns a name like "bank.py:14:return", which is fit for a stream of choices.

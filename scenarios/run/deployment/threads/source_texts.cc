@@ -34,6 +34,9 @@ std::string SourceTexts::text_of(const packaged::SourceLine& line) {
   if (line.number <= 0) return "";
   const auto [file, is_new] = files_.try_emplace(line.file);
   if (is_new) file->second = read_source(line.file);
+  // With -ffile-prefix-map=$PWD=, the compiler turns an absolute path into "/src/a.c".
+  if (is_new && file->second.empty() && line.file.starts_with('/'))
+    file->second = read_source(line.file.substr(1));
   if (std::cmp_greater(line.number, file->second.size())) return "";
   return std::string(without_margins(file->second[line.number - 1]).substr(0, kMaxLetters));
 }
