@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "admin/requests/answers.h"
+#include "core/base/text.h"
 
 namespace keelson::admin {
 
@@ -42,6 +43,24 @@ std::optional<std::string> endpoint_of(const api::HttpRequest& request) {
   return path->substr(kApiV1.size());
 }
 
+// A balancer with a misspelt probe would take the console's page for a yes from every node. Below
+// the console's own views a word is a name, and a bucket may well be called "health".
+bool resembles_probe(std::string_view below_root) {
+  const std::string path = api::to_lower(below_root) + "/";
+  for (const char* const view : {"/buckets/", "/tables/", "/queues/", "/users/", "/heat/"}) {
+    if (path.starts_with(view)) return false;
+  }
+  const std::vector<std::string> words{"health", "healthz",   "leader", "ready",
+                                       "readyz", "readiness", "livez",  "liveness"};
+  for (std::size_t begin = 0; begin < path.size();) {
+    const std::size_t end = path.find_first_not_of("abcdefghijklmnopqrstuvwxyz", begin);
+    const std::string word = path.substr(begin, end - begin);
+    if (word.starts_with("health") || !nearest(word, words).empty()) return true;
+    begin = end + 1;
+  }
+  return false;
+}
+
 api::HttpResponse not_found() { return api::json_error(404, "not_found"); }
 
 }  // namespace
@@ -61,8 +80,8 @@ api::HttpResponse AdminListener::handle_console(const api::HttpRequest& request,
                                               std::string_view path) const {
   TRY(expect_method(request, {"GET", "HEAD"}, "only GET or HEAD supported"));
   if (console_ == nullptr) return not_found();
-  if (!is_at_or_below(path, kAssets)) return serve_index(console_->index());
-  return console_->serve(path.substr(kRoot.size() + 1), request);
+  if (is_at_or_below(path, kAssets)) return console_->serve(path.substr(kRoot.size() + 1), request);
+  return resembles_probe(path.substr(kRoot.size())) ? not_found() : serve_index(console_->index());
 }
 
 bool AdminListener::streams_body(const api::HttpRequest& head) const {

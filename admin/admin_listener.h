@@ -12,7 +12,8 @@
 //   2. /admin/api/v1/...            the JSON API; what is no endpoint is 404 unknown_endpoint
 //   3. /admin/api and below         404
 //   4. /admin/assets/...            a file of the console
-//   5. /admin and below             the console's page, whatever the path: it routes by itself
+//   5. /admin and below             the console's page, which routes by itself; but a path that
+//                                   resembles a probe is 404
 //   6. everything else              404
 //
 // Judged on the percent-decoded path, which must be free of empty, "." and ".." segments (else
