@@ -170,7 +170,12 @@ api::HttpResponse AdminApi::read(const Caller& caller, const api::HttpRequest& r
                        cluster_json(ground_.view.status(), api::iso_date(ground_.clock.wall_ms())));
   }
   if (endpoint == "overview") return json_answer(200, overview_.describe(caller, deadline));
-  if (endpoint == "events") return serve_events(ground_.clock, ground_.scheduler, ground_.view);
+  if (endpoint == "events") {
+    const auto may_read = [this, proof = caller.authorization](Deadline soon) {
+      return authenticator_.recognise(proof, /*is_write=*/false, soon).has_value();
+    };
+    return serve_events(ground_.clock, ground_.scheduler, ground_.view, may_read);
+  }
   if (endpoint == "keyviz/matrix") return heat_.matrix(caller, deadline);
   TRY(expect_full(caller));
   if (endpoint == "keyviz/hotkeys") return heat_.hot_keys(caller, deadline);

@@ -8,6 +8,7 @@
 #include "admin/backup/backup_source.h"
 #include "admin/backup/partial_backup.h"
 #include "core/base/version.h"
+#include "core/node/key_requirement.h"
 #include "core/node/state_replacement.h"
 #include "core/node/value_repair.h"
 #include "core/placement/placement.h"
@@ -58,6 +59,7 @@ NodeStatus NodeControl::node_status() const {
     if (id != node_.config().node_id) status.known_peers.push_back(id);
   }
   status.listeners = listeners();
+  status.key_problem = node_.key_requirement().problem();
   status.planner_stalls = node_.placement().stalls();
   status.job_stalls = node_.job_stalls();
   status.damaged_values = node_.value_repair().unrepaired();

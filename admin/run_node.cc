@@ -4,6 +4,7 @@
 #include "admin/admin_listener.h"
 #include "admin/node_control.h"
 #include "admin/operations/row_names.h"
+#include "core/node/key_requirement.h"
 #include "core/node/siblings.h"
 #include "core/node/value_repair.h"
 #include "core/runtime/address.h"
@@ -25,11 +26,13 @@ admin::AdminSettings admin_settings(const Node& node) {
   const NodeConfig& config = node.config();
   const bool is_loopback = is_on_loopback(config.admin_listen) &&
                            (!shares_console(config) || is_on_loopback(config.shared_listen));
-  return {.access = {.token = config.admin_token, .is_loopback = is_loopback},
+  return {.access = {.is_loopback = is_loopback,
+                     .tokens = &node.admin_tokens(),
+                     .pages = *api::TrustedPages::parse(config.allowed_origins)},
           .insecure_cookies = config.admin_insecure_cookies,
           .s3 = node.s3(),
           .region = node.s3().region,
-          .checks_signatures = !config.credentials.empty()};
+          .checks_signatures = node.key_requirement().use() != raft::KeyUse::open};
 }
 
 // What is below /admin where everything shares one address: the console with its probes, or the

@@ -18,7 +18,7 @@ macro(keelson_lane lane slots)
 endmacro()
 
 keelson_lane(foreground 1
-  real_aws_faults_faults:30
+  real_aws_faults_faults:30 real_balancers_retries:35 real_access_required_keys:11
   real_kubernetes:60 real_growth:40 real_sqs:33 real_cores:33 real_netns:27 real_operator:21 conformance_test:18
   real_guards:13 real_kill:13 real_rolling:13 recorder_test:11 real_startup:11 real_dynamodb:11 real_durable_load:10
   real_streams:8 real_caddy:7 real_haproxy:6 real_configurations:6 server_test:4 net_test:2 transport_test:1 simulate_test:1)
@@ -26,6 +26,7 @@ keelson_lane(foreground 2
   real_console_elections:77 real_console:48 package_debian:48 real_s3_matrix:26 real_console_data:23
   real_console_pages:23 show_page:19 real_recorder:18 real_recorder_netns:16 package_image:15 real_console_tasks:15
   real_few_rights:14 real_console_actions:14 real_events:13 real_runbooks:11 keelson_sim:9 real_console_orders:7
+  real_access_secrets:30 real_access_browsers:20
   real_console_placement:7 real_s3_smoke:7 real_sqs_matrix:6 real_three_copies:6 real_runbooks_placement:25)
 # These shrink or measure within a span of real time, or their writes delay every sync on the disk. They need the whole
 # lane, which is only empty at the start, so their times are overstated.

@@ -85,6 +85,7 @@ struct NodeStatus {
   std::vector<NodeId> known_peers = {};
   std::vector<std::string> damaged_values = {};  // See core/node/value_repair.h.
   std::string state_damage = {};                 // See core/node/state_replacement.h.
+  std::string key_problem = {};                  // See core/node/key_requirement.h.
 };
 
 class ClusterView {

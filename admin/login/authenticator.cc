@@ -40,28 +40,52 @@ api::HttpResponse unauthenticated(std::string_view message) {
   return response;
 }
 
+api::HttpResponse refuse_other_page() {
+  return api::json_error(403, "forbidden",
+                         "only the console's own page may use the admin API; --allow-origin does "
+                         "not open it to others");
+}
+
 }  // namespace
 
+bool Authenticator::has_token() const {
+  return !access_.token.empty() || (access_.tokens != nullptr && !access_.tokens->empty());
+}
+
 bool Authenticator::is_token(std::string_view authorization) const {
+  if (!has_scheme(authorization, kBearer)) return false;
   // Digests, so that not even the length of the token is told.
-  return !access_.token.empty() && has_scheme(authorization, kBearer) &&
-         equal_in_constant_time(sha256(authorization.substr(kBearer.size())),
-                                sha256(access_.token));
+  const Bytes sent = sha256(authorization.substr(kBearer.size()));
+  const auto is_sent = [&sent](const Bytes& token) {
+    return !token.empty() && equal_in_constant_time(sent, sha256(token));
+  };
+  return is_sent(access_.token) ||
+         (access_.tokens != nullptr && std::ranges::any_of(*access_.tokens, is_sent));
+}
+
+Result<Caller, api::HttpResponse> Authenticator::admit_without_secret(
+    const api::HttpRequest& request) const {
+  const auto forbidden = [](std::string_view why) {
+    return api::json_error(403, "forbidden", why);
+  };
+  if (access_.is_loopback && came_through_proxy(request)) {
+    return forbidden(
+        "a request through a proxy must authenticate: start the node with --admin-token-file or "
+        "--admin-credentials");
+  }
+  if (access_.is_loopback && !names_this_machine(request.headers.get("Host"))) {
+    return forbidden("without a token, Host must be this machine itself");
+  }
+  if (access_.pages.has_foreign_host(request)) {
+    return forbidden("without a token, a browser may use this host name only with --allow-origin");
+  }
+  if (api::is_cross_origin(request)) return refuse_other_page();
+  return Caller{.name = "loopback", .role = AdminRole::full};
 }
 
 Result<Caller, api::HttpResponse> Authenticator::admit(const api::HttpRequest& request,
                                                        Deadline deadline) const {
-  if (is_open()) {
-    if (access_.is_loopback && came_through_proxy(request)) {
-      return api::json_error(403, "forbidden",
-                             "a request through a proxy must authenticate: start the node with "
-                             "--admin-token-file or --admin-credentials");
-    }
-    if (!access_.is_loopback || names_this_machine(request.headers.get("Host"))) {
-      return Caller{.name = "loopback", .role = AdminRole::full};
-    }
-    return api::json_error(403, "forbidden", "without a token, Host must be this machine itself");
-  }
+  if (is_open()) return admit_without_secret(request);
   const std::string_view authorization = request.headers.get("Authorization");
   if (is_token(authorization)) {
     return Caller{
@@ -69,10 +93,12 @@ Result<Caller, api::HttpResponse> Authenticator::admit(const api::HttpRequest& r
   }
   // A cookie comes along by itself: who says in so many words who they are is judged by that.
   if (authorization.empty() && Sessions::has_cookie(request)) {
+    // Browsers send cookies from the pages of all ports of a host, and S3's are among them.
+    if (request.headers.get("Sec-Fetch-Site") == "same-site") return refuse_other_page();
     return sessions_.admit(request, deadline);
   }
-  return unauthenticated(access_.token.empty() ? "log in first"
-                                               : "send the admin token: Authorization: Bearer ...");
+  return unauthenticated(has_token() ? "send the admin token: Authorization: Bearer ..."
+                                     : "log in first");
 }
 
 Result<Caller, api::HttpResponse> Authenticator::recognise(std::string_view authorization,

@@ -6,7 +6,7 @@
 //   nothing                       full, if there are neither a token nor operators. On loopback the
 //                                 request must then name the machine itself as its Host: a page in
 //                                 an operator's browser speaks for another (DNS rebinding). It must
-//                                 not have come through a proxy
+//                                 not have come through a proxy, or from a page of another origin
 //
 // What a node forwards for somebody goes with a proof, "Bearer TOKEN" or "Session TOKEN", which the
 // other node checks by itself.
@@ -16,6 +16,7 @@
 
 #include "admin/login/sessions.h"
 #include "admin/requests/caller.h"
+#include "core/http/browsers.h"
 #include "core/http/http.h"
 
 namespace keelson::admin {
@@ -23,6 +24,9 @@ namespace keelson::admin {
 struct OperatorAccess {
   Bytes token = {};          // Of "Authorization: Bearer"; empty: there is none.
   bool is_loopback = false;  // The listener is reached from this machine alone.
+  // Further tokens, which may change at any time. Null: none. They outlive the listener.
+  const std::vector<Bytes>* tokens = nullptr;
+  api::TrustedPages pages = {};  // Their hosts are the names under which a browser may come.
 };
 
 class Authenticator {
@@ -39,7 +43,9 @@ class Authenticator {
                                               Deadline deadline) const;
 
  private:
-  bool is_open() const { return access_.token.empty() && !sessions_.are_offered(); }
+  bool has_token() const;
+  bool is_open() const { return !has_token() && !sessions_.are_offered(); }
+  Result<Caller, api::HttpResponse> admit_without_secret(const api::HttpRequest& request) const;
   bool is_token(std::string_view authorization) const;
 
   Sessions& sessions_;

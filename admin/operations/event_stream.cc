@@ -24,10 +24,12 @@ Bytes event_text(std::string_view name, const json::object& data) {
 
 }  // namespace
 
-EventStream::EventStream(const Clock& clock, Scheduler& scheduler, const ClusterView& view)
+EventStream::EventStream(const Clock& clock, Scheduler& scheduler, const ClusterView& view,
+                         MayRead may_read)
     : clock_(clock),
       scheduler_(scheduler),
       view_(view),
+      may_read_(std::move(may_read)),
       end_(clock.now() + kLife),
       known_(view.status()),
       was_green_(is_green()) {}
@@ -71,6 +73,7 @@ Result<Bytes> EventStream::next(Deadline deadline) {
   }
   const Instant beat = std::min(clock_.now() + kBeat, deadline.at - kMargin);
   while (true) {
+    if (may_read_ && !may_read_(Deadline::in(clock_, kLook / 2))) return Bytes();
     if (Bytes text = changes(); !text.empty()) return text;
     if (clock_.now() >= end_ || view_.node_status().is_draining) return Bytes();
     if (clock_.now() >= beat) return Bytes(": beat\n\n");
@@ -78,9 +81,10 @@ Result<Bytes> EventStream::next(Deadline deadline) {
   }
 }
 
-api::HttpResponse serve_events(const Clock& clock, Scheduler& scheduler, const ClusterView& view) {
+api::HttpResponse serve_events(const Clock& clock, Scheduler& scheduler, const ClusterView& view,
+                               EventStream::MayRead may_read) {
   api::HttpResponse response = answer_of_type("text/event-stream; charset=utf-8");
-  response.source = std::make_unique<EventStream>(clock, scheduler, view);
+  response.source = std::make_unique<EventStream>(clock, scheduler, view, std::move(may_read));
   return response;
 }
 

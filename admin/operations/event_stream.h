@@ -7,8 +7,10 @@
 //
 // A comment comes every 15 s or more often, so that both sides learn that the other is gone. A
 // stream ends after a minute, and at once when the node drains: a browser then comes back by
-// itself, and whoever may not read any more is refused.
+// itself. It also ends when its token or session is no longer valid.
 #pragma once
+
+#include <functional>
 
 #include "admin/cluster/cluster_view.h"
 #include "core/http/http.h"
@@ -21,8 +23,12 @@ class EventStream : public api::BodySource {
   static constexpr Duration kBeat = std::chrono::seconds(15);
   static constexpr Duration kLife = std::chrono::minutes(1);
 
+  // Says whether the caller may still read. May suspend. An empty function always agrees.
+  using MayRead = std::function<bool(Deadline)>;
+
   // The references outlive this object.
-  EventStream(const Clock& clock, Scheduler& scheduler, const ClusterView& view);
+  EventStream(const Clock& clock, Scheduler& scheduler, const ClusterView& view,
+              MayRead may_read = {});
 
   Result<Bytes> next(Deadline deadline) override;
 
@@ -33,6 +39,7 @@ class EventStream : public api::BodySource {
   const Clock& clock_;
   Scheduler& scheduler_;
   const ClusterView& view_;
+  const MayRead may_read_;
   const Instant end_;
   bool has_begun_ = false;
   // As it was told last.
@@ -40,6 +47,7 @@ class EventStream : public api::BodySource {
   bool was_green_ = false;
 };
 
-api::HttpResponse serve_events(const Clock& clock, Scheduler& scheduler, const ClusterView& view);
+api::HttpResponse serve_events(const Clock& clock, Scheduler& scheduler, const ClusterView& view,
+                               EventStream::MayRead may_read = {});
 
 }  // namespace keelson::admin

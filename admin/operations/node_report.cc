@@ -102,6 +102,7 @@ std::string NodeReport::encode() const {
                    {"disk_size", disk_size ? json::value(*disk_size) : json::value()},
                    {"certificate_ends", std::move(ends)},
                    {"foreign_peers", std::move(foreign)},
+                   {"key_problem", key_problem},
                    {"listeners", std::move(urls)},
                    {"planner_stalls", json::array(planner_stalls.begin(), planner_stalls.end())},
                    {"job_stalls", json::array(job_stalls.begin(), job_stalls.end())},
@@ -149,6 +150,7 @@ std::optional<NodeReport> NodeReport::decode(std::string_view text) {
   report.damaged_values = texts_of(said.if_contains("damaged_values"));
   report.state_damage = text_in(said, "state_damage");
   report.is_disk_low = flag_in(said, "is_disk_low");
+  report.key_problem = text_in(said, "key_problem");
   report.is_disk_full = flag_in(said, "is_disk_full");
   report.is_draining = flag_in(said, "is_draining");
   report.wall_ms = static_cast<std::int64_t>(number_in(said, "wall_ms"));

@@ -83,6 +83,7 @@ NodeReport Overview::report(const Caller& caller, Deadline deadline) {
   for (const auto& [peer, cluster] : node.foreign_peers) {
     report.foreign_peers[peer] = to_string(cluster);
   }
+  report.key_problem = node.key_problem;
   for (const auto& [peer, reply] : reached) {
     auto& ms = report.sees[peer];
     if (reply.is_there) ms = in_ms(reply.took);

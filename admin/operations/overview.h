@@ -17,6 +17,7 @@
 //   no_writes     the group cannot be written: only with full disks would there be a majority
 //   damage        the node has found no good copy of some values, or its state is damaged
 //   foreign       the node was refused: its data directory is of another cluster
+//   keys          the node has no access keys, although the cluster or another node requires them
 //   disk_full     the node takes no writes
 //   unreachable   the node does not answer, or two nodes do not reach each other
 //   redundancy    the group would stop if one more node were lost: it has too few voters, a node is
@@ -69,6 +70,7 @@ struct NodeReport {
   std::vector<std::string> job_stalls = {};
   std::vector<std::string> damaged_values = {};
   std::string state_damage = {};
+  std::string key_problem = {};
 
   std::string encode() const;
   static std::optional<NodeReport> decode(std::string_view text);

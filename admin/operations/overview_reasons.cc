@@ -375,6 +375,9 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
   judge_lag(reports, reasons);
   for (const auto& [node, report] : reports) {
     if (report) judge_disk(*report, reasons);
+    if (report && !report->key_problem.empty()) {
+      reasons.push_back({.code = "keys", .text = report->key_problem, .node = node});
+    }
     if (report) judge_planner(*report, reasons);
     if (report) judge_jobs(*report, reasons);
     if (report) judge_damage(*report, reasons);
@@ -388,8 +391,8 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
          .node = node});
   }
   static constexpr std::string_view kWorstFirst[] = {
-      "no_leader", "no_writes", "damage", "foreign",  "disk_full", "unreachable", "redundancy",
-      "lagging",   "placement", "job",    "disk_low", "clock",     "certificate"};
+      "no_leader",  "no_writes", "damage",    "foreign", "keys",     "disk_full", "unreachable",
+      "redundancy", "lagging",   "placement", "job",     "disk_low", "clock",     "certificate"};
   const auto rank = [](const Reason& reason) {
     return std::find(std::begin(kWorstFirst), std::end(kWorstFirst), reason.code);
   };

@@ -7,6 +7,7 @@
 #include "core/access/majority_time.h"
 #include "core/access/sts.h"
 #include "core/digest/checksums.h"
+#include "core/digest/digest.h"
 
 namespace keelson::access {
 
@@ -80,6 +81,11 @@ std::variant<Identity, AuthFailure> Callers::identify(
   return identify_key(id, token, verify, deadline);
 }
 
+Bytes Callers::mark_of_root_key(const std::string& id) const {
+  const std::string* const secret = file_.find_secret(id);
+  return secret == nullptr ? Bytes() : hmac_sha256(*secret, "keelson parent of a session " + id);
+}
+
 template <typename Verify>
 std::variant<Identity, AuthFailure> Callers::identify_key(const std::string& id,
                                                           std::string_view token,
@@ -150,7 +156,9 @@ Result<std::optional<Callers::Known>> Callers::read_session(const SessionRecord&
   if (MajorityTime::of(time[0]).ms >= session.ends_ms) known.ends_ms = kLongAgoMs;
   if (session.user.empty()) {
     // A session from before the node had a credentials file has no parent key, and so ends here.
-    if (file_.find_secret(session.parent_key) == nullptr) return std::optional<Known>();
+    const Bytes mark = mark_of_root_key(session.parent_key);
+    const bool is_replaced = !session.parent_mark.empty() && session.parent_mark != mark;
+    if (mark.empty() || is_replaced) return std::optional<Known>();
   } else {
     TRY(const auto found, store_.get({key_row(session.parent_key)}, deadline));
     if (!found[0]) return std::optional<Known>();

@@ -38,6 +38,9 @@ class Callers {
       const api::SigV4Verifier::SignedPolicy& signed_policy, std::string_view token,
       Deadline deadline);
 
+  // Returns SessionRecord::parent_mark for a key of the file, and an empty text for any other key.
+  Bytes mark_of_root_key(const std::string& id) const;
+
  private:
   // A key that the file does not have.
   struct Known {

@@ -28,7 +28,8 @@ constexpr auto wire_form(Of<SessionRecord>) {
   using Session = SessionRecord;
   return std::tuple(field(1, &Session::secret), field(2, &Session::token),
                     field(3, &Session::ends_ms), field(4, &Session::parent_key),
-                    field(5, &Session::user), field(6, &Session::policies));
+                    field(5, &Session::user), field(6, &Session::policies),
+                    field(7, &Session::parent_mark));
 }
 
 namespace {

@@ -52,6 +52,9 @@ struct SessionRecord {
   std::string user = {};  // Empty: root.
   // Documents that limit what it may do: its own, and those of the session that it was begun in.
   std::vector<std::string> policies = {};
+  // Ties a session of root to the secret of `parent_key`, which can change under the same id. It is
+  // empty in a user's session, and in one that an earlier release has begun.
+  Bytes parent_mark = {};
 
   Bytes encode() const;
   static Result<SessionRecord> decode(BytesView bytes);

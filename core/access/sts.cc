@@ -238,6 +238,8 @@ SessionService::Outcome<SessionService::Session> SessionService::begin(const Sig
   }
   Session session{.key = {}, .record = {.secret = {}, .token = {}}};
   SessionRecord& record = session.record;
+  // This comes before any suspension, during which a reload could replace the secret that signed.
+  if (callers_) record.parent_mark = callers_->mark_of_root_key(caller.authentication.access_key);
   TRY(const std::int64_t now_ms, read_time(deadline));
   record.ends_ms = now_ms + seconds * 1000;
   record.parent_key = caller.authentication.access_key;
@@ -249,6 +251,7 @@ SessionService::Outcome<SessionService::Session> SessionService::begin(const Sig
     const auto outer = SessionRecord::decode((*parent)[0]->value);
     if (!outer) return Problem{500, "InternalFailure", outer.error().message};
     record.parent_key = outer->parent_key;
+    record.parent_mark = outer->parent_mark;
     record.policies = outer->policies;
     record.ends_ms = std::min(record.ends_ms, outer->ends_ms);
   } else if (const auto end = end_of_session_key(record.parent_key)) {

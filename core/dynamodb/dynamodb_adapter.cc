@@ -212,6 +212,7 @@ dynamodb::Outcome<std::string> DynamoDbAdapter::dispatch(const HttpRequest& requ
 
 HttpResponse DynamoDbAdapter::refusal(const HttpRequest&, int status,
                                       std::string_view message) const {
+  if (status == 403) return answer(403, body_of({ErrorType::access_denied, std::string(message)}));
   const ErrorType type = status == 503 ? ErrorType::throttling : ErrorType::serialization;
   HttpResponse response = answer(status, body_of({type, std::string(message)}));
   allow_pages({}, response);

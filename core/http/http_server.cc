@@ -238,6 +238,13 @@ bool HttpServer::drain(Deadline deadline) {
   return orderly;
 }
 
+void HttpServer::cut_requests() {
+  for (auto next = sessions_.begin(); next != sessions_.end();) {
+    const auto session = next++;
+    if (!session->second->waits_for_request) end_session(session->first);
+  }
+}
+
 void HttpServer::serve(Session& session) {
   std::optional<RequestMemory::Account> memory;
   if (options_.memory != nullptr) session.memory = &memory.emplace(*options_.memory);
@@ -389,6 +396,7 @@ bool HttpServer::answer(Session& session, HttpResponse& response, bool close) {
     first = *std::move(piece);
     if (first.size() > source->size()) return refuse(session, 500, "the body is too long");
   }
+  if (options_.finish_response) options_.finish_response(response);
   answers_[response.status / 100]->add();
   session.out.clear();
   serialize(response,

@@ -52,6 +52,8 @@ struct HttpServerOptions {
   // Makes the first piece of a source with a size before the head is sent. If that fails, the
   // client gets an error that says why, and not a broken connection.
   bool reads_ahead = false;
+  // May add headers to each response. May be empty.
+  std::function<void(HttpResponse&)> finish_response = {};
 };
 
 class HttpServer {
@@ -78,6 +80,9 @@ class HttpServer {
   // flight finish until the deadline, and kills the rest. True if nothing had to be killed. Answers
   // given meanwhile carry "Connection: close".
   bool drain(Deadline deadline);
+
+  // Breaks the connections whose requests have begun, and goes on listening. Never suspends.
+  void cut_requests();
 
   std::size_t connection_count() const { return sessions_.size(); }
   std::size_t requests_in_flight() const { return requests_in_flight_; }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/http/browsers.h"
 #include "core/runtime/address.h"
 #include "core/runtime/task_group.h"
 #include "core/transport/tls_network.h"
@@ -72,6 +73,7 @@ Result<void> Listeners::open(const ListenerEntry& entry) {
       return probes->owns(head) || head.raw_path.starts_with("/admin/healthz");
     };
   }
+  if (entry.is_sandboxed) options.finish_response = api::sandbox;
   options.handle_time = limits_.handle_time + entry.wait_time;
   if (entry.wait_time > Duration::zero()) {
     options.long_waits = entry.awaited == nullptr ? &entry.handler : entry.awaited;
@@ -116,6 +118,10 @@ bool Listeners::has_tls(const std::string& name) const {
 
 void Listeners::begin_drain() {
   for (const auto& [name, open] : open_) open->server->begin_drain();
+}
+
+void Listeners::cut_requests() {
+  for (const auto& [name, open] : open_) open->server->cut_requests();
 }
 
 void Listeners::drain(Deadline deadline) {

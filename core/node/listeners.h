@@ -36,6 +36,7 @@ struct ListenerEntry {
   // Outlives the listeners.
   const raft::TlsMaterial* tls = nullptr;
   access::TrustedProxies proxies = {};
+  bool is_sandboxed = false;  // See api::sandbox().
 };
 
 struct ListenerLimits {
@@ -71,6 +72,9 @@ class Listeners {
 
   // Clients are sent away, each with its next answer, and everybody is still served.
   void begin_drain();
+
+  // Breaks off the requests that are under way. Never suspends.
+  void cut_requests();
 
   // Ends all at once, each in good order, or by the deadline.
   void drain(Deadline deadline);

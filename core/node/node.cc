@@ -20,6 +20,7 @@
 #include "core/node/job_wakeups.h"
 #include "core/node/joining.h"
 #include "core/node/key_heat.h"
+#include "core/node/keyless_guard.h"
 #include "core/node/node_calls.h"
 #include "core/node/node_log.h"
 #include "core/node/node_metrics.h"
@@ -81,11 +82,10 @@ class Node::Adapters : public api::s3::BlobSharing {
   Adapters(Env& env, const NodeConfig& config, const raft::RaftNode& raft,
            const raft::Transport& transport, kv::StateStore& state, kv::Store& store,
            kv::Coordinator& coordinator, recovery::Repairs& repairs, api::Metrics& to_show,
-           api::RequestMemory& memory)
-      : credentials(config.credentials),
-        peer_versions(raft, transport, config.node_id),
-        s3(env.clock, env.scheduler, env.random, store,
-           credentials.empty() ? nullptr : &credentials,
+           api::RequestMemory& memory, const api::Credentials* credentials,
+           const KeyRequirement& keys)
+      : peer_versions(raft, transport, config.node_id),
+        s3(env.clock, env.scheduler, env.random, store, credentials,
            options_of_listener(config, env.workers, memory)),
         collectors(env, store, repairs),
         s3_collector(collectors.gate(s3.context()), coordinator,
@@ -97,8 +97,7 @@ class Node::Adapters : public api::s3::BlobSharing {
                   [&](const Bytes& key) { return may_have(coordinator, state, key); }),
         s3_expirer(collectors.gate(s3.context()), coordinator,
                    {.interval = config.s3_collect_interval, .step_time = config.request_timeout}),
-        dynamodb(env.clock, env.scheduler, env.random, store,
-                 credentials.empty() ? nullptr : &credentials,
+        dynamodb(env.clock, env.scheduler, env.random, store, credentials,
                  {.region = api::home_region(config.region),
                   .upkeep_interval = config.dynamodb_upkeep_interval,
                   .sweep_interval = config.dynamodb_sweep_interval,
@@ -108,8 +107,7 @@ class Node::Adapters : public api::s3::BlobSharing {
         dynamodb_catalogue(state, api::dynamodb::catalogue_keys()),
         dynamodb_janitor(collectors.gate(dynamodb.context()), coordinator,
                          [&] { return may_have_any(coordinator, state, dynamodb_catalogue); }),
-        sqs(env.clock, env.scheduler, env.random, store,
-            credentials.empty() ? nullptr : &credentials, to_show, sqs_options(config)),
+        sqs(env.clock, env.scheduler, env.random, store, credentials, to_show, sqs_options(config)),
         sqs_of_janitor(collectors.gate(sqs.context())),
         sqs_janitor(sqs_of_janitor, coordinator, &topics),
         event_destinations(sqs.context()),
@@ -118,7 +116,10 @@ class Node::Adapters : public api::s3::BlobSharing {
             {.may_have = [&](const Bytes& key) { return may_have(coordinator, state, key); }}),
         repair(env, {.interval = config.election_timeout, .step_time = config.request_timeout},
                coordinator, repairs),
-        shared(s3, dynamodb, sqs, config.s3_domains),
+        s3_guard(env, config, keys, s3, &s3),
+        dynamodb_guard(env, config, keys, dynamodb),
+        sqs_guard(env, config, keys, sqs),
+        shared(s3_guard.front(), dynamodb_guard.front(), sqs_guard.front(), config.s3_domains),
         raft_(raft),
         transport_(transport),
         self_(config.node_id) {
@@ -181,7 +182,6 @@ class Node::Adapters : public api::s3::BlobSharing {
     return stalls;
   }
 
-  api::Credentials credentials;
   PeerVersions peer_versions;
   api::S3Adapter s3;
   CollectorContexts collectors;
@@ -198,6 +198,7 @@ class Node::Adapters : public api::s3::BlobSharing {
   api::events::Destinations event_destinations;
   api::events::Mover event_mover;
   RepairJob repair;
+  KeylessGuard s3_guard, dynamodb_guard, sqs_guard;
   SharedHandler shared;
 
  private:
@@ -236,8 +237,9 @@ Result<bool> Node::start() {
   TRY(Shape stored, read_shape(env_, cluster(), deadline));
   TRY(count_groups(stored));
   TRY(open_state(deadline));
-  TRY(open_tls());
+  TRY(open_secrets());
   connect_peers(std::move(stored));
+  TRY(open_key_requirement(deadline));
   const auto listening = wait_to_listen(env_, config_.listen_patience, [this]() -> Result<void> {
     const Address of_core = address_of_core(config_.raft_listen, core_of(config_.node_id));
     auto started = transport_->start(config_.cores > 1 ? of_core : config_.raft_listen);
@@ -264,6 +266,7 @@ Result<bool> Node::start() {
   shape_->start(*raft_);
   joining_->seek_admission(coordinator_->client());
   readiness_->start();
+  enforce_key_requirement();
   start_placement();
   scrub_->start();
   const auto serving = open_listeners();
@@ -285,7 +288,8 @@ void Node::connect_peers(Shape stored) {
                                  .call_back_interval = config_.bootstrap_wait / 5,
                                  .outgoing_bytes_max = config_.peer_queue_bytes_max,
                                  .incoming_calls_max = config_.peer_calls_max,
-                                 .bootstrapped_ms = stored.bootstrapped_ms};
+                                 .bootstrapped_ms = stored.bootstrapped_ms,
+                                 .other_secrets = config_.other_peer_secrets};
   options.peers.erase(config_.node_id);
   raft::TransportHandler& handler = *this;
   transport_ = std::make_unique<raft::Transport>(env_, std::move(options), handler);
@@ -388,7 +392,8 @@ Result<void> Node::open_listeners() {
   heat_ = std::make_unique<KeyHeat>(env_.clock, *coordinator_);
   adapters_ =
       std::make_unique<Adapters>(env_, config_, *raft_, *transport_, *state_, *heat_, *coordinator_,
-                                 recovery_->repairs(), metrics_, *request_memory_);
+                                 recovery_->repairs(), metrics_, *request_memory_,
+                                 credentials_.empty() ? nullptr : &credentials_, *key_requirement_);
   listeners_ = std::make_unique<Listeners>(
       env_,
       ListenerLimits{.connections_max = config_.connections_max,
@@ -401,11 +406,16 @@ Result<void> Node::open_listeners() {
   const auto serve_data = [&](ListenerEntry entry) {
     entry.tls = &listener_tls_;
     entry.proxies = proxies;
+    entry.is_sandboxed = entry.name == kSharedListener
+                             ? config_.sandboxing != Sandboxing::nowhere
+                             : config_.sandboxing == Sandboxing::everywhere;
     return serve(entry);
   };
-  TRY(serve_data({"s3", config_.s3_listen, adapters_->s3, ProbeStyle::data}));
-  TRY(serve_data({"dynamodb", config_.dynamodb_listen, adapters_->dynamodb, ProbeStyle::data}));
-  TRY(serve_data({"sqs", config_.sqs_listen, adapters_->sqs, ProbeStyle::sqs, kReceiveWaitMax}));
+  TRY(serve_data({"s3", config_.s3_listen, adapters_->s3_guard.front(), ProbeStyle::data}));
+  TRY(serve_data(
+      {"dynamodb", config_.dynamodb_listen, adapters_->dynamodb_guard.front(), ProbeStyle::data}));
+  TRY(serve_data(
+      {"sqs", config_.sqs_listen, adapters_->sqs_guard.front(), ProbeStyle::sqs, kReceiveWaitMax}));
   if (!config_.shared_listen.empty()) {
     TRY(serve_data({.name = std::string(kSharedListener),
                     .address = config_.shared_listen,
@@ -441,19 +451,6 @@ Result<void> Node::serve(const ListenerEntry& entry) {
   if (is_optional) return listeners_->open_or_skip(entry);
   TRY(wait_to_listen(env_, config_.listen_patience, [&] { return listeners_->open(entry); }));
   warn_of_loopback(env_.log, entry.name, entry.address, address(entry.name));
-  return {};
-}
-
-Result<void> Node::renew(const api::Credentials& credentials, const raft::TlsMaterial& peer_tls) {
-  const bool fits = credentials.empty() == adapters_->credentials.empty();
-  if (fits) adapters_->credentials = credentials;
-  TRY(renew_peer_tls(peer_tls));
-  if (!fits) {
-    return wrong("credentials",
-                 "a reload can replace access keys, but cannot turn authentication on or off: "
-                 "restart the node");
-  }
-  env_.log.event("node", "access keys and certificates were read again");
   return {};
 }
 
@@ -518,6 +515,7 @@ void Node::drain(Deadline deadline, const std::function<void()>& on_drained) {
   placement_->stop();
   recovery_->epochs().stop();
   readiness_->stop();
+  key_requirement_->stop();
   joining_->stop();
   shape_->stop();
   coordinator_->stop();
@@ -535,6 +533,7 @@ void Node::on_message(NodeId from, Incarnation incarnation, GroupId group,
 void Node::on_connected(NodeId peer) {
   if (recovery_ != nullptr) recovery_->epochs().on_connected(peer);
   shape_->on_connected(peer);
+  key_requirement_->on_connected(peer);
   if (adapters_ != nullptr) adapters_->peer_versions.note(peer);
 }
 

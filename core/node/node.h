@@ -51,6 +51,7 @@ class ClusterShape;
 class JobWakeups;
 class Joining;
 class KeyHeat;
+class KeyRequirement;
 class Readiness;
 class Scrub;
 struct Shape;
@@ -71,6 +72,9 @@ class Node : private raft::TransportHandler {
   // io_error, no_space.
   Result<bool> start();
 
+  // Takes every secret and certificate of `renewed`. Each is taken or refused by itself. Returns an
+  // error for each that stays as it was. REQUIRES: start() has returned true.
+  std::vector<Error> reload(const NodeConfig& renewed);
   // Takes other access keys and certificates, as an operator has renewed them, from now on. Each of
   // the two is taken or refused by itself, so that a revoked key ends although a certificate is
   // bad. Errors: invalid_argument: a certificate that cannot be used; keys where there were none,
@@ -82,6 +86,7 @@ class Node : private raft::TransportHandler {
   Result<void> renew_admin(AdminKeys keys);
   // The ones in force.
   const AdminKeys& admin_keys() const { return admin_keys_; }
+  const std::vector<Bytes>& admin_tokens() const { return admin_tokens_; }
   // Gives the S3, DynamoDB, SQS and shared listeners another certificate for new connections.
   // Errors: invalid_argument: it cannot be used with its key; the old pair stays in use.
   Result<void> renew_tls(const raft::TlsMaterial& tls);
@@ -118,6 +123,7 @@ class Node : private raft::TransportHandler {
   const NodeConfig& config() const { return config_; }
   kv::Coordinator& coordinator() { return *coordinator_; }
   const Readiness& readiness() const { return *readiness_; }
+  const KeyRequirement& key_requirement() const { return *key_requirement_; }
   Siblings& siblings() { return *siblings_; }
   placement::Placement& placement() { return *placement_; }
   recovery::Recovery& recovery() { return *recovery_; }
@@ -162,7 +168,12 @@ class Node : private raft::TransportHandler {
   void on_connected(NodeId peer) override;
   Result<void> open_data_directory(Deadline deadline);
   Result<void> open_state(Deadline deadline);
-  Result<void> open_tls();
+  Result<void> open_secrets();
+  Result<void> open_key_requirement(Deadline deadline);
+  void enforce_key_requirement();
+  Result<void> renew_credentials(const api::Credentials& credentials);
+  Result<void> renew_admin_tokens(std::vector<Bytes> tokens);
+  Result<void> renew_peer_secrets(std::vector<Bytes> secrets);
   Result<void> renew_peer_tls(const raft::TlsMaterial& peer_tls);
   void connect_peers(Shape stored);
   Result<void> count_groups(const Shape& stored);
@@ -179,9 +190,12 @@ class Node : private raft::TransportHandler {
 
   Env& env_;
   NodeConfig config_;  // start() corrects its groups and peers; it does not change afterwards.
+  api::Credentials credentials_;
+  std::vector<Bytes> admin_tokens_;
   AdminKeys admin_keys_;
   raft::TlsMaterial listener_tls_;
   std::string peer_certificate_;
+  std::string peer_authorities_;
   raft::RaftObserver* const observer_;
   api::Metrics metrics_;
   const std::unique_ptr<api::RequestMemory> request_memory_;
@@ -219,6 +233,7 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<ClusterShape> shape_;
   std::unique_ptr<Joining> joining_;
   std::unique_ptr<Readiness> readiness_;
+  std::unique_ptr<KeyRequirement> key_requirement_;
   std::unique_ptr<KeyHeat> heat_;  // Between the adapters and the coordinator.
   std::unique_ptr<Adapters> adapters_;
   std::unique_ptr<Calls> wakeup_calls_;

@@ -3,10 +3,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "core/access/trusted_proxies.h"
 #include "core/aws/region.h"
+#include "core/http/browsers.h"
 #include "core/runtime/address.h"
 #include "core/storage/data_directory.h"
 
@@ -62,6 +64,11 @@ Result<void> validate_listeners(const NodeConfig& config) {
   }
   const auto proxies = access::TrustedProxies::parse(config.trusted_proxies);
   if (!proxies) return wrong("trusted-proxy", proxies.error().message);
+  const auto pages = api::TrustedPages::parse(config.allowed_origins);
+  if (!pages) return wrong("allow-origin", pages.error().message);
+  if (config.allows_unsigned && !config.credentials.empty()) {
+    return wrong("allow-unsigned", "contradicts --credentials: give only one of them");
+  }
   return {};
 }
 
@@ -97,7 +104,9 @@ Result<void> validate_peers(const NodeConfig& config) {
     return wrong("protocol-version-max", fmt::format("must be {} to {}", raft::kProtocolVersionMin,
                                                      raft::kProtocolVersionMax));
   }
-  if (!config.peer_secret.empty() && config.peer_secret.size() < kPeerSecretSizeMin) {
+  const auto is_short = [](const Bytes& secret) { return secret.size() < kPeerSecretSizeMin; };
+  if ((!config.peer_secret.empty() && is_short(config.peer_secret)) ||
+      std::ranges::any_of(config.other_peer_secrets, is_short)) {
     return wrong(
         "peer-secret-file",
         fmt::format("the secret must have at least {} bytes: openssl rand -hex 32 makes a good one",

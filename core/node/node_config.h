@@ -21,6 +21,13 @@
 
 namespace keelson {
 
+// The listeners whose responses a browser shows in a sandbox (core/http/browsers.h).
+enum class Sandboxing {
+  nowhere,
+  shared,  // Only shared_listen, where objects would have the console's origin.
+  everywhere,
+};
+
 // Where a part of the node has the same setting (as raft::Options has the first times), the default
 // is written there, and so is what the setting means.
 struct NodeConfig {
@@ -143,6 +150,15 @@ struct NodeConfig {
   std::size_t request_memory_bytes = 48 << 20;
   std::size_t state_slice_rows = kv::StateStoreOptions().slice_rows;
   std::function<void()> on_state_row;  // Only simulations set it.
+
+  // These are accepted beside peer_secret and admin_token, while those are being replaced.
+  std::vector<Bytes> other_peer_secrets;
+  std::vector<Bytes> other_admin_tokens;
+  // Without credentials, the node serves even if the cluster requires keys (key_requirement.h).
+  bool allows_unsigned = false;
+  // Without credentials, pages of these origins are served besides those from loopback.
+  std::vector<std::string> allowed_origins;
+  Sandboxing sandboxing = Sandboxing::shared;
 };
 
 // What both listeners that serve S3 are told: this one and the admin listener's browser.

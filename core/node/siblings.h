@@ -37,6 +37,9 @@ class Siblings final : public kv::Leadership, public api::HttpHandler {
   // Returns a group that would have no majority without this machine. Suspends.
   std::optional<GroupId> group_that_needs_this_machine();
 
+  // Turns the probes red for good, so that balancers send their clients elsewhere.
+  void withdraw() { is_withdrawn_ = true; }
+
   // Answers a sibling's call. Suspends.
   Bytes serve(NodeId from, BytesView request);
 
@@ -45,7 +48,7 @@ class Siblings final : public kv::Leadership, public api::HttpHandler {
   Result<void> verify_leader(Deadline deadline) override;
   std::optional<NodeId> leader_hint() const override { return own_.leader_hint(); }
   raft::Term term() const override { return own_.term(); }
-  bool is_draining() const override { return own_.is_draining(); }
+  bool is_draining() const override { return is_withdrawn_ || own_.is_draining(); }
   bool is_ready() const override;
 
   // --- the metrics listener: /metrics has this node's, /metrics?core=2 those of a sibling ---
@@ -64,6 +67,7 @@ class Siblings final : public kv::Leadership, public api::HttpHandler {
   const raft::RaftNode& raft_;
   const api::Metrics& metrics_;
   kv::PeerCaller& peers_;
+  bool is_withdrawn_ = false;
 };
 
 }  // namespace keelson

@@ -197,6 +197,35 @@ HttpResponse S3Adapter::handle(const HttpRequest& request, Deadline deadline) {
   return response;
 }
 
+bool S3Adapter::is_for_buckets(const HttpRequest& request) const {
+  const std::string service = named_service(request);
+  return (service.empty() || service == "s3") && !asks_for_session(request, service, options_);
+}
+
+bool S3Adapter::cors_allows(const HttpRequest& sent, std::string_view origin, Deadline deadline) {
+  auto parameters = parameters_of(sent);
+  if (!parameters || !is_for_buckets(sent)) return false;
+  const auto unhoisted = with_headers_of_query(sent, *parameters);
+  if (!unhoisted) return false;
+  const HttpRequest& http = *unhoisted ? **unhoisted : sent;
+  const auto request = parse_s3_request(http, *std::move(parameters), options_.domains);
+  if (!request) return false;
+  const Operation operation = request->operation;
+  if (operation == Operation::preflight) {
+    const std::string_view method = http.headers.get("Access-Control-Request-Method");
+    return cors_.allows(request->bucket, origin, method, deadline);
+  }
+  // A page that may upload could otherwise widen the rules, or send events to any queue.
+  const bool is_about_objects = !request->key.empty() || operation == Operation::post_object ||
+                                operation == Operation::delete_objects;
+  if (is_write(operation) && !is_about_objects) return false;
+  if (operation == Operation::copy_object || operation == Operation::upload_part_copy) {
+    const auto source = source_of_copy(http.headers);
+    if (!source || !cors_.allows(source->bucket, origin, "GET", deadline)) return false;
+  }
+  return cors_.allows(request->bucket, origin, http.method, deadline);
+}
+
 // A request for a session, whose body the signature covers.
 [[gnu::noinline]] Answer S3Adapter::begin_session(const HttpRequest& sent, const std::string& id,
                                                   Deadline deadline) {
@@ -490,6 +519,7 @@ HttpResponse S3Adapter::refusal(const HttpRequest& head, int status,
                                 std::string_view message) const {
   const ErrorType& busy = message == kShortOfMemory ? error::slow_down : error::service_unavailable;
   const ErrorType& kind = status == 413   ? error::entity_too_large
+                          : status == 403 ? error::access_denied
                           : status == 408 ? error::request_timeout
                           : status == 500 ? error::internal_error
                           : status == 501 ? error::not_implemented

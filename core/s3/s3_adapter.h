@@ -49,6 +49,12 @@ class S3Adapter : public HttpHandler {
   HttpResponse refusal(const HttpRequest& head, int status,
                        std::string_view message) const override;
 
+  // Returns false for a request of STS or another service.
+  bool is_for_buckets(const HttpRequest& request) const;
+  // Returns true if the CORS rules of every bucket that the request uses allow it from this origin.
+  // They never allow a change of the bucket itself. Suspends.
+  bool cors_allows(const HttpRequest& sent, std::string_view origin, Deadline deadline);
+
   // For what works besides requests (janitor.h). It refers to parts of this object.
   const Context& context() const { return context_; }
 

@@ -248,11 +248,12 @@ HttpResponse SqsAdapter::refuse(bool is_json, const Refusal& refusal) const {
 
 HttpResponse SqsAdapter::refusal(const HttpRequest& head, int status,
                                  std::string_view message) const {
-  const ErrorType type =
-      status == 503 ? ErrorType::service_unavailable : ErrorType::method_not_allowed;
+  const ErrorType type = status == 503   ? ErrorType::service_unavailable
+                         : status == 403 ? ErrorType::access_denied
+                                         : ErrorType::method_not_allowed;
   HttpResponse response = refuse(speaks_json(head), {type, std::string(message)});
   response.status = status;
-  allow_pages({}, response);
+  if (status != 403) allow_pages({}, response);
   return response;
 }
 

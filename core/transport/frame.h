@@ -15,6 +15,7 @@
 //             | part:       see parts.h
 //             | namesake:   nothing: the reader is refused, as another node with its id is running
 //             | refusal:    request_id:u64              (the call was not carried out)
+//             | retired:    nothing: the writer awaits no reply, and wants a new session
 //
 // Kinds from kIgnorableKind on may be passed over by who does not know them; any other unknown kind
 // ends the session, for both sides have agreed on a version (protocol_version.h).
@@ -40,6 +41,7 @@ enum class FrameKind : std::uint8_t {
   part = 8,
   namesake = 129,
   refusal = 130,
+  retired = 131,
 };
 
 constexpr std::uint8_t kIgnorableKind = 128;

@@ -25,15 +25,22 @@ struct Greeting {
   Bytes body;  // As it came, for the keys.
 };
 
-struct SessionKeys {
-  Bytes dialler;
-  Bytes acceptor;
+// What the keys of a session are made of, besides a secret.
+struct Transcript {
+  BytesView dialler_hello;
+  BytesView acceptor_hello;
 };
 
-SessionKeys make_keys(BytesView secret, BytesView dialler_hello, BytesView acceptor_hello) {
+std::unique_ptr<FrameSeal> make_seal(BytesView secret, const Transcript& said, bool is_of_dialler,
+                                     std::uint32_t version) {
   const Bytes session = hmac_sha256(
-      secret, "keelson peer session" + sha256(dialler_hello) + sha256(acceptor_hello));
-  return {hmac_sha256(session, "dialler"), hmac_sha256(session, "acceptor")};
+      secret, "keelson peer session" + sha256(said.dialler_hello) + sha256(said.acceptor_hello));
+  return std::make_unique<FrameSeal>(hmac_sha256(session, is_of_dialler ? "dialler" : "acceptor"),
+                                     version);
+}
+
+std::vector<Bytes> one_or_no_secret(BytesView secret) {
+  return secret.empty() ? std::vector<Bytes>() : std::vector{Bytes(secret)};
 }
 
 // The next frame, in a copy: its kind is the first octet.
@@ -82,6 +89,7 @@ void note_peer(Session& session, const Hello& theirs) {
   session.cluster = theirs.cluster;
   session.bootstrapped_ms = theirs.bootstrapped_ms;
   session.calls_member = theirs.calls_member;
+  session.key_use = theirs.key_use;
 }
 
 Result<void> check_cluster_name(const Hello& ours, const Hello& theirs) {
@@ -103,25 +111,33 @@ Result<std::uint32_t> come_to_terms(const Hello& ours, const Hello& theirs) {
   return agree_on_version(ours, theirs);
 }
 
-Result<void> read_proof(Session& session, Deadline deadline) {
-  auto proof = read_payload(*session.connection, session.received, session.receiving.get(),
-                            deadline);
-  if (!proof && proof.error().code == ErrorCode::corrupt) {
-    return Error{ErrorCode::invalid_argument,
-                 fmt::format("{} does not prove that it knows the cluster's secret",
-                             to_string(session.peer))};
-  }
-  if (!proof) return proof.error();
-  if (!is_kind(*proof, FrameKind::proof)) {
+// Both prove without waiting for the other: whoever does not know the secret learns nothing of it
+// from a proof.
+Result<void> exchange_proofs(Session& session, const std::vector<Bytes>& secrets,
+                             const Transcript& said, bool has_dialled, Deadline deadline) {
+  if (secrets.empty()) return {};
+  session.sending = make_seal(secrets.front(), said, has_dialled, session.version);
+  TRY(write_frame(*session.connection, FrameKind::proof, {}, session.sending.get(), deadline));
+  for (const Bytes& secret : secrets) {
+    session.receiving = make_seal(secret, said, !has_dialled, session.version);
+    // A frame with another seal stays in `received`, for the next secret.
+    const auto proof =
+        read_payload(*session.connection, session.received, session.receiving.get(), deadline);
+    if (!proof && proof.error().code == ErrorCode::corrupt) continue;
+    if (!proof) return proof.error();
+    if (is_kind(*proof, FrameKind::proof)) return {};
     return Error{ErrorCode::corrupt, "the first sealed frame is not a proof"};
   }
-  return {};
+  return Error{
+      ErrorCode::invalid_argument,
+      fmt::format("{} does not prove that it knows the cluster's secret", to_string(session.peer))};
 }
 
 }  // namespace
 
 Bytes encode(const Hello& hello) {
-  return packed(members_of(hello), hello.cluster, hello.bootstrapped_ms, hello.calls_member);
+  return packed(members_of(hello), hello.cluster, hello.bootstrapped_ms, hello.calls_member,
+                hello.key_use);
 }
 
 Result<Hello> decode_hello(BytesView body) {
@@ -131,7 +147,7 @@ Result<Hello> decode_hello(BytesView body) {
     return Error{ErrorCode::corrupt, "a hello that is none"};
   }
   if (take_packed(body, hello.cluster) && take_packed(body, hello.bootstrapped_ms)) {
-    (void)take_packed(body, hello.calls_member);
+    if (take_packed(body, hello.calls_member)) (void)take_packed(body, hello.key_use);
   }
   return hello;
 }
@@ -147,6 +163,12 @@ Result<std::uint32_t> agree_on_version(const Hello& ours, const Hello& theirs) {
 
 Result<Session> dial_session(std::unique_ptr<Connection> connection, const Hello& ours,
                              BytesView secret, const PeerCheck& check, Deadline deadline) {
+  return dial_with_secrets(std::move(connection), ours, one_or_no_secret(secret), check, deadline);
+}
+
+Result<Session> dial_with_secrets(std::unique_ptr<Connection> connection, const Hello& ours,
+                                  const std::vector<Bytes>& secrets, const PeerCheck& check,
+                                  Deadline deadline) {
   const Bytes our_body = encode(ours);
   Session session;
   session.connection = std::move(connection);
@@ -156,15 +178,7 @@ Result<Session> dial_session(std::unique_ptr<Connection> connection, const Hello
   TRY(check_cluster_name(ours, theirs.hello));
   TRY(check(theirs.hello.id));
   TRY(session.version, come_to_terms(ours, theirs.hello));
-  if (secret.empty()) return session;
-
-  const SessionKeys keys = make_keys(secret, our_body, theirs.body);
-  session.sending = std::make_unique<FrameSeal>(keys.dialler, session.version);
-  session.receiving = std::make_unique<FrameSeal>(keys.acceptor, session.version);
-  // Both prove without waiting for the other: whoever does not know the secret learns nothing of it
-  // from a proof.
-  TRY(write_frame(*session.connection, FrameKind::proof, {}, session.sending.get(), deadline));
-  TRY(read_proof(session, deadline));
+  TRY(exchange_proofs(session, secrets, {our_body, theirs.body}, /*has_dialled=*/true, deadline));
   return session;
 }
 
@@ -176,6 +190,13 @@ Result<Session> accept_session(std::unique_ptr<Connection> connection, const Hel
 
 Result<Session> accept_session_if(std::unique_ptr<Connection> connection, const Hello& ours,
                                   BytesView secret, const HelloCheck& check, Deadline deadline) {
+  return accept_with_secrets(std::move(connection), ours, one_or_no_secret(secret), check,
+                             deadline);
+}
+
+Result<Session> accept_with_secrets(std::unique_ptr<Connection> connection, const Hello& ours,
+                                    const std::vector<Bytes>& secrets, const HelloCheck& check,
+                                    Deadline deadline) {
   const Bytes our_body = encode(ours);
   Session session;
   session.connection = std::move(connection);
@@ -186,13 +207,7 @@ Result<Session> accept_session_if(std::unique_ptr<Connection> connection, const 
   TRY(check(theirs.hello));
   TRY(write_frame(*session.connection, FrameKind::hello, our_body, nullptr, deadline));
   TRY(session.version, come_to_terms(ours, theirs.hello));
-  if (secret.empty()) return session;
-
-  const SessionKeys keys = make_keys(secret, theirs.body, our_body);
-  session.sending = std::make_unique<FrameSeal>(keys.acceptor, session.version);
-  session.receiving = std::make_unique<FrameSeal>(keys.dialler, session.version);
-  TRY(write_frame(*session.connection, FrameKind::proof, {}, session.sending.get(), deadline));
-  TRY(read_proof(session, deadline));
+  TRY(exchange_proofs(session, secrets, {theirs.body, our_body}, /*has_dialled=*/false, deadline));
   return session;
 }
 

@@ -6,15 +6,17 @@
 //      key made of the secret, the direction and both hellos, which carry a nonce of each side. So
 //      neither a proof nor any frame after it fits another session, another direction, another pair
 //      of nodes, or hellos that somebody has changed. What is sent is authentic, not hidden.
+//      A node may know several secrets. It seals with its first, and accepts a proof by any.
 //
 //   hello := version_min:u32 version_max:u32 node_id:u64 incarnation:u64
 //            has_secret:u8 nonce:16 cluster_size:u32 cluster_id:bytes cluster:u64
-//            bootstrapped_ms:u64 calls_member:u8
+//            bootstrapped_ms:u64 calls_member:u8 key_use:u8
 //            what later versions append is passed over; earlier ones end at or before `cluster`
 #pragma once
 
 #include <functional>
 #include <memory>
+#include <vector>
 
 #include "core/base/cluster_identity.h"
 #include "core/raft/protocol_version.h"
@@ -23,6 +25,14 @@
 #include "core/transport/frame.h"
 
 namespace keelson::raft {
+
+// What a node asks of its clients (core/node/key_requirement.h).
+enum class KeyUse : std::uint8_t {
+  untold = 0,  // The node is of an earlier release.
+  open = 1,    // It has no access keys, and serves everybody.
+  checks = 2,  // It has access keys.
+  lacks = 3,   // It has none although the cluster requires them, and serves nobody.
+};
 
 struct Hello {
   std::uint32_t version_min = kProtocolVersionMin;
@@ -39,6 +49,7 @@ struct Hello {
   // The sender has dialled a node that it knows as a member of its cluster. An earlier release does
   // not say, and is taken to have done so.
   bool calls_member = true;
+  KeyUse key_use = KeyUse::untold;
 };
 
 Bytes encode(const Hello& hello);
@@ -59,8 +70,9 @@ struct Session {
   std::unique_ptr<FrameSeal> sending;
   std::unique_ptr<FrameSeal> receiving;
   Bytes received;  // Behind the handshake, and not looked at yet.
-  std::uint64_t bootstrapped_ms = 0;  // These two are from the peer's hello.
+  std::uint64_t bootstrapped_ms = 0;  // These three are from the peer's hello.
   bool calls_member = false;
+  KeyUse key_use = KeyUse::untold;
 };
 
 // Whether a node may be spoken to on this connection. Errors: invalid_argument, saying why not.
@@ -76,5 +88,12 @@ Result<Session> accept_session(std::unique_ptr<Connection> connection, const Hel
 // Does the same with a check that sees the peer's whole hello.
 Result<Session> accept_session_if(std::unique_ptr<Connection> connection, const Hello& ours,
                                   BytesView secret, const HelloCheck& check, Deadline deadline);
+// These two are for a node with any number of secrets. The list must not change meanwhile.
+Result<Session> dial_with_secrets(std::unique_ptr<Connection> connection, const Hello& ours,
+                                  const std::vector<Bytes>& secrets, const PeerCheck& check,
+                                  Deadline deadline);
+Result<Session> accept_with_secrets(std::unique_ptr<Connection> connection, const Hello& ours,
+                                    const std::vector<Bytes>& secrets, const HelloCheck& check,
+                                    Deadline deadline);
 
 }  // namespace keelson::raft

@@ -27,7 +27,8 @@ Hello Transport::make_hello(std::optional<NodeId> dialled) {
           .cluster_id = options_.cluster_id,
           .cluster = cluster_,
           .bootstrapped_ms = bootstrapped_ms_,
-          .calls_member = dialled && handler_.directory_of_member(*dialled).value != 0};
+          .calls_member = dialled && handler_.directory_of_member(*dialled).value != 0,
+          .key_use = key_use_};
 }
 
 // A namesake gets through the handshake, so that it can be told why it is refused.
@@ -98,8 +99,16 @@ Result<void> Transport::check_cluster(const Session& session, ClusterIdentity ou
                            to_string(ours))};
 }
 
+// A slow handshake must not carry a secret or an authority past its replacement.
+Result<void> Transport::check_no_renewal_since(std::uint64_t renewals) const {
+  if (renewals == renewals_) return {};
+  return Error{ErrorCode::unavailable, "this node's secrets were replaced during the handshake"};
+}
+
 Result<Session> Transport::begin_accepted(std::unique_ptr<Connection> connection,
                                           Deadline deadline) {
+  const std::uint64_t renewals = renewals_;
+  const std::vector<Bytes> secrets = secrets_;
   const TlsConnection* secured = nullptr;
   if (options_.tls != nullptr) {
     TRY(auto under_tls, options_.tls->accept(std::move(connection), deadline));
@@ -111,9 +120,9 @@ Result<Session> Transport::begin_accepted(std::unique_ptr<Connection> connection
     return check_certificate(secured, theirs.id);
   };
   const Hello ours = make_hello();
-  TRY(Session session,
-      accept_session_if(std::move(connection), ours, options_.secret, check, deadline));
+  TRY(Session session, accept_with_secrets(std::move(connection), ours, secrets, check, deadline));
   TRY(check_no_namesake(session, deadline));
+  TRY(check_no_renewal_since(renewals));
   TRY(check_cluster(session, ours.cluster));
   return session;
 }
@@ -121,6 +130,8 @@ Result<Session> Transport::begin_accepted(std::unique_ptr<Connection> connection
 Result<Session> Transport::begin_dialled(const Address& address, std::optional<NodeId> expected,
                                          Deadline deadline) {
   TRY(auto connection, connect_eagerly(env_, address, options_.call_back_interval, deadline));
+  const std::uint64_t renewals = renewals_;
+  const std::vector<Bytes> secrets = secrets_;
   const TlsConnection* secured = nullptr;
   if (options_.tls != nullptr) {
     TRY(auto under_tls, options_.tls->dial(std::move(connection), deadline));
@@ -133,7 +144,8 @@ Result<Session> Transport::begin_dialled(const Address& address, std::optional<N
                  fmt::format("expected {}, found {}", to_string(*expected), to_string(found))};
   };
   const Hello ours = make_hello(expected);
-  TRY(Session session, dial_session(std::move(connection), ours, options_.secret, check, deadline));
+  TRY(Session session, dial_with_secrets(std::move(connection), ours, secrets, check, deadline));
+  TRY(check_no_renewal_since(renewals));
   session.calls_member = false;  // The peer has not called, whatever an earlier release leaves out.
   if (session.peer == options_.self) {
     handler_.on_namesake(session.peer);

@@ -14,7 +14,7 @@ void RefusalLog::refused(const std::string& text) {
       ++told.held_back;
       return;
     }
-    log_.event("transport", fmt::format("{} (and {} times before)", text, told.held_back));
+    log_.event(source_, fmt::format("{} (and {} times before)", text, told.held_back));
     told = {.at = now};
     return;
   }
@@ -23,7 +23,7 @@ void RefusalLog::refused(const std::string& text) {
   }
   if (told_.size() >= kTextsMax) return;
   told_.emplace(text, Told{.at = now});
-  log_.event("transport", text);
+  log_.event(source_, text);
 }
 
 }  // namespace keelson::raft

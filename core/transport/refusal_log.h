@@ -12,8 +12,9 @@ namespace keelson::raft {
 
 class RefusalLog {
  public:
-  // Both outlive this object.
-  RefusalLog(EventLog& log, const Clock& clock) : log_(log), clock_(clock) {}
+  // The arguments outlive this object.
+  RefusalLog(EventLog& log, const Clock& clock, const char* source = "transport")
+      : log_(log), clock_(clock), source_(source) {}
 
   // One line for the same text in kSilence, with how often it was held back meanwhile; and no more
   // than kTextsMax different ones, as the text may be the peer's choice.
@@ -30,6 +31,7 @@ class RefusalLog {
 
   EventLog& log_;
   const Clock& clock_;
+  const char* const source_;
   std::map<std::string, Told> told_;
 };
 

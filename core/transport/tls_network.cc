@@ -76,7 +76,12 @@ std::string_view TlsNetwork::version_of(const Connection& connection) {
 
 Result<void> TlsNetwork::take_certificate() {
   if (context_ != nullptr && material_ == taken_) return {};
-  TRY(context_, TlsContext::make_for_server(material_, clock_, "tls-"));
+  TRY(auto made, TlsContext::make_for_server(material_, clock_, "tls-"));
+  if (context_ == nullptr) {
+    context_ = std::move(made);
+  } else {
+    context_->renew(*made);  // A handshake that is under way still uses this object.
+  }
   taken_ = material_;
   return {};
 }

@@ -71,6 +71,10 @@ Transport::Transport(Env& env, TransportOptions options, TransportHandler& handl
       refusals_(env.log, env.clock), calls_(env.scheduler), greetings_(env.scheduler),
       fibers_(env.scheduler) {
   CHECK(!options_.peers.contains(options_.self));
+  if (!options_.secret.empty()) {
+    secrets_ = options_.other_secrets;
+    secrets_.insert(secrets_.begin(), options_.secret);
+  }
   for (const auto& [id, address] : options_.peers) {
     peers_.emplace(id, std::make_unique<Peer>(env.scheduler, id, address));
   }
@@ -125,6 +129,15 @@ bool Transport::is_connected(NodeId id) const {
 
 std::optional<std::uint32_t> Transport::version_of(NodeId id) const {
   return is_connected(id) ? std::optional(find(id)->version) : std::nullopt;
+}
+
+KeyUse Transport::key_use_of(NodeId id) const {
+  return is_connected(id) ? find(id)->key_use : KeyUse::untold;
+}
+
+bool Transport::has_calls_to(NodeId peer) const {
+  return std::ranges::any_of(pending_calls_,
+                             [peer](const auto& call) { return call.second->peer == peer; });
 }
 
 // --- who the peers are ---
@@ -253,6 +266,10 @@ void Transport::send(NodeId to, GroupId group, const Message& message) {
 
 Result<Bytes> Transport::call(NodeId to, BytesView request, Deadline deadline) {
   Peer* const peer = find(to);
+  while (peer != nullptr && peer->retiring_session) {
+    if (peer->retirement_ended.wait(deadline)) continue;
+    return Error{ErrorCode::unavailable, fmt::format("no new session with {}", to_string(to))};
+  }
   if (peer == nullptr || peer->connection == nullptr) {
     return Error{ErrorCode::unavailable, fmt::format("no connection to {}", to_string(to))};
   }
@@ -302,9 +319,10 @@ void Transport::greet(std::unique_ptr<Connection> connection) {
   Peer& peer = find_or_add(session->peer);
   // The peer dialled again, so it has given the older connection up.
   peer.session.stop();
-  peer.session.spawn("peer session", [this, &peer, session = *std::move(session)]() mutable {
-    run_session(peer, std::move(session));
-  });
+  peer.session.spawn("peer session",
+                     [this, &peer, renewals = renewals_, session = *std::move(session)]() mutable {
+                       if (check_no_renewal_since(renewals)) run_session(peer, std::move(session));
+                     });
 }
 
 // The node with the larger id gives the other one time to dial. It must not wait for ever: the
@@ -387,6 +405,7 @@ void Transport::run_session(Peer& peer, Session session) {
   {
     peer.incarnation = session.incarnation;
     peer.version = session.version;
+    peer.key_use = session.key_use;
     peer.is_sealed = session.sending != nullptr;
     const InUse in_use(*this, peer, *session.connection);
     handler_.on_connected(peer.id);
@@ -466,6 +485,10 @@ Result<void> Transport::dispatch(Peer& peer, const Frame& frame) {
       if (peer.version < kVersionOfHeartbeatFrames) break;
       return on_heartbeats(peer, frame.body);
     case FrameKind::ping:
+      return {};
+    case FrameKind::retired:
+      begin_retiring(peer);
+      peer.has_retired = true;
       return {};
     case FrameKind::namesake:
       handler_.on_namesake(peer.id);

@@ -53,6 +53,7 @@ struct TransportOptions {
   std::size_t peers_max = 1000;               // Nodes of the cluster that have ever been known.
   std::size_t body_bytes_max = 256 << 20;     // Limits a message, call or reply that has parts.
   std::uint64_t bootstrapped_ms = 0;          // Goes with `cluster`; see Hello.
+  std::vector<Bytes> other_secrets = {};      // A peer may prove one of these instead of `secret`.
 };
 
 // Handlers for messages that arrive. All are called on the transport's fibers.
@@ -99,6 +100,17 @@ class Transport : public MessageSender {
   // The cluster that each node named in its latest handshake, whether or not the node is a known
   // peer. Nodes that are in no cluster are left out.
   const std::map<NodeId, ClusterIdentity>& clusters_heard() const { return clusters_heard_; }
+
+  // Replaces the cluster's secrets: the first seals, and all are accepted. If they have changed,
+  // the sessions are renewed. REQUIRES: the list is empty only if there was no secret.
+  void renew_secrets(std::vector<Bytes> secrets);
+  // Makes every peer prove itself in a new session. Calls that are under way get time to finish.
+  void renew_sessions();
+
+  // Sets what this node's hellos say from now on.
+  void tell_key_use(KeyUse use) { key_use_ = use; }
+  // Returns `untold` for a peer that is not connected.
+  KeyUse key_use_of(NodeId peer) const;
 
   void send(NodeId to, GroupId group, const Message& message) override;
   void send_entries(NodeId to, GroupId group, AppendEntries message,
@@ -159,6 +171,10 @@ class Transport : public MessageSender {
   Result<void> check_dialling_peer(const Hello& theirs) const;
   Result<void> check_no_namesake(Session& session, Deadline deadline);
   Result<void> check_cluster(const Session& session, ClusterIdentity ours);
+  Result<void> check_no_renewal_since(std::uint64_t renewals) const;
+  void begin_retiring(Peer& peer);
+  void end_when_idle(Peer& peer, std::uint64_t session);
+  bool has_calls_to(NodeId peer) const;
   void start_dialling(Peer& peer);
   // Returns null if a message to the peer is to be dropped.
   Peer* find_receiver(NodeId id, Outbox::Lane lane);
@@ -173,6 +189,9 @@ class Transport : public MessageSender {
   const TransportOptions options_;
   TransportHandler& handler_;
   ClusterIdentity cluster_;
+  std::vector<Bytes> secrets_;
+  std::uint64_t renewals_ = 0;  // Counts the calls of renew_sessions().
+  KeyUse key_use_ = KeyUse::untold;
   std::uint64_t bootstrapped_ms_ = options_.bootstrapped_ms;
   std::map<NodeId, ClusterIdentity> clusters_heard_;
   std::unique_ptr<Listener> listener_;

@@ -12,6 +12,7 @@ struct Transport::Peer {
         address(std::move(peer_address)),
         address_changed(scheduler),
         outgoing_changed(scheduler),
+        retirement_ended(scheduler),
         session(scheduler) {}
 
   const NodeId id;
@@ -29,6 +30,11 @@ struct Transport::Peer {
   std::uint64_t session_number = 0;  // Counts connections used.
   Outbox outgoing;                   // Not yet handed to the connection.
   WaitQueue outgoing_changed;
+  KeyUse key_use = KeyUse::untold;
+  // The number of the session that is being replaced. New calls wait meanwhile.
+  std::optional<std::uint64_t> retiring_session;
+  bool has_retired = false;  // The peer awaits no more replies in that session.
+  WaitQueue retirement_ended;
   TaskGroup session;  // The fiber of an accepted connection.
 };
 

@@ -61,6 +61,8 @@ NodeConfig lone_node_config(const RegionNodes::Options& options, const std::stri
   config.dynamodb_listen = host + ":9001";
   config.sqs_listen = host + ":9002";
   config.shared_listen = host + ":4566";
+  config.allowed_origins = {"*"};  // AWS serves every page, and sandboxes none.
+  config.sandboxing = Sandboxing::nowhere;
   config.region = api::kAnyRegion;
   config.s3_domains = options.s3_domains;
   config.s3_part_bytes_min = options.s3_part_bytes_min;

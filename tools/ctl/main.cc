@@ -9,6 +9,7 @@
 #include <functional>
 
 #include "admin/cluster/operator_request.h"
+#include "core/base/secret_list.h"
 #include "core/base/text.h"
 #include "core/base/version.h"
 #include "tools/command_line.h"
@@ -51,7 +52,8 @@ Result<std::string> read_token(const std::string& path) {
   if (!text) return Error{ErrorCode::invalid_argument, "--token-file: " + text.error().message};
   const auto token = plain_text(*std::move(text));
   if (!token) return Error{ErrorCode::invalid_argument, path + " " + token.error().message};
-  return std::string(without_margins(*token));
+  const std::vector<std::string> tokens = split_secrets(*token);
+  return tokens.empty() ? std::string() : tokens.front();
 }
 
 int bad_usage(const Error& error) {

@@ -85,12 +85,23 @@ Result<Bytes> parse_session_key(std::string text, const std::string& flag) {
                         2 * kSessionKeyBytes));
 }
 
+Result<void> read_session_keys(const AdminOptions& options, AdminKeys& keys) {
+  const std::string& flag = options.session_key_file.flag;
+  TRY(const auto texts, read_secrets(options.session_key_file));
+  if (texts.size() > (options.previous_session_key_file.is_given() ? 1 : 2)) {
+    return wrong_flag(flag, "give at most two keys, or one with --admin-previous-session-key-file");
+  }
+  TRY(keys.session_key, parse_session_key(texts.front(), flag));
+  if (texts.size() == 1) return {};
+  TRY(keys.previous_session_key, parse_session_key(texts.back(), flag));
+  return {};
+}
+
 Result<void> read_operators(const AdminOptions& options, AdminKeys& keys) {
   TRY(const std::string text, read_text_file(options.credentials_file));
   TRY(keys, parse_operators(text));
   if (options.session_key_file.is_given()) {
-    TRY(const std::string key, read_text_file(options.session_key_file));
-    TRY(keys.session_key, parse_session_key(key, options.session_key_file.flag));
+    TRY(read_session_keys(options, keys));
   } else if (!options.session_key.empty()) {
     TRY(keys.session_key, parse_session_key(options.session_key, "--admin-session-key"));
   } else {
@@ -106,12 +117,20 @@ Result<void> read_operators(const AdminOptions& options, AdminKeys& keys) {
 
 Result<void> read_token(const AdminOptions& options, NodeConfig& config) {
   constexpr std::size_t kTokenSizeMin = 16;
-  TRY(const std::string text, read_text_file(options.token_file));
-  config.admin_token = without_margins(text);
-  if (config.admin_token.size() >= kTokenSizeMin) return {};
-  return wrong_flag(options.token_file.flag, fmt::format("the token must have at least {} bytes: "
-                                                         "create one with openssl rand -hex 32",
-                                                         kTokenSizeMin));
+  const std::string& flag = options.token_file.flag;
+  TRY(const auto tokens, read_secrets(options.token_file));
+  for (const std::string& token : tokens) {
+    if (token.find('\n') != token.npos) {
+      return wrong_flag(flag, "a token must be one line: put a line --- between two tokens");
+    }
+    if (token.size() >= kTokenSizeMin) continue;
+    return wrong_flag(flag, fmt::format("the token must have at least {} bytes: create one with "
+                                        "openssl rand -hex 32",
+                                        kTokenSizeMin));
+  }
+  config.admin_token = tokens.front();
+  config.other_admin_tokens.assign(tokens.begin() + 1, tokens.end());
+  return {};
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include "core/aws/region.h"
 #include "tools/server/dev_faults.h"
+#include "tools/server/launch.h"
 #include "tools/server/real_nodes.h"
 
 namespace keelson::server {
@@ -61,6 +62,7 @@ NodeConfig config_of(NodeId id, const DevOptions& options) {
     if (port != 0) ++port;
   }
   if (id == NodeId(1)) config.shared_listen = options.listen;
+  apply_browser_options(options.browsers, config);
   config.heartbeat_interval = std::chrono::milliseconds(100);
   config.election_timeout = std::chrono::milliseconds(1000);
   return config;
@@ -130,6 +132,7 @@ Result<void> dev(const DevOptions& options) {
     const NodeId id(i);
     TRY(nodes.add(config_of(id, options), options.directory + "/" + to_string(id)));
   }
+  warn_of_open_listeners(nodes.config(0), nodes.env(0).log);
   std::optional<DevFaults> faults;
   FaultyAddresses faulty;
   if (options.aws_faults) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "tools/server/browser_options.h"
 
 namespace keelson::server {
 
@@ -23,6 +24,7 @@ struct DevOptions {
   bool aws_faults = false;                // See dev_faults.h.
   std::optional<std::uint64_t> aws_seed;  // Empty: a random one.
   std::vector<std::string> aws_only;      // Names of faults. Empty: all.
+  BrowserOptions browsers;
 };
 
 // Prints the addresses once every node serves, and runs until SIGTERM or SIGINT.

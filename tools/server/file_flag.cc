@@ -8,6 +8,7 @@
 #include <cstring>
 #include <memory>
 
+#include "core/base/secret_list.h"
 #include "core/base/text.h"
 #include "tools/server/start_failure.h"
 
@@ -56,6 +57,13 @@ Result<std::string> read_text_file(const FileFlag& file) {
                  fmt::format("{}: '{}' {}", flag, path, plain.error().message)};
   }
   return *std::move(plain);
+}
+
+Result<std::vector<std::string>> read_secrets(const FileFlag& file) {
+  TRY(const std::string text, read_text_file(file));
+  std::vector<std::string> secrets = split_secrets(text);
+  if (secrets.empty()) secrets.emplace_back();
+  return secrets;
 }
 
 }  // namespace keelson::server

@@ -25,4 +25,8 @@ std::vector<FileFlag> given_files(const cli::Command& app);
 // The text of a small file. Errors: those of code_of_unreadable(), naming the flag.
 Result<std::string> read_text_file(const FileFlag& file);
 
+// Returns the secrets of a file (core/base/secret_list.h), or one empty text if it has none.
+// Errors: as above.
+Result<std::vector<std::string>> read_secrets(const FileFlag& file);
+
 }  // namespace keelson::server

@@ -9,6 +9,7 @@
 #include <deque>
 #include <utility>
 
+#include "core/runtime/address.h"
 #include "core/transport/certificate_end.h"
 
 namespace keelson::server {
@@ -116,21 +117,29 @@ void warn_of_invalid_certificates(const NodeConfig& config, std::int64_t wall_ms
   }
 }
 
+void warn_of_open_listeners(const NodeConfig& config, EventLog& log) {
+  if (!config.credentials.empty()) return;
+  std::string open;
+  for (const Address& address :
+       {config.shared_listen, config.s3_listen, config.dynamodb_listen, config.sqs_listen}) {
+    const auto parts = split_address(address);
+    if (parts && !is_loopback(*parts)) open += (open.empty() ? "" : ", ") + address;
+  }
+  if (open.empty()) return;
+  log.event("node", fmt::format("warning: without --credentials, anyone who reaches {} may read "
+                                "and change all data",
+                                open));
+}
+
 bool renew(Node& node, EventLog& log, const Result<NodeConfig>& renewed) {
   if (!renewed) {
     log.event("node", "reload failed; keeping the old settings: " + renewed.error().message);
     return false;
   }
-  const auto clients = node.renew((*renewed).credentials, (*renewed).peer_tls);
-  if (!clients)
-    log.event("node", "reload failed; keeping the old keys: " + clients.error().message);
-  const auto operators = node.renew_admin((*renewed).admin_keys);
-  if (!operators) {
-    log.event("admin", "keeping the old certificate: " + operators.error().message);
-  }
-  const auto https = node.renew_tls((*renewed).tls);
-  if (!https) log.event("node", "keeping the old certificate: " + https.error().message);
-  return clients && operators && https;
+  const std::vector<Error> errors = node.reload(*renewed);
+  for (const Error& error : errors) log.event("node", "reload failed; " + error.message);
+  if (errors.empty()) log.event("node", "access keys and certificates were read again");
+  return errors.empty();
 }
 
 }  // namespace keelson::server

@@ -18,6 +18,9 @@ Result<NodeConfig> config_of_launch(BytesView launch);
 // anyway, because its clock may not be set yet.
 void warn_of_invalid_certificates(const NodeConfig& config, std::int64_t wall_ms, EventLog& log);
 
+// Logs a warning if the node has no access keys, and other machines can reach its data.
+void warn_of_open_listeners(const NodeConfig& config, EventLog& log);
+
 // Gives a running node what an operator may renew: keys and certificates. Where one cannot be used,
 // the node keeps the old one, and says so in its log. Returns whether everything was taken.
 bool renew(Node& node, EventLog& log, const Result<NodeConfig>& renewed);

@@ -34,6 +34,7 @@ void add_dev_flags(cli::Command& command, DevOptions& options) {
       .add("--listen HOST:PORT", options.listen,
            "One more address of n1, which serves S3, DynamoDB and SQS")
       .by_default("none");
+  add_browser_flags(command, options.browsers);
   command.add_switch("--json", options.json, "Print the addresses as one line of JSON");
   const cli::Option faults = command.add_switch(
       "--aws-faults", options.aws_faults, "Misbehave as AWS may, and log each fault");

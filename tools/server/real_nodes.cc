@@ -157,6 +157,10 @@ void RealNodes::begin_reload() {
 void RealNodes::reload() {
   constexpr int kTries = 60;
   const std::uint64_t number = ++hangups_;
+  // A node that is still starting has read the old files, and must not keep their secrets.
+  while (serving().empty() && !stop_requested_ && number == hangups_) {
+    nodes_.front()->real->scheduler().sleep_for(std::chrono::milliseconds(100));
+  }
   for (int i = 0; i < kTries && number == hangups_; ++i) {
     const std::vector<Node*> nodes = serving();
     if (nodes.empty() || on_hangup_(nodes)) return;

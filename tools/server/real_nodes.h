@@ -48,7 +48,7 @@ class RealNodes {
   // Starts every node, calls `on_started` when all serve, and returns when all have ended: by an
   // orderly stop after SIGTERM or SIGINT, or because one could not start, which ends the others
   // too.
-  // SIGHUP, which service managers send for a reload, calls `on_hangup`, if all serve. While that
+  // SIGHUP, which service managers send for a reload, calls `on_hangup` once all serve. While that
   // returns false it is called again each second, for a minute: whoever renews a certificate and
   // its key writes one after the other, and may signal in between.
   Result<void> run(const std::function<void(const std::vector<Node*>&)>& on_started,

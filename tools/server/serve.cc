@@ -35,6 +35,7 @@ bool uses_certificates(const Node& node, const Result<NodeConfig>& config) {
 void log_warnings(const ServeOptions& options, const NodeConfig& config, Env& env) {
   for (const std::string& warning : options.warnings) env.log.event("node", warning);
   warn_of_invalid_certificates(config, env.clock.wall_ms(), env.log);
+  warn_of_open_listeners(config, env.log);
 }
 
 void announce(const Node& node, EventLog& log, LogFormat log_format) {

@@ -75,9 +75,13 @@ Result<void> read_members(const ServeOptions& options, NodeConfig& config) {
   return {};
 }
 
+// The file may still be being written, so a later start can succeed.
+Error still_empty(const FileFlag& file) {
+  return {ErrorCode::not_found, fmt::format("{}: '{}' is empty", file.flag, file.path)};
+}
+
 Result<void> read_peer_files(const ServeOptions& options, NodeConfig& config) {
   const std::pair<const FileFlag&, std::string&> kFiles[] = {
-      {options.peer_secret_file, config.peer_secret},
       {options.peer_cert, config.peer_tls.certificate},
       {options.peer_key, config.peer_tls.key},
       {options.peer_ca, config.peer_tls.authorities},
@@ -85,11 +89,13 @@ Result<void> read_peer_files(const ServeOptions& options, NodeConfig& config) {
   for (const auto& [file, text] : kFiles) {
     if (!file.is_given()) continue;
     TRY(text, read_text_file(file));
-    if (text.empty()) {  // It may still be being written.
-      return Error{ErrorCode::not_found, fmt::format("{}: '{}' is empty", file.flag, file.path)};
-    }
+    if (text.empty()) return still_empty(file);
   }
-  config.peer_secret = without_margins(config.peer_secret);
+  if (!options.peer_secret_file.is_given()) return {};
+  TRY(const auto secrets, read_secrets(options.peer_secret_file));
+  if (secrets.front().empty()) return still_empty(options.peer_secret_file);
+  config.peer_secret = secrets.front();
+  config.other_peer_secrets.assign(secrets.begin() + 1, secrets.end());
   return {};
 }
 
@@ -182,6 +188,9 @@ void add_client_flags(cli::Command& app, ServeOptions& options) {
   NodeConfig& config = options.config;
   add_file(app, "--credentials", options.credentials_file,
            "TOML file of access keys; without it, requests need no signature");
+  app.add_switch("--allow-unsigned", config.allows_unsigned,
+                 "Serve without --credentials, even if the cluster has required access keys");
+  add_browser_flags(app, options.browsers);
   app.add("--region REGION", config.region,
           "Region that ARNs and S3's signatures name; \"any\" follows each client");
   app.add("--s3-domain DOMAIN", config.s3_domains,
@@ -344,6 +353,7 @@ Result<NodeConfig> to_config(const ServeOptions& options) {
     if (!credentials) return wrong(options.credentials_file.flag, credentials.error().message);
     config.credentials = *std::move(credentials);
   }
+  apply_browser_options(options.browsers, config);
   TRY(config.tls, read_tls(options.tls_cert, options.tls_key));
   TRY(read_admin_options(options.admin, config));
   TRY(validate(config));

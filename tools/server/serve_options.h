@@ -7,6 +7,7 @@
 #include "net/disk_syncs.h"
 #include "net/stderr_log.h"
 #include "tools/server/admin_options.h"
+#include "tools/server/browser_options.h"
 #include "tools/server/file_flag.h"
 
 namespace keelson::server {
@@ -36,6 +37,7 @@ struct ServeOptions {
   std::string disk_io = "auto";
   std::string log_format = "text";
   AdminOptions admin;
+  BrowserOptions browsers;
 };
 
 // Adds the flags to `app`. The options outlive the app.

@@ -191,14 +191,25 @@ HttpHeaders Cors::headers_of_answer(const HttpRequest& http, Deadline deadline) 
   if (http.headers.find("Origin") == nullptr || http.method == "OPTIONS") return {};
   const auto resource = parse_resource(http, context_.options.domains);
   if (!resource || (*resource).bucket.empty()) return {};
-  const std::string& bucket = (*resource).bucket;
+  read_rules((*resource).bucket, deadline);
+  return remembered_headers(http);
+}
+
+bool Cors::allows(const std::string& bucket, std::string_view origin, std::string_view method,
+                  Deadline deadline) {
+  if (bucket.empty()) return false;
+  read_rules(bucket, deadline);
+  const auto* const rules = remembered_.find(bucket);
+  return rules != nullptr && find_rule(*rules, origin, method, {}) != nullptr;
+}
+
+void Cors::read_rules(const std::string& bucket, Deadline deadline) {
   const auto found = context_.store.find_bucket(bucket, deadline);
   if (found && !(*found).record.cors.empty()) {
     remembered_.set(bucket, found->record.cors);
   } else if (found || found.error().error.status == 404) {
     remembered_.erase(bucket);
   }
-  return remembered_headers(http);
 }
 
 HttpHeaders Cors::remembered_headers(const HttpRequest& http) const {

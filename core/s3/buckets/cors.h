@@ -30,8 +30,13 @@ class Cors {
   HttpHeaders headers_of_answer(const HttpRequest& http, Deadline deadline);
   // The same, by the last rules that this node saw. Never suspends.
   HttpHeaders remembered_headers(const HttpRequest& http) const;
+  // Returns true if a rule of the bucket allows the origin this method. Suspends as above.
+  bool allows(const std::string& bucket, std::string_view origin, std::string_view method,
+              Deadline deadline);
 
  private:
+  void read_rules(const std::string& bucket, Deadline deadline);
+
   Context context_;
   // The last rules that were read, by bucket.
   BoundedMap<std::string, std::vector<CorsRule>> remembered_{1000};

@@ -52,6 +52,8 @@ void ClusterNarrator::hear_frame(std::uint32_t from, std::uint32_t to, const raf
       return say(MessageKind::call, fmt::format("part of a message, {} bytes", frame.body.size()));
     case raft::FrameKind::namesake:
       return say(MessageKind::session, "refused as a namesake");
+    case raft::FrameKind::retired:
+      return say(MessageKind::session, "asks for a new session");
     case raft::FrameKind::refusal:
       return say(MessageKind::call_reply, "call refused");
   }

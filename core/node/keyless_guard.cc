@@ -1,0 +1,48 @@
+// Tested by tests/real/access/test_browsers.py and tests/real/access/test_required_keys.py.
+#include "core/node/keyless_guard.h"
+
+#include <fmt/format.h>
+
+namespace keelson {
+
+KeylessGuard::KeylessGuard(Env& env, const NodeConfig& config, const KeyRequirement& keys,
+                           api::HttpHandler& service, api::S3Adapter* buckets)
+    : pages_(*api::TrustedPages::parse(config.allowed_origins)),
+      keys_(keys),
+      service_(service),
+      buckets_(buckets),
+      refusals_(env.log, env.clock, "node") {}
+
+api::HttpResponse KeylessGuard::handle(const api::HttpRequest& request, Deadline deadline) {
+  // With 503 a client tries again, and its balancer may then choose a node that has the keys.
+  if (keys_.use() == raft::KeyUse::lacks) return refusal(request, 503, keys_.problem());
+  const api::RequestSource source = pages_.source_of(request);
+  if (!admits(request, source, deadline)) return refuse_page(request, source);
+  return service_.handle(request, deadline);
+}
+
+bool KeylessGuard::admits(const api::HttpRequest& request, const api::RequestSource& source,
+                          Deadline deadline) {
+  using Kind = api::RequestSource::Kind;
+  if (source.kind == Kind::trusted) return true;
+  if (source.kind == Kind::foreign_host || buckets_ == nullptr) return false;
+  // A GET of SQS, SNS or STS can change something, but that of an object cannot.
+  if (source.kind == Kind::foreign_link && buckets_->is_for_buckets(request)) return true;
+  return buckets_->cors_allows(request, source.origin, deadline);
+}
+
+// A browser hides the refusal from the page, so its developer needs the log.
+api::HttpResponse KeylessGuard::refuse_page(const api::HttpRequest& request,
+                                            const api::RequestSource& source) {
+  constexpr std::size_t kShownMax = 300;
+  const std::string origin = source.origin.substr(0, kShownMax);
+  const bool can_be_named = api::TrustedPages::parse({origin}).has_value();
+  const std::string why = fmt::format(
+      "A browser's request from {} is refused: without --credentials, this node serves only "
+      "programs and pages from loopback. To allow it, start the node with --allow-origin {}",
+      can_be_named ? origin : "a hidden origin", can_be_named ? origin : "'*'");
+  refusals_.refused(why);
+  return refusal(request, 403, why);
+}
+
+}  // namespace keelson
