@@ -62,6 +62,7 @@ NodeStatus NodeControl::node_status() const {
   status.job_stalls = node_.job_stalls();
   status.damaged_values = node_.value_repair().unrepaired();
   status.state_damage = node_.state_replacement().problem();
+  status.disk_problems = node_.disk_problems();
   const std::pair<const char*, const std::string&> kShown[] = {
       {"admin", node_.admin_keys().tls.certificate},
       {"clients", node_.certificate()},

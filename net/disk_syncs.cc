@@ -23,15 +23,17 @@ Result<std::unique_ptr<DiskSyncs>> make_disk_syncs(Reactor& reactor, DiskIo io) 
   return std::unique_ptr<DiskSyncs>(std::make_unique<PooledSyncs>(reactor, std::move(why)));
 }
 
+void SyncOperation::run_here() {
+  int outcome;
+  do {
+    outcome = kind == Kind::data ? fdatasync(descriptor->number()) : fsync(descriptor->number());
+  } while (outcome != 0 && errno == EINTR);
+  error = outcome == 0 ? 0 : errno;
+}
+
 void PooledSyncs::begin(std::shared_ptr<SyncOperation> operation) {
   pool_.submit([this, operation = std::move(operation)]() mutable {
-    const int descriptor = operation->descriptor->number();
-    int outcome;
-    do {
-      outcome = operation->kind == SyncOperation::Kind::data ? fdatasync(descriptor)
-                                                             : fsync(descriptor);
-    } while (outcome != 0 && errno == EINTR);
-    operation->error = outcome == 0 ? 0 : errno;
+    operation->run_here();
     reactor_.post([operation = std::move(operation)] { operation->done.set(); });
   });
 }

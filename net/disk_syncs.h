@@ -24,6 +24,9 @@ struct SyncOperation {
   SyncOperation(Scheduler& scheduler, std::shared_ptr<Descriptor> of, Kind what)
       : descriptor(std::move(of)), kind(what), done(scheduler) {}
 
+  // Syncs on the calling thread, and sets `error`.
+  void run_here();
+
   const std::shared_ptr<Descriptor> descriptor;
   const Kind kind;
   int error = 0;  // An errno; read once `done` is set.

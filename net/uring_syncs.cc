@@ -104,6 +104,8 @@ void UringSyncs::finish(std::uint64_t slot, int result) {
   const auto operation = std::exchange(slots_[slot], nullptr);
   free_slots_.push_back(slot);
   operation->error = result < 0 ? -result : 0;
+  // At a limit of threads, the kernel cannot start a worker. It has not touched the file then.
+  if (result == -ECANCELED) operation->run_here();
   operation->done.set();
 }
 

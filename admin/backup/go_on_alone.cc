@@ -8,12 +8,14 @@
 #include <set>
 #include <utility>
 
+#include "core/kv/command_summary.h"
 #include "core/placement/group_file.h"
 #include "core/raft/epoch.h"
 #include "core/raft/messages.h"
 #include "core/recovery/repairs.h"
 #include "core/state/state_store.h"
 #include "core/storage/data_directory.h"
+#include "core/storage/outline_files.h"
 
 namespace keelson::admin {
 
@@ -78,7 +80,10 @@ Result<Survivor> open(Env& env) {
     return Error{ErrorCode::invalid_argument, "the data directory has never belonged to a cluster"};
   }
   survivor.identity = *identity;
-  TRY(survivor.wal, storage::open_data_directory(env, survivor.identity, {}, Deadline::never()));
+  const storage::WalOptions options{
+      .keeps_outlines = true, .summarize = kv::append_summary, .accepts_lost_end = true};
+  TRY(survivor.wal,
+      storage::open_data_directory(env, survivor.identity, options, Deadline::never()));
   TRY(survivor.state, kv::StateStore::open(env, {}, Deadline::never()));
   TRY(check_has_all_groups(survivor));
   return survivor;
@@ -180,6 +185,12 @@ Result<std::vector<Remains>> go_on_alone(Env& env, const std::string& new_cluste
     append_configuration(survivor, group, remains);
   }
   TRY(survivor.wal->write_and_sync(Deadline::never()));
+  // A start would put these copies of the old cluster's files back.
+  for (const char* const name : {"GROUPS", "IDENTITY"}) {
+    if (!env.disk.remove(fmt::format("{}/{}", storage::kCopiesFolder, name), Deadline::never()))
+      continue;
+    TRY(env.disk.sync_directory(storage::kCopiesFolder, Deadline::never()));
+  }
   TRY(placement::GroupFile(env.disk).remove(Deadline::never()));
   survivor.identity.cluster_id = new_cluster_id;
   survivor.identity.founders = {{survivor.identity.node_id, survivor.identity.incarnation}};

@@ -85,6 +85,7 @@ struct NodeStatus {
   std::vector<NodeId> known_peers = {};
   std::vector<std::string> damaged_values = {};  // See core/node/value_repair.h.
   std::string state_damage = {};                 // See core/node/state_replacement.h.
+  std::vector<std::string> disk_problems = {};   // See core/node/node.h.
 };
 
 class ClusterView {

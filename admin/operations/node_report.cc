@@ -107,6 +107,7 @@ std::string NodeReport::encode() const {
                    {"job_stalls", json::array(job_stalls.begin(), job_stalls.end())},
                    {"damaged_values", json::array(damaged_values.begin(), damaged_values.end())},
                    {"state_damage", state_damage},
+                   {"disk_problems", json::array(disk_problems.begin(), disk_problems.end())},
                    {"sees", std::move(reach)},
                    {"groups", std::move(all)}});
 }
@@ -148,6 +149,7 @@ std::optional<NodeReport> NodeReport::decode(std::string_view text) {
   report.job_stalls = texts_of(said.if_contains("job_stalls"));
   report.damaged_values = texts_of(said.if_contains("damaged_values"));
   report.state_damage = text_in(said, "state_damage");
+  report.disk_problems = texts_of(said.if_contains("disk_problems"));
   report.is_disk_low = flag_in(said, "is_disk_low");
   report.is_disk_full = flag_in(said, "is_disk_full");
   report.is_draining = flag_in(said, "is_draining");

@@ -79,7 +79,8 @@ NodeReport Overview::report(const Caller& caller, Deadline deadline) {
                     .planner_stalls = node.planner_stalls,
                     .job_stalls = node.job_stalls,
                     .damaged_values = node.damaged_values,
-                    .state_damage = node.state_damage};
+                    .state_damage = node.state_damage,
+                    .disk_problems = node.disk_problems};
   for (const auto& [peer, cluster] : node.foreign_peers) {
     report.foreign_peers[peer] = to_string(cluster);
   }

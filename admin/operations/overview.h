@@ -69,6 +69,7 @@ struct NodeReport {
   std::vector<std::string> job_stalls = {};
   std::vector<std::string> damaged_values = {};
   std::string state_damage = {};
+  std::vector<std::string> disk_problems = {};
 
   std::string encode() const;
   static std::optional<NodeReport> decode(std::string_view text);

@@ -91,17 +91,23 @@ void judge_damage(const NodeReport& node, std::vector<Reason>& reasons) {
                              to_string(node.id), node.state_damage),
          .node = node.id});
   }
+  for (const std::string& problem : node.disk_problems) {
+    reasons.push_back(
+        {.code = "damage", .text = to_string(node.id) + ": " + problem, .node = node.id});
+  }
   const std::vector<std::string>& names = node.damaged_values;
   if (names.empty()) return;
   std::string named = names.front();
   for (std::size_t i = 1; i < std::min(names.size(), kNamedMax); ++i) named += ", " + names[i];
   if (names.size() > kNamedMax) named += fmt::format(" and {} more", names.size() - kNamedMax);
-  reasons.push_back(
-      {.code = "damage",
-       .text = fmt::format("{} has damaged data, and finds no good copy of: {}. "
-                           "Start the nodes that are down, or overwrite or delete it.",
-                           to_string(node.id), named),
-       .node = node.id});
+  reasons.push_back({.code = "damage",
+                     .text = fmt::format(
+                         "{} has damaged data, and finds no good copy of: {}. "
+                         "Start the nodes that are down, and upgrade older ones. If that does not "
+                         "help, write an object or item again. A message goes when it expires or "
+                         "its queue is purged. `keelsonctl recover --repair` rebuilds an index.",
+                         to_string(node.id), named),
+                     .node = node.id});
 }
 
 const NodeReport::Group* leader_report(const NodeReports& reports, GroupId group) {

@@ -48,7 +48,7 @@ json::object lost_group_json(GroupId group, const recovery::Survey& survey,
     lost["replica"] = json::object{{"node", to_string(best->node)},
                                    {"term", best->last_term.value},
                                    {"index", best->last_index.value},
-                                   {"is_damaged", best->is_damaged}};
+                                   {"is_damaged", best->is_damaged || best->lacks_entries}};
   }
   lost["voters"] = std::move(voters);
   return lost;

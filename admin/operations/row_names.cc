@@ -8,6 +8,7 @@
 #include "core/http/http.h"
 #include "core/s3/store/bucket_keys.h"
 #include "core/s3/store/records.h"
+#include "core/sqs/store/queue_keys.h"
 
 namespace keelson::admin {
 
@@ -52,6 +53,10 @@ std::string name_of_row(const Clock& clock, kv::Store& store, BytesView key) {
     return objects.empty() ? fmt::format("key {} of bucket {}", key_text(key), name) : objects;
   }
   if (!part.empty()) return fmt::format("item {}: {}", name, key_text(names.words_of(key)));
+  if (owner.kind == KeyOwner::Kind::queue && holds_client_data(key)) {
+    return fmt::format("a message of queue {} (row {})", name,
+                       to_hex(key.substr(api::sqs::kKindAt + 1)));
+  }
   return fmt::format("key {} of {} {}", key_text(key),
                      owner.kind == KeyOwner::Kind::table ? "table" : "queue", name);
 }

@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "core/aws/bulk_removal.h"
+#include "core/aws/lost_rows.h"
 #include "core/kv/full_disk.h"
+#include "core/kv/lost_value.h"
 
 namespace keelson::api {
 
@@ -31,7 +33,7 @@ Result<void> RepairPass::attempt(std::string_view kind, std::string_view name,
     Result<void> done = work();
     if (done) return done;
     const Error& error = done.error();
-    if (error.code == ErrorCode::corrupt) {
+    if (error.code == ErrorCode::corrupt || error.code == kv::kValueIsLost) {
       return report({kind, "unreadable", true, "a row cannot be read, and was left as it is"}, name,
                     error.message);
     }
@@ -53,6 +55,11 @@ Result<RepairPass::Value> RepairPass::get_one(Bytes key) {
   return std::move(values.at(0));
 }
 
+Result<std::vector<RepairPass::Value>> RepairPass::get_around_lost(const std::vector<Bytes>& keys) {
+  TRY(const Deadline deadline, ground_.next_step());
+  return api::get_around_lost(ground_.store, keys, deadline);
+}
+
 Result<kv::ScanReply> RepairPass::scan(const kv::KeyRange& range, std::size_t rows,
                                        std::size_t value_bytes) {
   TRY(const Deadline deadline, ground_.next_step());
@@ -72,14 +79,20 @@ Result<std::optional<Bytes>> RepairPass::first_key(kv::KeyRange range) {
 
 // A long value is read by itself, so that no reply is large.
 Result<void> RepairPass::for_each_page(kv::KeyRange range,
-                                       const std::function<Result<void>(Rows&)>& visit) {
+                                       const std::function<Result<void>(Rows&)>& visit,
+                                       bool with_lost) {
   constexpr std::size_t kPageRows = 128;
   constexpr std::size_t kScannedBytes = 8 << 10;
   CHECK(!range.to.empty());
   while (range.from < range.to) {
-    TRY(kv::ScanReply reply, scan(range, kPageRows, kScannedBytes));
+    TRY(const Deadline deadline, ground_.next_step());
+    std::set<Bytes> lost;
+    TRY(kv::ScanReply reply,
+        scan_around_lost(ground_.store, {range.from, range.to, kPageRows, kScannedBytes}, deadline,
+                         &lost));
     Rows rows;
     for (kv::ScannedRow& row : reply.rows) {
+      if (!with_lost && lost.contains(row.key)) continue;
       if (row.value.value.size() == kScannedBytes) {
         TRY(Value whole, get_one(row.key));
         if (!whole) continue;
@@ -154,7 +167,7 @@ Result<void> RepairPass::commit(kv::Batch batch) {
 
 Result<void> RepairPass::remove_all(kv::KeyRange range,
                                     const std::vector<kv::Condition>& conditions) {
-  return for_each_page(std::move(range), [&](Rows& rows) -> Result<void> {
+  const auto remove = [&](Rows& rows) -> Result<void> {
     Removals removals;
     for (kv::ScannedRow& row : rows) removals.add(std::move(row.key), row.value.value.size());
     for (kv::Batch& batch : removals.take()) {
@@ -162,7 +175,8 @@ Result<void> RepairPass::remove_all(kv::KeyRange range,
       TRY(commit(std::move(batch)));
     }
     return {};
-  });
+  };
+  return for_each_page(std::move(range), remove, /*with_lost=*/true);
 }
 
 // A deletion removes the record and all marks at once. So a mark that is left means that its group

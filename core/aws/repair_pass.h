@@ -70,9 +70,13 @@ class RepairPass {
   // The values are of one moment.
   Result<std::vector<Value>> get(std::vector<Bytes> keys);
   Result<Value> get_one(Bytes key);
+  // See lost_rows.h.
+  Result<std::vector<Value>> get_around_lost(const std::vector<Bytes>& keys);
   Result<std::optional<Bytes>> first_key(kv::KeyRange range);
-  // Visits all rows with their whole values. The range has an end.
-  Result<void> for_each_page(kv::KeyRange range, const std::function<Result<void>(Rows&)>& visit);
+  // Visits all rows with their whole values. The range has an end. A row whose value is lost is
+  // left out, or comes with an empty value if `with_lost`.
+  Result<void> for_each_page(kv::KeyRange range, const std::function<Result<void>(Rows&)>& visit,
+                             bool with_lost = false);
   Result<void> for_each_row(kv::KeyRange range,
                             const std::function<Result<void>(const kv::ScannedRow&)>& visit);
   // Returns the distinct beginnings of the range's keys, at one read for each.

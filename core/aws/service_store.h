@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/aws/lost_rows.h"
 #include "core/kv/store.h"
 #include "core/runtime/random.h"
 
@@ -88,6 +89,13 @@ class ServiceStore {
   }
   Outcome<kv::ScanReply> scan(kv::ScanRequest request, Deadline deadline) {
     return explained(StoreCall::read, store_.scan(std::move(request), deadline));
+  }
+  // See lost_rows.h.
+  Outcome<Values> get_around_lost(const std::vector<Bytes>& keys, Deadline deadline) {
+    return explained(StoreCall::read, api::get_around_lost(store_, keys, deadline));
+  }
+  Outcome<kv::ScanReply> scan_around_lost(kv::ScanRequest request, Deadline deadline) {
+    return explained(StoreCall::read, api::scan_around_lost(store_, std::move(request), deadline));
   }
   // A batch without a token is given one.
   Outcome<kv::BatchOutcome> execute(kv::Batch batch, Deadline deadline) {

@@ -30,7 +30,9 @@ Room room_of(const Work& work) {
 // A leader with a damaged page hands over if it can (core/node/state_replacement.h), so the reader
 // should try again.
 Error failed_read(raft::RaftNode& raft, GroupId group, const Error& error) {
-  if (error.code == ErrorCode::io_error) raft.end_with_damaged_state(error);
+  if (error.code == ErrorCode::io_error) {
+    return {ErrorCode::unavailable, "the stored data cannot be read now: " + error.message};
+  }
   if (error.code != ErrorCode::corrupt) return error;
   const bool is_alone = raft.core(group).configuration().voters_count() == 1;
   return {is_alone ? ErrorCode::corrupt : ErrorCode::unavailable,

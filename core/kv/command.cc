@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/kv/command_summary.h"
 #include "core/kv/wire.h"
 
 namespace keelson::kv {
@@ -121,6 +122,28 @@ Result<void> read_entry(BytesView entry, StampedCommand& read) {
 }
 
 }  // namespace
+
+// Every entry of the log passes through here, so it is not decoded.
+void append_summary(Bytes& out, BytesView command) {
+  static_assert(std::is_same_v<std::variant_alternative_t<1, Command>, Prepare>);
+  constexpr std::size_t kShortBytes = 1024;
+  const bool is_batch = command.starts_with('\1');
+  if (command.size() < kHeadBytes || (!is_batch && !command.starts_with('\2'))) {
+    if (command.size() <= kShortBytes) out += command;
+    return;
+  }
+  const int mutations = is_batch ? 3 : 7;
+  protobuf::FieldAppender summary(out);
+  summary.raw(command.substr(0, kHeadBytes));
+  command.remove_prefix(kHeadBytes);
+  for (protobuf::ReadField read, key; protobuf::take_field(command, read);) {
+    if (!is_batch && read.number == 1) summary.octets(1, read.octets);  // It is the transaction.
+    BytesView rest = read.octets;
+    if (read.number != mutations || !protobuf::take_field(rest, key)) continue;
+    summary.octets(mutations, read.octets.substr(0, read.octets.size() - rest.size()));
+  }
+  summary.flush();
+}
 
 Bytes encode_command(const Batch& batch) { return encode_entry(0, batch); }
 

@@ -1,4 +1,4 @@
-// A value is lost if no replica has a good copy of it. Its row keeps its key and its version, so
+// A value is lost if every copy of it is known to be damaged. Its row keeps its key and version, so
 // all replicas still apply each write alike. Only a read of the value fails, with kValueIsLost.
 //
 // Snapshots, backups and moves of shards carry a LostValue in the place of such a value.
@@ -20,6 +20,9 @@ struct LostValue {
   std::uint64_t checksum = 0;  // A copy that turns up later is recognised by it.
   std::string name = {};       // For people, as in "object photos/cat.jpg". It may be empty.
 };
+
+// A recovery stores this for a value that it could not decide. No copy can match it.
+inline constexpr std::uint64_t kChecksumOfUndecided = 0;
 
 auto members_of(Any<LostValue> auto& lost) {
   return members(lost.size, lost.checksum, lost.name);

@@ -25,4 +25,12 @@ BytesView known_part(BytesView key) {
   return item.empty() ? api::s3::parse_bucket_key(key).object : item;
 }
 
+bool holds_client_data(BytesView key) {
+  const KeyOwner owner = owner_of(key);
+  if (owner.kind == KeyOwner::Kind::queue) return key.substr(api::sqs::kKindAt).starts_with('b');
+  const bool is_chunk =
+      owner.kind == KeyOwner::Kind::bucket && api::s3::all_chunks(owner.id).contains(key);
+  return is_chunk || !known_part(key).empty();
+}
+
 }  // namespace keelson

@@ -20,6 +20,7 @@
 #include "core/node/job_wakeups.h"
 #include "core/node/joining.h"
 #include "core/node/key_heat.h"
+#include "core/node/log_repair.h"
 #include "core/node/node_calls.h"
 #include "core/node/node_log.h"
 #include "core/node/node_metrics.h"
@@ -33,6 +34,7 @@
 #include "core/placement/group_file.h"
 #include "core/placement/placement.h"
 #include "core/recovery/recovery.h"
+#include "core/recovery/self_recovery.h"
 #include "core/runtime/address.h"
 #include "core/s3/jobs/expirer.h"
 #include "core/s3/jobs/janitor.h"
@@ -223,6 +225,8 @@ Node::Node(Env& env, NodeConfig config, raft::RaftObserver* observer)
     value_repair_->refresh(metrics_);
     metrics_.gauge("keelson_state_damaged", "1 while a damaged state waits for its replacement")
         .set(state_replacement_->problem().empty() ? 0 : 1);
+    metrics_.gauge("keelson_disk_problems", "Damage to the log, and files that cannot be read now")
+        .set(std::ssize(disk_problems()));
   });
 }
 
@@ -342,17 +346,6 @@ void Node::build_groups() {
   scrub_ = std::make_unique<Scrub>(env_, config_, *raft_, *state_, *scrub_calls_, metrics_);
 }
 
-void Node::start_repairs() {
-  value_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::value);
-  value_repair_ =
-      std::make_unique<ValueRepair>(env_, config_, *raft_, *state_, *wal_, *value_calls_);
-  value_repair_->start();
-  replacement_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::replacement);
-  state_replacement_ = std::make_unique<StateReplacement>(
-      env_, config_, *raft_, *state_, coordinator_->client(), *replacement_calls_);
-  state_replacement_->start();
-}
-
 void Node::start_placement() {
   const auto adopt = [this](const placement::NewGroup& group, Deadline deadline) {
     return adopt_group(group, deadline);
@@ -369,19 +362,6 @@ void Node::start_placement() {
   placement_ = std::make_unique<placement::Placement>(env_, options, *raft_, *state_, *coordinator_,
                                                       *placement_calls_);
   placement_->start();
-}
-
-void Node::start_recovery() {
-  recovery::Options options{config_.node_id, identity_.incarnation, {}, config_.election_timeout};
-  for (const auto& [id, address] : config_.peers) options.peers.insert(id);
-  recovery_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::recovery);
-  recovery_ = std::make_unique<recovery::Recovery>(env_, std::move(options), *raft_, *transport_,
-                                                   *state_, *coordinator_, *recovery_calls_);
-  recovery::Epochs& epochs = recovery_->epochs();
-  epochs.start(config_.election_timeout);
-  for (const NodeId id : epochs.peers()) {
-    if (transport_->is_connected(id)) epochs.on_connected(id);
-  }
 }
 
 Result<void> Node::open_listeners() {
@@ -515,6 +495,8 @@ void Node::drain(Deadline deadline, const std::function<void()>& on_drained) {
   scrub_->stop();
   value_repair_->stop();
   state_replacement_->stop();
+  log_repair_->stop();
+  self_recovery_->stop();
   placement_->stop();
   recovery_->epochs().stop();
   readiness_->stop();

@@ -46,11 +46,13 @@ struct NewGroup;
 }  // namespace placement
 namespace recovery {
 class Recovery;
-}
+class SelfRecovery;
+}  // namespace recovery
 class ClusterShape;
 class JobWakeups;
 class Joining;
 class KeyHeat;
+class LogRepair;
 class Readiness;
 class Scrub;
 struct Shape;
@@ -145,6 +147,8 @@ class Node : private raft::TransportHandler {
   const std::string& peer_certificate() const { return peer_certificate_; }
   // Returns a sentence for each background job of this node that keeps failing.
   std::vector<std::string> job_stalls() const;
+  // Returns advice on a damaged log, and on files that cannot be read now.
+  std::vector<std::string> disk_problems() const;
   // What is still held, for leak checks after a drain.
   std::size_t connections() const;
 
@@ -216,6 +220,8 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<ValueRepair> value_repair_;
   std::unique_ptr<StateReplacement> state_replacement_;
   std::unique_ptr<recovery::Recovery> recovery_;
+  std::unique_ptr<recovery::SelfRecovery> self_recovery_;
+  std::unique_ptr<LogRepair> log_repair_;
   std::unique_ptr<ClusterShape> shape_;
   std::unique_ptr<Joining> joining_;
   std::unique_ptr<Readiness> readiness_;

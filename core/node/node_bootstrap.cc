@@ -6,6 +6,7 @@
 
 #include "core/node/cluster_shape.h"
 #include "core/node/node.h"
+#include "core/node/small_files.h"
 #include "core/placement/group_file.h"
 
 namespace keelson {
@@ -70,6 +71,7 @@ Result<bool> Node::found() {
     if (has_shape) identity_.founders = *std::move(founders);
   }
   TRY(storage::write_identity(env_.disk, identity_, soon()));
+  TRY(copy_small_files(env_.disk, soon()));
   founding_->set_founders(identity_.founders);
   transport_->enter_cluster(cluster(), shape_->shape().bootstrapped_ms);
   return true;

@@ -1,8 +1,10 @@
 // How a node opens its data directory: the identity, the log and the state.
 // Tested by tests/core/node/ and every scenario.
 #include "core/base/check.h"
+#include "core/kv/command_summary.h"
 #include "core/node/node.h"
 #include "core/node/node_log.h"
+#include "core/node/small_files.h"
 #include "core/placement/group_file.h"
 
 namespace keelson {
@@ -10,7 +12,10 @@ namespace keelson {
 Result<void> Node::open_data_directory(Deadline deadline) {
   const storage::WalOptions options{.segment_bytes = config_.wal_segment_bytes,
                                     .preallocate_bytes = config_.wal_preallocate_bytes,
-                                    .large_entry_bytes = config_.body_bytes_least};
+                                    .large_entry_bytes = config_.body_bytes_least,
+                                    .keeps_outlines = true,
+                                    .summarize = kv::append_summary};
+  TRY(restore_small_files(env_, deadline));
   TRY(wal_,
       storage::open_data_directory(
           env_, {.cluster_id = config_.cluster_id, .node_id = config_.node_id}, options, deadline));
@@ -20,6 +25,7 @@ Result<void> Node::open_data_directory(Deadline deadline) {
   group_file_ = std::make_unique<placement::GroupFile>(env_.disk);
   TRY(group_file_->open(deadline));
   log_ = std::make_unique<Log>(*wal_);
+  if (!identity_.founders.empty()) TRY(copy_small_files(env_.disk, deadline));
   return {};
 }
 

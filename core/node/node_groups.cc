@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/node/node.h"
+#include "core/node/small_files.h"
 #include "core/placement/group_file.h"
 #include "core/recovery/recovery.h"
 
@@ -37,7 +38,8 @@ void Node::add_group(GroupId group, const std::map<NodeId, Incarnation>& founder
                    {.hard_state = recovered.hard_state,
                     .start = recovered.start,
                     .log = std::move(recovered.entries),
-                    .state = state_->label(group)},
+                    .state = state_->label(group),
+                    .damaged = std::move(recovered.damaged)},
                    first);
 }
 
@@ -48,6 +50,7 @@ Result<void> Node::adopt_group(const placement::NewGroup& group, Deadline deadli
   recovery_->epochs().on_added(group.id);
   SOMETIMES(env_.marks, "node: added a group while it ran");
   env_.log.event("node", "adds the new group " + to_string(group.id));
+  (void)copy_small_files(env_.disk, deadline);  // A start refuses a GROUPS that lacks a group.
   return {};
 }
 

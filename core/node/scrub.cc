@@ -16,8 +16,6 @@ namespace {
 //           | 2:u8 group:u64 digest:u64            the majority has another digest than this one
 enum class ScrubRequest : std::uint8_t { read = 1, repair = 2 };
 
-// A node that restarts every day must still scrub, but not while it catches up.
-constexpr Duration kFirstPassAfter = std::chrono::minutes(10);
 // An idle scrub checks this often whether it leads a group that is due.
 constexpr Duration kScrubIdlePause = std::chrono::seconds(10);
 // Small rows cost more than their bytes, so the throttle counts a slice as at least this much.
@@ -64,6 +62,18 @@ Scrub::Scrub(Env& env, const NodeConfig& config, raft::RaftNode& raft, kv::State
                                "Slices that were compared without some replica")),
       first_pass_(env.clock.now() + std::min(config.scrub_interval, kFirstPassAfter)),
       fiber_(env.scheduler) {}
+
+std::string advice_on_unreadable(const std::string& error) {
+  return fmt::format("A file cannot be used now ({}). Check its owner, its mode and the disk.",
+                     error);
+}
+
+std::string Scrub::problem() const {
+  for (const auto& [group, progress] : progress_) {
+    if (!progress.problem.empty()) return progress.problem;
+  }
+  return {};
+}
 
 void Scrub::start() {
   if (config_.scrub_interval > Duration::zero()) fiber_.spawn("scrub", [this] { run(); });
@@ -132,6 +142,9 @@ void Scrub::compare(GroupId group, const raft::Configuration& members, const Dig
   if (majority == nullptr) {
     errors_.add();
     env_.log.event("scrub", to_string(group) + ": the replicas differ, and no majority agrees");
+    progress_of(group).problem = fmt::format(
+        "The replicas of {} differ, and no majority agrees. Start the nodes that are down.",
+        to_string(group));
     return;
   }
   for (const auto& [node, slice] : digests) {
@@ -172,6 +185,7 @@ std::optional<kv::SliceDigest> Scrub::read_slice(GroupId group, raft::LogIndex i
   Progress& progress = progress_of(group);
   if (slice) {
     bytes_.add(slice->bytes);
+    if (position.empty()) progress.problem.clear();
     progress.position = slice->next;
     progress.last_digest = slice->digest;
     progress.due = std::min(progress.due, env_.clock.now());
@@ -194,6 +208,10 @@ std::optional<kv::SliceDigest> Scrub::read_slice(GroupId group, raft::LogIndex i
     return std::nullopt;  // The leader tries the slice again.
   }
   progress = {.due = env_.clock.now() + config_.scrub_interval};
+  if (error.code == ErrorCode::io_error) {
+    progress.due = std::min(progress.due, env_.clock.now() + kFirstPassAfter);
+    progress.problem = advice_on_unreadable(error.message);
+  }
   return std::nullopt;
 }
 

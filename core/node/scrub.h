@@ -19,8 +19,14 @@
 
 namespace keelson {
 
+// Tells an operator what to do about a disk's error that is no damage.
+std::string advice_on_unreadable(const std::string& error);
+
 class Scrub {
  public:
+  // A node that restarts every day must still scrub, but not while it catches up.
+  static constexpr Duration kFirstPassAfter = std::chrono::minutes(10);
+
   // The references outlive this object.
   Scrub(Env& env, const NodeConfig& config, raft::RaftNode& raft, kv::StateStore& state,
         kv::PeerCaller& peers, api::Metrics& metrics);
@@ -31,12 +37,16 @@ class Scrub {
   // Answers a call of another node's Scrub. An empty reply is a refusal. May suspend.
   Bytes serve(NodeId from, BytesView request);
 
+  // Returns what the last pass has left unresolved, with advice, or an empty text.
+  std::string problem() const;
+
  private:
   // Every member tracks this, so that a new leader continues the pass.
   struct Progress {
     Instant due;
     Bytes position = {};
     std::optional<std::uint64_t> last_digest = {};  // It covers this node's last slice.
+    std::string problem = {};                       // It lasts until the next pass begins.
   };
   using Digests = std::map<NodeId, kv::SliceDigest>;
 

@@ -110,7 +110,8 @@ bool StateReplacement::are_checked(const std::vector<GroupId>& groups) {
 void StateReplacement::release_old_state() {
   std::vector<GroupId> missing;
   for (const GroupId group : raft_.groups()) {
-    if (!raft_.core(group).needs_snapshot() && !raft_.core(group).is_replaced()) continue;
+    const raft::Raft& core = raft_.core(group);
+    if (!core.needs_snapshot() && !core.is_replaced() && core.log().damaged().empty()) continue;
     // Without its state, this node may not know that it has left the group.
     const auto leader = client_.leader_of(group);
     const auto report = leader ? ask(*leader, group, /*wants_check=*/false) : std::nullopt;

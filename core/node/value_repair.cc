@@ -7,6 +7,8 @@
 
 #include "core/base/packed.h"
 #include "core/kv/command.h"
+#include "core/node/scrub.h"
+#include "core/raft/protocol_version.h"
 
 namespace keelson {
 
@@ -18,6 +20,12 @@ constexpr char kHasCopy = 'v';
 constexpr BytesView kHasNoCopy = "n";
 
 constexpr std::size_t kNamedSeriesMax = 100;
+
+std::set<GroupId> groups_in(const std::vector<std::pair<GroupId, kv::DamagedValue>>& values) {
+  std::set<GroupId> groups;
+  for (const auto& [group, value] : values) groups.insert(group);
+  return groups;
+}
 
 // The newest entries are also in memory, so even a single node may have a second copy.
 std::optional<Bytes> find_in_log(const raft::Raft& core, const kv::DamagedValue& value) {
@@ -71,7 +79,6 @@ Result<Bytes> ValueRepair::fetch(GroupId group, const kv::DamagedValue& value) {
       bytes_fetched_ += reply->erase(0, 1).size();
       if (reply->size() == value.body.size && hash64(*reply) == value.body.checksum) return reply;
     }
-    if (!members.is_voter(peer)) continue;
     failure = {ErrorCode::unavailable,
                "the stored data is damaged, and " + to_string(peer) + " has not given its copy"};
   }
@@ -91,8 +98,12 @@ Bytes ValueRepair::serve(BytesView request) {
   const bool may_be_in_log = !core.needs_snapshot() &&
                              state_.applied_index(group) < core.last_log_index() &&
                              state_.memory(group).clock.last.value < wanted.version;
-  if (const auto copy = state_.damage().find_copy(group, wanted)) return kHasCopy + *copy;
-  return may_be_in_log ? Bytes() : Bytes(kHasNoCopy);
+  using State = kv::ValueCopy::State;
+  const kv::ValueCopy copy = state_.damage().look_for(group, wanted);
+  if (copy.state == State::good) return kHasCopy + copy.value;
+  wanted.body.size = static_cast<std::uint32_t>(config_.body_bytes_least);
+  if (const auto logged = find_in_log(core, wanted)) return kHasCopy + *logged;
+  return may_be_in_log || copy.state == State::unreadable ? Bytes() : Bytes(kHasNoCopy);
 }
 
 std::string ValueRepair::name_of(BytesView key) {
@@ -113,13 +124,14 @@ void ValueRepair::run() {
       tried.insert(value.key);
       env_.scheduler.sleep_for(Duration(1));
     }
-    retire_damaged_segments();
+    for (const GroupId group : groups_in(damage.values())) hand_over_to_older_peer(group);
     std::map<Bytes, std::string> left;
     for (const auto& [group, value] : damage.values()) {
       const auto known = unrepaired_.find(value.key);
       if (tried.contains(value.key)) {
         const std::string& name = left[value.key] = name_of(value.key);
-        if (known == unrepaired_.end()) env_.log.event("kv", "finds no good copy of " + name);
+        if (known != unrepaired_.end()) continue;
+        env_.log.event("kv", damage.file_error(value).value_or("finds no good copy of " + name));
       } else if (known != unrepaired_.end()) {
         left.insert(*known);
       }
@@ -135,18 +147,34 @@ void ValueRepair::run() {
   }
 }
 
-// A node does not start with a damaged log, and the damage may reach beyond the value.
-void ValueRepair::retire_damaged_segments() {
-  const std::uint32_t damaged = state_.damage().newest_damaged_segment();
-  if (damaged + wal_.segment_count() <= wal_.segment_number()) return;
-  if (damaged == wal_.segment_number()) wal_.end_segment();
-  (void)raft_.compact_now();
+// Such a peer cannot give its copy, nor take a snapshot with a lost value. It can serve its copy.
+void ValueRepair::hand_over_to_older_peer(GroupId group) {
+  if (transport_ == nullptr || !raft_.has_group(group)) return;
+  const raft::Configuration members = raft_.core(group).configuration();
+  for (const NodeId peer : members.nodes()) {
+    if (raft_.core(group).role() != raft::Role::leader) return;
+    if (peer == config_.node_id || !members.is_voter(peer)) continue;
+    const auto version = transport_->version_of(peer);
+    if (!version || *version >= raft::kVersionOfLostValues) continue;
+    if (!raft_.is_fit_to_lead(group, peer)) continue;
+    (void)raft_.transfer_leadership(group, peer,
+                                    Deadline::in(env_.clock, 2 * config_.election_timeout));
+  }
+}
+
+std::string ValueRepair::problem() const {
+  for (const auto& [group, value] : state_.damage().values()) {
+    if (const auto error = state_.damage().file_error(value)) return advice_on_unreadable(*error);
+  }
+  return {};
 }
 
 std::vector<std::string> ValueRepair::unrepaired() const {
   std::set<std::string> names;
-  for (const auto& [key, name] : unrepaired_) {
-    if (kv::is_user_key(key)) names.insert(name);  // An old version goes by itself.
+  for (const auto& [group, value] : state_.damage().values()) {
+    const auto known = unrepaired_.find(value.key);
+    if (known == unrepaired_.end() || state_.damage().file_error(value)) continue;
+    if (kv::is_user_key(value.key)) names.insert(known->second);  // An old version goes by itself.
   }
   return {names.begin(), names.end()};
 }

@@ -31,10 +31,15 @@ class ValueRepair : private kv::ValueSource {
   // `name` returns what people call the row of a key. It may suspend.
   void name_keys_by(std::function<std::string(BytesView key)> name) { name_ = std::move(name); }
 
+  // A leader then hands over to a peer that is too old to give its copy. It outlives this object.
+  void learn_versions_from(const raft::MessageSender& transport) { transport_ = &transport; }
+
   // Answers a call of another node's ValueRepair. May suspend.
   Bytes serve(BytesView request);
 
-  // Returns the names of the values that could not be repaired, in order.
+  // Returns advice on a file of values that cannot be used now, or an empty text.
+  std::string problem() const;
+  // Returns the names of the damaged values of which no good copy was found, in order.
   std::vector<std::string> unrepaired() const;
   void refresh(api::Metrics& metrics) const;
 
@@ -42,7 +47,7 @@ class ValueRepair : private kv::ValueSource {
   Result<Bytes> fetch(GroupId group, const kv::DamagedValue& value) override;
   std::string name_of(BytesView key) override;
   void run();
-  void retire_damaged_segments();
+  void hand_over_to_older_peer(GroupId group);
 
   Env& env_;
   const NodeConfig& config_;
@@ -50,6 +55,7 @@ class ValueRepair : private kv::ValueSource {
   kv::StateStore& state_;
   storage::Wal& wal_;
   kv::PeerCaller& peers_;
+  const raft::MessageSender* transport_ = nullptr;
   std::function<std::string(BytesView key)> name_;
   std::map<Bytes, std::string> unrepaired_;  // It has the name of each key.
   std::uint64_t bytes_fetched_ = 0;

@@ -3,20 +3,28 @@
 
 #include <utility>
 
+#include "core/runtime/bad_sectors.h"
+
 namespace keelson::placement {
 
+constexpr std::size_t kChecksumBytes = 8;
+
+bool CheckedFile::is_whole(BytesView bytes) {
+  if (bytes.size() < kChecksumBytes) return false;
+  const BytesView checked = bytes.substr(0, bytes.size() - kChecksumBytes);
+  return read_u64(bytes.substr(checked.size())) == hash64(checked);
+}
+
 Result<std::optional<Bytes>> CheckedFile::read(Disk& disk, Deadline deadline) const {
-  constexpr std::size_t kChecksumBytes = 8;
   auto file = disk.open(path, OpenMode::existing, deadline);
   if (!file && file.error().code == ErrorCode::not_found) return std::optional<Bytes>();
   if (!file) return std::move(file).error();
   TRY(const std::uint64_t size, (*file)->size());
   Bytes bytes(size, '\0');
-  TRY((*file)->pread(std::span(bytes.data(), bytes.size()), 0, deadline));
-  Error damaged{ErrorCode::corrupt, path + " of the data directory is damaged"};
-  if (size < kChecksumBytes) return damaged;
+  TRY(read_stored(**file, std::span(bytes.data(), bytes.size()), 0, deadline));
+  if (!is_whole(bytes))
+    return Error{ErrorCode::corrupt, path + " of the data directory is damaged"};
   const BytesView checked = BytesView(bytes).substr(0, size - kChecksumBytes);
-  if (read_u64(BytesView(bytes).substr(checked.size())) != hash64(checked)) return damaged;
   if (!checked.starts_with(first_line)) {
     return Error{ErrorCode::invalid_argument,
                  path + " of the data directory is of a later release"};

@@ -17,6 +17,9 @@ struct CheckedFile {
   std::string path;
   Bytes first_line;
 
+  // True if the bytes of such a file pass their checksum.
+  static bool is_whole(BytesView bytes);
+
   // Returns the content, or nothing if there is no file. Errors: corrupt, io_error,
   // invalid_argument (another format).
   Result<std::optional<Bytes>> read(Disk& disk, Deadline deadline) const;

@@ -93,6 +93,7 @@ Result<void> RaftNode::compact(bool everything) {
     const LogIndex last = CatchUp::keep_for_followers(*this, group, wanted, everything);
     if (last <= group.core.log_start().index) continue;
     SOMETIMES(env_.marks, "raft: log compacted");
+    if (!group.core.log().damaged().empty()) wake(group);  // It may stand for election now.
     group.core.compact(last);
     persistence_.compact(id, group.core.log_start());
     if (group.is_log_far_too_long(options_)) continue;

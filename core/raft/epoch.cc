@@ -41,7 +41,7 @@ bool Raft::is_sealed() const {
 }
 
 bool Raft::may_begin_epoch(Epoch epoch, LogIndex applied) const {
-  const bool has_applied_all = needs_snapshot_ || applied == log_.last_index();
+  const bool has_applied_all = needs_snapshot_ || applied == last_applicable();
   return epoch_of(persistent_.current_term) == epoch && is_sealed() && has_applied_all;
 }
 
@@ -103,7 +103,7 @@ Result<void> RaftNode::seal(GroupId id, Deadline deadline) {
   }
   to_apply_.push_back({&group, CommitLog{}});
   to_apply_changed_.notify_one();
-  while (!core.needs_snapshot() && group.last_applied < core.last_log_index()) {
+  while (!core.needs_snapshot() && group.last_applied < core.last_applicable()) {
     if (!group.applied_changed.wait(deadline)) return late;
   }
   return {};

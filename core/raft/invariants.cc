@@ -26,6 +26,7 @@ void Raft::check_invariants() {
 
   // Who is what.
   CHECK(!is_removed_ || (role_ == Role::follower && !leader_));
+  CHECK(log_.damaged().empty() || role_ == Role::follower);
   const bool votes_for_itself = persistent_.voted_for == options_.id;
   switch (role_) {
     case Role::follower:

@@ -8,10 +8,11 @@
 
 namespace keelson::raft {
 
-Log::Log(const LogStart& start, std::vector<Entry> recovered)
-    : start_(start), last_index_(start.index) {
+Log::Log(const LogStart& start, std::vector<Entry> recovered, std::set<LogIndex> damaged)
+    : start_(start), last_index_(start.index), damaged_(std::move(damaged)) {
   for (Entry& entry : recovered) append(std::move(entry));
   stable_index_ = written_index_ = last_index();
+  for (const LogIndex index : damaged_) CHECK(at(index).kind == EntryKind::command);
 }
 
 Term Log::term_at(LogIndex index) const {
@@ -50,8 +51,19 @@ void Log::append(Entry entry) {
   entries_.push_back(std::move(entry));
 }
 
+bool Log::repair(const Entry& copy) {
+  if (!damaged_.contains(copy.index) || term_at(copy.index) != copy.term) return false;
+  CHECK(copy.kind == EntryKind::command);
+  Bytes& data = entries_[copy.index.value - start_.index.value - 1].data;
+  bytes_ = bytes_ - data.size() + copy.data.size();
+  data = copy.data;
+  damaged_.erase(copy.index);
+  return true;
+}
+
 void Log::truncate_from(LogIndex first) {
   CHECK(first > start_.index && first <= last_index());
+  damaged_.erase(damaged_.lower_bound(first), damaged_.end());
   while (last_index() >= first) {
     bytes_ -= entries_.back().data.size();
     entries_.pop_back();
@@ -71,11 +83,13 @@ void Log::compact(LogIndex last) {
     start_.index = start_.index.next();
   }
   start_.term = term;
+  damaged_.erase(damaged_.begin(), damaged_.upper_bound(last));
 }
 
 void Log::restart(const LogStart& start) {
   CHECK(start.index > start_.index && start.term >= start_.term);
   entries_.clear();
+  damaged_.clear();
   bytes_ = 0;
   start_ = start;
   stable_index_ = written_index_ = last_index_ = start.index;
@@ -92,6 +106,8 @@ std::pair<Log::Place, Log::Place> Log::range(LogIndex first, LogIndex last,
   Place end = std::next(begin);
   std::size_t bytes = begin->data.size();
   for (; end != limit && bytes + end->data.size() <= bytes_max; ++end) bytes += end->data.size();
+  // No damaged entry is sent, written or applied.
+  CHECK(damaged_.empty() || damaged_.lower_bound(first) == damaged_.upper_bound(last));
   return {begin, end};
 }
 

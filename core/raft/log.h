@@ -12,6 +12,7 @@
 
 #include <deque>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "core/raft/types.h"
@@ -24,7 +25,7 @@ using WriteId = StrongInt<struct WriteIdTag>;
 class Log {
  public:
   // REQUIRES: `recovered` follows `start`, has no gaps, its terms never fall. It is stable.
-  Log(const LogStart& start, std::vector<Entry> recovered);
+  Log(const LogStart& start, std::vector<Entry> recovered, std::set<LogIndex> damaged = {});
 
   const LogStart& start() const { return start_; }
   LogIndex last_index() const { return last_index_; }
@@ -56,6 +57,14 @@ class Log {
   // Returns the same entries without a copy. They are valid until the log loses them.
   EntryViews view(LogIndex first, LogIndex last, std::size_t bytes_max) const;
 
+  // The data of these entries is wrong. Their indexes and terms are right (damaged_entries.cc).
+  const std::set<LogIndex>& damaged() const { return damaged_; }
+  bool has_intact(LogIndex index) const {
+    return index > start_.index && index <= last_index_ && !damaged_.contains(index);
+  }
+  // Takes the data of a good copy. Returns false if the log has no such damaged entry.
+  bool repair(const Entry& copy);
+
   // Every entry up to here is durable as it stands.
   LogIndex stable_index() const { return stable_index_; }
   bool has_unwritten() const { return written_index_ < last_index(); }
@@ -81,6 +90,7 @@ class Log {
   std::deque<Entry> entries_;  // entries_[i] has index start_.index + 1 + i.
   LogIndex last_index_;        // It is kept, because a deque computes its size.
   std::uint64_t bytes_ = 0;
+  std::set<LogIndex> damaged_;
   // Invariant: start_.index <= stable_index_ <= written_index_ <= last_index().
   LogIndex stable_index_;
   LogIndex written_index_;                    // Handed out for writing.

@@ -18,7 +18,7 @@ Raft::Raft(const Options& options, Recovered recovered, Random& random, Marks& m
       marks_(marks),
       persistent_(recovered.hard_state),
       handed_out_(recovered.hard_state),
-      log_(recovered.start, std::move(recovered.log)),
+      log_(recovered.start, std::move(recovered.log), std::move(recovered.damaged)),
       base_configuration_(std::move(recovered.state.configuration)) {
   CHECK(options_.id.value > 0);
   CHECK(options_.heartbeat_interval > Duration::zero());
@@ -122,7 +122,8 @@ void Raft::persisted(WriteId write, Instant now) {
 }
 
 bool Raft::has_ready(bool may_apply) const {
-  const bool has_committed = handed_out_index_ < std::min(commit_index_, log_.stable_index());
+  const bool has_committed = handed_out_index_ < std::min(commit_index_, log_.stable_index()) &&
+                             handed_out_index_ < last_applicable();
   return !messages_.empty() || !promises_.empty() || !reads_.empty() || appends_due_ ||
          persistent_ != handed_out_ || log_.has_unwritten() || restart_to_write_ ||
          !chunks_.empty() || !snapshots_wanted_.empty() ||
@@ -168,7 +169,7 @@ Ready Raft::take_ready_in_place(bool may_apply) {
     }
   }
 
-  const LogIndex last = std::min(commit_index_, log_.stable_index());
+  const LogIndex last = std::min({commit_index_, log_.stable_index(), last_applicable()});
   if (may_apply && handed_out_index_ < last && !needs_snapshot_) {
     ready.committed = log_.slice(handed_out_index_.next(), last, options_.committed_bytes_max);
     handed_out_index_ = ready.committed.back().index;
@@ -200,6 +201,7 @@ const Progress* Raft::progress_of(NodeId peer) const {
 // latest configuration leaves out is needed until that is committed: the others may lack it, and
 // need this log (dissertation §4.2.2). It does not count its own vote then.
 bool Raft::may_stand() const {
+  if (!log_.damaged().empty()) return false;
   return (is_voter(configuration()) || is_voter(committed_configuration())) && !needs_snapshot_ &&
          !is_removed_ && !is_replaced();
 }

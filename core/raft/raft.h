@@ -52,6 +52,7 @@ struct Recovered {
   // What the state machine includes. Its configuration is the founders' as long as no entry has
   // changed it, and empty on a node that has yet to hear of the group.
   StateLabel state;
+  std::set<LogIndex> damaged = {};  // The disk has damaged the data of these commands.
 };
 
 // Names a set of linearizable reads that share one quorum round. Grows over this object's life.
@@ -175,6 +176,17 @@ class Raft {
   // that the state did not include label.index before.
   void snapshot_installed(const ReceivedChunk& received, const StateLabel& label);
 
+  // --- damaged entries (damaged_entries.cc) ---
+
+  // Takes a peer's copy of one of log().damaged(). Does nothing if the term is another.
+  void repair_entry(const Entry& copy);
+  // Returns the end of the log, or the index before the first damaged entry that the state lacks.
+  LogIndex last_applicable() const {
+    if (log_.damaged().empty()) return log_.last_index();
+    const auto damaged = log_.damaged().upper_bound(handed_out_index_);
+    return damaged == log_.damaged().end() ? log_.last_index() : damaged->previous();
+  }
+
   // --- epochs (epoch.h) ---
 
   // Leaves the old group for good. Does nothing unless the epoch is later than the current term's.
@@ -185,7 +197,7 @@ class Raft {
   bool is_sealed() const;
   // Treats every entry as committed. REQUIRES: is_sealed().
   void commit_whole_log(Instant now);
-  // True if it is sealed for this very epoch, and its state, if it has one, includes the whole log.
+  // True if it is sealed for this very epoch, and its state, if any, reaches last_applicable().
   bool may_begin_epoch(Epoch epoch, LogIndex applied) const;
   // Restarts the log after this durable state, the first of a later epoch.
   void begin_epoch(const StateLabel& label, Instant now);
@@ -338,6 +350,9 @@ class Raft {
   void begin_read_round_if_due(Instant now);
   void confirm_rounds(Instant now);
   void fail_reads();
+
+  // damaged_entries.cc
+  void ask_for_damaged_entry(NodeId leader);
 
   // epoch.cc
   bool must_ignore(const Message& message) const;

@@ -226,6 +226,9 @@ class RaftNode {
   // no_space, timed_out.
   Result<void> compact_now();
 
+  // See Raft::repair_entry().
+  void repair_entry(GroupId group, const Entry& copy);
+
   // Ends the node because its state cannot be read. What is damaged is put aside first, so that the
   // next start is given the state again, by the log or by its peers. Does not return.
   [[noreturn]] void end_with_damaged_state(const Error& error);

@@ -26,6 +26,10 @@ void Raft::on_append_entries(NodeId from, const AppendEntries& request, Instant 
   if (!log_.contains(request.prev_log_index, request.prev_log_term)) {
     return refuse_append(from, request);
   }
+  if (!log_.damaged().empty() && !needs_snapshot_) {
+    for (const Entry& entry : request.entries) repair_entry(entry);
+    if (last_applicable() < request.prev_log_index) return ask_for_damaged_entry(from);
+  }
   // A replica without its state must not count as a copy of new entries, so it takes none.
   LogIndex last_new = request.prev_log_index;
   if (!needs_snapshot_) {

@@ -24,25 +24,28 @@ constexpr auto encoded(int number, T Record::*member) {
 }  // namespace
 
 constexpr auto wire_form(Of<Replica>) {
-  return std::tuple(field(1, &Replica::group), field(2, &Replica::term),
-                    field(3, &Replica::last_term), field(4, &Replica::last_index),
-                    field(5, &Replica::has_data), field(6, &Replica::may_stand),
-                    field(7, &Replica::is_leader),
-                    encoded<raft::decode_configuration>(8, &Replica::configuration),
-                    encoded<kv::decode_ownership>(9, &Replica::ownership),
-                    field(10, &Replica::locks), field(11, &Replica::is_damaged),
-                    field(12, &Replica::is_set_aside), field(13, &Replica::missing));
+  return std::tuple(
+      field(1, &Replica::group), field(2, &Replica::term), field(3, &Replica::last_term),
+      field(4, &Replica::last_index), field(5, &Replica::has_data), field(6, &Replica::may_stand),
+      field(7, &Replica::is_leader),
+      encoded<raft::decode_configuration>(8, &Replica::configuration),
+      encoded<kv::decode_ownership>(9, &Replica::ownership), field(10, &Replica::locks),
+      field(11, &Replica::is_damaged), field(12, &Replica::is_set_aside),
+      field(13, &Replica::missing), field(14, &Replica::applied),
+      field(15, &Replica::lacks_entries), field(16, &Replica::is_examined));
 }
 constexpr auto wire_form(Of<NodeReport>) {
-  return std::tuple(
-      field(1, &NodeReport::id), field(2, &NodeReport::incarnation), field(3, &NodeReport::now),
-      encoded<kv::decode_shard_map>(4, &NodeReport::shards), field(5, &NodeReport::replicas));
+  return std::tuple(field(1, &NodeReport::id), field(2, &NodeReport::incarnation),
+                    field(3, &NodeReport::now),
+                    encoded<kv::decode_shard_map>(4, &NodeReport::shards),
+                    field(5, &NodeReport::replicas), field(6, &NodeReport::can_merge));
 }
 constexpr auto wire_form(Of<Ping>) {
   return std::tuple(field(1, &Ping::unused));
 }
 constexpr auto wire_form(Of<ReportRequest>) {
-  return std::tuple(field(1, &ReportRequest::seal), field(2, &ReportRequest::epoch));
+  return std::tuple(field(1, &ReportRequest::seal), field(2, &ReportRequest::epoch),
+                    field(3, &ReportRequest::examines));
 }
 constexpr auto wire_form(Of<RowsRequest>) {
   return std::tuple(field(1, &RowsRequest::group),
@@ -58,11 +61,26 @@ constexpr auto wire_form(Of<RefoundRequest>) {
 constexpr auto wire_form(Of<RestartRequest>) {
   return std::tuple(field(1, &RestartRequest::unused));
 }
+constexpr auto wire_form(Of<EntryRequest>) {
+  return std::tuple(field(1, &EntryRequest::group),
+                    field(2, &EntryRequest::entry, &raft::LogStart::index),
+                    field(3, &EntryRequest::entry, &raft::LogStart::term));
+}
+constexpr auto wire_form(Of<DoubtsRequest>) {
+  return std::tuple(field(1, &DoubtsRequest::group));
+}
+constexpr auto wire_form(Of<MergeRequest>) {
+  return std::tuple(field(1, &MergeRequest::group), field(2, &MergeRequest::last),
+                    field(3, &MergeRequest::donors));
+}
 constexpr auto wire_form(Of<Request>) {
   return std::tuple(protobuf::one_of<decltype(Request::what)>(1, &Request::what));
 }
 constexpr auto wire_form(Of<Reply>) {
-  return std::tuple(field(1, &Reply::report), field(2, &Reply::rows), field(3, &Reply::refusal));
+  return std::tuple(field(1, &Reply::report), field(2, &Reply::rows), field(3, &Reply::refusal),
+                    field(4, &Reply::at, &raft::LogStart::index),
+                    field(5, &Reply::at, &raft::LogStart::term), field(6, &Reply::entry),
+                    field(7, &Reply::missing));
 }
 
 Bytes encode(const Request& request) {

@@ -13,6 +13,7 @@ namespace keelson::recovery {
 struct ReportRequest {
   std::vector<GroupId> seal = {};
   raft::Epoch epoch = {};
+  bool examines = false;  // A damaged node finds out which rows it cannot read.
 };
 
 // Asks for the first rows of a range in the node's own replica, however old that is.
@@ -37,19 +38,43 @@ struct RestartRequest {
   bool unused = false;
 };
 
+// Asks for a good copy of a command in the node's log.
+struct EntryRequest {
+  GroupId group;
+  raft::LogStart entry = {};
+};
+
+// Asks how far a sealed replica has applied its log, and which rows it doubts.
+struct DoubtsRequest {
+  GroupId group;
+};
+
+// Asks for Merge::advance().
+struct MergeRequest {
+  GroupId group;
+  raft::LogIndex last = {};
+  std::vector<NodeId> donors = {};
+};
+
 // Asks for nothing but an answer.
 struct Ping {
   bool unused = false;
 };
 
 struct Request {
-  std::variant<Ping, ReportRequest, RowsRequest, RefoundRequest, RestartRequest> what;
+  std::variant<Ping, ReportRequest, RowsRequest, RefoundRequest, RestartRequest, EntryRequest,
+               DoubtsRequest, MergeRequest>
+      what;
 };
 
 struct Reply {
   NodeReport report = {};
   std::vector<kv::Row> rows = {};
   std::string refusal = {};
+  // Releases up to 0.7.0 leave these empty.
+  raft::LogStart at = {};  // It names the entry, or the state that the rows and ranges are of.
+  Bytes entry = {};
+  std::vector<kv::KeyRange> missing = {};
 };
 
 Bytes encode(const Request& request);

@@ -13,6 +13,10 @@ namespace {
 
 constexpr Duration kServeTime = std::chrono::seconds(30);
 
+raft::LogStart position_of(const raft::StateLabel& label) {
+  return {label.index, label.term};
+}
+
 // Keeps the other members as learners, so that a machine which returns, or takes the name of a lost
 // one, gets its data and its vote by itself. The default group also has their addresses.
 std::map<NodeId, raft::Member> first_members(const Replica& own, const Options& options) {
@@ -49,19 +53,34 @@ Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadlin
     if (raft_.has_group(group)) TRY(raft_.seal(group, deadline));
   }
   NodeReport report{options_.self, options_.incarnation, coordinator_.now(), coordinator_.shards()};
+  report.can_merge = true;
   for (const GroupId group : raft_.groups()) {
-    const bool is_set_aside = salvage_.is_needed(group);
-    std::vector<kv::KeyRange> missing;
-    if (is_set_aside && std::ranges::count(request.seal, group) > 0) {
-      TRY(missing, salvage_.run(group, deadline));
-      report.shards = coordinator_.shards();
-    }
-    Replica& replica = report.replicas.emplace_back(describe(group));
-    if (!is_set_aside) continue;
-    replica.has_data = replica.is_damaged = replica.is_set_aside = true;
-    replica.missing = std::move(missing);
+    TRY(Replica replica, report_on(group, request, deadline));
+    if (replica.is_set_aside) report.shards = coordinator_.shards();
+    report.replicas.push_back(std::move(replica));
   }
   return Reply{.report = std::move(report)};
+}
+
+Result<Replica> Recovery::report_on(GroupId group, const ReportRequest& request,
+                                    Deadline deadline) {
+  const bool is_set_aside = salvage_.is_needed(group);
+  std::optional<std::vector<kv::KeyRange>> missing(std::in_place);
+  if (is_set_aside && std::ranges::count(request.seal, group) > 0) {
+    TRY(missing, salvage_.run(group, deadline));
+  } else if (request.examines && (is_set_aside || !state_.damage().groups().empty())) {
+    missing = salvage_.examine(group);
+  }
+  Replica replica = describe(group);
+  replica.is_examined = request.examines && missing;
+  if (missing) replica.missing = *std::move(missing);
+  if (!is_set_aside) return replica;
+  replica.has_data = replica.is_damaged = replica.is_set_aside = true;
+  if (const auto labels = state_.set_aside_state().labels(); labels && labels->contains(group)) {
+    const raft::Configuration& stored = labels->at(group).configuration;
+    if (stored.index > replica.configuration.index) replica.configuration = stored;
+  }
+  return replica;
 }
 
 Replica Recovery::describe(GroupId group) const {
@@ -80,7 +99,10 @@ Replica Recovery::describe(GroupId group) const {
           .configuration = is_salvaged ? stored : core.configuration(),
           .ownership = memory.ownership,
           .locks = memory.locks.locks(),
-          .is_damaged = state_.damage().is_corrupt(group)};
+          .is_damaged = state_.damage().is_corrupt(group),
+          .applied = state_.applied_index(group),
+          .lacks_entries = state_.applied_index(group) >= core.log_start().index &&
+                           core.last_applicable() < core.last_log_index()};
 }
 
 Result<Reply> Recovery::carry_out(const RowsRequest& request, Deadline) {
@@ -93,7 +115,7 @@ Result<Reply> Recovery::carry_out(const RowsRequest& request, Deadline) {
   };
   if (!request.has_unapplied || !raft_.has_group(group)) {
     TRY(std::vector<kv::Row> rows, scan(request.range, request.limit));
-    return Reply{.rows = std::move(rows)};
+    return Reply{.rows = std::move(rows), .at = position_of(state_.label(group))};
   }
   // A row goes from the log to a prepared transaction to the state, and is looked for in this
   // order.
@@ -117,29 +139,42 @@ Result<Reply> Recovery::carry_out(const RefoundRequest& request, Deadline deadli
     return Error{ErrorCode::invalid_argument, "it does not know " + to_string(request.group)};
   }
   Replica own = describe(request.group);
-  if (salvage_.is_needed(request.group)) {
+  Reply reply;
+  if (own.lacks_entries || salvage_.is_needed(request.group)) {
     own.has_data = true;
-    TRY(add_missing_rows(request, deadline));
+    const auto finish = [this, donors = request.donors](Merge& merge) {
+      return merge.finish(donors, options_.holds_data);
+    };
+    TRY(reply.missing, salvage_.run(request.group, finish, deadline));
+    state_.set_aside_state().end_salvage(request.group);
   }
   const kv::Command reset = kv::ResetGroup{request.group, encode(request.shards), request.at};
   TRY(raft_.refound(request.group, request.epoch, first_members(own, options_),
                     {kv::encode_command(reset)}, deadline));
-  return Reply();
+  return reply;
 }
 
-Result<void> Recovery::add_missing_rows(const RefoundRequest& request, Deadline deadline) {
-  TRY(const std::vector<kv::KeyRange> missing, salvage_.run(request.group, deadline));
-  Result<void> added;
-  const auto add = [&](const kv::Row& row) {
-    if (added) added = state_.set_aside_state().add_row(request.group, row);
+Result<Reply> Recovery::carry_out(const EntryRequest& request, Deadline) {
+  if (!raft_.has_group(request.group)) return Reply();
+  const raft::Log& log = raft_.core(request.group).log();
+  const auto [index, term] = request.entry;
+  if (!log.has_intact(index) || log.term_at(index) != term) return Reply();
+  return Reply{.at = request.entry, .entry = log.at(index).data};
+}
+
+Result<Reply> Recovery::carry_out(const DoubtsRequest& request, Deadline) {
+  if (!raft_.has_group(request.group)) return Reply();
+  TRY(std::vector<kv::KeyRange> doubted, salvage_.doubted(request.group));
+  return Reply{.at = position_of(state_.label(request.group)), .missing = std::move(doubted)};
+}
+
+Result<Reply> Recovery::carry_out(const MergeRequest& request, Deadline deadline) {
+  if (!raft_.has_group(request.group)) return Reply();
+  const auto advance = [request](Merge& merge) {
+    return merge.advance(request.last, request.donors);
   };
-  for (const kv::KeyRange& range : common_ranges(missing, {{kv::first_user_key({}), {}}})) {
-    for (const NodeId donor : request.donors) {
-      TRY(visit_pages(donor, {request.group, range}, add, deadline));
-    }
-  }
-  if (added) state_.set_aside_state().end_salvage(request.group);
-  return added;
+  TRY(salvage_.run(request.group, advance, deadline));
+  return Reply();
 }
 
 Result<Reply> Recovery::carry_out(const RestartRequest&, Deadline) {

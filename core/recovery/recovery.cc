@@ -57,20 +57,41 @@ raft::Epoch next_epoch(const Survey& survey, const std::set<GroupId>& groups, No
   return raft::epoch_after(term, index, self);
 }
 
-// Returns the nodes that may have rows which the founder lacks, and leaves in `founder.lost` what
-// they lack too. A replica that is behind may have old versions, so those ranges stay listed.
-std::vector<NodeId> choose_donors(const Survey& survey, Recovered& founder) {
-  std::vector<const Replica*> replicas = survey.replicas_of(founder.group);
-  std::ranges::stable_sort(replicas, std::greater(), &Replica::last_index);
-  const Replica* const best = survey.best_replica(founder.group);
+// Returns the other nodes that may have rows or entries of the group.
+std::vector<NodeId> donors_for(const Survey& survey, GroupId group, NodeId node) {
   std::vector<NodeId> donors;
-  for (const Replica* const replica : replicas) {
-    if (founder.lost.empty() || replica == best || !replica->has_data) continue;
-    donors.push_back(replica->node);
-    if (replica->last_index != best->last_index || replica->last_term != best->last_term) continue;
-    founder.lost = common_ranges(founder.lost, replica->missing);
+  for (const Replica* const replica : survey.replicas_of(group)) {
+    if (replica->node != node && replica->last_index.value > 0) donors.push_back(replica->node);
   }
   return donors;
+}
+
+// Earlier releases apply the log to a state that lacks rows, and do not say what that has changed.
+Result<void> check_all_can_merge(const Survey& survey, const std::set<GroupId>& lost) {
+  for (const GroupId group : lost) {
+    const std::vector<const Replica*> replicas = survey.replicas_of(group);
+    const auto is_whole = [](const Replica* one) {
+      return !one->is_damaged && !one->lacks_entries;
+    };
+    if (std::ranges::all_of(replicas, is_whole)) continue;
+    for (const Replica* const replica : replicas) {
+      if (!replica->has_data || survey.reports().at(replica->node).can_merge) continue;
+      return Error{ErrorCode::conflict,
+                   to_string(replica->node) +
+                       " runs an earlier release, which cannot merge damaged replicas: upgrade it"};
+    }
+  }
+  return {};
+}
+
+Result<void> check_nothing_is_lost(const Survey& sealed, const std::set<GroupId>& groups) {
+  for (const GroupId group : groups) {
+    const Replica* const best = sealed.best_replica(group);
+    if (sealed.has_whole_log(group) && best->missing.empty() && best->applied >= best->last_index)
+      continue;
+    return Error{ErrorCode::corrupt, "some data of " + to_string(group) + " has no good copy"};
+  }
+  return {};
 }
 
 // An empty group begins on the node that holds the fewest groups.
@@ -97,7 +118,7 @@ Recovery::Recovery(Env& env, Options options, raft::RaftNode& raft, raft::Messag
       epochs_(env, options_.self, options_.peers, raft, sender, coordinator, calls),
       repairs_(env.random, epochs_, state, coordinator.client()) {}
 
-Survey Recovery::survey(Deadline deadline) {
+Survey Recovery::survey(Deadline deadline, bool examines) {
   const Deadline soon = std::min(deadline, Deadline::in(env_.clock, options_.election_timeout));
   std::set<NodeId> nodes = epochs_.peers();
   nodes.insert(options_.self);
@@ -105,7 +126,7 @@ Survey Recovery::survey(Deadline deadline) {
   TaskGroup calls(env_.scheduler);
   for (const NodeId node : nodes) {
     calls.spawn("survey", [&, node] {
-      auto reply = call(node, {ReportRequest{}}, soon);
+      auto reply = call(node, {ReportRequest{.examines = examines}}, soon);
       if (reply) {
         found.add(std::move(reply->report));
       } else if (reply.error().code == ErrorCode::unsupported) {
@@ -120,6 +141,17 @@ Survey Recovery::survey(Deadline deadline) {
 Result<std::vector<Recovered>> Recovery::recover(const std::set<GroupId>& groups,
                                                  const std::set<NodeId>& lost_machines,
                                                  Deadline deadline) {
+  return run(groups, lost_machines, /*accepts_loss=*/true, deadline);
+}
+
+Result<std::vector<Recovered>> Recovery::recover_without_loss(const std::set<GroupId>& groups,
+                                                              Deadline deadline) {
+  return run(groups, {}, /*accepts_loss=*/false, deadline);
+}
+
+Result<std::vector<Recovered>> Recovery::run(const std::set<GroupId>& groups,
+                                             const std::set<NodeId>& lost_machines,
+                                             bool accepts_loss, Deadline deadline) {
   // Two recoveries of one node could choose the same epoch.
   if (std::exchange(is_recovering_, true)) {
     return Error{ErrorCode::unavailable, "this node is running another recovery"};
@@ -138,9 +170,11 @@ Result<std::vector<Recovered>> Recovery::recover(const std::set<GroupId>& groups
     return Error{ErrorCode::conflict,
                  to_string(node) + " does not answer: start it, or name it as lost"};
   }
+  TRY(check_all_can_merge(before, lost));
   TRY(restart_damaged(before, lost, deadline));
   const raft::Epoch epoch = next_epoch(before, lost, options_.self);
-  TRY(const Survey sealed, seal(before, {{lost.begin(), lost.end()}, epoch}, deadline));
+  TRY(const Survey sealed, seal_and_merge(before, {{lost.begin(), lost.end()}, epoch}, deadline));
+  if (!accepts_loss) TRY(check_nothing_is_lost(sealed, lost));
   TRY(kv::ShardMap map, shard_map(sealed, deadline));
   if (lost.contains(kGroupOfMap)) {
     // Nodes keep the map with the highest version, and one that returns may have seen later ones.
@@ -151,8 +185,9 @@ Result<std::vector<Recovered>> Recovery::recover(const std::set<GroupId>& groups
   for (const GroupId group : lost) {
     Recovered founder = choose_founder(sealed, group);
     const RefoundRequest request{epoch, group, map, sealed.latest_time(),
-                                 choose_donors(sealed, founder)};
-    TRY(call(founder.node, {request}, deadline));
+                                 donors_for(sealed, group, founder.node)};
+    TRY(Reply founded, call(founder.node, {request}, deadline));
+    founder.lost = std::move(founded.missing);
     for (const kv::KeyRange& range : founder.lost) {
       env_.log.event("recovery",
                      fmt::format("{}: rows from 0x{} to 0x{} are lost", to_string(group),
@@ -190,6 +225,30 @@ Result<Survey> Recovery::seal(const Survey& before, const ReportRequest& request
     sealed.add(std::move(reply.report));
   }
   return sealed;
+}
+
+Result<Survey> Recovery::seal_and_merge(const Survey& before, const ReportRequest& request,
+                                        Deadline deadline) {
+  TRY(Survey sealed, seal(before, request, deadline));
+  bool has_merged = false;
+  for (const GroupId group : request.seal) {
+    std::set<raft::LogIndex> stops;
+    std::vector<NodeId> damaged;
+    for (const Replica* const replica : sealed.replicas_of(group)) {
+      stops.insert({replica->applied, replica->last_index});
+      if (replica->is_set_aside || replica->lacks_entries) damaged.push_back(replica->node);
+    }
+    // The first round brings all replicas to the stop. In the second, each finds the others there.
+    for (const raft::LogIndex stop : stops) {
+      for (std::size_t turn = 0; turn < 2 * damaged.size(); ++turn) {
+        const NodeId node = damaged[turn % damaged.size()];
+        TRY(call(node, {MergeRequest{group, stop, donors_for(sealed, group, node)}}, deadline));
+        has_merged = true;
+      }
+    }
+  }
+  if (!has_merged) return sealed;
+  return seal(before, request, deadline);
 }
 
 Result<kv::ShardMap> Recovery::shard_map(const Survey& survey, Deadline deadline) {
@@ -267,6 +326,12 @@ Result<void> Recovery::visit_pages(NodeId node, RowsRequest request,
     if (reply.rows.size() < kRowsAtOnce) return {};
     request.range.from = reply.rows.back().key + '\0';
   }
+}
+
+CallPeer Recovery::caller(Duration patience) {
+  return [this, patience](NodeId node, const Request& request) {
+    return call(node, request, Deadline::in(env_.clock, patience));
+  };
 }
 
 // Errors: unsupported (the node is starting, or of an earlier release), unavailable.

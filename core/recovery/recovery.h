@@ -5,7 +5,7 @@
 //   2. Seal     Every node that answered enters a new epoch of the lost groups (core/raft/epoch.h),
 //               durably. From then on it never helps the old group. It applies its whole log, since
 //               the lost nodes may have committed any entry of it. A replica whose state was set
-//               aside first saves its readable rows (salvage.h).
+//               aside saves its readable rows, and merges them with its peers' first (salvage.h).
 //   3. Refound  The replica with the best log begins the epoch as the only voter. In the same step
 //               it is made to agree with the shard map. The former voters become learners that
 //               vote again once they have its snapshot. Without any replica the group begins empty.
@@ -36,6 +36,9 @@ struct Options {
   Incarnation incarnation;
   std::set<NodeId> peers;  // The configured ones.
   Duration election_timeout;
+  // True for a row that clients read, and can write again. If its value cannot be decided, it gets
+  // a lost value. The repair looks after all other rows.
+  std::function<bool(BytesView key)> holds_data = {};
 };
 
 // This is the outcome for one group.
@@ -57,7 +60,8 @@ class Recovery {
   Repairs& repairs() { return repairs_; }
 
   // Asks all nodes, and waits at most an election timeout for one that hangs.
-  Survey survey(Deadline deadline);
+  // With `examines`, damaged nodes also find out which rows they cannot read.
+  Survey survey(Deadline deadline, bool examines = false);
 
   // Returns the shard map: from the default group, or repaired if that is lost. Errors:
   // unavailable.
@@ -78,11 +82,23 @@ class Recovery {
   Result<std::vector<Recovered>> recover(const std::set<GroupId>& groups,
                                          const std::set<NodeId>& lost_machines, Deadline deadline);
 
+  // Does the same, but only if every member answers and no write is lost. Errors: corrupt (some
+  // would be, and the groups stay sealed), those above.
+  Result<std::vector<Recovered>> recover_without_loss(const std::set<GroupId>& groups,
+                                                      Deadline deadline);
+  // Returns a function that calls a peer's serve(), and waits this long.
+  CallPeer caller(Duration patience);
+
   // Answers a peer's call. Suspends.
   Bytes serve(BytesView request);
 
  private:
   // recovery.cc: the node that runs the recovery.
+  Result<std::vector<Recovered>> run(const std::set<GroupId>& groups,
+                                     const std::set<NodeId>& lost_machines, bool accepts_loss,
+                                     Deadline deadline);
+  Result<Survey> seal_and_merge(const Survey& before, const ReportRequest& request,
+                                Deadline deadline);
   Result<void> restart_damaged(const Survey& survey, const std::set<GroupId>& lost,
                                Deadline deadline);
   Result<Survey> seal(const Survey& before, const ReportRequest& request, Deadline deadline);
@@ -98,7 +114,10 @@ class Recovery {
   Result<Reply> carry_out(const RowsRequest& request, Deadline deadline);
   Result<Reply> carry_out(const RefoundRequest& request, Deadline deadline);
   Result<Reply> carry_out(const RestartRequest& request, Deadline deadline);
-  Result<void> add_missing_rows(const RefoundRequest& request, Deadline deadline);
+  Result<Reply> carry_out(const EntryRequest& request, Deadline deadline);
+  Result<Reply> carry_out(const DoubtsRequest& request, Deadline deadline);
+  Result<Reply> carry_out(const MergeRequest& request, Deadline deadline);
+  Result<Replica> report_on(GroupId group, const ReportRequest& request, Deadline deadline);
   Replica describe(GroupId group) const;
 
   Env& env_;
@@ -110,7 +129,7 @@ class Recovery {
   Epochs epochs_;
   bool is_recovering_ = false;
   Repairs repairs_;
-  Salvage salvage_{env_, raft_, state_};
+  Salvage salvage_{env_, raft_, state_, caller(10 * options_.election_timeout)};
 };
 
 }  // namespace keelson::recovery

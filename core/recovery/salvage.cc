@@ -4,46 +4,95 @@
 #include <algorithm>
 
 #include "core/state/set_aside_state.h"
+#include "core/state/state_damage.h"
 
 namespace keelson::recovery {
 
 bool Salvage::is_needed(GroupId group) {
   kv::StateStore::SetAside& old = state_.set_aside_state();
-  return old.missing(group) || (raft_.core(group).needs_snapshot() && old.groups().contains(group));
+  if (old.missing(group)) return true;
+  const auto labels = old.labels();
+  const raft::Raft& core = raft_.core(group);
+  // A state that cannot be read now may have the group.
+  if (!labels) return core.needs_snapshot();
+  if (!labels->contains(group)) return false;
+  const bool is_stuck = core.last_applicable() < core.last_log_index();
+  return core.needs_snapshot() || (is_stuck && core.last_applicable() < labels->at(group).index);
 }
 
 Result<std::vector<kv::KeyRange>> Salvage::run(GroupId group, Deadline deadline) {
-  // The caller's fiber ends with its client, and must not end inside a transaction.
-  if (results_.try_emplace(group).second) {
-    fibers_.spawn("salvage", [this, group] { results_[group] = save_rows(group); });
-  }
-  (void)fibers_.join(deadline);
-  const auto found = results_.find(group);
-  if (found == results_.end() || !found->second) {
-    return Error{ErrorCode::timed_out, "it is still saving the rows of " + to_string(group)};
-  }
-  auto missing = *found->second;
-  results_.erase(found);
-  return missing;
+  return run(group, {}, deadline);
 }
 
-Result<std::vector<kv::KeyRange>> Salvage::save_rows(GroupId group) {
-  SOMETIMES(env_.marks, "recovery: rows were salvaged");
-  kv::StateStore::SetAside& old = state_.set_aside_state();
-  if (!old.missing(group)) TRY(old.salvage(group));
-  std::vector<kv::KeyRange> everything(1);
-  const raft::Raft& core = raft_.core(group);
-  const raft::StateLabel label = state_.label(group);
-  // The entries in between may have changed any key.
-  if (label.index < core.log_start().index) return everything;
-  // After a restart, the core knows of this state and has applied the log by itself.
-  if (core.needs_snapshot() && core.log().contains(label.index, label.term)) {
-    for (raft::LogIndex index = label.index; index < core.last_log_index();) {
-      index = index.next();
-      TRY(state_.apply({{group, core.log_entry(index)}}));
+Result<std::vector<kv::KeyRange>> Salvage::run(GroupId group, Work work, Deadline deadline) {
+  Error busy{ErrorCode::timed_out, "it is still saving the rows of " + to_string(group)};
+  (void)fibers_.join(deadline);
+  if (fibers_.size() > 0) return busy;
+  const std::uint64_t number = ++runs_;
+  // The caller's fiber ends with its client, and must not end inside a transaction.
+  fibers_.spawn("salvage", [this, group, work = std::move(work)] {
+    auto done = begin_merge(group);
+    if (done && work) done = work(merges_.at(group));
+    if (done) {
+      result_ = merges_.at(group).lost();
+    } else {
+      result_ = done.error();
     }
+  });
+  (void)fibers_.join(deadline);
+  if (fibers_.size() > 0 || runs_ != number) return busy;
+  return result_;
+}
+
+Result<void> Salvage::begin_merge(GroupId group) {
+  const raft::Raft& core = raft_.core(group);
+  const bool is_applying =
+      !core.needs_snapshot() && raft_.last_applied(group) < core.last_applicable();
+  if (!core.is_sealed() || core.leader() || is_applying) {
+    return Error{ErrorCode::conflict, to_string(group) + " is not sealed"};
   }
-  return old.missing(group).value_or(everything);
+  if (merges_.contains(group) && merges_.at(group).is_current()) return {};
+  merges_.erase(group);
+  std::optional<std::vector<kv::KeyRange>> missing(std::in_place);
+  if (is_needed(group)) {
+    SOMETIMES(env_.marks, "recovery: rows were salvaged");
+    TRY(state_.set_aside_state().salvage(group));
+    missing = state_.set_aside_state().missing(group);
+  }
+  if (!missing) return Error{ErrorCode::io_error, "the saved rows cannot be read"};
+  Merge merge(group, core, state_, *missing, call_);
+  TRY(merge.take_logged_rows());
+  merges_.emplace(group, std::move(merge));
+  return {};
+}
+
+Result<std::vector<kv::KeyRange>> Salvage::doubted(GroupId group) const {
+  if (fibers_.size() > 0) return Error{ErrorCode::unavailable, "it is still saving its rows"};
+  const auto merge = merges_.find(group);
+  if (merge != merges_.end() && merge->second.is_current()) return merge->second.doubted();
+  return std::vector<kv::KeyRange>(raft_.core(group).needs_snapshot() ? 1 : 0);
+}
+
+// A bad sector may become readable, so a result is renewed, in a tenth of the time at most.
+std::optional<std::vector<kv::KeyRange>> Salvage::examine(GroupId group) {
+  const Instant begun = env_.clock.now();
+  Examination& last = examined_.try_emplace(group, Examination{{}, begun}).first->second;
+  if (begun < last.repeat_at) return last.missing;
+  last.repeat_at = Deadline::never().at;
+  examinations_.spawn("examination", [this, group, begun, &last] {
+    const auto missing = find_missing(group);
+    last.missing = missing ? std::optional(*missing) : std::nullopt;
+    last.repeat_at = env_.clock.now() + std::chrono::seconds(5) + 10 * (env_.clock.now() - begun);
+  });
+  return last.missing;
+}
+
+Result<std::vector<kv::KeyRange>> Salvage::find_missing(GroupId group) {
+  // The log alone makes this state anew.
+  if (raft_.core(group).log_start().index == raft::LogIndex()) return std::vector<kv::KeyRange>();
+  TRY(const auto missing,
+      is_needed(group) ? state_.set_aside_state().examine(group) : state_.damage().examine(group));
+  return Doubts(missing).ranges();
 }
 
 void Salvage::restart_soon() {
@@ -55,15 +104,12 @@ void Salvage::restart_soon() {
 
 std::vector<kv::KeyRange> common_ranges(const std::vector<kv::KeyRange>& some,
                                         const std::vector<kv::KeyRange>& others) {
-  std::vector<kv::KeyRange> common;
-  for (const kv::KeyRange& one : some) {
-    for (const kv::KeyRange& other : others) {
-      if (!one.intersects(other)) continue;
-      const bool ends_first = other.to.empty() || (!one.to.empty() && one.to < other.to);
-      common.push_back({std::max(one.from, other.from), ends_first ? one.to : other.to});
-    }
-  }
-  return common;
+  Doubts only_some;
+  for (const kv::KeyRange& range : some) only_some.add(range);
+  Doubts common = only_some;
+  for (const kv::KeyRange& range : others) only_some.remove(range);
+  for (const kv::KeyRange& range : only_some.ranges()) common.remove(range);
+  return common.ranges();
 }
 
 }  // namespace keelson::recovery

@@ -1,8 +1,8 @@
 // Salvage: makes a replica whose state was set aside usable for a recovery.
 //
-// The replica gets the readable rows of that state, and applies its log to them. It may then differ
-// from its peers, which is why only a recovery does this: the group is sealed, and will go on from
-// one replica alone. That one takes the rows which it lacks from the others.
+// The replica gets the readable rows of that state, and then merges them with its peers' (merge.h).
+// It may differ from them afterwards, which is why only a recovery does this: the group is sealed,
+// and will go on from one replica alone. A replica with a damaged entry takes the same way.
 #pragma once
 
 #include <map>
@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/raft/raft_node.h"
+#include "core/recovery/merge.h"
 #include "core/runtime/task_group.h"
 #include "core/state/state_store.h"
 
@@ -18,27 +19,53 @@ namespace keelson::recovery {
 class Salvage {
  public:
   // The references outlive this object.
-  Salvage(Env& env, raft::RaftNode& raft, kv::StateStore& state)
-      : env_(env), raft_(raft), state_(state), fibers_(env.scheduler) {}
+  Salvage(Env& env, raft::RaftNode& raft, kv::StateStore& state, CallPeer call = {})
+      : env_(env),
+        raft_(raft),
+        state_(state),
+        call_(std::move(call)),
+        fibers_(env.scheduler),
+        examinations_(env.scheduler) {}
 
   // True if this node has the group only in the state that was set aside, or has it from there.
   // Suspends.
   bool is_needed(GroupId group);
   // Returns the ranges in which rows are missing. The work goes on after the deadline, and a later
-  // call gets its result. REQUIRES: is_needed(); the group is sealed. Errors: timed_out, no_space,
+  // call gets its result. Errors: conflict (the group is not sealed), timed_out, no_space,
   // io_error, corrupt.
   Result<std::vector<kv::KeyRange>> run(GroupId group, Deadline deadline);
+  // Does the same, and then `work`. It may outlast the call, so it owns what it uses.
+  using Work = std::function<Result<void>(Merge&)>;
+  Result<std::vector<kv::KeyRange>> run(GroupId group, Work work, Deadline deadline);
+  // Returns Merge::doubted(), or nothing for a whole replica. Errors: unavailable (it is at work).
+  Result<std::vector<kv::KeyRange>> doubted(GroupId group) const;
+
+  // Returns the ranges in which run() would lack rows, and changes nothing. The result is missing
+  // until a read in the background has ended.
+  std::optional<std::vector<kv::KeyRange>> examine(GroupId group);
+
   // Sets the state aside and ends the node, after the caller has had time to answer.
   void restart_soon();
 
  private:
-  Result<std::vector<kv::KeyRange>> save_rows(GroupId group);
+  struct Examination {
+    std::optional<std::vector<kv::KeyRange>> missing;
+    Instant repeat_at;
+  };
+
+  Result<void> begin_merge(GroupId group);
+  Result<std::vector<kv::KeyRange>> find_missing(GroupId group);
 
   Env& env_;
   raft::RaftNode& raft_;
   kv::StateStore& state_;
-  std::map<GroupId, std::optional<Result<std::vector<kv::KeyRange>>>> results_;
+  const CallPeer call_;
+  std::map<GroupId, Merge> merges_;
+  std::map<GroupId, Examination> examined_;
+  std::uint64_t runs_ = 0;
+  Result<std::vector<kv::KeyRange>> result_{std::in_place};  // The last run has left it.
   TaskGroup fibers_;
+  TaskGroup examinations_;
 };
 
 // Returns the keys that are in both lists.

@@ -18,7 +18,9 @@ std::pair<raft::Term, raft::LogIndex> end_of_log(const Replica& replica) {
 // A damaged replica that may lack any row comes last.
 auto rank_of(const Replica& replica) {
   const bool follows_log = replica.missing != std::vector{kv::KeyRange()};
-  return std::tuple(follows_log, end_of_log(replica), !replica.is_damaged, replica.missing.empty());
+  const auto reach = replica.lacks_entries ? replica.applied : replica.last_index;
+  return std::tuple(follows_log, end_of_log(replica), reach, !replica.is_damaged,
+                    replica.missing.empty());
 }
 
 // Nodes add a new group one by one, as they read of it in g0. Until all have, its voters may only
@@ -94,6 +96,14 @@ const Replica* Survey::best_replica(GroupId group) const {
     if (best == nullptr || rank_of(*replica) > rank_of(*best)) best = replica;
   }
   return best;
+}
+
+bool Survey::has_whole_log(GroupId group) const {
+  const Replica* const best = best_replica(group);
+  if (best == nullptr) return false;
+  Replica candidate = *best;
+  candidate.may_stand = true;
+  return could_win(candidate, replicas_of(group));
 }
 
 const Replica* Survey::leader(GroupId group) const {

@@ -27,7 +27,10 @@ struct Replica {
   std::vector<kv::Lock> locks = {};
   bool is_damaged = false;                 // Pages of its state cannot be read.
   bool is_set_aside = false;               // Its data is in a state that was set aside (salvage.h).
-  std::vector<kv::KeyRange> missing = {};  // Once it is sealed: where that state lacked rows.
+  std::vector<kv::KeyRange> missing = {};  // It lacks these rows, if it is sealed or examined.
+  raft::LogIndex applied = {};
+  bool lacks_entries = false;  // Its log has a damaged entry that its state does not include.
+  bool is_examined = false;
 };
 
 struct NodeReport {
@@ -36,6 +39,7 @@ struct NodeReport {
   kv::Timestamp now = {};
   kv::ShardMap shards = {};  // The newest that the node has seen.
   std::vector<Replica> replicas = {};
+  bool can_merge = false;  // False for releases up to 0.7.0 (merge.h).
 };
 
 class Survey {
@@ -53,6 +57,8 @@ class Survey {
   bool is_lost(GroupId group) const;
   // Returns the replica with data whose log is most up to date, or null.
   const Replica* best_replica(GroupId group) const;
+  // True if the best replica's log is sure to have every entry that was committed.
+  bool has_whole_log(GroupId group) const;
   // Returns the replica that leads in the highest term, or null.
   const Replica* leader(GroupId group) const;
   // Returns the latest epoch of the group that a node has heard of.

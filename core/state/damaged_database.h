@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "core/state/state_bodies.h"
 #include "core/state/state_unsaved.h"
 
 namespace keelson::kv {
@@ -35,13 +36,24 @@ class DamagedDatabase {
   // Returns the group's tokens, or none unless all of them can be read.
   std::vector<UnsavedRows::Token> tokens(const GroupRow& group, std::uint64_t tokens_limit);
   // Passes on the readable rows, some at a time and in any order. Returns the ranges in which rows
-  // are missing. Errors: those of `save`.
+  // are missing. Errors: io_error, those of `save`.
   Result<std::vector<KeyRange>> read_rows(std::uint64_t store, const SaveRows& save);
+  // Does the same for a database that is still in use.
+  static Result<std::vector<KeyRange>> read_rows(SqliteDatabase& database, std::uint64_t store,
+                                                 const SaveRows& save);
+  // Returns the value with this checksum. Errors: kValueIsLost, or any other if it cannot be read
+  // now.
+  Result<Bytes> find_value(StateBodies& bodies, GroupId group, BytesView key,
+                           std::uint64_t checksum);
+  // Finds a large value by the index of references, so the page of its row may be damaged.
+  static Result<Bytes> find_body(SqliteDatabase& database, StateBodies& bodies,
+                                 std::uint64_t checksum);
   // Counts its file, and the large values of its readable rows.
   Result<std::uint64_t> disk_bytes();
 
  private:
   Result<void> open_files(Env& env, const std::string& folder, bool with_wal);
+  Result<void> load_groups();
 
   std::unique_ptr<SqliteFiles> files_;
   std::unique_ptr<SqliteDatabase> database_;

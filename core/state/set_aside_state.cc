@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/base/packed.h"
+#include "core/raft/messages.h"
 #include "core/state/damaged_database.h"
 #include "core/state/state_parts.h"
 #include "core/state/state_schema.h"
@@ -19,7 +20,6 @@ auto members_of(Any<KeyRange> auto& range) {
 namespace {
 
 constexpr const char* kUnreplaced = "UNREPLACED";
-constexpr BytesView kMissingRangesRow{"\0s", 2};
 // The database goes first: without its -wal file it would be an older state than was promised.
 constexpr const char* kStateFiles[] = {"state.db", "state.db-wal", "DURABLE", "PAGES.0", "PAGES.1"};
 
@@ -106,14 +106,41 @@ Result<std::uint64_t> StateStore::SetAside::disk_bytes() {
   return *disk_bytes_;
 }
 
+Result<Bytes> StateStore::SetAside::find_copy(GroupId group, BytesView key,
+                                              std::uint64_t checksum) {
+  TRY(const auto held, labels());
+  if (!held.contains(group)) return value_is_lost();
+  TRY(const auto old, DamagedDatabase::open(parts_.env, parts_.options.folder, parts_.pacer));
+  return old->find_value(parts_.bodies, group, key, checksum);
+}
+
 std::set<GroupId> StateStore::SetAside::groups() {
-  if (!is_kept_) return {};
-  if (groups_) return *groups_;
+  std::set<GroupId> ids;
+  if (const auto held = labels()) {
+    for (const auto& [id, label] : *held) ids.insert(id);
+  }
+  return ids;
+}
+
+Result<std::map<GroupId, raft::StateLabel>> StateStore::SetAside::labels() {
+  std::map<GroupId, raft::StateLabel> found;
+  if (!is_kept_) return found;
+  if (labels_) return *labels_;
   const auto old = DamagedDatabase::open(parts_.env, parts_.options.folder, parts_.pacer);
-  if (!old) return {};
-  groups_.emplace();
-  for (const auto& [id, row] : (*old)->groups()) groups_->insert(id);
-  return *groups_;
+  if (!old && old.error().code == ErrorCode::io_error) return old.error();
+  if (!old) return found;
+  for (const auto& [id, row] : (*old)->groups()) {
+    TRY(raft::Configuration configuration, raft::decode_configuration(row.configuration));
+    found[id] = {row.label.index, row.label.term, std::move(configuration)};
+  }
+  labels_ = found;
+  return found;
+}
+
+Result<std::vector<KeyRange>> StateStore::SetAside::examine(GroupId group) {
+  TRY(const auto old, DamagedDatabase::open(parts_.env, parts_.options.folder, parts_.pacer));
+  if (!old->groups().contains(group)) return std::vector<KeyRange>(1);
+  return old->read_rows(old->groups().at(group).store, [](const auto&) { return Result<void>(); });
 }
 
 // The rows go into a store that is listed as garbage until the last transaction, so that a crash
@@ -145,7 +172,9 @@ Result<void> StateStore::SetAside::salvage(GroupId group) {
       return {};
     });
   };
-  TRY(const std::vector<KeyRange> ranges, old->read_rows(old_store, save));
+  TRY(std::vector<KeyRange> ranges, old->read_rows(old_store, save));
+  // Without its -wal file, the database may have pages of several moments.
+  if (clock.last != Timestamp() && newest > clock.last) ranges.assign(1, {});
   clock.last = std::max(clock.last, newest);  // Its row may be among the missing ones.
   return install(group, row, [&]() -> Result<void> {
     for (const auto& [number, token, outcome] : tokens) {
@@ -189,6 +218,59 @@ std::optional<std::vector<KeyRange>> StateStore::SetAside::missing(GroupId group
 void StateStore::SetAside::end_salvage(GroupId group) {
   const FiberLock::Hold applying(parts_.applied.lock);
   StoreRows(parts_.reader, parts_.group(group).store).remove(kMissingRangesRow);
+}
+
+Result<void> StateStore::SetAside::drop_salvaged() {
+  if (!is_kept_) return {};
+  for (const auto& [id, group] : parts_.applied.groups) {
+    Result<std::optional<std::uint64_t>> mark = std::optional<std::uint64_t>();
+    {
+      const FiberLock::Hold reading(parts_.applied.lock);
+      mark = StoreRows(parts_.reader, group.store).version(kMissingRangesRow);
+    }
+    if (!mark) return mark.error();
+    if (*mark) TRY(parts_.empty_group(id, /*keeps_staged=*/true));
+  }
+  return {};
+}
+
+Result<std::optional<BatchOutcome>> StateStore::SetAside::outcome_of(GroupId group,
+                                                                     BytesView token) {
+  const FiberLock::Hold reading(parts_.applied.lock);
+  const GroupState& state = parts_.group(group);
+  for (const std::uint64_t number : state.tokens.find(TokenIndex::hash_of(token))) {
+    auto outcome = StoreRows(parts_.reader, state.store).find_outcome(number, token);
+    if (!outcome || *outcome) return outcome;
+  }
+  return std::optional<BatchOutcome>();
+}
+
+Result<void> StateStore::SetAside::replace_rows(GroupId group, raft::LogIndex index,
+                                                const KeyRange& range,
+                                                const std::vector<Row>& rows) {
+  CHECK(index > raft::LogIndex());
+  CHECK(!range.contains(kClockRow) && !range.contains(kMissingRangesRow));
+  TRY(parts_.saver.make_room());
+  const FiberLock::Hold applying(parts_.applied.lock);
+  if (parts_.group(group).label.index != index) {
+    return Error{ErrorCode::conflict, "another recovery has replaced " + to_string(group)};
+  }
+  GroupState& state = parts_.applied.groups.at(group);
+  StoreRows own(parts_.reader, state.store);
+  TRY(const std::vector<RowSize> present, own.scan_sizes(range.from, range.to, SIZE_MAX));
+  for (const RowSize& row : present) own.remove(row.key);
+  for (const Row& row : rows) {
+    CHECK(range.contains(row.key));
+    own.put_row(row);
+    // The clock's row may have been among the missing ones.
+    state.memory.clock.last = std::max(state.memory.clock.last, Timestamp(row.value.version));
+    if (row.is_lost && !own.get(row.key) && own.damaged()) parts_.damage.note(*own.damaged());
+  }
+  if (is_user_key(range.from)) return {};
+  TRY(GroupMemory memory, GroupMemory::load(own));
+  memory.clock = state.memory.clock;
+  state.memory = std::move(memory);
+  return {};
 }
 
 Result<void> StateStore::SetAside::add_row(GroupId group, const Row& row) {

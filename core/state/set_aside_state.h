@@ -5,6 +5,7 @@
 // state that is set aside meanwhile is named *.damaged-again, and is never read.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -14,6 +15,9 @@
 namespace keelson::kv {
 
 struct GroupRow;
+
+// A salvaged group has this row until its recovery ends.
+inline constexpr BytesView kMissingRangesRow{"\0s", 2};
 
 // All functions but is_kept() and keep() suspend. Errors: io_error, no_space, corrupt.
 class StateStore::SetAside {
@@ -31,16 +35,32 @@ class StateStore::SetAside {
   // Returns the space that its database and its readable rows' large values take.
   Result<std::uint64_t> disk_bytes();
 
+  // Looks for a value with this checksum. Errors: kValueIsLost (it has no good copy), or any other
+  // if it cannot be read now.
+  Result<Bytes> find_copy(GroupId group, BytesView key, std::uint64_t checksum);
+
   // --- for a recovery (core/recovery/salvage.h) ---
 
   // Returns the groups that it has. There are none if it is not kept, or cannot be opened.
   std::set<GroupId> groups();
+  // Returns their labels. It fails if the state cannot be read for now.
+  Result<std::map<GroupId, raft::StateLabel>> labels();
+  // Returns the ranges in which salvage() would lack rows, and changes nothing.
+  Result<std::vector<KeyRange>> examine(GroupId group);
   // Makes the group's readable rows its state. REQUIRES: nothing is applied to it meanwhile.
   Result<void> salvage(GroupId group);
   // Returns the ranges in which a salvaged group lacks rows, or nothing for any other group. They
   // are kept in a row until end_salvage(), so that a restart does not make the group look whole.
   std::optional<std::vector<KeyRange>> missing(GroupId group);
   void end_salvage(GroupId group);
+  // Empties the salvaged groups at a start. Raft must not apply the log to a state that lacks rows.
+  Result<void> drop_salvaged();
+  // Returns what became of the batch with this token, if the group still remembers that.
+  Result<std::optional<BatchOutcome>> outcome_of(GroupId group, BytesView token);
+  // Makes `rows` the only ones in a range of a sealed group. Errors: conflict (the group is not at
+  // this index).
+  Result<void> replace_rows(GroupId group, raft::LogIndex index, const KeyRange& range,
+                            const std::vector<Row>& rows);
   // Adds another replica's row to a salvaged group, unless it has a later version of it.
   Result<void> add_row(GroupId group, const Row& row);
 
@@ -50,7 +70,7 @@ class StateStore::SetAside {
 
   Parts& parts_;
   bool is_kept_ = false;
-  std::optional<std::set<GroupId>> groups_;
+  std::optional<std::map<GroupId, raft::StateLabel>> labels_;
   std::optional<std::uint64_t> disk_bytes_;
 };
 

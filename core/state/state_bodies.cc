@@ -233,6 +233,10 @@ Result<void> StateBodies::keep(const NeededBySegment& needed, const std::size_t&
     const auto kept = segments_.keep(segment, parts);
     const bool is_damaged = !kept && (kept.error().code == ErrorCode::corrupt ||
                                       kept.error().code == ErrorCode::not_found);
+    if (!kept && kept.error().code == ErrorCode::unavailable) {
+      settled_segments_.erase(segment);  // The next call tries to open it again.
+      continue;
+    }
     if (!is_damaged) TRY(kept);
     if (!parts.empty()) continue;
     SOMETIMES(env_.marks, "kv: a segment of bodies went");

@@ -7,6 +7,7 @@
 
 #include "core/kv/history_rows.h"
 #include "core/kv/lost_value.h"
+#include "core/state/damaged_database.h"
 #include "core/state/state_parts.h"
 
 namespace keelson::kv {
@@ -47,12 +48,9 @@ class StateStore::Damage::Turn {
 void StateStore::Damage::note(const DamagedValue& value) {
   CHECK(value.store > 0 && may_be_lost(value.key));
   const storage::EntryPlace& place = value.body.place;
-  if (place.segment < storage::BodyFiles::kLowestNumber) {
-    newest_damaged_segment_ = std::max(newest_damaged_segment_, place.segment);
-  }
   if (values_.size() >= kListedValuesMax) return;
   if (!values_.insert_or_assign({value.store, value.key}, value).second) return;
-  parts_.env.log.event("kv", fmt::format("the value in segment {} at offset {} is damaged",
+  parts_.env.log.event("kv", fmt::format("the value in segment {} at offset {} cannot be read",
                                          place.segment, place.position));
   found_.notify_all();
 }
@@ -65,6 +63,7 @@ void StateStore::Damage::note_replaced(std::uint64_t store) {
 void StateStore::Damage::forget(const DamagedValue& value) {
   const auto listed = values_.find({value.store, value.key});
   if (listed != values_.end() && listed->second == value) values_.erase(listed);
+  file_errors_.erase(value.body.place);
 }
 
 std::vector<std::pair<GroupId, DamagedValue>> StateStore::Damage::values() const {
@@ -80,21 +79,56 @@ std::vector<std::pair<GroupId, DamagedValue>> StateStore::Damage::values() const
 
 Result<Bytes> StateStore::Damage::repair(GroupId group, const DamagedValue& value) {
   const Turn turn(*this, value.body.checksum);
-  if (auto own = parts_.bodies.read(value.body)) {
+  auto own = parts_.bodies.read(value.body);
+  if (own) {
     forget(value);
     return own;
   }
   note(value);
   const storage::EntryPlace& place = value.body.place;
-  if (source_ == nullptr || place.segment == 0) return value_is_lost();
-  TRY(Bytes copy, source_->fetch(group, value));
-  if (!parts_.bodies.rewrite(value.body, copy)) return copy;
+  const bool is_damaged = own.error().code == ErrorCode::corrupt;
+  auto copy = fetch(group, value);
+  if (is_damaged && place.segment < storage::BodyFiles::kLowestNumber &&
+      place.segment > newest_damaged_segment_) {
+    newest_damaged_segment_ = place.segment;
+    found_.notify_all();
+  }
+  file_errors_.erase(place);
+  if (!is_damaged) {
+    file_errors_[place] = own.error().message;
+    if (copy) return copy;
+    return Error{ErrorCode::unavailable,
+                 "the stored data cannot be read now: " + own.error().message};
+  }
+  if (!copy) return copy;
+  if (const auto written = parts_.bodies.rewrite(value.body, *copy); !written) {
+    file_errors_[place] = written.error().message;
+    return copy;
+  }
   SOMETIMES(parts_.env.marks, "kv: a value was repaired from a peer");
   parts_.env.log.event("kv", fmt::format("the value in segment {} at offset {} is repaired",
                                          place.segment, place.position));
   ++values_repaired_;
   forget(value);
   return copy;
+}
+
+Result<Bytes> StateStore::Damage::fetch(GroupId group, const DamagedValue& value) {
+  CHECK(being_repaired_.contains(value.body.checksum));
+  if (value.body.place.segment == 0 || value.body.checksum == kChecksumOfUndecided) {
+    return value_is_lost();
+  }
+  auto copy = source_ != nullptr ? source_->fetch(group, value) : value_is_lost();
+  if (copy) return copy;
+  auto old = parts_.set_aside.find_copy(group, value.key, value.body.checksum);
+  if (old) return old;
+  if (old.error().code == kValueIsLost) return copy;
+  return Error{ErrorCode::unavailable, old.error().message};
+}
+
+std::optional<std::string> StateStore::Damage::file_error(const DamagedValue& value) const {
+  const auto found = file_errors_.find(value.body.place);
+  return found == file_errors_.end() ? std::nullopt : std::optional(found->second);
 }
 
 void StateStore::Damage::try_again(GroupId group, const DamagedValue& value) {
@@ -107,7 +141,9 @@ void StateStore::Damage::try_again(GroupId group, const DamagedValue& value) {
 }
 
 // This replica may be ahead or behind, so the value may be the newest version or an old one.
-std::optional<Bytes> StateStore::Damage::find_copy(GroupId group, const DamagedValue& wanted) {
+ValueCopy StateStore::Damage::look_for(GroupId group, const DamagedValue& wanted) {
+  using State = ValueCopy::State;
+  if (wanted.body.checksum == kChecksumOfUndecided) return {State::damaged};
   Bytes key = wanted.key;
   if (key.starts_with(kHistoryRows)) {
     if (auto old = parse_history_row(key)) key = std::move(old->key);
@@ -115,17 +151,42 @@ std::optional<Bytes> StateStore::Damage::find_copy(GroupId group, const DamagedV
   const KeyRange places[] = {{key, key + '\0'},
                              {history_row(key, Timestamp(wanted.version).next()),
                               history_row(key, Timestamp(UINT64_MAX))}};
+  auto old = parts_.set_aside.find_copy(group, key, wanted.body.checksum);
+  if (old) return {State::good, *std::move(old)};
+  State state = old.error().code == kValueIsLost ? State::damaged : State::unreadable;
+  bool is_row_damaged = false;
   const FiberLock::Hold reading(parts_.applied.lock);
   for (const KeyRange& place : places) {
     StoreRows rows(parts_.reader, parts_.group(group).store);
     auto found = rows.scan(place.from, place.to, 1);
-    if (!found) found = rows.scan(place.from, place.to, 1);  // A read error may pass.
-    if (!found && rows.damaged()) note(*rows.damaged());
+    if (!found) {
+      rows.damaged() ? note(*rows.damaged()) : note(group, found.error());
+      const ErrorCode code = found.error().code;
+      if (code == ErrorCode::corrupt) is_row_damaged = true;
+      if (code != ErrorCode::corrupt && code != kValueIsLost) state = State::unreadable;
+    }
     if (!found || found->empty()) continue;
     Bytes& value = found->front().value.value;
-    if (hash64(value) == wanted.body.checksum) return std::move(value);
+    if (hash64(value) == wanted.body.checksum) return {State::good, std::move(value)};
   }
-  return std::nullopt;
+  if (!is_row_damaged) return {state};
+  const auto database = SqliteDatabase::open(*parts_.files, {});
+  auto body = database ? DamagedDatabase::find_body(**database, parts_.bodies, wanted.body.checksum)
+                       : database.error();
+  if (body) return {State::good, *std::move(body)};
+  return {body.error().code == kValueIsLost ? state : State::unreadable};
+}
+
+Result<std::vector<KeyRange>> StateStore::Damage::examine(GroupId group) {
+  const auto saved = parts_.writer.committed().find(group);
+  if (saved == parts_.writer.committed().end()) return std::vector<KeyRange>();
+  const auto read = [&, store = saved->second.store]() -> Result<std::vector<KeyRange>> {
+    TRY(const auto database, SqliteDatabase::open(*parts_.files, {}));
+    return DamagedDatabase::read_rows(*database, store, [](const auto&) { return Result<void>(); });
+  };
+  auto missing = read();
+  if (!missing && missing.error().code == ErrorCode::corrupt) return std::vector<KeyRange>(1);
+  return missing;
 }
 
 void StateStore::Damage::note(GroupId group, const Error& error) {

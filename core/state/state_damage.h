@@ -32,6 +32,17 @@ class ValueSource {
 
 Error value_is_lost();
 
+// A replica gives one of three answers about its copy of a value.
+struct ValueCopy {
+  enum class State : std::uint8_t {
+    good,
+    unreadable,  // The copy cannot be read now, and may be good.
+    damaged,     // The replica has no good copy.
+  };
+  State state = State::damaged;
+  Bytes value = {};
+};
+
 class StateStore::Damage {
  public:
   Damage(Parts& parts, Scheduler& scheduler)
@@ -50,12 +61,20 @@ class StateStore::Damage {
   // Returns those that are not repaired yet, each with its group.
   std::vector<std::pair<GroupId, DamagedValue>> values() const;
   // Returns a good copy, and writes it in the place of the damaged one if the disk allows it.
-  // Suspends. REQUIRES: the caller holds no lock of the store. Errors: those of fetch().
+  // Suspends. REQUIRES: the caller holds no lock of the store. Errors: those of fetch(). It is
+  // unavailable, too, while a copy on this node cannot be read.
   Result<Bytes> repair(GroupId group, const DamagedValue& value);
   // Repairs one of values(), or forgets it if its row has changed. Suspends.
   void try_again(GroupId group, const DamagedValue& value);
-  // Looks for a good copy of a peer's value in this replica. Suspends.
-  std::optional<Bytes> find_copy(GroupId group, const DamagedValue& wanted);
+  // Looks for a value in this replica, and in the state that was set aside. Suspends.
+  ValueCopy look_for(GroupId group, const DamagedValue& wanted);
+  std::optional<Bytes> find_copy(GroupId group, const DamagedValue& wanted) {
+    ValueCopy copy = look_for(group, wanted);
+    if (copy.state != ValueCopy::State::good) return std::nullopt;
+    return std::move(copy.value);
+  }
+  // Returns the disk's error if the last repair of one of values() failed at this node's own file.
+  std::optional<std::string> file_error(const DamagedValue& value) const;
   std::string name_of(BytesView key) { return source_ != nullptr ? source_->name_of(key) : ""; }
   std::uint64_t values_repaired() const { return values_repaired_; }
   // Returns the newest segment of the log in which damage was found, or 0.
@@ -67,6 +86,9 @@ class StateStore::Damage {
   void note(GroupId group, const Error& error);
   const std::map<GroupId, Error>& groups() const { return groups_; }
   bool is_corrupt(GroupId group) const;
+  // Reads all saved rows, and returns the ranges in which some are damaged. Suspends. Errors:
+  // io_error.
+  Result<std::vector<KeyRange>> examine(GroupId group);
   // A read that failed with io_error may succeed the next time.
   void forget_io_errors();
 
@@ -74,11 +96,13 @@ class StateStore::Damage {
   class Turn;
 
   void forget(const DamagedValue& value);
+  Result<Bytes> fetch(GroupId group, const DamagedValue& value);
 
   Parts& parts_;
   ValueSource* source_ = nullptr;
   std::map<std::pair<std::uint64_t, Bytes>, DamagedValue> values_;  // By store and key.
   std::map<GroupId, Error> groups_;
+  std::map<storage::EntryPlace, std::string> file_errors_;
   std::set<std::uint64_t> being_repaired_;  // It holds checksums.
   std::uint64_t values_repaired_ = 0;
   std::uint32_t newest_damaged_segment_ = 0;

@@ -9,6 +9,7 @@
 
 #include "core/base/check.h"
 #include "core/base/packed.h"
+#include "core/runtime/bad_sectors.h"
 
 namespace keelson::kv {
 
@@ -126,7 +127,7 @@ Result<std::unique_ptr<MarkFile>> MarkFile::open(Disk& disk, const std::string& 
 Result<bool> MarkFile::read_slot(std::uint64_t slot, Deadline deadline) {
   const auto bytes = std::make_unique_for_overwrite<char[]>(kSlotBytes);
   TRY(const std::size_t count,
-      file_->pread(std::span(bytes.get(), kSlotBytes), slot * kSlotBytes, deadline));
+      read_stored(*file_, std::span(bytes.get(), kSlotBytes), slot * kSlotBytes, deadline));
   auto found = decode(BytesView(bytes.get(), count));
   if (!found || found->sequence % 2 != slot) return false;
   if (found->sequence >= sequence_) {

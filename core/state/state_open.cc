@@ -65,6 +65,9 @@ Result<void> StateStore::Parts::open(Deadline deadline) {
     TRY(writer.open(std::move(database), bodies));
     for (const auto& [id, row] : writer.committed()) TRY(load_group(id, row));
     TRY(durability.open(std::move(mark)));
+    auto added =
+        writer.in_transaction([&] { return writer.database().execute(sql::kAddGroupsCopy); });
+    if (!added && added.error().code != ErrorCode::no_space) return added;
   }
   files->set_deadline(Deadline::never());
   files->set_pages_together(options.checkpoint_write_bytes);
@@ -117,6 +120,7 @@ Result<std::unique_ptr<StateStore>> StateStore::open(Env& env, StateStoreOptions
   auto parts = std::make_unique<Parts>(env, std::move(options), std::move(files));
   TRY(parts->open(deadline));
   if (keeps_old_state) parts->set_aside.keep();
+  TRY(parts->set_aside.drop_salvaged());
   return std::unique_ptr<StateStore>(new StateStore(std::move(parts)));
 }
 

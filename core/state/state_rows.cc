@@ -49,8 +49,12 @@ Result<VersionedValue> StoreRows::read_body(BytesView key, std::uint64_t version
   auto value = reader_.bodies_.read(body);
   if (value) return VersionedValue{*std::move(value), version};
   if (!may_be_lost(key)) return value.error();
+  if (copies_ != nullptr && copies_->contains(body.checksum)) {
+    return VersionedValue{copies_->at(body.checksum), version};
+  }
   damaged_ = DamagedValue{store_, Bytes(key), version, body};
-  return Error{kValueIsLost, value.error().message};
+  const bool is_damaged = value.error().code == ErrorCode::corrupt;
+  return Error{is_damaged ? kValueIsLost : ErrorCode::unavailable, value.error().message};
 }
 
 Result<std::optional<VersionedValue>> StoreRows::get(BytesView key) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 
 #include "core/kv/group_machine.h"
@@ -55,7 +56,10 @@ class StoreRows final : public Rows {
   Result<void> copy(BytesView from, BytesView to) override;
   void put_row(Row row) override;
 
-  // A body that cannot be read fails a call with kValueIsLost, and damaged() then says which it is.
+  // These values, by their checksums, stand in for bodies that cannot be read. They outlive this.
+  void use_copies(const std::map<std::uint64_t, Bytes>& copies) { copies_ = &copies; }
+  // A damaged body fails a call with kValueIsLost, and one that cannot be read now with
+  // unavailable. damaged() then says which it is.
   const std::optional<DamagedValue>& damaged() const { return damaged_; }
   // Scans mark such a row as lost instead, if this function returns true.
   void mark_as_lost_if(std::function<bool(const DamagedValue&)> is_lost) {
@@ -96,6 +100,7 @@ class StoreRows final : public Rows {
   const std::uint64_t store_;
   EntryValues* const entry_;
   std::optional<DamagedValue> damaged_;
+  const std::map<std::uint64_t, Bytes>* copies_ = nullptr;
   std::function<bool(const DamagedValue&)> is_lost_;
 };
 

@@ -26,15 +26,26 @@ CREATE TABLE staging(
   next_chunk INTEGER NOT NULL, progress BLOB NOT NULL, rest BLOB NOT NULL);
 CREATE TABLE garbage(store INTEGER PRIMARY KEY);
 CREATE INDEX bodies ON kv(value) WHERE typeof(value)='text';
+CREATE INDEX groups_copy ON groups(id,store,label_index,label_term,configuration,digest,tokens);
 )";
 
 // What databases of data directories of format 2 lack.
 inline constexpr char kAddBodies[] =
     "CREATE INDEX IF NOT EXISTS bodies ON kv(value) WHERE typeof(value)='text'";
 
+// No row can be found without its group, so this index is a second copy of the table. Releases up
+// to 0.7.0 do not create it, but keep it up to date.
+inline constexpr char kAddGroupsCopy[] =
+    "CREATE INDEX IF NOT EXISTS groups_copy "
+    "ON groups(id,store,label_index,label_term,configuration,digest,tokens)";
+inline constexpr char kHasGroupsCopy[] = "SELECT 1 FROM sqlite_master WHERE name='groups_copy'";
+inline constexpr char kLoadGroupsCopy[] =
+    "SELECT id, store, label_index, label_term, configuration, digest, tokens FROM groups "
+    "INDEXED BY groups_copy ORDER BY id";
+
 inline constexpr char kLoadGroups[] =
     "SELECT id, store, label_index, label_term, configuration, digest, tokens FROM groups "
-    "ORDER BY id";
+    "NOT INDEXED ORDER BY id";
 inline constexpr char kLoadGroup[] =
     "SELECT id, store, label_index, label_term, configuration, digest, tokens FROM groups "
     "WHERE id=?1";

@@ -289,8 +289,13 @@ class StateStore::Stager {
     LostValue lost;
     CHECK(unpack(key.value, lost));
     DamagedValue value{staging.store, Bytes(key.key), key.version, {{}, lost.size, lost.checksum}};
-    if (const auto own = parts_.damage.find_copy(group_, value)) {
-      return put(staging, snapshot::Key{key.version, key.key, *own});
+    const ValueCopy own = parts_.damage.look_for(group_, value);
+    if (own.state == ValueCopy::State::good) {
+      return put(staging, snapshot::Key{key.version, key.key, own.value});
+    }
+    if (own.state == ValueCopy::State::unreadable) {
+      return Error{ErrorCode::invalid_argument,
+                   "it lacks a value, and this node's own copy cannot be read now"};
     }
     SOMETIMES(parts_.env.marks, "kv: a snapshot had a lost value");
     Bytes filler(lost.size, '\0');

@@ -207,6 +207,7 @@ StateStore::SetAside& StateStore::set_aside_state() {
 template <typename Read>
 auto StateStore::Parts::read_rows(GroupId id, bool is_scan, bool marks_lost, const Read& read) {
   std::vector<DamagedValue> lost;
+  std::map<std::uint64_t, Bytes> copies;  // The disk has not taken these.
   std::optional<DamagedValue> damaged;
   const auto read_once = [&] {
     std::optional<FiberLock::Hold> scanning;
@@ -214,6 +215,7 @@ auto StateStore::Parts::read_rows(GroupId id, bool is_scan, bool marks_lost, con
     // Nothing is applied while the lock is held: what is read one by one is one moment.
     const FiberLock::Hold reading(applied.lock);
     StoreRows rows(reader, group(id).store);
+    rows.use_copies(copies);
     if (marks_lost) {
       rows.mark_as_lost_if([&](const auto& value) { return std::ranges::count(lost, value) > 0; });
     }
@@ -228,9 +230,13 @@ auto StateStore::Parts::read_rows(GroupId id, bool is_scan, bool marks_lost, con
     if (!copy && copy.error().code == kValueIsLost) lost.push_back(tried);
     result = read_once();
     if (damaged != tried) continue;
-    result = copy ? Error{ErrorCode::unavailable, "this node's disk cannot hold a repaired value"}
-                  : copy.error();
-    break;
+    if (!copy) {
+      result = copy.error();
+      break;
+    }
+    const bool is_new = copies.emplace(tried.body.checksum, *copy).second;
+    CHECK(is_new);
+    result = read_once();
   }
   if (!result) damage.note(id, result.error());
   return result;

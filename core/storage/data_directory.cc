@@ -8,6 +8,7 @@
 
 #include "core/base/number.h"
 #include "core/base/packed.h"
+#include "core/runtime/bad_sectors.h"
 
 namespace keelson::storage {
 
@@ -133,7 +134,8 @@ Result<std::optional<Identity>> read_identity(Disk& disk, Deadline deadline) {
   if (!file && file.error().code == ErrorCode::not_found) return identity;
   if (!file) return std::move(file).error();
   const auto text = std::make_unique_for_overwrite<char[]>(kFileBytesMax);
-  TRY(const std::size_t read, (*file)->pread(std::span(text.get(), kFileBytesMax), 0, deadline));
+  TRY(const std::size_t read,
+      read_stored(**file, std::span(text.get(), kFileBytesMax), 0, deadline));
   TRY(identity, decode_identity(BytesView(text.get(), read)));
   return identity;
 }

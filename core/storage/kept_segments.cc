@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/runtime/bad_sectors.h"
 #include "core/storage/wal_format.h"
 
 namespace keelson::storage {
@@ -29,6 +30,7 @@ Result<std::unique_ptr<File>> KeptSegments::open(std::uint32_t segment) {
        {wal_format::segment_path(segment), wal_format::kept_segment_path(segment)}) {
     auto opened = disk_.open(path, OpenMode::existing, Deadline::never());
     if (!opened && opened.error().code == ErrorCode::not_found) continue;
+    if (!opened) return Error{ErrorCode::unavailable, opened.error().message};
     return opened;
   }
   return Error{ErrorCode::corrupt,
@@ -39,7 +41,7 @@ Result<Bytes> KeptSegments::read(const EntryPlace& place, std::uint64_t size) {
   TRY(const std::unique_ptr<File> file, open(place.segment));
   Bytes bytes(size, '\0');
   TRY(const std::size_t read,
-      file->pread(std::span(bytes.data(), bytes.size()), place.position, Deadline::never()));
+      read_stored(*file, std::span(bytes.data(), bytes.size()), place.position, Deadline::never()));
   if (read == size) return bytes;
   return ends_before(place.segment, place.position + size);
 }

@@ -28,7 +28,8 @@ class KeptSegments {
   explicit KeptSegments(Disk& disk) : disk_(disk) {}
 
   // So many octets from this place on, whether the log has given up the segment or not. Suspends.
-  // Errors: corrupt (there is no such segment, or it is shorter), io_error.
+  // Errors: corrupt (the segment is missing or shorter, or has a bad sector), unavailable (it
+  // cannot be opened now), io_error.
   Result<Bytes> read(const EntryPlace& place, std::uint64_t size);
   // Writes bytes that belong at this place once more, and creates the file if it is missing.
   // Returns the file, which the caller must sync. Suspends. Errors: no_space, io_error.
@@ -39,7 +40,7 @@ class KeptSegments {
 
   // Of one of these only the parts are needed from now on, which are in order and do not overlap;
   // without any it goes, for good after sync_names(). Suspends. Errors: corrupt (it is shorter),
-  // io_error.
+  // unavailable, io_error.
   Result<void> keep(std::uint32_t segment, const std::vector<Part>& parts);
   // Suspends. Errors: io_error.
   Result<void> sync_names();

@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/packed.h"
+#include "core/runtime/bad_sectors.h"
 
 namespace keelson {
 
@@ -77,7 +78,7 @@ Result<void> PageChecksums::read(std::uint64_t root, Deadline deadline) {
   while (as_root(chain, number) != root) {
     Bytes bytes(kRunBytes, '\0');
     const std::uint64_t offset = runs_.size() * kRunBytes;
-    TRY(const std::size_t count, copy.file->pread(bytes, offset, deadline));
+    TRY(const std::size_t count, read_stored(*copy.file, bytes, offset, deadline));
     if (count < kRunBytes) {
       return Error{ErrorCode::corrupt,
                    fmt::format("{}: from offset 0 to {} it is not what was saved last: the disk "

@@ -4,11 +4,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/base/packed.h"
+#include "core/runtime/bad_sectors.h"
 
 namespace keelson {
 
@@ -93,7 +95,7 @@ Result<void> SqliteFiles::write_wal_again() {
   TRY(const std::uint64_t size, wal_.file->size());
   Bytes part(std::min<std::uint64_t>(size, 1 << 20), '\0');
   for (std::uint64_t offset = 0; offset < size; offset += part.size()) {
-    TRY(const std::size_t count, wal_.file->pread(part, offset, deadline_));
+    TRY(const std::size_t count, read_stored(*wal_.file, part, offset, deadline_));
     TRY(wal_.file->pwrite(BytesView(part).substr(0, count), offset, deadline_));
   }
   return wal_.file->sync(deadline_);
@@ -104,7 +106,7 @@ Result<void> SqliteFiles::learn_salt() {
   TRY(const std::uint64_t size, database_.file->size());
   std::array<char, kPageSize> page;
   for (std::uint64_t offset = 0; offset + kPageSize <= size; offset += kPageSize) {
-    TRY(const std::size_t count, database_.file->pread(page, offset, deadline_));
+    TRY(const std::size_t count, read_stored(*database_.file, page, offset, deadline_));
     if (count == kPageSize && is_whole(page, offset)) {
       salt_ = read_u64(view(page).substr(kContent));
       return {};
@@ -137,7 +139,7 @@ Result<std::size_t> SqliteFiles::read_header(std::span<char> into, std::uint64_t
   if (failure_) return *failure_;
   CHECK(offset + into.size() <= kPageSize);
   std::array<char, kPageSize> page;
-  TRY(const std::size_t count, database_.file->pread(page, 0, deadline_));
+  TRY(const std::size_t count, read_stored(*database_.file, page, 0, deadline_));
   if (count == 0 && !has_wal()) return std::size_t{0};
   if (count < kPageSize || !is_whole(page, 0)) put_constant_header(page);
   std::copy_n(page.begin() + static_cast<std::ptrdiff_t>(offset), into.size(), into.begin());
@@ -154,12 +156,42 @@ Result<void> SqliteFiles::read_page(std::span<char> into, std::uint64_t offset) 
                 into.begin());
     return {};
   }
-  TRY(const std::size_t count, database_.file->pread(into, offset, deadline_));
+  TRY(const std::size_t count, read_stored(*database_.file, into, offset, deadline_));
   if (count < kPageSize) {
     return Error{ErrorCode::corrupt, fmt::format("{}: ends at offset {}, within or before page {}",
                                                  path_, offset + count, page_number(offset))};
   }
-  return check_page(into, offset);
+  auto checked = check_page(into, offset);
+  if (checked || !rebuild_) return checked;
+  return rescue_page(into, offset, checked.error());
+}
+
+Result<void> SqliteFiles::rescue_page(std::span<char> page, std::uint64_t offset,
+                                      const Error& damage) {
+  // The entry comes first, because rebuilding reads other pages, which may lead back to this one.
+  const auto [known, is_new] = rescued_.try_emplace(offset);
+  if (is_new) {
+    if (!correct_one_bit(page, offset)) TRY(rebuild_(page, page_number(offset)));
+    known->second = view(page);
+  }
+  if (known->second.empty()) return damage;
+  std::ranges::copy(known->second, page.begin());
+  return {};
+}
+
+// With 2^15 tries at a checksum of 64 bits, a false match has a chance of 2^-49.
+bool SqliteFiles::correct_one_bit(std::span<char> page, std::uint64_t offset) {
+  if (std::popcount(read_u64(view(page).substr(kContent)) ^ salt_.value_or(0)) > 1) return false;
+  for (char& byte : page) {
+    const char stored = byte;
+    for (int bit = 0; bit < 8; ++bit) {
+      byte = static_cast<char>(stored ^ (1 << bit));
+      if (is_whole(page, offset)) return check_page(page, offset).has_value();
+    }
+    byte = stored;
+    yield_if_due();
+  }
+  return false;
 }
 
 Result<void> SqliteFiles::read_part_of_page(std::span<char> into, std::uint64_t offset) {
@@ -241,7 +273,7 @@ Result<std::size_t> SqliteFiles::read_wal(std::span<char> into, std::uint64_t of
       offset + into.size() > gathered_at_) {
     TRY(write_gathered());
   }
-  TRY(const std::size_t count, wal_.file->pread(into, offset, deadline_));
+  TRY(const std::size_t count, read_stored(*wal_.file, into, offset, deadline_));
   if (offset < kWalHeader || count < into.size()) return count;
   // A page of a frame, or a whole frame, as SQLite reads them when it recovers.
   const std::uint64_t within = (offset - kWalHeader) % kFrame;

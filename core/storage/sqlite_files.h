@@ -43,6 +43,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -131,6 +132,11 @@ class SqliteFiles {
   void count_bytes(std::size_t bytes) {
     if (pacer_ != nullptr) pacer_->add_bytes(bytes);
   }
+  // Only for a database that was set aside. A read then corrects one wrong bit in a page. Otherwise
+  // it lets `rebuild` fill the page, whose number counts from 1. That may suspend.
+  using RebuildPage = std::function<Result<void>(std::span<char> page, std::uint64_t number)>;
+  void rescue_pages(RebuildPage rebuild) { rebuild_ = std::move(rebuild); }
+
   // False while there are any.
   bool wal_is_written() const { return gathered_.empty(); }
 
@@ -168,6 +174,8 @@ class SqliteFiles {
   Result<void> learn_salt();
   Result<void> write_wal_again();
   Result<void> check_page(std::span<const char> page, std::uint64_t offset);
+  Result<void> rescue_page(std::span<char> page, std::uint64_t offset, const Error& damage);
+  bool correct_one_bit(std::span<char> page, std::uint64_t offset);
   bool is_whole(std::span<const char> page, std::uint64_t offset) const;
   Result<void> gather(BytesView bytes, std::uint64_t offset);
   Result<void> write_gathered();
@@ -192,6 +200,8 @@ class SqliteFiles {
   std::size_t pages_together_bytes_ = kPageSize;
 
   PageChecksums page_checksums_;
+  RebuildPage rebuild_;
+  std::map<std::uint64_t, Bytes> rescued_;  // By offset. A page that is beyond rescue is empty.
 
   // XXH3 of the page in each frame of the -wal file, from frame 1 at [0]; 0 where it is not known.
   std::vector<std::uint64_t> frame_checksums_;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/storage/outline_files.h"
 #include "core/storage/wal_format.h"
 #include "core/storage/wal_recovery.h"
 #include "core/storage/wal_turn.h"
@@ -66,7 +67,7 @@ Result<std::unique_ptr<Wal>> Wal::open(Env& env, const WalOptions& options, Dead
 
 Result<void> Wal::begin_or_continue(Deadline deadline) {
   TRY(env_.disk.create_directory("wal", deadline));
-  TRY(std::optional<RecoveredLog> log, recover_log(env_, options_.large_entry_bytes, deadline));
+  TRY(std::optional<RecoveredLog> log, recover_log(env_, options_, deadline));
   if (!log) {
     if (options_.must_exist) {
       return Error{ErrorCode::corrupt,
@@ -74,6 +75,9 @@ Result<void> Wal::begin_or_continue(Deadline deadline) {
     }
     salt_ = hash64(env_.random.identifier());
     TRY(env_.disk.sync_directory("", deadline));
+    if (options_.keeps_outlines) {
+      outlines_ = std::make_unique<OutlineFiles>(env_, options_.summarize);
+    }
     return begin_segment(1, deadline);
   }
   recovered_ = std::move(log->groups);
@@ -89,7 +93,12 @@ Result<void> Wal::begin_or_continue(Deadline deadline) {
   position_ = log->position;
   filled_to_ = log->filled_to;
   next_sequence_ = log->next_sequence;
-  needs_seal_ = log->needs_seal;
+  ends_ = std::move(log->ends);
+  for (const std::uint32_t segment : log->damaged_segments) note_damage(segment);
+  needs_seal_ = log->needs_seal && !begins_segment_;
+  if (options_.keeps_outlines) {
+    outlines_ = std::make_unique<OutlineFiles>(env_, options_.summarize, std::move(log->outlines));
+  }
   return {};
 }
 
@@ -220,7 +229,9 @@ Result<void> Wal::write_batch_in_turn(Purpose purpose, Deadline deadline) {
 
   if (places_.end_writing({segment_, position_})) with_large_entries_.insert(segment_);
   last_batch_bytes_ = writing_.size();
+  if (outlines_ != nullptr) outlines_->add(segment_, position_, writing_);
   position_ += last_batch_bytes_;
+  ends_[segment_] = position_;
   filled_to_ = std::max(filled_to_, position_);
   ++next_sequence_;
   durable_ = additions_here;
@@ -292,6 +303,8 @@ Result<void> Wal::begin_segment(std::uint32_t segment, Deadline deadline) {
   filled_to_ = kSegmentHeaderBytes;
   preallocate_at_ = 0;
   begins_segment_ = false;
+  ends_[segment] = position_;
+  if (outlines_ != nullptr) outlines_->add(segment, 0, header);
   return {};
 }
 

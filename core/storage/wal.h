@@ -35,6 +35,10 @@
 // segment that is not the last as well: if they have taken the place of a batch there, the next
 // header's first_sequence tells.
 //
+// With keeps_outlines, corruption is refused only where the segment's outline cannot replace it
+// (core/storage/wal_outline.h), or where it hides the end of the log. A damaged segment takes no
+// more batches, and its owner cuts the log to get rid of it.
+//
 // A batch that recovery can read may still not be durable: a process that was killed, or whose sync
 // failed, leaves it in the page cache alone. Hence open() writes the last batch again and syncs it.
 //
@@ -75,11 +79,14 @@
 
 namespace keelson::storage {
 
+class OutlineFiles;
+
 // What the log says of one group.
 struct RecoveredGroup {
   raft::HardState hard_state;
   raft::LogStart start;
   std::vector<raft::Entry> entries;  // From start.index + 1 on, without a gap.
+  std::set<raft::LogIndex> damaged = {};  // These entries have only their summaries as data.
 
   bool operator==(const RecoveredGroup&) const = default;
 };
@@ -99,6 +106,13 @@ struct WalOptions {
   std::uint64_t large_entry_bytes = 64 << 10;
   // A log with nothing to write for so long is sealed, once. 0: never.
   Duration seal_after = std::chrono::milliseconds(50);
+  // Keeps a second copy of the log's structure. The owner must then heed RecoveredGroup::damaged.
+  bool keeps_outlines = false;
+  // Appends what the outline is to keep of a command. It may be null.
+  void (*summarize)(Bytes& out, BytesView command) = nullptr;
+  // Ends the log where its outline does, if its own end is gone. The node may have promised more,
+  // so it must not return to its cluster.
+  bool accepts_lost_end = false;
 };
 
 class Wal {
@@ -167,6 +181,13 @@ class Wal {
   // removed, unless it is the one being written.
   std::vector<GroupId> groups_in_oldest_segment() const;
 
+  // Reads some batches from a place on, and notes damage. A pass begins at the empty place, and has
+  // ended when that is returned. Suspends. Errors: io_error.
+  Result<EntryPlace> scrub(EntryPlace from);
+  // Does nothing if the log has given up the segment.
+  void note_damage(std::uint32_t segment);
+  const std::set<std::uint32_t>& damaged_segments() const { return damaged_segments_; }
+
   // For metrics and tests.
   std::uint64_t batches_synced() const { return next_sequence_ - 1; }
   std::uint32_t segment_number() const { return segment_; }
@@ -217,6 +238,9 @@ class Wal {
   Result<void> preallocate();
   Result<void> preallocate_in_turn();
 
+  // --- the scrub (wal_scrub.cc) ---
+  Result<std::uint64_t> check_some(EntryPlace from, std::uint64_t end);
+
   Env& env_;
   const WalOptions options_;
   std::map<GroupId, RecoveredGroup> recovered_;
@@ -234,6 +258,10 @@ class Wal {
 
   EntryPlaces places_;
   std::set<std::uint32_t> with_large_entries_;  // Segments, the last one included.
+
+  std::set<std::uint32_t> damaged_segments_;
+  std::map<std::uint32_t, std::uint64_t> ends_;  // Says where the batches of each segment end.
+  std::unique_ptr<OutlineFiles> outlines_;       // It is null without keeps_outlines.
 
   // The segments before it, and their sizes.
   std::map<std::uint32_t, std::uint64_t> closed_segments_;

@@ -3,7 +3,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "core/runtime/bad_sectors.h"
 #include "core/storage/wal_format.h"
+#include "core/storage/wal_outline.h"
 #include "core/storage/wal_replay.h"
 
 namespace keelson::storage {
@@ -19,27 +23,45 @@ Error corrupt_at(std::uint32_t segment, std::uint64_t offset, std::string_view w
                                                offset, what)};
 }
 
-// The numbers of the segments in the directory, in order and without a gap. Other names are let be.
-Result<std::vector<std::uint32_t>> list_segments(Disk& disk, Deadline deadline) {
+// Returns the numbers of the segments in the directory. Other names are ignored.
+Result<std::set<std::uint32_t>> list_segments(Disk& disk, Deadline deadline) {
   TRY(const auto names, disk.list("wal", deadline));
-  std::vector<std::uint32_t> segments;
+  std::set<std::uint32_t> segments;
   for (const std::string& name : names) {
-    const std::optional<std::uint32_t> segment = wal_format::segment_of(name);
-    if (!segment) continue;
-    if (!segments.empty() && *segment != segments.back() + 1) {
-      return corrupt_at(segments.back() + 1, 0, "the segment is missing");
-    }
-    segments.push_back(*segment);
+    if (const auto segment = wal_format::segment_of(name)) segments.insert(*segment);
   }
   return segments;
 }
 
-// A string would fill all of a segment with zeros first, so the content goes into `buffer`.
-Result<BytesView> read_all(File& file, std::unique_ptr<char[]>& buffer, Deadline deadline) {
-  TRY(const std::uint64_t size, file.size());
-  buffer = std::make_unique_for_overwrite<char[]>(size);
-  TRY(const std::size_t read, file.pread(std::span(buffer.get(), size), 0, deadline));
-  return BytesView(buffer.get(), read);
+struct StoredSegment {
+  std::unique_ptr<File> file;      // It is null if the segment is missing.
+  std::unique_ptr<char[]> buffer;  // A string would fill all of a segment with zeros first.
+  BytesView content;
+  std::vector<std::uint64_t> bad_sectors;
+  Bytes outline;
+
+  BytesView from(std::uint64_t position) const {
+    return content.substr(std::min<std::uint64_t>(position, content.size()));
+  }
+};
+
+Result<StoredSegment> load_segment(Disk& disk, std::uint32_t segment, bool with_outline,
+                                   Deadline deadline) {
+  StoredSegment stored;
+  if (with_outline) {
+    TRY(stored.outline, read_outline(disk, segment, deadline));
+  }
+  auto opened = disk.open(wal_format::segment_path(segment), OpenMode::existing, deadline);
+  if (!opened && opened.error().code == ErrorCode::not_found) return stored;
+  TRY(stored.file, std::move(opened));
+  TRY(const std::uint64_t size, stored.file->size());
+  stored.buffer = std::make_unique_for_overwrite<char[]>(size);
+  const std::span into(stored.buffer.get(), size);
+  TRY(const std::size_t read,
+      with_outline ? read_around_bad_sectors(*stored.file, into, 0, stored.bad_sectors, deadline)
+                   : stored.file->pread(into, 0, deadline));
+  stored.content = BytesView(into.data(), read);
+  return stored;
 }
 
 // Whether a whole batch begins at any octet from `from` on. Looks closer only where the fields of a
@@ -64,51 +86,82 @@ bool is_zero(BytesView bytes) { return bytes.find_first_not_of('\0') == BytesVie
 
 class LogReader {
  public:
-  LogReader(Env& env, std::uint64_t large_entry_bytes, Deadline deadline)
-      : env_(env), deadline_(deadline), replay_(large_entry_bytes) {}
+  LogReader(Env& env, const WalOptions& options, Deadline deadline)
+      : env_(env), options_(options), deadline_(deadline), replay_(options.large_entry_bytes) {}
 
-  Result<std::optional<RecoveredLog>> read() {
-    std::optional<RecoveredLog> none;
-    TRY(const std::vector<std::uint32_t> segments, list_segments(env_.disk, deadline_));
-    for (const std::uint32_t segment : segments) {
-      TRY(read_segment(segment, segment == segments.front(), segment == segments.back()));
+  Result<std::optional<RecoveredLog>> read(std::uint32_t first, std::uint32_t last) {
+    for (std::uint32_t segment = first; segment <= last; ++segment) {
+      TRY(read_segment(segment, segment == first, segment == last));
     }
-    if (log_.file != nullptr) TRY(check_begin(segments.front()));
+    const bool has_log = log_.segment != 0;
+    if (has_log) TRY(check_begin(first));
     TRY(repair());
-    if (log_.file == nullptr) return none;
+    if (!has_log) return std::optional<RecoveredLog>();
     TRY(make_durable());
     take_groups();
     return std::optional(std::move(log_));
   }
 
+  // After read() has failed, returns the earlier segment with which the log begins, or 0.
+  std::uint32_t missing_begin() const { return missing_begin_; }
+
  private:
   Result<void> read_segment(std::uint32_t segment, bool is_first, bool is_last) {
-    const std::string path = wal_format::segment_path(segment);
-    TRY(auto file, env_.disk.open(path, OpenMode::existing, deadline_));
-    std::unique_ptr<char[]> buffer;
-    TRY(const BytesView content, read_all(*file, buffer, deadline_));
-    TRY(const auto header, wal_format::decode_segment_header(content));
-    if (!header) {
-      // Nothing follows a header before it is durable: only what is no longer than a header can be
-      // a segment that was being begun when the node died. The one before it is still there then.
-      if (!is_last || content.size() > kSegmentHeaderBytes || (is_first && segment > 1)) {
-        return corrupt_at(segment, 0, "the header of the segment fails its checksum");
-      }
+    TRY(StoredSegment stored, load_segment(env_.disk, segment, options_.keeps_outlines, deadline_));
+    Outline outline(stored.outline);
+    TRY(auto header, wal_format::decode_segment_header(stored.content));
+    // Nothing follows a header before it is durable: only what is no longer than a header can be
+    // a segment that was being begun when the node died. The one before it is still there then.
+    const bool may_be_unfinished = is_last && stored.content.size() <= kSegmentHeaderBytes &&
+                                   !(is_first && segment > 1) && !outline.has_batches();
+    if (!header && may_be_unfinished && stored.file != nullptr) {
       unfinished_ = segment;
-      return {};
+      return unexplained_end_;
     }
+    if (!header || !stored.bad_sectors.empty()) log_.damaged_segments.insert(segment);
+    if (!header) {
+      TRY(header, wal_format::decode_segment_header(outline.header()));
+    }
+    if (!header) {
+      return corrupt_at(
+          segment, 0,
+          stored.file ? "the header of the segment fails its checksum" : "the segment is missing");
+    }
+    if (header->first_sequence != log_.next_sequence) TRY(unexplained_end_);
     TRY(check_header(*header, segment, is_first));
     if (!is_first) log_.closed_segments[log_.segment] = log_.filled_to;
-    log_.file = std::move(file);
     log_.segment = segment;
     log_.salt = header->salt;
     log_.next_sequence = header->first_sequence;
-    TRY(read_batches(content));
-    log_.filled_to = content.size();
-    is_torn_ = !is_zero(content.substr(log_.position));
-    if (is_torn_) TRY(check_torn(content, is_last));
-    last_written_ = content.substr(last_position_, log_.position - last_position_);
+    last_written_ = wal_format::encode(*header);
+    if (outline.header() != last_written_) outline = Outline({});  // It is of another log.
+    TRY(read_batches(stored, outline));
+    TRY(check_end(stored, is_last));
+    log_.file = std::move(stored.file);
     return {};
+  }
+
+  // The next header tells whether a segment that is not the last has lost batches at its end.
+  Result<void> check_end(const StoredSegment& stored, bool is_last) {
+    const BytesView content = stored.content;
+    log_.ends[log_.segment] = log_.position;
+    log_.filled_to = std::max<std::uint64_t>(content.size(), log_.position);
+    is_torn_ = !is_zero(stored.from(log_.position));
+    unexplained_end_ = is_torn_ ? check_torn(content, is_last) : Result<void>();
+    if (is_last || !options_.keeps_outlines) TRY(unexplained_end_);
+    const auto hides_batch = [&](std::uint64_t sector) {
+      return sector + kSmallestSectorBytes > log_.position && content.size() > log_.position &&
+             (is_torn_ || sector < log_.position + kBatchHeaderBytes);
+    };
+    const bool is_end_lost = content.size() < kSegmentHeaderBytes ||
+                             std::ranges::any_of(stored.bad_sectors, hides_batch);
+    if (is_end_lost && !options_.accepts_lost_end) {
+      unexplained_end_ =
+          corrupt_at(log_.segment, log_.position, "the end of the log is missing or unreadable");
+    }
+    if (is_end_lost) is_torn_ = false;  // A cut would hide the loss from the next start.
+    if (!unexplained_end_) log_.damaged_segments.insert(log_.segment);
+    return is_last ? unexplained_end_ : Result<void>();
   }
 
   Result<void> check_header(const wal_format::SegmentHeader& header, std::uint32_t segment,
@@ -130,6 +183,7 @@ class LogReader {
   // All segments have been read: is the first one that is there where the log begins?
   Result<void> check_begin(std::uint32_t first) {
     const std::uint32_t oldest = replay_.has_read() ? replay_.oldest_segment() : 1;
+    if (first > oldest) missing_begin_ = oldest;
     if (first > oldest) return corrupt_at(oldest, 0, "the segment is missing");
     if (auto complete = replay_.check_complete(); !complete) {
       return corrupt_at(first, 0, complete.error().message);
@@ -143,30 +197,68 @@ class LogReader {
     log_.places = std::move(replay_.places());
     log_.with_large_entries = std::move(replay_.with_large_entries());
     for (auto& [id, group] : replay_.groups()) {
+      std::set<raft::LogIndex>& damaged = group.damaged;
+      damaged.erase(damaged.begin(), damaged.upper_bound(group.log.start().index));
       log_.groups[id] = {group.log.summary().hard_state, group.log.start(),
-                         std::move(group.entries)};
+                         std::move(group.entries), std::move(damaged)};
       log_.group_logs[id] = std::move(group.log);
     }
   }
 
-  // Replays batches up to the first that is harmed or the end; log_.position is where that is.
-  Result<void> read_batches(BytesView content) {
+  // Replays batches up to the first that neither the segment nor its outline has; log_.position is
+  // where that is.
+  Result<void> read_batches(const StoredSegment& stored, const Outline& outline) {
+    Bytes whole_outline;
+    append_to_outline(whole_outline, 0, last_written_);
     last_position_ = 0;
     log_.position = kSegmentHeaderBytes;
-    while (const auto batch = wal_format::read_batch(content.substr(log_.position), place())) {
-      if (batch->sequence != log_.next_sequence) {
-        return corrupt_at(log_.segment, log_.position,
-                          fmt::format("batch {} where {} is expected", batch->sequence,
-                                      log_.next_sequence));
+    BytesView last = stored.content.starts_with(last_written_) ? last_written_ : BytesView();
+    while (true) {
+      const std::uint64_t at = log_.position;
+      if (const auto batch = wal_format::read_batch(stored.from(at), place())) {
+        if (batch->sequence != log_.next_sequence) {
+          return corrupt_at(
+              log_.segment, at,
+              fmt::format("batch {} where {} is expected", batch->sequence, log_.next_sequence));
+        }
+        TRY(replay(batch->payload, {}));
+        last = stored.content.substr(at, log_.position - at);
+        if (options_.keeps_outlines) append_to_outline(whole_outline, at, last, options_.summarize);
+      } else if (!outline.record_at(at).empty()) {
+        TRY(replay_restored(outline.restore(at, stored.content), stored.file.get()));
+        last = {};
+        whole_outline += outline.record_at(at);
+      } else {
+        break;
       }
-      const EntryPlace payload{log_.segment, log_.position + kBatchHeaderBytes};
-      if (auto replayed = replay_.read_batch(batch->payload, payload); !replayed) {
-        return corrupt_at(log_.segment, log_.position, replayed.error().message);
-      }
-      last_position_ = log_.position;
-      log_.position += kBatchHeaderBytes + batch->payload.size();
-      ++log_.next_sequence;
     }
+    last_written_ = Bytes(last);
+    const std::size_t kept =
+        whole_outline.starts_with(stored.outline) && outline.is_whole() ? stored.outline.size() : 0;
+    log_.outlines[log_.segment] = {kept, whole_outline.substr(kept)};
+    return {};
+  }
+
+  Result<void> replay_restored(const RestoredBatch& batch, File* file) {
+    SOMETIMES(env_.marks, "wal: batch restored from its outline");
+    log_.damaged_segments.insert(log_.segment);
+    // Rows of the state may refer to the corrected byte.
+    if (batch.corrected && file != nullptr) {
+      const BytesView byte = BytesView(batch.frame).substr(*batch.corrected - log_.position, 1);
+      TRY(file->pwrite(byte, *batch.corrected, deadline_));
+      TRY(file->sync(deadline_));
+    }
+    return replay(BytesView(batch.frame).substr(kBatchHeaderBytes), batch.damaged);
+  }
+
+  Result<void> replay(BytesView payload, const std::map<std::uint64_t, Bytes>& damaged) {
+    const EntryPlace at{log_.segment, log_.position + kBatchHeaderBytes};
+    if (auto replayed = replay_.read_batch(payload, at, damaged); !replayed) {
+      return corrupt_at(log_.segment, log_.position, replayed.error().message);
+    }
+    last_position_ = log_.position;
+    log_.position = at.position + payload.size();
+    ++log_.next_sequence;
     return {};
   }
 
@@ -209,6 +301,10 @@ class LogReader {
   // Only the last thing written, a batch or the header, may be in the page cache alone. A sync is
   // not enough: after one that failed, what it covered counts as clean and is not written again.
   Result<void> make_durable() {
+    if (log_.file == nullptr) {
+      const std::string path = wal_format::segment_path(log_.segment);
+      TRY(log_.file, env_.disk.open(path, OpenMode::create, deadline_));
+    }
     TRY(log_.file->pwrite(last_written_, last_position_, deadline_));
     TRY(log_.file->sync(deadline_));
     TRY(env_.disk.sync_directory("wal", deadline_));
@@ -218,11 +314,14 @@ class LogReader {
   BatchPlace place() const { return {log_.salt, log_.segment, log_.position}; }
 
   Env& env_;
+  const WalOptions& options_;
   const Deadline deadline_;
   RecoveredLog log_;
   Replay replay_;
   bool is_torn_ = false;  // The last segment, after log_.position.
   std::optional<std::uint32_t> unfinished_;
+  std::uint32_t missing_begin_ = 0;
+  Result<void> unexplained_end_;  // Says what is wrong behind the batches that were read last.
 
   // The last batch of the segment that was read last, or its header when it has none.
   std::uint64_t last_position_ = 0;
@@ -231,9 +330,21 @@ class LogReader {
 
 }  // namespace
 
-Result<std::optional<RecoveredLog>> recover_log(Env& env, std::uint64_t large_entry_bytes,
+Result<std::optional<RecoveredLog>> recover_log(Env& env, const WalOptions& options,
                                                 Deadline deadline) {
-  return LogReader(env, large_entry_bytes, deadline).read();
+  TRY(std::set<std::uint32_t> segments, list_segments(env.disk, deadline));
+  // Only its outline shows that the newest segment is missing. In a directory that need not have a
+  // log, outlines are left from an earlier one.
+  if (options.keeps_outlines && options.must_exist) {
+    TRY(const std::set<std::uint32_t> outlined, list_outlines(env.disk, deadline));
+    const std::uint32_t newest = outlined.empty() ? 0 : *outlined.rbegin();
+    if (newest > (segments.empty() ? 0 : *segments.rbegin())) segments.insert(newest);
+  }
+  if (segments.empty()) return std::optional<RecoveredLog>();
+  LogReader reader(env, options, deadline);
+  auto log = reader.read(*segments.begin(), *segments.rbegin());
+  if (log || reader.missing_begin() == 0 || !options.keeps_outlines) return log;
+  return LogReader(env, options, deadline).read(reader.missing_begin(), *segments.rbegin());
 }
 
 }  // namespace keelson::storage

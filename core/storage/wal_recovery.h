@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 
+#include "core/storage/outline_files.h"
 #include "core/storage/wal.h"
 
 namespace keelson::storage {
@@ -28,11 +29,19 @@ struct RecoveredLog {
   std::uint64_t filled_to = 0;
   std::uint64_t next_sequence = 1;
   bool needs_seal = false;  // The last batch says something.
+
+  std::set<std::uint32_t> damaged_segments;
+  std::map<std::uint32_t, std::uint64_t> ends;  // Says where the batches of each segment end.
+  std::map<std::uint32_t, OutlineProgress> outlines;
 };
 
 // Reads all segments, cuts a torn tail and makes the rest durable. Nothing when no log was ever in
 // use. REQUIRES: the directory of the log exists. Errors: as Wal::open().
-Result<std::optional<RecoveredLog>> recover_log(Env& env, std::uint64_t large_entry_bytes,
+Result<std::optional<RecoveredLog>> recover_log(Env& env, const WalOptions& options,
                                                 Deadline deadline);
+inline Result<std::optional<RecoveredLog>> recover_log(Env& env, std::uint64_t large_entry_bytes,
+                                                       Deadline deadline) {
+  return recover_log(env, WalOptions{.large_entry_bytes = large_entry_bytes}, deadline);
+}
 
 }  // namespace keelson::storage

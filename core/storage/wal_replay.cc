@@ -53,7 +53,9 @@ bool is_next(BytesView rest, RecordKind kind) {
 
 }  // namespace
 
-Result<void> Replay::read_batch(BytesView payload, const EntryPlace& place) {
+Result<void> Replay::read_batch(BytesView payload, const EntryPlace& place,
+                                std::map<std::uint64_t, Bytes> damaged) {
+  damaged_positions_ = std::move(damaged);
   const std::uint32_t segment = place.segment;
   position_ = place.position;
   payload_size_ = payload.size();
@@ -171,7 +173,8 @@ Result<void> Replay::read_group_record(ByteReader& reader, std::uint8_t kind, Gr
 void Replay::note_place(GroupId group, const raft::Entry& entry, std::uint64_t position) {
   places_.forget_from(group, entry.index);
   if (entry.data.size() < large_entry_bytes_) return;
-  places_.put(group, entry.index, {segment_, position});
+  // No new row may refer to wrong data.
+  if (!damaged_positions_.contains(position)) places_.put(group, entry.index, {segment_, position});
   with_large_entries_.insert(segment_);
 }
 
@@ -180,7 +183,13 @@ Result<void> Replay::read_entries(ByteReader& reader, GroupId id, Group& group) 
   if (count == 0) return corrupt("a record of no entries, or one that is cut short");
   for (std::uint32_t i = 0; i < count; ++i) {
     TRY(raft::Entry entry, read_entry(reader));
-    note_place(id, entry, position_ + payload_size_ - reader.left() - entry.data.size());
+    const std::uint64_t position = position_ + payload_size_ - reader.left() - entry.data.size();
+    note_place(id, entry, position);
+    group.damaged.erase(group.damaged.lower_bound(entry.index), group.damaged.end());
+    if (damaged_positions_.contains(position)) {
+      group.damaged.insert(entry.index);
+      entry.data = damaged_positions_.at(position);
+    }
     TRY(add(std::move(entry), segment_, group));
   }
   return {};
@@ -213,6 +222,7 @@ Result<void> Replay::read_restart(ByteReader& reader, Group& group) {
   const raft::LogStart start = read_start(reader);
   if (reader.failed()) return corrupt("a restart that is cut short");
   TRY(group.log.restart(start));
+  group.damaged.clear();
   group.entries.clear();
   group.first_present = start.index.next();
   return {};

@@ -20,13 +20,15 @@ class Replay {
     // have been others, which must turn out not to be needed.
     std::vector<raft::Entry> entries;
     raft::LogIndex first_present{1};
+    std::set<raft::LogIndex> damaged = {};  // It may name entries that were cut since.
   };
 
   explicit Replay(std::uint64_t large_entry_bytes) : large_entry_bytes_(large_entry_bytes) {}
 
   // The next batch, in the order of the log, whose payload is at this place. Errors: corrupt (the
-  // message says why).
-  Result<void> read_batch(BytesView payload, const EntryPlace& place);
+  // message says why). `damaged` is RestoredBatch::damaged (wal_outline.h).
+  Result<void> read_batch(BytesView payload, const EntryPlace& place,
+                          std::map<std::uint64_t, Bytes> damaged = {});
   // After the last batch. Errors: corrupt: the log needs entries that were not there.
   Result<void> check_complete() const;
 
@@ -58,6 +60,7 @@ class Replay {
   std::set<std::uint32_t> with_large_entries_;
   std::uint64_t position_ = 0;  // Of the payload in its segment.
   std::size_t payload_size_ = 0;
+  std::map<std::uint64_t, Bytes> damaged_positions_;
   std::uint32_t segment_ = 0;  // That of the last batch.
   std::uint32_t oldest_segment_ = 0;
   bool last_had_records_ = false;

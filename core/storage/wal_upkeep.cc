@@ -2,6 +2,7 @@
 // and seals. Tested by tests/core/storage/wal_compaction_test.cc and wal_upkeep_test.cc.
 #include <algorithm>
 
+#include "core/storage/outline_files.h"
 #include "core/storage/wal.h"
 #include "core/storage/wal_format.h"
 #include "core/storage/wal_turn.h"
@@ -47,7 +48,8 @@ std::uint64_t Wal::bytes() const {
 Result<void> Wal::remove_unneeded(Deadline deadline) {
   TRY(wait_for_turn(deadline));
   // The word on what is not needed is in the same batch as the cuts that make it so.
-  if (has_gathered() || oldest_needed_segment() > oldest_stated_) {
+  if (has_gathered() || oldest_needed_segment() > oldest_stated_ ||
+      damaged_segments_.contains(segment_)) {
     TRY(write_batch(Purpose::removal, deadline));
   }
   return remove_segments(deadline);
@@ -77,6 +79,9 @@ Result<void> Wal::remove_segments(Deadline deadline) {
     // Not found: a call whose deadline had passed did it after all.
     if (!removed && removed.error().code != ErrorCode::not_found) return removed;
     closed_segments_.erase(segment);
+    ends_.erase(segment);
+    damaged_segments_.erase(segment);
+    if (outlines_ != nullptr) outlines_->remove_before(segment + 1);
     SOMETIMES(env_.marks, "wal: segment given back");
   }
 }
@@ -120,7 +125,7 @@ void Wal::notify_upkeep() {
 
 bool Wal::must_preallocate() const {
   return options_.preallocate_bytes > 0 && position_ >= preallocate_at_ &&
-         last_batch_bytes_ < kLargeBatchBytes &&
+         last_batch_bytes_ < kLargeBatchBytes && !damaged_segments_.contains(segment_) &&
          filled_to_ < options_.segment_bytes &&
          filled_to_ < position_ + options_.preallocate_bytes / 2 + 1;
 }

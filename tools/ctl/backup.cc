@@ -40,6 +40,14 @@ int fail(const char* what, const Error& error) {
   return kFailed;
 }
 
+// The file is kept, because it has all other data.
+int exit_code_for(const char* command, const admin::backup::Summary& summary) {
+  if (summary.lost_values.empty()) return kDone;
+  return fail(command,
+              {ErrorCode::corrupt,
+               "the backup lacks the values that are listed as lost. The rest can be restored"});
+}
+
 void print_summary(const admin::backup::Summary& summary, const std::string& path, bool as_json,
                    std::FILE* to = stdout) {
   const admin::backup::Header& header = summary.header;
@@ -224,7 +232,7 @@ int take_backup(Scheduler& scheduler, AdminClient& client, const BackupOptions& 
       return write_all(STDOUT_FILENO, piece, "standard output");
     });
     if (summary) print_summary(*summary, options.out, options.json, stderr);
-    return summary ? kDone : summary.error();
+    return summary ? exit_code_for("backup", *summary) : summary.error();
   }
   NewBackupFile file(options.out);
   if (const auto opened = file.open(); !opened) return fail("backup", opened.error());
@@ -235,7 +243,7 @@ int take_backup(Scheduler& scheduler, AdminClient& client, const BackupOptions& 
   if (!notice) return fail("backup", notice.error());
   if (!notice->empty()) fmt::print(stderr, "keelsonctl: backup: {}\n", *notice);
   print_summary(*summary, options.out, options.json);
-  return kDone;
+  return exit_code_for("backup", *summary);
 }
 
 int go_on_alone(NodeId node, const std::string& directory, const std::string& cluster_id) {
@@ -269,7 +277,7 @@ int show_backup(const std::string& from, bool json) {
   const auto summary = check_file(from);
   if (!summary) return fail("verify", summary.error());
   print_summary(*summary, from, json);
-  return kDone;
+  return exit_code_for("verify", *summary);
 }
 
 int restore_backup(const RestoreOptions& options) {

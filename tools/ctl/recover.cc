@@ -115,6 +115,12 @@ void print_recovered(const json::object& answer) {
                index == 0 ? "empty" : fmt::format("from index {}", index));
     if (!group.contains("lost_ranges")) continue;
     for (const json::value& range : group.at("lost_ranges").as_array()) {
+      if (admin::text_in(range.as_object(), "from").empty() &&
+          admin::text_in(range.as_object(), "to").empty()) {
+        fmt::print(
+            "  LOST      writes whose keys are not known. Any key may have an older value\n");
+        continue;
+      }
       fmt::print("  LOST      rows from '{}' to before '{}'\n",
                  admin::text_in(range.as_object(), "from"),
                  admin::text_in(range.as_object(), "to"));

@@ -52,7 +52,7 @@ groups:
           runbook: docs/node/runbooks/damaged-data.md
 
       - alert: KeelsonDamageIsNotRepaired
-        expr: keelson_damaged_values > 0 or keelson_state_damaged > 0
+        expr: keelson_damaged_values > 0 or keelson_state_damaged > 0 or keelson_disk_problems > 0
         for: 30m
         labels: {severity: page}
         annotations:

@@ -35,7 +35,8 @@ class IndexRepair {
   Result<void> check_entries(const RepairPass::Rows& rows) {
     std::vector<Pair> pairs;
     for (const kv::ScannedRow& row : rows) {
-      TRY(const Item entry, decode_item(row.value.value));
+      TRY(const Item entry,
+          is_lost_row(row.value) ? entries().attributes_in(row.key) : decode_item(row.value.value));
       if (!key_of_item(table_, entry)) return Error{ErrorCode::corrupt, "an entry without a key"};
       pairs.push_back({RowSpace{table_}.row_key(entry), row.key, row.value});
     }
@@ -61,7 +62,7 @@ class IndexRepair {
       for (std::size_t i = first; i < std::min(first + kRowsAtOnce, pairs.size()); ++i) {
         keys.push_back(has_items ? pairs[i].entry_key : pairs[i].item_key);
       }
-      TRY(const auto others, pass_.get(std::move(keys)));
+      TRY(const auto others, pass_.get_around_lost(keys));
       for (std::size_t i = 0; i < others.size(); ++i) {
         const Pair& pair = pairs[first + i];
         TRY(const auto change, has_items ? correction(pair, pair.scanned, others[i])
@@ -75,6 +76,8 @@ class IndexRepair {
   // Returns nothing if the entry is as the item requires.
   Result<std::optional<kv::Mutation>> correction(const Pair& pair, const Value& item_row,
                                                  const Value& entry_row) const {
+    // The entries of a lost item are all that is left of it.
+    if (item_row && is_lost_row(*item_row)) return std::optional<kv::Mutation>();
     std::optional<Item> wanted;
     std::optional<Item> stored;
     if (item_row) {
@@ -83,7 +86,7 @@ class IndexRepair {
       if (wanted && entries().row_key(*wanted) != pair.entry_key) wanted.reset();
     }
     if (entry_row) {
-      TRY(stored, decode_item(entry_row->value));
+      TRY(stored, is_lost_row(*entry_row) ? Item() : decode_item(entry_row->value));
     }
     if (wanted == stored) return std::optional<kv::Mutation>();
     return std::optional(
@@ -92,7 +95,7 @@ class IndexRepair {
 
   Result<void> correct(const Pair& pair) {
     const Bytes mark = mark_key(table_, 0);
-    TRY(const auto rows, pass_.get({pair.item_key, pair.entry_key, mark}));
+    TRY(const auto rows, pass_.get_around_lost({pair.item_key, pair.entry_key, mark}));
     // Another change of the table leaves the index as it is, but a deletion may not.
     if (!rows[2]) return {};
     if (rows[2]->version != table_.version) {
@@ -147,8 +150,9 @@ Result<void> repair_indexes_of(RepairPass& pass, const Bytes& record_key) {
   for (const Index& index : table.indexes) {
     IndexRepair repair(pass, table, index);
     for (std::uint32_t i = 0; i < table.partitions; ++i) {
-      TRY(pass.for_each_page(RowSpace{table, &index}.rows(i),
-                             [&](const auto& rows) { return repair.check_entries(rows); }));
+      TRY(pass.for_each_page(
+          RowSpace{table, &index}.rows(i),
+          [&](const auto& rows) { return repair.check_entries(rows); }, /*with_lost=*/true));
       TRY(pass.for_each_page(RowSpace{table}.rows(i),
                              [&](const auto& rows) { return repair.check_items(rows); }));
     }

@@ -73,11 +73,11 @@ template <typename Visit>
 Outcome<void> Janitor::for_each_page(kv::KeyRange range, std::size_t value_octets,
                                      const Visit& visit) {
   while (range.from < range.to) {
-    TRY(kv::ScanReply reply, context_.store.scan({.from = range.from,
-                                                  .to = range.to,
-                                                  .rows_limit = kRowsPerPage,
-                                                  .value_octets = value_octets},
-                                                 deadline()));
+    TRY(kv::ScanReply reply, context_.store.scan_around_lost({.from = range.from,
+                                                              .to = range.to,
+                                                              .rows_limit = kRowsPerPage,
+                                                              .value_octets = value_octets},
+                                                             deadline()));
     TRY(visit(std::move(reply.rows)));
     range.from = std::move(reply.covered_to);
   }
@@ -195,11 +195,11 @@ Outcome<void> Janitor::fill_from(const Table& table, const Index& index, std::ui
   kv::KeyRange range = RowSpace{table}.rows(partition);
   std::size_t rows_limit = kItemsPerPage;
   while (range.from < range.to) {
-    TRY(kv::ScanReply reply, context_.store.scan({.from = range.from,
-                                                  .to = range.to,
-                                                  .rows_limit = rows_limit,
-                                                  .value_octets = kScannedOctets},
-                                                 deadline()));
+    TRY(kv::ScanReply reply, context_.store.scan_around_lost({.from = range.from,
+                                                              .to = range.to,
+                                                              .rows_limit = rows_limit,
+                                                              .value_octets = kScannedOctets},
+                                                             deadline()));
     TRY(const std::vector<FullRow> rows, read_full_rows(std::move(reply.rows)));
     TRY(const bool is_done, enter(table, index, partition, rows));
     if (is_done) {
@@ -238,6 +238,7 @@ Outcome<bool> Janitor::enter(const Table& table, const Index& index, std::uint32
 Outcome<std::vector<Janitor::FullRow>> Janitor::read_full_rows(std::vector<kv::ScannedRow> rows) {
   std::vector<FullRow> full;
   for (kv::ScannedRow& row : rows) {
+    if (is_lost_row(row.value)) continue;
     if (row.value.value.size() == kScannedOctets) {
       TRY(auto found, context_.store.get({row.key}, deadline()));
       if (!found[0]) continue;
@@ -265,6 +266,7 @@ Outcome<void> Janitor::sweep_table(const Table& table) {
   const auto visit = [&](std::vector<kv::ScannedRow> rows) -> Outcome<void> {
     size.items += rows.size();
     for (const kv::ScannedRow& row : rows) {
+      if (is_lost_row(row.value)) continue;
       const auto bytes = size_of_record(row.value.value);
       if (!bytes) return internal_error(bytes.error().message);
       size.bytes += *bytes;

@@ -192,6 +192,11 @@ std::string answer_to(const RowSpace& space, const ReadRequest& read, const RowP
     append_json(answer, position_of(space, page.rows.back()));
     answer += ',';
   }
+  for (const Item& key : page.lost) {
+    answer += &key == &page.lost.front() ? "\"LostKeys\":[" : ",";
+    append_json(answer, key);
+  }
+  if (!page.lost.empty()) answer += "],";
   std::string items;
   std::size_t count = 0;
   for (const Item& row : page.rows) {
@@ -226,9 +231,16 @@ Answer read_page(const Context& context, const ReadRequest& read, const FindPlac
       TRY(const bool is_incomplete, needs_items(table, index, read));
       TRY(RowPlaces places, find_places(space));
       partition = places.partition;
-      RowRequest rows{.ranges = std::move(places.ranges), .is_forward = places.is_forward};
+      RowRequest rows{
+          .ranges = std::move(places.ranges), .is_forward = places.is_forward, .space = &space};
       if (read.limit) rows.rows_max = static_cast<std::size_t>(*read.limit);
       TRY(RowPage page, read_rows(context, rows, deadline));
+      // An empty answer would say that there is no such item.
+      if (page.rows.empty() && !page.lost.empty() && !read.start) {
+        std::string key;
+        append_json(key, page.lost.front());
+        return internal_error("The item " + key + " is damaged, and no replica has a good copy.");
+      }
       if (is_incomplete) TRY(fetch_items(context, table, page.rows, deadline));
       return answer_to(space, read, page);
     }();

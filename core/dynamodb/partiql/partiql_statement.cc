@@ -97,6 +97,7 @@ Outcome<json::object> execute_read(const Context& context, const Call& call,
     answer["NextToken"] = base64_encode(json::serialize(*last));
   }
   move_member(found, "ConsumedCapacity", answer);
+  move_member(found, "LostKeys", answer);
   return answer;
 }
 

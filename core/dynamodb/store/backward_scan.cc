@@ -71,11 +71,12 @@ class LastRowsFinder {
   Outcome<std::vector<kv::ScannedRow>> scan(Bytes from, std::size_t value_octets) {
     std::vector<kv::ScannedRow> rows;
     while (from < range_.to && rows.size() <= rows_limit_) {
-      TRY(kv::ScanReply reply, context_.store.scan({.from = from,
-                                                    .to = range_.to,
-                                                    .rows_limit = rows_limit_ + 1 - rows.size(),
-                                                    .value_octets = value_octets},
-                                                   deadline_));
+      TRY(kv::ScanReply reply,
+          context_.store.scan_around_lost({.from = from,
+                                           .to = range_.to,
+                                           .rows_limit = rows_limit_ + 1 - rows.size(),
+                                           .value_octets = value_octets},
+                                          deadline_));
       for (kv::ScannedRow& row : reply.rows) rows.push_back(std::move(row));
       from = std::move(reply.covered_to);
     }

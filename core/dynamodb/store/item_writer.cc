@@ -321,20 +321,10 @@ class ItemWriter {
     if (request_.needs_items || !std::ranges::all_of(request_.actions, is_blind)) {
       return context_.store.get(std::move(keys), deadline_);
     }
-    auto all = context_.store.get(keys, deadline_);
-    if (all || all.error().type != ErrorType::internal_server_error) return all;
-    TableStore::Values found(keys.size());
-    for (std::size_t i = 0; i < keys.size(); ++i) {
-      auto one = context_.store.get({keys[i]}, deadline_);
-      if (one) {
-        found[i] = std::move(one->front());
-        continue;
-      }
-      const bool is_item = i % 2 == 1;
-      if (!is_item || one.error().type != ErrorType::internal_server_error) return one;
-      TRY(const kv::ScanReply row, context_.store.scan({keys[i], keys[i] + '\0', 1, 0}, deadline_));
-      if (row.rows.empty()) continue;
-      found[i] = {encode_item(items_[i / 2].key), row.rows.front().value.version};
+    TRY(TableStore::Values found, context_.store.get_around_lost(keys, deadline_));
+    for (std::size_t i = 0; i < items_.size(); ++i) {
+      std::optional<kv::VersionedValue>& item = found[2 * i + 1];
+      if (item && is_lost_row(*item)) item->value = encode_item(items_[i].key);
     }
     return found;
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/dynamodb/store/backward_scan.h"
+#include "core/dynamodb/store/index_entries.h"
 #include "core/dynamodb/values/item_record.h"
 
 namespace keelson::api::dynamodb {
@@ -37,11 +38,11 @@ class PageReader {
   Outcome<void> read_forwards(const kv::KeyRange& range) {
     Bytes from = range.from;
     while (from < range.to && !page_.is_cut) {
-      TRY(kv::ScanReply reply, context_.store.scan({.from = from,
-                                                    .to = range.to,
-                                                    .rows_limit = rows_wanted(),
-                                                    .value_octets = kScannedOctets},
-                                                   deadline_));
+      TRY(kv::ScanReply reply, context_.store.scan_around_lost({.from = from,
+                                                                .to = range.to,
+                                                                .rows_limit = rows_wanted(),
+                                                                .value_octets = kScannedOctets},
+                                                               deadline_));
       TRY(add(std::move(reply.rows)));
       from = std::move(reply.covered_to);
     }
@@ -63,7 +64,8 @@ class PageReader {
   Outcome<void> add(std::vector<kv::ScannedRow> rows) {
     for (std::size_t i = 0; i < rows.size() && !page_.is_cut; ++i) {
       if (rows[i].value.value.size() == kScannedOctets) TRY(fetch_from(i, rows));
-      if (rows[i].value.value.empty()) continue;  // It was deleted before it could be fetched.
+      if (rows[i].value.version != 0 && is_lost_row(rows[i].value)) TRY(replace_lost(rows[i]));
+      if (rows[i].value.value.empty()) continue;  // It is lost, or was deleted meanwhile.
       auto item = decode_item(rows[i].value.value);
       if (!item) return internal_error(item.error().message);
       page_.bytes += size_of(*item);
@@ -73,12 +75,34 @@ class PageReader {
     return {};
   }
 
+  // Makes an index entry anew from its item. A lost item is only noted.
+  Outcome<void> replace_lost(kv::ScannedRow& row) {
+    if (request_.space == nullptr) return internal_error("The stored data is damaged.");
+    const auto& [table, index] = *request_.space;
+    const auto key = request_.space->attributes_in(row.key);
+    if (!key) return internal_error(key.error().message);
+    const Bytes item_key = RowSpace{table}.row_key(*key);
+    TRY(const auto found, context_.store.get_around_lost({item_key}, deadline_));
+    if (!found[0]) return {};
+    if (is_lost_row(*found[0])) {
+      page_.lost.push_back(*key);
+      return {};
+    }
+    const auto item = decode_item(found[0]->value);
+    if (!item) return internal_error(item.error().message);
+    const auto rebuilt = index == nullptr ? std::optional(*item) : entry_of(table, *index, *item);
+    if (rebuilt && request_.space->row_key(*rebuilt) == row.key)
+      row.value.value = encode_item(*rebuilt);
+    return {};
+  }
+
   // The whole of the long rows from the i-th on, as many as may be needed.
   Outcome<void> fetch_from(std::size_t i, std::vector<kv::ScannedRow>& rows) {
     std::vector<std::size_t> fetched;
     std::vector<Bytes> keys;
     std::size_t bytes = 0;
     for (; i < rows.size() && bytes < kFetchedBytes; ++i) {
+      if (is_lost_row(rows[i].value)) continue;
       const auto size = size_of_record(rows[i].value.value);
       if (!size) return internal_error(size.error().message);
       bytes += *size;

@@ -24,12 +24,14 @@ struct RowRequest {
   bool is_forward = true;            // Else each from its end to its beginning.
   std::size_t rows_max = SIZE_MAX;
   std::size_t bytes_max = 1 << 20;  // The row that reaches it is the last.
+  const RowSpace* space = nullptr;  // Without it, a row whose value is lost fails the read.
 };
 
 struct RowPage {
   std::vector<Item> rows;
   std::size_t bytes = 0;  // Of all rows, as DynamoDB counts them.
   bool is_cut = false;    // By one of the limits: there may be more.
+  std::vector<Item> lost = {};  // It has the keys of the lost items that were passed over.
 };
 
 Outcome<RowPage> read_rows(const Context& context, const RowRequest& request, Deadline deadline);

@@ -202,6 +202,18 @@ Bytes RowSpace::row_key(const Item& item) const {
   return row;
 }
 
+Result<Item> RowSpace::attributes_in(BytesView row) const {
+  row.remove_prefix(std::min(row.size(), prefix(0).size() + kPlaceOctets));
+  std::vector<std::string> names = index == nullptr ? std::vector<std::string>() : key().names();
+  for (const std::string& name : table.key.names()) names.push_back(name);
+  Item attributes;
+  for (const std::string& name : names) {
+    TRY(AttributeValue value, take_key_value(row, table.attributes.find(name)->second));
+    attributes.emplace(name, std::move(value));
+  }
+  return attributes;
+}
+
 kv::KeyRange RowSpace::rows(std::uint32_t partition) const {
   return beginning_with(prefix(partition));
 }

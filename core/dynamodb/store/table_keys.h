@@ -99,6 +99,8 @@ struct RowSpace {
 
   // REQUIRES: `item` has all key attributes of the table and the index, of their types.
   Bytes row_key(const Item& item) const;
+  // Returns the key attributes from which row_key() has made this key. Errors: corrupt.
+  Result<Item> attributes_in(BytesView row) const;
   // All rows with this partition key; a sort key's encoded value may follow in a row's key.
   Bytes prefix_of(const AttributeValue& partition_key) const;
   // All rows of one partition, and those whose places are from `first` to `last`.

@@ -43,6 +43,7 @@ Outcome<bool> refers_to(const OwnerRows& rows, const OwnerPlaces& places, BytesV
   for (const Bytes& key : places.objects) {
     const auto& row = rows.at(key);
     if (!row) continue;
+    if (is_lost_row(*row)) return true;  // Only a client gives up what a lost object may have.
     TRY(const ObjectRecord object, decode_record<ObjectRecord>(row->value));
     const auto is_of_blob = [&](const Piece& piece) { return piece.blob == blob; };
     if (std::any_of(object.pieces.begin(), object.pieces.end(), is_of_blob)) return true;
@@ -73,7 +74,7 @@ Outcome<void> check_places(BucketStore& store, const std::string& bucket,
     open.emplace_back(&claim, std::move(places));
   }
   if (keys.empty()) return {};
-  TRY(auto found, store.get(keys, deadline));
+  TRY(auto found, store.get_around_lost(keys, deadline));
   for (std::size_t i = 0; i < keys.size(); ++i) rows[keys[i]] = std::move(found[i]);
   for (const auto& [claim, places] : open) {
     TRY(claim->holds, refers_to(rows, places, claim->blob));

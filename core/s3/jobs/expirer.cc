@@ -120,12 +120,14 @@ Outcome<void> Expirer::go_on(Bucket& bucket, const kv::KeyRange& range, std::siz
                              const Visit& visit) {
   Bytes from = std::max(range.from, bucket.progress.from);
   while (from != range.to) {
-    TRY(kv::ScanReply reply, context_.store.scan({.from = std::move(from),
-                                                  .to = range.to,
-                                                  .rows_limit = kExpiryRowsAtOnce,
-                                                  .value_octets = value_octets},
-                                                 deadline()));
+    TRY(kv::ScanReply reply, context_.store.scan_around_lost({.from = std::move(from),
+                                                              .to = range.to,
+                                                              .rows_limit = kExpiryRowsAtOnce,
+                                                              .value_octets = value_octets},
+                                                             deadline()));
     bucket.progress.from = reply.covered_to;
+    if (value_octets > 0)
+      std::erase_if(reply.rows, [](const auto& row) { return is_lost_row(row.value); });
     // A version is judged by the versions before it, so those go one by one.
     const bool is_ordered = bucket.progress.stage == ExpiryRecord::Stage::versions;
     TRY(for_each_at_once(context_.scheduler, reply.rows.size(), is_ordered ? 1 : kRemovalsAtOnce,

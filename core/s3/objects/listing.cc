@@ -47,7 +47,9 @@ struct Page {
       prefixes.push_back(std::move(name));
       return {};
     }
-    TRY(ObjectHead head, decode_record<ObjectHead>(row.value.value));
+    // A lost object is listed as empty, so that a client which mirrors the bucket keeps its copy.
+    TRY(ObjectHead head,
+        is_lost_row(row.value) ? ObjectHead() : decode_record<ObjectHead>(row.value.value));
     objects.emplace_back(std::move(name), std::move(head));
     return {};
   }
@@ -69,7 +71,7 @@ Outcome<Page> find_page(const Context& context, const Call& call, const Query& a
   // A scan may end before the first row it finds: nobody is given a page with nothing but the
   // promise of another one.
   while (asked.limit > 0 && page.count() == 0 && scan.from < range.to) {
-    TRY(const kv::ScanReply reply, context.store.scan(scan, call.deadline()));
+    TRY(const kv::ScanReply reply, context.store.scan_around_lost(scan, call.deadline()));
     page.is_truncated = reply.rows.size() > asked.limit;
     for (const kv::ScannedRow& row : reply.rows) {
       CHECK(row.key.starts_with(root));

@@ -106,7 +106,7 @@ Outcome<Rows> read_rows(const Context& context, const Call& call, const Asked& a
   }
   Rows rows;
   if (scan.from >= range.to) return rows;
-  TRY(const kv::ScanReply reply, context.store.scan(scan, call.deadline()));
+  TRY(const kv::ScanReply reply, context.store.scan_around_lost(scan, call.deadline()));
   if (reply.covered_to != range.to) {
     rows.covered_to = reply.covered_to.substr(root.size());
     // Up to an object and with it: its position begins with its key, too, and is behind that.
@@ -117,7 +117,8 @@ Outcome<Rows> read_rows(const Context& context, const Call& call, const Asked& a
     entry.position = entry.name;
     entry.is_prefix = row.is_folded;
     if (!row.is_folded) {
-      TRY(entry.head, decode_record<ObjectHead>(row.value.value));
+      TRY(entry.head,
+          is_lost_row(row.value) ? ObjectHead() : decode_record<ObjectHead>(row.value.value));
       if (has_places) {
         entry.name.resize(entry.name.find('\0'));
       } else if (entry.head.place > 0) {

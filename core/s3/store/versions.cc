@@ -194,10 +194,10 @@ Outcome<KeyVersions> KeyVersions::guess(const Context& context, Deadline deadlin
 Outcome<KeyVersions> KeyVersions::read(const Context& context, Deadline deadline,
                                        std::string_view bucket, std::string_view key) {
   KeyVersions versions(bucket, key);
-  TRY(const auto found,
-      context.store.get({versioning_record_key(bucket), object_record_key(bucket, key),
-                         version_record_key(bucket, key, {})},
-                        deadline));
+  TRY(auto found,
+      context.store.get_around_lost({versioning_record_key(bucket), object_record_key(bucket, key),
+                                     version_record_key(bucket, key, {})},
+                                    deadline));
   TRY(versions.settings_, context.store.remember_settings(versions.bucket_, found[0]));
   versions.has_object_ = found[1].has_value();
   if (!versions.keeps_versions()) return versions;
@@ -206,11 +206,19 @@ Outcome<KeyVersions> KeyVersions::read(const Context& context, Deadline deadline
     TRY(ObjectRecord record, decode_record<ObjectRecord>(found[i]->value));
     return std::optional(Row{std::move(record), found[i]->version});
   };
+  if (found[1] && is_lost_row(*found[1])) {
+    versions.lost_version_ = std::exchange(found[1], std::nullopt)->version;
+  }
   TRY(versions.current_, row_of(1));
   TRY(versions.null_, row_of(2));
   if (!versions.current_) {
     TRY(const auto newest, first_place(context, deadline, places_of(bucket, key)));
     if (newest) versions.marker_place_ = newest->place;
+    if (newest && versions.lost_version_) {
+      TRY(const auto aside, context.store.get_around_lost(
+                                {version_record_key(bucket, key, newest->write)}, deadline));
+      versions.is_newest_place_lost_ = !aside[0];
+    }
   }
   return versions;
 }
@@ -227,7 +235,8 @@ KeyChange KeyVersions::begin() const {
   };
   change.conditions.push_back(settings_.are_current(bucket_));
   if (!keeps_versions()) return change;
-  change.conditions.push_back(is_as_read(object_record_key(bucket_, key_), current_));
+  const auto lost = lost_version_ ? std::optional(Row{{}, *lost_version_}) : std::nullopt;
+  change.conditions.push_back(is_as_read(object_record_key(bucket_, key_), lost ? lost : current_));
   if (!is_enabled()) {
     change.conditions.push_back(is_as_read(version_record_key(bucket_, key_, {}), null_));
   }
@@ -252,6 +261,9 @@ void KeyVersions::move_aside(const Row& row, KeyChange& change) const {
 // For a new version on top. While versioning is suspended that is the version "null", of which
 // there is one: it takes the place of the last.
 void KeyVersions::make_room(KeyChange& change) const {
+  if (is_newest_place_lost_) {
+    change.mutations.push_back({place_key(bucket_, key_, newest_place()), std::nullopt});
+  }
   const bool replaces_null = !is_enabled();
   const bool replaces_current = replaces_null && current_ && current_->record.head.write.empty();
   if (current_ && !replaces_current) move_aside(*current_, change);

@@ -132,6 +132,9 @@ class KeyVersions {
   std::optional<Row> current_;                 // The object row.
   std::optional<Row> null_;                    // The version "null", if it has a version row.
   std::optional<std::uint64_t> marker_place_;  // Of the delete marker on top.
+  // A lost object row counts as missing. The next version replaces it, and its place if it has one.
+  std::optional<std::uint64_t> lost_version_;
+  bool is_newest_place_lost_ = false;
 };
 
 // What came of a DELETE.

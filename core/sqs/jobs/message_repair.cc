@@ -29,7 +29,7 @@ kv::Mutation group_reminder(const Queue& queue, const Bytes& place) {
 
 Result<void> remove_if_bodiless(RepairPass& pass, const Queue& queue, const Bytes& state_key) {
   const Bytes place = place_of_state_row(queue, state_key);
-  TRY(const auto rows, pass.get({state_key, message_key(queue, place)}));
+  TRY(const auto rows, pass.get_around_lost({state_key, message_key(queue, place)}));
   if (!rows[0] || rows[1]) return {};
   TRY(pass.report(kBodiesLost, queue.name));
   kv::Batch batch{.conditions = {is_unchanged(state_key, rows[0])},

@@ -9,6 +9,7 @@
 #include "core/digest/checksums.h"
 #include "core/http/json.h"
 #include "core/sqs/store/message_moves.h"
+#include "core/sqs/store/message_rows.h"
 #include "core/sqs/store/queue_counts.h"
 #include "core/sqs/store/queue_keys.h"
 #include "core/sqs/store/rights.h"
@@ -106,6 +107,7 @@ Outcome<std::vector<MovedMessage>> next_messages(const Context& context, const Q
       const bool is_later = queue.is_fifo() && state->sent_ms > task.started_ms;
       const bool is_hidden = visible_at_ms(*state, row.value.version) > now_ms;
       if (is_later || is_hidden || found.size() == most) continue;
+      if (context.store.is_lost(queue, place_of_state_row(queue, row.key))) continue;
       found.push_back({.row_key = row.key,
                        .place = place_of_state_row(queue, row.key),
                        .state = *state,
@@ -127,9 +129,9 @@ Outcome<std::map<std::string, std::vector<MovedMessage>>> by_destination(
   }
   std::vector<Bytes> keys;
   for (const MovedMessage& one : messages) keys.push_back(message_key(queue, one.place));
-  TRY(const auto rows, context.store.get(std::move(keys), deadline));
+  TRY(const auto rows, read_message_rows(context.store, keys, deadline));
   for (std::size_t i = 0; i < messages.size(); ++i) {
-    if (!rows[i]) continue;
+    if (!rows[i] || rows[i]->version == kVersionOfDamagedRow) continue;
     const auto message = Message::decode(rows[i]->value);
     if (!message) return internal_failure(message.error().message);
     destinations[message->source].push_back(std::move(messages[i]));

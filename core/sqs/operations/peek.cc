@@ -29,10 +29,10 @@ Outcome<void> read_messages(const Context& context, std::vector<Bytes> keys,
     const std::size_t end = std::min(at + kBodiesAtOnce, keys.size());
     const auto first = keys.begin() + static_cast<std::ptrdiff_t>(at);
     const auto last = keys.begin() + static_cast<std::ptrdiff_t>(end);
-    TRY(const auto rows, context.store.get({first, last}, deadline));
+    TRY(const auto rows, context.store.get_around_lost({first, last}, deadline));
     for (std::size_t i = at; i < end; ++i) {
       const auto& row = rows[i - at];
-      if (!row) continue;
+      if (!row || is_lost_row(*row)) continue;
       auto message = Message::decode(row->value);
       if (!message) return internal_failure(message.error().message);
       peeked[i].body_octets = message->body.size();

@@ -19,6 +19,20 @@ constexpr std::size_t kMessagesOfGroup = 10;  // More than one receive takes.
 constexpr int kFilingsInARowMax = 8;
 constexpr Duration kPrefersOwnGroupsFor = std::chrono::seconds(10);
 
+// Returns the state rows of a group's first messages that are not lost.
+Outcome<kv::ScanReply> first_messages(QueueStore& store, const Queue& queue, const Bytes& group,
+                                      bool& has_lost, Deadline deadline) {
+  const auto is_lost = [&](const kv::ScannedRow& row) {
+    return store.is_lost(queue, BytesView(row.key).substr(kKindAt + 1));
+  };
+  for (kv::KeyRange range = ordered_rows(queue, group);;) {
+    TRY(kv::ScanReply reply, store.scan({range.from, range.to, kMessagesOfGroup}, deadline));
+    if (std::erase_if(reply.rows, is_lost) > 0) has_lost = true;
+    if (!has_lost || !reply.rows.empty() || reply.covered_to == range.to) return reply;
+    range.from = reply.covered_to;
+  }
+}
+
 }  // namespace
 
 // --- which groups there are ---
@@ -75,10 +89,10 @@ bool FifoReceiver::is_own(const Group& group) const {
 // --- what is in them ---
 
 Outcome<void> FifoReceiver::look_at(Group& group) {
-  const kv::KeyRange range = ordered_rows(queue_, group.id);
+  bool has_lost = false;
   TRY(const kv::ScanReply reply,
-      context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kMessagesOfGroup},
-                          step_deadline()));
+      first_messages(context_.store, queue_, group.id, has_lost, step_deadline()));
+  if (has_lost) group.hidden_until_ms = context_.store.now_ms() + QueueStore::kLostForMs;
   const OverRules rules = over_rules();
   const std::int64_t now_ms = context_.store.now_ms();
   for (const kv::ScannedRow& row : reply.rows) {

@@ -20,18 +20,17 @@ constexpr Duration kWaitGrain = std::chrono::milliseconds(1);
 // Where no replica of this node says that something was written.
 constexpr Duration kLooksWhenDeafAfter = std::chrono::seconds(1);
 
-// A damaged message stays hidden, as if its consumer had failed. In a FIFO queue, so do the later
-// ones of its group.
+// A lost message stays hidden, as if its consumer had failed. In a FIFO queue that would hold up
+// its group, so there it is put back.
 Outcome<std::optional<std::vector<ReceivedMessage>>> without_damaged(
-    const Queue& queue, std::vector<ReceivedMessage> messages) {
-  std::set<Bytes> held_groups;
-  const std::size_t held = std::erase_if(messages, [&](const ReceivedMessage& one) {
-    const bool is_damaged = one.message_version == kVersionOfDamagedRow;
-    if (is_damaged && queue.is_fifo()) held_groups.insert(one.place.substr(0, kGroupOctets));
-    return is_damaged ||
-           (!held_groups.empty() && held_groups.contains(one.place.substr(0, kGroupOctets)));
+    const Queue& queue, std::vector<ReceivedMessage> messages,
+    std::vector<ReceivedMessage>& to_put_back) {
+  const std::size_t lost = std::erase_if(messages, [&](const ReceivedMessage& one) {
+    const bool is_lost = one.message_version == kVersionOfDamagedRow;
+    if (is_lost && queue.is_fifo()) to_put_back.push_back(one);
+    return is_lost;
   });
-  if (held == 0 || !messages.empty()) return std::optional(std::move(messages));
+  if (lost == 0 || !messages.empty()) return std::optional(std::move(messages));
   return internal_failure("A message is damaged, and no replica has a good copy.");
 }
 
@@ -112,7 +111,7 @@ Outcome<std::optional<std::vector<ReceivedMessage>>> QueueReceiver::receive(cons
         return may_be_received("another client deleted a message before it was received");
       }
       joined.was_answered = true;
-      return without_damaged(queue_, with_messages(std::move(request.handed), read));
+      return without_damaged(queue_, with_messages(std::move(request.handed), read), left_behind_);
     }
     // What is being taken for it was there before the queue changed, if it can be had.
     const bool waits = request.stage == Stage::waits;

@@ -180,6 +180,9 @@ Outcome<bool> StandardReceiver::set_aside_what_is_over() {
     for (const auto& [key, row] : *rows) {
       if (over.size() == kMovedAtOnceMax || !rules.is_over(row.state)) continue;
       if (row.visible_ms(key) > context_.store.now_ms()) continue;
+      if (rules.is_dead_letter(row.state) &&
+          context_.store.is_lost(queue_, parse_due_key(key).place))
+        continue;
       over.push_back({.row_key = key,
                       .place = parse_due_key(key).place,
                       .state = row.state,

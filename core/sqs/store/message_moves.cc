@@ -101,6 +101,9 @@ Outcome<std::optional<std::size_t>> move_messages(const Context& context, const 
   std::vector<Bytes> keys;
   for (const MovedMessage& one : moved) keys.push_back(message_key(from, one.place));
   TRY(const auto rows, read_message_rows(context.store, keys, deadline));
+  // A lost message stays where it is. The caller's next look passes over it.
+  const auto is_lost = [](const auto& row) { return row && row->version == kVersionOfDamagedRow; };
+  if (std::ranges::any_of(rows, is_lost)) return std::optional<std::size_t>(0);
   for (int attempt = 0; attempt < kMoveAttempts; ++attempt) {
     kv::Batch batch{.conditions = {is_current(from), is_current(to)}};
     for (const MovedMessage& one : moved) remove_from(from, one, batch);
@@ -108,7 +111,6 @@ Outcome<std::optional<std::size_t>> move_messages(const Context& context, const 
     Arrival arrival(context, to, batch);
     for (std::size_t i = 0; i < moved.size(); ++i) {
       if (!rows[i]) continue;  // Somebody was faster, as the conditions will say.
-      if (rows[i]->version == kVersionOfDamagedRow) continue;  // Nothing is left to move.
       auto message = Message::decode(rows[i]->value);
       if (!message) return internal_failure(message.error().message);
       message->source = begins_anew ? "" : from.name;

@@ -17,13 +17,11 @@ inline constexpr std::uint64_t kVersionOfDamagedRow = 0;
 inline Outcome<QueueStore::Values> read_message_rows(QueueStore& store,
                                                      const std::vector<Bytes>& keys,
                                                      Deadline deadline) {
-  auto all = store.get(keys, deadline);
-  if (all || all.error().type != ErrorType::internal_failure) return all;
-  QueueStore::Values rows;
-  for (const Bytes& key : keys) {
-    auto one = store.get({key}, deadline);
-    if (!one && one.error().type != ErrorType::internal_failure) return one;
-    rows.push_back(one ? std::move(one->front()) : kv::VersionedValue{{}, kVersionOfDamagedRow});
+  KEELSON_TRY(QueueStore::Values rows, store.get_around_lost(keys, deadline));
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    if (!rows[i] || !is_lost_row(*rows[i])) continue;
+    rows[i]->version = kVersionOfDamagedRow;
+    store.note_lost(keys[i]);
   }
   return rows;
 }

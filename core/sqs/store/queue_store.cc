@@ -50,4 +50,9 @@ std::vector<kv::Mutation> write_queue(const Queue& queue) {
           {record_copy_key(queue), record}};
 }
 
+bool QueueStore::is_lost(const Queue& queue, BytesView place) {
+  const std::int64_t* const until_ms = lost_until_ms_.find(message_key(queue, place));
+  return until_ms != nullptr && now_ms() < *until_ms;
+}
+
 }  // namespace keelson::api::sqs

@@ -76,7 +76,8 @@ ExploredApplier::Outcome ExploredApplier::take_chunk(const raft::ReceivedChunk& 
 ExploredApplier::Outcome ExploredApplier::begin_epoch(const raft::Entry& first, raft::Raft& core,
                                                       Instant now) {
   if (!core.may_begin_epoch(raft::epoch_of(first.term), applied_)) return {};
-  if (!core.needs_snapshot() && state_.label.index != core.last_log_index()) {
+  const bool is_at_damage = core.log().damaged().contains(state_.label.index.next());
+  if (!core.needs_snapshot() && state_.label.index != core.last_log_index() && !is_at_damage) {
     return {.damage = "begins an epoch from a state that lacks a part of its log"};
   }
   include(first);

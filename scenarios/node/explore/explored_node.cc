@@ -62,8 +62,13 @@ void ExploredNode::start() {
   if (state.configuration.members.empty() && material_->founders.find(id_) != nullptr) {
     state.configuration = material_->founders;
   }
-  core_.emplace(options, raft::Recovered{hard_state_, durable_start_, durable_log_, state},
-                *material_->random, *material_->marks, now());
+  raft::Recovered recovered{hard_state_, durable_start_, durable_log_, state};
+  for (raft::Entry& entry : recovered.log) {
+    if (!damaged_.contains(entry.index)) continue;
+    entry.data = "damaged";
+    recovered.damaged.insert(entry.index);
+  }
+  core_.emplace(options, std::move(recovered), *material_->random, *material_->marks, now());
   if (core_->needs_snapshot() && state.index.value > 0) ask_applier(ExploredApplier::RemoveState{});
   log_ = durable_summary_;
   observe();
@@ -130,6 +135,14 @@ void ExploredNode::crash_and_restart() {
 void ExploredNode::lose_state_and_restart() {
   applier_.delete_state();
   crash_and_restart();
+}
+
+bool ExploredNode::damage_command(std::uint64_t nth) {
+  for (auto entry = durable_log_.rbegin(); entry != durable_log_.rend(); ++entry) {
+    if (entry->kind != raft::EntryKind::command || nth-- > 0) continue;
+    return damaged_.insert(entry->index).second;
+  }
+  return false;
 }
 
 void ExploredNode::call(const std::function<void(raft::Raft&)>& input) {
@@ -269,6 +282,7 @@ void ExploredNode::finish_write() {
   }
   for (raft::Entry& entry : write.entries) {
     durable_summary_.put(entry);
+    damaged_.erase(entry.index);
     durable_log_.resize(entry.index.value - durable_start_.index.value - 1);
     durable_log_.push_back(std::move(entry));
   }

@@ -13,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "core/base/event_log.h"
@@ -83,6 +84,9 @@ class ExploredNode {
   void send_chunks(bool are_last);
   bool sends_snapshots() const { return !snapshots_.empty(); }
   void lose_state_and_restart();
+  // Damages the nth newest command on the disk, which every later start finds. Returns false if
+  // there is none.
+  bool damage_command(std::uint64_t nth);
 
   Effects effects();
   // Returns effects(), after the observer has checked them.
@@ -140,6 +144,7 @@ class ExploredNode {
   raft::HardState hard_state_;
   raft::LogStart durable_start_;
   std::vector<raft::Entry> durable_log_;
+  std::set<raft::LogIndex> damaged_;
   LogSummary durable_summary_;
 
   std::vector<Write> writes_;  // They are under way.

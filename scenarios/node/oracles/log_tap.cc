@@ -61,7 +61,8 @@ void LogTap::on_write(const sim::Machine&, const std::string& path, std::uint64_
   if (offset < segment.said_to) {
     const std::uint64_t told = std::min<std::uint64_t>(bytes.size(), segment.said_to - offset);
     const bool is_same = image.read(offset, told) == bytes.substr(0, told);
-    if (!is_same) complain(*number, segment, "wrote over");
+    // After a loss of power the image has the damage, which a repair writes over.
+    if (!is_same && !machine_.disk().is_harmed()) complain(*number, segment, "wrote over");
   }
   // Zeros beyond the end, the room made ahead, are not kept: nothing is read from them.
   if (offset >= image.size() && sim::is_zeros(bytes)) return;

@@ -104,6 +104,9 @@ class Walk {
     const Jobs attend = cluster_.jobs() & WalkedCluster::job(WalkedCluster::attend_job, id);
     if (attend != 0 && !draws_.chance(laziness_)) cluster_.work(attend, Mishap::none);
     strike_if_exposed(id);
+    if (is_damaged(id) && damage_.chance(50'000)) {
+      cluster_.fetch_entries(id, NodeId(1 + damage_.choose(size())));
+    }
   }
 
   // Faults hurt most at a new leader, one with new members, and a follower that takes a snapshot.
@@ -180,6 +183,7 @@ class Walk {
   // --- whom an action strikes ---
 
   std::uint64_t size() const { return cluster_.nodes().size(); }
+  bool is_damaged(NodeId id) { return !cluster_.node(id).core().log().damaged().empty(); }
   NodeId any_node() { return NodeId(1 + draws_.choose(size())); }
 
   // Returns any node if none takes itself for a leader.
@@ -236,6 +240,9 @@ class Walk {
     const std::uint64_t disks = cluster_.node(id).observed().incarnation.value + 1;
     if (loss == Loss::disk && disks == OrderChecks::kDisksOfANode) return;
     has_lost_data_ = has_lost_data_ || loss != Loss::memory;
+    if (rot_ > 0 && damage_.chance(rot_)) {
+      cluster_.damage_command(id, damage_.choose(4));
+    }
     cluster_.restart(id, loss);
     if (!draws_.chance(200'000)) connect(id);
   }
@@ -285,13 +292,29 @@ class Walk {
 
   // --- the end of all faults ---
 
-  // A group that has lost states or disks may need a forced recovery. No other may.
+  // Does what LogRepair does.
+  void repair_log(NodeId id) {
+    for (NodeId peer(1); peer.value <= size(); peer = peer.next()) cluster_.fetch_entries(id, peer);
+    if (!is_damaged(id)) return;
+    cluster_.give(id, "saves its state", [](ExploredNode& node) { node.compact(0); });
+  }
+
+  // A leader repairs every member, so damage excuses only a group without one.
+  bool lacks_an_entry() const {
+    const auto is_stuck = [](const auto& node) {
+      return node->core().last_applicable() < node->core().last_log_index();
+    };
+    return std::ranges::any_of(cluster_.nodes(), is_stuck) &&
+           std::ranges::none_of(cluster_.nodes(), &ExploredNode::leads);
+  }
+
+  // A group may need a forced recovery only if it has lost states, disks or an entry.
   void demand_progress() {
     context_.world.trace().remark("all faults end");
     cluster_.stall(0, 0);
     for (NodeId id(1); id.value <= size(); id = id.next()) set_full(id, false);
     bool is_alive = makes_progress();
-    if (!is_alive && has_lost_data_) {
+    if (!is_alive && (has_lost_data_ || lacks_an_entry())) {
       operator_.plan_recovery(NodeId(1));
       is_alive = makes_progress();
     }
@@ -313,6 +336,7 @@ class Walk {
       for (NodeId id(1); id.value <= size(); id = id.next()) {
         const ExploredNode& node = cluster_.node(id);
         if (node.observed().epoch() < epoch) operator_.recover(id, operator_.recoveries() - 1);
+        if (is_damaged(id)) repair_log(id);
         if (!node.leads()) continue;
         if (all_members_are_past(node.core().configuration(), goal)) return true;
         if (node.core().last_log_index() <= goal) propose(id);
@@ -357,6 +381,8 @@ class Walk {
   const std::uint32_t spite_ = sim::pick(knobs_, {300'000U, 0U, 900'000U});
   const std::uint32_t slowness_ = sim::pick(knobs_, {200'000U, 0U, 600'000U});
   const std::uint32_t evictions_ = sim::pick(knobs_, {300'000U, 0U, 0U, 0U});
+  sim::ChoiceStream& damage_ = context_.choices.stream("walk/damage");
+  const std::uint32_t rot_ = sim::pick(damage_, {0U, 0U, 0U, 400'000U});  // It strikes at restarts.
   std::pair<raft::Term, raft::LogIndex> last_news_;
   bool has_lost_data_ = false;
 };
@@ -372,6 +398,7 @@ Scenario raft_walk() {
       .must_reach = {kRecovered, "raft: conflicting suffix truncated",
                      "raft: configuration rolled back", "raft: joint configuration left",
                      "raft: snapshot installed", "raft: log of a group forgotten after a removal",
+                     "raft: damaged entry repaired", "raft: asked the leader for a damaged entry",
                      "raft: the last leader leads again at once",
                      "raft: all voters restarted, one stands at once",
                      "raft: stands for election at the leader's request"},

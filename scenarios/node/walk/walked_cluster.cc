@@ -116,6 +116,23 @@ void WalkedCluster::restart(NodeId id, Loss loss) {
   look_at(id);
 }
 
+void WalkedCluster::damage_command(NodeId id, std::uint64_t nth) {
+  if (!node(id).damage_command(nth)) return;
+  record(id, sim::Kind::log, [] { return "has a damaged entry on its disk"; });
+  count_fault("walk.damaged_entry");
+}
+
+void WalkedCluster::fetch_entries(NodeId id, NodeId peer) {
+  const raft::Log& theirs = node(peer).core().log();
+  const std::set<raft::LogIndex> wanted = node(id).core().log().damaged();
+  for (const raft::LogIndex index : wanted) {
+    if (!theirs.has_intact(index)) continue;
+    give(id, "fetches an entry", [&](ExploredNode& at) {
+      at.call([&](raft::Raft& core) { core.repair_entry(theirs.at(index)); });
+    });
+  }
+}
+
 void WalkedCluster::deliver(NodeId from, NodeId to, Mishap mishap) {
   auto& [packets, copy] = links_[std::countr_zero(link(from, to))];
   const auto place = mishap == Mishap::overtaken ? packets.end() - 1 : packets.begin();

@@ -54,6 +54,10 @@ class WalkedCluster : private Narrator, private Random {
   void probe(NodeId id);
   enum class Loss { memory, state, disk };
   void restart(NodeId id, Loss loss);
+  // See ExploredNode::damage_command().
+  void damage_command(NodeId id, std::uint64_t nth);
+  // Offers the node what a peer's log has at the indexes of its damaged entries, in any term.
+  void fetch_entries(NodeId id, NodeId peer);
 
  private:
   void deliver(NodeId from, NodeId to, Mishap mishap);

@@ -6,6 +6,7 @@
 
 #include "admin/backup/backup_comparison.h"
 #include "admin/backup/restore.h"
+#include "core/recovery/recovery.h"
 #include "core/s3/store/bucket_keys.h"
 #include "scenarios/node/oracles/good_copies.h"
 #include "scenarios/node/storms/damage/damaged_cluster.h"
@@ -56,6 +57,30 @@ class DamageTest : public testing::Test {
   }
   Bytes table(const std::string& action, const std::string& members) {
     return call(kDynamodbPort, "DynamoDB_20120810." + action, R"("TableName":"people")" + members);
+  }
+  Bytes sqs(const std::string& action, const std::string& queue, const std::string& members = "") {
+    return call(kSqsPort, "AmazonSQS." + action,
+                fmt::format(R"("QueueUrl":"http://n1/000000000000/{}"{})", queue, members));
+  }
+  // Its messages become dead letters after one receive.
+  void create_queue(const std::string& name) {
+    const char* const fifo =
+        name.ends_with(".fifo") ? R"(,"FifoQueue":"true","ContentBasedDeduplication":"true")" : "";
+    const std::string policy =
+        fmt::format(R"(,"RedrivePolicy":"{{\"maxReceiveCount\":1,\"deadLetterTargetArn\":)"
+                    R"(\"arn:aws:sqs:us-east-1:000000000000:dead-{}\"}}")",
+                    name);
+    for (const std::string& each : {"dead-" + name, name}) {
+      EXPECT_THAT(
+          call(kSqsPort, "AmazonSQS.CreateQueue",
+               fmt::format(R"("QueueName":"{}","Attributes":{{"VisibilityTimeout":"1"{}{}}})", each,
+                           fifo, each == name ? policy : "")),
+          HasSubstr("QueueUrl"));
+    }
+  }
+  void make_values_unreadable(std::size_t node) {
+    cluster_.disk(node).set_conditions(
+        {.rules = {{.path_prefix = "wal/kept-", .read_error_per_million = 1'000'000}}});
   }
   Bytes admin(const std::string& endpoint) {
     return cluster_.ask({.target = "/admin/api/v1/" + endpoint}, kAdminPort).body;
@@ -165,7 +190,7 @@ TEST_F(DamageTest, LostItemsCanBeOverwrittenAndDeleted) {
   EXPECT_THAT(overview(), Not(HasSubstr("damage")));
 }
 
-TEST_F(DamageTest, ALostMessageHoldsUpOnlyItsOwnFifoGroup) {
+TEST_F(DamageTest, ALostMessageHoldsUpNoOther) {
   for (const bool is_fifo : {false, true}) {
     const std::string name = is_fifo ? "jobs.fifo" : "jobs";
     const auto queue = [&](const std::string& action, const std::string& members) {
@@ -182,8 +207,79 @@ TEST_F(DamageTest, ALostMessageHoldsUpOnlyItsOwnFifoGroup) {
     lose(padding_);
     const Bytes received = queue("ReceiveMessage", R"("MaxNumberOfMessages":10)");
     EXPECT_THAT(received, HasSubstr("beside"));
-    EXPECT_EQ(received.find("after") == Bytes::npos, is_fifo);
+    EXPECT_THAT(received, HasSubstr("after"));
   }
+}
+
+TEST_F(DamageTest, ALostMessageStaysUntilItsCopyTurnsUp) {
+  for (const std::string name : {"jobs", "jobs.fifo"}) {
+    create_queue(name);
+    const std::string body = name + padding_;
+    for (const std::string& each : {body, Bytes("after")}) {
+      sqs("SendMessage", name, fmt::format(R"(,"MessageGroupId":"a","MessageBody":"{}")", each));
+    }
+    cluster_.put("filler", 20'000);
+    cluster_.compact();
+    const auto [path, offset] = GoodCopies(cluster_.disk(1)).of(body, "wal/kept-").at(0);
+    lose(body);
+    Bytes received;
+    for (int i = 0; i < 12; ++i, world_.run_for(600ms)) received += sqs("ReceiveMessage", name);
+    EXPECT_THAT(received, HasSubstr("after"));
+    EXPECT_THAT(overview(), HasSubstr("a message of queue " + name));
+    ASSERT_TRUE(cluster_.disk(1).harm_at(sim::HarmKind::flipped_bits, path, offset, 1));
+    world_.run_for(61s);
+    received = sqs("ReceiveMessage", name);
+    received += sqs("ReceiveMessage", "dead-" + name, R"(,"MaxNumberOfMessages":10)");
+    EXPECT_THAT(received, HasSubstr(body));
+  }
+}
+
+TEST_F(DamageTest, AValueThatOneNodeCannotReadNowIsNotLost) {
+  cluster_.put("cat", 20'000);
+  cluster_.compact();
+  for (const std::size_t node : {1, 2}) make_values_unreadable(node);
+  cluster_.read_all({"cat"}, "");
+  flip(3, cluster_.objects().at("cat"));
+  restart_all();
+  EXPECT_EQ(cluster_.ask({.target = "/data/cat"}).status, 503);
+  EXPECT_THAT(overview(), HasSubstr("A file cannot be used now"));
+  for (const std::size_t node : {1, 2}) cluster_.disk(node).heal();
+  cluster_.read_all({"cat"}, "");
+  EXPECT_THAT(overview(), Not(HasSubstr("damage")));
+}
+
+TEST_F(DamageTest, AScanPassesOverALostItemAndAnIndexIsRebuilt) {
+  table("CreateTable", R"(,"BillingMode":"PAY_PER_REQUEST",
+      "AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"},
+                              {"AttributeName":"age","AttributeType":"N"}],
+      "KeySchema":[{"AttributeName":"id","KeyType":"HASH"},
+                   {"AttributeName":"age","KeyType":"RANGE"}],
+      "LocalSecondaryIndexes":[{"IndexName":"ages","Projection":{"ProjectionType":"ALL"},
+          "KeySchema":[{"AttributeName":"id","KeyType":"HASH"},
+                       {"AttributeName":"age","KeyType":"RANGE"}]}])");
+  for (const char* const id : {"ann", "bob", "cy"}) {
+    ASSERT_EQ(table("PutItem", fmt::format(R"(,"Item":{{"id":{{"S":"{}"}},"age":{{"N":"7"}},)"
+                                           R"("text":{{"S":"{}"}}}})",
+                                           id, id + padding_)),
+              "{}");
+  }
+  lose("ann" + padding_);
+  for (const std::size_t node : {1, 2, 3}) {
+    const auto [path, offset] = GoodCopies(cluster_.disk(node)).of("bob" + padding_, "wal/").at(1);
+    ASSERT_TRUE(cluster_.disk(node).harm_at(sim::HarmKind::flipped_bits, path, offset, 1));
+  }
+  for (const char* const index : {"", R"(,"IndexName":"ages")"}) {
+    EXPECT_THAT(table("Scan", index),
+                HasSubstr(R"("LostKeys":[{"age":{"N":"7"},"id":{"S":"ann"}}],"Count":2)"));
+  }
+  EXPECT_THAT(table("Query", R"(,"KeyConditionExpression":"id = :a",
+      "ExpressionAttributeValues":{":a":{"S":"ann"}})"),
+              HasSubstr(kLost));
+  table("DeleteItem", R"(,"Key":{"id":{"S":"ann"},"age":{"N":"7"}})");
+  EXPECT_THAT(overview(), HasSubstr("damage"));
+  cluster_.on(1, [](Env&, Node& node) { *node.recovery().repairs().request(Deadline::never()); });
+  world_.run_for(5s);
+  EXPECT_THAT(overview(), Not(HasSubstr("damage")));
 }
 
 TEST_F(DamageTest, StatesThatNoNodeCanOpenAreKeptForARecovery) {
@@ -196,10 +292,6 @@ TEST_F(DamageTest, StatesThatNoNodeCanOpenAreKeptForARecovery) {
   restart_all();
   cluster_.compact();
   restart_all();
-  EXPECT_THAT(overview(), HasSubstr("it was set aside"));
-  std::vector<kv::KeyRange> lost;
-  EXPECT_TRUE(cluster_.recover(1, {}, lost));
-  EXPECT_TRUE(lost.empty());
   cluster_.read_all({"large", "small"}, "");
   EXPECT_THAT(overview(), Not(HasSubstr("damage")));
 }

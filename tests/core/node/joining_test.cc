@@ -177,6 +177,7 @@ TEST_F(JoiningTest, ANodeIsAdmittedOnlyIfItAsksAndOnlyOnce) {
 
 TEST_F(JoiningTest, WithoutAUsableFileTheLogTellsTheGroups) {
   world_.machine("n1").spawn("test", [](Env& env) {
+    CHECK(env.disk.remove("copies/SHAPE", Deadline::never()));
     const auto file = env.disk.open("SHAPE", OpenMode::existing, Deadline::never());
     CHECK(file && (*file)->pwrite("!", 20, Deadline::never()));
   });

@@ -87,16 +87,20 @@ TEST_F(NewGroupsTest, ANodeThatCannotAddThemServesTheirKeys) {
   EXPECT_TRUE(node.raft().has_group(GroupId(3)));
 }
 
-TEST_F(NewGroupsTest, ADamagedFileIsNamed) {
+TEST_F(NewGroupsTest, ADamagedFileIsRestoredOrNamed) {
   grow();
-  nodes_.cluster().machine(1).spawn("test", [](Env& env) {
-    const auto file = env.disk.open("GROUPS", OpenMode::existing, Deadline::never());
-    CHECK(file && (*file)->pwrite("!", 20, Deadline::never()));
-  });
-  nodes_.run_for(1s);
-  nodes_.cluster().machine(1).kill();
-  nodes_.cluster().start();
-  nodes_.run_for(1s);
+  const auto restart_with_damaged = [this](const std::vector<std::string>& paths) {
+    sim::Machine& machine = nodes_.cluster().machine(1);
+    machine.kill();
+    for (const std::string& path : paths) {
+      ASSERT_TRUE(machine.disk().harm_at(sim::HarmKind::flipped_bits, path, 20, 1));
+    }
+    nodes_.cluster().start();
+    nodes_.run_for(1s);
+  };
+  restart_with_damaged({"GROUPS"});
+  ASSERT_NE(nodes_.cluster().node(1), nullptr);
+  restart_with_damaged({"GROUPS", "copies/GROUPS"});
   EXPECT_THAT(nodes_.cluster().start_failure(1),
               testing::HasSubstr("GROUPS of the data directory"));
 }

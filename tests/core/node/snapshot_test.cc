@@ -158,7 +158,7 @@ TEST_F(SnapshotTest, ALeaderThatCannotReadItsStateForASnapshotHandsOver) {
   nodes_.cluster().machine(victim).kill();
   lose_state(victim);
   sim::Machine& machine = nodes_.cluster().machine(leader);
-  machine.disk().fail_next(sim::DiskOperation::read, 1, "state/");
+  machine.disk().fail_next(sim::DiskOperation::read, 4, "state/");
   nodes_.cluster().machine(victim).restart();
   EXPECT_TRUE(nodes_.world().run_until([&] { return nodes_.leader() != leader; },
                                        nodes_.world().now() + 5s));

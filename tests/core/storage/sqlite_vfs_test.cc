@@ -383,7 +383,7 @@ TEST_F(SqliteVfsTest, AFailedWriteOrReadIsAnErrorOfTheDisk) {
     const auto texts = opened(env);
     machine_.disk().fail_next(DiskOperation::write);
     EXPECT_EQ(texts->put(1, "again").error().code, ErrorCode::io_error);
-    machine_.disk().fail_next(DiskOperation::read);
+    machine_.disk().fail_next(DiskOperation::read, 4);  // Three more reads probe the file.
     EXPECT_EQ(texts->get(7).error().code, ErrorCode::io_error);
     EXPECT_EQ(*texts->get(7), long_text(7));
   });

@@ -213,7 +213,7 @@ class Kill(RealTest):
         self.expect_equal_states()
         self.expect_nothing_lost()
 
-    def test_3_a_log_damaged_in_the_middle_is_refused(self):
+    def test_3_a_log_damaged_in_the_middle_is_refused_without_its_outline(self):
         victim = self.cluster.others(self.cluster.wait_settled())[0]
         with self.load("ahead"):
             wait_until("the log has several segments", lambda: len(
@@ -228,6 +228,7 @@ class Kill(RealTest):
         content[position] ^= 0x10
         with open(path, "wb") as file:
             file.write(content)
+        os.remove(os.path.join(self.cluster.data_directory(victim), "copies", f"{number:08}.outline"))
         message = f"segment {number} offset {SEGMENT_HEADER_BYTES}: "
         for starts in (1, 2):  # Asking again does not help.
             self.cluster.start_node(victim)

@@ -1,0 +1,52 @@
+// How a node starts the parts that deal with damage and loss.
+// Tested by tests/core/node/damage_test.cc and damage_table_test.cc.
+#include "core/node/key_owner.h"
+#include "core/node/log_repair.h"
+#include "core/node/node.h"
+#include "core/node/node_calls.h"
+#include "core/node/scrub.h"
+#include "core/node/state_replacement.h"
+#include "core/node/value_repair.h"
+#include "core/recovery/self_recovery.h"
+
+namespace keelson {
+
+void Node::start_repairs() {
+  value_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::value);
+  value_repair_ =
+      std::make_unique<ValueRepair>(env_, config_, *raft_, *state_, *wal_, *value_calls_);
+  value_repair_->learn_versions_from(*transport_);
+  value_repair_->start();
+  replacement_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::replacement);
+  state_replacement_ = std::make_unique<StateReplacement>(
+      env_, config_, *raft_, *state_, coordinator_->client(), *replacement_calls_);
+  state_replacement_->start();
+}
+
+void Node::start_recovery() {
+  recovery::Options options{config_.node_id, identity_.incarnation, {}, config_.election_timeout};
+  for (const auto& [id, address] : config_.peers) options.peers.insert(id);
+  options.holds_data = holds_client_data;
+  recovery_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::recovery);
+  recovery_ = std::make_unique<recovery::Recovery>(env_, std::move(options), *raft_, *transport_,
+                                                   *state_, *coordinator_, *recovery_calls_);
+  recovery::Epochs& epochs = recovery_->epochs();
+  epochs.start(config_.election_timeout);
+  for (const NodeId id : epochs.peers()) {
+    if (transport_->is_connected(id)) epochs.on_connected(id);
+  }
+  self_recovery_ = std::make_unique<recovery::SelfRecovery>(
+      env_, config_.node_id, config_.election_timeout, *recovery_, *state_);
+  self_recovery_->start();
+  log_repair_ = std::make_unique<LogRepair>(env_, config_, *raft_, *state_, *wal_, *recovery_);
+  log_repair_->start();
+}
+
+std::vector<std::string> Node::disk_problems() const {
+  if (log_repair_ == nullptr) return {};
+  std::vector<std::string> all{log_repair_->problem(), value_repair_->problem(), scrub_->problem()};
+  std::erase(all, "");
+  return all;
+}
+
+}  // namespace keelson

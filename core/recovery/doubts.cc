@@ -1,0 +1,148 @@
+// Tested by tests/core/recovery/doubts_test.cc.
+#include "core/recovery/doubts.h"
+
+#include <algorithm>
+
+#include "core/kv/rows.h"
+#include "core/state/set_aside_state.h"
+
+namespace keelson::recovery {
+
+namespace {
+
+kv::KeyRange row_under(BytesView prefix, const Bytes& rest = {}) {
+  return range_of_key(Bytes(prefix) + rest);
+}
+
+// Returns the transaction that the command may end, or null.
+const Bytes* ended_by(const kv::Command& command) {
+  if (const auto* const decide = std::get_if<kv::Decide>(&command)) return &decide->transaction;
+  if (const auto* const finish = std::get_if<kv::Finish>(&command)) return &finish->transaction;
+  return nullptr;
+}
+
+}  // namespace
+
+Doubts::Doubts(const std::vector<kv::KeyRange>& missing) {
+  for (const kv::KeyRange& range : missing) add(range);
+  remove(row_under(kv::kClockRow));
+  remove(row_under(kv::kMissingRangesRow));
+  remove({Bytes(kv::kHistoryRows), kv::end_of(kv::kHistoryRows)});
+}
+
+bool Doubts::intersects(const kv::KeyRange& range) const {
+  auto last = range.to.empty() ? ranges_.end() : ranges_.lower_bound(range.to);
+  if (last == ranges_.begin()) return false;
+  --last;
+  return range.intersects({last->first, last->second});
+}
+
+std::vector<kv::KeyRange> Doubts::ranges() const {
+  std::vector<kv::KeyRange> all;
+  for (const auto& [from, to] : ranges_) all.push_back({from, to});
+  return all;
+}
+
+void Doubts::add(const kv::KeyRange& range) {
+  if (!range.contains(range.from)) return;
+  remove(range);
+  ranges_[range.from] = range.to;
+  if (range == range_of_key(range.from)) keys_.insert(range.from);
+}
+
+void Doubts::remove(const kv::KeyRange& range) {
+  const bool has_end = !range.to.empty();
+  keys_.erase(keys_.lower_bound(range.from), has_end ? keys_.lower_bound(range.to) : keys_.end());
+  while (intersects(range)) {
+    const auto last = std::prev(has_end ? ranges_.lower_bound(range.to) : ranges_.end());
+    const kv::KeyRange cut{last->first, last->second};
+    ranges_.erase(last);
+    if (cut.from < range.from) ranges_[cut.from] = range.from;
+    if (has_end && cut.contains(range.to)) ranges_[range.to] = cut.to;
+  }
+}
+
+void Doubts::note_prepared(const kv::Prepare& prepare, kv::Timestamp at) {
+  Transaction& known = transactions_[prepare.transaction] = {{}, at};
+  for (const kv::Mutation& mutation : prepare.mutations) known.keys.push_back(mutation.key);
+}
+
+bool Doubts::depends_on_doubt(const std::vector<kv::Condition>& conditions) const {
+  return std::ranges::any_of(conditions, [this](const kv::Condition& one) {
+    const bool is_range = one.kind == kv::Condition::Kind::range_is;
+    return intersects(is_range ? kv::KeyRange{one.key, one.end} : range_of_key(one.key));
+  });
+}
+
+void Doubts::follow(const kv::StampedCommand& stamped, BytesView result) {
+  const kv::Command& command = stamped.command;
+  if (const auto* const batch = std::get_if<kv::Batch>(&command)) {
+    const kv::BatchResult done = kv::decode_batch_result(result);
+    const bool met_doubtful_lock =
+        done.lock && intersects(row_under(kv::kPreparedRows, done.lock->transaction));
+    if (met_doubtful_lock || depends_on_doubt(batch->conditions)) return add_writes_of(command);
+    // A repeated batch gets the version of its first time, and writes nothing.
+    if (!done.outcome || done.outcome->version != stamped.stamp.at.value) return;
+    for (const kv::Mutation& mutation : batch->mutations) remove(range_of_key(mutation.key));
+  } else if (const auto* const prepare = std::get_if<kv::Prepare>(&command)) {
+    const auto done = kv::decode_command_result(result);
+    const bool met_doubtful_lock =
+        done->lock && intersects(row_under(kv::kPreparedRows, done->lock->transaction));
+    if (met_doubtful_lock || depends_on_doubt(prepare->conditions)) return add_writes_of(command);
+    if (done->status == kv::CommandResult::Status::done) note_prepared(*prepare, done->at);
+  } else if (const Bytes* const id = ended_by(command)) {
+    follow_end(stamped, *id, result);
+  } else if (const auto* const forget = std::get_if<kv::Forget>(&command)) {
+    remove(row_under(kv::kRecordRows, forget->transaction));
+  } else if (const auto* const copy = std::get_if<kv::CopyRows>(&command)) {
+    if (intersects(row_under(kv::kOwnershipRow))) add_writes_of(*copy);
+  }
+}
+
+void Doubts::follow_end(const kv::StampedCommand& stamped, const Bytes& id, BytesView result) {
+  const auto* const finish = std::get_if<kv::Finish>(&stamped.command);
+  if (intersects(row_under(kv::kPreparedRows, id))) {
+    add_writes_of(stamped.command);
+    if (finish != nullptr) remove(row_under(kv::kPreparedRows, id));
+    return;
+  }
+  using Status = kv::CommandResult::Status;
+  const auto done = kv::decode_command_result(result);
+  if (done->status != Status::done && done->status != Status::aborted) return;
+  const auto known = transactions_.extract(id);
+  if (!known || known.mapped().prepared_at == kv::Timestamp()) return;
+  const bool has_committed = finish != nullptr ? known.mapped().prepared_at < finish->committed_at
+                                               : done->at == stamped.stamp.at;
+  if (!has_committed) return;
+  for (const Bytes& key : known.mapped().keys) remove(range_of_key(key));
+}
+
+void Doubts::add_writes_of(const kv::Command& command) {
+  if (const Bytes* const id = ended_by(command)) {
+    if (const auto known = transactions_.find(*id); known != transactions_.end()) {
+      for (const Bytes& key : known->second.keys) add(range_of_key(key));
+    } else {
+      has_unknown_writes_ = true;
+    }
+    add(row_under(kv::kPreparedRows, *id));
+    if (std::holds_alternative<kv::Decide>(command)) add(row_under(kv::kRecordRows, *id));
+    return;
+  }
+  const auto add_writes = [this]<typename Command>(const Command& one) {
+    if constexpr (requires { one.mutations; }) {
+      for (const kv::Mutation& mutation : one.mutations) add(range_of_key(mutation.key));
+    }
+    if constexpr (requires { one.rows; }) {
+      for (const kv::Row& row : one.rows) add(range_of_key(row.key));
+    }
+    if constexpr (requires { one.move; }) add(row_under(kv::kOwnershipRow));
+    if constexpr (std::is_same_v<Command, kv::ChangeShards>) add(row_under(kv::kShardMapRow));
+    if constexpr (std::is_same_v<Command, kv::Prepare>) {
+      note_prepared(one, kv::Timestamp());
+      add(row_under(kv::kPreparedRows, one.transaction));
+    }
+  };
+  std::visit(add_writes, command);
+}
+
+}  // namespace keelson::recovery

@@ -1,0 +1,219 @@
+// Tested by tests/core/node/damage_merge_test.cc and the scenario damaged_pages.
+#include "core/recovery/merge.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/kv/lost_value.h"
+#include "core/state/set_aside_state.h"
+
+namespace keelson::recovery {
+
+Result<raft::Entry> fetch_entry(const CallPeer& call, const std::vector<NodeId>& peers,
+                                GroupId group, const raft::LogStart& entry) {
+  Error failure{ErrorCode::not_found, "no peer has the entry"};
+  for (const NodeId peer : peers) {
+    auto reply = call(peer, {EntryRequest{group, entry}});
+    if (!reply) failure = reply.error();
+    if (!reply || reply->at != entry) continue;
+    return raft::Entry{entry.term, entry.index, raft::EntryKind::command, std::move(reply->entry)};
+  }
+  return failure;
+}
+
+Merge::Merge(GroupId group, const raft::Raft& core, kv::StateStore& state,
+             const std::vector<kv::KeyRange>& missing, CallPeer call)
+    : group_(group),
+      core_(core),
+      state_(state),
+      call_(std::move(call)),
+      at_{state.label(group).index, state.label(group).term},
+      doubts_(missing) {}
+
+bool Merge::follows_log() const {
+  return at_.index >= core_.log_start().index && core_.log().contains(at_.index, at_.term);
+}
+
+std::vector<kv::KeyRange> Merge::doubted() const {
+  if (lacks_entry_ || doubts_.has_unknown_writes()) return std::vector<kv::KeyRange>(1);
+  return doubts_.ranges();
+}
+
+std::vector<kv::KeyRange> Merge::lost() const {
+  // The entries in between may have changed any key.
+  return at_.index < core_.log_start().index ? std::vector<kv::KeyRange>(1) : doubted();
+}
+
+Result<void> Merge::advance(raft::LogIndex last, const std::vector<NodeId>& donors) {
+  TRY(replay(last, donors));
+  for (const NodeId donor : donors) TRY(take_rows(donor));
+  return {};
+}
+
+Result<void> Merge::finish(const std::vector<NodeId>& donors,
+                           const std::function<bool(BytesView key)>& holds_data) {
+  TRY(advance(at_.index, donors));
+  TRY(advance(core_.last_log_index(), donors));
+  while (follows_log() && at_.index < core_.last_log_index()) {
+    TRY(pass_over_damaged_entry());
+    TRY(advance(core_.last_log_index(), donors));
+  }
+  const kv::VersionedValue undecided{
+      packed(kv::LostValue{1, kv::kChecksumOfUndecided}),
+      std::max<std::uint64_t>(1, state_.memory(group_).clock.last.value)};
+  for (const Bytes& key : doubts_.keys()) {
+    if (!kv::is_user_key(key) || !holds_data || !holds_data(key)) continue;
+    TRY(state_.set_aside_state().replace_rows(group_, at_.index, range_of_key(key),
+                                              {{key, undecided, /*is_lost=*/true}}));
+  }
+  return {};
+}
+
+// --- the log ---
+
+Result<void> Merge::replay(raft::LogIndex last, const std::vector<NodeId>& donors) {
+  TRY(const std::vector<kv::Row> prepared,
+      state_.scan(group_, kv::kPreparedRows, kv::end_of(kv::kPreparedRows), SIZE_MAX));
+  for (const kv::Row& row : prepared) {
+    TRY(const kv::StampedCommand stamped, kv::decode_command(row.value.value));
+    doubts_.note_prepared(std::get<kv::Prepare>(stamped.command), kv::Timestamp(row.value.version));
+  }
+  while (follows_log() && at_.index < std::min(last, core_.last_log_index())) {
+    Result<raft::Entry> entry = core_.log_entry(at_.index.next());
+    if (!core_.log().has_intact(entry->index)) {
+      entry = fetch_entry(call_, donors, group_, {entry->index, entry->term});
+    }
+    if (!entry) return entry.error().code == ErrorCode::not_found ? Result<void>() : entry.error();
+    TRY(apply(*entry));
+  }
+  return {};
+}
+
+Result<void> Merge::apply(const raft::Entry& entry) {
+  // A leader of the new epoch may replace the state at any moment.
+  if (!is_current() || core_.leader()) {
+    return Error{ErrorCode::conflict, "another recovery has replaced " + to_string(group_)};
+  }
+  TRY(const std::vector<Bytes> results, state_.apply({{group_, entry}}));
+  at_ = {entry.index, entry.term};
+  if (entry.kind != raft::EntryKind::command || doubts_.is_empty()) return {};
+  if (const auto stamped = kv::decode_command(entry.data)) doubts_.follow(*stamped, results.at(0));
+  return {};
+}
+
+// Its data is a summary, which names its keys (core/kv/command_summary.h).
+Result<void> Merge::pass_over_damaged_entry() {
+  raft::Entry entry = core_.log_entry(at_.index.next());
+  CHECK(!core_.log().has_intact(entry.index));
+  const auto stamped = kv::decode_command(std::exchange(entry.data, {}));
+  entry.kind = raft::EntryKind::no_op;
+  TRY(apply(entry));
+  lacks_entry_ = lacks_entry_ || !stamped;
+  if (stamped) doubts_.add_writes_of(stamped->command);
+  return {};
+}
+
+// --- the rows ---
+
+Result<void> Merge::take(const kv::KeyRange& range, const std::vector<kv::Row>& rows) {
+  TRY(state_.set_aside_state().replace_rows(group_, at_.index, range, rows));
+  doubts_.remove(range);
+  return {};
+}
+
+// The token of a batch tells whether it took effect. Nothing tells that of another command.
+Result<void> Merge::take_logged_rows() {
+  const auto is_doubted = [this](const kv::Mutation& one) {
+    return doubts_.keys().contains(one.key);
+  };
+  std::map<Bytes, std::vector<kv::Row>> newest;
+  Doubts unsure;
+  for (raft::LogIndex index = core_.log_start().index.next(); index <= at_.index;
+       index = index.next()) {
+    if (!follows_log() || index <= core_.log_start().index || doubts_.keys().empty()) return {};
+    const raft::Entry& entry = core_.log_entry(index);
+    if (entry.kind != raft::EntryKind::command) continue;
+    const auto stamped = kv::decode_command(entry.data);
+    const auto* const batch = stamped ? std::get_if<kv::Batch>(&stamped->command) : nullptr;
+    if (batch != nullptr && std::ranges::none_of(batch->mutations, is_doubted)) continue;
+    std::optional<kv::BatchOutcome> outcome;
+    if (batch != nullptr && core_.log().has_intact(index)) {
+      TRY(outcome, state_.set_aside_state().outcome_of(group_, batch->token));
+    }
+    if (stamped && !outcome) unsure.add_writes_of(stamped->command);
+    if (!stamped || unsure.has_unknown_writes()) {
+      newest.clear();
+      unsure = {};
+    }
+    if (!outcome || outcome->version != stamped->stamp.at.value) continue;
+    for (const kv::Mutation& mutation : batch->mutations) {
+      if (!is_doubted(mutation)) continue;
+      unsure.remove(range_of_key(mutation.key));
+      std::vector<kv::Row>& row = newest[mutation.key] = {};
+      if (mutation.value) row.push_back({mutation.key, {*mutation.value, outcome->version}});
+    }
+  }
+  for (const auto& [key, row] : newest) {
+    if (!unsure.keys().contains(key)) TRY(take(range_of_key(key), row));
+  }
+  return {};
+}
+
+Result<void> Merge::take_rows(NodeId donor) {
+  if (doubts_.is_empty()) return {};
+  TRY(const Reply theirs, call_(donor, {DoubtsRequest{group_}}));
+  const raft::LogStart& other = theirs.at;
+  const bool is_in_log =
+      other.index >= core_.log_start().index && core_.log().contains(other.index, other.term);
+  const bool has_same_history = other.term == at_.term || (is_in_log && follows_log());
+  if (other.index == raft::LogIndex() || !has_same_history) return {};
+  Doubts wanted(doubts_.ranges());
+  for (const kv::KeyRange& range : theirs.missing) wanted.remove(range);
+  for (const kv::KeyRange& range : written_since(other.index)) wanted.remove(range);
+  for (const kv::KeyRange& range : wanted.ranges()) TRY(take_range(donor, other, range));
+  return {};
+}
+
+// Returns the keys for which a replica at this index may have an old value.
+std::vector<kv::KeyRange> Merge::written_since(raft::LogIndex index) const {
+  Doubts written;
+  while (index < at_.index) {
+    index = index.next();
+    if (!follows_log() || index <= core_.log_start().index) return std::vector<kv::KeyRange>(1);
+    const raft::Entry& entry = core_.log_entry(index);
+    if (entry.kind != raft::EntryKind::command) continue;
+    const auto stamped = kv::decode_command(entry.data);
+    if (!stamped) return std::vector<kv::KeyRange>(1);
+    written.add_writes_of(stamped->command);
+  }
+  return written.has_unknown_writes() ? std::vector<kv::KeyRange>(1) : written.ranges();
+}
+
+Result<void> Merge::take_range(NodeId donor, const raft::LogStart& its_state, kv::KeyRange range) {
+  constexpr std::size_t kRowsAtOnce = 8;  // Each may have 1 MiB.
+  // A donor that is ahead tells only of the rows that have not changed since. A transaction may
+  // write a row later than its version says.
+  const auto is_unchanged = [this](const kv::Row& row) {
+    const kv::GroupMemory& memory = state_.memory(group_);
+    return kv::Timestamp(row.value.version) <= memory.clock.last &&
+           memory.locks.writer_of(row.key, kv::Timestamp(UINT64_MAX)) == nullptr;
+  };
+  while (true) {
+    TRY(const Reply reply, call_(donor, {RowsRequest{group_, range, kRowsAtOnce}}));
+    if (reply.at != its_state) {
+      return Error{ErrorCode::unavailable, to_string(donor) + " takes part in another recovery"};
+    }
+    const Bytes end = reply.rows.size() < kRowsAtOnce ? range.to : reply.rows.back().key + '\0';
+    if (its_state.index <= at_.index) {
+      TRY(take({range.from, end}, reply.rows));
+    } else {
+      for (const kv::Row& row : reply.rows) {
+        if (is_unchanged(row)) TRY(take(range_of_key(row.key), {row}));
+      }
+    }
+    if (end == range.to) return {};
+    range.from = end;
+  }
+}
+
+}  // namespace keelson::recovery

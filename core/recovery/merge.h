@@ -1,0 +1,66 @@
+// Merge: brings one damaged replica of a sealed group to the end of its log, with its peers' help.
+//
+// The rows come first, and the log afterwards, because a write may depend on any row. The replicas
+// have saved their states at different indexes. So a recovery stops at each of those, and lets all
+// replicas that have reached it take from each other what they doubt (doubts.h).
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "core/raft/raft.h"
+#include "core/recovery/doubts.h"
+#include "core/recovery/messages.h"
+#include "core/state/state_store.h"
+
+namespace keelson::recovery {
+
+// It suspends. Errors: unavailable.
+using CallPeer = std::function<Result<Reply>(NodeId node, const Request& request)>;
+
+// Returns a peer's good copy of the entry. Errors: not_found (all have answered), those of `call`.
+Result<raft::Entry> fetch_entry(const CallPeer& call, const std::vector<NodeId>& peers,
+                                GroupId group, const raft::LogStart& entry);
+
+// Functions that return a Result suspend, and may be called again after an error.
+class Merge {
+ public:
+  // The replica's state lacks the rows in `missing`. The references outlive this object.
+  Merge(GroupId group, const raft::Raft& core, kv::StateStore& state,
+        const std::vector<kv::KeyRange>& missing, CallPeer call);
+
+  // False once something else has changed the state.
+  bool is_current() const { return state_.applied_index(group_) == at_.index; }
+  // Returns where the rows may differ from those of a healthy replica at the same index.
+  std::vector<kv::KeyRange> doubted() const;
+  // Returns what a recovery from this replica lists as lost.
+  std::vector<kv::KeyRange> lost() const;
+
+  // Takes rows from the entries that the state already includes. REQUIRES: it is the first call.
+  Result<void> take_logged_rows();
+  // Applies the log up to `last`, or up to an entry without a good copy. Then takes rows.
+  Result<void> advance(raft::LogIndex last, const std::vector<NodeId>& donors);
+  // Applies all of the log. A key that is still in doubt gets a lost value, if `holds_data`.
+  Result<void> finish(const std::vector<NodeId>& donors,
+                      const std::function<bool(BytesView key)>& holds_data);
+
+ private:
+  bool follows_log() const;
+  Result<void> replay(raft::LogIndex last, const std::vector<NodeId>& donors);
+  Result<void> apply(const raft::Entry& entry);
+  Result<void> pass_over_damaged_entry();
+  Result<void> take(const kv::KeyRange& range, const std::vector<kv::Row>& rows);
+  Result<void> take_rows(NodeId donor);
+  Result<void> take_range(NodeId donor, const raft::LogStart& its_state, kv::KeyRange range);
+  std::vector<kv::KeyRange> written_since(raft::LogIndex index) const;
+
+  const GroupId group_;
+  const raft::Raft& core_;
+  kv::StateStore& state_;
+  const CallPeer call_;
+  raft::LogStart at_;
+  Doubts doubts_;
+  bool lacks_entry_ = false;  // It has passed over an entry whose keys are not known.
+};
+
+}  // namespace keelson::recovery

@@ -1,0 +1,168 @@
+// Tested by tests/core/storage/wal_outline_test.cc.
+#include "core/storage/wal_outline.h"
+
+#include <algorithm>
+#include <bit>
+#include <cstring>
+#include <vector>
+
+#include "core/base/check.h"
+#include "core/storage/byte_reader.h"
+#include "core/storage/wal_format.h"
+
+namespace keelson::storage {
+
+namespace {
+
+constexpr std::size_t kOutlineHeadBytes = 8 + 4 + 8;
+constexpr std::size_t kSummedWordBytes = 4;
+
+struct FletcherSums {
+  std::uint64_t plain = 0;
+  std::uint64_t weighted = 0;  // The last word counts once, the one before it twice, and so on.
+};
+
+// The last word is filled up with zeros, and may have nothing else.
+FletcherSums sums_of(BytesView bytes) {
+  static_assert(std::endian::native == std::endian::little);
+  FletcherSums sums;
+  const auto add = [&](std::size_t at, std::size_t size) {
+    std::uint32_t word = 0;
+    std::memcpy(&word, bytes.data() + at, size);
+    sums.plain += word;
+    sums.weighted += sums.plain;
+  };
+  std::size_t at = 0;
+  for (; at + kSummedWordBytes <= bytes.size(); at += kSummedWordBytes) add(at, kSummedWordBytes);
+  add(at, bytes.size() - at);
+  return sums;
+}
+
+// Returns the number of the bit that would explain the difference in the sums.
+std::optional<std::uint64_t> find_wrong_bit(BytesView bytes, const FletcherSums& expected) {
+  const FletcherSums found = sums_of(bytes);
+  const auto [low, high] = std::ranges::minmax(found, expected, {}, &FletcherSums::plain);
+  const std::uint64_t value = high.plain - low.plain;
+  if (!std::has_single_bit(value)) return std::nullopt;
+  const std::uint64_t weight = (high.weighted - low.weighted) / value;
+  const std::uint64_t word = bytes.size() / kSummedWordBytes + 1 - weight;
+  const std::uint64_t bit = word * 32 + static_cast<std::uint64_t>(std::countr_zero(value));
+  return bit / 8 < bytes.size() ? std::optional(bit) : std::nullopt;
+}
+
+std::size_t bytes_of_fields(wal_format::RecordKind kind) {
+  using Kind = wal_format::RecordKind;
+  if (kind == Kind::entries || kind == Kind::oldest_segment) return 4;
+  return kind == Kind::group_state ? 48 : 16;
+}
+
+// Copies a batch or a skeleton, but leaves the data of each command to on_command(size).
+template <typename OnCommand>
+void copy_structure(ByteReader& from, Bytes& to, const OnCommand& on_command) {
+  const auto copy = [&](std::size_t size) {
+    const BytesView bytes = from.take(size);
+    CHECK(!from.failed());  // It has passed its checksum.
+    to += bytes;
+    return bytes;
+  };
+  copy(wal_format::kBatchHeaderBytes);
+  while (!from.at_end()) {
+    const auto kind = static_cast<wal_format::RecordKind>(copy(8 + 1).back());
+    const BytesView fields = copy(bytes_of_fields(kind));
+    if (kind != wal_format::RecordKind::entries) continue;
+    for (std::uint32_t left = read_u32(fields); left > 0; --left) {
+      ByteReader head(copy(wal_format::kEntryHeadBytes).substr(8 + 8));
+      if (static_cast<raft::EntryKind>(head.u8()) == raft::EntryKind::command) {
+        on_command(head.u32());
+      } else {
+        copy(head.u32());
+      }
+    }
+  }
+}
+
+}  // namespace
+
+void append_to_outline(Bytes& outline, std::uint64_t position, BytesView bytes,
+                       Summarize summarize) {
+  const std::size_t begin = outline.size();
+  outline.resize(begin + kOutlineHeadBytes);
+  if (position == 0) {
+    outline += bytes;
+  } else {
+    const FletcherSums sums = sums_of(bytes);
+    outline += FixedInts(sums.plain, sums.weighted).view();
+    ByteReader batch(bytes);
+    copy_structure(batch, outline, [&](std::uint32_t size) {
+      const BytesView command = batch.take(size);
+      outline += FixedInts(hash64(command), std::uint32_t{0}).view();
+      const std::size_t at = outline.size();
+      if (summarize != nullptr) summarize(outline, command);
+      FixedInts(static_cast<std::uint32_t>(outline.size() - at)).view().copy(&outline[at - 4], 4);
+    });
+  }
+  const BytesView body = BytesView(outline).substr(begin + kOutlineHeadBytes);
+  const FixedInts head(hash64(body, position), static_cast<std::uint32_t>(body.size()), position);
+  head.view().copy(&outline[begin], kOutlineHeadBytes);
+}
+
+Outline::Outline(BytesView stored) {
+  for (ByteReader reader(stored); !reader.at_end() && !reader.failed();) {
+    const BytesView rest = stored.substr(stored.size() - reader.left());
+    const std::uint64_t checksum = reader.u64();
+    const std::uint32_t length = reader.u32();
+    const std::uint64_t position = reader.u64();
+    if (hash64(reader.take(length), position) == checksum && !reader.failed()) {
+      records_[position] = rest.substr(0, kOutlineHeadBytes + length);
+    } else {
+      is_whole_ = false;
+    }
+  }
+}
+
+BytesView Outline::record_at(std::uint64_t position) const {
+  const auto found = records_.find(position);
+  return found == records_.end() ? BytesView() : found->second;
+}
+
+BytesView Outline::header() const {
+  return records_.contains(0) ? record_at(0).substr(kOutlineHeadBytes) : BytesView();
+}
+
+RestoredBatch Outline::restore(std::uint64_t position, BytesView segment) const {
+  struct Data {
+    std::size_t at, size;
+    std::uint64_t checksum;
+    BytesView summary;
+  };
+  ByteReader record(records_.at(position).substr(kOutlineHeadBytes));
+  const FletcherSums sums{record.u64(), record.u64()};
+  RestoredBatch batch;
+  Bytes& frame = batch.frame;
+  const auto is_right = [&frame](const Data& data) {
+    return hash64(BytesView(frame).substr(data.at, data.size)) == data.checksum;
+  };
+  std::vector<Data> wrong;
+  copy_structure(record, frame, [&](std::uint32_t size) {
+    const Data data{frame.size(), size, record.u64(), record.take(record.u32())};
+    frame +=
+        hash64(data.summary) == data.checksum
+            ? data.summary
+            : segment.substr(std::min<std::uint64_t>(position + data.at, segment.size()), size);
+    frame.resize(data.at + size);
+    if (!is_right(data)) wrong.push_back(data);
+  });
+  if (const auto bit = wrong.size() == 1 ? find_wrong_bit(frame, sums) : std::nullopt) {
+    const char stored = frame[*bit / 8];
+    frame[*bit / 8] = static_cast<char>(stored ^ (1 << (*bit % 8)));
+    if (is_right(wrong.front())) {
+      batch.corrected = position + *bit / 8;
+      return batch;
+    }
+    frame[*bit / 8] = stored;
+  }
+  for (const Data& data : wrong) batch.damaged[position + data.at] = data.summary;
+  return batch;
+}
+
+}  // namespace keelson::storage

@@ -1,0 +1,208 @@
+// Damage on several nodes at once, where what is left must be put together.
+#include "admin/backup/go_on_alone.h"
+#include "tests/core/node/damage_fixture.h"
+
+namespace keelson::scenarios {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::HasSubstr;
+
+constexpr const char* kStateFile = DamageBench::kDatabase;
+
+void erase_page_with(DamageBench& bench, std::size_t node, BytesView bytes) {
+  bench.erase(node, kStateFile, bench.page_with(node, bytes), DamageBench::kPage);
+}
+
+void erase_in_log(DamageBench& bench, std::size_t node, const std::string& object) {
+  const auto [path, offset] = bench.place_of(node, object, "wal/0");
+  bench.erase(node, path, offset - 150, 300);
+}
+
+// The bucket's record gets a page that later writes leave alone.
+void fill_state(DamageBench& bench) {
+  bench.put_many("small", 60, 400);
+  bench.settle();
+}
+
+TEST(DamageMergeTest, ReplicasThatHaveSavedAtDifferentIndexesLoseNothing) {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    SCOPED_TRACE(seed);
+    DamageBench bench(3, seed);
+    fill_state(bench);
+    for (std::size_t turn = 0; turn < 3; ++turn) {
+      bench.cluster.put(fmt::format("small-{}", 20 + 15 * turn), 400);
+      bench.cluster.remove(fmt::format("small-{}", 21 + 15 * turn));
+      if ((seed >> turn & 1) == 0) continue;
+      bench.cluster.on(1 + (seed + turn) % 3, [](Env&, Node& node) { *node.raft().compact_now(); });
+    }
+    bench.put_many("logged", 5, 400);
+    bench.stop();
+    erase_page_with(bench, 1, "s3/bucket/data");
+    erase_page_with(bench, 2, "small-22");
+    erase_page_with(bench, 3, "small-37");
+    for (const std::size_t node : {1, 2, 3}) {
+      bench.erase(node, "state/state.db-wal", 0, 32);
+      erase_in_log(bench, node, fmt::format("logged-0{}", node));
+    }
+    ASSERT_TRUE(bench.heals());
+    bench.cluster.read_all(bench.all_objects(), "");
+    for (const char* const gone : {"small-21", "small-36", "small-51"}) {
+      EXPECT_EQ(bench.status_of(gone), 404);
+    }
+  }
+}
+
+TEST(DamageMergeTest, AKeyThatCannotBeDecidedFailsAndIsListed) {
+  DamageBench bench(3);
+  fill_state(bench);
+  bench.cluster.put("small-40", 400);
+  bench.cluster.remove("small-41");
+  bench.stop();
+  for (const std::size_t node : {1, 2, 3}) {
+    erase_page_with(bench, node, "s3/bucket/data");
+    bench.erase(node, "state/state.db-wal", 0, 32);
+  }
+  EXPECT_FALSE(bench.heals());
+  ASSERT_TRUE(bench.heals_by_recovery());
+  for (const char* const name : {"small-40", "small-41"}) {
+    EXPECT_EQ(bench.status_of(name), 500);
+    EXPECT_TRUE(bench.is_listed(name));
+    EXPECT_THAT(bench.overview(), HasSubstr(name));
+  }
+  EXPECT_FALSE(bench.is_listed("small-42"));
+  EXPECT_THAT(bench.cluster.ask({.target = "/data"}).body, HasSubstr("small-42"));
+  bench.cluster.put("small-40", 400);
+  bench.cluster.remove("small-41");
+  bench.cluster.read_all({"small-40", "small-42"}, DamageBench::kLost);
+}
+
+TEST(DamageMergeTest, AReplicaThatIsBehindGivesOnlyRowsThatHaveNotChanged) {
+  DamageBench bench(3);
+  fill_state(bench);
+  bench.cluster.nodes().machine(3).crash();
+  bench.cluster.put("small-30", 400);
+  bench.world.run_for(200ms);
+  for (const std::size_t node : {1, 2}) {
+    bench.cluster.on(node, [](Env&, Node& its_node) { CHECK(its_node.state().make_durable()); });
+  }
+  bench.stop();
+  for (const std::size_t node : {1, 2}) {
+    erase_page_with(bench, node, bench.cluster.objects().at("small-30"));
+    erase_in_log(bench, node, "small-30");
+    bench.erase(node, "state/state.db-wal", 0, 32);
+  }
+  EXPECT_FALSE(bench.heals());
+  ASSERT_TRUE(bench.heals_by_recovery());
+  EXPECT_THAT(bench.cluster.read_all({}, DamageBench::kLost), testing::ElementsAre("small-30"));
+}
+
+TEST(DamageMergeTest, TheLogIsACopyOfTheRowsThatItHasWritten) {
+  DamageBench bench(1);
+  fill_state(bench);
+  for (int round = 0; round < 2; ++round) bench.put_many("saved", 30, 400);
+  EXPECT_EQ(bench.cluster.ask({"PUT", "/data/saved-15", {{"If-None-Match", "*"}}, "no"}).status,
+            412);
+  bench.cluster.on(1, [](Env&, Node& node) { CHECK(node.state().make_durable()); });
+  bench.stop();
+  erase_page_with(bench, 1, bench.cluster.objects().at("saved-15"));
+  bench.erase(1, "state/state.db-wal", 0, 32);
+  ASSERT_TRUE(bench.heals_by_recovery());
+  bench.cluster.read_all(bench.all_objects(), "");
+}
+
+TEST(DamageMergeTest, ALostVersionCanBeReplaced) {
+  DamageBench bench(1);
+  const Bytes enabled =
+      "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
+  ASSERT_EQ(bench.cluster.ask({"PUT", "/data?versioning", {}, enabled}).status, 200);
+  fill_state(bench);
+  bench.cluster.put("small-40", 400);
+  bench.stop();
+  erase_in_log(bench, 1, "small-40");
+  erase_page_with(bench, 1, bench.cluster.objects().at("small-20"));
+  EXPECT_FALSE(bench.heals());
+  EXPECT_THAT(bench.overview(), HasSubstr("is damaged in its log"));
+  ASSERT_TRUE(bench.heals_by_recovery());
+  EXPECT_EQ(bench.cluster.ask({.target = "/data?versions"}).status, 200);
+  const std::set<std::string> lost = bench.cluster.read_all({}, DamageBench::kLost);
+  EXPECT_THAT(lost, testing::IsSupersetOf({"small-20", "small-40"}));
+  for (const std::string& name : lost) bench.cluster.put(name, 400);
+  bench.cluster.read_all(bench.all_objects(), "");
+}
+
+TEST(DamageMergeTest, NoLeaderIsElectedWithoutADamagedEntry) {
+  DamageBench bench(3);
+  bench.cluster.put("cat", 400);
+  bench.cluster.nodes().machine(3).crash();
+  bench.cluster.put("cat", 400);
+  bench.stop();
+  erase_in_log(bench, 1, "cat");
+  for (const std::size_t node : {1, 3}) bench.cluster.nodes().machine(node).restart();
+  EXPECT_EQ(bench.status_of("cat"), 503);
+  ASSERT_TRUE(bench.heals());
+  bench.cluster.read_all({"cat"}, "");
+}
+
+TEST(DamageMergeTest, AnEntryThatTheStateHasCostsNothing) {
+  DamageBench bench(1);
+  bench.cluster.put("cat", 400);
+  bench.cluster.on(1, [](Env&, Node& node) { CHECK(node.state().make_durable()); });
+  bench.cluster.put("dog", 400);
+  bench.stop();
+  erase_in_log(bench, 1, "cat");
+  ASSERT_TRUE(bench.heals());
+  bench.cluster.read_all({"cat", "dog"}, "");
+}
+
+TEST(DamageMergeTest, TheScrubRepairsTheLogFromMemory) {
+  DamageBench bench(1);
+  bench.cluster.put("small", 400);
+  bench.cluster.put("large", 1504);
+  for (const char* const name : {"small", "large"}) erase_in_log(bench, 1, name);
+  ASSERT_TRUE(bench.heals());
+  bench.stop();
+  ASSERT_TRUE(bench.heals());
+  bench.cluster.read_all({"small", "large"}, "");
+}
+
+TEST(DamageMergeTest, AStateThatWasSetAsideIsACopy) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    DamageBench bench(3, seed);
+    bench.cluster.put("large", 1504);
+    fill_state(bench);
+    bench.stop();
+    const auto [path, offset] = bench.place_of(1, "large", "wal/");
+    bench.erase(1, path, offset, 8);
+    bench.erase(2, "state/state.db-wal", 0, 32);
+    if (seed % 2 == 0) erase_page_with(bench, 2, "s3/chunk/");
+    bench.cluster.disk(3).wipe();
+    ASSERT_TRUE(bench.heals());
+    bench.cluster.read_all(bench.all_objects(), "");
+  }
+}
+
+TEST(DamageMergeTest, ALogWhoseEndIsLostGoesOnAsANewCluster) {
+  DamageBench bench(1);
+  fill_state(bench);
+  bench.cluster.put("small-40", 400);
+  bench.stop();
+  sim::DiskContent left = bench.cluster.disk(1).visible_content();
+  left.files.erase(bench.place_of(1, "small-40", "wal/0").path);
+  sim::Machine& tool = bench.world.add_machine("tool");
+  tool.disk().fill(left);
+  tool.start([](Env& env) { EXPECT_TRUE(admin::go_on_alone(env, "new")); });
+  bench.world.run_for(1s);
+
+  DamageBench next(1);
+  next.stop();
+  next.cluster.nodes().observe_replicas({});
+  next.cluster.disk(1).fill(tool.disk().visible_content());
+  next.cluster.nodes().set_flags([](NodeConfig& config) { config.cluster_id = "new"; });
+  ASSERT_TRUE(next.heals_by_recovery());
+  EXPECT_EQ(next.status_of("small-40"), 500);
+  EXPECT_EQ(next.status_of("small-41"), 200);
+}
+
+}  // namespace
+}  // namespace keelson::scenarios

@@ -1,0 +1,73 @@
+// The rules of core/raft/damaged_entries.cc. Entry 2 of three is damaged.
+#include "tests/core/raft/raft_fixture.h"
+
+namespace keelson::raft {
+namespace {
+
+class DamagedEntriesTest : public RaftTest {
+ protected:
+  void SetUp() override {
+    start(3, {1, 1, 1});
+    Recovered recovered = recovered_from(node_->disk, options_);
+    good_ = recovered.log[1];
+    recovered.log[1].data = "wrong";
+    recovered.damaged = {LogIndex(2)};
+    core_.emplace(options_, recovered, random_, marks_, now_);
+    pass(options_.election_timeout);
+  }
+
+  template <typename Answer>
+  Answer answer_to(const Message& message) {
+    core_->step(kN2, message, now_);
+    const Ready ready = core_->take_ready();
+    applied_.insert(applied_.end(), ready.committed.begin(), ready.committed.end());
+    return std::get<Answer>(
+        (ready.messages.empty() ? ready.after_sync : ready.messages).at(0).message);
+  }
+
+  std::optional<Raft> core_;
+  Entry good_;
+  std::vector<Entry> applied_;
+};
+
+TEST_F(DamagedEntriesTest, ItVotesByItsWholeLogAndDoesNotStand) {
+  EXPECT_FALSE(core_->may_stand());
+  for (const std::uint64_t last : {1, 2, 3}) {
+    const RequestVote request{
+        .term = Term(2), .last_log_index = LogIndex(last), .last_log_term = Term(1)};
+    EXPECT_EQ(answer_to<RequestVoteReply>(request).vote_granted, last == 3);
+  }
+}
+
+TEST_F(DamagedEntriesTest, ItAsksTheLeaderAndAppliesOnlyTheGoodCopy) {
+  const auto refusal = answer_to<AppendEntriesReply>(append_of(1, 3, 1, {}, 3));
+  EXPECT_FALSE(refusal.success);
+  EXPECT_EQ(refusal.match_index, LogIndex(1));
+  const AppendEntries again = append_of(1, 1, 1, {1}, 3);
+  EXPECT_TRUE(answer_to<AppendEntriesReply>(again).success);
+  EXPECT_EQ(applied_.at(1), again.entries[0]);
+  EXPECT_EQ(core_->last_log_index(), LogIndex(3));
+  EXPECT_TRUE(core_->may_stand());
+}
+
+TEST_F(DamagedEntriesTest, ALeaderReplacesOneThatWasNotCommitted) {
+  EXPECT_TRUE(answer_to<AppendEntriesReply>(append_of(2, 1, 1, {2})).success);
+  EXPECT_EQ(core_->last_log_index(), LogIndex(2));
+  EXPECT_TRUE(core_->may_stand());
+}
+
+TEST_F(DamagedEntriesTest, OnlyACopyOfTheSameTermRepairsIt) {
+  core_->repair_entry({Term(2), LogIndex(2), EntryKind::command, "another"});
+  EXPECT_FALSE(core_->may_stand());
+  core_->repair_entry(good_);
+  EXPECT_EQ(core_->log_entry(LogIndex(2)), good_);
+}
+
+TEST_F(DamagedEntriesTest, ASealedLogIsLeftToTheRecovery) {
+  core_->enter_epoch(Epoch(1), now_);
+  core_->repair_entry(good_);
+  EXPECT_EQ(core_->last_applicable(), LogIndex(1));
+}
+
+}  // namespace
+}  // namespace keelson::raft

@@ -1,0 +1,87 @@
+#include "core/recovery/doubts.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "core/kv/command_summary.h"
+
+namespace keelson::recovery {
+namespace {
+
+using testing::ElementsAre;
+
+constexpr kv::Stamp kFifth{kv::Timestamp(5), {}};
+
+Bytes applied_at(std::uint64_t version) {
+  return encode(kv::BatchResult{kv::BatchOutcome{.applied = true, .version = version}});
+}
+
+Bytes done_at(std::uint64_t time) {
+  return encode(kv::CommandResult{kv::CommandResult::Status::done, kv::Timestamp(time)});
+}
+
+kv::Prepare transaction_on(const Bytes& condition, const Bytes& key) {
+  kv::Prepare prepare;
+  prepare.transaction = "t";
+  prepare.conditions = {{condition}};
+  prepare.mutations = {{key, "v"}};
+  return prepare;
+}
+
+TEST(DoubtsTest, ARangeIsCutWhereRowsBecomeKnown) {
+  Doubts doubts({{"b", "f"}, {"x", ""}});
+  doubts.remove({"c", "d"});
+  doubts.remove({"e", "y"});
+  EXPECT_EQ(doubts.ranges(), (std::vector<kv::KeyRange>{{"b", "c"}, {"d", "e"}, {"y", ""}}));
+  EXPECT_FALSE(doubts.intersects({"c", "d"}));
+  EXPECT_TRUE(doubts.intersects({"z", ""}));
+}
+
+TEST(DoubtsTest, AConditionSpreadsDoubtAndASureWriteEndsIt) {
+  Doubts doubts({range_of_key("a")});
+  doubts.follow({kFifth, kv::Batch{{}, {kv::nothing_between("a", "b")}, {{"x", {}}}}},
+                applied_at(5));
+  EXPECT_THAT(doubts.keys(), ElementsAre("a", "x"));
+  const kv::Batch blind{{}, {{"other"}}, {{"a", "v"}}};
+  doubts.follow({kFifth, blind}, applied_at(3));
+  EXPECT_THAT(doubts.keys(), ElementsAre("a", "x")) << "a repeated batch writes nothing";
+  doubts.follow({kFifth, blind}, applied_at(5));
+  EXPECT_THAT(doubts.keys(), ElementsAre("x"));
+}
+
+TEST(DoubtsTest, OnlyACommittedTransactionEndsDoubt) {
+  for (const std::uint64_t committed_at : {0, 4}) {
+    Doubts doubts({range_of_key("a")});
+    doubts.follow({kFifth, transaction_on("other", "a")}, done_at(3));
+    doubts.follow({kFifth, kv::Finish{"t", kv::Timestamp(committed_at)}}, done_at(0));
+    EXPECT_EQ(doubts.is_empty(), committed_at > 0);
+  }
+}
+
+TEST(DoubtsTest, ADoubtfulTransactionStrikesAgainWhenItEnds) {
+  Doubts doubts({range_of_key("a")});
+  doubts.follow({kFifth, transaction_on("a", "x")}, done_at(3));
+  doubts.remove(range_of_key("x"));
+  doubts.follow({kFifth, kv::Finish{"t", kv::Timestamp(4)}}, done_at(0));
+  EXPECT_THAT(doubts.keys(), ElementsAre("a", "x"));
+  EXPECT_FALSE(doubts.has_unknown_writes());
+  doubts.add_writes_of(kv::Finish{"unknown", kv::Timestamp(4)});
+  EXPECT_TRUE(doubts.has_unknown_writes());
+}
+
+TEST(DoubtsTest, ASummaryNamesTheKeysOfItsCommand) {
+  const kv::Batch batch{"token", {{"a"}}, {{"x", Bytes(5000, 'v')}, {"y", {}}}};
+  for (const kv::Command& command : {kv::Command(batch), kv::Command(transaction_on("a", "x"))}) {
+    Bytes summary;
+    kv::append_summary(summary, kv::encode_command(command));
+    EXPECT_LT(summary.size(), 40U);
+    Doubts whole;
+    Doubts summarized;
+    whole.add_writes_of(command);
+    summarized.add_writes_of(kv::decode_command(summary)->command);
+    EXPECT_EQ(summarized.keys(), whole.keys());
+  }
+}
+
+}  // namespace
+}  // namespace keelson::recovery

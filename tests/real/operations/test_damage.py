@@ -1,0 +1,120 @@
+"""Wrong bits in the data directories of real nodes. KEELSON_DAMAGE_TRIALS sets the number of random trials."""
+
+import os
+import pathlib
+import random
+import re
+
+import pytest
+
+from tests.support.clients import boto
+from tests.support.cluster import Cluster, loopback_nodes
+from tests.support.http_client import request
+from tests.support.processes import free_ports, wait_until
+
+FLAGS = ["--wal-segment-bytes", str(1 << 20), "--scrub-interval-s", "1", "--scrub-bytes-per-second", str(64 << 20)]
+
+
+class Trial:
+    """A cluster with known objects, items and messages."""
+
+    def __init__(self, children, programs, seed, nodes=3):
+        self.chance = random.Random(seed)
+        self.cluster = Cluster(children, str(programs / "keelson"), loopback_nodes(nodes, shares_address=True),
+                               name=f"trial-{seed}")
+        for node in self.cluster.nodes:
+            self.start(node)
+        address = self.cluster.wait_settled().addresses["s3"]
+        self.s3, self.tables, self.sqs = (boto(service, address, key=None, region="us-east-1",
+                                               retries={"max_attempts": 8}) for service in ("s3", "dynamodb", "sqs"))
+        self.s3.create_bucket(Bucket="data")
+        self.tables.create_table(TableName="data", BillingMode="PAY_PER_REQUEST",
+                                 KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
+                                 AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}])
+        self.queue = self.sqs.create_queue(QueueName="data")["QueueUrl"]
+        self.values = {}
+        self.messages = set()
+
+    def start(self, node):
+        node.addresses["metrics"] = f"{node.host()}:{free_ports(node.host(), 1)[0]}"
+        self.cluster.arguments = [*FLAGS, "--metrics-listen", node.addresses["metrics"]]
+        self.cluster.start_node(node)
+
+    def write(self, numbers):
+        for number in numbers:
+            key = str(number)
+            text = self.values[key] = self.chance.randbytes(400 if number % 10 else 50_000).hex()
+            self.s3.put_object(Bucket="data", Key=key, Body=text)
+            self.tables.put_item(TableName="data", Item={"id": {"S": key}, "text": {"S": text}})
+            self.sqs.send_message(QueueUrl=self.queue, MessageBody=text)
+            self.messages.add(text)
+
+    def compact(self):
+        for node in self.cluster.nodes:
+            self.cluster.ctl("snapshot", node=node)
+
+    def files(self, node):
+        paths = sorted(pathlib.Path(self.cluster.data_directory(node)).rglob("*"))
+        return [path for path in paths if path.is_file() and path.read_bytes().strip(b"\0")]
+
+    def flip_a_bit(self, node):
+        """Large files come more often, but do not crowd out the small ones. Unused space is left out."""
+        files = self.files(node)
+        path = self.chance.choices(files, [len(path.read_bytes().strip(b"\0")) ** 0.25 for path in files])[0]
+        content = bytearray(path.read_bytes())
+        at = self.chance.randrange(len(content))
+        while not any(content[at:at + 16]):
+            at = self.chance.randrange(len(content))
+        content[at] ^= 1 << self.chance.randrange(8)
+        path.write_bytes(content)
+        print(f"{node}: {path.name} at {at}")
+
+    def is_well(self):
+        """Starts the nodes that have ended, as a service manager does. True once all are scrubbed and well."""
+        for node in self.cluster.nodes:
+            if node.process.poll() is not None:
+                self.start(node)
+        for node in self.cluster.nodes:
+            metrics = request(node.addresses["metrics"], "GET", "/metrics")
+            passes = metrics.status == 200 and re.search(rb"^keelson_scrub_passes_total (\d+)", metrics.body, re.M)
+            if not passes or int(passes[1]) < 2:
+                return False
+        overview = self.cluster.nodes[0].request("admin", "GET", "/admin/api/v1/overview")
+        return overview.status == 200 and b'"reasons":[]' in overview.body
+
+    def check(self):
+        assert {key: self.s3.get_object(Bucket="data", Key=key)["Body"].read().decode()
+                for key in self.values} == self.values
+        pages = self.tables.get_paginator("scan").paginate(TableName="data")
+        assert {item["id"]["S"]: item["text"]["S"] for page in pages for item in page["Items"]} == self.values
+        received = set()
+        while got := self.sqs.receive_message(QueueUrl=self.queue, MaxNumberOfMessages=10).get("Messages"):
+            received |= {message["Body"] for message in got}
+        assert received == self.messages
+
+
+@pytest.mark.parametrize("seed", range(int(os.environ.get("KEELSON_DAMAGE_TRIALS", "1"))))
+def test_one_wrong_bit_on_each_node_needs_no_operator(children, programs, seed):
+    trial = Trial(children, programs, seed)
+    for numbers in (range(25), range(25, 27)):
+        trial.write(numbers)
+        trial.compact()
+    trial.write(range(20, 35))
+    trial.cluster.kill(*trial.cluster.nodes)
+    for node in trial.cluster.nodes:
+        trial.flip_a_bit(node)
+    wait_until("all is well again", trial.is_well, 90, pause=0.3)
+    trial.check()
+    trial.cluster.kill(*trial.cluster.nodes)
+
+
+def test_a_backup_that_lacks_a_value_fails_but_is_kept(children, programs, tmp_path):
+    trial = Trial(children, programs, "backup", nodes=1)
+    trial.write([0])
+    trial.compact()
+    part = trial.values["0"][:32].encode()
+    for path in trial.files(trial.cluster.nodes[0]):
+        if path.name.startswith("kept-"):
+            path.write_bytes(path.read_bytes().replace(part, bytes(len(part))))
+    trial.cluster.ctl("backup", "--out", str(tmp_path / "backup"), expect=1)
+    assert "object data/0" in trial.cluster.ctl("verify", str(tmp_path / "backup"), expect=1).stdout
