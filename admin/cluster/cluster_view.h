@@ -86,6 +86,7 @@ struct NodeStatus {
   std::vector<std::string> damaged_values = {};  // See core/node/value_repair.h.
   std::string state_damage = {};                 // See core/node/state_replacement.h.
   std::string key_problem = {};                  // See core/node/key_requirement.h.
+  std::vector<std::string> disk_problems = {};   // See core/node/node.h.
 };
 
 class ClusterView {

@@ -71,6 +71,7 @@ struct NodeReport {
   std::vector<std::string> damaged_values = {};
   std::string state_damage = {};
   std::string key_problem = {};
+  std::vector<std::string> disk_problems = {};
 
   std::string encode() const;
   static std::optional<NodeReport> decode(std::string_view text);
