@@ -122,3 +122,9 @@ def test_releases():
 def test_subcommands(programs, program, page):
     listed = re.findall(r"^  ([a-z][a-z-]+)  ", run(pathlib.Path(programs, program), "--help").stdout, re.MULTILINE)
     assert set(listed) == {name.split()[0] for name in first_column(section(page, program)) if name[0] != "-"}
+
+
+def test_parts_of_the_storm():
+    described = re.findall(r"(?m)^\| `.*", read("docs/testing/cluster.md").partition("## Parts")[2])
+    parts = re.findall(r'(?m)^    \{"(\w+)", ', read("scenarios/node/storms/parts/part_table.cc"))
+    assert set(re.findall(r"`(\w+)`", "".join(described))) == set(parts)
