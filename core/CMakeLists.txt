@@ -1,5 +1,13 @@
+if(KEELSON_COVERAGE)
+  add_compile_options(--coverage -fprofile-update=single "-fprofile-filter-files=[.]cc")
+endif()
+
 # One library a folder, linked along the arrows of README.md; tests/house_rules checks the includes.
 foreach(folder base digest runtime storage raft transport kv state coordinator placement recovery http access aws probe s3 dynamodb sqs sns events node
                aws_faults)
   add_subdirectory(${folder})
 endforeach()
+
+if(KEELSON_COVERAGE)
+  target_compile_options(keelson_kv_hot PRIVATE -Wno-dangling-pointer)  # The counters mislead GCC 12.
+endif()

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdio>
+#include <ctime>
 #include <iostream>
 #include <utility>
 
@@ -368,15 +369,26 @@ void answer_job(const Job& job, int descriptor, StackPool* stacks) {
                              : diagnose(*scenario, job, give));
 }
 
+// Only a build with KEELSON_COVERAGE has these functions.
+[[gnu::weak]] void write_line_counters() asm("__gcov_dump");
+[[gnu::weak]] void reset_line_counters() asm("__gcov_reset");
+
 int run_worker() {
   // What a scenario prints must not get among the answers.
   const int answers = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
   CHECK(answers >= 0);
   dup2(STDERR_FILENO, STDOUT_FILENO);
   StackPool stacks;
+  std::clock_t counters_written = 0;
   for (std::string line; std::getline(std::cin, line);) {
     answer_job(*job_from_json(line), answers, &stacks);
     give_back_free_memory();
+    // A worker is killed when the time is up, so it cannot leave this to its exit.
+    if (write_line_counters != nullptr && std::clock() > counters_written + CLOCKS_PER_SEC) {
+      write_line_counters();
+      reset_line_counters();
+      counters_written = std::clock();
+    }
   }
   return 0;
 }
