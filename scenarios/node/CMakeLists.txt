@@ -1,3 +1,3 @@
-foreach(folder cluster clients model oracles workloads all_protocols storms explore walk)
+foreach(folder cluster clients model oracles workloads tours all_protocols storms explore walk)
   add_subdirectory(${folder})
 endforeach()

@@ -124,9 +124,10 @@ MAY_INCLUDE = {
     "scenarios/node/clients": STORMS,
     "scenarios/node/oracles": STORMS + ["scenarios/node/clients"],
     "scenarios/node/workloads": STORMS + ["scenarios/node/clients", "scenarios/node/oracles"],
+    "scenarios/node/tours": STORMS + ["scenarios/node/workloads", "scenarios/system/s3_keys.h"],
     "scenarios/node/all_protocols": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads"],
     "scenarios/node/storms": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads",
-                                       "scenarios/node/all_protocols", "scenarios/node/walk"],
+                                       "scenarios/node/all_protocols", "scenarios/node/tours", "scenarios/node/walk"],
 }
 # These folders are one module each. Their subfolders without a rule above are their parts, and share their rule.
 WITH_PARTS = ["admin", "core/dynamodb", "core/s3", "core/sqs", "scenarios/checker", "scenarios/run/deployment", "sim",

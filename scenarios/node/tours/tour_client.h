@@ -1,0 +1,75 @@
+// TourClient sends the steps of a tour, and fails the run if an answer is not the script's. It
+// checks only while it knows the state of the tour's resources. README.md has the rules.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "core/runtime/env.h"
+#include "scenarios/node/tours/answers.h"
+#include "scenarios/node/tours/tour_options.h"
+#include "scenarios/stage/report.h"
+#include "sim/choices.h"
+#include "sim/machine.h"
+#include "sim/world.h"
+
+namespace keelson::scenarios::tours {
+
+// Says how one tour is run.
+struct Conduct {
+  std::size_t node = 0;  // 0: each request goes to a drawn node.
+  Duration pause{0};     // Before each step.
+  // So many steps come after a variant of themselves.
+  std::uint32_t varied_reads_per_million = 0;
+  std::uint32_t varied_writes_per_million = 0;
+};
+
+class TourClient {
+ public:
+  // The references outlive it. It gives a tour up once `end` has passed, which may change
+  // meanwhile.
+  TourClient(sim::World& world, Report& report, const TourOptions& options, Env& env,
+             sim::Machine& machine, const sim::TrueTime& end);
+
+  // Suspends. Returns true if every step was checked and has passed. Each call uses new names.
+  bool run(const Tour& tour, const Conduct& conduct);
+  // Suspends. Returns whether the node answers a read of the store in that time.
+  bool serves(std::size_t node, Duration patience);
+
+  // Names the last request that did not get its answer.
+  const std::string& last_failure() const { return last_failure_; }
+
+ private:
+  bool take_step(const Tour& tour, const Step& written);
+  void check(const Tour& tour, const Step& step, const Answer& answer);
+  void send_variant(const Step& step);
+  Answer send(const Request& request, std::size_t node, Duration patience,
+              bool varies_encoding = false);
+  std::size_t draw_node();
+  void wait_for_users();
+  void watch_clocks();
+  sim::Machine& machine_of(std::size_t node);
+
+  sim::World& world_;
+  Report& report_;
+  const TourOptions& options_;
+  Env& env_;
+  sim::Machine& machine_;
+  const sim::TrueTime& end_;
+  sim::ChoiceStream& chance_;
+  std::map<Address, HttpClient> connections_;
+  std::map<std::size_t, sim::TrueTime> avoided_until_;  // By node.
+  std::size_t tours_begun_ = 0;
+  std::string last_exchange_;
+  std::string last_failure_;
+  std::int64_t latest_wall_ms_ = 0;  // No node's clock was ever seen beyond this.
+
+  // The current tour.
+  Conduct conduct_;
+  Variables variables_;
+  bool knows_state_ = true;
+  std::int64_t earliest_wall_ms_ = 0;
+};
+
+}  // namespace keelson::scenarios::tours

@@ -1,0 +1,20 @@
+// What the clients of tours must know about a cluster.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "scenarios/system/s3_keys.h"
+
+namespace keelson::scenarios {
+
+struct TourOptions {
+  std::size_t nodes = 3;                // The machines n1, n2, ... Some may be dead or removed.
+  std::optional<S3Keys> root = {};      // Set if the nodes check signatures.
+  std::string admin_token = {};         // Empty: no tour uses the admin API.
+  std::optional<int> shared_port = {};  // Half of the requests go there.
+  bool has_small_parts = false;         // The nodes accept parts of 32 bytes in an upload.
+};
+
+}  // namespace keelson::scenarios
