@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "core/http/utf8.h"
+
 namespace keelson::api {
 
 Result<boost::json::value> parse_json(std::string_view text, std::size_t depth_limit) {
@@ -25,7 +27,7 @@ Result<boost::json::value> parse_json(std::string_view text, std::size_t depth_l
 }
 
 std::string json_quote(std::string_view text) {
-  return boost::json::serialize(boost::json::string_view(text.data(), text.size()));
+  return to_valid_utf8(boost::json::serialize(boost::json::string_view(text.data(), text.size())));
 }
 
 void append_json_quoted(std::string& out, std::string_view text) {

@@ -9,6 +9,7 @@
 #include <pugixml.hpp>
 
 #include "core/base/check.h"
+#include "core/http/utf8.h"
 
 namespace keelson::api {
 
@@ -30,12 +31,12 @@ std::string to_text(pugi::xml_document& document) {
     std::string out;
   } writer;
   document.save(writer, "", pugi::format_raw, pugi::encoding_utf8);
-  return std::move(writer.out);
+  return to_valid_utf8(std::move(writer.out));
 }
 
 bool needs_no_escape(std::string_view text) {
   return !text.empty() && std::ranges::all_of(text, [](unsigned char c) {
-    return c > '>' || (c >= ' ' && c != '&' && c != '<' && c != '>');
+    return (c > '>' && c < 0x80) || (c >= ' ' && c != '&' && c != '<' && c != '>');
   });
 }
 

@@ -13,6 +13,7 @@
 #include "core/dynamodb/store/capacity.h"
 #include "core/dynamodb/values/attribute_json.h"
 #include "core/http/json.h"
+#include "core/http/utf8.h"
 
 namespace keelson::api::dynamodb {
 
@@ -37,7 +38,8 @@ Outcome<std::vector<Members>> parse_statements(const Members& request, std::stri
 }
 
 json::object error_in_batch(const Refusal& refusal) {
-  json::object error{{"Code", code_in_batch(refusal.type)}, {"Message", refusal.message}};
+  json::object error{{"Code", code_in_batch(refusal.type)},
+                     {"Message", to_valid_utf8(refusal.message)}};
   if (refusal.members.empty()) return error;
   const auto members = parse_json("{" + refusal.members.substr(1) + "}", kAnswerLevelsMax);
   CHECK(members.has_value());
