@@ -133,6 +133,7 @@ class Damage : public DrawnEpisode {
   // --- the damage ---
 
   void damage_node(std::size_t node) {
+    harms_copies_ = draft_.has("damaged_files") && chance_.chance(250'000);
     for (const Structure structure : structures_) {
       const std::uint64_t most = structure == Structure::value ? 5 : 2;
       for (auto left = chance_.rarely(850'000, most + 1); left > 0; --left)
@@ -163,11 +164,35 @@ class Damage : public DrawnEpisode {
     const std::uint64_t length =
         std::min(spot->bytes.size(), pick<std::uint64_t>(chance_, {1, 8, 8}));
     const std::uint64_t at = spot->bytes.begin + chance_.choose(spot->bytes.size() - length + 1);
+    const auto facts = structure == Structure::log && kind == Kind::unreadable_sector
+                           ? facts_in_sectors(node, spot->path, {at, at + length})
+                           : spot->facts;
+    if (!facts || !may_lose(node, *facts)) return;
     if (!cluster_.machine(node + 1).disk().harm_at(kind, spot->path, at, length)) return;
-    lose(node, spot->facts);
+    lose(node, *facts);
     if (structure == Structure::value) return;  // No node may end because of a value.
     storm_.excuse_ends_of(node);
     not_restarted_.insert(node);
+  }
+
+  // A start loses a bad sector of the log as a whole. Returns nothing if the log may end in it.
+  std::optional<CopyCensus::Facts> facts_in_sectors(std::size_t node, const std::string& path,
+                                                    sim::ByteRange bytes) const {
+    constexpr std::uint64_t kSector = 512;
+    CopyCensus::Facts facts;
+    for (const CopyCensus::Spot& spot : census_.spots(node)) {
+      if (spot.path != path || (spot.bytes.end - 1) / kSector < bytes.begin / kSector) continue;
+      if (spot.bytes.begin / kSector > (bytes.end - 1) / kSector) return facts;
+      facts.insert(spot.facts.begin(), spot.facts.end());
+    }
+    return std::nullopt;
+  }
+
+  // Damage to both a file and its local copy counts as a lost disk, so a node gets only one of
+  // them.
+  bool is_spared(const CopyCensus::Spot& spot) const {
+    if (spot.structure == Structure::value || spot.path.starts_with("state/state.db")) return false;
+    return spot.path.starts_with("copies/") != harms_copies_;
   }
 
   // Half of the spots have a fact that is already damaged on another node.
@@ -175,7 +200,8 @@ class Damage : public DrawnEpisode {
     std::vector<const CopyCensus::Spot*> all;
     std::vector<const CopyCensus::Spot*> repeated;
     for (const CopyCensus::Spot& spot : census_.spots(node)) {
-      if (spot.structure != structure || !is_unchanged(node, spot) || !may_lose(node, spot.facts))
+      if (spot.structure != structure || is_spared(spot) || !is_unchanged(node, spot) ||
+          !may_lose(node, spot.facts))
         continue;
       all.push_back(&spot);
       const auto is_damaged_elsewhere = [&](std::size_t fact) {
@@ -305,6 +331,7 @@ class Damage : public DrawnEpisode {
   std::vector<sim::DiskContent> files_;  // The census was taken of these.
   CopyCensus census_;
   CopyCensus::Facts damaged_;
+  bool harms_copies_ = false;  // It is drawn for each node.
   std::set<std::size_t> not_restarted_;
   std::vector<kv::KeyRange> listed_;  // Recoveries have called these ranges lost.
 };
