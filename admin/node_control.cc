@@ -205,7 +205,8 @@ Result<kv::Timestamp> NodeControl::choose_backup_time(Deadline deadline) {
   }
 }
 
-// Reading a range waits for whoever may have written to it by then.
+// Reading a range waits for whoever may have written to it by then. It asks for no value, since
+// the first one may be lost.
 Result<void> NodeControl::settle_until(kv::Timestamp at, Deadline deadline) {
   kv::Coordinator& coordinator = node_.coordinator();
   TRY(coordinator.shard_directory().confirm_map(deadline));
@@ -217,9 +218,12 @@ Result<void> NodeControl::settle_until(kv::Timestamp at, Deadline deadline) {
     kv::KeyRange range = shards.range_of(shard.from);
     range.from = kv::first_user_key(range.from);
     TRY(coordinator.client().read(shard.group,
-                            {.range = std::move(range), .rows_limit = 1, .at = at,
-                             .uncertain_until = at},
-                            deadline));
+                                  {.range = std::move(range),
+                                   .rows_limit = 1,
+                                   .value_octets = 0,
+                                   .at = at,
+                                   .uncertain_until = at},
+                                  deadline));
   }
   return {};
 }

@@ -228,8 +228,9 @@ void Vault::give_up(const kv::Row& row) {
   const Bytes text = row.key + row.value.value;
   for (auto at = text.find(kVaultMark); at != Bytes::npos; at = text.find(kVaultMark, at + 1)) {
     const std::string name = text.substr(at, kVaultNameBytes);
-    if (kind_of_record(name) != RecordKind::item || text.find(name + "=") != Bytes::npos)
-      lost.insert(name);
+    if (kind_of_record(name) == RecordKind::item && text.find(name + "=") == Bytes::npos) continue;
+    lost.insert(name);
+    objects.erase(name);
   }
 }
 

@@ -341,13 +341,17 @@ class Damage : public DrawnEpisode {
 void add_damage(StormDraft& draft) {
   draft.allow_calm();
   // Clients read every value, but only the scrub finds a page that a follower does not use.
-  const bool scrubs = draft.stream("scrub of damage").chance(500'000) ||
-                      draft.has("damaged_pages") || draft.has("damaged_files");
-  draft.configure([scrubs](NodeConfig& config) {
+  const bool harms_pages = draft.has("damaged_pages") || draft.has("damaged_files");
+  const bool scrubs = draft.stream("scrub of damage").chance(500'000) || harms_pages;
+  // A replica that no log reaches any more is no good copy: nothing shows which of its rows are
+  // current. So only the operator and a full disk cut the logs while pages are damaged.
+  const std::uint64_t log_bytes = harms_pages ? 16 << 20 : 0;
+  draft.configure([scrubs, log_bytes](NodeConfig& config) {
+    config.log_bytes_max = std::max<std::uint64_t>(config.log_bytes_max, log_bytes);
     config.body_bytes_least = Vault::kLargeBytes;
     config.s3_inline_bytes_max = Vault::kLargeBytes / 2;
     config.wal_segment_bytes = 8 << 10;
-    config.wal_bytes_max = std::max<std::uint64_t>(config.wal_bytes_max, 32 << 10);
+    config.wal_bytes_max = std::max<std::uint64_t>({config.wal_bytes_max, 32 << 10, 4 * log_bytes});
     config.snapshot_chunk_bytes = std::max<std::size_t>(config.snapshot_chunk_bytes, 700);
     config.scrub_interval = milliseconds(scrubs ? 400 : 0);
   });
