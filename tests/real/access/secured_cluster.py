@@ -41,7 +41,8 @@ class KeptConnections:
 
     def __init__(self, node):
         self.addresses = node.addresses
-        self._open = {name: Connection(node.addresses[name], PATIENCE_S, node.name, node.tls) for name in ("s3", "admin")}
+        self._open = {name: Connection(node.addresses[name], PATIENCE_S, node.name, node.tls)
+                      for name in ("s3", "admin")}
 
     def request(self, listener, method, path, timeout, **options):
         return self._open[listener].request(method, path, **options)

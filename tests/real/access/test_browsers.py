@@ -73,7 +73,8 @@ def fetch(browser, target, **options):
 
 def embed(browser, tag, target, **attributes):
     return browser.run("""return new Promise((done) => document.body.append(Object.assign(
-        document.createElement(arguments[0]), arguments[1], {onload: () => done(true), onerror: () => done(false)})))""",
+        document.createElement(arguments[0]), arguments[1],
+        {onload: () => done(true), onerror: () => done(false)})))""",
                        tag, {**attributes, "src": target})
 
 

@@ -194,7 +194,8 @@ def test_keelsonctl_sends_the_first_token_of_a_file(cluster, children, programs)
 
 
 @pytest.mark.parametrize("flag, text", [
-    ("admin-token-file", "\n"), ("admin-token-file", both("a" * 32, "short")), ("admin-token-file", ("a" * 32 + "\n") * 2),
+    ("admin-token-file", "\n"), ("admin-token-file", both("a" * 32, "short")),
+    ("admin-token-file", ("a" * 32 + "\n") * 2),
     ("peer-secret-file", "\n"), ("peer-secret-file", both("a" * 32, "short")), ("credentials", ""),
     ("admin-session-key-file", both("a" * 128, "short"))], ids=range(7))
 def test_a_bad_file_is_named_and_opens_nothing(cluster, flag, text):

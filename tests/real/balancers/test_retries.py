@@ -69,7 +69,8 @@ def balanced(request):
             own = {"KEELSON_BIND": host, "KEELSON_LISTEN_PORT": str(port),
                    **dict.fromkeys(("HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME"), children.folder)}
         children.start(program, [program, *arguments], {
-            **own, "KEELSON_S3_N1": leader.address, "KEELSON_S3_N2": follower.address, "KEELSON_TIMEOUT": f"{TIMEOUT_S}s"})
+            **own, "KEELSON_S3_N1": leader.address, "KEELSON_S3_N2": follower.address,
+            "KEELSON_TIMEOUT": f"{TIMEOUT_S}s"})
         wait_until("only the leader gets requests", lambda: goes_to(f"{host}:{port}", leader), PATIENCE_S)
         leader.bodies, follower.bodies = [], []
         yield f"{host}:{port}", leader, follower
@@ -132,7 +133,8 @@ def test_a_client_may_pause_in_its_upload(balanced, half):
         yield b"x" * half
         threading.Event().wait(TIMEOUT_S + 0.5)
         yield b"x" * half
-    assert request(balanced[0], "PUT", "/bucket/key", body(), {"Content-Length": str(2 * half)}, PATIENCE_S).status == 200
+    headers = {"Content-Length": str(2 * half)}
+    assert request(balanced[0], "PUT", "/bucket/key", body(), headers, PATIENCE_S).status == 200
 
 
 @pytest.mark.parametrize("balanced", ["haproxy"], indirect=True)
