@@ -42,7 +42,7 @@ const std::vector<Scenario>& all_scenarios() {
     all.push_back(lost_disks());
     all.push_back(lost_majority());
     all.push_back(lost_writes());
-    for (Scenario& scenario : episode_presets()) all.push_back(std::move(scenario));
+    for (Scenario& scenario : small_presets()) all.push_back(std::move(scenario));
     all.push_back(last_copy());
     all.push_back(foreign_directory());
     all.push_back(bootstrap_storm());

@@ -66,9 +66,16 @@ Scenario one_storm() {
           }};
 }
 
-std::vector<Scenario> episode_presets() {
+std::vector<Scenario> small_presets() {
   return {
       all_protocols(),
+      {.name = "tours",
+       .promise = "Through any node, each operation of the services answers as documented, and a "
+                  "refused request changes nothing.",
+       .must_reach = {"tours: a whole tour was checked in a storm",
+                      "tours: a repeated step was checked", "tours: a write had an unknown outcome",
+                      "tours: a malformed write was refused"},
+       .run = small_preset({{"tours"}, {"keys", 500}, {"small_chunks", 500}})},
       {.name = "crowds",
        .promise =
            "Large requests and bursts are all served, slow clients delay only themselves, and no "

@@ -1,4 +1,4 @@
-// The storm whose seed draws all its parts, and the presets that make some episode certain.
+// The storm whose seed draws all its parts, and the presets that make one part certain.
 #pragma once
 
 #include <vector>
@@ -8,6 +8,6 @@
 namespace keelson::scenarios {
 
 Scenario one_storm();
-std::vector<Scenario> episode_presets();
+std::vector<Scenario> small_presets();
 
 }  // namespace keelson::scenarios

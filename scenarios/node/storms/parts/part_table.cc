@@ -72,7 +72,6 @@ std::vector<StormPart> shape_rows() {
     {"three_groups", add_three_groups, 0},
     {"many_groups", add_many_groups, 30},
     {"shared_port", add_shared_port, 200},
-    {"keys", add_keys, 200, kOpenServices | kTrueDate},
     {"mixed_versions", add_mixed_versions, 100, 0, kNewVersions},
     {"failed_batches", add_failed_batches, 100},
   };
@@ -82,6 +81,9 @@ std::vector<StormPart> workload_rows() {
   const std::vector<Odds> chunks = {{"small_chunks"}};
   const std::vector<Odds> jobs = {{"small_chunks", 700}, {"stored_rows", 800}};
   return {
+    {"tours", add_tours, 200, kWholeLogs | kOpenServices | kOpenAdmin | kTrueDate | kFreeListeners,
+     kOpenAdmin, {{"keys", 500}, {"small_chunks", 500}}},
+    {"keys", add_keys, 200, kOpenServices | kTrueDate},
     {"s3_permissions", add_s3_permissions, 30, kCalendar | kOpenAdmin | kRunningClocks,
      kTrueDate | kOpenServices, chunks},
     {"s3_locks", add_s3_locks, 30, kCalendar, kTrueDate, chunks},

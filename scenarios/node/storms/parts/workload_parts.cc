@@ -6,6 +6,7 @@
 #include "scenarios/node/oracles/log_clock.h"
 #include "scenarios/node/routines/routines.h"
 #include "scenarios/node/storms/parts/adders.h"
+#include "scenarios/node/tours/tour_workload.h"
 #include "scenarios/node/workloads/admin_workload.h"
 #include "scenarios/node/workloads/append_workload.h"
 #include "scenarios/node/workloads/bulk_workload.h"
@@ -240,6 +241,21 @@ void add_admin(StormDraft& draft) {
                            storm.context().world, storm.cluster(), storm.claim(),
                            storm.nemesis().disturbances(), storm.context().report);
                      });
+}
+
+void add_tours(StormDraft& draft) {
+  draft.configure([](NodeConfig& config) {
+    config.admin_token = "the-admin-token-of-the-tours";
+    config.s3_part_bytes_min = 32;
+  });
+  draft.add_workload({"tours", "no tour began", "no tour passed"}, [&draft](Storm& storm) {
+    TourOptions options{.nodes = storm.cluster().size(),
+                        .root = draft.access.keys,
+                        .admin_token = storm.config().admin_token,
+                        .has_small_parts = true};
+    if (draft.access.uses_shared_port) options.shared_port = kSharedPort;
+    return std::make_unique<TourWorkload>(draft.context.world, draft.context.report, options);
+  });
 }
 
 // --- routines ---
