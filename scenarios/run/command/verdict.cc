@@ -19,6 +19,7 @@ namespace {
 constexpr std::size_t kLossesShown = 5;
 constexpr int kExitCodeOfTimeout = 124;  // That of timeout(1).
 constexpr int kExitCodeOfAlarm = 142;    // SIGALRM has ended the command.
+constexpr int kExitCodeOfLateCurl = 28;  // With --silent, curl gives no other sign of its timeout.
 // If more tests were under way, the output does not tell which one is to blame.
 constexpr std::size_t kMaxUnfinishedTests = 3;
 
@@ -66,6 +67,7 @@ OneFailure failure_of_whole(const Ending& ending, Duration timeout) {
            .is_unfinished = is_late(result) || has_crashed(ending),
            .symptom = symptom_in(result.output)},
           result.exit_code == kExitCodeOfTimeout || result.exit_code == kExitCodeOfAlarm ||
+              (result.exit_code == kExitCodeOfLateCurl && ending.was_waiting) ||
               has_run_into_limit(result.output, ending.was_waiting)};
 }
 
