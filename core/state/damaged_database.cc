@@ -2,6 +2,7 @@
 #include "core/state/damaged_database.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/runtime/bad_sectors.h"
@@ -84,7 +85,7 @@ class RowRescue {
       TRY(const auto first_after, walk_index(sql::kWalkIndexBackwards));
       const KeyRange unlisted{*last_before + '\0', first_after.value_or(Bytes())};
       TRY(const bool is_whole, walk_table(unlisted));
-      if (!is_whole) missing_.push_back(unlisted);
+      if (!is_whole) add_gaps(unlisted);
     }
     TRY(save_(rows_));
     std::ranges::sort(missing_, {}, &KeyRange::from);
@@ -92,9 +93,19 @@ class RowRescue {
   }
 
  private:
+  static constexpr std::size_t kSingleKeysMax = 20'000;  // A list of them must fit into a message.
+
+  // The rows that the table has given are not missing, so a peer can take them.
+  void add_gaps(KeyRange range) {
+    for (const Bytes& key : unlisted_keys_) {
+      if (range.from < key) missing_.push_back({range.from, key});
+      range.from = key + '\0';
+    }
+    if (range.contains(range.from)) missing_.push_back(std::move(range));
+  }
+
   // Returns nothing at the end of the index, and the last good key at a damaged page.
   Result<std::optional<Bytes>> walk_index(const char* sql) {
-    constexpr std::size_t kSingleKeysMax = 20'000;  // A list of them must fit into a message.
     TRY(SqliteStatement keys, database_.prepare(sql));
     keys.bind(1, store_);
     Bytes key;
@@ -133,7 +144,9 @@ class RowRescue {
       for (; is_row && *is_row; is_row = rows.step()) {
         id = rows.integer(4);
         passed = 0;
-        if (rows.integer(3) == store_ && range.contains(rows.bytes(0))) TRY(add(rows));
+        if (rows.integer(3) != store_ || !range.contains(rows.bytes(0))) continue;
+        if (unlisted_keys_.size() < kSingleKeysMax) unlisted_keys_.emplace(rows.bytes(0));
+        TRY(add(rows));
       }
       if (is_row) return is_whole;
       TRY(unless_damaged(is_row));
@@ -161,6 +174,7 @@ class RowRescue {
   std::vector<DamagedDatabase::StoredRow> rows_;
   std::size_t bytes_ = 0;
   std::vector<KeyRange> missing_;
+  std::set<Bytes> unlisted_keys_;
 };
 
 }  // namespace
