@@ -61,6 +61,8 @@ TEST(StormPartsTest, EachRareEpisodeTakesItsPath) {
   const std::pair<const char*, const char*> paths[] = {
       {"wiped_machine", "node: came back without its disk"},
       {"joining_machine", "all protocols: a machine joined"},
+      {"new_peer_secret", "secrets: a node gave up the peers' old secret"},
+      {"lost_keys", "secrets: a node without its keys refused"},
       {"drain", "operator: a node was drained"},
       {"full_listener", "probe: it met a full listener"},
       {"wrong_row", "scrub: found damage"},

@@ -33,6 +33,10 @@ void add_drain(StormDraft& draft);
 void add_replaced_leader(StormDraft& draft);
 void add_late_replies(StormDraft& draft);
 
+// secrets.cc
+void add_new_peer_secret(StormDraft& draft);
+void add_lost_keys(StormDraft& draft);
+
 // outage.cc
 void add_outage(StormDraft& draft);
 

@@ -37,6 +37,8 @@ struct StormDraft {
   void add_workload(WorkloadDemands demands, std::function<std::unique_ptr<Workload>(Storm&)> make);
   // An episode will call Storm::calm_down().
   void allow_calm() { options.profile.set(FaultKind::freeze_clock, 0); }
+  // An episode will restart nodes. The nemesis ends none whose last write has gone astray.
+  void allow_restarts() { options.profile.set(FaultKind::misdirected_write, 0); }
 
   RunContext& context;
   StormOptions options;

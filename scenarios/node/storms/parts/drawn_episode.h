@@ -31,6 +31,11 @@ class DrawnEpisode : public Episode {
       all.push_back(position);
     return all;
   }
+  // Kills the nodes on the machine of this node. They start again unless a fault keeps them down.
+  void restart(std::size_t position) {
+    storm_.nemesis().strike_until({.kind = FaultKind::kill, .targets = {position}},
+                                  "to restart it")();
+  }
   // Without an answer the status is 0.
   HttpResponse ask_as_operator(std::size_t number, HttpRequest request) {
     request.headers.push_back({"Authorization", "Bearer " + storm_.config().admin_token});

@@ -54,8 +54,7 @@ class JoiningMachine : public DrawnEpisode {
 
   void join() {
     knows_member_ = true;
-    storm_.nemesis().strike_until({.kind = FaultKind::kill, .targets = {joiner_.value - 1}},
-                                  "to change its flags")();
+    restart(joiner_.value - 1);
   }
 
   const NodeId joiner_{cluster_.first_nodes()};
@@ -107,6 +106,7 @@ void add_wiped_machine(StormDraft& draft) {
 
 void add_joining_machine(StormDraft& draft) {
   draft.options.joiners = 1;
+  draft.allow_restarts();
   draft.add_episode<JoiningMachine>();
 }
 

@@ -31,6 +31,8 @@ std::vector<StormPart> episode_rows() {
     {"wiped_machine", add_wiped_machine, 30, kThreeVoters | kFixedMembers | kReadableValues},
     {"joining_machine", add_joining_machine, 30,
      kThreeVoters | kFixedMembers | kReadableValues | kNewVersions},
+    {"new_peer_secret", add_new_peer_secret, 30, kNewVersions | kOpenAdmin},
+    {"lost_keys", add_lost_keys, 30, kNewVersions | kOpenAdmin, 0, {{"keys"}}},
     {"replaced_leader", add_replaced_leader, 250, 0, 0,
      {{"member_changes", 300}, {"transfers", 400}, {"two_cores", 200}, {"shared_port", 400}}},
     {"late_replies", add_late_replies, 100, 0, kRunningClocks},

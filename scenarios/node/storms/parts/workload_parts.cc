@@ -84,10 +84,12 @@ void add_queue_clients(StormDraft& draft, SqsKind kind) {
 void add_routine(StormDraft& draft, std::unique_ptr<Routine> (*make)(const RoutineGround&),
                  const char* service) {
   draft.shard_keys.push_back(kv::spread(service));
-  draft.configure([](NodeConfig& config) {
+  // An upload must end within the collector's grace, and those of slow clients take 3 s.
+  const Duration longest_upload = std::chrono::seconds(draft.has("crowds") ? 10 : 0);
+  draft.configure([longest_upload](NodeConfig& config) {
     config.request_timeout = std::max<Duration>(config.request_timeout, milliseconds(800));
     config.s3_collect_interval = milliseconds(500);
-    config.s3_collect_grace = 2 * config.request_timeout;
+    config.s3_collect_grace = longest_upload + 2 * config.request_timeout;
     config.dynamodb_upkeep_interval = milliseconds(250);
     config.dynamodb_sweep_interval =
         std::min<Duration>(config.dynamodb_sweep_interval, milliseconds(1000));

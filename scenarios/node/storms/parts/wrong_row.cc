@@ -50,7 +50,7 @@ class WrongRow : public DrawnEpisode {
   }
 
   bool change_row(std::size_t victim) {
-    const auto restart = storm_.nemesis().strike_until(
+    const auto end_outage = storm_.nemesis().strike_until(
         {.kind = FaultKind::kill, .targets = {victim}}, "while one of its rows changes");
     // The node's own machine would repeat this program at its restart, so a copy is changed.
     sim::SimDisk& disk = cluster_.machine(victim + 1).disk();
@@ -65,7 +65,7 @@ class WrongRow : public DrawnEpisode {
     if (!context_.run_until([this] { return !client_.is_running(); }, sim::TrueTime::end()))
       return false;
     disk.fill(client_.disk().visible_content());
-    restart();
+    end_outage();
     return true;
   }
 

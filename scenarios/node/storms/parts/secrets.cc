@@ -1,0 +1,99 @@
+// The parts in which the secrets of a running cluster change.
+#include <fmt/format.h>
+
+#include "scenarios/node/storms/parts/drawn_episode.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+// The operator replaces the peers' secret in the three steps of the runbook, while faults strike.
+class NewPeerSecret : public DrawnEpisode {
+ public:
+  NewPeerSecret(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "locksmith") {
+    draft.flags.emplace_back([this](NodeConfig& config) { set_secrets(config); });
+  }
+
+  void play() override {
+    while (step_ < 3 && wait_up_to(milliseconds(600))) {
+      ++step_;
+      for (std::size_t node = 0; node < cluster_.size(); ++node) reload(node);
+    }
+  }
+
+ private:
+  void set_secrets(NodeConfig& config) const {
+    constexpr const char* kOld = "the old secret of a storm";
+    constexpr const char* kNew = "the new secret of a storm";
+    config.peer_secret = step_ < 2 ? kOld : kNew;
+    config.other_peer_secrets.clear();
+    if (step_ == 1 || step_ == 2) config.other_peer_secrets.emplace_back(step_ == 1 ? kNew : kOld);
+  }
+
+  // A node that does not serve yet has read its files already, so it is started again.
+  void reload(std::size_t position) {
+    const bool serves = cluster_.spawn_client(position + 1, [this](Env&, Node& node) {
+      NodeConfig renewed = node.config();
+      set_secrets(renewed);
+      for (const Error& error : node.reload(renewed))
+        context_.fail("secrets", "reload", error.message);
+      if (step_ == 3) context_.report.reached("secrets: a node gave up the peers' old secret");
+    });
+    if (!serves) restart(position);
+  }
+
+  int step_ = 0;
+};
+
+// One machine starts without its credentials for a while. It must not serve a stranger.
+class LostKeys : public DrawnEpisode {
+ public:
+  LostKeys(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "stranger") {
+    draft.flags.emplace_back([this](NodeConfig& config) {
+      if (are_lost_ && config.node_id.value == victim_ + 1) config.credentials = {};
+    });
+  }
+
+  void play() override {
+    if (!wait_up_to(milliseconds(800))) return;
+    are_lost_ = true;
+    restart(victim_);
+    client_.start([this](Env& env) { ask_unsigned(env); });
+    if (!context_.run_for(milliseconds(1000))) return;
+    end_process(client_);
+    are_lost_ = false;
+    restart(victim_);
+  }
+
+ private:
+  void ask_unsigned(Env& env) {
+    HttpClient http(env.network, env.scheduler, Cluster::address(victim_ + 1, kS3Port));
+    for (;; env.scheduler.sleep_for(milliseconds(50))) {
+      const int status =
+          http.call({.target = "/"}, Deadline::in(env.clock, milliseconds(300))).response.status;
+      if (status == 503) context_.report.reached("secrets: a node without its keys refused");
+      if (status != 200) continue;
+      context_.fail("secrets", "lost keys",
+                    fmt::format("n{} listed the buckets for an unsigned request", victim_ + 1));
+    }
+  }
+
+  const std::size_t victim_ = chance_.choose(storm_.config().peers.size());
+  bool are_lost_ = false;
+};
+
+}  // namespace
+
+void add_new_peer_secret(StormDraft& draft) {
+  draft.allow_restarts();
+  draft.add_episode<NewPeerSecret>();
+}
+
+void add_lost_keys(StormDraft& draft) {
+  draft.allow_restarts();
+  draft.add_episode<LostKeys>();
+}
+
+}  // namespace keelson::scenarios
