@@ -141,6 +141,9 @@ Result<Reply> Recovery::carry_out(const RefoundRequest& request, Deadline deadli
   Replica own = describe(request.group);
   Reply reply;
   if (own.lacks_entries || salvage_.is_needed(request.group)) {
+    if (raft::epoch_of(own.term) > request.epoch) {
+      return Error{ErrorCode::conflict, "a later recovery has sealed " + to_string(request.group)};
+    }
     own.has_data = true;
     const auto finish = [this, donors = request.donors](Merge& merge) {
       return merge.finish(donors, options_.holds_data);

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/base/packed.h"
+#include "core/raft/epoch.h"
 #include "core/raft/messages.h"
 #include "core/state/damaged_database.h"
 #include "core/state/state_parts.h"
@@ -191,9 +192,16 @@ Result<void> StateStore::SetAside::install(GroupId group, const GroupRow& row,
                                            const std::function<Result<void>()>& more) {
   CHECK(row.label.index > raft::LogIndex());
   const FiberLock::Hold one_at_a_time(parts_.durability.lock);
+  // Another recovery may end while the rows are read, or while this one waits for the disk.
+  const auto check_epoch = [&]() -> Result<void> {
+    if (raft::epoch_of(parts_.group(group).label.term) <= raft::epoch_of(row.label.term)) return {};
+    return Error{ErrorCode::conflict, "another recovery has replaced " + to_string(group)};
+  };
+  TRY(check_epoch());
   TRY(parts_.durability.forget(group));  // An earlier attempt may have come further.
   const GrowingWriter writing(parts_.env.disk, parts_.writer, nullptr);
   const FiberLock::Hold applying(parts_.applied.lock);
+  TRY(check_epoch());
   TRY(parts_.saver.save_everything(writing));
   const auto work = [&]() -> Result<void> {
     TRY(more());

@@ -53,6 +53,19 @@ TEST(DamageMergeTest, ReplicasThatHaveSavedAtDifferentIndexesLoseNothing) {
   }
 }
 
+TEST(DamageMergeTest, RowsThatWereReadWithoutTheIndexAreCopies) {
+  DamageBench bench(3);
+  fill_state(bench);
+  bench.stop();
+  for (const std::size_t node : {1, 2, 3}) {
+    erase_page_with(bench, node, fmt::format("small-{}", 15 * node));
+    bench.erase(node, kStateFile, bench.page_with(node, "small-30", 10), DamageBench::kPage);
+    bench.erase(node, "state/state.db-wal", 0, 32);
+  }
+  ASSERT_TRUE(bench.heals_by_recovery());
+  bench.cluster.read_all(bench.all_objects(), "");
+}
+
 TEST(DamageMergeTest, AKeyThatCannotBeDecidedFailsAndIsListed) {
   DamageBench bench(3);
   fill_state(bench);

@@ -133,6 +133,7 @@ class Damage : public DrawnEpisode {
   // --- the damage ---
 
   void damage_node(std::size_t node) {
+    harms_index_.reset();
     harms_copies_ = draft_.has("damaged_files") && chance_.chance(250'000);
     for (const Structure structure : structures_) {
       const std::uint64_t most = structure == Structure::value ? 5 : 2;
@@ -170,6 +171,7 @@ class Damage : public DrawnEpisode {
     if (!facts || !may_lose(node, *facts)) return;
     if (!cluster_.machine(node + 1).disk().harm_at(kind, spot->path, at, length)) return;
     lose(node, *facts);
+    if (structure == Structure::page) harms_index_ = facts->empty();
     if (structure == Structure::value) return;  // No node may end because of a value.
     storm_.excuse_ends_of(node);
     not_restarted_.insert(node);
@@ -191,6 +193,8 @@ class Damage : public DrawnEpisode {
   // Damage to both a file and its local copy counts as a lost disk, so a node gets only one of
   // them.
   bool is_spared(const CopyCensus::Spot& spot) const {
+    // With leaves of both the table and its index damaged, nothing shows that a key was absent.
+    if (spot.structure == Structure::page) return harms_index_ == !spot.facts.empty();
     if (spot.structure == Structure::value || spot.path.starts_with("state/state.db")) return false;
     return spot.path.starts_with("copies/") != harms_copies_;
   }
@@ -331,7 +335,8 @@ class Damage : public DrawnEpisode {
   std::vector<sim::DiskContent> files_;  // The census was taken of these.
   CopyCensus census_;
   CopyCensus::Facts damaged_;
-  bool harms_copies_ = false;  // It is drawn for each node.
+  bool harms_copies_ = false;        // It is drawn for each node.
+  std::optional<bool> harms_index_;  // The first damaged leaf of each node decides it.
   std::set<std::size_t> not_restarted_;
   std::vector<kv::KeyRange> listed_;  // Recoveries have called these ranges lost.
 };
