@@ -71,7 +71,7 @@ class TestFront {
       if (!outcome.skipped.empty()) early = {Ending::skipped, outcome.skipped};
       if (discarded < kDiscardsInARowMax) return;
       early = {Ending::failed, fmt::format("{} seeds in a row were discarded, the last by {}",
-                                           discarded, outcome.discarded)};
+                                           kDiscardsInARowMax, outcome.discarded)};
     };
     simulate::CampaignOptions options{.workers = settings_.jobs,
                                       .runs = simulate::CampaignOptions::Runs::twice_in_one_process,
