@@ -88,12 +88,13 @@ void LogRepair::fetch_entries(GroupId group) {
 }
 
 // Peers without a leader may still need this node's entries. But an entry that the state includes
-// is cut at once, because it keeps this node from becoming their leader.
+// is cut at once, because it keeps this node from becoming their leader. A node with a damaged
+// state keeps its log, since it can send no snapshot.
 bool LogRepair::is_time_to_cut() const {
   return std::ranges::any_of(raft_.groups(), [this](GroupId group) {
     const raft::Raft& core = raft_.core(group);
     const std::set<raft::LogIndex>& damaged = core.log().damaged();
-    return damaged.empty() ? core.leader().has_value()
+    return damaged.empty() ? core.leader() && state_.damage().groups().empty()
                            : *damaged.begin() <= raft_.last_applied(group);
   });
 }

@@ -52,6 +52,11 @@ AwsJsonAnswer AwsJsonClient::ask(const AwsJsonRequest& request, Duration patienc
     trace_return(machine_, traced, is_over ? answer.outcome : Outcome::unknown,
                  is_over ? answer.body : result.why);
     if (is_over) return answer;
+    // An attempt that the deadline has cut short must not hide the answer before it.
+    if (attempt > 1 && env_.clock.now() >= deadline.at) {
+      move_on();
+      break;
+    }
     last_failure_ =
         fmt::format("{} {:.200} at n{} got {}", request.operation, request.body, node_,
                     result.end == CallResult::End::answered ? result.response.body
