@@ -381,7 +381,9 @@ bool Storm::node_ended(std::size_t node, sim::EndReason reason, const std::strin
   const sim::TrueTime now = context_.world.now();
   const std::string& failure = cluster_->start_failure(node + 1);
   const bool excused = nemesis_->may_fail(node);
-  const bool is_harmed = cluster_->machine(node + 1).disk().is_harmed();
+  // Outside the fault budget, a harmed disk may hold the last copy of something.
+  const bool is_harmed =
+      cluster_->machine(node + 1).disk().is_harmed() && nemesis_->budget().is_harmed(node);
   if (reason == sim::EndReason::fail_stopped) {
     context_.report.reached("node: ended itself when its disk failed");
     if (!excused) {
