@@ -36,7 +36,7 @@ std::string to_text(pugi::xml_document& document) {
 
 bool needs_no_escape(std::string_view text) {
   return !text.empty() && std::ranges::all_of(text, [](unsigned char c) {
-    return (c > '>' && c < 0x80) || (c >= ' ' && c != '&' && c != '<' && c != '>');
+    return c >= ' ' && c < 0x80 && c != '&' && c != '<' && c != '>';
   });
 }
 
