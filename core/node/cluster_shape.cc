@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/protobuf_record.h"
+#include "core/node/small_files.h"
 #include "core/placement/checked_file.h"
 
 namespace keelson {
@@ -92,7 +93,8 @@ void ClusterShape::start(const raft::RaftNode& raft) {
       compare_with_new_peers();
       forget_former_members(raft);
       warn_of_bootstrap(raft.core(GroupId(0)).configuration());
-      if (shape_ != stored_) (void)store(Deadline::never());  // The next round tries again.
+      if (shape_ == stored_ || !store(Deadline::never())) continue;  // The next round tries again.
+      (void)copy_small_file(env_.disk, "SHAPE", Deadline::never());
     }
   });
 }

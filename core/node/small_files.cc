@@ -66,20 +66,23 @@ Result<void> restore_small_files(Env& env, Deadline deadline) {
   return {};
 }
 
-Result<void> copy_small_files(Disk& disk, Deadline deadline) {
+Result<void> copy_small_file(Disk& disk, const std::string& name, Deadline deadline) {
   const std::string folder = storage::kCopiesFolder;
-  bool has_changed = false;
-  for (const std::string name : kSmallFiles) {
-    const auto own = read_small_file(disk, "", name, deadline);
-    if (!own && own.error().code == ErrorCode::io_error) return own.error();
-    if (!own) continue;
-    const auto copy = read_small_file(disk, folder, name, deadline);
-    if (copy && *copy == *own) continue;
-    const bool is_written = write_small_file(disk, folder, name, *own, deadline).has_value();
-    if (!is_written && copy) TRY(disk.remove(path_in(folder, name), deadline));  // It is outdated.
-    has_changed = has_changed || is_written || copy;
+  const auto own = read_small_file(disk, "", name, deadline);
+  if (!own && own.error().code == ErrorCode::io_error) return own.error();
+  if (!own) return {};
+  const auto copy = read_small_file(disk, folder, name, deadline);
+  if (copy && *copy == *own) return {};
+  if (!write_small_file(disk, folder, name, *own, deadline)) {
+    if (!copy) return {};
+    TRY(disk.remove(path_in(folder, name), deadline));  // It is outdated.
   }
-  return has_changed ? disk.sync_directory(folder, deadline) : Result<void>();
+  return disk.sync_directory(folder, deadline);
+}
+
+Result<void> copy_small_files(Disk& disk, Deadline deadline) {
+  for (const char* const name : kSmallFiles) TRY(copy_small_file(disk, name, deadline));
+  return {};
 }
 
 }  // namespace keelson

@@ -13,5 +13,7 @@ Result<void> restore_small_files(Env& env, Deadline deadline);
 
 // Brings the copies up to date. A full disk is left without them. Errors: io_error.
 Result<void> copy_small_files(Disk& disk, Deadline deadline);
+// Does the same for one file. Its writer calls this after each change.
+Result<void> copy_small_file(Disk& disk, const std::string& name, Deadline deadline);
 
 }  // namespace keelson
