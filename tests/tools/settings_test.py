@@ -57,7 +57,8 @@ class Settings(unittest.TestCase):
             with open(path, "w", encoding="utf-8") as file:
                 for flag, kind in self.flags.items():
                     if flag not in ("config", "node-id"):
-                        file.write(f'{flag} = "1"\n' if kind else f"{flag} = true\n")
+                        value = "nowhere" if flag == "sandbox-objects" else "1"
+                        file.write(f'{flag} = "{value}"\n' if kind else f"{flag} = true\n")
             said = run("serve", "--config", path)
         self.assertIn("--node-id is required", said)  # Every key was taken; what is missing is another thing.
 

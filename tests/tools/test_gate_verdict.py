@@ -40,6 +40,6 @@ def test_a_gate_of_all_scenarios_is_vacuous_without_such_a_probe(programs, tmp_p
 
 
 def test_walks_do_not_count_toward_the_rate_of_whole_runs(programs, tmp_path):
-    text = run(programs / "keelson-sim", "gate", "--scenario", "late_replies", "--scenario", "raft_walk", "--seeds", "12",
-               cwd=tmp_path).stdout
+    text = run(programs / "keelson-sim", "gate", "--scenario", "late_replies", "--scenario", "raft_walk",
+               "--seeds", "12", cwd=tmp_path).stdout
     assert "walks: 6 seeds of raft_walk" in text and re.search(r"(?m)^6 seeds, .*\(3/6\)$", text), text

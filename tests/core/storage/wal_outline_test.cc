@@ -54,7 +54,7 @@ class WalOutlineTest : public testing::Test {
 };
 
 TEST_F(WalOutlineTest, OneWrongBitAnywhereCostsNothing) {
-  ASSERT_EQ(whole_.files.size(), 6U);
+  ASSERT_EQ(whole_.files.size(), 8U);  // Four segments have one outline each.
   for (const auto& [path, bytes] : whole_.files) {
     for (std::size_t at = 0; at < bytes.size(); ++at) {
       change(path, at, 1 << at % 8);
@@ -77,14 +77,14 @@ TEST_F(WalOutlineTest, MoreDamageCostsOnlyTheDataOfItsCommand) {
 }
 
 TEST_F(WalOutlineTest, OnlyTheNewestSegmentMustNotBeMissing) {
-  for (const int segment : {1, 2, 3}) {
+  for (const int segment : {1, 2, 3, 4}) {
     sim::DiskContent content = whole_;
     content.files.erase("wal/0000000" + std::to_string(segment) + ".log");
     node_.disk().fill(content);
     const auto found = run();
-    ASSERT_EQ(found.has_value(), segment < 3);
+    ASSERT_EQ(found.has_value(), segment < 4);
     if (!found) continue;
-    EXPECT_EQ(found->damaged.size(), 2U);
+    EXPECT_EQ(found->damaged.size(), segment == 1 ? 2U : 1U);
     EXPECT_EQ(found->hard_state, written_.hard_state);
   }
   options_.accepts_lost_end = true;
@@ -100,7 +100,7 @@ TEST_F(WalOutlineTest, DamageWithoutAnOutlineIsRefused) {
 }
 
 TEST_F(WalOutlineTest, TheScrubFindsDamageAndACutRemovesIt) {
-  for (const char* const path : {kSegment, kOutline, "wal/00000003.log"}) {
+  for (const char* const path : {kSegment, kOutline, "wal/00000004.log"}) {
     node_.disk().fill(whole_);
     ASSERT_TRUE(run([&](Wal& wal) {
       scrub(wal);
