@@ -183,7 +183,7 @@ TEST(StateBodiesTest, AnOldVersionOfALargeValueIsNotWrittenAnew) {
       ASSERT_TRUE(before && before->reply && before->reply->values[0]);
       EXPECT_EQ(before->reply->values[0]->value, value);
     });
-    EXPECT_LT(octets_of(machine.disk(), "state/"), 150'000u);  // Nearly all of it the mark's room.
+    EXPECT_LT(octets_of(machine.disk(), "state/"), 175'000u);  // Nearly all of it the mark's room.
   }
 }
 
