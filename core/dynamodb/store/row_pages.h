@@ -29,8 +29,8 @@ struct RowRequest {
 
 struct RowPage {
   std::vector<Item> rows;
-  std::size_t bytes = 0;  // Of all rows, as DynamoDB counts them.
-  bool is_cut = false;    // By one of the limits: there may be more.
+  std::size_t bytes = 0;        // Of all rows, as DynamoDB counts them.
+  bool is_cut = false;          // By one of the limits: there may be more.
   std::vector<Item> lost = {};  // It has the keys of the lost items that were passed over.
 };
 
