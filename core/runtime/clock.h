@@ -37,8 +37,8 @@ class Clock {
   virtual std::int64_t wall_ms() const = 0;
 };
 
-// The mark of a call that may suspend: until when, at most. A call without a Deadline never
-// suspends (sleep_… and yield excepted), and after one that has it, every earlier check is stale.
+// Says until when a call may suspend. Some calls suspend without one: see the rules in
+// core/README.md. After any call that suspends, every earlier check is stale.
 struct Deadline {
   Instant at;
 

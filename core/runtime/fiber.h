@@ -1,7 +1,7 @@
 // Fiber: one stack of its own, run in turns with its resumer. The only user of Boost.Context.
 //
-// Node code never sees a Fiber: it spawns through TaskGroup and suspends through the calls that
-// take a Deadline. Killing a suspended fiber unwinds its stack by an exception, FiberKilled. A
+// Node code never sees a Fiber: it spawns through TaskGroup and suspends in calls that sleep,
+// yield or wait. Killing a suspended fiber unwinds its stack by an exception, FiberKilled. A
 // stack unwinds completely if it waits in no destructor, no noexcept function and no try block with
 // catch (...). The node's code keeps to that. docs/testing/library.md says what other code gets.
 #pragma once
