@@ -207,7 +207,7 @@ Result<kv::Timestamp> NodeControl::choose_backup_time(Deadline deadline) {
   }
 }
 
-// Reading a range waits for whoever may have written to it by then. It asks for no value, since
+// Reading a range waits for each write that may be in it by then. It asks for no value, since
 // the first one may be lost.
 Result<void> NodeControl::settle_until(kv::Timestamp at, Deadline deadline) {
   kv::Coordinator& coordinator = node_.coordinator();

@@ -1,4 +1,4 @@
-// How a node starts the parts that deal with damage and loss.
+// The node starts the parts that deal with damage and loss.
 // Tested by tests/core/node/damage_test.cc and damage_table_test.cc.
 #include "core/node/key_owner.h"
 #include "core/node/log_repair.h"

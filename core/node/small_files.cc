@@ -47,7 +47,7 @@ Result<void> write_small_file(Disk& disk, const std::string& folder, const std::
 }  // namespace
 
 Result<void> restore_small_files(Env& env, Deadline deadline) {
-  // Whoever has removed the log as well wants an empty directory.
+  // An operator who has removed the log as well wants an empty directory.
   const auto log = env.disk.list("wal", deadline);
   if (!log || log->empty()) return {};
   for (const std::string name : kSmallFiles) {

@@ -25,7 +25,7 @@ struct Greeting {
   Bytes body;  // As it came, for the keys.
 };
 
-// What the keys of a session are made of, besides a secret.
+// The keys of a session are made of this and a secret.
 struct Transcript {
   BytesView dialler_hello;
   BytesView acceptor_hello;
@@ -111,7 +111,7 @@ Result<std::uint32_t> come_to_terms(const Hello& ours, const Hello& theirs) {
   return agree_on_version(ours, theirs);
 }
 
-// Both prove without waiting for the other: whoever does not know the secret learns nothing of it
+// Both prove without waiting for the other: a peer without the secret learns nothing of it
 // from a proof.
 Result<void> exchange_proofs(Session& session, const std::vector<Bytes>& secrets,
                              const Transcript& said, bool has_dialled, Deadline deadline) {

@@ -26,7 +26,7 @@
 
 namespace keelson::raft {
 
-// What a node asks of its clients (core/node/key_requirement.h).
+// This says whether a node requires keys from its clients (core/node/key_requirement.h).
 enum class KeyUse : std::uint8_t {
   untold = 0,  // The node is of an earlier release.
   open = 1,    // It has no access keys, and serves everybody.

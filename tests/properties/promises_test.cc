@@ -1,4 +1,4 @@
-// What Keelson promises, as users write it: properties over the one storm, under all its oracles.
+// These properties check Keelson's promises as users would: in the one storm, with all oracles.
 #include "tools/gtest/cluster.h"
 
 namespace keelson::scenarios {

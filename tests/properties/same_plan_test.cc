@@ -1,4 +1,4 @@
-// What may not make a difference: properties that compare two runs of one plan. A simulated test
+// These properties compare two runs of one plan, which must not differ. A simulated test
 // has only one run, so these use the storm directly.
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -93,7 +93,7 @@ TEST(SamePlanTest, WhoListensIsNotNoticed) {
   }));
 }
 
-// What makes shrinking work: to leave out an action changes nothing before it.
+// Shrinking relies on this: leaving out an action changes nothing before it.
 TEST(SamePlanTest, WhatGoesWrongLaterChangesNothingBefore) {
   EXPECT_TRUE(holds("what goes wrong later changes nothing before", 40, [&] {
     FaultPlan plan = draw_short_plan();

@@ -25,7 +25,7 @@ constexpr int kSqsPort = 9002;
 constexpr int kAdminPort = 8080;
 constexpr int kSharedPort = 4566;  // Only if NodeConfig::shared_listen is not empty.
 
-// How all clients of a run reach the cluster, whichever workload they belong to.
+// All clients of a run reach the cluster in this way, whichever workload they belong to.
 struct ClientAccess {
   std::optional<std::size_t> nodes = {};  // It replaces the number that a workload assumes.
   std::optional<S3Keys> keys = {};        // Requests are signed with these.

@@ -98,7 +98,7 @@ struct StagedStorm {
   std::string no_end;     // "no item was read"
 };
 
-// How to say that a workload got nowhere, and after how long.
+// This holds the time limit of a workload, and the messages for one that makes no progress.
 struct WorkloadDemands {
   std::string protocol;
   std::string no_set_up;

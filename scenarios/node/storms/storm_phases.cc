@@ -155,7 +155,7 @@ void Storm::stop_clock_of_leader(std::size_t leader) {
   freeze.kind = FaultKind::freeze_clock;
   freeze.duration += config_.election_timeout / 2;
   context_.world.at(context_.world.now() + delay, [this, isolation, freeze] {
-    // Nothing thaws a clock early.
+    // A frozen clock stays frozen for its whole span.
     if (context_.world.now() + freeze.duration >= rage_ends_) return;
     nemesis_->strike(freeze);
     nemesis_->strike(isolation);

@@ -20,7 +20,7 @@ enum class Style : std::uint8_t { plain, anonymous, presigned, form, chunks, uns
 
 enum class Need : std::uint8_t { keys, no_keys, admin, small_parts, upgraded };
 
-// Nothing in it is encoded or signed yet.
+// The request is not yet encoded or signed.
 struct Request {
   Service service = Service::s3;
   Style style = Style::plain;

@@ -1,4 +1,4 @@
-// What the clients of tours must know about a cluster.
+// These options describe a cluster to the clients of tours.
 #pragma once
 
 #include <cstddef>

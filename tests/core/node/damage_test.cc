@@ -1,4 +1,4 @@
-// What clients and operators of all services see of damage. The storms with damage vary
+// These tests check how damage looks to clients and operators. The storms with damage vary
 // where and when it strikes.
 #include <fmt/format.h>
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-// What the log makes of damage when it keeps outlines.
+// These tests damage a log that keeps outlines.
 #include "tests/core/storage/one_machine.h"
 #include "tests/core/storage/wal_fixture.h"
 

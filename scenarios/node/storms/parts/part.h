@@ -32,7 +32,7 @@ enum Guarantee : std::uint32_t {
   kKeptWrites = 1 << 15,      // No operator gives up an acknowledged write.
 };
 
-// How likely a part is. With kAlways, what asks for the part cannot do without it.
+// This says how likely a part is. With kAlways, the part is required.
 struct Odds {
   static constexpr std::uint32_t kAlways = 1000;
 
@@ -50,7 +50,7 @@ struct StormPart {
   std::vector<Odds> brings = {};
 };
 
-// Of two parts that do not fit, the earlier one stays. Episodes play in this order, too.
+// If two parts conflict, the earlier one stays. Episodes play in this order, too.
 const std::vector<StormPart>& storm_parts();
 
 }  // namespace keelson::scenarios
