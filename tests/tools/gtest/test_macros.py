@@ -66,11 +66,12 @@ def test_a_run_without_a_verdict_does_not_pass(specimen):
 
 
 def test_variables_choose_the_seeds(specimen):
-    def draws(**variables):
-        return re.findall(r"drew \d+", specimen("Passes.Prints", expect=0, **variables))
+    def draws(jobs="1", **variables):  # Several jobs print in any order.
+        return re.findall(r"drew \d+", specimen("Passes.Prints", expect=0, KEELSON_JOBS=jobs, **variables))
 
     by_default = draws()
     assert len(set(by_default)) == 100
+    assert sorted(draws(jobs="3")) == sorted(by_default)
     assert draws(KEELSON_SEEDS="3", KEELSON_SEED="") == by_default[:3]
     assert draws(KEELSON_SEED=" 7\r") == by_default[6:7]
     assert draws(KEELSON_SEED="7", KEELSON_SEEDS="2") == by_default[6:8]
