@@ -119,6 +119,7 @@ void StateReplacement::release_old_state() {
   }
   if (!missing.empty() && !new_state_fits_only_alone(missing)) return;
   if (!state_.set_aside_state().release()) return;
+  if (!missing.empty()) SOMETIMES(env_.marks, "node: the old state made room for the new one");
   env_.log.event("node", "the state that was set aside is no longer needed");
   (void)state_.make_durable();  // This frees its large values.
 }

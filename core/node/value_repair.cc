@@ -85,8 +85,10 @@ Result<Bytes> ValueRepair::fetch(GroupId group, const kv::DamagedValue& value) {
   const bool is_in_log = value.body.place.segment + wal_.segment_count() > wal_.segment_number() &&
                          value.body.place.segment <= wal_.segment_number();
   if (!is_in_log) return failure;
-  if (auto copy = find_in_log(raft_.core(group), value)) return *std::move(copy);
-  return failure;
+  std::optional<Bytes> copy = find_in_log(raft_.core(group), value);
+  if (!copy) return failure;
+  SOMETIMES(env_.marks, "repair: a value came from the log in memory");
+  return *std::move(copy);
 }
 
 Bytes ValueRepair::serve(BytesView request) {

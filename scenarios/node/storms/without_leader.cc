@@ -79,11 +79,27 @@ class WithoutLeader {
     return 2 * election_timeout() * std::max<std::int64_t>(terms - 1, 0);
   }
 
+  // A leader whose disk is full refuses writes that the others could take, so it must hand over.
+  bool watch_leader(Duration span) {
+    const sim::TrueTime end = context_.world.now() + span;
+    const std::size_t number = *storm_.latest_leader() + 1;
+    const auto is_full = [&] {
+      Node* const node = storm_.cluster().node(number);
+      return node != nullptr && node->raft().disk_is_full();
+    };
+    const bool was_full = context_.run_until(is_full, end + -2 * election_timeout());
+    if (!context_.run_until(end)) return false;
+    if (was_full && storm_.claim().latest()->term.value == term_before_) {
+      context_.fail("without leader", "a leader with a full disk kept the lead");
+    }
+    return !context_.report.failed();
+  }
+
   // From now on, and for some election timeouts, there is never no leader for half of one.
   void demand_leader(std::string_view since_when, std::string_view mark) {
     const sim::TrueTime begin = context_.world.now();
     greens_ = {begin};
-    if (!context_.run_for(4 * election_timeout())) return;
+    if (!watch_leader(4 * election_timeout())) return;
     greens_.push_back(context_.world.now());
     std::sort(greens_.begin(), greens_.end());
     Duration longest{};

@@ -46,6 +46,9 @@ void add_crowds(StormDraft& draft);
 // full_listener.cc
 void add_full_listener(StormDraft& draft);
 
+// fresh_damage.cc
+void add_fresh_damage(StormDraft& draft);
+
 // wrong_row.cc
 void add_wrong_row(StormDraft& draft);
 

@@ -43,6 +43,10 @@ std::vector<StormPart> episode_rows() {
     {"full_listener", add_full_listener, 30, 0, kFreeListeners},
     {"wrong_row", add_wrong_row, 15, kStableReplicas | kThreeVoters | kFixedShards,
      kFaultBudget | kReadableValues},
+    {"tight_disk", nullptr, 15, 0, 0, {{"wrong_row"}}},
+    // An operator could compact the logs.
+    {"fresh_damage", add_fresh_damage, 20, kStableReplicas | kFixedShards | kOpenAdmin,
+     kFaultBudget | kReadableValues},
     {"recovery", add_disaster, 50, kBeforeLoss, kLoss,
      with_jobs({{"placement", 500}, {"three_groups", 700}})},
     {"restore", add_disaster, 10, kBeforeLoss, kLoss, with_jobs({})},

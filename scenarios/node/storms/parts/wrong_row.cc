@@ -2,6 +2,8 @@
 // scrub's comparison with the majority can find that.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "core/kv/spread.h"
 #include "core/storage/sqlite_database.h"
 #include "core/storage/sqlite_files.h"
@@ -13,14 +15,15 @@ namespace {
 
 class WrongRow : public DrawnEpisode {
  public:
-  WrongRow(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "forger") {}
+  WrongRow(Storm& storm, StormDraft& draft)
+      : DrawnEpisode(storm, draft, "forger"), has_tight_disk_(draft.has("tight_disk")) {}
 
   // Other faults wait, because a wrong replica that sends a snapshot would win the vote.
   void play() override {
     const auto write = [this](Node& node, Deadline deadline) {
       return node.coordinator().execute({.mutations = {{key_, kRight}}}, deadline).has_value();
     };
-    if (!wait_up_to(std::chrono::seconds(1)) || !storm_.calm_down() ||
+    if (!wait_up_to(std::chrono::seconds(1)) || !storm_.calm_down() || !write_ballast() ||
         !achieve_in_node(context_, cluster_, 0, "a healthy cluster took no write", write) ||
         !await_right_rows("a replica did not catch up")) {
       return;
@@ -28,13 +31,41 @@ class WrongRow : public DrawnEpisode {
     const std::size_t victim = chance_.choose(cluster_.size());
     storm_.excuse_ends_of(victim);
     storm_.keep_all_nodes();
-    if (!change_row(victim) || !await_right_rows("the scrub did not repair a wrong row")) return;
+    if (!change_row(victim) || !tighten_disk(victim) ||
+        !await_right_rows("the scrub did not repair a wrong row"))
+      return;
     context_.report.reached("damage: the majority outvoted a wrong row");
     storm_.rage_on(std::chrono::milliseconds(500));
   }
 
  private:
   static constexpr const char* kRight = "right";
+
+  static constexpr std::size_t kBallastRows = 12, kBytesOfBallastRow = 32 << 10;
+
+  bool write_ballast() {
+    for (std::size_t row = 0; has_tight_disk_ && row < kBallastRows; ++row) {
+      const auto write = [key = fmt::format("{}-{}", key_, row)](Node& node, Deadline deadline) {
+        return node.coordinator()
+            .execute({.mutations = {{key, Bytes(kBytesOfBallastRow, 'b')}}}, deadline)
+            .has_value();
+      };
+      if (!achieve_in_node(context_, cluster_, 0, "a healthy cluster took no write", write))
+        return false;
+    }
+    return true;
+  }
+
+  // The new state does not fit beside the wrong one. Workloads may fill even the room that the old
+  // state leaves, so an operator adds space later.
+  bool tighten_disk(std::size_t victim) {
+    if (!has_tight_disk_) return true;
+    sim::SimDisk& disk = cluster_.machine(victim + 1).disk();
+    disk.leave_free(kBytesOfBallastRow * (kBallastRows - chance_.choose(kBallastRows / 2)));
+    const bool has_held = context_.run_for(std::chrono::seconds(3));
+    disk.set_capacity(std::nullopt);
+    return has_held;
+  }
 
   bool await_right_rows(const char* otherwise) {
     const auto has_row = [this](Node& node, Deadline) {
@@ -69,6 +100,7 @@ class WrongRow : public DrawnEpisode {
     return true;
   }
 
+  const bool has_tight_disk_;
   const Bytes key_ = kv::spread("decoy") + "decoy";  // No client reads it.
 };
 
@@ -78,6 +110,11 @@ void add_wrong_row(StormDraft& draft) {
   draft.allow_calm();
   draft.configure(
       [](NodeConfig& config) { config.scrub_interval = std::chrono::milliseconds(400); });
+  if (draft.has("tight_disk")) {
+    draft.configure([](NodeConfig& config) {
+      config.snapshot_chunk_bytes = std::max<std::size_t>(config.snapshot_chunk_bytes, 32 << 10);
+    });
+  }
   draft.add_episode<WrongRow>();
 }
 
