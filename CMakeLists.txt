@@ -10,8 +10,8 @@ option(KEELSON_INSTALL "Build and install all libraries, and not only build thos
 option(KEELSON_UNITY "Compile many .cc files of a folder at once, which saves most of the time" ON)
 set(KEELSON_ALONE "" CACHE STRING "Files that are compiled by themselves all the same, as somebody edits them")
 option(KEELSON_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
-option(KEELSON_FUZZ "Build the parsers' fuzzers (tests/fuzz), which wants Clang; see tools/fuzz_parsers" OFF)
-option(KEELSON_COVERAGE "Count the lines of core that run, which wants GCC; see bench/coverage" OFF)
+option(KEELSON_FUZZ "Build the parsers' fuzzers (tests/fuzz), which wants Clang; see tests/fuzz/run" OFF)
+option(KEELSON_COVERAGE "Count the lines of core that run, which wants GCC; see bench/tester/coverage" OFF)
 # Another compiler has other warnings, and they must not stop a user's build.
 set(is_our_build OFF)
 if(PROJECT_IS_TOP_LEVEL AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 14)\\.")

@@ -1,4 +1,4 @@
-# One program a parser. With KEELSON_FUZZ it is a fuzzer (tools/fuzz_parsers); without, it replays the
+# One program a parser. With KEELSON_FUZZ it is a fuzzer (tests/fuzz/run); without, it replays the
 # corpus, which ctest does.
 keelson_test_library(test_replay replay.cc)
 function(keelson_fuzz_target name)

@@ -7,7 +7,7 @@ import shutil
 
 import pytest
 
-from bench.edited_bugs import BUGS, LEASE
+from bench.tester.edited_bugs import BUGS, LEASE
 from tests.scenarios.programs.harness_support import NEEDS_X86, CommandLine
 
 pytestmark = NEEDS_X86

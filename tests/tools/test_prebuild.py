@@ -12,16 +12,16 @@ SOURCES = ["agents/java_places.cc", "sdk/channel_call.h", "sdk/stop_faults.cc", 
 
 @pytest.fixture
 def kernel(tmp_path):
-    """The folder sim/kernel in a copy of what tools/prebuild reads."""
+    """The folder sim/kernel in a copy of what tools/compile/prebuild reads."""
     for folder in "agents", "prebuilt", "sdk", "vdso":
         shutil.copytree(TREE / "sim/kernel" / folder, tmp_path / "sim/kernel" / folder)
-    (tmp_path / "tools").mkdir()
-    shutil.copy(TREE / "tools/prebuild", tmp_path / "tools")
+    (tmp_path / "tools/compile").mkdir(parents=True)
+    shutil.copy(TREE / "tools/compile/prebuild", tmp_path / "tools/compile")
     return tmp_path / "sim/kernel"
 
 
 def prebuild(kernel, *flags):
-    done = subprocess.run([kernel / "../../tools/prebuild", *flags], capture_output=True, text=True)
+    done = subprocess.run([kernel / "../../tools/compile/prebuild", *flags], capture_output=True, text=True)
     if done.returncode == 77:
         pytest.skip(done.stderr)
     return done
@@ -52,7 +52,7 @@ def test_an_edit_stops_the_build_but_other_line_ends_do_not(kernel, source):
     assert check_sources(kernel).returncode == 0
     replace(kernel / source, b";", b";;")
     done = check_sources(kernel)
-    assert done.returncode != 0 and source in done.stderr and "tools/prebuild" in done.stderr
+    assert done.returncode != 0 and source in done.stderr and "tools/compile/prebuild" in done.stderr
 
 
 def test_prebuild_makes_an_edit_take_effect(kernel):
