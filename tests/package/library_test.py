@@ -70,7 +70,7 @@ class Library(unittest.TestCase):
             file.writelines(f'#include "{path}"\n' for path in released)
         self.check_syntax(source)
 
-    def test_the_list_of_released_headers_only_grows(self):
+    def test_the_list_of_released_headers_loses_none(self):
         changes = releases.git("log", "--patch", "--format=", "--", "tools/package/released_headers.txt")
         with open(os.path.join(ROOT, "tools", "package", "released_headers.txt"), encoding="ascii") as file:
             listed = set(file.read().split())

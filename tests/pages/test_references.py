@@ -11,8 +11,8 @@ from tests.support import ROOT
 from tests.support.commands import run
 from tests.support.releases import RELEASES
 
-PERMISSIONS = "docs/node/permissions.md"
-ADMIN_API = "docs/node/admin-api.md"
+PERMISSIONS = "docs/reference/permissions.md"
+ADMIN_API = "docs/reference/admin-api.md"
 S3_RIGHTS = "core/s3/access/rights.cc"
 
 
@@ -125,6 +125,14 @@ def test_subcommands(programs, program, page):
 
 
 def test_parts_of_the_storm():
-    described = re.findall(r"(?m)^\| `.*", read("docs/testing/cluster.md").partition("## Parts")[2])
+    described = re.findall(r"(?m)^\| `.*", read("docs/reference/storm-parts.md"))
     parts = re.findall(r'(?m)^    \{"(\w+)", ', read("scenarios/node/storms/parts/part_table.cc"))
     assert set(re.findall(r"`(\w+)`", "".join(described))) == set(parts)
+
+
+def test_only_the_reference_promises_new_headers():
+    released, public = (set(re.findall(r"(?m)^[^#\n]+", read(f"tools/package/{name}_headers.txt")))
+                        for name in ("released", "public"))
+    listed = set(re.findall(r"`<?(\S+\.h)>?`", section("docs/testing/library-reference.md", "Headers")))
+    assert len(released) == 1400, "this list was closed with 0.7.0"
+    assert listed - released == public - released

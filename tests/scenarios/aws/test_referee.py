@@ -49,6 +49,6 @@ def test_each_error_and_partial_result_of_botocore_is_a_fault_or_has_a_reason(se
     for operation in (model.operation_model(name) for name in model.operation_names if f'"{name}"' in source):
         names |= {error.name.removesuffix("Exception") for error in operation.error_shapes}
         names |= set(filter(PARTIAL_RESULT.match, member_names(operation.output_shape)))
-    section = read("docs/testing/aws-answers.md").split(f"\n## {HEADINGS[service]}\n")[1].split("\n## ")[0]
+    section = read("docs/reference/aws-answers.md").split(f"\n## {HEADINGS[service]}\n")[1].split("\n## ")[0]
     listed = {name for cell in re.findall(r"(?m)^\|(.*?)\|", section) for name in re.findall(r"`(\w+)`", cell)}
     assert len(names) > 5 and names - listed == set()

@@ -43,5 +43,5 @@ def test_random_calls_give_the_same_results(calls, programs, tmp_path):
 
 
 def test_the_manual_has_the_table_of_system_calls(programs):
-    page = (BOTH.parents[3] / "docs/testing/system-calls.md").read_text()
+    page = (BOTH.parents[3] / "docs/reference/system-calls.md").read_text()
     assert page.endswith(run(programs / "run-simulated", "--system-calls").stdout)
