@@ -1,7 +1,7 @@
 """Drops each condition of Raft's core, the probes and the recovery, and each sync, in turn, and lists what notices.
 
     python3 -m tests.guards build    makes programs with a switch for each condition, from a finished build
-    python3 -m tests.guards run      tries the conditions that nothing has noticed yet, and updates verdicts.txt
+    python3 -m tests.guards run      tries the conditions that nothing has noticed yet, and writes build/guards/verdicts.txt
     python3 -m tests.guards check    prints the counts, and each condition that lacks a verdict or a reason
 
 A run can be interrupted, and the next one goes on from there.
@@ -77,13 +77,14 @@ def build(options, folder):
     (folder / "names.json").write_text(json.dumps(names))
     for journal in folder.glob("*.jsonl"):
         journal.unlink()
+    table.write_verdicts(folder, {})
 
 
 def run(options, folder):
     if not (folder / "names.json").exists():
         sys.exit("run `python3 -m tests.guards build` first")
     campaign = Campaign(folder, options.seeds)
-    verdicts = table.read_verdicts()
+    verdicts = table.read_verdicts(folder)
     if options.only is None:
         names = table.unexplained(campaign.names, verdicts)
     else:
@@ -91,13 +92,15 @@ def run(options, folder):
     for position, name in enumerate(names, 1):
         verdicts[name] = campaign.verdict_of(name)
         print(f"{position}/{len(names)} {name} => {verdicts[name]}", flush=True)
-        table.write_verdicts({each: verdicts[each] for each in campaign.names if each in verdicts})
+        table.write_verdicts(folder, {each: verdicts[each] for each in campaign.names if each in verdicts})
     check(options, folder)
 
 
-def check(*_):
+def check(_, folder):
     names = [each.name for conditions in switched_build.conditions_by_file().values() for each in conditions]
-    verdicts = table.read_verdicts()
+    verdicts = table.read_verdicts(folder)
+    if not verdicts:
+        sys.exit("there are no verdicts: run `python3 -m tests.guards build`, and then `run`")
     print(table.summary({name: verdicts[name] for name in names if name in verdicts}))
     if unexplained := table.unexplained(names, verdicts):
         sys.exit("\n  ".join(["These conditions need a run, a test or a reason:", *unexplained]))

@@ -3,16 +3,16 @@
 import collections
 import pathlib
 
-VERDICTS = pathlib.Path(__file__).with_name("verdicts.txt")
 REASONS = pathlib.Path(__file__).with_name("reasons.txt")
 
 
-def read_verdicts():
-    return dict(line.split(" => ") for line in VERDICTS.read_text().splitlines())
+def read_verdicts(folder):
+    path = folder / "verdicts.txt"
+    return dict(line.split(" => ") for line in path.read_text().splitlines()) if path.exists() else {}
 
 
-def write_verdicts(verdicts):
-    VERDICTS.write_text("".join(f"{name} => {verdict}\n" for name, verdict in verdicts.items()))
+def write_verdicts(folder, verdicts):
+    (folder / "verdicts.txt").write_text("".join(f"{name} => {verdict}\n" for name, verdict in verdicts.items()))
 
 
 def read_reasons():
