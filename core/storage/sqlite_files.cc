@@ -208,6 +208,8 @@ Result<void> SqliteFiles::write_page(BytesView page, std::uint64_t offset) {
   if (failure_) return *failure_;
   CHECK(page.size() == kPageSize && offset % kPageSize == 0);
   CHECK(salt_.has_value());
+  // A new database must have the reserved bytes that we asked for, or checksums overwrite data.
+  CHECK(has_wal() || offset != 0 || page[20] == char{kPageReserved});
   std::copy_n(page.begin(), kContent, page_to_write_.begin());
   Bytes number;
   append_u64(number, *salt_);
