@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "sim/posix/calls.h"
 #include "sim/posix/clocks.h"
 
@@ -22,10 +23,9 @@ Meeting& new_meeting(Process& process, const void* place) {
 }
 
 Meeting& mutex_at(Process& process, pthread_mutex_t* place) {
-  const bool is_known = process.threads.knows_meeting(place);
   Meeting& mutex = meeting_at(process, place);
-  // One that was initialized as a constant says in its memory what it is.
-  if (!is_known) mutex.is_recursive = place->__data.__kind == PTHREAD_MUTEX_RECURSIVE;
+  // C++ makes and destroys its mutexes without a call, so only the memory has the current kind.
+  mutex.is_recursive = place->__data.__kind == PTHREAD_MUTEX_RECURSIVE;
   return mutex;
 }
 
@@ -38,8 +38,26 @@ bool take(Meeting& mutex, std::uint64_t thread) {
   return true;
 }
 
-void lock(Meeting& mutex, std::uint64_t thread) {
-  while (!take(mutex, thread)) (void)mutex.waiters.wait(Deadline::never());
+// Calls attempt() until it succeeds, and returns 0 or ETIMEDOUT.
+template <typename Attempt>
+int acquire(Process& process, Meeting& lock, Deadline deadline, const Attempt& attempt) {
+  while (!attempt()) {
+    if (process.env.clock.now() >= deadline.at) {
+      process.pass_time();  // A thread that spins on a lock must let its owner run.
+      return ETIMEDOUT;
+    }
+    (void)lock.waiters.wait(deadline);
+  }
+  return 0;
+}
+
+Deadline at_once(Process& process) {
+  return {process.env.clock.now()};
+}
+
+int lock_mutex(Call& call, void* place, Deadline deadline) {
+  Meeting& mutex = mutex_at(call, static_cast<pthread_mutex_t*>(place));
+  return acquire(call, mutex, deadline, [&] { return take(mutex, call.thread().id); });
 }
 
 void give_back(Meeting& mutex) {
@@ -48,42 +66,55 @@ void give_back(Meeting& mutex) {
   mutex.waiters.notify_one();
 }
 
-int wait(Call& call, Meeting& condition, pthread_mutex_t* place, Deadline deadline) {
-  Meeting& mutex = mutex_at(call.process(), place);
-  give_back(mutex);
-  const bool is_notified = condition.waiters.wait(deadline);
-  lock(mutex, call.thread().id);
+int wait(Call& call, pthread_cond_t* place, pthread_mutex_t* mutex, Deadline deadline) {
+  // A program may destroy a condition as soon as it has notified all waiters.
+  const std::shared_ptr<Meeting> condition = call.process().threads.hold(place);
+  give_back(mutex_at(call, mutex));
+  const bool is_notified = condition->waiters.wait(deadline);
+  CHECK(lock_mutex(call, mutex, Deadline::never()) == 0);
   return is_notified ? 0 : ETIMEDOUT;
 }
 
 // Of readers and writers there are `count` readers, or one owner.
-int lock_shared(Process& process, pthread_rwlock_t* place, bool waits) {
-  Meeting& lock = meeting_at(process, place);
-  while (lock.owner != 0) {
-    if (!waits) return EBUSY;
-    (void)lock.waiters.wait(Deadline::never());
-  }
-  ++lock.count;
-  return 0;
+int lock_shared(Call& call, void* place, Deadline deadline) {
+  Meeting& lock = meeting_at(call, place);
+  const int error = acquire(call, lock, deadline, [&] { return lock.owner == 0; });
+  if (error == 0) ++lock.count;
+  return error;
 }
 
-int lock_alone(Call& call, pthread_rwlock_t* place, bool waits) {
+int lock_alone(Call& call, void* place, Deadline deadline) {
   Meeting& lock = meeting_at(call, place);
-  while (lock.owner != 0 || lock.count > 0) {
-    if (!waits) return EBUSY;
-    (void)lock.waiters.wait(Deadline::never());
-  }
-  lock.owner = call.thread().id;
-  return 0;
+  const int error =
+      acquire(call, lock, deadline, [&] { return lock.owner == 0 && lock.count == 0; });
+  if (error == 0) lock.owner = call.thread().id;
+  return error;
 }
 
 Outcome take(Process& process, sem_t* place, Deadline deadline, Outcome otherwise) {
   Meeting& semaphore = meeting_at(process, place);
-  while (semaphore.count == 0) {
-    if (otherwise == -EAGAIN || !semaphore.waiters.wait(deadline)) return otherwise;
+  if (acquire(process, semaphore, deadline, [&] { return semaphore.count > 0; }) != 0) {
+    return otherwise;
   }
   --semaphore.count;
   return 0;
+}
+
+// Answers the four forms in which pthreads offers each way to lock.
+template <int (*lock)(Call&, void*, Deadline)>
+void add_forms(Calls& calls, std::string_view plain, std::string_view trying,
+               std::string_view timed, std::string_view by_clock) {
+  calls.answer({plain},
+               [](Call& call, void* place) { return lock(call, place, Deadline::never()); });
+  calls.answer({trying}, [](Call& call, void* place) {
+    return lock(call, place, at_once(call)) == 0 ? 0 : EBUSY;
+  });
+  calls.answer({timed}, [](Call& call, void* place, const timespec* until) {
+    return lock(call, place, deadline_by(call.process(), CLOCK_REALTIME, *until));
+  });
+  calls.answer({by_clock}, [](Call& call, void* place, clockid_t clock, const timespec* until) {
+    return lock(call, place, deadline_by(call.process(), clock, *until));
+  });
 }
 
 int call_barrier_wait(Process& process, pthread_barrier_t* place) {
@@ -105,16 +136,12 @@ void add_mutexes(Calls& calls) {
                [](Process& process, pthread_mutex_t* place, const pthread_mutexattr_t* attributes) {
                  int kind = PTHREAD_MUTEX_NORMAL;
                  if (attributes != nullptr) pthread_mutexattr_gettype(attributes, &kind);
-                 new_meeting(process, place).is_recursive = kind == PTHREAD_MUTEX_RECURSIVE;
+                 process.threads.forget_meeting(place);
+                 place->__data.__kind = kind;
                  return 0;
                });
-  calls.answer({"pthread_mutex_lock"}, [](Call& call, pthread_mutex_t* place) {
-    lock(mutex_at(call, place), call.thread().id);
-    return 0;
-  });
-  calls.answer({"pthread_mutex_trylock"}, [](Call& call, pthread_mutex_t* place) {
-    return take(mutex_at(call, place), call.thread().id) ? 0 : EBUSY;
-  });
+  add_forms<lock_mutex>(calls, "pthread_mutex_lock", "pthread_mutex_trylock",
+                        "pthread_mutex_timedlock", "pthread_mutex_clocklock");
   calls.answer({"pthread_mutex_unlock"}, [](Process& process, pthread_mutex_t* place) {
     give_back(mutex_at(process, place));
     return 0;
@@ -131,18 +158,18 @@ void add_conditions(Calls& calls) {
                });
   calls.answer({"pthread_cond_wait"},
                [](Call& call, pthread_cond_t* place, pthread_mutex_t* mutex) {
-                 return wait(call, meeting_at(call, place), mutex, Deadline::never());
+                 return wait(call, place, mutex, Deadline::never());
                });
-  calls.answer({"pthread_cond_clockwait"}, [](Call& call, pthread_cond_t* place,
-                                              pthread_mutex_t* mutex, clockid_t clock,
-                                              const timespec* until) {
-    return wait(call, meeting_at(call, place), mutex, deadline_by(call.process(), clock, *until));
-  });
+  calls.answer({"pthread_cond_clockwait"},
+               [](Call& call, pthread_cond_t* place, pthread_mutex_t* mutex, clockid_t clock,
+                  const timespec* until) {
+                 return wait(call, place, mutex, deadline_by(call.process(), clock, *until));
+               });
   calls.answer({"pthread_cond_timedwait"}, [](Call& call, pthread_cond_t* place,
                                               pthread_mutex_t* mutex, const timespec* until) {
     Meeting& condition = meeting_at(call, place);
     const clockid_t clock = condition.is_monotonic ? CLOCK_MONOTONIC : CLOCK_REALTIME;
-    return wait(call, condition, mutex, deadline_by(call.process(), clock, *until));
+    return wait(call, place, mutex, deadline_by(call.process(), clock, *until));
   });
   calls.answer({"pthread_cond_signal"}, [](Process& process, pthread_cond_t* place) {
     meeting_at(process, place).waiters.notify_one();
@@ -155,16 +182,10 @@ void add_conditions(Calls& calls) {
 }
 
 void add_locks_of_readers(Calls& calls) {
-  calls.answer({"pthread_rwlock_rdlock"}, [](Process& process, pthread_rwlock_t* place) {
-    return lock_shared(process, place, true);
-  });
-  calls.answer({"pthread_rwlock_tryrdlock"}, [](Process& process, pthread_rwlock_t* place) {
-    return lock_shared(process, place, false);
-  });
-  calls.answer({"pthread_rwlock_wrlock"},
-               [](Call& call, pthread_rwlock_t* place) { return lock_alone(call, place, true); });
-  calls.answer({"pthread_rwlock_trywrlock"},
-               [](Call& call, pthread_rwlock_t* place) { return lock_alone(call, place, false); });
+  add_forms<lock_shared>(calls, "pthread_rwlock_rdlock", "pthread_rwlock_tryrdlock",
+                         "pthread_rwlock_timedrdlock", "pthread_rwlock_clockrdlock");
+  add_forms<lock_alone>(calls, "pthread_rwlock_wrlock", "pthread_rwlock_trywrlock",
+                        "pthread_rwlock_timedwrlock", "pthread_rwlock_clockwrlock");
   calls.answer({"pthread_rwlock_unlock"}, [](Process& process, pthread_rwlock_t* place) {
     Meeting& lock = meeting_at(process, place);
     if (lock.owner != 0) {
@@ -186,7 +207,7 @@ void add_semaphores(Calls& calls) {
     return take(process, place, Deadline::never(), 0);
   });
   calls.answer({"sem_trywait"}, [](Process& process, sem_t* place) {
-    return take(process, place, Deadline::never(), -EAGAIN);
+    return take(process, place, at_once(process), -EAGAIN);
   });
   calls.answer({"sem_timedwait"}, [](Process& process, sem_t* place, const timespec* until) {
     return take(process, place, deadline_by(process, CLOCK_REALTIME, *until), -ETIMEDOUT);

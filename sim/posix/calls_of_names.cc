@@ -19,7 +19,10 @@ struct Found {
 
 int call_getaddrinfo(Process& process, const char* name, const char* service, const addrinfo* hints,
                      addrinfo** found) {
-  if (hints != nullptr && hints->ai_family == AF_INET6) return EAI_FAMILY;
+  if (hints != nullptr && hints->ai_family == AF_INET6) {
+    process.refuse("getaddrinfo() for IPv6", EAFNOSUPPORT);
+    return EAI_FAMILY;
+  }
   in_addr number = {};  // 0.0.0.0, where no name is given.
   if (name != nullptr && inet_pton(AF_INET, name, &number) != 1) {
     std::string text = std::string_view(name) == "localhost" ? "127.0.0.1" : "";

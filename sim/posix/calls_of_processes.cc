@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <sched.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <sys/sysinfo.h>
 #include <sys/times.h>
 #include <sys/utsname.h>
@@ -13,7 +14,9 @@
 #include <cstring>
 
 #include "sim/posix/calls.h"
+#include "sim/posix/futex.h"
 #include "sim/posix/image.h"
+#include "sim/posix/system_calls.h"
 
 namespace keelson::posix {
 
@@ -86,6 +89,19 @@ void fill_by_chance(Process& process, std::span<char> into) {
   for (char& octet : into) octet = static_cast<char>(process.chance->below(256));
 }
 
+Outcome call_syscall(Process& process, long number, long a, long b, long c, long d, long e,
+                     long f) {
+  if (number == SYS_futex) {
+    return call_futex(process, reinterpret_cast<const std::uint32_t*>(a), static_cast<int>(b),
+                      static_cast<std::uint32_t>(c), reinterpret_cast<const timespec*>(d),
+                      static_cast<std::uint32_t>(f));
+  }
+  const Outcome outcome = call_by_number(process, number, {a, b, c, d, e, f});
+  if (outcome != -ENOSYS) return outcome;
+  if (is_answered(number)) return answer_system_call(number, {a, b, c, d, e, f});
+  return process.refuse(fmt::format("syscall({})", number), ENOSYS);
+}
+
 }  // namespace
 
 void add_calls_of_processes(Calls& calls) {
@@ -127,10 +143,7 @@ void add_calls_of_processes(Calls& calls) {
   calls.answer({"getpid", "getpgrp", "setsid", "getsid", "getpgid"},
                [](Process&) { return kProcessNumber; });
   calls.answer({"getppid"}, [](Process&) { return 1; });
-  calls.answer({"syscall"},
-               [](Process& process, long number, long a, long b, long c, long d, long e, long f) {
-                 return call_by_number(process, number, {a, b, c, d, e, f});
-               });
+  calls.answer<&call_syscall>({"syscall"});
   calls.ignore({"__cxa_finalize", "__register_atfork", "prctl", "setgroups", "initgroups",
                 "setpgid", "setpriority", "nice"});
 }

@@ -14,6 +14,11 @@ namespace keelson::posix {
 
 namespace {
 
+std::string family(int domain) {
+  if (domain == AF_INET6) return "IPv6";
+  return domain == AF_UNIX ? "AF_UNIX" : "the family " + std::to_string(domain);
+}
+
 void set_flags(Description& description, int type) {
   description.flags = O_RDWR | ((type & SOCK_NONBLOCK) != 0 ? O_NONBLOCK : 0);
 }
@@ -158,8 +163,9 @@ Outcome call_recvmsg(Process& process, int descriptor, msghdr* message, int flag
 
 void add_calls_of_sockets(Calls& calls) {
   calls.answer({"socket"}, [](Process& process, int domain, int type, int) -> Outcome {
-    if (domain != AF_INET) return -EAFNOSUPPORT;
-    if ((type & 0xf) != SOCK_STREAM) return -EPROTONOSUPPORT;
+    if (domain != AF_INET) return process.refuse("socket() for " + family(domain), EAFNOSUPPORT);
+    if ((type & 0xf) == SOCK_DGRAM) return process.refuse("socket() for UDP", EPROTONOSUPPORT);
+    if ((type & 0xf) != SOCK_STREAM) return process.refuse("socket() without TCP", EPROTONOSUPPORT);
     const auto made = std::make_shared<Socket>(process);
     set_flags(*made, type);
     return process.open(made);

@@ -3,6 +3,7 @@
 
 #include <cstring>
 
+#include "core/base/check.h"
 #include "sim/posix/calls.h"
 #include "sim/posix/image.h"
 
@@ -14,6 +15,10 @@ int call_create(Call& call, pthread_t* made, const pthread_attr_t* attributes, v
                 void* argument) {
   int state = PTHREAD_CREATE_JOINABLE;
   if (attributes != nullptr) pthread_attr_getdetachstate(attributes, &state);
+  // Until this is cleared, the C++ library takes a wait for a local static for recursion.
+  auto* const is_alone = static_cast<char*>(call.process().image.find("__libc_single_threaded"));
+  CHECK(is_alone != nullptr);
+  *is_alone = 0;
   Thread& thread = call.process().run_thread(
       "thread", [body, argument](Thread& itself) { itself.result = body(argument); });
   thread.blocked_signals = call.thread().blocked_signals;
@@ -40,15 +45,27 @@ void* call_variable(Call& call, const PlaceOfVariable* place) {
   return known + place->offset;
 }
 
+// The state is in the program's memory, because no call announces a new flag at an old address.
 int call_once(Process& process, pthread_once_t* once, void (*routine)()) {
-  Meeting& meeting = process.threads.meeting(once);
-  if (meeting.turns == 0) {
-    meeting.turns = 1;
-    routine();
-    meeting.turns = 2;
-    meeting.waiters.notify_all();
+  constexpr pthread_once_t kRunning = 1, kDone = 2;
+  while (*once == kRunning) {
+    const Call waiting;  // Its end gives this thread its variables back, which the routine needs.
+    (void)process.threads.hold(once)->waiters.wait(Deadline::never());
   }
-  while (meeting.turns < 2) (void)meeting.waiters.wait(Deadline::never());
+  if (*once == kDone) return 0;
+  // If the routine throws, the next caller runs it again.
+  struct Attempt {
+    Threads& threads;
+    pthread_once_t* flag;
+    ~Attempt() {
+      if (*flag != kDone) *flag = PTHREAD_ONCE_INIT;
+      threads.meeting(flag).waiters.notify_all();
+      threads.forget_meeting(flag);
+    }
+  } const attempt{process.threads, once};
+  *once = kRunning;
+  routine();
+  *once = kDone;
   return 0;
 }
 

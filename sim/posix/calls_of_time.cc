@@ -21,7 +21,10 @@ Deadline deadline_by(Kernel& kernel, clockid_t clock, const timespec& at) {
 }
 
 Duration span_of(const timespec& time) {
-  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+  // Programs say "for ever" with the largest time, which a Duration cannot hold.
+  constexpr std::time_t kLongest = 6'000'000'000;
+  return std::chrono::seconds(std::clamp(time.tv_sec, -kLongest, kLongest)) +
+         std::chrono::nanoseconds(time.tv_nsec);
 }
 
 timespec as_timespec(Duration span) {

@@ -136,7 +136,8 @@ void Image::find_definitions(Object& object) {
   const auto* const symbols = reinterpret_cast<const ElfW(Sym)*>(object.address_of(DT_SYMTAB));
   const auto* const versions = reinterpret_cast<const ElfW(Half)*>(object.address_of(DT_VERSYM));
   constexpr ElfW(Half) kEarlierVersion = 0x8000;
-  for (std::size_t i = 1; i < count_symbols(object.address_of(DT_GNU_HASH)); ++i) {
+  const std::size_t count = count_symbols(object.address_of(DT_GNU_HASH));
+  for (std::size_t i = 1; i < count; ++i) {
     const ElfW(Sym)& symbol = symbols[i];
     const auto type = ELF64_ST_TYPE(symbol.st_info);
     if (symbol.st_shndx == SHN_UNDEF) continue;

@@ -205,7 +205,22 @@ void Process::exit(int status) {
   end(status, {});
 }
 
+Outcome Process::refuse(const std::string& feature, int error) {
+  constexpr int kMostRefusals = 10'000;
+  CHECK(!feature.empty() && error > 0);
+  last_refused_ = feature;
+  refused_at_ = env.clock.now();
+  const int count = ++refusal_counts_[feature];
+  if (count == 1) env.log.event("program", feature + " is not supported");
+  if (count == kMostRefusals) end(127, "it keeps repeating a call");
+  return -error;
+}
+
 void Process::end(int status, std::string why) {
+  if (status != 0 && !last_refused_.empty() && refused_at_ == env.clock.now()) {
+    why = fmt::format("{}; it had just tried {}, which is not supported",
+                      why.empty() ? "it exited with an error" : why, last_refused_);
+  }
   for (const auto& [descriptor, open] : descriptors_) {
     if (const auto console = std::dynamic_pointer_cast<Console>(open)) console->end_line();
   }

@@ -44,6 +44,9 @@ class Process : public Kernel {
   // flushed.
   [[noreturn]] void exit(int status);
   [[noreturn]] void end(int status, std::string why);
+  // Returns -error for a missing feature that programs probe for, so that they can do without it.
+  // The Exit names it if the program fails at once, or is ended because it keeps asking.
+  Outcome refuse(const std::string& feature, int error);
   void at_exit(std::function<void()> handler) { at_exit_.push_back(std::move(handler)); }
 
   // The lowest free descriptor from `least` on refers to it from now on.
@@ -96,6 +99,9 @@ class Process : public Kernel {
   std::uint64_t kept_signals_ = 0;  // Signals that are kept while blocked, as in Thread.
   std::map<int, std::shared_ptr<Description>> descriptors_;
   std::vector<std::function<void()>> at_exit_;
+  std::map<std::string, int> refusal_counts_;
+  std::string last_refused_;
+  Instant refused_at_ = {};
   Exit exit_;
   Event ended_;
   WaitQueue nothing_;  // What a thread waits for that has ended the process.

@@ -83,6 +83,7 @@ ALLOWED = [
     Allowed("mutable_static", "scenarios/guests/linux/dqlite_server.cc", "is_stopping", "what a signal's handler can reach"),
     Allowed("banned_name", "tests/sim/posix/guest.cc", "sleep", "in the simulated program, where time is virtual"),
     Allowed("banned_name", "tests/sim/posix/guest_on_linux.cc", "sleep", "the same"),
+    Allowed("banned_name", "tests/sim/posix/guest_waiting.cc", "sleep", "the same"),
     Allowed("macros", "tests/sim/posix/guest.h", "EXPECT", "a program for Linux has neither CHECK nor GoogleTest"),
     Allowed("heavy_header", "core/aws/json_members_impl.h", "boost/json.hpp",
             "the functions of a template, for the two .cc files that instantiate it"),

@@ -46,7 +46,8 @@ Servers::Servers(RunContext& context, posix::Program& program,
     around.host = machine.name();
     machine.start([&context, &program, &machine, around, words = arguments(server)](Env& env) {
       const posix::Exit exit = program.run(env, machine.heap(), around, words);
-      if (!exit.why.empty() && exit.status != kEndedBySigterm) context.fail("program", exit.why);
+      const bool was_ended = exit.status >= 127 && !exit.why.empty();
+      if (was_ended && exit.status != kEndedBySigterm) context.fail("program", exit.why);
       if (exit.status != 0) env.process.fail_stop(fmt::format("exit {}", exit.status));
     });
   }

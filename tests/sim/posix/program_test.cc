@@ -190,6 +190,45 @@ TEST_F(ProgramTest, AProgramNeedNotNameTheCLibrary) {
   EXPECT_EQ(exits_.back().status, 0) << exits_.back().why;
 }
 
+class CxxProgramTest : public ProgramTest {
+ protected:
+  void expect_exit(const char* name, int status, const std::string& why) {
+    Exit exit{.status = -1, .why = "it runs"};
+    n1_.start([&](Env& env) { exit = waiting_.run(env, n1_.heap(), {}, {"guest", name}); });
+    run_for(10s);
+    if (n1_.is_running()) n1_.kill();
+    run_for(1s);
+    EXPECT_EQ(exit.status, status) << name;
+    EXPECT_EQ(exit.why, why) << name;
+  }
+
+  Program waiting_{beside_this_program("libguest_waiting.so")};
+};
+
+TEST_F(CxxProgramTest, EachWayToWaitWorksAndCanBeKilled) {
+  for (const char* const name : {"futures", "atomics", "counters", "static", "once", "timed mutex",
+                                 "writer", "reader", "reused mutex", "stop", "for ever"}) {
+    n1_.start([&](Env& env) { waiting_.run(env, n1_.heap(), {}, {"guest", name}); });
+    run_for(800ms);
+    if (n1_.is_running()) n1_.kill();
+    run_for(1s);
+    expect_exit(name, 0, "");
+  }
+}
+
+TEST_F(CxxProgramTest, AMissingFeatureIsNamedUnlessTheProgramDoesWithoutIt) {
+  const auto tried = [](const std::string& feature) {
+    return "; it had just tried " + feature + ", which is not supported";
+  };
+  expect_exit("udp", 1, "it exited with an error" + tried("socket() for UDP"));
+  expect_exit("ipv6", 1, "it exited with an error" + tried("socket() for IPv6"));
+  expect_exit("retry", 127, "it keeps repeating a call" + tried("syscall(324)"));
+  expect_exit("requeue", 127, "futex() with the operation 3 is not supported");
+  expect_exit("by number", 0, "");
+  expect_exit("fallback", 0, "");
+  expect_exit("fails later", 3, "");
+}
+
 TEST_F(ProgramTest, WhatIsNoProgramIsRefused) {
   Program nothing("/nowhere/libnothing.so");
   n1_.start([&](Env& env) { exits_.push_back(nothing.run(env, n1_.heap(), {}, {"x"})); });
