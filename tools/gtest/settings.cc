@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <thread>
 
 #include "core/base/number.h"
 #include "scenarios/stage/time_grammar.h"
+#include "tools/simulate/workers/processors.h"
 
 namespace keelson::gtest {
 
@@ -54,15 +54,15 @@ Result<Settings> read_settings() {
   TRY(const auto shrink_ms, milliseconds_in("KEELSON_SHRINK_SECONDS", "1m"));
   TRY(const auto search_ms, milliseconds_in("KEELSON_SEARCH", "2m"));
   const std::string out = variable("KEELSON_OUT");
-  return Settings{.first_seed = seed.value_or(1),
-                  .seeds = seeds.value_or(seed ? 1 : 100),
-                  .shrink_ms = shrink_ms,
-                  .search_ms = search_ms,
-                  .replay = variable("KEELSON_REPLAY"),
-                  .out = out.empty() ? "keelson-failures" : out,
-                  .trace = variable("KEELSON_TRACE"),
-                  .jobs = std::clamp<std::size_t>(
-                      jobs.value_or(std::thread::hardware_concurrency()), 1, kJobsMax)};
+  return Settings{
+      .first_seed = seed.value_or(1),
+      .seeds = seeds.value_or(seed ? 1 : 100),
+      .shrink_ms = shrink_ms,
+      .search_ms = search_ms,
+      .replay = variable("KEELSON_REPLAY"),
+      .out = out.empty() ? "keelson-failures" : out,
+      .trace = variable("KEELSON_TRACE"),
+      .jobs = std::clamp<std::size_t>(jobs.value_or(simulate::usable_processors()), 1, kJobsMax)};
 }
 
 }  // namespace keelson::gtest

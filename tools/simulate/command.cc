@@ -10,6 +10,7 @@
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/runs/faults_flag.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/processors.h"
 
 namespace keelson::simulate {
 
@@ -107,7 +108,10 @@ void add_study_flags(cli::Command& command, StudyOptions& options) {
   command.add("--seed N", options.seed, "Seed with which the scenario fails").by_default("none");
   add_faults_flag(command);
   add_time(command, "--budget", options.budget, "Processor time for each worker");
-  command.add("--jobs N", options.workers, "Number of worker processes").range(1, 64);
+  options.workers = std::min(options.workers, usable_processors());
+  command.add("--jobs N", options.workers, "Number of worker processes")
+      .range(1, 64)
+      .by_default("2, or 1 on one core");
   command.add("--program FILE", options.program, "Build of this program that executes the runs")
       .by_default("this one");
 }

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <iostream>
 #include <sstream>
-#include <thread>
 #include <utility>
 
 #include "core/base/version.h"
@@ -26,6 +25,7 @@
 #include "tools/simulate/runs/test_program.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/inputs.h"
+#include "tools/simulate/workers/processors.h"
 #include "tools/simulate/workers/time_limit.h"
 #include "tools/simulate/workers/worker.h"
 
@@ -43,7 +43,7 @@ struct RunCommand {
   std::optional<std::uint64_t> seeds;
   std::chrono::milliseconds time{0};
   std::optional<std::int64_t> explain_ms;
-  std::size_t jobs = std::max(1u, std::thread::hardware_concurrency());
+  std::size_t jobs = usable_processors();
   bool json = false;
   bool verbose = false;
   bool until_failure = false;

@@ -13,6 +13,7 @@
 #include "tools/simulate/runs/faults_flag.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/processors.h"
 #include "tools/simulate/workers/time_limit.h"
 
 namespace keelson::simulate {
@@ -98,7 +99,10 @@ void add_gate(cli::Command& app, Command& chosen) {
   command.add("--base TEXT", options.base, "New seeds are derived from this, such as a commit id");
   command.add("--shard I/N", flags->shard, "Run every Nth seed, starting at index I")
       .by_default("0/1");
-  command.add("--jobs N", options.workers, "Number of worker processes").range(1, 64);
+  options.workers = std::min(options.workers, usable_processors());
+  command.add("--jobs N", options.workers, "Number of worker processes")
+      .range(1, 64)
+      .by_default("2, or 1 on one core");
   command.add("--regressions DIR", options.regressions, "Directory of stored failures")
       .by_default(options.regressions + ", if it exists");
   command
