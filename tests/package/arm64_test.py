@@ -39,7 +39,7 @@ class Arm64(unittest.TestCase):
                 self.assertEqual(*digests)
 
     def unpack_image(self, folder):
-        run("cpack", "-B", folder, cwd=self.arm64)
+        run("cpack", "-D", "CPACK_COMPONENTS_ALL=keelson;keelson-sim", "-B", folder, cwd=self.arm64)
         self.assertEqual(len(glob.glob(f"{folder}/*_arm64.deb")), 2)
         package = glob.glob(f"{folder}/keelson_*_arm64.deb")[0]
         self.assertIn("libsqlite3-0", run("dpkg-deb", "--field", package, "Depends").stdout)

@@ -46,7 +46,8 @@ class Debian(unittest.TestCase):
                 shutil.copytree(source, target, dirs_exist_ok=True)
             elif os.path.exists(source):
                 shutil.copy(source, target)
-        run("cpack", "-B", os.path.join(cls.root, "packages"), cwd=cls.build)
+        run("cpack", "-D", "CPACK_COMPONENTS_ALL=keelson;keelson-sim", "-B", os.path.join(cls.root, "packages"),
+            cwd=cls.build)
 
     def inside(self, *command):
         return run("chroot", self.root, "/usr/bin/env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C.UTF-8",

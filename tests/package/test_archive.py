@@ -76,6 +76,12 @@ def test_the_code_inside_the_programs_has_its_notice(unpacked, words):
     assert any(words in path.read_text() for path in unpacked.glob("share/doc/*/copyright"))
 
 
+def test_the_archive_has_the_manual_with_all_pages_and_pictures_that_it_links_to(unpacked):
+    linked = [page.parent / link for page in (unpacked / "share/doc/keelson/docs").rglob("*.md")
+              for link in re.findall(r"\]\(([^:)]+\.(?:md|png|svg))", page.read_text())]
+    assert len(linked) > 100 and [path for path in linked if not path.is_file()] == []
+
+
 def test_the_image_runs_an_example_as_its_user(release, tmp_path):
     with tarfile.open(release / "keelson-sim-image.tar") as image:
         image.extractall(tmp_path / "layout")

@@ -68,7 +68,9 @@ class Tutorial(unittest.TestCase):
 
     def test_the_election(self):
         self.prepare(ELECTION)
-        self.run_command("cmake -B build -DCMAKE_PREFIX_PATH=~/keelson && cmake --build build", expect=0)
+        # The installed libraries are optimised, and optimising the rest would cost more than these few seeds.
+        self.run_command("cmake -B build -DCMAKE_BUILD_TYPE=None -DCMAKE_PREFIX_PATH=~/keelson && cmake --build build",
+                         expect=0)
         self.follow_page(ELECTION)
         self.fail_over_on_real_sockets()
 

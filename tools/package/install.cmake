@@ -24,14 +24,15 @@ function(keelson_install_program name component)
   install(FILES ${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT ${component})
 endfunction()
 file(STRINGS tools/package/compiled_in.txt compiled_in REGEX "^[^#]")
-foreach(component keelson keelson-sim)
+foreach(package keelson keelson-sim libkeelson-dev)
+  string(REPLACE libkeelson-dev development component ${package})
   foreach(licence ${compiled_in})
     string(REGEX REPLACE "^.*/([^/]+)/[^/]+$" "copyright.\\1" name ${licence})
     # Only Debian's family has these files, and a build may lack the console.
-    install(FILES ${licence} DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/${component} RENAME ${name}
+    install(FILES ${licence} DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/${package} RENAME ${name}
             COMPONENT ${component} OPTIONAL)
   endforeach()
-  install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/${component} RENAME copyright COMPONENT ${component})
+  install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/${package} RENAME copyright COMPONENT ${component})
 endforeach()
 
 # For find_package(keelson): the public headers as they are in the tree, below one folder.
@@ -39,6 +40,8 @@ install(CODE "set(SOURCE [[${PROJECT_SOURCE_DIR}]])
               set(GENERATED [[${PROJECT_BINARY_DIR}/generated]])
               set(HEADERS [[${KEELSON_HEADERS}]])" COMPONENT development)
 install(SCRIPT tools/package/install_headers.cmake COMPONENT development)
+install(DIRECTORY tools/gtest/tutorial DESTINATION ${CMAKE_INSTALL_DATADIR}/keelson COMPONENT development
+        PATTERN build EXCLUDE)
 
 # keelson_moved_header(OLD NEW...): makes a header OLD that includes the others, for programs that were written for an
 # earlier release.
@@ -77,7 +80,7 @@ if(PROJECT_IS_TOP_LEVEL)
   set(CPACK_PACKAGE_CONTACT "Keelson maintainers <maintainers@keelson.invalid>")
   set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
   set(CPACK_STRIP_FILES ON)
-  set(CPACK_COMPONENTS_ALL keelson keelson-sim)
+  set(CPACK_COMPONENTS_ALL keelson keelson-sim development)
   set(CPACK_DEB_COMPONENT_INSTALL ON)
   set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
   set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
@@ -90,5 +93,16 @@ if(PROJECT_IS_TOP_LEVEL)
   set(CPACK_DEBIAN_KEELSON-SIM_PACKAGE_NAME keelson-sim)
   set(CPACK_DEBIAN_KEELSON-SIM_PACKAGE_SECTION devel)
   set(CPACK_COMPONENT_KEELSON-SIM_DESCRIPTION "Keelson's seeded storms over whole simulated clusters")
+  set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libkeelson-dev)
+  set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
+  set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION "Keelson's C++ library for deterministic simulation tests")
+  # Static libraries do not record what they need. They work only with the Boost that they were compiled with.
+  set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SHLIBDEPS OFF)
+  file(REAL_PATH ${KEELSON_LIBRARY_boost_context} boost)
+  string(REGEX REPLACE "^.*[.]so[.]([0-9]+[.][0-9]+).*" "\\1" boost ${boost})
+  string(JOIN ", " CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS libboost-context${boost}-dev libboost-json${boost}-dev
+         libarchive-dev libdw-dev libfmt-dev libgtest-dev libnghttp2-dev libprotobuf-dev libpugixml-dev librapidcheck-dev
+         libsqlite3-dev libssl-dev libtomlplusplus-dev liburing-dev libxxhash-dev libyaml-dev libzydis-dev
+         prometheus-cpp-dev zlib1g-dev)
   include(CPack)
 endif()

@@ -1,6 +1,12 @@
 cmake_minimum_required(VERSION 3.25)
 project(election LANGUAGES CXX)
 
+# Seeds take twice as long without optimisation. These flags keep assert() on.
+if(NOT CMAKE_BUILD_TYPE)
+  set(CMAKE_BUILD_TYPE Release)
+  set(CMAKE_CXX_FLAGS_RELEASE "-O1 -g1")
+endif()
+
 if(KEELSON_URL)
   set(KEELSON_COMMIT main CACHE STRING "The commit, tag or branch of Keelson")
   include(FetchContent)
