@@ -1,7 +1,7 @@
 """Drops each condition of Raft's core, the probes and the recovery, and each sync, in turn, and lists what notices.
 
     python3 -m tests.guards build    makes programs with a switch for each condition, from a finished build
-    python3 -m tests.guards run      tries the conditions that nothing has noticed yet, and writes build/guards/verdicts.txt
+    python3 -m tests.guards run      tries the conditions that lack a verdict, and writes build/guards/verdicts.txt
     python3 -m tests.guards check    prints the counts, and each condition that lacks a verdict or a reason
 
 A run can be interrupted, and the next one goes on from there.

@@ -101,7 +101,7 @@ def test_names_that_a_header_lists(page, heading, header):
 
 
 def test_every_promise_that_can_be_accepted_has_a_meaning():
-    accepted = next(row[1] for row in rows(read("docs/testing/keys.md")) if row[0] == ["promise"])
+    accepted = next(row[1] for row in rows(read("docs/reference/keys.md")) if row[0] == ["promise"])
     assert set(accepted) <= first_column(section("docs/testing/verdicts.md", "The promises"))
 
 

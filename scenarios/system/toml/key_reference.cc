@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cctype>
 #include <sstream>
 
@@ -92,6 +93,14 @@ std::string section_of(const KeyTable& table) {
   return text;
 }
 
+// The table names the pages of docs/testing without their folder.
+std::string with_links_to_guides(std::string page) {
+  for (std::size_t at = page.find("]("); at != page.npos; at = page.find("](", at + 1)) {
+    if (page[at + 2] != '#') page.insert(at + 2, "../testing/");
+  }
+  return page;
+}
+
 // --- the schema ---
 
 // The schema is built as TOML, which toml++ prints as JSON.
@@ -167,7 +176,7 @@ toml::table schema_of(const KeyTable& table) {
 std::string key_reference() {
   std::string page(kPageHead);
   for (const KeyTable* table : all_key_tables()) page += section_of(*table);
-  return page;
+  return with_links_to_guides(std::move(page));
 }
 
 std::string key_schema() {

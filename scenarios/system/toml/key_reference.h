@@ -5,7 +5,7 @@
 
 namespace keelson::programs {
 
-// Returns the page docs/testing/keys.md.
+// Returns the page docs/reference/keys.md.
 std::string key_reference();
 
 // Returns a JSON Schema (draft 7) of a scenario file.

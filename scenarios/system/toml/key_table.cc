@@ -1,5 +1,5 @@
 // To add a key, add its row here and read it where its table is read. Then write the reference page
-// again: `keelson-sim keys > docs/testing/keys.md`.
+// again: `keelson-sim keys > docs/reference/keys.md`.
 // Tested by tests/scenarios/programs/test_keys.py.
 #include "scenarios/system/toml/key_table.h"
 
@@ -355,7 +355,7 @@ const KeyTable& promises_table() {
          "How soon after the storm each client must get its expected reply."),
     other("may_crash", "boolean or list of strings",
           "{ anyOf = [{ type = 'boolean' }, { type = 'array', items = { type = 'string' } }] }",
-          nullptr, "`false`", "[These crashes](verdicts.md#known-failures) do not fail the run: "
+          nullptr, "`false`", "[These crashes](known-failures.md) do not fail the run: "
           "all, or those such as `\"postgres\"`, `\"SIGABRT\"` and `\"postgres:SIGABRT\"`. "
           "For a `[test]` without other machines, the default is `true`."),
     texts("never_printed", "none", "Strings that no line of a program's output may contain."),
@@ -367,7 +367,7 @@ const KeyTable& promises_table() {
 
 const KeyTable& accept_table() {
   static const KeyTable kTable{"accept", "[[accept]]",
-      "A [known failure](verdicts.md#known-failures) is counted, and does not fail the run.", {}, {
+      "A [known failure](known-failures.md) is counted, and does not fail the run.", {}, {
     word("promise", {"alive", "answer within", "assertion", "history", "invariant", "lease",
                      "linearizable", "must grow", "never printed", "one leader", "only one",
                      "program", "ready",

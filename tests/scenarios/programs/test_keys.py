@@ -46,8 +46,8 @@ def errors(schema, text):
 
 def test_the_reference_page_is_the_table(programs):
     printed = commands.run(programs / "keelson-sim", "keys").stdout
-    page = (DOCS / "testing" / "keys.md").read_text(encoding="utf-8")
-    assert page == printed, "run: keelson-sim keys > docs/testing/keys.md"
+    page = (DOCS / "reference" / "keys.md").read_text(encoding="utf-8")
+    assert page == printed, "run: keelson-sim keys > docs/reference/keys.md"
 
 
 @pytest.mark.parametrize("example", EXAMPLES, ids=lambda path: path.name)

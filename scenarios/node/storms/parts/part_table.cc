@@ -1,4 +1,4 @@
-// Tested by tests/scenarios/storm_parts_test.cc. docs/testing/cluster.md describes each part.
+// Tested by tests/scenarios/storm_parts_test.cc. docs/reference/storm-parts.md lists them.
 #include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
