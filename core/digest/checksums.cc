@@ -7,10 +7,10 @@
 #include <zlib.h>
 
 #include <algorithm>
-#include <boost/crc.hpp>
 
 #include "core/base/check.h"
 #include "core/base/xxhash.h"
+#include "core/digest/crc.h"
 
 namespace keelson::api {
 
@@ -97,22 +97,21 @@ class Md5Digest : public RunningDigest {
 };
 #pragma GCC diagnostic pop
 
-template <typename Crc>
+template <std::uint64_t (*extend)(std::uint64_t, BytesView), std::size_t bits>
 class CrcDigest : public RunningDigest {
  public:
-  void put(BytesView octets) override { crc_.process_bytes(octets.data(), octets.size()); }
+  void put(BytesView octets) override { value_ = extend(value_, octets); }
   Bytes take() override {
-    const std::uint64_t value = crc_.checksum();
-    crc_.reset();
     Bytes big_endian;
-    for (std::size_t shift = Crc::bit_count; shift > 0; shift -= 8) {
-      big_endian += static_cast<char>(value >> (shift - 8) & 255);
+    for (std::size_t shift = bits; shift > 0; shift -= 8) {
+      big_endian += static_cast<char>(value_ >> (shift - 8) & 255);
     }
+    value_ = 0;
     return big_endian;
   }
 
  private:
-  Crc crc_;
+  std::uint64_t value_ = 0;
 };
 
 template <RunningXxHash::Kind kind>
@@ -125,24 +124,16 @@ class XxDigest : public RunningDigest {
   RunningXxHash hash_{kind};
 };
 
-// zlib takes several octets at a time: SDKs ask for this one with every object and every answer.
-class Crc32 {
- public:
-  static constexpr std::size_t bit_count = 32;
-
-  void process_bytes(const void* octets, std::size_t size) {
-    checksum_ = crc32_z(checksum_, static_cast<const Bytef*>(octets), size);
-  }
-  std::uint32_t checksum() const { return static_cast<std::uint32_t>(checksum_); }
-  void reset() { checksum_ = 0; }
-
- private:
-  uLong checksum_ = 0;
-};
-
-using Crc32c = boost::crc_optimal<32, 0x1EDC6F41, 0xFFFFFFFF, 0xFFFFFFFF, true, true>;
-using Crc64Nvme =
-    boost::crc_optimal<64, 0xAD93D23594C93659, 0xFFFFFFFFFFFFFFFF, 0xFFFFFFFFFFFFFFFF, true, true>;
+std::uint64_t extend_crc32(std::uint64_t before, BytesView more) {
+  if (more.empty()) return before;  // zlib starts anew at a null pointer.
+  return crc32_z(before, reinterpret_cast<const Bytef*>(more.data()), more.size());
+}
+std::uint64_t extend_crc32c(std::uint64_t before, BytesView more) {
+  return Crc::castagnoli().extend(before, more);
+}
+std::uint64_t extend_crc64nvme(std::uint64_t before, BytesView more) {
+  return Crc::nvme().extend(before, more);
+}
 
 constexpr char kSha1[] = "SHA1";
 constexpr char kSha256[] = "SHA256";
@@ -163,9 +154,9 @@ constexpr KnownDigest kDigests[] = {
     {DigestKind::sha1, 20, begin<EvpDigest<kSha1>>},
     {DigestKind::sha256, 32, begin<EvpDigest<kSha256>>},
     {DigestKind::sha512, 64, begin<EvpDigest<kSha512>>},
-    {DigestKind::crc32, 4, begin<CrcDigest<Crc32>>},
-    {DigestKind::crc32c, 4, begin<CrcDigest<Crc32c>>},
-    {DigestKind::crc64nvme, 8, begin<CrcDigest<Crc64Nvme>>},
+    {DigestKind::crc32, 4, begin<CrcDigest<extend_crc32, 32>>},
+    {DigestKind::crc32c, 4, begin<CrcDigest<extend_crc32c, 32>>},
+    {DigestKind::crc64nvme, 8, begin<CrcDigest<extend_crc64nvme, 64>>},
     {DigestKind::xxhash64, 8, begin<XxDigest<RunningXxHash::Kind::xxh64>>},
     {DigestKind::xxhash3, 8, begin<XxDigest<RunningXxHash::Kind::xxh3_64>>},
     {DigestKind::xxhash128, 16, begin<XxDigest<RunningXxHash::Kind::xxh3_128>>},
@@ -224,9 +215,7 @@ Bytes md5(BytesView bytes) {
 }
 
 std::uint32_t crc32(BytesView bytes) {
-  Crc32 crc;
-  crc.process_bytes(bytes.data(), bytes.size());
-  return crc.checksum();
+  return static_cast<std::uint32_t>(extend_crc32(0, bytes));
 }
 
 std::string base64_encode(BytesView bytes) {

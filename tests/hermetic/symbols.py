@@ -30,6 +30,7 @@ ALLOWED_C = [
     (r"__stack_chk_fail|__cxa_\w+|__gxx_personality_v0|_Unwind_\w+|__dynamic_cast|__dso_handle|_GLOBAL_OFFSET_TABLE_|"
      r"__tls_get_addr|_ITM_\w+|__gmon_start__|abort|__u?(div|mod)ti3|__u?divmodti4|__popcountdi2", "what compilers emit"),
     (r"__libc_single_threaded", "whether std::shared_ptr may count without atomics"),
+    (r"__cpu_model", "chooses between two ways to the same CRC"),
     (r"__(asan|ubsan|lsan|sanitizer)_\w+", "the sanitizers' build"),
     (r"__assert_fail", "assert() in libraries we include"),
     (r"pthread_(mutex_(un|)lock|once|key_create|getspecific|setspecific)|__pthread_key_create",
