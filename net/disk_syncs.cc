@@ -24,11 +24,19 @@ Result<std::unique_ptr<DiskSyncs>> make_disk_syncs(Reactor& reactor, DiskIo io) 
 }
 
 void SyncOperation::run_here() {
-  int outcome;
+  const int file = descriptor->number();
+  ssize_t outcome;
   do {
-    outcome = kind == Kind::data ? fdatasync(descriptor->number()) : fsync(descriptor->number());
-  } while (outcome != 0 && errno == EINTR);
-  error = outcome == 0 ? 0 : errno;
+    outcome = kind == Kind::write  ? pwrite(file, buffer.get(), size, static_cast<off_t>(offset))
+              : kind == Kind::data ? fdatasync(file)
+                                   : fsync(file);
+  } while (outcome < 0 && errno == EINTR);
+  set_result(outcome < 0 ? -errno : outcome);
+}
+
+void SyncOperation::set_result(std::int64_t result) {
+  const bool is_short = result < static_cast<std::int64_t>(size);
+  error = result < 0 ? static_cast<int>(-result) : is_short ? ENOSPC : 0;
 }
 
 void PooledSyncs::begin(std::shared_ptr<SyncOperation> operation) {

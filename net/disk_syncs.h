@@ -19,18 +19,25 @@ enum class DiskIo { automatic, io_uring, threads };
 // One sync under way. It keeps its descriptor open and has room for its outcome by itself, so the
 // fiber that asked for it may be unwound meanwhile.
 struct SyncOperation {
-  enum class Kind { data, data_and_names };  // fdatasync, fsync
+  enum class Kind { data, data_and_names, write };  // fdatasync, fsync, pwrite with O_DSYNC
 
   SyncOperation(Scheduler& scheduler, std::shared_ptr<Descriptor> of, Kind what)
       : descriptor(std::move(of)), kind(what), done(scheduler) {}
 
-  // Syncs on the calling thread, and sets `error`.
+  // Does the work on the calling thread, and sets `error`.
   void run_here();
+  // Takes the result of the system call, or its negated errno.
+  void set_result(std::int64_t result);
 
   const std::shared_ptr<Descriptor> descriptor;
   const Kind kind;
   int error = 0;  // An errno; read once `done` is set.
   Event done;     // Set on the loop, outside any fiber.
+
+  // Only a write has these.
+  std::shared_ptr<char> buffer;
+  std::size_t size = 0;
+  std::uint64_t offset = 0;
 };
 
 class DiskSyncs {
@@ -40,6 +47,9 @@ class DiskSyncs {
 
   // Begins; never suspends.
   virtual void begin(std::shared_ptr<SyncOperation> operation) = 0;
+
+  // True if logs are to bypass the page cache (net/direct_appender.h).
+  virtual bool writes_directly() const { return false; }
 
   // "io_uring", "2 sync threads".
   virtual std::string describe() const = 0;

@@ -15,6 +15,7 @@
 
 #include "core/base/check.h"
 #include "core/runtime/sync.h"
+#include "net/direct_appender.h"
 
 namespace keelson {
 
@@ -127,7 +128,9 @@ class PosixFile final : public File {
     return done;
   }
 
-  Result<void> pwrite(BytesView bytes, std::uint64_t offset, Deadline) override {
+  Result<void> pwrite(BytesView bytes, std::uint64_t offset, Deadline deadline) override {
+    TRY(disk_.await_direct_write(path_, deadline));
+    if (appender_) appender_->note_change(offset);
     while (!bytes.empty()) {
       const ssize_t put = ::pwrite(descriptor_->number(), bytes.data(), bytes.size(),
                                    static_cast<off_t>(offset));
@@ -143,7 +146,25 @@ class PosixFile final : public File {
     return disk_.sync(descriptor_, SyncOperation::Kind::data, path_, deadline);
   }
 
+  Result<void> append_durably(BytesView bytes, std::uint64_t offset, Deadline deadline) override {
+    if (!std::exchange(has_appended_, true) && disk_.syncs_->writes_directly()) {
+      appender_ = DirectAppender::open(*disk_.root_, path_, *descriptor_);
+    }
+    const auto write = appender_ ? appender_->prepare(disk_.scheduler_, bytes, offset) : nullptr;
+    if (write == nullptr) return File::append_durably(bytes, offset, deadline);
+    std::erase_if(disk_.direct_writes_, [](const auto& each) { return each.second.expired(); });
+    disk_.direct_writes_[path_] = write;
+    Result<void> written = disk_.await(write, *descriptor_, path_, deadline);
+    disk_.scheduler_.yield();  // Writers of other handles must get a turn before the next append.
+    if (write->error == 0 || write->error == EIO) return written;
+    // The file system may refuse direct writes, or be full. The usual way writes all bytes again,
+    // and tells a write without space from a failed sync.
+    if (write->error != ENOSPC && write->error != EDQUOT) appender_.reset();
+    return File::append_durably(bytes, offset, deadline);
+  }
+
   Result<void> truncate(std::uint64_t size, Deadline) override {
+    if (appender_) appender_->note_change(size);
     while (ftruncate(descriptor_->number(), static_cast<off_t>(size)) != 0) {
       if (errno != EINTR) return error_from(errno, path_);
     }
@@ -151,6 +172,7 @@ class PosixFile final : public File {
   }
 
   Result<void> discard(std::uint64_t offset, std::uint64_t length, Deadline) override {
+    if (appender_) appender_->note_change(offset);
     while (fallocate(descriptor_->number(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
                      static_cast<off_t>(offset), static_cast<off_t>(length)) != 0) {
       if (errno == EINTR) continue;
@@ -172,6 +194,8 @@ class PosixFile final : public File {
   PosixDisk& disk_;
   const std::shared_ptr<Descriptor> descriptor_;
   const std::string path_;
+  bool has_appended_ = false;
+  std::unique_ptr<DirectAppender> appender_;  // It is null if appends use the page cache.
 };
 
 Result<std::unique_ptr<PosixDisk>> PosixDisk::open_root(Reactor& reactor, Scheduler& scheduler,
@@ -271,11 +295,28 @@ Result<void> PosixDisk::sync(std::shared_ptr<Descriptor> descriptor, SyncOperati
                              const std::string& path, Deadline deadline) {
   const auto operation =
       std::make_shared<SyncOperation>(scheduler_, std::move(descriptor), kind);
+  return await(operation, *operation->descriptor, path, deadline);
+}
+
+// A page that another handle dirties during a direct write would later overwrite what that wrote.
+Result<void> PosixDisk::await_direct_write(const std::string& path, Deadline deadline) {
+  while (true) {
+    const auto found = direct_writes_.find(path);
+    const auto write = found == direct_writes_.end() ? nullptr : found->second.lock();
+    if (write == nullptr || write->done.is_set()) return {};
+    if (!write->done.wait(deadline)) {
+      return Error{ErrorCode::timed_out, path + ": another write is still under way"};
+    }
+  }
+}
+
+Result<void> PosixDisk::await(const std::shared_ptr<SyncOperation>& operation,
+                              const Descriptor& file, const std::string& path, Deadline deadline) {
   syncs_->begin(operation);
   if (!operation->done.wait(deadline)) {
     return Error{ErrorCode::timed_out, path + ": the sync is still under way"};
   }
-  if (operation->error == 0) return watch_.check(*operation->descriptor, scheduler_.clock().now());
+  if (operation->error == 0) return watch_.check(file, scheduler_.clock().now());
   // Whatever the errno: what was written may be gone, even if the disk was merely full.
   return Error{ErrorCode::io_error, path + ": sync failed: " + std::strerror(operation->error)};
 }

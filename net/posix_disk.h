@@ -3,6 +3,7 @@
 // Reads and writes happen on the loop, in the page cache; fdatasync and fsync are waited for
 // elsewhere (net/disk_syncs.h), and the fiber is woken when they end. A sync fails if the file,
 // or another one in use, is no longer in the data directory (net/file_watch.h).
+// With io_uring, the appends to a log bypass the page cache (net/direct_appender.h).
 #pragma once
 
 #include "core/runtime/disk.h"
@@ -49,6 +50,10 @@ class PosixDisk final : public Disk {
   // Suspends until the sync is done or the deadline; the sync goes on regardless.
   Result<void> sync(std::shared_ptr<Descriptor> descriptor, SyncOperation::Kind kind,
                     const std::string& path, Deadline deadline);
+  // Carries out a sync or a durable write of `file`, in the same way.
+  Result<void> await(const std::shared_ptr<SyncOperation>& operation, const Descriptor& file,
+                     const std::string& path, Deadline deadline);
+  Result<void> await_direct_write(const std::string& path, Deadline deadline);
   Result<std::shared_ptr<Descriptor>> open_directory(const std::string& path);
 
   Scheduler& scheduler_;
@@ -57,6 +62,7 @@ class PosixDisk final : public Disk {
   const std::unique_ptr<DiskSyncs> syncs_;
   FileWatch watch_;
   std::shared_ptr<Descriptor> identity_;  // It stays open, so that it stays watched.
+  std::map<std::string, std::weak_ptr<SyncOperation>> direct_writes_;  // The key is the path.
 };
 
 }  // namespace keelson

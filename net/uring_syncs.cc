@@ -16,6 +16,17 @@ namespace {
 // More syncs at once than that wait their turn here.
 constexpr unsigned kEntries = 64;
 
+void prepare(io_uring_sqe* entry, const SyncOperation& operation) {
+  using Kind = SyncOperation::Kind;
+  const int file = operation.descriptor->number();
+  if (operation.kind == Kind::write) {
+    io_uring_prep_write(entry, file, operation.buffer.get(), static_cast<unsigned>(operation.size),
+                        operation.offset);
+  } else {
+    io_uring_prep_fsync(entry, file, operation.kind == Kind::data ? IORING_FSYNC_DATASYNC : 0);
+  }
+}
+
 }  // namespace
 
 Result<std::unique_ptr<UringSyncs>> UringSyncs::open(Reactor& reactor) {
@@ -58,10 +69,7 @@ void UringSyncs::queue_waiting() {
     io_uring_sqe* const entry = io_uring_get_sqe(ring_.get());
     if (entry == nullptr) break;
     const std::uint64_t slot = waiting_[queued++];
-    const SyncOperation& operation = *slots_[slot];
-    io_uring_prep_fsync(
-        entry, operation.descriptor->number(),
-        operation.kind == SyncOperation::Kind::data ? IORING_FSYNC_DATASYNC : 0);
+    prepare(entry, *slots_[slot]);
     io_uring_sqe_set_data64(entry, slot);
     ++in_flight_;
   }
@@ -103,7 +111,7 @@ void UringSyncs::finish(std::uint64_t slot, int result) {
   }
   const auto operation = std::exchange(slots_[slot], nullptr);
   free_slots_.push_back(slot);
-  operation->error = result < 0 ? -result : 0;
+  operation->set_result(result);
   // At a limit of threads, the kernel cannot start a worker. It has not touched the file then.
   if (result == -ECANCELED) operation->run_here();
   operation->done.set();

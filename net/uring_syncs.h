@@ -16,6 +16,7 @@ class UringSyncs final : public DiskSyncs, private Reactor::Watcher {
   ~UringSyncs() override;
 
   void begin(std::shared_ptr<SyncOperation> operation) override;
+  bool writes_directly() const override { return true; }
   std::string describe() const override { return "io_uring"; }
 
  private:

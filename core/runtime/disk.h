@@ -38,6 +38,17 @@ class File {
   // Errors: io_error; timed_out says that the outcome is not known yet.
   virtual Result<void> sync(Deadline deadline) = 0;
 
+  // Writes the end of a log, and makes these bytes durable. Zeros may be added behind them, up to a
+  // multiple of 4 KiB. REQUIRES: only zeros follow them, and no other call of this handle is under
+  // way. Errors: those of pwrite() and sync(); only after no_space may it be tried again.
+  virtual Result<void> append_durably(BytesView bytes, std::uint64_t offset, Deadline deadline) {
+    KEELSON_TRY(pwrite(bytes, offset, deadline));
+    Result<void> synced = sync(deadline);
+    // A sync that found no space has lost writes, like any that failed.
+    if (synced || synced.error().code != ErrorCode::no_space) return synced;
+    return Error{ErrorCode::io_error, synced.error().message};
+  }
+
   // Cuts or zero-extends; durable after sync().
   virtual Result<void> truncate(std::uint64_t size, Deadline deadline) = 0;
 

@@ -12,6 +12,8 @@ namespace {
 
 // Between two transactions that delete garbage, for others who write.
 constexpr Duration kSweepPause = std::chrono::milliseconds(20);
+// Asking for the free space is a system call, which a lone client would pay for with each write.
+constexpr Duration kRoomIsTrusted = std::chrono::milliseconds(10);
 
 }  // namespace
 
@@ -56,11 +58,15 @@ Result<void> StateSaver::make_room() {
 }
 
 // No more than what the disk has room for.
-std::uint64_t StateSaver::unsaved_limit() const {
+std::uint64_t StateSaver::unsaved_limit() {
   constexpr std::uint64_t kFewRows = 16;
   const std::uint64_t limit = options_.unsaved_bytes_limit;
   if (applied_.unsaved.bytes() < kFewRows * Unsaved::kRowBytes) return limit;
-  return std::min(limit, rows_with_room(env_.disk, limit) * Unsaved::kRowBytes);
+  const Instant now = env_.clock.now();
+  if (had_room_at_ && now - *had_room_at_ < kRoomIsTrusted) return limit;
+  const std::uint64_t room = rows_with_room(env_.disk, limit) * Unsaved::kRowBytes;
+  if (room >= limit) had_room_at_ = now;
+  return std::min(limit, room);
 }
 
 Result<void> StateSaver::save() {

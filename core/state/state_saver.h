@@ -58,7 +58,7 @@ class StateSaver {
  private:
   void sweep_some();
   bool are_scans_slowed() const;
-  std::uint64_t unsaved_limit() const;
+  std::uint64_t unsaved_limit();
   void begin_saving();
   Result<void> write_saving(const GrowingWriter& writing);
   Result<void> write_row(std::uint64_t store, const UnsavedRows& rows, const Bytes& key,
@@ -71,6 +71,7 @@ class StateSaver {
   StateWriter& writer_;
   StateBodies& bodies_;
   FiberLock& checkpoints_;
+  std::optional<Instant> had_room_at_;  // The disk then had room for all that may be unsaved.
   std::optional<Error> error_;  // Why `applied_.saving` is still there.
   WaitQueue wanted_;            // Where that fiber waits until there is enough.
   TaskGroup fiber_;

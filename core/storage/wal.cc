@@ -220,12 +220,11 @@ Result<void> Wal::write_batch_in_turn(Purpose purpose, Deadline deadline) {
   take_gathered(purpose);
   wal_format::seal_batch(writing_, {salt_, segment_, position_}, next_sequence_);
 
-  if (auto written = file_->pwrite(writing_, position_, deadline); !written) {
+  if (auto written = file_->append_durably(writing_, position_, deadline); !written) {
     if (written.error().code == ErrorCode::no_space) give_back_gathered();
     waits_for_space_ = true;
     return written;
   }
-  TRY(sync_or_io_error(*file_, deadline));
 
   if (places_.end_writing({segment_, position_})) with_large_entries_.insert(segment_);
   last_batch_bytes_ = writing_.size();

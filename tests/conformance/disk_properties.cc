@@ -44,6 +44,29 @@ TEST_P(DiskConformance, WritesInAnyOrderGiveTheSameFile) {
   });
 }
 
+TEST_P(DiskConformance, DurableAppendsKeepWhatOtherCallsHaveWrittenBeforeThem) {
+  run([](Host& host) {
+    auto file = open_file(host, "file");
+    Bytes log;
+    const auto append = [&](std::size_t size) {
+      expect_success(file->append_durably(pattern(size), log.size(), patience(host)));
+      log += pattern(size);
+      const Bytes found = read_at(host, *file, 0, log.size() + 4096);
+      EXPECT_TRUE(found.starts_with(log)) << log.size();
+      EXPECT_EQ(found.find_first_not_of('\0', log.size()), Bytes::npos) << log.size();
+    };
+    for (const std::size_t size : {1, 4095, 4096, 100, 100, 70'000}) append(size);
+    write_at(host, *file, log.size() - 3, "new");
+    log.replace(log.size() - 3, 3, "new");
+    append(10);
+    log.resize(5000);
+    expect_success(file->truncate(log.size(), patience(host)));
+    append(10);
+    file = open_file(host, "file");
+    append(10);
+  });
+}
+
 TEST_P(DiskConformance, AGapIsFilledWithZeros) {
   run([](Host& host) {
     const auto file = open_file(host, "file");
