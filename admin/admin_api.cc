@@ -102,6 +102,10 @@ api::HttpResponse AdminApi::handle(const api::HttpRequest& request, std::string_
   if (!is_read(request) || endpoint == kBackup) {
     audit_.add(request, *caller, response.status, begun);
   }
+  const auto user = behind_endpoint(endpoint, kUsers);
+  if (user && response.status == 204 && users_.may_be_cached(*user, deadline)) {
+    ground_.scheduler.sleep_for(access::kUserChangeBinds);
+  }
   response.headers.add("X-Admin-Role", std::string(name_of(caller->role)));
   return with_id(std::move(response));
 }

@@ -41,6 +41,14 @@ api::HttpResponse UsersApi::handle(const api::HttpRequest& request, const Caller
   return done(users_.remove_key(path.name, *path.id, deadline));
 }
 
+// A user without keys makes no requests, so the policies of a new user are set without a wait.
+bool UsersApi::may_be_cached(std::string_view rest, Deadline deadline) {
+  const auto path = NamedPath::of(rest, {"policies/"});
+  if (!path || !path->id) return true;
+  const auto user = users_.find(path->name, deadline);
+  return !user || !user->keys.empty();
+}
+
 api::HttpResponse UsersApi::change_policy(const api::HttpRequest& request, const std::string& name,
                                           const std::string& policy, Deadline deadline) {
   TRY(expect_method(request, {"PUT", "DELETE"}));

@@ -13,7 +13,7 @@
 //   DELETE /{u}/policies/{p}    204
 //
 // Writes of a policy take "If-Match" and "If-None-Match" (admin/requests/precondition.h).
-// Every change is in force on every node within a second.
+// A change binds every request that starts after its answer, on every node.
 #pragma once
 
 #include <string>
@@ -33,6 +33,8 @@ class UsersApi {
   // `rest` is the path behind "/admin/api/v1/users": empty, or with its slash.
   api::HttpResponse handle(const api::HttpRequest& request, const Caller& caller,
                            std::string_view rest, Deadline deadline);
+  // Returns true if a node may still trust what it had read before the change at this path.
+  bool may_be_cached(std::string_view rest, Deadline deadline);
 
  private:
   api::HttpResponse users(const api::HttpRequest& request, Deadline deadline);

@@ -42,11 +42,14 @@ struct Caller {
 // for the name of a tag behind "s3:existingobjecttag/" or "s3:requestobjecttag/".
 using Facts = std::map<std::string, std::string, std::less<>>;
 
+class LazyFacts;
+
 struct Question {
   const Caller& caller;
   std::string_view action;    // "s3:GetObject"
   std::string_view resource;  // "arn:aws:s3:::bucket/key"
   const Facts& facts;
+  LazyFacts* lazy_facts = nullptr;  // If it is set, it takes the place of `facts`.
 };
 
 }  // namespace keelson::access

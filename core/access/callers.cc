@@ -16,7 +16,6 @@ namespace {
 using api::AuthError;
 using api::AuthFailure;
 
-constexpr Duration kBelieved = std::chrono::milliseconds(500);
 constexpr std::int64_t kLongAgoMs = 1;
 
 // The session's token, in the header or the query.
@@ -110,7 +109,7 @@ std::variant<Callers::Known, AuthFailure> Callers::find(const std::string& id,
   if (seen != nullptr && clock_.now() < seen->until) {
     known = seen->known;
   } else {
-    const Instant until = clock_.now() + kBelieved;
+    const Instant until = clock_.now() + kUserIsTrusted;
     auto read_now = read(id, deadline);
     if (!read_now) return AuthFailure{AuthError::store_failed, read_now.error().message};
     known = *std::move(read_now);

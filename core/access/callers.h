@@ -1,8 +1,8 @@
 // Callers: who signed a request. Keys of the credentials file are root's; all others are looked up
 // in the store, where users and sessions are (records.h).
 //
-// What was found is believed for half a second, so a change is in force on every node within a
-// second. While the store cannot be read, root goes on.
+// A node trusts what it has found for half a second. The admin API waits that out before it answers
+// a change, so the change binds every later request. While the store cannot be read, root goes on.
 #pragma once
 
 #include <optional>

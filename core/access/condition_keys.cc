@@ -1,6 +1,7 @@
 // Tested by tests/core/access/policy_test.cc.
 #include "core/access/condition_keys.h"
 
+#include "core/access/facts.h"
 #include "core/http/http.h"
 
 namespace keelson::access {
@@ -164,8 +165,10 @@ std::optional<std::string> value_of_key(std::string_view name, const Question& q
   if (name == kRequestedRegion && !region_of_arn(question.resource).empty()) {
     return std::string(region_of_arn(question.resource));
   }
-  const auto fact = question.facts.find(name);
-  if (fact != question.facts.end()) return fact->second;
+  const Facts& facts =
+      question.lazy_facts != nullptr ? question.lazy_facts->covering(name) : question.facts;
+  const auto fact = facts.find(name);
+  if (fact != facts.end()) return fact->second;
   if (name.ends_with(":resourceaccount")) return std::string(kAccount);
   return value_for_caller(name, question.caller);
 }

@@ -30,15 +30,16 @@ Decision denied_by(const Question& question, const std::string& policy) {
   return decision;
 }
 
-}  // namespace
+Decision allowed_by_none(const Question& question, const std::string& policy) {
+  return refused(question, "because no " + policy + " policy allows the " +
+                               std::string(question.action) + " action");
+}
 
-Decision decide(const Identity& who, std::string_view action, std::string_view resource,
-                const Facts& facts, const ResourceRules& rules) {
+Decision decide_on(const Question& question, const Identity& who, const ResourceRules& rules) {
   if (who.is_unlimited() && rules.policy == nullptr) return {true};
-  const Question question{who.caller, action, resource, facts};
   const auto denies = [&](const Policy& policy) { return policy.denies(question); };
   const auto allows = [&](const Policy& policy) { return policy.allows(question); };
-  const bool is_exempt = who.is_unlimited() && repairs_policy(action);
+  const bool is_exempt = who.is_unlimited() && repairs_policy(question.action);
   if (!is_exempt && rules.policy != nullptr && denies(*rules.policy)) {
     return denied_by(question, "a resource-based");
   }
@@ -48,9 +49,8 @@ Decision decide(const Identity& who, std::string_view action, std::string_view r
   if (std::any_of(who.session_policies.begin(), who.session_policies.end(), denies)) {
     return denied_by(question, "a session");
   }
-  const std::string nobody_allows = " policy allows the " + std::string(action) + " action";
   if (!std::all_of(who.session_policies.begin(), who.session_policies.end(), allows)) {
-    return refused(question, "because no session" + nobody_allows);
+    return allowed_by_none(question, "session");
   }
   const bool is_anonymous = who.caller.kind == Caller::Kind::anonymous;
   const bool policy_counts = !(is_anonymous && rules.excludes_anonymous);
@@ -58,9 +58,19 @@ Decision decide(const Identity& who, std::string_view action, std::string_view r
                           (rules.policy != nullptr && policy_counts && allows(*rules.policy)) ||
                           std::any_of(who.policies.begin(), who.policies.end(), allows);
   if (is_allowed) return {true};
-  return refused(question, std::string("because no ") +
-                               (is_anonymous ? "resource-based" : "identity-based") +
-                               nobody_allows);
+  return allowed_by_none(question, is_anonymous ? "resource-based" : "identity-based");
+}
+
+}  // namespace
+
+Decision decide(const Identity& who, std::string_view action, std::string_view resource,
+                const Facts& facts, const ResourceRules& rules) {
+  return decide_on({who.caller, action, resource, facts}, who, rules);
+}
+
+Decision decide(const Identity& who, std::string_view action, std::string_view resource,
+                LazyFacts& facts, const ResourceRules& rules) {
+  return decide_on({who.caller, action, resource, Facts(), &facts}, who, rules);
 }
 
 }  // namespace keelson::access

@@ -48,5 +48,7 @@ struct Decision {
 
 Decision decide(const Identity& who, std::string_view action, std::string_view resource,
                 const Facts& facts, const ResourceRules& rules);
+Decision decide(const Identity& who, std::string_view action, std::string_view resource,
+                LazyFacts& facts, const ResourceRules& rules);
 
 }  // namespace keelson::access

@@ -9,9 +9,12 @@ namespace keelson::access {
 
 Decision Requester::may(std::string_view action, std::string_view resource, const Policy* policy,
                         Facts facts) const {
-  const bool needs_facts = request != nullptr && (policy != nullptr || !who.is_unlimited());
-  if (needs_facts) facts.merge(facts_of(*request, now_ms));
-  return decide(who, action, resource, facts, {.policy = policy});
+  if (request == nullptr) return decide(who, action, resource, facts, {.policy = policy});
+  LazyFacts lazy(*request, [&] {
+    facts.merge(facts_of(*request, now_ms));
+    return std::move(facts);
+  });
+  return decide(who, action, resource, lazy, {.policy = policy});
 }
 
 Gate::Gate(const api::Credentials* credentials, const Clock& clock, kv::Store& store,

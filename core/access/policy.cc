@@ -13,18 +13,18 @@ std::string Caller::arn() const {
 }
 
 bool Policy::has(Effect effect, const Question& question) const {
-  return std::any_of(statements_.begin(), statements_.end(), [&](const Statement& statement) {
+  return std::ranges::any_of(statements(), [&](const Statement& statement) {
     return statement.effect == effect && statement.applies_to(question);
   });
 }
 
 bool Policy::has_denials() const {
-  return std::any_of(statements_.begin(), statements_.end(),
-                     [](const Statement& statement) { return statement.effect == Effect::deny; });
+  return std::ranges::any_of(
+      statements(), [](const Statement& statement) { return statement.effect == Effect::deny; });
 }
 
 bool Policy::is_public() const {
-  return std::any_of(statements_.begin(), statements_.end(), [](const Statement& statement) {
+  return std::ranges::any_of(statements(), [](const Statement& statement) {
     const auto& conditions = statement.conditions;
     return statement.effect == Effect::allow && statement.principals.is_everyone &&
            std::none_of(conditions.begin(), conditions.end(),
@@ -33,7 +33,7 @@ bool Policy::is_public() const {
 }
 
 bool Policy::asks_for(KeyGroups groups) const {
-  return std::ranges::any_of(statements_, [&](const Statement& statement) {
+  return std::ranges::any_of(statements(), [&](const Statement& statement) {
     return std::ranges::any_of(statement.conditions, [&](const Condition& condition) {
       return (condition.key_group() & groups) != 0;
     });
@@ -47,7 +47,7 @@ bool Policy::lists_sources() const {
   const auto names_source = [](const Condition& condition) {
     return condition.key_group() == keys::kSource;
   };
-  return std::ranges::any_of(statements_, [&](const Statement& statement) {
+  return std::ranges::any_of(statements(), [&](const Statement& statement) {
     if (statement.effect != Effect::allow) return false;
     return std::ranges::any_of(statement.principals.names, is_sender) ||
            (statement.principals.is_everyone &&

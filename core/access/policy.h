@@ -8,6 +8,7 @@
 
 #include "core/access/caller.h"
 #include "core/access/statement.h"
+#include "core/base/immutable.h"
 #include "core/base/result.h"
 
 namespace keelson::access {
@@ -38,7 +39,7 @@ class Policy {
   bool asks_for(KeyGroups groups) const;
   // True if an Allow names buckets or topics that may send, by their service or as its source.
   bool lists_sources() const;
-  const std::vector<Statement>& statements() const { return statements_; }
+  const std::vector<Statement>& statements() const { return *statements_; }
 
  private:
   using Effect = Statement::Effect;
@@ -46,7 +47,8 @@ class Policy {
 
   bool has(Effect effect, const Question& question) const;
 
-  std::vector<Statement> statements_;
+  // Each request of a user gets a copy of the policies.
+  Immutable<std::vector<Statement>> statements_ = std::vector<Statement>();
 };
 
 }  // namespace keelson::access

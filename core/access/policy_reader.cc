@@ -255,15 +255,17 @@ Result<Policy> Policy::parse(std::string_view text, Kind kind) {
     }
   }
   if (statements == nullptr) return malformed("the policy has no Statement");
-  Policy policy;
+  std::vector<Statement> read;
   const Reader reader(kind, variables);
   const json::array* const list = statements->if_array();
   const std::size_t count = list == nullptr ? 1 : list->size();
   if (count == 0) return malformed("the policy has no Statement");
   for (std::size_t i = 0; i < count; ++i) {
     TRY(Statement statement, reader.read(list == nullptr ? *statements : (*list)[i]));
-    policy.statements_.push_back(std::move(statement));
+    read.push_back(std::move(statement));
   }
+  Policy policy;
+  policy.statements_ = std::move(read);
   return policy;
 }
 

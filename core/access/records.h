@@ -15,8 +15,14 @@
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/kv/key_range.h"
+#include "core/runtime/clock.h"
 
 namespace keelson::access {
+
+// A node trusts what it has read of a user for this long, counted from before the read.
+inline constexpr Duration kUserIsTrusted = std::chrono::milliseconds(500);
+// A change of a user binds every node after this time. The tenth is for the drift of clocks.
+inline constexpr Duration kUserChangeBinds = kUserIsTrusted * 11 / 10;
 
 struct AccessKey {
   std::string id;

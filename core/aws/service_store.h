@@ -111,6 +111,7 @@ class ServiceStore {
 
  protected:
   kv::Store& kv_store() const { return store_; }
+  RandomSource& random() const { return random_; }
 
  private:
   Outcome<kv::BatchOutcome> execute_as(StoreCall call, kv::Batch batch, Deadline deadline) {

@@ -20,6 +20,7 @@ constexpr std::string_view kUnsignedPayload = "UNSIGNED-PAYLOAD";
 
 std::vector<std::string_view> split(std::string_view text, char separator) {
   std::vector<std::string_view> pieces;
+  pieces.reserve(8);
   for (;;) {
     const std::size_t end = text.find(separator);
     pieces.push_back(text.substr(0, end));
@@ -51,8 +52,8 @@ PayloadKind payload_kind(std::string_view declared) {
     return PayloadKind::chunks_signed_trailer;
   }
   if (declared == "STREAMING-UNSIGNED-PAYLOAD-TRAILER") return PayloadKind::chunks_unsigned_trailer;
-  const bool is_hash =
-      declared.size() == 64 && declared.find_first_not_of("0123456789abcdef") == declared.npos;
+  const auto is_digit = [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); };
+  const bool is_hash = declared.size() == 64 && std::ranges::all_of(declared, is_digit);
   return is_hash ? PayloadKind::whole : PayloadKind::unknown;
 }
 
@@ -95,8 +96,10 @@ std::optional<AuthFailure> SigV4Verifier::take_scope(std::string_view credential
 
 std::optional<AuthFailure> SigV4Verifier::take_signed_headers(std::string_view list,
                                                               Claim& claim) const {
-  for (const std::string_view name : split(list, ';')) {
-    if (name.empty() || name != to_lower(name)) {
+  const auto pieces = split(list, ';');
+  claim.signed_headers.reserve(pieces.size());
+  for (const std::string_view name : pieces) {
+    if (name.empty() || std::ranges::any_of(name, [](char c) { return c >= 'A' && c <= 'Z'; })) {
       return AuthFailure{AuthError::malformed, "SignedHeaders must be lower-case names"};
     }
     claim.signed_headers.emplace_back(name);
@@ -239,32 +242,36 @@ std::optional<AuthFailure> SigV4Verifier::check_covered(const HttpRequest& reque
 
 bool SigV4Verifier::signature_matches(const HttpRequest& request,
                                       const std::vector<QueryParameter>& parameters,
-                                      const Claim& claim, const Bytes& key) const {
+                                      const Claim& claim, HmacSha256& key) const {
   Canonical canonical{request.method,
                       {},
                       canonical_query(parameters),
                       canonical_headers(request.headers, claim.signed_headers),
                       join_names(claim.signed_headers),
                       claim.payload_hash};
-  bool matches = false;
-  for (std::string& path : canonical_paths(rules_, request.raw_path)) {
-    canonical.path = std::move(path);
-    const std::string expected = signature_of(canonical, claim.amz_date, claim.scope, key);
-    matches = matches || equal_in_constant_time(expected, claim.signature);
-    if (matches) break;
-  }
-  return matches;
+  const auto matches_with = [&](const std::string& path) {
+    canonical.path = path;
+    return equal_in_constant_time(signature_of(canonical, claim.amz_date, claim.scope, key),
+                                  claim.signature);
+  };
+  // Nearly all clients sign the path as they send it, which every service accepts.
+  return matches_with(request.raw_path) ||
+         std::ranges::any_of(canonical_paths(rules_, request.raw_path), [&](const auto& path) {
+           return path != request.raw_path && matches_with(path);
+         });
 }
 
-const Bytes& SigV4Verifier::signing_key(const Claim& claim, const std::string& secret) {
+const SigV4Verifier::DerivedKey& SigV4Verifier::signing_key(const Claim& claim,
+                                                            const std::string& secret) {
   constexpr std::size_t kKeysMax = 10'000;  // Sessions come and go.
   if (derived_keys_.size() >= kKeysMax) derived_keys_.clear();
   DerivedKey& derived = derived_keys_[claim.access_key];
   if (derived.date != claim.date || derived.region != claim.region || derived.secret != secret) {
     derived = {claim.date, claim.region, secret,
                derive_signing_key(secret, claim.date, claim.region, options_.service)};
+    derived.hmac = std::make_unique<HmacSha256>(derived.key);
   }
-  return derived.key;
+  return derived;
 }
 
 std::optional<AuthFailure> SigV4Verifier::verify_policy(const SignedPolicy& signed_policy,
@@ -283,7 +290,7 @@ std::optional<AuthFailure> SigV4Verifier::verify_policy(const SignedPolicy& sign
     return AuthFailure{AuthError::unknown_key,
                        "The access key you provided does not exist in our records."};
   }
-  const Bytes& key = signing_key(claim, *secret);
+  const Bytes& key = signing_key(claim, *secret).key;
   const std::string expected = to_hex(hmac_sha256(key, signed_policy.policy));
   if (equal_in_constant_time(expected, signed_policy.signature)) return std::nullopt;
   return AuthFailure{AuthError::mismatch,
@@ -301,10 +308,10 @@ std::string claimed_access_key(const HttpRequest& request) {
   const std::size_t begin = text.find(name);
   if (begin == text.npos) return {};
   text.remove_prefix(begin + name.size());
-  text = text.substr(0, text.find_first_of("&, "));
+  for (const char end : {',', '&', ' '}) text = text.substr(0, text.find(end));
   if (text.find(kTerminator) == text.npos) return {};  // It is malformed.
   // In a query the slash is mostly escaped.
-  return std::string(text.substr(0, text.find_first_of("/%&, ")));
+  return std::string(text.substr(0, std::min(text.find('/'), text.find('%'))));
 }
 
 std::variant<Authentication, AuthFailure> SigV4Verifier::verify(const HttpRequest& request,
@@ -330,7 +337,7 @@ std::variant<Authentication, AuthFailure> SigV4Verifier::verify(const HttpReques
   if (!parameters) return AuthFailure{AuthError::malformed, "the query is malformed"};
   auto claimed = in_header ? header_claim(request) : query_claim(request, *parameters);
   if (auto* failure = std::get_if<AuthFailure>(&claimed)) return std::move(*failure);
-  const Claim& claim = std::get<Claim>(claimed);
+  Claim& claim = std::get<Claim>(claimed);
   const PayloadKind payload = payload_kind(claim.payload_hash);
   if (payload == PayloadKind::unknown) {
     return AuthFailure{AuthError::bad_payload_hash,
@@ -344,7 +351,8 @@ std::variant<Authentication, AuthFailure> SigV4Verifier::verify(const HttpReques
     return AuthFailure{AuthError::unknown_key,
                        "The access key you provided does not exist in our records."};
   }
-  const Bytes& key = signing_key(claim, *secret);
+  const DerivedKey& derived = signing_key(claim, *secret);
+  HmacSha256& key = *derived.hmac;
   // Some clients send a space in the query as "+", and sign it as "%20".
   const auto matches_with_spaces = [&] {
     if (request.query.find('+') == std::string::npos) return false;
@@ -357,15 +365,15 @@ std::variant<Authentication, AuthFailure> SigV4Verifier::verify(const HttpReques
                        "provided. Check your key and signing method."};
   }
   if (auto failure = check_covered(request, claim)) return *failure;
-  return Authentication{.access_key = claim.access_key,
-                        .presigned = claim.presigned,
-                        .payload = payload,
-                        .payload_sha256 =
-                            payload == PayloadKind::whole ? claim.payload_hash : std::string(),
-                        .signing_key = key,
-                        .amz_date = claim.amz_date,
-                        .scope = claim.scope,
-                        .seed_signature = claim.signature};
+  return Authentication{
+      .access_key = std::move(claim.access_key),
+      .presigned = claim.presigned,
+      .payload = payload,
+      .payload_sha256 = payload == PayloadKind::whole ? claim.payload_hash : std::string(),
+      .signing_key = derived.key,
+      .amz_date = std::move(claim.amz_date),
+      .scope = std::move(claim.scope),
+      .seed_signature = std::move(claim.signature)};
 }
 
 Bytes derive_signing_key(std::string_view secret_key, std::string_view date,

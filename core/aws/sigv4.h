@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <tuple>
@@ -13,6 +14,7 @@
 
 #include "core/aws/credentials.h"
 #include "core/aws/sigv4_rules.h"
+#include "core/digest/digest.h"
 #include "core/http/http.h"
 #include "core/runtime/clock.h"
 
@@ -105,6 +107,7 @@ class SigV4Verifier {
 
  private:
   struct Claim;  // What the client says it signed.
+  struct DerivedKey;
 
   std::variant<Claim, AuthFailure> header_claim(const HttpRequest& request) const;
   std::variant<Claim, AuthFailure> query_claim(
@@ -114,8 +117,8 @@ class SigV4Verifier {
   std::optional<AuthFailure> check_time(const Claim& claim) const;
   std::optional<AuthFailure> check_covered(const HttpRequest& request, const Claim& claim) const;
   bool signature_matches(const HttpRequest& request, const std::vector<QueryParameter>& parameters,
-                         const Claim& claim, const Bytes& key) const;
-  const Bytes& signing_key(const Claim& claim, const std::string& secret);
+                         const Claim& claim, HmacSha256& key) const;
+  const DerivedKey& signing_key(const Claim& claim, const std::string& secret);
 
   const Credentials& credentials_;
   const Clock& clock_;
@@ -128,6 +131,7 @@ class SigV4Verifier {
     std::string region;
     std::string secret;
     Bytes key;
+    std::unique_ptr<HmacSha256> hmac = {};  // It has that key.
   };
   std::map<std::string, DerivedKey> derived_keys_;
 };

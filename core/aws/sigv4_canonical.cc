@@ -8,6 +8,34 @@
 
 namespace keelson::api {
 
+namespace {
+
+constexpr std::size_t kUsualHeaderBytes = 64;
+
+void append_with_single_blanks(std::string_view value, std::string& out) {
+  if (value.find(' ') == value.npos && value.find('\t') == value.npos) {
+    out += value;
+    return;
+  }
+  bool after_blank = false;
+  for (const char c : value) {
+    const bool blank = c == ' ' || c == '\t';
+    if (!blank || !after_blank) out += blank ? ' ' : c;
+    after_blank = blank;
+  }
+}
+
+std::string joined_lines(std::initializer_list<std::string_view> lines) {
+  std::size_t size = 0;
+  for (const std::string_view line : lines) size += line.size() + 1;
+  std::string text(size - 1, '\n');
+  std::size_t at = 0;
+  for (const std::string_view line : lines) at += line.copy(&text[at], line.size()) + 1;
+  return text;
+}
+
+}  // namespace
+
 // Each pair encoded, sorted by name and then value; the presigned signature does not cover itself.
 std::string canonical_query(const std::vector<QueryParameter>& parameters) {
   std::vector<std::pair<std::string, std::string>> encoded;
@@ -27,6 +55,7 @@ std::string canonical_query(const std::vector<QueryParameter>& parameters) {
 // "name:value\n" for each name, values trimmed, runs of blanks made one, several joined by commas.
 std::string canonical_headers(const HttpHeaders& headers, const std::vector<std::string>& names) {
   std::string out;
+  out.reserve(names.size() * kUsualHeaderBytes);
   for (const std::string& name : names) {
     out += name;
     out += ':';
@@ -35,12 +64,7 @@ std::string canonical_headers(const HttpHeaders& headers, const std::vector<std:
       if (!equal_without_case(field.name, name)) continue;
       if (!first) out += ',';
       first = false;
-      bool after_blank = false;
-      for (const char c : trim(field.value)) {
-        const bool blank = c == ' ' || c == '\t';
-        if (!blank || !after_blank) out += blank ? ' ' : c;
-        after_blank = blank;
-      }
+      append_with_single_blanks(trim(field.value), out);
     }
     out += '\n';
   }
@@ -55,17 +79,18 @@ std::string join_names(const std::vector<std::string>& names) {
 
 std::string signature_of(const Canonical& canonical, std::string_view amz_date,
                          std::string_view scope, const Bytes& key) {
-  std::string request;
-  request.append(canonical.method).append(1, '\n');
-  request.append(canonical.path).append(1, '\n');
-  request.append(canonical.query).append(1, '\n');
-  request.append(canonical.headers).append(1, '\n');
-  request.append(canonical.signed_headers).append(1, '\n');
-  request.append(canonical.payload_hash);
-  std::string to_sign(kSigV4Algorithm);
-  to_sign.append(1, '\n').append(amz_date).append(1, '\n').append(scope).append(1, '\n');
-  to_sign += to_hex(sha256(request));
-  return to_hex(hmac_sha256(key, to_sign));
+  HmacSha256 keyed(key);
+  return signature_of(canonical, amz_date, scope, keyed);
+}
+
+std::string signature_of(const Canonical& canonical, std::string_view amz_date,
+                         std::string_view scope, HmacSha256& key) {
+  const std::string request =
+      joined_lines({canonical.method, canonical.path, canonical.query, canonical.headers,
+                    canonical.signed_headers, canonical.payload_hash});
+  const auto signature =
+      key.of({joined_lines({kSigV4Algorithm, amz_date, scope, to_hex(sha256(request))})});
+  return to_hex({signature.data(), signature.size()});
 }
 
 }  // namespace keelson::api

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/digest/digest.h"
 #include "core/http/http.h"
 
 namespace keelson::api {
@@ -29,5 +30,7 @@ std::string join_names(const std::vector<std::string>& names);
 // In hex. `amz_date` is "20130524T000000Z", `scope` "20130524/us-east-1/s3/aws4_request".
 std::string signature_of(const Canonical& canonical, std::string_view amz_date,
                          std::string_view scope, const Bytes& key);
+std::string signature_of(const Canonical& canonical, std::string_view amz_date,
+                         std::string_view scope, HmacSha256& key);
 
 }  // namespace keelson::api

@@ -135,6 +135,9 @@ class Node::Adapters : public api::s3::BlobSharing {
   bool are_settings_heeded_by_all_nodes() const override {
     return raft_.all_members_speak(GroupId(0), raft::kVersionOfBucketSettings);
   }
+  bool may_cache_rules() const override {
+    return peer_versions.all_speak(raft::kVersionOfCachedRules);
+  }
   bool is_a_node_older() const override {
     for (const std::uint64_t id : members()) {
       const auto version = transport_.version_of(NodeId(id));
@@ -184,7 +187,7 @@ class Node::Adapters : public api::s3::BlobSharing {
     return stalls;
   }
 
-  PeerVersions peer_versions;
+  mutable PeerVersions peer_versions;
   api::S3Adapter s3;
   CollectorContexts collectors;
   api::s3::Janitor s3_collector;
@@ -293,7 +296,8 @@ void Node::connect_peers(Shape stored) {
                                  .outgoing_bytes_max = config_.peer_queue_bytes_max,
                                  .incoming_calls_max = config_.peer_calls_max,
                                  .bootstrapped_ms = stored.bootstrapped_ms,
-                                 .other_secrets = config_.other_peer_secrets};
+                                 .other_secrets = config_.other_peer_secrets,
+                                 .may_use_leases = config_.lease > Duration::zero()};
   options.peers.erase(config_.node_id);
   raft::TransportHandler& handler = *this;
   transport_ = std::make_unique<raft::Transport>(env_, std::move(options), handler);
@@ -517,6 +521,10 @@ void Node::on_connected(NodeId peer) {
   shape_->on_connected(peer);
   key_requirement_->on_connected(peer);
   if (adapters_ != nullptr) adapters_->peer_versions.note(peer);
+}
+
+void Node::on_refused(NodeId peer, Incarnation incarnation, bool may_use_leases) {
+  if (recovery_ != nullptr) raft_->peer_refused(peer, incarnation, may_use_leases);
 }
 
 // An empty reply is none of any kind: the caller takes it for a failure.

@@ -170,6 +170,7 @@ class Node : private raft::TransportHandler {
   void on_claimed(const raft::Session& caller) override;
   void on_namesake(NodeId witness) override;
   void on_connected(NodeId peer) override;
+  void on_refused(NodeId peer, Incarnation incarnation, bool may_use_leases) override;
   Result<void> open_data_directory(Deadline deadline);
   Result<void> open_state(Deadline deadline);
   Result<void> open_secrets();

@@ -28,10 +28,14 @@ class PeerVersions {
 
   // False if a member is older, or has not been connected since this node started.
   bool all_speak(std::uint32_t version) {
-    return std::ranges::all_of(members(), [&](NodeId member) {
-      note(member);
-      return member == self_ || versions_[member] >= version;
-    });
+    const auto speaks = [&](const auto& member) {
+      const NodeId id = member.first;
+      if (id == self_) return true;
+      if (!versions_.contains(id)) note(id);  // It may have connected before this object existed.
+      return versions_[id] >= version;
+    };
+    const raft::Configuration& all = raft_.core(GroupId(0)).configuration();
+    return std::ranges::all_of(all.members, speaks) && std::ranges::all_of(all.outgoing, speaks);
   }
 
  private:

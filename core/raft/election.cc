@@ -50,6 +50,7 @@ void Raft::on_request_vote(NodeId from, const RequestVote& request, Instant now)
   if (answer.vote_granted && request.pre_vote) {
     answer.term = request.term;
     answer.voted_in = {};  // Which would be a promise.
+    give_way_to(from, now);
     return send(from, answer);  // Not this node's term, and no promise: it need not be durable.
   }
   if (answer.vote_granted) {
@@ -138,11 +139,15 @@ void Raft::on_request_vote_reply(NodeId from, const RequestVoteReply& vote, Inst
 // the cluster that they would be willing to grant the candidate their votes".
 void Raft::become_pre_candidate(Instant now) {
   CHECK(role_ != Role::leader && now >= election_deadline_ && may_stand());
+  draw_election_timeout();
+  reset_election_timer(now);
+  ask_for_pre_votes(now);
+}
+
+void Raft::ask_for_pre_votes(Instant now) {
   role_ = Role::pre_candidate;
   leader_.reset();
   votes_ = {options_.id};
-  draw_election_timeout();
-  reset_election_timer(now);
   if (is_quorum(configuration(), votes_)) return become_candidate(now);
   for (const NodeId voter : other_voters()) send_pre_vote(voter);
 }

@@ -13,6 +13,7 @@
 //       has its own ceiling, shards are copied while they are served, and a planner places groups.
 //   8   a body that is too large for one frame travels in parts (core/transport/parts.h).
 //   9   a shard that moves may have rows whose values are lost (core/kv/lost_value.h).
+//   10  each change of a bucket's policy rewrites its record (core/s3/access/rule_guard.h).
 //
 // A node is only ever sent what belongs to the version agreed with it (MessageSender::version_of),
 // so a rolling upgrade mixes two versions in any order of nodes.
@@ -23,7 +24,7 @@
 namespace keelson::raft {
 
 constexpr std::uint32_t kProtocolVersionMin = 1;
-constexpr std::uint32_t kProtocolVersionMax = 9;
+constexpr std::uint32_t kProtocolVersionMax = 10;
 
 // The first that knows FrameKind::heartbeats.
 constexpr std::uint32_t kVersionOfHeartbeatFrames = 2;
@@ -45,5 +46,7 @@ constexpr std::uint32_t kVersionOfGrowth = 7;
 constexpr std::uint32_t kVersionOfParts = 8;
 // The first version whose state machine knows Row::is_lost.
 constexpr std::uint32_t kVersionOfLostValues = 9;
+// The first version that gives a bucket's record a new version with each change of its policy.
+constexpr std::uint32_t kVersionOfCachedRules = 10;
 
 }  // namespace keelson::raft

@@ -82,7 +82,7 @@ void Raft::step(NodeId from, const Message& message, Instant now) {
 void Raft::tick(Instant now) {
   if (now < next_deadline()) return;
   if (role_ != Role::leader) {
-    become_pre_candidate(now);
+    now < election_deadline_ ? send_early_pre_votes(now) : become_pre_candidate(now);
   } else if (now >= quorum_deadline()) {
     step_down_without_quorum(now);
   } else if (transfer_ && now >= transfer_->deadline) {
@@ -100,7 +100,7 @@ void Raft::tick(Instant now) {
 }
 
 Instant Raft::next_deadline() const {
-  if (role_ != Role::leader) return may_stand() ? election_deadline_ : Deadline::never().at;
+  if (role_ != Role::leader) return may_stand() ? pre_vote_deadline() : Deadline::never().at;
   const Instant deadline = std::min(heartbeat_deadline_, quorum_deadline());
   return transfer_ ? std::min(deadline, transfer_->deadline) : deadline;
 }
@@ -251,6 +251,7 @@ void Raft::become_follower(Term term, Instant now) {
     persistent_ = {.current_term = term, .voted_for = std::nullopt};
     leads_first_ = false;
     heard_round_ = Round(0);
+    early_pre_vote_.reset();
   }
   leader_.reset();
   votes_.clear();
@@ -296,6 +297,7 @@ void Raft::add_progress(NodeId peer) {
 
 void Raft::reset_election_timer(Instant now) {
   election_deadline_ = now + election_timeout_drawn_ * (is_reluctant_ ? 4 : 1);
+  early_pre_vote_.reset();
 }
 
 // §5.2: "election timeouts are chosen randomly from a fixed interval". One draw serves until the

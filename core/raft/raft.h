@@ -2,7 +2,7 @@
 // outputs. It does no I/O and reads no clock; raft_node.cc is the loop around it that does. Names
 // are those of Figure 2 in the extended Raft paper, which every "§" cites. The rules are kept in
 // election.cc (§5.2), replication.cc (§5.3, §5.4.2), configuration.cc (§6), snapshot.cc (§7),
-// read_index.cc (§8) and transfer.cc (dissertation §3.10).
+// read_index.cc (§8), transfer.cc (dissertation §3.10) and early_election.cc.
 #pragma once
 
 #include <deque>
@@ -114,6 +114,9 @@ class Raft {
   // for an election timeout then: see election.cc. A caller that never tells of connections only
   // makes it wait.
   void peer_connected(NodeId peer, Instant now);
+  // The peer's port has refused a connection. Returns true if this node stops waiting for that peer
+  // as its leader. REQUIRES: `may_use_leases` is false only if the peer has said so itself.
+  bool peer_refused(NodeId peer, bool may_use_leases, Instant now);
 
   // Takes the passing of time; before next_deadline() that changes nothing.
   void tick(Instant now);
@@ -272,6 +275,10 @@ class Raft {
     NodeId target;
     Instant deadline;
   };
+  struct EarlyPreVote {
+    Instant at;
+    Duration pause;  // The next one follows after this time.
+  };
   struct ReadRound {
     Round round;
     ReadToken token;
@@ -298,6 +305,7 @@ class Raft {
   void on_leader_gave_up(Instant now);
   void on_request_vote_reply(NodeId from, const RequestVoteReply& reply, Instant now);
   void become_pre_candidate(Instant now);
+  void ask_for_pre_votes(Instant now);
   void become_candidate(Instant now);
   void stand(Instant now, bool leadership_transfer);
   std::vector<NodeId> other_voters() const;
@@ -309,6 +317,11 @@ class Raft {
   bool log_is_up_to_date(const RequestVote& request) const;
   Instant quorum_deadline() const;
   void step_down_without_quorum(Instant now);
+
+  // early_election.cc
+  Instant pre_vote_deadline() const;
+  void send_early_pre_votes(Instant now);
+  void give_way_to(NodeId rival, Instant now);
 
   // replication.cc
   void on_append_entries(NodeId from, const AppendEntries& request, Instant now);
@@ -396,6 +409,8 @@ class Raft {
   // leader_is_alive().
   std::optional<Instant> leader_heard_at_;
   Round heard_round_;  // The newest of the current term's leader.
+  // This is set from a refusal by the leader until it is heard, the term ends or the timeout comes.
+  std::optional<EarlyPreVote> early_pre_vote_;
 
   // Volatile state on candidates of either kind.
   std::set<NodeId> votes_;

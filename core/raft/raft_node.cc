@@ -379,6 +379,17 @@ void RaftNode::peer_connected(NodeId peer) {
   }
 }
 
+void RaftNode::peer_refused(NodeId peer, Incarnation incarnation, bool may_use_leases) {
+  for (const auto& [id, group] : groups_) {
+    if (speaks_for_another(*group, peer, incarnation)) continue;
+    if (!group->core.peer_refused(peer, may_use_leases, env_.clock.now())) continue;
+    env_.log.event("raft", fmt::format("{}: the leader {} refuses connections", to_string(id),
+                                       to_string(peer)));
+    if (group->observer) group->observer->on_leader_suspected();
+    wake(*group);
+  }
+}
+
 void RaftNode::receive(NodeId from, Incarnation incarnation, GroupId group_id,
                        const Message& message) {
   const auto found = groups_.find(group_id);

@@ -149,6 +149,8 @@ class RaftNode {
   void receive(NodeId from, Incarnation incarnation, GroupId group, const Message& message);
   // A session with this peer has begun, or there was one when start() was called.
   void peer_connected(NodeId peer);
+  // See Raft::peer_refused(). The peer's last session was with this data directory.
+  void peer_refused(NodeId peer, Incarnation incarnation, bool may_use_leases);
 
   // Appends a command to the group's log and waits until it is applied here; returns what
   // StateMachine::apply gave. Errors: not_leader (nothing happened, and nothing will), unavailable

@@ -20,6 +20,8 @@ class ReplicaObserver {
   // The write of this Ready begins.
   virtual void on_write(const Ready& ready) = 0;
   virtual void on_synced(WriteId write) = 0;
+  // After a refused connection, the core waits no longer for the leader of its term.
+  virtual void on_leader_suspected() {}
 
   // A caller waits for a quorum round. Returns a number that on_read_confirmed() gets back.
   virtual std::uint64_t on_read_asked() = 0;

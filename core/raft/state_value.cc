@@ -86,6 +86,8 @@ void Raft::append_follower_state(Bytes& out, Instant now) const {
   const bool honours_leader = leader_heard_at_ && leader_is_alive(now);
   append_packed(out, span(std::max(election_deadline_ - now, Duration::zero())),
                 span(honours_leader ? now - *leader_heard_at_ : Duration(-1)));
+  if (!early_pre_vote_) return;
+  append_packed(out, span(early_pre_vote_->at - now), span(early_pre_vote_->pause));
 }
 
 void Raft::append_leader_state(Bytes& out, Instant now) const {

@@ -138,6 +138,17 @@ bool asks_for_session(const HttpRequest& http, std::string_view service, const O
                                            std::string(kOwnAccount) + "."};
 }
 
+class Counted {
+ public:
+  explicit Counted(std::size_t& count) : count_(++count) {}
+  ~Counted() { --count_; }
+  Counted(const Counted&) = delete;
+  Counted& operator=(const Counted&) = delete;
+
+ private:
+  std::size_t& count_;
+};
+
 }  // namespace
 
 S3Adapter::S3Adapter(const Clock& clock, Scheduler& scheduler, RandomSource& random,
@@ -152,6 +163,8 @@ S3Adapter::S3Adapter(const Clock& clock, Scheduler& scheduler, RandomSource& ran
       undenied_buckets_(undenied_, random),
       undenied_context_{clock, scheduler, undenied_buckets_, options_},
       undenied_operations_(undenied_context_, cors_),
+      kv_store_(store),
+      rules_(context_),
       sessions_(credentials, clock, random, store),
       ids_(random, "s3/request_id") {
   if (credentials != nullptr) {
@@ -186,6 +199,7 @@ std::size_t S3Adapter::body_limit(const HttpRequest& head) const {
 }
 
 HttpResponse S3Adapter::handle(const HttpRequest& request, Deadline deadline) {
+  const Counted under_way(requests_);
   std::string id = ids_.next_short();
   // The CORS rules are read first, because a request that fails may have used up the deadline.
   const HttpHeaders for_pages = cors_.headers_of_answer(request, deadline);
@@ -219,7 +233,7 @@ bool S3Adapter::cors_allows(const HttpRequest& sent, std::string_view origin, De
   const bool is_about_objects = !request->key.empty() || operation == Operation::post_object ||
                                 operation == Operation::delete_objects;
   if (is_write(operation) && !is_about_objects) return false;
-  if (operation == Operation::copy_object || operation == Operation::upload_part_copy) {
+  if (is_copy(operation)) {
     const auto source = source_of_copy(http.headers);
     if (!source || !cors_.allows(source->bucket, origin, "GET", deadline)) return false;
   }
@@ -285,12 +299,19 @@ Answer S3Adapter::route(const HttpRequest& sent, const HttpRequest& http,
   const Call call{http, request, id, clock_, deadline, {}, &who};
   BytesSource at_hand(http.body);
   BodySource& source = http.body_source == nullptr ? at_hand : *http.body_source;
-  if (!who.is_unlimited() || !may_be_undenied(request, source)) {
+  if (source.size().value_or(UINT64_MAX) > kRewindableBytesMax) {
     return judge_and_perform(call, authentication, source);
   }
   RewindableBody body(source);
-  auto answer = perform(Call{http, request, id, clock_, deadline}, authentication, body, nullptr);
-  if (answer || !UndeniedStore::asks_for_judgement(answer.error())) return answer;
+  if (who.is_unlimited() && may_be_undenied(request)) {
+    auto answer = perform(Call{http, request, id, clock_, deadline}, authentication, body,
+                          undenied_operations_, nullptr);
+    if (answer || !UndeniedStore::asks_for_judgement(answer.error())) return answer;
+  } else if (auto answer = looks_at_bucket(request.operation)
+                               ? perform_by_cached_rules(call, authentication, body)
+                               : read_by_cached_rules(call, authentication, body)) {
+    return *std::move(answer);
+  }
   body.rewind();
   return judge_and_perform(call, authentication, body);
 }
@@ -298,13 +319,16 @@ Answer S3Adapter::route(const HttpRequest& sent, const HttpRequest& http,
 [[gnu::noinline]] Answer S3Adapter::judge_and_perform(const Call& call,
                                                       const Authentication& authentication,
                                                       BodySource& source) {
-  TRY(const BucketRules& rules, judge(context_, *call.who, call));
+  TRY(const BucketRules& rules, judge(context_, *call.who, call, {}, &rules_));
   undenied_.remember(call.request.bucket, rules.has_denials());
-  return perform(call, authentication, source, &rules);
+  if (!call.who->is_unlimited() && !is_write(call.request.operation)) {
+    return read_by_rules(call, authentication, source, rules);
+  }
+  return rules.redact(*call.who, call, perform(call, authentication, source, operations_, &rules));
 }
 
 Answer S3Adapter::perform(Call call, const Authentication& authentication, BodySource& source,
-                          const BucketRules* rules) {
+                          Operations& operations, const BucketRules* rules) {
   const Operation operation = call.request.operation;
   const bool is_upload = has_object_body(operation);
   Bytes small;
@@ -313,16 +337,10 @@ Answer S3Adapter::perform(Call call, const Authentication& authentication, BodyS
   }
   call.body = small;
   if (rules != nullptr) TRY(rules->check_body(*call.who, call));
-  Operations& operations = rules == nullptr ? undenied_operations_ : operations_;
-  const bool is_read_by_others =
-      rules != nullptr && !call.who->is_unlimited() && !is_write(operation);
+  call.rules = rules;
   auto answer = is_upload ? operations.upload(call, authentication, source, body_rules(operation))
-                : is_read_by_others ? read_by_rules(call, *rules)
-                                    : operations.carry_out(call);
+                          : operations.carry_out(call);
   if (answer) confirm_encryption(options_, operation, answer->headers);
-  if (rules != nullptr && !is_read_by_others) {
-    answer = rules->redact(*call.who, call, std::move(answer));
-  }
   return answer;
 }
 
@@ -330,7 +348,8 @@ BodyRules S3Adapter::body_rules(Operation operation) const {
   return {.bytes_max = has_object_body(operation) ? options_.object_bytes_max : kSmallBodyBytesMax,
           .checksums_are_its_own = has_checksum_of_body(operation),
           .workers = options_.workers,
-          .worker_bytes_least = options_.worker_bytes_least};
+          .worker_bytes_least = options_.worker_bytes_least,
+          .requests = &requests_};
 }
 
 [[gnu::noinline]] Outcome<Bytes> S3Adapter::read_small_body(const Call& call,
@@ -359,18 +378,20 @@ BodyRules S3Adapter::body_rules(Operation operation) const {
                                                          : multipart_.upload_part(call, body);
 }
 
-bool S3Adapter::may_be_undenied(const Request& request, const BodySource& body) const {
-  const auto size = body.size();
-  return looks_at_bucket(request.operation) && size && *size <= kRewindableBytesMax &&
-         !undenied_.had_denials(request.bucket);
+bool S3Adapter::may_be_undenied(const Request& request) const {
+  return looks_at_bucket(request.operation) && !undenied_.had_denials(request.bucket);
 }
 
 // What is read may be of a time when the rules were others, unless they stayed the same.
-[[gnu::noinline]] Answer S3Adapter::read_by_rules(const Call& call, const BucketRules& judged) {
+[[gnu::noinline]] Answer S3Adapter::read_by_rules(const Call& call,
+                                                  const Authentication& authentication,
+                                                  BodySource& source, const BucketRules& judged) {
+  if (!is_plainly_empty(call, authentication)) TRY(read_small_body(call, authentication, source));
   std::optional<BucketRules> newer;
   for (int attempt = 0; attempt < kReadAttemptsMax; ++attempt) {
     auto answer = operations_.carry_out(call);
-    TRY(BucketRules after, judge(context_, *call.who, call));
+    if (answer) confirm_encryption(options_, call.request.operation, answer->headers);
+    TRY(BucketRules after, judge(context_, *call.who, call, {}, &rules_));
     if (after.are_as(newer ? *newer : judged, *call.who))
       return after.redact(*call.who, call, std::move(answer));
     newer = std::move(after);

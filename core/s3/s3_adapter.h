@@ -21,6 +21,7 @@
 #include "core/runtime/random.h"
 #include "core/s3/access/acls.h"
 #include "core/s3/access/judge.h"
+#include "core/s3/access/rule_cache.h"
 #include "core/s3/buckets/buckets.h"
 #include "core/s3/buckets/cors.h"
 #include "core/s3/buckets/notifications.h"
@@ -64,6 +65,9 @@ class S3Adapter : public HttpHandler {
   }
 
  private:
+  struct Operations;
+  struct Guarded;
+
   Answer begin_session(const HttpRequest& sent, const std::string& id, Deadline deadline);
   Answer dispatch(const HttpRequest& sent, const std::string& id, Deadline deadline);
   Answer dispatch_with_query(const HttpRequest& sent, const std::string& id, Deadline deadline);
@@ -78,19 +82,26 @@ class S3Adapter : public HttpHandler {
   Outcome<bool> identify(const HttpRequest& http, const Request& request, Deadline deadline,
                          access::SignedRequest& signer);
   // Whether root's request may go to the undenied store, without a judgement.
-  bool may_be_undenied(const Request& request, const BodySource& body) const;
+  bool may_be_undenied(const Request& request) const;
   // Reads the bucket's rules, and performs the call if they allow it.
   Answer judge_and_perform(const Call& call, const Authentication& authentication,
                            BodySource& source);
-  // Reads the body and carries out the call. A call without `rules` is root's and goes to the
-  // undenied store.
+  // These two are in cached_rules.cc. They return nothing, and have changed nothing, if the rules
+  // must be read first.
+  std::optional<Answer> perform_by_cached_rules(const Call& call,
+                                                const Authentication& authentication,
+                                                BodySource& source);
+  std::optional<Answer> read_by_cached_rules(const Call& call, const Authentication& authentication,
+                                             BodySource& source);
+  // Reads the body and carries out the call. Only root's may come without `rules`.
   Answer perform(Call call, const Authentication& authentication, BodySource& source,
-                 const BucketRules* rules);
+                 Operations& operations, const BucketRules* rules);
   Outcome<Bytes> read_small_body(const Call& call, const Authentication& authentication,
                                  BodySource& source) const;
   BodyRules body_rules(Operation operation) const;
   // Reads for those whom the rules of the bucket let in: they must be the same all the while.
-  Answer read_by_rules(const Call& call, const BucketRules& judged);
+  Answer read_by_rules(const Call& call, const Authentication& authentication, BodySource& source,
+                       const BucketRules& judged);
   HttpResponse answer(const HttpRequest& http, const std::string& id, const Refusal& refusal) const;
 
   // All operations, over one store.
@@ -125,6 +136,9 @@ class S3Adapter : public HttpHandler {
   BucketStore undenied_buckets_;
   const Context undenied_context_;
   Operations undenied_operations_;
+  kv::Store& kv_store_;
+  RuleCache rules_;
+  std::size_t requests_ = 0;  // These are under way.
   access::SessionService sessions_;
   std::optional<access::Callers> callers_;
   // Clients that do not know the region yet sign GetBucketLocation for us-east-1.

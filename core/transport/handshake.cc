@@ -90,6 +90,7 @@ void note_peer(Session& session, const Hello& theirs) {
   session.bootstrapped_ms = theirs.bootstrapped_ms;
   session.calls_member = theirs.calls_member;
   session.key_use = theirs.key_use;
+  session.may_use_leases = theirs.may_use_leases;
 }
 
 Result<void> check_cluster_name(const Hello& ours, const Hello& theirs) {
@@ -137,7 +138,7 @@ Result<void> exchange_proofs(Session& session, const std::vector<Bytes>& secrets
 
 Bytes encode(const Hello& hello) {
   return packed(members_of(hello), hello.cluster, hello.bootstrapped_ms, hello.calls_member,
-                hello.key_use);
+                hello.key_use, hello.may_use_leases);
 }
 
 Result<Hello> decode_hello(BytesView body) {
@@ -146,9 +147,9 @@ Result<Hello> decode_hello(BytesView body) {
   if (!is_whole || hello.version_min > hello.version_max || hello.id.value == 0) {
     return Error{ErrorCode::corrupt, "a hello that is none"};
   }
-  if (take_packed(body, hello.cluster) && take_packed(body, hello.bootstrapped_ms)) {
-    if (take_packed(body, hello.calls_member)) (void)take_packed(body, hello.key_use);
-  }
+  (void)(take_packed(body, hello.cluster) && take_packed(body, hello.bootstrapped_ms) &&
+         take_packed(body, hello.calls_member) && take_packed(body, hello.key_use) &&
+         take_packed(body, hello.may_use_leases));
   return hello;
 }
 

@@ -10,7 +10,7 @@
 //
 //   hello := version_min:u32 version_max:u32 node_id:u64 incarnation:u64
 //            has_secret:u8 nonce:16 cluster_size:u32 cluster_id:bytes cluster:u64
-//            bootstrapped_ms:u64 calls_member:u8 key_use:u8
+//            bootstrapped_ms:u64 calls_member:u8 key_use:u8 may_use_leases:u8
 //            what later versions append is passed over; earlier ones end at or before `cluster`
 #pragma once
 
@@ -50,6 +50,7 @@ struct Hello {
   // not say, and is taken to have done so.
   bool calls_member = true;
   KeyUse key_use = KeyUse::untold;
+  bool may_use_leases = true;  // An earlier release does not say.
 };
 
 Bytes encode(const Hello& hello);
@@ -70,9 +71,10 @@ struct Session {
   std::unique_ptr<FrameSeal> sending;
   std::unique_ptr<FrameSeal> receiving;
   Bytes received;  // Behind the handshake, and not looked at yet.
-  std::uint64_t bootstrapped_ms = 0;  // These three are from the peer's hello.
+  std::uint64_t bootstrapped_ms = 0;  // These four are from the peer's hello.
   bool calls_member = false;
   KeyUse key_use = KeyUse::untold;
+  bool may_use_leases = true;
 };
 
 // Whether a node may be spoken to on this connection. Errors: invalid_argument, saying why not.

@@ -28,7 +28,8 @@ Hello Transport::make_hello(std::optional<NodeId> dialled) {
           .cluster = cluster_,
           .bootstrapped_ms = bootstrapped_ms_,
           .calls_member = dialled && handler_.directory_of_member(*dialled).value != 0,
-          .key_use = key_use_};
+          .key_use = key_use_,
+          .may_use_leases = options_.may_use_leases};
 }
 
 // A namesake gets through the handshake, so that it can be told why it is refused.
@@ -127,9 +128,21 @@ Result<Session> Transport::begin_accepted(std::unique_ptr<Connection> connection
   return session;
 }
 
+Result<std::unique_ptr<Connection>> Transport::connect(const Address& address,
+                                                       std::optional<NodeId> expected,
+                                                       Deadline deadline) {
+  auto connection = connect_eagerly(env_, address, options_.call_back_interval, deadline);
+  const bool is_refused = !connection && connection.error().code == ErrorCode::unavailable;
+  if (is_refused && expected && !is_connected(*expected)) {
+    const Peer& peer = *find(*expected);
+    handler_.on_refused(peer.id, peer.incarnation, peer.may_use_leases);
+  }
+  return connection;
+}
+
 Result<Session> Transport::begin_dialled(const Address& address, std::optional<NodeId> expected,
                                          Deadline deadline) {
-  TRY(auto connection, connect_eagerly(env_, address, options_.call_back_interval, deadline));
+  TRY(auto connection, connect(address, expected, deadline));
   const std::uint64_t renewals = renewals_;
   const std::vector<Bytes> secrets = secrets_;
   const TlsConnection* secured = nullptr;

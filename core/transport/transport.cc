@@ -152,7 +152,7 @@ void Transport::set_peer(NodeId id, const Address& address) {
     env_.log.event("transport", fmt::format("{} is at {} now", to_string(id), address));
   }
   peer.address = address;
-  peer.address_changed.notify_all();
+  peer.changed.notify_all();
   // A peer that moved and dials ends the older connection itself, by dialling again.
   if (has_moved && options_.self < id && peer.connection != nullptr) peer.connection->reset();
 }
@@ -162,7 +162,7 @@ void Transport::set_fallback(NodeId id, const Address& address) {
   Peer& peer = find_or_add(id);
   const bool had_no_address = peer.address.empty() && peer.fallback.empty();
   peer.fallback = address;
-  if (had_no_address) peer.address_changed.notify_all();
+  if (had_no_address) peer.changed.notify_all();
 }
 
 Result<NodeId> Transport::identify(const Address& address, Deadline deadline) {
@@ -329,25 +329,26 @@ void Transport::greet(std::unique_ptr<Connection> connection) {
 // other may not know of it, if it was no member when this one became one.
 void Transport::dial_loop(Peer& peer) {
   const bool is_first_to_dial = options_.self < peer.id;
-  const Duration soon = options_.redial_interval / 16;
   const Duration late = options_.call_back_interval > Duration::zero()
                             ? std::min(options_.call_back_interval, options_.idle_timeout)
                             : options_.idle_timeout;
-  Duration pause = soon;
-  bool was_connected = true;
+  const Duration redial = options_.redial_interval;
+  const Duration shortest = is_first_to_dial ? redial / 16 : std::min(redial, 2 * late);
+  const Duration longest = is_first_to_dial ? redial : late;
+  Duration pause = is_first_to_dial ? shortest : longest;
+  bool may_dial = is_first_to_dial;
+  std::uint64_t sessions = 0;
   while (true) {
-    if (peer.address.empty() && peer.fallback.empty()) {
-      (void)peer.address_changed.wait(Deadline::never());
-      continue;
+    while (peer.address.empty() && peer.fallback.empty()) {
+      (void)peer.changed.wait(Deadline::never());
     }
-    const bool is_connected = peer.connection != nullptr;
-    const std::uint64_t sessions = peer.session_number;
-    if (!is_connected && (is_first_to_dial || !was_connected)) dial(peer);
-    was_connected = is_connected;
-    // Nodes that start together listen within moments of each other, and end their first sessions
-    // when they enter their cluster.
-    pause = peer.session_number == sessions ? std::min(2 * pause, options_.redial_interval) : soon;
-    (void)peer.address_changed.wait(Deadline::in(env_.clock, is_first_to_dial ? pause : late));
+    if (std::exchange(may_dial, true) && peer.connection == nullptr) dial(peer);
+    while (peer.connection != nullptr) (void)peer.changed.wait(Deadline::never());
+    // Both sides dial soon after a session: nodes end their first one when they enter their
+    // cluster, and a refusal shows that the peer's process is gone.
+    const bool had_session = std::exchange(sessions, peer.session_number) != peer.session_number;
+    pause = had_session ? shortest : std::min(2 * pause, longest);
+    (void)peer.changed.wait(Deadline::in(env_.clock, pause));
   }
 }
 
@@ -389,10 +390,12 @@ void Transport::run_session(Peer& peer, Session session) {
       peer.outgoing.clear();
       peer.connection = &connection;
       ++peer.session_number;
+      peer.changed.notify_all();
     }
     ~InUse() {
       if (peer.connection != &connection) return;
       peer.connection = nullptr;
+      peer.changed.notify_all();
       peer.outgoing.clear();
       for (const auto& [id, call] : transport.pending_calls_) {
         if (call->peer != peer.id) continue;
@@ -406,6 +409,7 @@ void Transport::run_session(Peer& peer, Session session) {
     peer.incarnation = session.incarnation;
     peer.version = session.version;
     peer.key_use = session.key_use;
+    peer.may_use_leases = session.may_use_leases;
     peer.is_sealed = session.sending != nullptr;
     const InUse in_use(*this, peer, *session.connection);
     handler_.on_connected(peer.id);

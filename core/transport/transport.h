@@ -54,6 +54,7 @@ struct TransportOptions {
   std::size_t body_bytes_max = 256 << 20;     // Limits a message, call or reply that has parts.
   std::uint64_t bootstrapped_ms = 0;          // Goes with `cluster`; see Hello.
   std::vector<Bytes> other_secrets = {};      // A peer may prove one of these instead of `secret`.
+  bool may_use_leases = true;                 // Peers are told (core/raft/early_election.cc).
 };
 
 // Handlers for messages that arrive. All are called on the transport's fibers.
@@ -70,6 +71,9 @@ class TransportHandler {
   virtual void on_foreign_peer() {}
   // A session with this peer has begun. Must not suspend.
   virtual void on_connected(NodeId) {}
+  // A connection to this peer was refused. The other arguments are from the hello of its last
+  // session. Must not suspend.
+  virtual void on_refused(NodeId, Incarnation, bool /*may_use_leases*/) {}
   // Returns the data directory that the cluster has recorded for this member, or 0 if the node is
   // no member. Must not suspend.
   virtual Incarnation directory_of_member(NodeId) const { return {}; }
@@ -165,6 +169,8 @@ class Transport : public MessageSender {
   void refuse_call(const IncomingCall& call);
   void on_reply(const Frame& frame);
   Hello make_hello(std::optional<NodeId> dialled = {});
+  Result<std::unique_ptr<Connection>> connect(const Address& address,
+                                              std::optional<NodeId> expected, Deadline deadline);
   Result<Session> begin_dialled(const Address& address, std::optional<NodeId> expected,
                                 Deadline deadline);
   Result<Session> begin_accepted(std::unique_ptr<Connection> connection, Deadline deadline);

@@ -10,7 +10,7 @@ struct Transport::Peer {
   Peer(Scheduler& scheduler, NodeId peer_id, Address peer_address)
       : id(peer_id),
         address(std::move(peer_address)),
-        address_changed(scheduler),
+        changed(scheduler),
         outgoing_changed(scheduler),
         retirement_ended(scheduler),
         session(scheduler) {}
@@ -21,7 +21,7 @@ struct Transport::Peer {
   bool tries_fallback = false;  // Changes with each attempt that fails.
   // The other cluster that its data directory was of when it was last heard; 0: it was of ours.
   ClusterIdentity foreign;
-  WaitQueue address_changed;
+  WaitQueue changed;  // Its address has changed, or a session has begun or ended.
   // The session in use; a newer one takes its place. Null when not connected.
   Connection* connection = nullptr;
   Incarnation incarnation;           // That the peer speaks for in this session.
@@ -31,6 +31,7 @@ struct Transport::Peer {
   Outbox outgoing;                   // Not yet handed to the connection.
   WaitQueue outgoing_changed;
   KeyUse key_use = KeyUse::untold;
+  bool may_use_leases = true;
   // The number of the session that is being replaced. New calls wait meanwhile.
   std::optional<std::uint64_t> retiring_session;
   bool has_retired = false;  // The peer awaits no more replies in that session.

@@ -11,8 +11,8 @@ from tests.guards.conditions import find_conditions, find_syncs, with_switches
 from tests.guards.trials import TESTS
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-STATE_MACHINE = ["configuration.cc", "election.cc", "epoch.cc", "log.cc", "progress.cc", "quorum.h", "raft.cc",
-                 "read_index.cc", "replication.cc", "snapshot.cc", "transfer.cc"]
+STATE_MACHINE = ["configuration.cc", "early_election.cc", "election.cc", "epoch.cc", "log.cc", "progress.cc",
+                 "quorum.h", "raft.cc", "read_index.cc", "replication.cc", "snapshot.cc", "transfer.cc"]
 PROGRAMS = ["keelson-gate", "keelson-sim", *TESTS]
 
 

@@ -7,6 +7,7 @@ Allowed = namedtuple("Allowed", "rule path text reason")  # An empty text excuse
 ALLOWED = [
     Allowed("include_form", "tests/package/example/released_system.cc", "played_system.h", "the path of an earlier release"),
     Allowed("named_path", "tests/tools/test_changed.py", "", "the paths are those of a small project that it makes"),
+    Allowed("banned_name", "core/base/immutable.h", "shared_ptr", "a shared constant behaves as a value"),
     Allowed("outside_header", "core/runtime/fiber.cc", "<sys/mman.h>",
             "guarded stacks for fibers come from mmap; nothing of the outside can be learnt from it"),
     Allowed("mutable_static", "core/runtime/fiber.cc", "current_fiber",

@@ -232,7 +232,7 @@ def read_under_lease(s, n, t, q):
 
 @step
 def release(s, n, t):
-    """The replica sends a pre-vote for the term after t, or TimeoutNow to transfer its leadership of t."""
+    """The replica sends a pre-vote for the term after t, or TimeoutNow, or it wins t and uses no leases."""
     return {}, s.but(released=s.released.lift(n, to=t))
 
 
@@ -248,6 +248,14 @@ def close_by_votes(s, n, t, q, c):
         assumed_has_no_rival=Implies(s.won(t), s.winner(t) == n),
     ), s.but(closed=larger(s.closed, t), closers=s.closers.where(is_open, to=q),
              closed_in=s.closed_in.where(is_open, to=t), closed_for=s.closed_for.where(is_open, to=n))
+
+
+@step
+def suspect(s, n, t):
+    """A connection of n to the leader of t is refused, and n stops waiting for it. That leader may be running."""
+    leader = s.winner(t)
+    _, closed = close_by_votes(s, leader, t, s.electors(t), s.members(t))
+    return dict(leader_has_no_lease=And(s.won(t), has_released(s, leader, t))), closed
 
 
 @step

@@ -75,6 +75,8 @@ RUNS = {
     "close_by_votes.has_votes": LEASED + "release n=3 t=1; close_by_votes n=3 t=1 q=2,3 c=1,2,3;" + SECOND + READ,
     "close_by_votes.assumed_has_no_rival": (
         LEASED + votes(3, 1, "3,4") + "release n=3 t=1; close_by_votes n=3 t=1 q=3,4 c=2,3,4;" + SECOND + READ),
+    # A firewall refuses a follower, which takes its leader for dead.
+    "suspect.leader_has_no_lease": LEASED + "suspect n=2 t=1;" + SECOND + READ,
     "close_by_all.has_released": LEASED + "release n=2 t=1; release n=3 t=1; close_by_all t=1 c=1,2,3;" + SECOND + READ,
     "force_election.leases_are_closed": LEASED + "force_election t=2;" + SECOND + READ,
 }

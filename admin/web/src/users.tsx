@@ -75,7 +75,7 @@ function Keys({ path, user, ask }: Part): JSX.Element {
   const remove = (key: string): void =>
     ask({
       title: `Delete the key ${key}`,
-      what: "Programs and links that use it are refused within a second.",
+      what: "Programs and links that use it are refused at once.",
       isGrave: true,
       act: () => call("DELETE", `${path}/keys/${key}`),
     });
@@ -109,7 +109,7 @@ function editing(path: string, seen?: Policy): Deed {
   const known = new Map<string, string | undefined>(seen === undefined ? [] : [[seen.name, seen.etag]]);
   return {
     title: seen === undefined ? "Add the policy" : `Save the policy ${seen.name}`,
-    what: "The document is in the policy language of AWS. It takes effect within a second.",
+    what: "The document is in the policy language of AWS. It takes effect at once.",
     fields: [
       ...(seen === undefined ? [{ name: "name", label: "Name", hint: "read-photos" }] : []),
       { name: "document", label: "Document", value: seen?.document ?? EXAMPLE, isLong: true },
@@ -133,7 +133,7 @@ function Policies({ path, user, ask }: Part): JSX.Element {
   const remove = ({ name, etag }: Policy): void =>
     ask({
       title: `Delete the policy ${name}`,
-      what: "Its statements stop applying within a second.",
+      what: "Its statements stop applying at once.",
       isGrave: true,
       act: () => call("DELETE", `${path}/policies/${encodeURIComponent(name)}`, undefined, { "If-Match": etag }),
     });

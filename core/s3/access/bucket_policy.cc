@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "core/access/policy_check.h"
+#include "core/kv/full_disk.h"
 #include "core/kv/spread.h"
 #include "core/s3/buckets/settings.h"
 #include "core/s3/store/records.h"
@@ -35,6 +36,12 @@ Outcome<PolicyRecord> find_policy(const Context& context, const Call& call) {
   if (!found[0]) return Refusal{error::no_such_bucket};
   if (!found[1]) return Refusal{error::no_such_bucket_policy};
   return decode_record<PolicyRecord>(found[1]->value);
+}
+
+// A new version of the bucket's record stops all requests that rely on the policy as it was.
+kv::Batch rewrite_record(const std::string& bucket, const FoundBucket& found) {
+  return {.conditions = {version_is(bucket_record_key(bucket), found.version)},
+          .mutations = {{bucket_record_key(bucket), found.record.encode()}}};
 }
 
 }  // namespace
@@ -91,16 +98,11 @@ Answer put_bucket_policy(const Context& context, const Call& call) {
           error::access_denied,
           "The bucket's public access block (BlockPublicPolicy) forbids public policies."};
     }
-    kv::Batch batch;
-    batch.conditions.push_back(version_is(bucket_record_key(bucket), found.version));
+    kv::Batch batch = rewrite_record(bucket, found);
     batch.mutations.push_back(
         {policy_record_key(bucket), PolicyRecord{.document = Bytes(call.body)}.encode()});
     batch.mutations.push_back(
         {denial_mark_key(bucket), policy.has_denials() ? std::optional(Bytes()) : std::nullopt});
-    // A new version of the record stops writes that rely on there being no Deny.
-    if (policy.has_denials()) {
-      batch.mutations.push_back({bucket_record_key(bucket), found.record.encode()});
-    }
     TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline()));
     if (outcome.applied) return HttpResponse{.status = 204};
   }
@@ -114,13 +116,15 @@ void remove_policy(const std::string& bucket, kv::Batch& batch) {
 
 Answer delete_bucket_policy(const Context& context, const Call& call) {
   const std::string& bucket = call.request.bucket;
-  if (!is_valid_bucket_name(bucket)) return Refusal{error::invalid_bucket_name};
-  kv::Batch batch;
-  batch.conditions.push_back(bucket_exists(bucket));
-  remove_policy(bucket, batch);
-  TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline()));
-  if (!outcome.applied) return Refusal{error::no_such_bucket};
-  return HttpResponse{.status = 204};
+  for (int attempt = 0; attempt < kPolicyAttemptsMax; ++attempt) {
+    TRY(const FoundBucket found, context.store.find_bucket(bucket, call.deadline()));
+    kv::Batch batch = rewrite_record(bucket, found);
+    remove_policy(bucket, batch);
+    kv::allow_on_full_disk(batch);  // The policy may forbid the deletions that would free space.
+    TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline()));
+    if (outcome.applied) return HttpResponse{.status = 204};
+  }
+  return Refusal{error::operation_aborted};
 }
 
 }  // namespace keelson::api::s3

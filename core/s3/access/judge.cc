@@ -9,6 +9,7 @@
 #include "core/s3/access/acls.h"
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/access/request_facts.h"
+#include "core/s3/access/rule_cache.h"
 #include "core/s3/buckets/settings.h"
 #include "core/s3/objects/copies.h"
 
@@ -31,10 +32,15 @@ constexpr GuardedHeader kGuardedHeaders[] = {
 
 constexpr const char* kSignatureKeys[] = {"s3:authtype", "s3:signatureage", "s3:signatureversion"};
 
+// These groups have all keys of facts_of_upload().
+constexpr access::KeyGroups kKeysOfUpload = access::keys::kAcl | access::keys::kEncryption |
+                                            access::keys::kNewObject | access::keys::kRequestTags |
+                                            access::keys::kLock;
+
 Outcome<access::Facts> read_facts_of_upload(const Context& context, const Call& call) {
   const auto& [bucket, key, operation, parameters] = call.request;
   const auto id = parse_id(call.request.get("uploadId"));
-  if (!continues_upload(operation) || !id) return access::Facts();
+  if (!id) return access::Facts();
   TRY(const auto found, context.store.get({upload_record_key(bucket, key, *id)}, call.deadline()));
   if (!found[0]) return access::Facts();
   TRY(const UploadRecord upload, decode_record<UploadRecord>(found[0]->value));
@@ -64,22 +70,38 @@ Outcome<BucketRules> BucketRules::read(const Context& context, Deadline deadline
   if (found[1]) {
     TRY(rules.policy_, parse_stored_policy(found[1]->value));
   }
-  for (std::size_t i = 2; i < found.size(); ++i) {
-    rules.object_versions_.push_back(found[i] ? found[i]->version : 0);
-    if (!found[i]) continue;
-    TRY(ObjectRecord object, decode_record<ObjectRecord>(found[i]->value));
-    // The current object has its row, and each other version another one.
-    const bool is_it = !name.version || object.head.write == name.version->write;
-    if (is_it) rules.object_ = std::move(object);
-  }
+  TRY(rules.add_object(std::span(found).subspan(2), name.version));
   rules.versions_ = {found[0]->version, found[1] ? found[1]->version : 0};
   return rules;
+}
+
+BucketRules BucketRules::without_object() const {
+  BucketRules rules;
+  rules.bucket_ = bucket_;
+  rules.knows_object_ = false;
+  rules.policy_ = policy_;
+  rules.region_ = region_;
+  rules.versions_ = versions_;
+  return rules;
+}
+
+Outcome<void> BucketRules::add_object(std::span<const std::optional<kv::VersionedValue>> rows,
+                                      const std::optional<VersionId>& version) {
+  knows_object_ = true;
+  for (const auto& row : rows) {
+    object_versions_.push_back(row ? row->version : 0);
+    if (!row) continue;
+    TRY(ObjectRecord object, decode_record<ObjectRecord>(row->value));
+    // The current object has its row, and each other version another one.
+    if (!version || object.head.write == version->write) object_ = std::move(object);
+  }
+  return {};
 }
 
 bool BucketRules::acl_allows(const Right& right) const {
   if (!bucket_ || !heeds_public_acls(*bucket_)) return false;
   if (right.action == "s3:GetObject" || right.action == "s3:GetObjectVersion") {
-    return object_ ? is_public(*bucket_, *object_) : bucket_->public_read;
+    return object_ ? is_public(*bucket_, *object_) : knows_object_ && bucket_->public_read;
   }
   const bool lists = right.action == "s3:ListBucket" || right.action == "s3:ListBucketVersions";
   return lists && bucket_->public_read;
@@ -88,13 +110,16 @@ bool BucketRules::acl_allows(const Right& right) const {
 Outcome<void> BucketRules::check(const access::Identity& who, const Call& call,
                                  const Right& right) const {
   if (who.is_unlimited() && !policy_) return {};
-  access::Facts facts = known_facts_;
-  if (!right.version.empty()) facts.emplace("s3:versionid", right.version);
-  facts.merge(facts_of_request(call));
-  for (const auto& [name, value] : object_ ? object_->tags : Fields()) {
-    facts.emplace(std::string(access::kObjectTag) + name, value);
-  }
-  return check(who, right, std::move(facts));
+  const auto make_facts = [&] {
+    access::Facts facts = known_facts_;
+    if (!right.version.empty()) facts.emplace("s3:versionid", right.version);
+    facts.merge(facts_of_request(call));
+    for (const auto& [name, value] : object_ ? object_->tags : Fields()) {
+      facts.emplace(std::string(access::kObjectTag) + name, value);
+    }
+    return facts;
+  };
+  return check(who, call, right, std::ref(make_facts));
 }
 
 Outcome<void> BucketRules::check_body(const access::Identity& who, const Call& call) const {
@@ -108,20 +133,27 @@ Outcome<void> BucketRules::check_body(const access::Identity& who, const Call& c
 // A listing with the key as its prefix would show whether the object exists.
 Outcome<void> BucketRules::check_may_list(const access::Identity& who, const Call& call,
                                           const ObjectName& name) const {
-  access::Facts facts = facts_of_request(call);
-  facts.erase("s3:delimiter");
-  facts.erase("s3:max-keys");
-  facts.insert_or_assign("s3:prefix", name.key);
-  return check(who, {"s3:ListBucket", name.bucket, {}}, std::move(facts));
+  return check(who, call, {"s3:ListBucket", name.bucket, {}}, [&] {
+    access::Facts facts = facts_of_request(call);
+    facts.erase("s3:delimiter");
+    facts.erase("s3:max-keys");
+    facts.insert_or_assign("s3:prefix", name.key);
+    return facts;
+  });
 }
 
-Outcome<void> BucketRules::check(const access::Identity& who, const Right& right,
-                                 access::Facts facts) const {
+Outcome<void> BucketRules::check(const access::Identity& who, const Call& call, const Right& right,
+                                 const std::function<access::Facts()>& make_facts) const {
   const bool is_anonymous = who.caller.kind == access::Caller::Kind::anonymous;
-  if (is_anonymous) {
-    for (const char* const key : kSignatureKeys) facts.erase(key);
-  }
-  if (!region_.empty()) facts.insert_or_assign(std::string(access::kRequestedRegion), region_);
+  const auto make_all = [&] {
+    access::Facts all = make_facts();
+    if (is_anonymous) {
+      for (const char* const key : kSignatureKeys) all.erase(key);
+    }
+    if (!region_.empty()) all.insert_or_assign(std::string(access::kRequestedRegion), region_);
+    return all;
+  };
+  access::LazyFacts facts(call.http, std::ref(make_all));
   const access::ResourceRules rules{
       .policy = policy_ ? &*policy_ : nullptr,
       .acl_allows = acl_allows(right),
@@ -158,12 +190,12 @@ Answer BucketRules::redact(const access::Identity& who, const Call& call, Answer
     const bool is_absent = answer.error().error.code == error::no_such_key.code ||
                            answer.error().error.code == error::no_such_version.code;
     // judge() has done this for the source of a copy.
-    const bool copies =
-        operation == Operation::copy_object || operation == Operation::upload_part_copy;
-    if (is_absent && !copies) TRY(check_may_list(who, call, {bucket, key}));
+    if (is_absent && !is_copy(operation)) TRY(check_may_list(who, call, {bucket, key}));
     return answer;
   }
   if (operation != Operation::get_object && operation != Operation::head_object) return answer;
+  const auto is_sent = [&](const GuardedHeader& each) { return answer->headers.find(each.name); };
+  if (std::ranges::none_of(kGuardedHeaders, is_sent)) return answer;
   const bool names_version = call.request.parameter("versionId") != nullptr;
   HttpHeaders shown;
   for (const auto& [name, value] : answer->headers) {
@@ -178,43 +210,56 @@ Answer BucketRules::redact(const access::Identity& who, const Call& call, Answer
   return answer;
 }
 
-Outcome<BucketRules> judge(const Context& context, const access::Identity& who, const Call& call,
-                           access::Facts known) {
+Outcome<void> BucketRules::check_call(const Context& context, const access::Identity& who,
+                                      const Call& call, access::Facts known) {
   const Request& request = call.request;
   const bool is_anonymous = who.caller.kind == access::Caller::Kind::anonymous;
-  TRY(const auto version, asked_version(request));
-  TRY(BucketRules rules,
-      BucketRules::read(context, call.deadline(), {request.bucket, request.key, version}));
   // S3 tells even those who did not sign that there is no such bucket.
   const bool makes_bucket = request.operation == Operation::create_bucket;
-  if (is_anonymous && !rules.has_bucket() && !request.bucket.empty() && !makes_bucket) {
+  if (is_anonymous && !has_bucket() && !request.bucket.empty() && !makes_bucket) {
     return Refusal{error::no_such_bucket};
   }
-  if (rules.policy_ || (rules.has_bucket() && !who.is_unlimited())) {
-    TRY(rules.known_facts_, read_facts_of_upload(context, call));
+  if (has_bucket() && continues_upload(request.operation) && ask_for(who, kKeysOfUpload)) {
+    TRY(known_facts_, read_facts_of_upload(context, call));
   }
-  rules.known_facts_.merge(known);
-  rules.awaits_body_ = has_facts_in_body(request.operation) &&
-                       rules.ask_for(who, access::keys::kRequestTags | access::keys::kLock);
-  if (rules.awaits_body_) return rules;
-  for (const Right& right : rights_of(call.http, request)) TRY(rules.check(who, call, right));
+  known_facts_.merge(known);
+  awaits_body_ = has_facts_in_body(request.operation) &&
+                 ask_for(who, access::keys::kRequestTags | access::keys::kLock);
+  if (awaits_body_) return {};
+  for (const Right& right : rights_of(call.http, request)) TRY(check(who, call, right));
   // Only a policy can allow it, for some of the keys.
-  if (is_anonymous && request.operation == Operation::delete_objects && !rules.policy_) {
+  if (is_anonymous && request.operation == Operation::delete_objects && !policy_) {
     return Refusal{error::access_denied};
   }
-  const bool copies = request.operation == Operation::copy_object ||
-                      request.operation == Operation::upload_part_copy;
-  if (copies) {
+  return {};
+}
+
+Outcome<void> BucketRules::check_source(const access::Identity& who, const Call& call,
+                                        const ObjectName& source) const {
+  const Right right{source.version ? "s3:GetObjectVersion" : "s3:GetObject", source.bucket,
+                    source.key, version_text(source)};
+  TRY(check(who, call, right));
+  // A "null" version has no row of its own to look for, so the copy reports its absence.
+  const bool is_null = source.version && source.version->write.empty();
+  if (has_bucket() && !object_ && !is_null) return check_may_list(who, call, source);
+  return {};
+}
+
+Outcome<BucketRules> judge(const Context& context, const access::Identity& who, const Call& call,
+                           access::Facts known, RuleCache* cache) {
+  const auto read = [&](const ObjectName& name) {
+    auto rules = BucketRules::read(context, call.deadline(), name);
+    if (rules && cache != nullptr) cache->remember(name.bucket, *rules);
+    return rules;
+  };
+  const Request& request = call.request;
+  TRY(const auto version, asked_version(request));
+  TRY(BucketRules rules, read({request.bucket, request.key, version}));
+  TRY(rules.check_call(context, who, call, std::move(known)));
+  if (is_copy(request.operation)) {
     TRY(const ObjectName source, source_of_copy(call.http.headers));
-    TRY(const BucketRules of_source, BucketRules::read(context, call.deadline(), source));
-    const Right right{source.version ? "s3:GetObjectVersion" : "s3:GetObject", source.bucket,
-                      source.key, version_text(source)};
-    TRY(of_source.check(who, call, right));
-    // A "null" version has no row of its own to look for, so the copy reports its absence.
-    const bool is_null = source.version && source.version->write.empty();
-    if (of_source.has_bucket() && !of_source.object_ && !is_null) {
-      TRY(of_source.check_may_list(who, call, source));
-    }
+    TRY(const BucketRules of_source, read(source));
+    TRY(of_source.check_source(who, call, source));
   }
   return rules;
 }

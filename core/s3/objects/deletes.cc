@@ -78,7 +78,9 @@ Outcome<Deletion> parse_deletion(const Call& call) {
 Outcome<void> refuse_without_right(const Context& context, const Call& call, Deletion& deletion) {
   if (call.who == nullptr) return {};
   const std::string& bucket = call.request.bucket;
-  TRY(const BucketRules rules, BucketRules::read(context, call.deadline(), {bucket, {}}));
+  TRY(const BucketRules rules, call.rules != nullptr
+                                   ? Outcome<BucketRules>(*call.rules)
+                                   : BucketRules::read(context, call.deadline(), {bucket, {}}));
   const bool depends_on_tags = rules.ask_for_tags(*call.who);
   for (Item& asked : deletion.objects) {
     if (asked.refusal) continue;

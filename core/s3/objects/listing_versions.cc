@@ -197,9 +197,15 @@ void add_entry(XmlWriter& xml, const Asked& asked, const Entry& entry) {
 }  // namespace
 
 Answer list_object_versions(const Context& context, const Call& call) {
+  if (!is_valid_bucket_name(call.request.bucket)) return Refusal{error::invalid_bucket_name};
+  const Outcome<Asked> parsed = parse(context, call);
+  std::vector<Entry> entries;
+  if (parsed) {
+    TRY(entries, find_entries(context, call, *parsed));
+  }
+  // The record is read last, so that a RuleGuard sees a change of the rules during the scans.
   TRY(context.store.find_bucket(call.request.bucket, call.deadline()));
-  TRY(const Asked asked, parse(context, call));
-  TRY(std::vector<Entry> entries, find_entries(context, call, asked));
+  TRY(const Asked& asked, parsed);
   const bool is_truncated = entries.size() > asked.limit;
   if (is_truncated) entries.resize(asked.limit);
   XmlWriter xml("ListVersionsResult", kS3Namespace);

@@ -49,6 +49,7 @@ Outcome<FoundObject> BucketStore::find_object(std::string_view bucket, std::stri
 }
 
 const WriteSettings& BucketStore::known_settings(std::string_view bucket) const {
+  if (parent_ != nullptr) return parent_->known_settings(bucket);
   const WriteSettings* const known = settings_.find(bucket);
   return known == nullptr ? no_settings_ : *known;
 }
@@ -61,22 +62,22 @@ Outcome<WriteSettings> BucketStore::read_settings(const std::string& bucket, Dea
 Outcome<WriteSettings> BucketStore::remember_settings(
     const std::string& bucket, const std::optional<kv::VersionedValue>& row) {
   if (!row) {
-    settings_.erase(bucket);
+    memory().settings_.erase(bucket);
   } else if (row->version != known_settings(bucket).version) {
     TRY(VersioningRecord record, decode_record<VersioningRecord>(row->value));
-    settings_.set(bucket, {std::move(record), row->version});
+    memory().settings_.set(bucket, {std::move(record), row->version});
   }
   return known_settings(bucket);
 }
 
 Outcome<std::uint64_t> BucketStore::plain_version(const std::string& bucket, Deadline deadline) {
   if (known_settings(bucket).version != 0) return std::uint64_t{0};
-  if (const std::uint64_t* const known = plain_versions_.find(bucket)) return *known;
+  if (const std::uint64_t* const known = memory().plain_versions_.find(bucket)) return *known;
   TRY(const auto found, get({bucket_record_key(bucket), versioning_record_key(bucket)}, deadline));
   if (!found[0]) return Refusal{error::no_such_bucket};
   TRY(remember_settings(bucket, found[1]));
   if (found[1]) return std::uint64_t{0};
-  plain_versions_.set(bucket, found[0]->version);
+  memory().plain_versions_.set(bucket, found[0]->version);
   return found[0]->version;
 }
 

@@ -31,6 +31,9 @@ struct WriteSettings {
 class BucketStore : public ServiceStore<Refusal> {
  public:
   using ServiceStore::ServiceStore;
+  // Reaches the same buckets through another store, and shares what `parent` remembers of them.
+  BucketStore(kv::Store& store, BucketStore& parent)
+      : ServiceStore(store, parent.random()), parent_(&parent) {}
 
   // Errors: NoSuchBucket, InvalidBucketName.
   Outcome<FoundBucket> find_bucket(std::string_view bucket, Deadline deadline);
@@ -54,9 +57,12 @@ class BucketStore : public ServiceStore<Refusal> {
   // condition on this version. Reads once; call forget_plain_version() if the condition fails.
   // Errors: NoSuchBucket.
   Outcome<std::uint64_t> plain_version(const std::string& bucket, Deadline deadline);
-  void forget_plain_version(const std::string& bucket) { plain_versions_.erase(bucket); }
+  void forget_plain_version(const std::string& bucket) { memory().plain_versions_.erase(bucket); }
 
  private:
+  BucketStore& memory() { return parent_ != nullptr ? *parent_ : *this; }
+
+  BucketStore* parent_ = nullptr;
   BoundedMap<std::string, std::uint64_t> plain_versions_;
   BoundedMap<std::string, WriteSettings> settings_;
   WriteSettings no_settings_;

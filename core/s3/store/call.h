@@ -19,6 +19,8 @@
 
 namespace keelson::api::s3 {
 
+class BucketRules;
+
 struct Context {
   const Clock& clock;
   Scheduler& scheduler;
@@ -36,6 +38,7 @@ struct Call {
   BytesView body = {};
   // The caller, for operations that judge each of their objects by themselves.
   const access::Identity* who = nullptr;
+  const BucketRules* rules = nullptr;  // The call was judged by these, if it was judged.
 
   // Of the step that begins now: where a body is streamed there is no deadline for all of it.
   Deadline deadline() const {

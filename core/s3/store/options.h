@@ -31,6 +31,8 @@ class BlobSharing {
   virtual bool are_settings_heeded_by_all_nodes() const { return true; }
   // Whether a node is connected that does not. Of one that is down nobody knows.
   virtual bool is_a_node_older() const { return false; }
+  // True if every node gives a bucket's record a new version when it changes the policy.
+  virtual bool may_cache_rules() const { return true; }
   // The ids of this node, and of all members of the cluster.
   virtual std::uint64_t self() const { return 1; }
   virtual std::vector<std::uint64_t> members() const { return {self()}; }

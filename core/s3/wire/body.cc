@@ -193,7 +193,8 @@ Outcome<void> Body::count(Bytes& bytes) {
   read_bytes_ += bytes.size();
   if (size_ && read_bytes_ > *size_) return Refusal{error::incomplete_body};
   if (read_bytes_ > rules_.bytes_max) return Refusal{error::entity_too_large};
-  if (rules_.workers == nullptr || bytes.size() < rules_.worker_bytes_least) {
+  const bool is_alone = rules_.requests != nullptr && *rules_.requests == 1;
+  if (rules_.workers == nullptr || is_alone || bytes.size() < rules_.worker_bytes_least) {
     digests_.put(bytes);
   } else {
     digest_beside_loop(bytes);

@@ -23,6 +23,9 @@ struct BodyRules {
   // Digests of pieces of at least so many octets are for them, if there are any.
   Workers* workers = nullptr;
   std::size_t worker_bytes_least = 0;
+  // This counts the requests under way, and may be null. A lone request keeps nobody waiting, and
+  // the two switches of threads for each piece would cost half as much as its digest.
+  const std::size_t* requests = nullptr;
 };
 
 class Body : public CheckedSource {

@@ -10,9 +10,6 @@ namespace keelson::api::sqs {
 
 namespace {
 
-// A change to a user reaches every node within a second.
-constexpr Duration kOwnerIsBelieved = std::chrono::milliseconds(500);
-
 access::Identity service_of_feed(const Feed& feed) {
   const bool is_bucket = feed.source_arn.starts_with("arn:aws:s3:");
   return {.caller = access::Caller::service(is_bucket ? access::kS3Service : access::kSnsService)};
@@ -43,7 +40,7 @@ Outcome<bool> may_user_send(const Context& context, const std::string& name, con
     TRY(const access::Decision decision, decide_feed(context, known->who, feed));
     if (decision.is_allowed) return true;
   }
-  const Instant until = context.clock.now() + kOwnerIsBelieved;
+  const Instant until = context.clock.now() + access::kUserIsTrusted;
   TRY(const auto found, context.store.get({access::user_row(name)}, deadline));
   if (!found[0]) return false;
   const auto user = access::UserRecord::decode(found[0]->value);

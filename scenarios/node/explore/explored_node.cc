@@ -56,6 +56,7 @@ ExploredNode::ExploredNode(const NodeMaterial& material, NodeId id, Incarnation 
 void ExploredNode::start() {
   raft::Options options = material_->options;
   options.id = id_;
+  if (material_->without_leases.contains(id_)) options.lease = Duration::zero();
   options.incarnation = observed_.incarnation;
   raft::StateLabel state = applier_.state().label;
   // A node that is added later is told of the members by the log.

@@ -35,6 +35,7 @@ struct NodeMaterial {
   // hears a leader, so it takes the shortcuts of Raft::peer_connected().
   bool restarts_are_quick = false;
   const Instant* walk_time = nullptr;  // Is null in a search.
+  std::set<NodeId> without_leases = {};  // These nodes ignore the lease of `options`.
 };
 
 class ExploredNode {

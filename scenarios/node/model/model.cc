@@ -97,6 +97,9 @@ Broken Model::check(const Step& step) {
     case Kind::force_election:
       return demand(t <= closed_ + 1, "leases_are_closed",
                     "it tells voters not to wait, but has no evidence that all leases have ended");
+    case Kind::suspect:
+      return demand(state_of(t).winner != 0 && has_released(state_of(t).winner, t),
+                    "leader_has_no_lease", "it stops waiting for a leader that may hold a lease");
     case Kind::add_replica:
     case Kind::wipe:
     case Kind::wait:
@@ -230,6 +233,7 @@ void Model::apply(const Step& step) {
       return lift(self.released, t);
     case Kind::close_by_votes:
     case Kind::close_by_all:
+    case Kind::suspect:
       return lift(closed_, t);
     // If their guards hold, these change nothing that a guard reads.
     case Kind::add_replica:

@@ -69,6 +69,7 @@ void ReplicaSteps::follow_role() {
   if (directory_.stored.current_term != term) return;
   add_once(votes_[term], self_);
   leader_.emplace(group_, replica_, self_, votes_[term]);
+  if (replica_.options.lease == Duration::zero()) take(Kind::release, term);
 }
 
 // --- Messages that arrive

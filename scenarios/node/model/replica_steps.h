@@ -24,6 +24,7 @@ class ReplicaSteps final : public raft::ReplicaObserver {
   void on_sent(NodeId to, const raft::Message& message) override;
   void on_write(const raft::Ready& ready) override;
   void on_synced(raft::WriteId write) override;
+  void on_leader_suspected() override { take(Kind::suspect, replica_.core.current_term()); }
   std::uint64_t on_read_asked() override;
   void on_read_confirmed(std::uint64_t read, raft::LogIndex read_index) override;
   void on_read_under_lease(raft::LogIndex read_index) override;

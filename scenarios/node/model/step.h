@@ -47,8 +47,9 @@ enum class Kind : std::uint8_t {
   close_by_votes,
   close_by_all,
   force_election,
+  suspect,
 };
-constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::force_election) + 1;
+constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::suspect) + 1;
 
 // The paths that a run reports as reached, by Kind.
 inline constexpr std::array<std::string_view, kKinds> kStepPaths = {"model: add_replica",
@@ -71,7 +72,8 @@ inline constexpr std::array<std::string_view, kKinds> kStepPaths = {"model: add_
                                                                     "model: release",
                                                                     "model: close_by_votes",
                                                                     "model: close_by_all",
-                                                                    "model: force_election"};
+                                                                    "model: force_election",
+                                                                    "model: suspect"};
 
 std::string_view name_of(Kind kind);
 

@@ -28,6 +28,11 @@ class SplitVotes {
         storm_(context, options()) {}
 
   void run() {
+    // The followers of a leader without leases need not wait for it when it is killed.
+    const NodeId without_lease(context_.choices.stream("split_votes/leases").rarely(300'000, 3));
+    storm_.cluster().set_flags([without_lease](NodeConfig& config) {
+      if (config.node_id == without_lease) config.lease = Duration::zero();
+    });
     if (!storm_.set_up()) return;
     for (int round = 0; round < kRounds; ++round) after(round * kRound, [this] { begin_round(); });
     watch_candidates();
@@ -192,6 +197,12 @@ void late_replies(RunContext& context) {
   replace_leaders(context, false, {{"late_replies"}});
 }
 
+void false_refusals(RunContext& context) {
+  run_preset(
+      context, small_storm(),
+      {{"false_refusals"}, {"member_changes", 200}, {"transfers", 200}, {"five_voters", 300}});
+}
+
 }  // namespace
 
 std::vector<Scenario> claim_storms() {
@@ -216,7 +227,13 @@ std::vector<Scenario> claim_storms() {
            .promise = "No client gets 200 because replies from before an election reach the old "
                       "leader after it.",
            .must_reach = {kRepliesCameLate},
-           .run = late_replies}};
+           .run = late_replies},
+          {.name = "false_refusals",
+           .promise = "A connection that is refused while the leader runs cuts no lease short, and "
+                      "lets no single follower depose the leader.",
+           .must_reach = {"model: suspect", "false refusals: one follower was refused",
+                          "false refusals: a running leader was replaced"},
+           .run = false_refusals}};
 }
 
 }  // namespace keelson::scenarios

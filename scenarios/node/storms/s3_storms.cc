@@ -61,7 +61,7 @@ std::vector<Scenario> s3_storms() {
                       "s3 expiry: a key was overwritten while the expirer was held",
                       "s3 expiry: an old version went in the storm", "s3 rights: a session ended",
                       "s3 rights: a session was let in", "s3 rights: a user lost one",
-                      "s3 rights: a Deny bound root"},
+                      "s3 rights: a Deny bound root", "s3 rights: a deleted key was refused"},
        .run = s3_versions},
       {.name = "split_bucket",
        .promise = "A bucket's policy and versioning bind all its objects, in whichever group.",

@@ -22,6 +22,7 @@ void OrderChecks::on_received(const ExploredNode& node, const WalkedPacket& pack
     Contact& contact = contact_of(node, term_of(message));
     contact.newest_sent = std::max(contact.newest_sent, packet.sent_at);
     contact.waits_until = context_.world.now() + material_.options.election_timeout;
+    contact.loyal_until = contact.waits_until;
   }
   const auto* const reply = std::get_if<raft::AppendEntriesReply>(&message);
   if (reply == nullptr || !reply->needs_snapshot) return;
@@ -34,6 +35,11 @@ void OrderChecks::on_probe(const ExploredNode& node, raft::ReadToken token) {
   const Observed& seen = node.observed();
   probes_[{seen.node, token}] = {
       seen.term, context_.world.now(), committed_[seen.epoch()], {seen.voters}};
+}
+
+void OrderChecks::on_refused(const ExploredNode& node, NodeId peer) {
+  const ExploredNode& refuser = *nodes_[peer.value - 1];
+  if (refuser.leads()) contact_of(node, refuser.observed().term).loyal_until = {};
 }
 
 void OrderChecks::on_step(const ExploredNode& node, const ExploredNode::Effects& effects) {
@@ -78,6 +84,7 @@ void OrderChecks::on_sent(const ExploredNode& node, const raft::Message& message
     terms_[term].is_handed_over = true;
   } else if ((request != nullptr && !is_pre_vote) || (vote != nullptr && vote->vote_granted)) {
     check_vote(node, term);
+    check_loyalty(node, term);
   }
 }
 
@@ -89,6 +96,17 @@ void OrderChecks::check_vote(const ExploredNode& voter, raft::Term term) {
     if (!index || led.next() != term || !voter.log().holds({*index, led})) continue;
     demand(context_.world.now() >= contact_of(voter, led).waits_until, "lease", voter,
            "votes while a lease may rest on it");
+  }
+}
+
+void OrderChecks::check_loyalty(const ExploredNode& voter, raft::Term term) {
+  for (const NodeId id : material_.without_leases) {
+    const ExploredNode& leader = *nodes_[id.value - 1];
+    const raft::Term led = leader.observed().term;
+    if (!leader.leads() || led.next() != term || terms_[led].is_handed_over) continue;
+    if (!voter.log().holds({leader.core().commit_index(), led})) continue;
+    demand(context_.world.now() >= contact_of(voter, led).loyal_until, "loyalty", voter,
+           "votes against a leader that it hears, and that has not refused it");
   }
 }
 

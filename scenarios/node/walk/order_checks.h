@@ -3,6 +3,7 @@
 //
 //   stale read        a read, with or without a lease, covers all that was committed before it
 //   lease             no voter helps to replace a leader while it owes that leader a wait
+//   loyalty           nor while it hears a leader without leases, unless that one has refused it
 //   probe claim       a quorum has heard the leader since the probe arrived
 //   quorum            a leader that was replaced has no quorum left
 //   progress          a leader counts only what a follower has said, and no copy without a state
@@ -45,6 +46,7 @@ class OrderChecks {
   // The node has just taken this input.
   void on_received(const ExploredNode& node, const WalkedPacket& packet);
   void on_probe(const ExploredNode& node, raft::ReadToken token);
+  void on_refused(const ExploredNode& node, NodeId peer);
   // Call it after every input, when `facts` has seen the effects.
   void on_step(const ExploredNode& node, const ExploredNode::Effects& effects);
 
@@ -58,6 +60,7 @@ class OrderChecks {
     raft::Round echoed;
     sim::TrueTime newest_sent;  // When the leader sent the newest message that was accepted.
     sim::TrueTime waits_until;
+    sim::TrueTime loyal_until;  // This is the same, but a refusal by the leader ends it.
   };
   struct TermRecord {
     std::array<Contact, 8 * kDisksOfANode> contacts = {};
@@ -73,6 +76,7 @@ class OrderChecks {
   Contact& contact_of(const ExploredNode& node, raft::Term term);
   void on_sent(const ExploredNode& node, const raft::Message& message);
   void check_vote(const ExploredNode& voter, raft::Term term);
+  void check_loyalty(const ExploredNode& voter, raft::Term term);
   void check_answer(const ExploredNode& node, const raft::ReadResult& read);
   void check_configurations(const ExploredNode& node);
   void check_progress(const ExploredNode& leader);

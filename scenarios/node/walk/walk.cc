@@ -83,7 +83,13 @@ WalkedCluster draw_cluster(RunContext& context, sim::ChoiceStream& knobs) {
   options.inflight_appends_max = sim::pick<std::size_t>(knobs, {8, 2, 1});
   options.committed_bytes_max = sim::pick<std::size_t>(knobs, {1000, 1});
   options.has_other_machines = knobs.chance(700'000);
-  return {context, nodes, options, founders};
+  std::set<NodeId> without_leases;
+  sim::ChoiceStream& leases = context.choices.stream("walk/leases");
+  const std::uint32_t share = sim::pick(leases, {0U, 0U, 500'000U, 900'000U});
+  for (NodeId id(1); id.value <= nodes; id = id.next()) {
+    if (leases.chance(share)) without_leases.insert(id);
+  }
+  return {context, nodes, options, founders, without_leases};
 }
 
 class Walk {
@@ -104,6 +110,7 @@ class Walk {
     const Jobs attend = cluster_.jobs() & WalkedCluster::job(WalkedCluster::attend_job, id);
     if (attend != 0 && !draws_.chance(laziness_)) cluster_.work(attend, Mishap::none);
     strike_if_exposed(id);
+    if (refusal_odds_ > 0 && refusals_.chance(refusal_odds_)) refuse_some(id);
     if (is_damaged(id) && damage_.chance(50'000)) {
       cluster_.fetch_entries(id, NodeId(1 + damage_.choose(size())));
     }
@@ -276,6 +283,15 @@ class Walk {
     });
   }
 
+  // A firewall in front of this node refuses some of the others.
+  void refuse_some(NodeId refuser) {
+    for (NodeId id(1); id.value <= size(); id = id.next()) {
+      if (id == refuser || refusals_.chance(300'000)) continue;
+      cluster_.refuse(id, refuser);
+      if (next_to_time_out() == id) cluster_.time_out(id);
+    }
+  }
+
   void set_full(NodeId id, bool is_full) {
     cluster_.give(id, is_full ? "has a full disk" : "has free space", [&](ExploredNode& node) {
       node.call([&](raft::Raft& core) { core.set_reluctant(is_full, cluster_.now()); });
@@ -383,6 +399,8 @@ class Walk {
   const std::uint32_t evictions_ = sim::pick(knobs_, {300'000U, 0U, 0U, 0U});
   sim::ChoiceStream& damage_ = context_.choices.stream("walk/damage");
   const std::uint32_t rot_ = sim::pick(damage_, {0U, 0U, 0U, 400'000U});  // It strikes at restarts.
+  sim::ChoiceStream& refusals_ = context_.choices.stream("walk/refusals");
+  const std::uint32_t refusal_odds_ = sim::pick(refusals_, {0U, 0U, 5'000U, 30'000U});
   std::pair<raft::Term, raft::LogIndex> last_news_;
   bool has_lost_data_ = false;
 };
@@ -400,6 +418,7 @@ Scenario raft_walk() {
                      "raft: snapshot installed", "raft: log of a group forgotten after a removal",
                      "raft: damaged entry repaired", "raft: asked the leader for a damaged entry",
                      "raft: the last leader leads again at once",
+                     "raft: the leader's port refused a connection",
                      "raft: all voters restarted, one stands at once",
                      "raft: stands for election at the leader's request"},
       .run = [](RunContext& context) { Walk(context).run(); }};

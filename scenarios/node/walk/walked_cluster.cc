@@ -38,14 +38,15 @@ std::string describe_stalled(WalkedCluster::Jobs jobs, std::uint64_t nodes) {
 }  // namespace
 
 WalkedCluster::WalkedCluster(RunContext& context, std::uint64_t nodes, const raft::Options& options,
-                             const raft::Configuration& founders)
+                             const raft::Configuration& founders, std::set<NodeId> without_leases)
     : context_(context),
       material_{.options = options,
                 .founders = founders,
                 .disks_are_slow = true,
                 .random = this,
                 .marks = &marks_,
-                .walk_time = &now_} {
+                .walk_time = &now_,
+                .without_leases = std::move(without_leases)} {
   CHECK(nodes <= kNodesMax && context.world.machines().empty());
   for (NodeId id(1); id.value <= nodes; id = id.next()) {
     context.world.add_machine(to_string(id));
@@ -97,6 +98,16 @@ void WalkedCluster::probe(NodeId id) {
     if (!token) return;
     facts_.on_probe(at.observed(), *token);
     checks_.on_probe(at, *token);
+  });
+}
+
+void WalkedCluster::refuse(NodeId id, NodeId peer) {
+  const bool may_use_leases = !material_.without_leases.contains(peer);
+  give(id, "is refused by " + to_string(peer), [&](ExploredNode& at) {
+    checks_.on_refused(at, peer);
+    at.call([&](raft::Raft& core) {
+      if (core.peer_refused(peer, may_use_leases, now_)) count_fault("walk.false_refusal");
+    });
   });
 }
 

@@ -27,7 +27,7 @@ class WalkedCluster : private Narrator, private Random {
   enum class Mishap { none, lost, overtaken, repeated, no_room };
 
   WalkedCluster(RunContext& context, std::uint64_t nodes, const raft::Options& options,
-                const raft::Configuration& founders);
+                const raft::Configuration& founders, std::set<NodeId> without_leases = {});
   ~WalkedCluster() override;
 
   const WalkedNodes& nodes() const { return nodes_; }
@@ -52,6 +52,8 @@ class WalkedCluster : private Narrator, private Random {
   // Moves the time to the node's deadline, if it has one.
   void time_out(NodeId id);
   void probe(NodeId id);
+  // Tells the node that the peer has refused a connection, although that peer runs.
+  void refuse(NodeId id, NodeId peer);
   enum class Loss { memory, state, disk };
   void restart(NodeId id, Loss loss);
   // See ExploredNode::damage_command().

@@ -44,19 +44,17 @@ bool S3RightsWorkload::prepare(Client& client) {
   // Each attempt makes another user, because a lost answer uses up one of a user's two keys.
   (void)ask_admin(client,
                   {"POST", "users", fmt::format(R"({{"user_name":"u{}"}})", ++users_begun_)});
-  const AdminSending made =
-      ask_admin(client, {"POST", fmt::format("users/u{}/keys", users_begun_)});
-  const auto key = api::parse_json(made.body);
-  if (made.status != 201 || !key) return false;
-  callers_[1].keys = {key->at("access_key").as_string().c_str(),
-                      key->at("secret_key").as_string().c_str()};
   set_user_policy(client, kBoth);
+  const auto keys = add_key(client);
+  if (!keys) return false;
+  callers_[1].keys = *keys;
   return begin_session(client, root, kBoth);
 }
 
 void S3RightsWorkload::act(Client& client) {
   const std::uint64_t kind = client.chance.choose(16);
   if (client.number == 1 && kind == 15) return set_user_policy(client, client.chance.choose(kBoth));
+  if (client.number == 2 && kind == 15) return use_deleted_key(client);
   if (client.number == 1 && kind >= 12) return set_bucket_policy(client);
   const std::size_t sessions = std::min<std::size_t>(callers_.size() - kLastingCallers, 3);
   const std::size_t drawn = client.chance.choose(kLastingCallers + sessions);
@@ -82,8 +80,7 @@ void S3RightsWorkload::set_user_policy(Client& client, Actions actions) {
   const AdminSending sent =
       ask_admin(client, {"PUT", fmt::format("users/u{}/policies/rights", users_begun_),
                          policy_document(policy_statement("Allow", actions))});
-  user_policy_.end_change(sent.status / 100 == 2 ? Outcome::ok : Outcome::unknown,
-                          world_.now() + std::chrono::seconds(1));
+  user_policy_.end_change(sent.status / 100 == 2 ? Outcome::ok : Outcome::unknown, world_.now());
 }
 
 void S3RightsWorkload::set_bucket_policy(Client& client) {
@@ -97,6 +94,29 @@ void S3RightsWorkload::set_bucket_policy(Client& client) {
              {.method = "PUT", .target = "/shared?policy", .body = policy_document(statements)});
   if (told.error == "AccessDenied") fail("s3 rights", "locked out", "root may not set the policy");
   bucket_policy_.end_change(told.outcome, world_.now());
+}
+
+std::optional<S3Keys> S3RightsWorkload::add_key(Client& client) {
+  const AdminSending made =
+      ask_admin(client, {"POST", fmt::format("users/u{}/keys", users_begun_)});
+  const auto key = api::parse_json(made.body);
+  if (made.status != 201 || !key) return std::nullopt;
+  return S3Keys{key->at("access_key").as_string().c_str(),
+                key->at("secret_key").as_string().c_str()};
+}
+
+void S3RightsWorkload::use_deleted_key(Client& client) {
+  const auto keys = add_key(client);
+  if (!keys) return;
+  const Caller caller{Caller::Kind::user, *keys};
+  (void)attempt(client, caller, kRead);  // The node now has the key in its cache.
+  const std::string path = fmt::format("users/u{}/keys/{}", users_begun_, keys->access_key);
+  if (ask_admin(client, {"DELETE", path}).status != 204) return;
+  const S3Told told = ask_as(client, caller, {.method = "GET", .target = "/shared/key"});
+  if (told.error == "InvalidAccessKeyId") report_.reached("s3 rights: a deleted key was refused");
+  if (told.outcome == Outcome::ok || told.error == "AccessDenied") {
+    fail("s3 rights", "deleted key", "a node accepted the deleted key " + keys->access_key);
+  }
 }
 
 bool S3RightsWorkload::begin_session(Client& client, const Caller& parent, Actions limit) {

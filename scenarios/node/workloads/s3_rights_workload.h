@@ -1,10 +1,11 @@
 // Root, a user, their sessions and strangers read and write one object, while one client changes
 // the user's policy and the bucket's. Each answer must fit rights that may have been in force
-// during its request: a bucket's policy binds at once, a user's within a second. A session works
-// until its end and no longer.
+// during its request: a changed policy and a deleted key bind at once. A session works until its
+// end and no longer.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,8 @@ class S3RightsWorkload : public S3CalendarWorkload {
 
   void set_user_policy(Client& client, Actions actions);
   void set_bucket_policy(Client& client);
+  std::optional<S3Keys> add_key(Client& client);
+  void use_deleted_key(Client& client);
   bool begin_session(Client& client, const Caller& parent, Actions limit);
   // Sends one request and judges the answer. False if no node decided on it.
   bool attempt(Client& client, const Caller& caller, Actions action);

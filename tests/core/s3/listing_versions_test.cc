@@ -108,7 +108,7 @@ TEST_F(S3ListingVersionsTest, NothingIsMissedWhileAPageIsMade) {
   set_versioning("Enabled");
   int calls = 0;
   store_.before_call = [&] {
-    if (++calls != 3) return;  // Behind the bucket and the objects.
+    if (++calls != 2) return;  // The first call has scanned the objects.
     store_.before_call = {};
     ObjectRecord old = *ObjectRecord::decode(store_.values[object_record_key("bucket", "a")].value);
     store_.values[place_key("bucket", "a", 0)] = {old.head.encode(), 50};

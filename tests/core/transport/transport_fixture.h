@@ -31,6 +31,9 @@ class Endpoint : public TransportHandler {
     received.push_back({from, group, message});
   }
   void on_foreign_peer() override { ++foreign_peers_seen; }
+  void on_refused(NodeId, Incarnation, bool may_use_leases) override {
+    refuser_may_use_leases = may_use_leases;
+  }
   Bytes on_call(NodeId, Bytes request) override {
     if (request == "slow") env_.scheduler.sleep_for(std::chrono::seconds(2));
     if (request == "long") return Bytes(5000, 'L');
@@ -44,6 +47,7 @@ class Endpoint : public TransportHandler {
  public:
   std::vector<Received> received;
   int foreign_peers_seen = 0;
+  std::optional<bool> refuser_may_use_leases;
   Transport transport;
 };
 

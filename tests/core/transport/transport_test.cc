@@ -68,6 +68,25 @@ TEST_F(TransportTest, ARestartedPeerTakesTheOldConnectionsPlace) {
   }
 }
 
+TEST_F(TransportTest, EitherSideSoonReportsAKilledPeerAndWhetherItUsedLeases) {
+  for (const std::size_t victim : {1, 2}) {
+    machine(victim).kill();
+    for (const bool may_use_leases : {false, true}) {
+      TransportOptions options;
+      options.may_use_leases = may_use_leases;
+      start(victim, options);
+      ASSERT_TRUE(connect());
+      world_.run_for(10s);
+      std::optional<bool>& reported = endpoint(3 - victim).refuser_may_use_leases;
+      reported.reset();
+      machine(victim).kill();
+      world_.run_for(150ms);
+      EXPECT_EQ(reported, may_use_leases) << victim;
+    }
+    start(victim, {});
+  }
+}
+
 TEST_F(TransportTest, ACallIsAnswered) {
   ASSERT_TRUE(connect());
   std::optional<Result<Bytes>> result;
@@ -556,20 +575,20 @@ TEST_F(TransportTest, AForgottenPeerIsDisconnectedAndNotDialledUntilItIsNamedAga
   ASSERT_TRUE(world_.run_until([this] { return connected(1, 3) && connected(2, 3); },
                                world_.now() + 5s));
   forget_peer(1, 3);
-  world_.run_for(500ms);  // n3, which has n1 from its operator, may dial later.
+  world_.run_for(50ms);  // n3, which has n1 from its operator, dials after 100 ms.
   EXPECT_FALSE(connected(1, 3) || connected(3, 1));
   set_peer(1, 3, address(3));
-  EXPECT_TRUE(world_.run_until([this] { return connected(1, 3) && connected(3, 1); },
-                               world_.now() + 1s));
+  EXPECT_TRUE(
+      world_.run_until([this] { return connected(1, 3) && connected(3, 1); }, world_.now() + 40ms));
 }
 
 TEST_F(TransportTest, ForgettingWhatAConfigurationSaidOfAStaticPeerLeavesWhatTheOperatorSaid) {
   ASSERT_TRUE(connect());
   set_peer(1, 2, "nowhere:7000");
-  world_.run_for(500ms);
+  world_.run_for(50ms);  // n2 dials after 100 ms.
   EXPECT_FALSE(connected(1, 2));
   forget_peer(1, 2);
-  EXPECT_TRUE(world_.run_until([this] { return connected(1, 2); }, world_.now() + 1s));
+  EXPECT_TRUE(world_.run_until([this] { return connected(1, 2); }, world_.now() + 40ms));
 }
 
 }  // namespace

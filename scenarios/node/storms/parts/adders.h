@@ -33,6 +33,9 @@ void add_drain(StormDraft& draft);
 void add_replaced_leader(StormDraft& draft);
 void add_late_replies(StormDraft& draft);
 
+// false_refusals.cc
+void add_false_refusals(StormDraft& draft);
+
 // secrets.cc
 void add_new_peer_secret(StormDraft& draft);
 void add_lost_keys(StormDraft& draft);

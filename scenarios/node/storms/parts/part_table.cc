@@ -36,6 +36,7 @@ std::vector<StormPart> episode_rows() {
     {"replaced_leader", add_replaced_leader, 250, 0, 0,
      {{"member_changes", 300}, {"transfers", 400}, {"two_cores", 200}, {"shared_port", 400}}},
     {"late_replies", add_late_replies, 100, 0, kRunningClocks},
+    {"false_refusals", add_false_refusals, 120},
     {"outage", add_outage, 200, 0, 0,
      {{"placement", 350}, {"three_groups", 900}, {"cycle", 750}, {"appends", 250}}},
     {"drain", add_drain, 30, 0, 0, {{"two_cores", 300}}},
