@@ -49,6 +49,7 @@ void Receivers::on_write(BytesView key, const kv::VersionedValue* value) {
   if (is_of_catalogue(key)) return context_.catalogue.note_change();
   const BytesView content = content_of_key(key);
   if (content.empty()) return;
+  context_.store.counted_pages().on_write(key);
   for (auto at = receivers_.lower_bound(content);
        at != receivers_.end() && at->first.starts_with(content); ++at) {
     at->second->on_write(key, value);
@@ -56,6 +57,7 @@ void Receivers::on_write(BytesView key, const kv::VersionedValue* value) {
 }
 
 void Receivers::on_replaced() {
+  context_.store.counted_pages().on_replaced();
   context_.catalogue.note_change();
   for (const auto& [key, receiver] : receivers_) receiver->on_replaced();
 }

@@ -7,14 +7,9 @@
 
 namespace keelson::api::sqs {
 
-struct QueueCounts {
-  std::uint64_t visible = 0;  // Of a FIFO queue also those behind one that is in flight.
-  std::uint64_t delayed = 0;
-  std::uint64_t in_flight = 0;
-  std::int64_t oldest_sent_ms = 0;  // Of all these; 0: there are none.
-};
-
-// Exact where nothing changes meanwhile. Looks at each message's state, a thousand at a time.
+// Reads the first thousand messages and the last ones, and of the others only the pages that have
+// changed (counted_pages.h). It is exact if nothing changes meanwhile, and this node's replica is
+// current. A node without a replica may use pages that are ten seconds old.
 Outcome<QueueCounts> count_messages(const Context& context, const Queue& queue, Deadline deadline);
 
 }  // namespace keelson::api::sqs

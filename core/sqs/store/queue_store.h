@@ -6,6 +6,7 @@
 
 #include "core/access/decision.h"
 #include "core/aws/service_store.h"
+#include "core/sqs/store/counted_pages.h"
 #include "core/sqs/store/queue.h"
 
 namespace keelson::api::sqs {
@@ -20,6 +21,7 @@ class QueueStore : public RecordStore<Queue, Refusal> {
 
   kv::Timestamp now() { return kv_store().now(); }
   bool hears_of(const Queue& queue) const;
+  bool hears_of_row(BytesView key) const { return kv_store().hears_of(key); }
   // True if this node applies the writes to the rows that wake the janitor.
   bool hears_of_catalogue() const;
   std::int64_t now_ms() { return kv::ms_of(now()); }
@@ -46,7 +48,10 @@ class QueueStore : public RecordStore<Queue, Refusal> {
   void note_lost(const Bytes& key) { lost_until_ms_.set(key, now_ms() + kLostForMs); }
   bool is_lost(const Queue& queue, BytesView place);
 
+  CountedPages& counted_pages() { return counted_pages_; }
+
  private:
+  CountedPages counted_pages_;
   BoundedMap<Bytes, std::int64_t> lost_until_ms_;
   BoundedMap<std::string, FeedOwner> feed_owners_{1000};
   BoundedMap<std::string, access::Policy> policies_{1000};  // By document.
