@@ -7,14 +7,17 @@ import argparse
 import json
 import os
 import platform
+import statistics
 import subprocess
 import sys
 import tempfile
+import time
 from typing import Any, Callable, Iterable
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
 sys.path.insert(0, ROOT)
 
+from tests.support.clients import CREDENTIALS  # noqa: E402
 from tests.support.cluster import Cluster  # noqa: E402
 from tests.support.http_client import request  # noqa: E402
 from tests.support.processes import Children, free_ports, wait_until  # noqa: E402
@@ -120,24 +123,67 @@ def addresses(cluster: Any, listener: str) -> list[str]:
     return [node.addresses[listener] for node in cluster.nodes]
 
 
-def start_etcd(children: Any) -> list[str]:
-    """Three processes at their default settings, and where clients ask them."""
-    given = [f"{HOST}:{port}" for port in free_ports(HOST, 6)]
-    nodes = list(zip(("e1", "e2", "e3"), given[:3], given[3:]))
-    cluster = ",".join(f"{name}=http://{peer}" for name, _, peer in nodes)
-    processes = [children.start("etcd-" + name, [
-        "etcd", "--name", name, "--data-dir", os.path.join(children.folder, name),
-        "--listen-client-urls", f"http://{client}", "--advertise-client-urls", f"http://{client}",
-        "--listen-peer-urls", f"http://{peer}", "--initial-advertise-peer-urls", f"http://{peer}",
-        "--initial-cluster", cluster, "--initial-cluster-state", "new",
-        "--initial-cluster-token", "keelson-bench", "--logger", "zap", "--log-level", "error"])
-        for name, client, peer in nodes]
+def with_keys(children: Any) -> list[str]:
+    """Returns the flags with which a node demands signatures."""
+    return ["--credentials", children.write("credentials.toml", CREDENTIALS)]
 
-    def is_ready() -> bool:
-        assert all(process.poll() is None for process in processes), "etcd ended at its start"
-        return all(request(client, "GET", "/health").status == 200 for client in given[:3])
-    wait_until("etcd is ready", is_ready, 30)
-    return given[:3]
+
+def add_user(node: Any) -> list[str]:
+    """Makes a user whose policy allows the benchmarks' bucket and table, and returns its flags for keelson-bench."""
+    def change(method: str, path: str, body: Row) -> Any:
+        answer = node.request("admin", method, "/admin/api/v1/users" + path, body=json.dumps(body), timeout=60,
+                              headers={"Content-Type": "application/json"})
+        assert answer.status in (201, 204), f"{method} users{path}: {answer.status} {answer.body}"
+        return answer.body
+
+    change("POST", "", {"user_name": "bench"})
+    change("PUT", "/bench/policies/bench", {"Version": "2012-10-17", "Statement": [
+        {"Effect": "Allow", "Action": ["s3:CreateBucket", "s3:ListBucket", "s3:GetObject", "s3:PutObject"],
+         "Resource": ["arn:aws:s3:::bench", "arn:aws:s3:::bench/*"]},
+        {"Effect": "Allow", "Action": "dynamodb:*", "Resource": "arn:aws:dynamodb:*:*:table/bench*"}]})
+    key = json.loads(change("POST", "/bench/keys", {}))
+    return ["--access-key", key["access_key"], "--secret-key", key["secret_key"]]
+
+
+class Etcd:
+    """Three processes at their default settings. Clients ask them at `addresses`."""
+
+    def __init__(self, children: Any):
+        given = [f"{HOST}:{port}" for port in free_ports(HOST, 6)]
+        self.addresses = given[:3]
+        self.processes: dict[str, Any] = {}  # The key is the address.
+        self._children = children
+        self._nodes = list(zip(("e1", "e2", "e3"), self.addresses, given[3:]))
+        self.start()
+
+    def start(self) -> None:
+        """Starts the members that do not run, and waits for all."""
+        cluster = ",".join(f"{name}=http://{peer}" for name, _, peer in self._nodes)
+        for name, client, peer in self._nodes:
+            if client in self.processes and self.processes[client].poll() is None:
+                continue
+            self.processes[client] = self._children.start("etcd-" + name, [
+                "etcd", "--name", name, "--data-dir", os.path.join(self._children.folder, name),
+                "--listen-client-urls", f"http://{client}", "--advertise-client-urls", f"http://{client}",
+                "--listen-peer-urls", f"http://{peer}", "--initial-advertise-peer-urls", f"http://{peer}",
+                "--initial-cluster", cluster, "--initial-cluster-state", "new",
+                "--initial-cluster-token", "keelson-bench", "--logger", "zap", "--log-level", "error"])
+        wait_until("etcd is ready", self._is_ready, 30)
+
+    def _is_ready(self) -> bool:
+        assert all(process.poll() is None for process in self.processes.values()), "etcd ended at its start"
+        return all(request(address, "GET", "/health").status == 200 for address in self.addresses)
+
+
+def etcd_leader(endpoints: list[str]) -> tuple[str, int]:
+    """Returns the member that says of itself that it leads, and its term."""
+    for endpoint in endpoints:
+        answer = request(endpoint, "POST", "/v3/maintenance/status", b"{}")
+        assert answer.status == 200, f"etcd at {endpoint} has no status"
+        status = json.loads(answer.body)
+        if status.get("leader") == status["header"]["member_id"]:
+            return endpoint, int(status["raftTerm"])
+    raise CannotRun("etcd has no leader")
 
 
 def ask(options: argparse.Namespace, endpoints: list[str], *arguments: str) -> Row:
@@ -180,6 +226,11 @@ def measure(options: argparse.Namespace, loads: dict[Load, list[str]],
     return results
 
 
+def processor_seconds(pid: int) -> float:
+    """Returns the time of all threads of the process so far."""
+    return time.clock_gettime(~pid << 3 | 2)  # Linux's clock_getcpuclockid(3) gives this id.
+
+
 def resident(pids: list[int], field: str) -> list[int]:
     """Of each process, in MiB, what its status says under this name."""
     found = []
@@ -214,6 +265,13 @@ def latency(figures: Row, of: str = "latency_us") -> list[str]:
 
 def ratio_of_rates(ours: Row, theirs: Row) -> str:
     return f"{ours['operations_per_second'] / theirs['operations_per_second']:.2f}"
+
+
+def ratio_of_rounds(ours: Iterable[float], theirs: Iterable[float]) -> str:
+    """Returns the median of the rounds' ratios, and their range."""
+    ratios = [our / their for our, their in zip(ours, theirs)]
+    spread = f" ({min(ratios):.2f} to {max(ratios):.2f})" if min(ratios) < max(ratios) else ""
+    return f"{statistics.median(ratios):.2f}{spread}"
 
 
 def compare(options: argparse.Namespace, titles: list[str], results: Results,
