@@ -18,6 +18,8 @@
 #include "sim/network/sim_network.h"
 #include "sim/sim_random.h"
 #include "sim/sim_workers.h"
+#include "sim/stream_table.h"
+#include "sim/trace_events.h"
 #include "sim/world.h"
 
 namespace keelson::sim {
@@ -86,6 +88,11 @@ Machine::Machine(World& world, std::string name, std::uint32_t index)
                timer_event_for_.reset();
                touch();
              }) {
+  clock_.set_on_timed_change([this](const TimedEffect& effect) {
+    world_.trace().record(index_, Kind::clock, 0, [&] { return effect; });
+    timer_event_for_.reset();
+    touch();
+  });
   if (world.shuffle_per_million() != 0) {
     schedule_ = std::make_unique<SimSchedulePolicy>(world.choices(), name_,
                                                     world.shuffle_per_million());
@@ -107,7 +114,8 @@ void Machine::restart() {
   world_.trace().record(index_, Kind::start, starts_,
                         [&] { return std::string(starts_ == 1 ? "starts" : "starts again"); });
   const auto uptime_limit = static_cast<std::uint64_t>(world_.options().uptime_limit.count());
-  ChoiceStream& origins = world_.choices().stream("clock/" + name_ + "/origin");
+  ChoiceStream& origins =
+      world_.choices().stream(stream_name(StreamKind::uptime, name_ + "/origin"));
   clock_.boot(Instant{static_cast<std::int64_t>(origins.choose(uptime_limit + 1))});
 
   incarnation_ = std::make_unique<Incarnation>(*this);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "sim/trace_events.h"
 
 namespace keelson::sim {
 
@@ -113,13 +114,14 @@ void SimClock::set_drift_ppm(std::int32_t ppm) {
 void SimClock::set_wall_offset(std::int64_t ms) {
   wall_offset_ms_ = ms;
   if (ms != 0) inject("clock.offset", offset);
-  on_change_(ms == 0 ? "wall time is right again" : fmt::format("wall time is off by {} ms", ms));
+  if (ms == 0) return on_change_("wall time is right again");
+  tell_change("wall time is off by", ms);
 }
 
 void SimClock::step_wall(std::int64_t ms) {
   wall_steps_ms_ += ms;
   if (ms != 0) inject("clock.step", step);
-  on_change_(fmt::format("wall time steps by {} ms", ms));
+  tell_change("wall time steps by", ms);
 }
 
 void SimClock::freeze(Duration span) {
@@ -128,7 +130,13 @@ void SimClock::freeze(Duration span) {
   frozen_oscillator_ = oscillator();
   thaw_at_ = std::max(thaw_at_, events_.now() + span);
   if (span > Duration::zero()) inject("clock.freeze", frozen);
-  on_change_(fmt::format("stands still for {} ms", span.count() / kMillion));
+  tell_change("stands still for", span.count() / kMillion);
+}
+
+void SimClock::tell_change(const char* words, std::int64_t ms) {
+  const TimedEffect effect{.words = words, .amount = ms, .is_in_ms = true};
+  if (on_timed_change_) return on_timed_change_(effect);
+  on_change_(sentence_of(effect));
 }
 
 }  // namespace keelson::sim

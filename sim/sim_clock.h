@@ -15,6 +15,8 @@
 
 namespace keelson::sim {
 
+struct TimedEffect;
+
 class SimClock : public Clock {
  public:
   static constexpr std::int32_t kDriftPpmLimit = 500'000;
@@ -23,6 +25,10 @@ class SimClock : public Clock {
   // true time than before.
   SimClock(const EventQueue& events, FaultLedger& ledger, std::int64_t epoch_ms,
            std::function<void(std::string_view)> on_change);
+  // A disturbance that has a length or an offset then goes here instead.
+  void set_on_timed_change(std::function<void(const TimedEffect&)> tell) {
+    on_timed_change_ = std::move(tell);
+  }
 
   Instant now() const override;
   std::int64_t wall_ms() const override;
@@ -62,12 +68,14 @@ class SimClock : public Clock {
   std::int64_t oscillator() const;
   void read_anew() const;
   void note_effects(unsigned differing) const;
+  void tell_change(const char* words, std::int64_t ms);
   void inject(std::string_view kind, Pending pending);
 
   const EventQueue& events_;
   FaultLedger& ledger_;
   const std::int64_t epoch_ms_;
   const std::function<void(std::string_view)> on_change_;
+  std::function<void(const TimedEffect&)> on_timed_change_;
 
   // Since base_at_ the oscillator runs at (1'000'000 + drift_ppm_) / 1'000'000 from
   // base_oscillator_.

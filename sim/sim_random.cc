@@ -2,6 +2,7 @@
 #include "sim/sim_random.h"
 
 #include "core/base/check.h"
+#include "sim/stream_table.h"
 
 namespace keelson::sim {
 
@@ -28,8 +29,10 @@ class StreamRandom : public Random {
 // Multiples of the golden ratio lie far apart from each other, however many there are.
 SimRandomSource::SimRandomSource(Choices& choices, std::string_view machine, std::uint32_t index,
                                  std::uint64_t incarnation)
-    : choices_(choices), prefix_("random/" + std::string(machine) + "/"),
-      zero_(index * std::uint64_t{0x9e3779b97f4a7c15}), incarnation_(incarnation) {}
+    : choices_(choices),
+      prefix_(stream_name(StreamKind::random, std::string(machine) + "/")),
+      zero_(index * std::uint64_t{0x9e3779b97f4a7c15}),
+      incarnation_(incarnation) {}
 
 Bytes SimRandomSource::identifier() {
   const std::uint64_t machine = hash64(prefix_, incarnation_);
@@ -46,7 +49,8 @@ std::unique_ptr<Random> SimRandomSource::stream(std::string_view purpose) {
 
 SimSchedulePolicy::SimSchedulePolicy(Choices& choices, std::string_view machine,
                                      std::uint32_t per_million)
-    : stream_(choices.stream("schedule/" + std::string(machine))), per_million_(per_million) {}
+    : stream_(choices.stream(stream_name(StreamKind::schedule, machine))),
+      per_million_(per_million) {}
 
 std::size_t SimSchedulePolicy::pick(std::size_t ready_count) {
   CHECK(ready_count >= 2);

@@ -22,4 +22,8 @@ std::string sentence_of(const ResetEvent& reset) {
   return fmt::format("#{} breaks at {}", reset.connection, reset.host);
 }
 
+std::string sentence_of(const TimedEffect& effect) {
+  return fmt::format("{} {} {}", effect.words, effect.amount, effect.is_in_ms ? "ms" : "ns");
+}
+
 }  // namespace keelson::sim

@@ -28,6 +28,15 @@ struct ResetEvent {
   std::string_view host;
 };
 
+// A fault delays a link or a disk, or moves a clock. A trace has the exact time, and pages round
+// it.
+struct TimedEffect {
+  std::string words;  // The time follows them: "slower by".
+  std::int64_t amount = 0;
+  bool is_in_ms = false;  // Otherwise it is in nanoseconds.
+};
+
+std::string sentence_of(const TimedEffect& effect);
 std::string sentence_of(const SyncEvent& sync);
 std::string sentence_of(const WipeEvent& wipe);
 std::string sentence_of(const PowerLossEvent& loss);

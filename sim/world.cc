@@ -8,6 +8,7 @@
 #include "sim/choices.h"
 #include "sim/machine.h"
 #include "sim/network/sim_network.h"
+#include "sim/stream_table.h"
 
 namespace keelson::sim {
 
@@ -21,7 +22,8 @@ constexpr std::size_t kTurnsAfterOneEventLimit = 1'000'000;
 std::uint32_t draw_shuffle(Choices& choices, const WorldOptions& options) {
   if (!options.shuffle_fibers) return 0;
   constexpr std::uint32_t kPerMillion[] = {0, 10'000, 100'000, 500'000};
-  return kPerMillion[choices.stream("world/shuffle").choose(std::size(kPerMillion))];
+  return kPerMillion[choices.stream(stream_name(StreamKind::shuffle))
+                         .choose(std::size(kPerMillion))];
 }
 
 }  // namespace

@@ -122,7 +122,7 @@ endif()
 keelson_script_test(lint tools/lint_test.py)
 keelson_script_test(ci tools/ci_test.py $<TARGET_FILE:keelson-sim>)
 keelson_script_test(release_check tools/release_check_test.py $<TARGET_FILE:keelson-sim>)
-# keelson-sim with other sentences of the nemesis, for tools/test_rewording.py.
+# keelson-sim with other sentences of the nemesis and of failures, for tools/test_rewording.py.
 add_executable(reworded-sim tools/reworded_sentences.cc $<TARGET_OBJECTS:keelson-sim>)
 get_target_property(libraries_of_sim keelson-sim LINK_LIBRARIES)
 target_link_libraries(reworded-sim PRIVATE ${libraries_of_sim})

@@ -147,7 +147,7 @@ void Replay::compare_digests() {
 }
 
 std::string Replay::where() const {
-  const std::int64_t ms = (clock.now() - start_).count() / 1'000'000;
+  const std::int64_t ms = elapsed().count() / 1'000'000;
   return fmt::format("[{:>3}.{:03}s] turn {}, call {}", ms / 1000, ms % 1000, turn_, calls_);
 }
 

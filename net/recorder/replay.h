@@ -71,6 +71,7 @@ class Replay final : private PlayedTime, private Tape, private EventLog, private
 
   // For who reports that the process ends meanwhile.
   std::string where() const;
+  Duration elapsed() const { return clock.now() - start_; }
 
  private:
   explicit Replay(std::unique_ptr<RecordingFile> file);

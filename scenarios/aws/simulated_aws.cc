@@ -10,7 +10,9 @@
 #include "core/base/check.h"
 #include "scenarios/aws/memory_network.h"
 #include "scenarios/aws/region_nodes.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/search.h"
+#include "sim/stream_table.h"
 
 namespace keelson::scenarios {
 
@@ -68,7 +70,8 @@ SimulatedAws::SimulatedAws(RunContext& context, SimulatedAwsOptions options,
   });
   machine_.start([this](Env& env) {
     const Result<void> served = serve(env);
-    if (!served) context_.fail("setup", "aws", "the simulated AWS: " + served.error().message);
+    if (!served)
+      context_.fail(promise::kSetup, "aws", "the simulated AWS: " + served.error().message);
   });
   if (!context_.run_until([this] { return layer_ != nullptr; },
                           context_.world.now() + kStartsWithin)) {
@@ -105,7 +108,7 @@ std::uint64_t SimulatedAws::rarely(const aws_faults::Opportunity& opportunity,
   record_last_delay();
   Visits& visits = visits_[opportunity.site];
   const bool is_retry = !visits.first_tries.insert(opportunity.first_try).second;
-  RequestRecord::Draw draw{.stream = "aws/" + opportunity.site,
+  RequestRecord::Draw draw{.stream = stream_name(sim::StreamKind::aws_fault, opportunity.site),
                            .nth = visits.count++,
                            .nth_without_retries = visits.first_tries.size() - 1,
                            .is_of_retry = is_retry};
@@ -147,7 +150,7 @@ aws_faults::Rates SimulatedAws::draw_rates() {
   constexpr std::uint32_t kPercent[] = {100, 25, 100, 200};
   constexpr std::uint32_t kFavouredPercent = 800;
   constexpr std::uint32_t kRateMax = 600'000;
-  sim::ChoiceStream& stream = context_.choices.stream("plan/aws");
+  sim::ChoiceStream& stream = context_.choices.stream(stream_name(sim::StreamKind::aws_rates));
   const std::uint32_t usual_percent = sim::pick(stream, kPercent);
   aws_faults::Rates rates = {};
   for (const std::string& name : options_.faults) {

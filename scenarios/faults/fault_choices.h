@@ -1,4 +1,4 @@
-// Knows which choices make up a fault, by the names of their streams.
+// Knows which choices make up a fault, by the table of streams.
 #pragma once
 
 #include <optional>

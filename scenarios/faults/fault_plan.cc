@@ -12,6 +12,7 @@
 #include "scenarios/faults/fault_sentences.h"
 #include "scenarios/faults/fault_table.h"
 #include "scenarios/stage/words.h"
+#include "sim/stream_table.h"
 
 namespace keelson::scenarios {
 
@@ -111,7 +112,7 @@ std::optional<FaultAction> draw_slot(sim::Choices& choices, std::size_t slot, co
                                      std::size_t nodes, Duration span,
                                      const FaultProfile& profile) {
   // A stream a slot: to leave one action out changes no other.
-  sim::ChoiceStream& stream = choices.stream(fmt::format("plan/slot/{}", slot));
+  sim::ChoiceStream& stream = choices.stream(stream_name(sim::StreamKind::slot, slot));
   if (!stream.chance(swarm.busy_per_million)) return std::nullopt;
   const auto kind = static_cast<FaultKind>(stream.choose_weighted(swarm.weights));
   const Duration offset = between(stream, 0ms, profile.slot);
@@ -211,7 +212,7 @@ FaultPlan draw_fault_plan_in_time(sim::Choices& choices, std::size_t nodes, Dura
   FaultPlan plan;
   plan.strike_leaders_per_thousand = profile.strike_leaders_per_thousand;
   plan.election_timeout = profile.election_timeout;
-  sim::ChoiceStream& stream = choices.stream("plan/swarm");
+  sim::ChoiceStream& stream = choices.stream(stream_name(sim::StreamKind::swarm));
   // 0, and so every stream of zeros, is the calm run.
   const bool is_calm = profile.may_be_calm && stream.choose(8) == 0;
   const auto likely = [&](std::uint32_t FaultProfile::*share) {
@@ -219,19 +220,20 @@ FaultPlan draw_fault_plan_in_time(sim::Choices& choices, std::size_t nodes, Dura
     return is_off ? std::min(profile.*share, kHardlyEver) : profile.*share * 1000;
   };
   if (stream.chance(likely(&FaultProfile::bad_network_per_thousand))) {
-    draw_links(choices.stream("plan/links"), plan.conditions.links);
+    draw_links(choices.stream(stream_name(sim::StreamKind::links)), plan.conditions.links);
   }
   if (stream.chance(likely(&FaultProfile::bad_disk_per_thousand))) {
-    draw_disks(choices.stream("plan/disks"), plan.conditions.disks);
+    draw_disks(choices.stream(stream_name(sim::StreamKind::disks)), plan.conditions.disks);
   }
   if (profile.sync_latency_most > Duration::zero() && !is_calm) {
-    plan.conditions.disks.sync_latency = between(
-        choices.stream("plan/syncs"), profile.sync_latency_most / 10, profile.sync_latency_most);
+    plan.conditions.disks.sync_latency =
+        between(choices.stream(stream_name(sim::StreamKind::syncs)), profile.sync_latency_most / 10,
+                profile.sync_latency_most);
   }
   if (stream.chance(likely(&FaultProfile::bad_clocks_per_thousand))) {
     for (std::size_t node = 0; node < nodes; ++node) {
       plan.conditions.clocks.push_back(
-          draw_clock(choices.stream("plan/clocks"), profile.drift_ppm_most));
+          draw_clock(choices.stream(stream_name(sim::StreamKind::clocks)), profile.drift_ppm_most));
     }
   }
   Swarm swarm = draw_swarm(stream, is_calm, nodes, profile);

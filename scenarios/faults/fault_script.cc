@@ -13,6 +13,7 @@
 #include "core/base/text.h"
 #include "scenarios/faults/fault_names.h"
 #include "scenarios/faults/place_name.h"
+#include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/time_grammar.h"
 
 namespace keelson::programs {
@@ -89,7 +90,8 @@ std::string script_time(sim::Duration time) {
 }
 
 Result<void> parse_when(std::string_view text, ScriptStep& step) {
-  std::string plain(text);  // A trace has its times in brackets.
+  std::string plain =
+      scenarios::in_lower_case(std::string(text));  // A trace has its times in brackets.
   std::erase_if(plain, [](char each) { return each == '[' || each == ']'; });
   ScriptWords words = script_words(plain);
   Error wrong = bad_step("it must begin like 'at 2s:' or '700ms later:'");
@@ -173,7 +175,7 @@ Result<ScriptStep> parse_step(std::string_view line) {
   const std::size_t colon = line.find(':');
   TRY(parse_when(colon == std::string_view::npos ? "" : line.substr(0, colon), step));
   ScriptWords words = script_words(line.substr(colon + 1));
-  step.fault = take_word(words);
+  step.fault = scenarios::in_lower_case(std::string(take_word(words)));
   TRY(check_fault_name(step.fault));
   if (step.fault == kAction) step.action = take_word(words);
   TRY(parse_details(std::move(words), line, step));

@@ -14,6 +14,7 @@
 #include "sim/disk/sim_disk.h"
 #include "sim/hosted_system.h"
 #include "sim/network/sim_network.h"
+#include "sim/stream_table.h"
 
 namespace keelson::scenarios {
 
@@ -110,7 +111,7 @@ void Nemesis::watch_for_leaders(std::uint64_t seen) {
   const std::uint64_t now_seen =
       !leader ? seen : targets_.leaders_seen ? targets_.leaders_seen() : *leader + 1;
   if (now_seen != seen) {
-    sim::ChoiceStream& chance = world_.choices().stream("storm/strike");
+    sim::ChoiceStream& chance = world_.choices().stream(stream_name(sim::StreamKind::strike));
     chance.begin_item();
     if (chance.chance(plan_.strike_leaders_per_thousand * 1000)) strike_leader(*leader);
   }
@@ -118,7 +119,7 @@ void Nemesis::watch_for_leaders(std::uint64_t seen) {
 }
 
 void Nemesis::strike_leader(std::size_t leader) {
-  sim::ChoiceStream& chance = world_.choices().stream("storm/strike");
+  sim::ChoiceStream& chance = world_.choices().stream(stream_name(sim::StreamKind::strike));
   const Duration step = plan_.election_timeout / 100;
   // Half of them at once, before anybody has an entry of theirs.
   const bool at_once = chance.chance(500'000);

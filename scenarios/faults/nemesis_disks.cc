@@ -5,6 +5,7 @@
 #include "scenarios/faults/fault_event.h"
 #include "scenarios/faults/nemesis.h"
 #include "sim/disk/sim_disk.h"
+#include "sim/stream_table.h"
 #include "sim/world.h"
 
 namespace keelson::scenarios {
@@ -57,7 +58,7 @@ bool Nemesis::rot_in_log(std::size_t position, HarmKind kind) {
   if (!targets_.log_at_rest) return false;
   const auto [path, end] = targets_.log_at_rest(position);
   if (end == 0) return false;
-  sim::ChoiceStream& chance = world_.choices().stream("nemesis/rot");
+  sim::ChoiceStream& chance = world_.choices().stream(stream_name(sim::StreamKind::rot));
   const std::uint64_t offset = chance.choose(end);
   const std::uint64_t most = kind == HarmKind::flipped_bits ? 2 : sim::kSectorBytes;
   return node(position)

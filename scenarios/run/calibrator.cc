@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "scenarios/run/system_run.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/system/variants.h"
 
 namespace keelson::programs {
@@ -47,11 +48,12 @@ void Calibrator::learn_http_habits(const Run& run) {
   };
   if ((servers < 2 && !is_size_open) || !failure_with(kBytesOfShortText)) return;
   std::optional<scenarios::Failure> failure = failure_with(0);
-  if (failure && failure->oracle == "answer within" && servers > 1) {
+  if (failure && failure->oracle == scenarios::promise::kAnswerWithin && servers > 1) {
     calibration_.followers_refuse = true;
     if (!failure_with(kBytesOfShortText)) return;
     failure = failure_with(0);
-    calibration_.followers_refuse = !failure || failure->oracle != "answer within";
+    calibration_.followers_refuse =
+        !failure || failure->oracle != scenarios::promise::kAnswerWithin;
   }
   calibration_.keeps_only_numbers = is_size_open && !failure;
 }

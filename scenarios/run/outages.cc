@@ -7,6 +7,8 @@
 #include <numeric>
 #include <optional>
 
+#include "sim/stream_table.h"
+
 namespace keelson::programs {
 
 namespace {
@@ -103,7 +105,8 @@ void tour_replicas(const RunningSystem& running) {
   const Duration failover = expected_failover(system);
   const Duration patience = 3 * failover + system.fit.recovery + kPatience;
   constexpr auto kRestart = scenarios::FaultKind::crash_all;
-  if (running.storm.allows(kRestart) && context.choices.stream("plan/tour/all").chance(500'000)) {
+  if (running.storm.allows(kRestart) &&
+      context.choices.stream(stream_name(sim::StreamKind::tour, "all")).chance(500'000)) {
     const auto end = running.storm.strike_until(kRestart, 0, "to read the disks");
     (void)context.run_for(system.shortest_fault);
     end();
@@ -112,7 +115,8 @@ void tour_replicas(const RunningSystem& running) {
   const std::size_t nodes = running.nodes.size();
   std::vector<bool> was_away(nodes);
   for (std::size_t turn = 0; turn < std::min(nodes, kMostOutages); ++turn) {
-    if (!context.choices.stream(fmt::format("plan/tour/{}", turn)).chance(1'000'000)) continue;
+    if (!context.choices.stream(stream_name(sim::StreamKind::tour, turn)).chance(1'000'000))
+      continue;
     if (!context.run_for(system.fit.recovery + failover / 2)) return;
     std::size_t node = running.roles.leader().value_or(0);
     while (was_away[node]) node = (node + 1) % nodes;

@@ -1,8 +1,6 @@
 // Tested by tests/scenarios/programs/programs_test.py.
 #include "scenarios/run/scenario_file.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -18,6 +16,7 @@
 #include "scenarios/system/toml/system_file.h"
 #include "scenarios/system/variants.h"
 #include "sim/kernel/tracing/abilities.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -47,18 +46,21 @@ struct Described {
 
   void run_variant(scenarios::RunContext& context, const System& base) {
     using scenarios::given_choice;
-    const bool is_former = given_choice(context.choices, scenarios::kFormerRulesStream, 2) != 0;
+    const bool is_former =
+        given_choice(context.choices, stream_name(sim::StreamKind::former_rules), 2) != 0;
     const std::uint64_t control =
-        given_choice(context.choices, scenarios::kControlStream, controls.size() + 1);
+        given_choice(context.choices, stream_name(sim::StreamKind::control), controls.size() + 1);
     const bool is_baseline = system.search && system.search->chances().is_baseline();
     const bool is_cut =
-        !base.script.empty() && given_choice(context.choices, scenarios::kScriptCutStream, 2) != 0;
+        !base.script.empty() &&
+        given_choice(context.choices, stream_name(sim::StreamKind::script_cut), 2) != 0;
     System variant = is_former ? with_former_rules(base) : base;
     if (is_cut) variant.script.pop_back();
     if (is_baseline) variant.script.clear();  // Its faults would strike without a choice.
     if (control != 0) {
       variant = with_control(std::move(variant), controls[control - 1]);
-      variant.omits_damage = given_choice(context.choices, scenarios::kNoDamageStream, 2) != 0;
+      variant.omits_damage =
+          given_choice(context.choices, stream_name(sim::StreamKind::no_damage), 2) != 0;
       // The choices of the first instant are fixed, and a seed draws the later ones.
       (void)context.run_for(std::chrono::milliseconds(1));
     }
@@ -80,17 +82,22 @@ Result<scenarios::Scenario> read_scenario(const std::string& name) {
 Result<scenarios::Scenario> read_scenario(const std::string& name, const SystemReader& read) {
   const std::string path(scenarios::file_of_scenario(name));
   TRY(System system, read(path));
+  auto scenario = scenario_of(name, std::move(system), scenarios::selection_in(name));
+  if (!scenario) return Error{scenario.error().code, path + ": " + scenario.error().message};
+  return scenario;
+}
+
+Result<scenarios::Scenario> scenario_of(const std::string& name, System system,
+                                        const scenarios::FaultSelection& faults) {
   if (system.aws && !system.aws->is_served) {
-    return Error{ErrorCode::unsupported, path + ": only keelson-sim can run a file with [aws]"};
+    return Error{ErrorCode::unsupported, "only keelson-sim can run a file with [aws]"};
   }
   system = without_short_forms(std::move(system));
-  if (const auto selected = select_faults(scenarios::selection_in(name), system); !selected) {
-    return Error{ErrorCode::invalid_argument, path + ": " + selected.error().message};
-  }
+  TRY(select_faults(faults, system));
   const auto abilities = packaged::check_abilities();
   if (!packaged::are_enough(abilities)) {
     return Error{ErrorCode::unsupported,
-                 fmt::format("{}: {}", path, without_margins(packaged::missing(abilities)))};
+                 std::string(without_margins(packaged::missing(abilities)))};
   }
   const auto described = std::make_shared<Described>(name, std::move(system));
   const auto run = [described](scenarios::RunContext& context) { described->run(context); };

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/base/result.h"
+#include "scenarios/stage/fault_selection.h"
 #include "scenarios/stage/scenario.h"
 
 namespace keelson::programs {
@@ -19,5 +20,9 @@ Result<scenarios::Scenario> read_scenario(const std::string& name);
 // The same for a file of any format, which `read` knows.
 using SystemReader = std::function<Result<System>(const std::string& path)>;
 Result<scenarios::Scenario> read_scenario(const std::string& name, const SystemReader& read);
+
+// The same for a system that is read already. The errors do not name its file.
+Result<scenarios::Scenario> scenario_of(const std::string& name, System system,
+                                        const scenarios::FaultSelection& faults);
 
 }  // namespace keelson::programs

@@ -26,8 +26,10 @@
 #include "scenarios/run/harness/antithesis.h"
 #include "scenarios/run/outages.h"
 #include "scenarios/stage/clean_stop.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/scripted_run.h"
 #include "sim/disk/sim_disk.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -39,12 +41,8 @@ using namespace std::chrono_literals;
 
 // The last line or reply of a client that failed, without the words that have digits. It is part of
 // the failure's fingerprint, so that shrinking does not trade one error of the client for another.
-std::string error_of_client(const std::string& message) {
-  std::string_view before = " printed last: ";
-  if (message.find(before) == std::string::npos) before = " answered ";
-  const std::size_t mark = message.find(before);
-  if (mark == std::string::npos) return "";
-  std::istringstream words(message.substr(mark + before.size()));
+std::string error_of_client(const std::string& said) {
+  std::istringstream words(said);
   std::string kept;
   for (std::string word; words >> word;) {
     if (word.find_first_of("0123456789") == std::string::npos) kept += " " + word;
@@ -66,6 +64,7 @@ class SystemRun : public Deployment {
     if (boot() && get_ready() && run_storm() && recover() && system_.fit.has_tour) take_tour();
     sabotage_.note_last_exit(supervision_.last_exit_at);
     note_losses_beyond_ext4(context_, system_);
+    if (supervision_.phase == Phase::starting) note_output_of_services(context_.report, nodes_);
     runner_.name_unsupported_calls();
     complete_evidence(context_, system_, storm_ ? storm_->tried_faults() : Counts());
     if (storm_) note_states_of_machines();
@@ -83,9 +82,9 @@ class SystemRun : public Deployment {
   }
 
   void note_struck_faults() {
-    if (!storm_ || storm_->script().empty()) return;
-    note_faults(context_.report, storm_->fault_titles());
-    if (context_.script == nullptr) return;
+    list_struck_faults(context_.report, system_,
+                       storm_ ? storm_->faults() : std::vector<scenarios::NeededFault>());
+    if (!storm_ || storm_->script().empty() || context_.script == nullptr) return;
     // A script must end within the length that the file sets.
     std::vector<std::string> lines = storm_->script();
     if (system_.has_storm_length) lines.resize(std::min(lines.size(), lines_before_tour_));
@@ -345,7 +344,9 @@ class SystemRun : public Deployment {
   // The kernel adds the host's `files` when it first starts on the disk.
   void install(const Host& host, sim::Machine& target) {
     const auto content = disks_.of(host);
-    if (!content) context_.fail("prepare", host.name, content.error().message);
+    if (!content)
+      context_.fail(scenarios::promise::kPrepare, host.name, content.error().message,
+                    {.machines = {host.name}});
     if (content && *content != sim::DiskContent{}) target.disk().fill(*content);
   }
 
@@ -382,7 +383,8 @@ class SystemRun : public Deployment {
     if (!system_.has_fault(kPreemption) || tactics_.skips_preemption) return;
     // The least is not 0, so that a shrunk run can have a single preemption.
     constexpr std::uint32_t kPerMillion[] = {1'000, 200, 5'000, 25'000};
-    first_preemption_rate_ = sim::pick(context_.choices.stream("plan/preemption"), kPerMillion);
+    first_preemption_rate_ = sim::pick(
+        context_.choices.stream(stream_name(sim::StreamKind::preemption_rate)), kPerMillion);
     set_preemption_rate();
   }
 
@@ -421,7 +423,8 @@ class SystemRun : public Deployment {
     const auto is_ready = [](const Supervisor& node) { return node.is_ready(); };
     const auto are_all = [&] { return std::all_of(nodes_.begin(), nodes_.end(), is_ready); };
     const bool are_ready = wait_until(are_all, since + within);
-    if (context_.report.evidence().health_checks > 0) context_.report.checked("ready");
+    if (context_.report.evidence().health_checks > 0)
+      context_.report.checked(scenarios::promise::kReady);
     if (are_ready) return true;
     std::optional<Supervisor::NotReady> cause;
     for (const Supervisor& node : nodes_) {
@@ -429,9 +432,11 @@ class SystemRun : public Deployment {
     }
     if (!cause) return false;
     const char* const when = supervision_.phase == Phase::starting ? "start" : "storm";
-    context_.fail("ready", fmt::format("{} after the {}{}", cause->service, when, cause->gist),
+    context_.fail(scenarios::promise::kReady,
+                  fmt::format("{} after the {}{}", cause->service, when, cause->gist),
                   fmt::format("{} after the {}, {}{}", scenarios::say(within), when, cause->why,
-                              cause->last_lines));
+                              cause->last_lines),
+                  cause->facts);
     return false;
   }
 
@@ -440,19 +445,27 @@ class SystemRun : public Deployment {
                         Duration within) {
     const sim::TrueTime since = context_.world.now();
     const auto unanswered = (clients_.*wait)(within);
-    const bool is_start = supervision_.phase == Phase::starting;
-    const char* const who = is_start ? "a healthy system" : "after the storm, the system";
-    if (!is_start) clients_.check();
-    if (unanswered) {
-      const bool has_exited = supervision_.last_exit_at > since;
-      context_.fail(
-          "answer within",
-          fmt::format("{}: {}{}", who, unanswered->client, error_of_client(unanswered->message)),
-          fmt::format("{} {}{}{}", who, unanswered->message,
-                      has_exited ? "; " + supervision_.last_exit : "",
-                      is_start ? last_lines() : ""));
-    }
+    if (supervision_.phase != Phase::starting) clients_.check();
+    if (unanswered) report_silence(*unanswered, supervision_.last_exit_at > since);
     return !context_.report.failed();
+  }
+
+  void report_silence(const Clients::Unanswered& unanswered, bool has_service_exited) {
+    const bool is_start = supervision_.phase == Phase::starting;
+    scenarios::FailureFacts facts{.reason = unanswered.said};
+    if (has_service_exited) facts.machines = supervision_.facts_of_last_exit.machines;
+    if (has_service_exited && facts.reason.empty())
+      facts.reason = supervision_.facts_of_last_exit.reason;
+    if (!unanswered.server.empty() && std::ranges::count(facts.machines, unanswered.server) == 0)
+      facts.machines.push_back(unanswered.server);
+    const std::string kind = (is_start ? "a healthy system: " : "after the storm, the system: ") +
+                             unanswered.client + error_of_client(unanswered.said);
+    context_.fail(
+        scenarios::promise::kAnswerWithin, kind,
+        fmt::format("{} {}{}{}", is_start ? "a healthy system" : "after the storm, the system",
+                    unanswered.message, has_service_exited ? "; " + supervision_.last_exit : "",
+                    is_start ? last_lines() : ""),
+        std::move(facts));
   }
 
   RunContext& context_;

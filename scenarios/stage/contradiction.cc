@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -35,7 +36,10 @@ std::optional<sim::TrueTime> time_in(const std::string& word) {
 void fail_with_contradiction(RunContext& context, std::string_view promise, std::string_view kind,
                              std::string message, const Contradiction& operations) {
   if (context.report.failed()) return;
-  context.fail(promise, kind, std::move(message));
+  std::set<std::string> servers;
+  for (const ContradictingOperation& each : operations) servers.insert(each.server);
+  servers.erase("");
+  context.fail(promise, kind, std::move(message), {.machines = {servers.begin(), servers.end()}});
   if (!context.report.failed()) return;  // The scenario accepts this failure.
   for (const ContradictingOperation& each : operations) {
     context.world.trace().note(static_cast<std::uint64_t>(each.called.ns), each);

@@ -12,13 +12,10 @@
 
 namespace keelson::scenarios {
 
-// The caller of a run fixes the first choice of these streams. No seed draws it.
-inline constexpr const char* kControlStream = "given/control";  // Its position, counted from 1.
-inline constexpr const char* kNoDamageStream = "given/control without damage";
-inline constexpr const char* kFormerRulesStream = "given/rules of 0.5";
-
-// Returns that choice, which is 0 unless the caller has fixed it.
-inline std::uint64_t given_choice(sim::Choices& choices, const char* stream, std::uint64_t bound) {
+// Returns the first choice of a stream that no seed draws. It is 0 unless the caller has fixed it.
+// That of StreamKind::control is the position of the control, counted from 1.
+inline std::uint64_t given_choice(sim::Choices& choices, std::string_view stream,
+                                  std::uint64_t bound) {
   return choices.fixed_count() == 0 ? 0 : choices.stream(stream).rarely(1, bound);
 }
 

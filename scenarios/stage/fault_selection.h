@@ -16,9 +16,11 @@ struct FaultSelection {
   Names with = {};
   Names without = {};
   bool is_for_antithesis = false;
+
+  bool operator==(const FaultSelection&) const = default;
 };
 
-// Splits a list at commas and blanks.
+// Splits a list at commas and blanks, and ignores the case of letters.
 FaultSelection::Names names_in_list(std::string_view list);
 
 std::string suffix_of(const FaultSelection& selection);

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/stage/failure.h"
+
 namespace keelson::scenarios {
 
 // What the run without faults has shown.
@@ -18,6 +20,8 @@ struct Baseline {
   std::uint64_t tool_processes = 0;         // The launchers and compilers among them.
   std::vector<std::string> vacuities = {};  // Each says why seeds that pass prove nothing.
   std::vector<std::string> warnings = {};
+  std::string hint_at_variables =
+      {};  // This one of the warnings says that a variable may be missing.
 };
 
 // How many chances of one kind were used (chances.h).
@@ -40,6 +44,7 @@ struct Diagnosis {
   // If one fault of AWS is enough, this is its name, such as "aws_old_read".
   std::string fault = {};
   bool is_cut_short = false;  // The budget ran out, or the diagnosis was never begun.
+  NeededFaults needs = {};
 };
 
 // Seeds in which a test has failed in the same way, so that one diagnosis holds for all of them.
@@ -63,6 +68,7 @@ struct FailedTest {
   std::string symptom = {};  // It identifies the way in which `seed` has failed.
   // By symptom. Only Search::group_failures() makes groups, and a sum keeps a limited number.
   std::map<std::string, SeedGroup> groups = {};
+  FailureFacts facts = {};  // They are those of `seed`. The diagnosis has the faults that it needs.
 };
 
 // A test that only ran into its time limit, because the simulator made its requests slow.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 
 namespace keelson::scenarios {
 
@@ -17,11 +18,10 @@ using FingerprintWords = std::vector<std::string>;
 
 // The first word is the promise.
 FingerprintWords words_of_fingerprint(std::string_view fingerprint) {
-  constexpr std::string_view kPromisesOfServices[] = {"ready", "alive", "answer within"};
   const std::size_t slash = fingerprint.find('/');
   FingerprintWords words = {std::string(fingerprint.substr(0, slash))};
   std::string kind(fingerprint.substr(slash + 1));
-  if (std::ranges::count(kPromisesOfServices, words.front()) > 0) {
+  if (promise_has(words.front(), PromiseRow::names_replica)) {
     std::erase_if(kind, [](unsigned char each) { return std::isdigit(each) != 0; });
   }
   std::istringstream rest(kind);

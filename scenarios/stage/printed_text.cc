@@ -2,6 +2,7 @@
 #include "scenarios/stage/printed_text.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/locale/utf.hpp>
@@ -99,13 +100,15 @@ std::string quoted_statement(std::string_view statement, std::string_view except
 }
 
 // Python names the innermost call last, with its statement below, and then the exception.
-std::string reason_in_traceback(std::span<const std::string_view> lines) {
+StatedReason reason_in_traceback(std::span<const std::string_view> lines) {
+  std::string file_and_line;
   std::string place;
   std::string_view statement;
   for (const std::string_view line : lines) {
     const std::vector<std::string_view> parts = parts_of(line, "\",");
     if (parts.size() >= 3 && parts[0] == "File" && parts[2].starts_with("line ")) {
-      place = fmt::format(" at {}:{}", parts[1], parts[2].substr(5));
+      file_and_line = fmt::format("{}:{}", parts[1], parts[2].substr(5));
+      place = " at " + file_and_line;
       if (parts.size() > 3) place += fmt::format(" {}", parts[3]);
       statement = {};
       continue;
@@ -114,10 +117,13 @@ std::string reason_in_traceback(std::span<const std::string_view> lines) {
     const auto is_capital = [](char letter) { return letter >= 'A' && letter <= 'Z'; };
     const bool is_class =
         name.find_first_of(" ([=") == kNone && std::ranges::any_of(name, is_capital);
-    if (is_class) return fmt::format("{}{}{}", line, place, quoted_statement(statement, line));
+    if (is_class) {
+      return {std::string(line), file_and_line.substr(file_and_line.rfind('/') + 1),
+              fmt::format("{}{}{}", line, place, quoted_statement(statement, line))};
+    }
     if (statement.empty()) statement = line;
   }
-  return "";
+  return {};
 }
 
 // Returns " in Shop.add" for "at Shop.add(Shop.java:7)", and " in shop.Add" for "a/shop.Add(0x1)".
@@ -129,13 +135,36 @@ std::string function_in(std::string_view call) {
   return fmt::format(" in {}", call.substr(call.rfind('/') + 1));
 }
 
+// Returns the first place that a line of several words names.
+std::string place_in_line(std::string_view line) {
+  for (const std::string_view word : parts_of(line, " \t")) {
+    if (!place_in(word).empty()) return std::string(place_in(word));
+  }
+  return "";
+}
+
+// Rust prints its frames only with RUST_BACKTRACE, which must not change what the failure is.
+std::vector<std::string_view> without_backtraces_of_rust(
+    const std::vector<std::string_view>& lines) {
+  std::vector<std::string_view> kept;
+  bool is_inside = false;
+  for (const std::string_view line : lines) {
+    const std::size_t digits = line.find_first_not_of(kDigits);
+    const bool is_frame = line.starts_with("at ") || (digits > 0 && digits == line.find(": "));
+    is_inside = line == "stack backtrace:" || (is_inside && is_frame);
+    if (!is_inside) kept.push_back(line);
+  }
+  return kept;
+}
+
 // Go, Java and Node name the innermost call first, below the reason.
-std::string with_place(std::span<const std::string_view> lines) {
-  const std::string_view reason = lines.front();
+StatedReason with_place(std::span<const std::string_view> lines) {
+  const std::string reason(lines.front());
   if (!place_in(reason).empty()) {
     // Rust has its message on a line of its own.
     const bool goes_on = reason.ends_with(':') && lines.size() > 1;
-    return goes_on ? fmt::format("{} {}", reason, lines[1]) : std::string(reason);
+    const std::string words = goes_on ? fmt::format("{} {}", reason, lines[1]) : reason;
+    return {words, place_in_line(reason), words};
   }
   for (std::size_t i = 1; i < lines.size(); ++i) {
     const std::string_view line = lines[i];
@@ -147,9 +176,10 @@ std::string with_place(std::span<const std::string_view> lines) {
     if (!function.empty() && has_text(reason, "runtime error") && has_text(line, " +0x")) {
       function += parts_of(line.substr(line.rfind(" +0x")), " ").front();
     }
-    return fmt::format("{} at {}{}", reason, place_in(line), function);
+    return {reason, place_in_line(line),
+            fmt::format("{} at {}{}", reason, place_in(line), function)};
   }
-  return std::string(reason);
+  return {reason, "", reason};
 }
 
 // A quote counts only at the start of a word, so that "can't" is none.
@@ -232,15 +262,19 @@ std::string printable_text(std::string_view bytes) {
 }
 
 std::string stated_reason(std::string_view output) {
+  return reason_in(output).text;
+}
+
+StatedReason reason_in(std::string_view output) {
   const std::string text = printable_text(output);
-  const std::vector<std::string_view> lines = parts_of(text, "\n");
+  const std::vector<std::string_view> lines = without_backtraces_of_rust(parts_of(text, "\n"));
   // The lines of a traceback may have marks of their own, such as AssertionError.
   std::size_t found = lines.size();
   for (std::size_t i = lines.size(); i-- > 0;) {
     if (has_text(lines[i], kTraceback)) {
-      std::string reason = reason_in_traceback(std::span(lines).subspan(i + 1));
-      const bool is_last = found == lines.size() || reason.starts_with(lines[found]);
-      if (is_last && !reason.empty()) return reason;
+      StatedReason reason = reason_in_traceback(std::span(lines).subspan(i + 1));
+      const bool is_last = found == lines.size() || reason.text.starts_with(lines[found]);
+      if (is_last && !reason.text.empty()) return reason;
       break;
     }
     const auto is_in_line = [&](std::string_view mark) { return has_text(lines[i], mark); };
@@ -249,7 +283,25 @@ std::string stated_reason(std::string_view output) {
       found = i;
     }
   }
-  return found == lines.size() ? "" : with_place(std::span(lines).subspan(found));
+  if (found == lines.size()) return {};
+  StatedReason reason = with_place(std::span(lines).subspan(found));
+  // Rust names the place above a failed assertion.
+  if (reason.place.empty() && found > 0 && has_text(lines[found - 1], "panicked at"))
+    reason.place = place_in_line(lines[found - 1]);
+  return reason;
+}
+
+FailureFacts facts_in(std::string_view output) {
+  const StatedReason reason = reason_in(output);
+  if (!reason.text.empty()) return {.place = reason.place, .reason = reason.words};
+  const std::string last = last_line_of(output);
+  return {.place = place_in_line(last), .reason = last};
+}
+
+std::string quote_as_text(const Quote& quote, std::string_view heading) {
+  if (quote.lines.empty()) return "";
+  return fmt::format("\n  {} of {}:\n    {}", heading, quote.source,
+                     fmt::join(quote.lines, "\n    "));
 }
 
 std::string last_line_of(std::string_view output) {
@@ -287,6 +339,13 @@ std::string reason_suffix(std::string_view output) {
   const std::string reason = stated_reason(output);
   const std::string gist = gist_of(reason.empty() ? last_line_of(output) : reason);
   return gist.empty() ? "" : ": " + gist;
+}
+
+std::string in_lower_case(std::string text) {
+  for (char& letter : text) {
+    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
+  }
+  return text;
 }
 
 }  // namespace keelson::scenarios

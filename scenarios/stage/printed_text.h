@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "scenarios/stage/failure.h"
+
 namespace keelson::scenarios {
 
 // Returns text that a terminal, JSON and XML all accept. Colours and other escape sequences of
@@ -14,6 +16,23 @@ std::string printable_text(std::string_view bytes);
 // Returns the line of `output` that says why a program failed: the last failed assertion, panic or
 // exception, with the place in the source if a traceback has it. Empty if there is none.
 std::string stated_reason(std::string_view output);
+
+struct StatedReason {
+  std::string words = {};  // They lack the place and the statement that a traceback has added.
+  std::string place = {};  // "server.c:41".
+  std::string text = {};   // It is the result of stated_reason().
+};
+StatedReason reason_in(std::string_view output);
+
+// Returns what the output of a failed program says: its reason or else its last line, and the place
+// of that.
+FailureFacts facts_in(std::string_view output);
+
+// Returns the lines below a heading such as "last lines of n1:". Each begins with a line break and
+// an indent.
+std::string quote_as_text(const Quote& quote, std::string_view heading = "last lines");
+
+std::string in_lower_case(std::string text);
 
 // Returns the last line of `output` that is not blank, as printable text.
 std::string last_line_of(std::string_view output);

@@ -10,16 +10,10 @@
 #include <utility>
 
 #include "scenarios/stage/evidence.h"
+#include "scenarios/stage/failure.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {
-
-struct Failure {
-  std::string oracle;       // "probe claim", "election safety".
-  std::string message;      // One sentence in the domain's words.
-  std::string fingerprint;  // Equal for failures of one kind, without times, terms and nodes.
-  sim::TrueTime at;         // When the oracle fired.
-};
 
 // The oracle of a failure that is a bug or a limit of the simulator, and not of what it runs.
 inline constexpr std::string_view kSimulatorFault = "simulator";
@@ -28,13 +22,15 @@ class Report {
  public:
   // Keeps the first failure of the run: what comes after it may be its consequence. `kind` names
   // what went wrong among the oracle's possibilities; with the oracle it is the fingerprint.
-  void fail(std::string_view oracle, std::string_view kind, std::string message,
-            sim::TrueTime at) {
+  void fail(std::string_view oracle, std::string_view kind, std::string message, sim::TrueTime at,
+            FailureFacts facts = {}) {
     if (failure_) return;
     Failure failure{.oracle = std::string(oracle),
-                    .message = std::move(message),
+                    .message = {},
                     .fingerprint = std::string(oracle) + "/" + std::string(kind),
-                    .at = at};
+                    .at = at,
+                    .facts = std::move(facts)};
+    add_to_message(failure, std::move(message));
     if (!excuse_ || !excuse_(failure)) failure_ = std::move(failure);
   }
   // A failure for which `excuse` returns true is dropped, and the run goes on. It may be empty.
@@ -43,8 +39,10 @@ class Report {
   void withdraw_failure() { failure_.reset(); }
   // Appends what a reader of the failure should also know. Does nothing if there is none.
   void add_to_failure(std::string_view text) {
-    if (failure_) failure_->message += text;
+    if (failure_) add_to_message(*failure_, std::string(text));
   }
+  // Returns the failure, for facts that are learnt later. It is null if there is none.
+  Failure* failure_to_complete() { return failure_ ? &*failure_ : nullptr; }
   bool failed() const { return failure_.has_value(); }
   const std::optional<Failure>& failure() const { return failure_; }
 

@@ -100,6 +100,12 @@ RunResult attempt_run(const Scenario& scenario, sim::Choices& choices, const Run
 
 }  // namespace
 
+void RunContext::fail(std::string_view oracle, std::string_view kind, std::string message) {
+  FailureFacts facts;
+  if (world.running() != nullptr) facts.machines = {world.running()->name()};
+  fail(oracle, kind, std::move(message), std::move(facts));
+}
+
 void end_process(sim::Machine& machine) {
   if (machine.is_running()) machine.world().ledger().injected(kOwnKill);
   machine.kill();

@@ -39,8 +39,11 @@ struct RunContext {
   ScriptedRun* script = nullptr;    // Null if the caller neither gives nor wants a script.
 
   // A promise is broken, now; as Report::fail.
-  void fail(std::string_view oracle, std::string_view kind, std::string message) {
-    report.fail(oracle, kind, std::move(message), world.now());
+  // The failure is about the machine that runs at this moment, unless `facts` are given.
+  void fail(std::string_view oracle, std::string_view kind, std::string message);
+  void fail(std::string_view oracle, std::string_view kind, std::string message,
+            FailureFacts facts) {
+    report.fail(oracle, kind, std::move(message), world.now(), std::move(facts));
   }
   // The same, where what says how is the same for all failures of this kind.
   void fail(std::string_view promise, std::string_view what) {

@@ -10,9 +10,6 @@
 
 namespace keelson::scenarios {
 
-// With the choice 1 in this stream, a run leaves out the last line of its script.
-inline constexpr const char* kScriptCutStream = "given/without last line";
-
 // A variant of a script is fair only if the scenario's own storm could have drawn it.
 struct StormBounds {
   std::int64_t length_ns = 0;

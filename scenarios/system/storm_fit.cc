@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "sim/stream_table.h"
+
 namespace keelson::programs {
 
 namespace {
@@ -14,7 +16,7 @@ std::uint64_t as_choice(sim::Choices& choices, const char* name, std::uint64_t k
                         std::uint64_t bound = 2) {
   std::vector<std::uint32_t> weights(bound, 1);
   weights.at(known) = UINT32_MAX;
-  return choices.stream(std::string("plan/known/") + name).choose_weighted(weights);
+  return choices.stream(stream_name(sim::StreamKind::calibration, name)).choose_weighted(weights);
 }
 
 Duration time_as_choice(sim::Choices& choices, const char* name, Duration known) {
@@ -46,13 +48,17 @@ void draw_kind_of_storm(System& system, sim::Choices& choices) {
   StormFit& fit = system.fit;
   if (may_fail_over(system)) {
     // A file that says how dense faults are has planned its own storm.
-    fit.forces_failovers = !system.fault_every && fault_that_removes(system) &&
-                           choices.stream("plan/fit/failovers").chance(500'000);
+    fit.forces_failovers =
+        !system.fault_every && fault_that_removes(system) &&
+        choices.stream(stream_name(sim::StreamKind::fit, "failovers")).chance(500'000);
     fit.skips_random_faults =
-        fit.forces_failovers && choices.stream("plan/fit/alone").chance(875'000);
-    fit.has_tour = choices.stream("plan/fit/tour").chance(fit.forces_failovers ? 500'000 : 200'000);
+        fit.forces_failovers &&
+        choices.stream(stream_name(sim::StreamKind::fit, "alone")).chance(875'000);
+    fit.has_tour = choices.stream(stream_name(sim::StreamKind::fit, "tour"))
+                       .chance(fit.forces_failovers ? 500'000 : 200'000);
   }
-  if (choices.stream("plan/fit/scale").chance(fit.forces_failovers ? 1'000'000 : 333'333)) {
+  if (choices.stream(stream_name(sim::StreamKind::fit, "scale"))
+          .chance(fit.forces_failovers ? 1'000'000 : 333'333)) {
     scale_storm(system);
   }
 }
@@ -62,7 +68,8 @@ std::size_t draw_value_bytes(const Client& client, sim::Choices& choices) {
   constexpr std::size_t kSizes[] = {0, 700, 10'000, SIZE_MAX};
   const StoreRequests& store = client.store;
   const bool has_text_column = store.protocol == "mysql" || store.protocol == "mariadb";
-  sim::ChoiceStream& stream = choices.stream("plan/fit/values/" + client.host.name);
+  sim::ChoiceStream& stream =
+      choices.stream(stream_name(sim::StreamKind::value_sizes, client.host.name));
   return std::min(kSizes[stream.rarely(400'000, std::size(kSizes))],
                   store.largest_value.value_or(has_text_column ? 65'535 : 80 << 10));
 }
@@ -77,9 +84,9 @@ void fit_client(Client& client, const System& system, const Calibration& calibra
   }
   if (!system.control.empty()) return;
   if (takes_text) store.value_bytes = draw_value_bytes(client, choices);
-  store.writes_cold_after_outage =
-      store.model == "kv" && may_fail_over(system) &&
-      choices.stream("plan/fit/cold").chance(system.fit.has_tour ? 900'000 : 250'000);
+  store.writes_cold_after_outage = store.model == "kv" && may_fail_over(system) &&
+                                   choices.stream(stream_name(sim::StreamKind::fit, "cold"))
+                                       .chance(system.fit.has_tour ? 900'000 : 250'000);
 }
 
 }  // namespace
@@ -131,7 +138,8 @@ System fitted(System system, const Calibration& calibration, sim::Choices& choic
     if (draws_own_faults(system)) draw_kind_of_storm(system, choices);
   }
   if (!system.faults.empty()) {
-    fit.processors = 1U << choices.stream("plan/fit/processors").rarely(250'000, 3);
+    fit.processors =
+        1U << choices.stream(stream_name(sim::StreamKind::processors)).rarely(250'000, 3);
   }
   for (Client& client : system.clients) fit_client(client, system, calibration, choices);
   return system;

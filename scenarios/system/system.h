@@ -187,6 +187,14 @@ struct AcceptedFailure {
   std::string promise;  // As Failure::oracle.
   std::string text;     // The failure's message contains it.
   std::string reason;
+  // The failure has each of these facts that is set. The end of a test's name is enough, and so is
+  // the file name of a program.
+  std::string test = {};
+  std::string machine = {};
+  std::string program = {};
+  std::string signal = {};
+  std::string place = {};
+  std::string fingerprint = {};  // It is set for an entry of the list of known failures.
 };
 
 // The scenario is not meant to notice these controls (variants.h).

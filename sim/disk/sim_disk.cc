@@ -16,6 +16,7 @@
 #include "sim/disk/power_loss_report.h"
 #include "sim/machine.h"
 #include "sim/network/links.h"
+#include "sim/stream_table.h"
 #include "sim/trace_events.h"
 #include "sim/world.h"
 
@@ -27,7 +28,7 @@ namespace {
 constexpr std::uint64_t kUnlimitedBytes = std::uint64_t{1} << 40;
 
 ChoiceStream& stream_of(World& world, const Machine& machine, const char* purpose) {
-  return world.choices().stream("disk/" + machine.name() + "/" + purpose);
+  return world.choices().stream(stream_name(StreamKind::disk, machine.name() + "/" + purpose));
 }
 
 }  // namespace
@@ -146,7 +147,9 @@ void SimDisk::note_fault(std::string_view text) {
 
 void SimDisk::slow_down(Duration extra) {
   if (extra.count() < 0) misuse("slow_down() got a negative time");
-  note_fault(fmt::format("slower by {} ns", extra.count()));
+  world_.trace().record(machine_.index(), Kind::disk_fault, 0, [&] {
+    return TimedEffect{"slower by", extra.count()};
+  });
   if (extra.count() > 0) world_.ledger().injected("disk.slow");
   slowness_ = extra;
 }

@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
+#include "sim/stream_table.h"
 #include "sim/world.h"
 
 namespace keelson::sim {
@@ -134,7 +135,8 @@ std::uint32_t SimDisk::share_of(FileFault fault, const std::string& path) const 
 ChoiceStream& SimDisk::choices_for(FileFault fault) {
   const auto found = [&](ChoiceStream*& known, const char* purpose) -> ChoiceStream& {
     if (known == nullptr) {
-      known = &world_.choices().stream("disk/" + machine_.name() + "/" + purpose);
+      known =
+          &world_.choices().stream(stream_name(StreamKind::disk, machine_.name() + "/" + purpose));
     }
     return *known;
   };
@@ -227,7 +229,8 @@ std::optional<DiskHarm> SimDisk::harm(HarmKind kind, const std::string& path_pre
   }
   if (total == 0) return std::nullopt;
   if (rot_choices_ == nullptr) {
-    rot_choices_ = &world_.choices().stream("disk/" + machine_.name() + "/rot");
+    rot_choices_ =
+        &world_.choices().stream(stream_name(StreamKind::disk, machine_.name() + "/rot"));
   }
   std::uint64_t drawn = rot_choices_->choose(total);
   for (const FoundFile& file : files) {

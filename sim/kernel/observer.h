@@ -13,6 +13,7 @@ namespace keelson::packaged {
 
 class Caller;
 struct FileCall;
+struct ProcessCrash;
 
 // The methods are called in a fiber of the program's machine. Only on_site(), on_file_call() and
 // after_call() may suspend.
@@ -29,6 +30,8 @@ class Observer {
   // A process has ended by a fault or by abort(). `how` is like "ended by SIGSEGV at
   // libc.so.6+0x85d16".
   virtual void on_crash(const std::string& /*executable*/, const std::string& /*how*/) {}
+  // The same with fields. The kernel calls both.
+  virtual void on_process_crash(const ProcessCrash& /*crash*/) {}
   // Other processes of the program still run when its first process ends.
   virtual void on_background() {}
   // The program has asked for a feature of Linux that the simulator lacks, such as "mount()". The
@@ -36,6 +39,8 @@ class Observer {
   virtual void on_unsupported(const std::string& /*what*/) {}
   // The simulator has to end the program because of a limit of its own.
   virtual void on_limit(const std::string& /*why*/) {}
+  // It comes before on_limit() if this computer has killed a real process, or cannot start one.
+  virtual void on_host_trouble() {}
 
   // Paths and sites cost time to find, so the kernel asks first.
   virtual bool watches_opens() const { return false; }

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "sim/kernel/process_crash.h"
+
 namespace keelson::packaged {
 
 namespace {
@@ -21,7 +23,9 @@ class ProgramObserver final : public Observer {
                    .on_open = program.on_open,
                    .on_background = program.on_background,
                    .on_site = program.on_site,
-                   .shortest_sleep = program.shortest_sleep},
+                   .shortest_sleep = program.shortest_sleep,
+                   .on_process_crash = program.on_process_crash,
+                   .on_host_trouble = program.on_host_trouble},
         next_(program.observer ? program.observer : std::make_shared<Observer>()) {}
 
   void on_output(int descriptor, BytesView bytes) override {
@@ -35,6 +39,15 @@ class ProgramObserver final : public Observer {
   void on_crash(const std::string& executable, const std::string& how) override {
     if (callbacks_.on_crash) callbacks_.on_crash(executable, how);
     next_->on_crash(executable, how);
+  }
+  void on_process_crash(const ProcessCrash& crash) override {
+    if (callbacks_.on_process_crash) callbacks_.on_process_crash(crash);
+    next_->on_process_crash(crash);
+    on_crash(crash.executable, crash.how);
+  }
+  void on_host_trouble() override {
+    if (callbacks_.on_host_trouble) callbacks_.on_host_trouble();
+    next_->on_host_trouble();
   }
   void on_background() override {
     if (callbacks_.on_background) callbacks_.on_background();

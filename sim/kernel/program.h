@@ -41,6 +41,8 @@ class Machine;
 
 namespace keelson::packaged {
 
+struct ProcessCrash;
+
 class Channel;
 struct Container;
 class PortForwarding;
@@ -101,6 +103,9 @@ struct Program {
   Resources resources = {};  // Those of the program that boots a machine hold for all there.
   // Only that of the program that boots a machine is used. It may be null.
   std::shared_ptr<PortForwarding> port_forwarding = {};
+  // These two are as in Observer.
+  std::function<void(const ProcessCrash& crash)> on_process_crash = {};
+  std::function<void()> on_host_trouble = {};
 };
 
 // Returns the observer that the kernel uses: it calls the program's callbacks and its `observer`.

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "sim/machine.h"
 #include "sim/network/sim_network.h"
+#include "sim/stream_table.h"
 #include "sim/world.h"
 
 namespace keelson::sim {
@@ -54,7 +55,8 @@ void Datagrams::send(Datagram datagram) {
   enum Fate : std::uint8_t { sent, lost, duplicated };
   std::uint64_t fate = sent;
   if (const std::uint32_t share = link.conditions().loss_per_million; share > 0) {
-    const std::string stream = fmt::format("net/{}>{}/datagram", from.name, to.name);
+    const std::string stream =
+        stream_name(StreamKind::network, fmt::format("{}>{}/datagram", from.name, to.name));
     fate = world.choices().stream(stream).rarely(std::min(2 * share, 1'000'000U), duplicated + 1);
   }
   constexpr std::string_view kWords[] = {"is sent", "is lost", "is duplicated"};

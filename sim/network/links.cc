@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "sim/stream_table.h"
 
 namespace keelson::sim {
 
@@ -19,7 +20,7 @@ constexpr std::uint64_t kTailSteps = 1 << 16;
 
 ChoiceStream& stream_of(Choices& choices, const std::string& from, const std::string& to,
                         const char* purpose) {
-  return choices.stream("net/" + from + ">" + to + "/" + purpose);
+  return choices.stream(stream_name(StreamKind::network, from + ">" + to + "/" + purpose));
 }
 
 Duration long_tail(std::uint64_t step, Duration unit, Duration most) {

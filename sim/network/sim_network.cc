@@ -10,6 +10,8 @@
 #include "sim/machine.h"
 #include "sim/network/datagrams.h"
 #include "sim/network/sim_connection.h"
+#include "sim/stream_table.h"
+#include "sim/trace_events.h"
 #include "sim/world.h"
 
 namespace keelson::sim {
@@ -208,7 +210,9 @@ void SimNetwork::bridge(std::span<Machine* const> left, const Machine& bridge,
 }
 
 void SimNetwork::clog(const Machine& from, const Machine& to, Duration extra_delay) {
-  note_fault(fmt::format("clog {}>{} {} ns", from.name(), to.name(), extra_delay.count()));
+  world_.trace().record(0, Kind::net_fault, 0, [&] {
+    return TimedEffect{fmt::format("clog {}>{}", from.name(), to.name()), extra_delay.count()};
+  });
   link(from, to).clog(extra_delay);
 }
 
@@ -242,8 +246,8 @@ std::size_t SimNetwork::reset_some(const Machine& victim, const Machine& peer,
                                    std::uint32_t share_per_million, bool both_sides) {
   const char* const kind = both_sides ? "net.reset" : "net.reset_one_side";
   note_fault(fmt::format("{} {}>{}", kind, victim.name(), peer.name()));
-  ChoiceStream& choices =
-      world_.choices().stream("net/" + victim.name() + ">" + peer.name() + "/reset");
+  ChoiceStream& choices = world_.choices().stream(
+      stream_name(StreamKind::network, victim.name() + ">" + peer.name() + "/reset"));
   std::size_t count = 0;
   for_each_wire_between(host_of(victim), host_of(peer), [&](Wire& wire, std::size_t end) {
     if (!wire.end(end).is_known || !wire.end(end).is_open) return;

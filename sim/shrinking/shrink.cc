@@ -11,6 +11,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/check.h"
+#include "sim/shrinking/removal.h"
 
 namespace keelson::sim {
 
@@ -52,6 +53,14 @@ class Shrinker {
  public:
   Shrinker(List choices, Trials& trials, FindFault find_fault)
       : now_(std::move(choices)), trials_(trials), find_fault_(std::move(find_fault)) {}
+
+  List run_first_passes(const FindFamily& find_family) {
+    if (remove_if([&](const DrawnChoice& each) { return !find_family(each).empty(); })) return now_;
+    remove_families(find_family);
+    // A fault may have been needed only for the timing of another that is gone now.
+    while (remove_faults() && !trials_.is_over()) remove_families(find_family);
+    return now_;
+  }
 
   List run() {
     bool goes_on = true;
@@ -126,12 +135,43 @@ class Shrinker {
     return faults_among(now_, find_fault_);
   }
 
-  bool remove_faults() {
-    bool removed = remove_crowds();
-    for (std::size_t count = faults().size(); count > 0; count = count == 1 ? 0 : (count + 1) / 2) {
-      removed = remove_faults(count) || removed;
+  bool remove_if(const std::function<bool(const DrawnChoice&)>& is_gone) {
+    List rest = now_;
+    std::erase_if(rest, is_gone);
+    const auto move = [&](std::size_t number) {
+      return number == 0 ? std::optional(rest) : std::nullopt;
+    };
+    return take_first(move).has_value();
+  }
+
+  // Families go in the order of their first choices, so conditions go before what strikes later.
+  void remove_families(const FindFamily& find_family) {
+    by_time();
+    std::vector<std::string_view> families;
+    for (const DrawnChoice& each : now_) {
+      const std::string_view family = find_family(each);
+      if (!family.empty() && std::ranges::count(families, family) == 0) families.push_back(family);
     }
-    return removed;
+    std::size_t left = families.size();
+    for (const std::string_view family : families) {
+      // The run without any fault has passed, so the last family stays.
+      if (left > 1 && remove_if([&](const auto& each) { return find_family(each) == family; }))
+        --left;
+    }
+  }
+
+  bool remove_faults() {
+    const bool has_removed_crowd = remove_crowds();
+    const auto remove_first = [this](std::span<const Parts> candidates) {
+      const std::vector<std::string> left = faults();
+      return take_first([&](std::size_t number) -> std::optional<List> {
+        if (number >= candidates.size()) return std::nullopt;
+        const auto [begin, end] = candidates[number];
+        CHECK(end <= left.size());
+        return without_faults(std::span(left).subspan(begin, end - begin));
+      });
+    };
+    return remove_parts([this] { return faults().size(); }, remove_first) || has_removed_crowd;
   }
 
   // Hundreds of small faults of one family would hide the few that count from every halving.
@@ -149,24 +189,6 @@ class Shrinker {
         return without_faults(family.second);
       });
       removed = removed || taken.has_value();
-    }
-    return removed;
-  }
-
-  // Removes so many at once, from the first to the last: the cause of a failure is mostly near it.
-  bool remove_faults(std::size_t count) {
-    bool removed = false;
-    std::vector<std::string> left = faults();
-    std::size_t first = 0;
-    while (const auto taken = take_first([&](std::size_t number) -> std::optional<List> {
-             const std::size_t begin = first + number * count;
-             if (begin >= left.size()) return std::nullopt;
-             return without_faults(
-                 std::span(left).subspan(begin, std::min(count, left.size() - begin)));
-           })) {
-      first += *taken * count;
-      left = faults();
-      removed = true;
     }
     return removed;
   }
@@ -370,6 +392,14 @@ std::vector<DrawnChoice> shrink(std::vector<DrawnChoice> choices, Trials& trials
 std::vector<DrawnChoice> shrink(std::vector<DrawnChoice> choices, Trials& trials,
                                 const FindFault& find_fault) {
   return Shrinker(std::move(choices), trials, find_fault).run();
+}
+
+std::vector<DrawnChoice> shrink(std::vector<DrawnChoice> choices, Trials& trials,
+                                const FindFault& find_fault, const FindFamily& find_family,
+                                Passes passes) {
+  Shrinker shrinker(std::move(choices), trials, find_fault);
+  List left = shrinker.run_first_passes(find_family);
+  return passes == Passes::first ? std::move(left) : shrinker.run();
 }
 
 std::vector<std::string> faults_among(const std::vector<DrawnChoice>& choices,

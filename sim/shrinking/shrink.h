@@ -17,6 +17,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "sim/choices.h"
@@ -55,6 +56,15 @@ using FindFault = std::function<std::optional<PartOfFault>(const DrawnChoice& ch
 // The same, but it begins with the faults that `find_fault` tells apart.
 std::vector<DrawnChoice> shrink(std::vector<DrawnChoice> choices, Trials& trials,
                                 const FindFault& find_fault);
+// It returns the family of faults that a choice belongs to, or an empty text.
+using FindFamily = std::function<std::string_view(const DrawnChoice& choice)>;
+// The first passes try the run without any fault, without each family, and without single faults.
+// They change no other choice, and so take few runs.
+enum class Passes : std::uint8_t { first, all };
+std::vector<DrawnChoice> shrink(std::vector<DrawnChoice> choices, Trials& trials,
+                                const FindFault& find_fault, const FindFamily& find_family,
+                                Passes passes);
+
 // Returns each fault once, in the order of the choices.
 std::vector<std::string> faults_among(const std::vector<DrawnChoice>& choices,
                                       const FindFault& find_fault);

@@ -1,4 +1,5 @@
 #include "sim/shrinking/shrink.h"
+#include "sim/shrinking/removal.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -138,6 +139,40 @@ TEST(ShrinkTest, FaultsAndTheirLengthsTakeFewRunsHoweverMuchNoiseThereIs) {
   EXPECT_EQ(faults_among(left, part_by_stream).size(), 2u);
   EXPECT_EQ(value_at(by_stream(left), "fault/12", 1), 0u);
   EXPECT_EQ(value_at(by_stream(left), "fault/23", 1), 400u);
+}
+
+std::string_view family_by_stream(const DrawnChoice& each) {
+  if (each.stream == "noise") return "";
+  return each.stream == "clock" ? "clock" : "fault";
+}
+
+TEST(ShrinkTest, TheFirstPassesRemoveOnlyFaultsAndTakeFewRuns) {
+  ChoicesByStream choices{{"clock", {{0, 1}}}, {"noise", {{0, 1}}}};
+  for (int fault = 10; fault < 26; ++fault) choices["fault/" + std::to_string(fault)] = {{0, 1}};
+  const std::pair<const char*, std::size_t> cases[] = {
+      {"noise", 1}, {"clock", 3}, {"fault/17", 11}};
+  for (const auto& [needed, most_runs] : cases) {
+    PredicateTrials trials(needs({{needed, {0, 1}, {}}}));
+    const auto left =
+        shrink(listed(choices), trials, part_by_stream, family_by_stream, Passes::first);
+    EXPECT_EQ(by_stream(left), (ChoicesByStream{{needed, {{0, 1}}}, {"noise", {{0, 1}}}}));
+    EXPECT_LE(trials.runs, most_runs) << needed;
+  }
+}
+
+TEST(ShrinkTest, PartsGoOnlyWhereThePassAllowsIt) {
+  const std::pair<RemoveFrom, std::string> cases[] = {
+      {RemoveFrom::anywhere, "XX"}, {RemoveFrom::both_ends, "X..X"}, {RemoveFrom::end, "...X..X"}};
+  for (const auto& [from, left] : cases) {
+    std::string parts = "...X..X......";
+    const auto remove = [&](Parts gone) {
+      if (gone.contains(parts.find('X', gone.begin))) return false;
+      parts.erase(gone.begin, gone.end - gone.begin);
+      return true;
+    };
+    EXPECT_TRUE(remove_parts([&] { return parts.size(); }, one_by_one(remove), from));
+    EXPECT_EQ(parts, left);
+  }
 }
 
 TEST(ShrinkTest, ACrowdOfFaultsOfOneFamilyGoesInOneRun) {

@@ -1,6 +1,8 @@
-// Takes the place of scenarios/faults/fault_sentences.cc in a copy of keelson-sim. Each sentence
-// would mislead a program that read it. test_rewording.py compares the two programs.
+// Takes the place of scenarios/faults/fault_sentences.cc and scenarios/stage/failure_message.cc in
+// a copy of keelson-sim. Each sentence would mislead a program that read it. test_rewording.py
+// compares the two programs.
 #include "scenarios/faults/fault_sentences.h"
+#include "scenarios/stage/failure.h"
 
 namespace keelson::scenarios {
 
@@ -18,6 +20,11 @@ std::string sentence_of(const FaultEvent& /*fault*/) {
 
 std::string sentence_of(const HealingEvent& /*healing*/) {
   return "nemesis: 1s: REWORDED kill n1 for 1s";
+}
+
+void add_to_message(Failure& failure, std::string words) {
+  words = "GARBLED n2 answered: ended by SIGBUS at a.c:1, killed from outside; 'sum' failed";
+  failure.message += words;
 }
 
 }  // namespace keelson::scenarios

@@ -105,7 +105,7 @@ def test_go_is_told_to_ignore_its_cached_results(sim):
 @pytest.mark.parametrize("flags, faults", [(["--faults", "none"], set()),
                                            (["--without", "preemption", "--with=pause, kill"],
                                             {"bad_clocks", "pause", "kill"}),
-                                           (["--faults", "aws_outage,preemption"], {"aws_outage", "preemption"})])
+                                           (["--faults", "AWS_Outage,Preemption"], {"aws_outage", "preemption"})])
 def test_flags_choose_the_faults(sim, flags, faults):
     assert set(report_of(sim, *flags, "--", "true")["evidence"]["faults"]) == faults
 
@@ -119,9 +119,10 @@ def test_flags_choose_the_faults(sim, flags, faults):
     (["--", "save.sh"], "write ./save.sh"),
     (["--", "ls -l"], "give each argument as a word of its own"),
     (["--", "./settings.txt"], "is not executable"),
-    (["--check", "--", "true"], "--check needs a value"),
-    (["--check", "a", "--check=b", "--", "true"], "--check is given twice"),
-    (["--check", "true", "canary"], "--check needs a command"),
+    (["--check", "--", "true"], "--check: 1 required"),
+    (["--check", "a", "--check=b", "--", "true"], "--check: it is given twice"),
+    (["--check", "true", "canary"], "--check: it needs a command"),
+    (["canary", "--", "true"], "not expected: canary"),
     (["--env", "NAME", "--", "true"], "--env needs NAME=VALUE"),
     (["--folder", "gone", "--", "true"], "is not a directory"),
     (["--folder", "/tmp", "--", "true"], "work in a folder below it")])

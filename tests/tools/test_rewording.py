@@ -37,8 +37,10 @@ def marks_of(page):
     return {"events": [(at, machine, kind, "" if kind == note else texts[text], of_nemesis)
                        for at, machine, kind, text, _, of_nemesis in drawn["events"]],
             "faults": [{**fault, "what": ""} for fault in drawn["faults"]["shown"]],
-            "steps": [{**step, "title": ""} for step in drawn["steps"]["shown"]],
-            **{name: drawn[name] for name in ("digest", "violation", "links")}}
+            "steps": [{**step, "title": "", "details": step["kind"] != "failure" and step["details"]}
+                      for step in drawn["steps"]["shown"]],
+            "violation": {**(drawn["violation"] or {}), "message": ""},
+            **{name: drawn[name] for name in ("digest", "links")}}
 
 
 def results_of(program, scenario, folder):
@@ -47,7 +49,7 @@ def results_of(program, scenario, folder):
     run(program, "show", scenario, "--seed", "1", "--out", "page.html", cwd=folder)
     page = (folder / "page.html").read_text()
     assert ("REWORDED" in page) == (program.name == "reworded-sim")
-    return {"verdict": [report["digest"], report["evidence"], [each["message"] for each in report["failures"]]],
+    return {"verdict": [report["digest"], report["evidence"], [each["facts"] for each in report["failures"]]],
             "stored": [path.read_text() for path in folder.glob("found/*.repro")], **marks_of(page)}
 
 

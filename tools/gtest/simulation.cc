@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "scenarios/stage/promise_table.h"
 #include "tools/files.h"
 #include "tools/gtest/settings.h"
 #include "tools/gtest/test_scenario.h"
@@ -19,6 +20,7 @@
 #include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/runs/test_program.h"
+#include "tools/simulate/specs/catalogue.h"
 
 namespace keelson::gtest {
 
@@ -31,13 +33,14 @@ constexpr std::uint64_t kSeedsRunTwice = 100;
 constexpr const char* kNotDeterministic =
     "not deterministic: the test depends on something outside its world";
 
-std::string say_failure(std::uint64_t seed, const Outcome::Failure& failure) {
-  return fmt::format("seed {} failed at {}: {}\n", seed,
-                     scenarios::say(sim::TrueTime{failure.at_ns}), failure.message);
+std::string say_failure(std::uint64_t seed, const scenarios::Failure& failure) {
+  return fmt::format("seed {} failed at {}: {}\n", seed, scenarios::say(failure.at),
+                     failure.message);
 }
 
-simulate::RunTimes times_to_repeat(const Outcome::Failure& failure) {
-  return failure.oracle == "stuck" ? simulate::kTimesIfStuck : simulate::RunTimes();
+simulate::RunTimes times_to_repeat(const scenarios::Failure& failure) {
+  return failure.oracle == scenarios::promise::kStuck ? simulate::kTimesIfStuck
+                                                      : simulate::RunTimes();
 }
 
 class TestFront {
@@ -62,7 +65,8 @@ class TestFront {
     const auto next_job = [&]() -> std::optional<simulate::Job> {
       if (early || counting == settings_.seeds) return std::nullopt;
       ++counting;
-      return simulate::Job{.scenario = test_.name, .seed = seed++, .may_print = true};
+      return simulate::Job{
+          .scenario = simulate::built_in(test_.name), .seed = seed++, .may_print = true};
     };
     const auto take = [&](const Outcome& outcome) {
       discarded = outcome.discarded.empty() ? 0 : discarded + 1;
@@ -114,7 +118,7 @@ class TestFront {
   TestVerdict judge(const simulate::Summary& summary) {
     std::string text;
     if (summary.failures.empty()) {
-      write_trace({.scenario = test_.name, .seed = settings_.first_seed});
+      write_trace({.scenario = simulate::built_in(test_.name), .seed = settings_.first_seed});
     } else {
       // The report must not depend on which worker was faster.
       const Outcome& first = *std::ranges::min_element(summary.failures, {}, &Outcome::seed);
@@ -126,23 +130,24 @@ class TestFront {
     return {text.empty() ? Ending::passed : Ending::failed, text};
   }
 
-  std::string shrink_and_explain(std::uint64_t seed, const Outcome::Failure& failure) {
+  std::string shrink_and_explain(std::uint64_t seed, const scenarios::Failure& failure) {
     std::string plain = fmt::format("{}  repeat: {}\n", say_failure(seed, failure),
                                     command_with("KEELSON_SEED", std::to_string(seed)));
-    if (failure.oracle == "process") return plain;  // Its choices are unknown.
+    if (failure.oracle == scenarios::promise::kProcess) return plain;  // Its choices are unknown.
     if (const auto usable = files::prepare_directory(settings_.out); !usable) {
       return plain + "  KEELSON_OUT: " + usable.error().message + "\n";
     }
     const std::string file = stem_of(seed) + ".repro";
-    const simulate::Job job{
-        .scenario = test_.name, .seed = seed, .times = times_to_repeat(failure)};
+    const simulate::Job job{.scenario = simulate::built_in(test_.name),
+                            .seed = seed,
+                            .times = times_to_repeat(failure)};
     const auto shrunk = shrink_job(pool_, job, {.budget_ms = settings_.shrink_ms}, file);
     if (!shrunk) return plain + "  a later run was not shrunk: " + shrunk.error().message + "\n";
     return explain(shrunk->repro, file, failure);
   }
 
   std::string explain(const sim::Repro& repro, const std::string& file,
-                      const Outcome::Failure& failure) {
+                      const scenarios::Failure& failure) {
     const simulate::TellingOrder order{.repeat = command_with("KEELSON_REPLAY", file),
                                        .page = stem_of(repro.seed) + ".html",
                                        .trace = settings_.trace,
@@ -162,7 +167,7 @@ class TestFront {
   }
 
   std::string stem_of(std::uint64_t seed) const {
-    return settings_.out + "/" + simulate::file_stem(test_.name, seed);
+    return settings_.out + "/" + simulate::file_stem(simulate::built_in(test_.name), seed);
   }
 
   std::string command_with(const char* variable, const std::string& value) const {

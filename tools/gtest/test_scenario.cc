@@ -11,8 +11,8 @@
 #include "core/runtime/unwinding.h"
 #include "sim/hindsight.h"
 #include "tools/gtest/generated_values.h"
-#include "tools/simulate/reports/world_evidence.h"
 #include "tools/simulate/workers/worker.h"
+#include "tools/simulate/workers/world_evidence.h"
 
 namespace keelson::gtest {
 
@@ -75,7 +75,7 @@ void complete_outcome(simulate::Outcome& outcome) {
   }
   // After context.fail() the world stands still, so a later failure is only a consequence.
   if (const auto& first = forked.context->report.failure()) {
-    outcome.failure = {first->oracle, first->message, first->fingerprint, first->at.ns};
+    outcome.failure = *first;
     return;
   }
   outcome.discarded = forked.discarded;

@@ -4,13 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <functional>
-#include <set>
 #include <string_view>
 #include <tuple>
-
-#include "tools/show/round_durations.h"
 
 namespace keelson::show {
 
@@ -23,36 +19,10 @@ constexpr std::size_t kMaxOperations = 5;
 constexpr std::size_t kMaxFaults = 3;
 constexpr std::size_t kMaxDetails = 2;
 
-// Returns where `name` is a whole word of `text`.
-std::size_t find_name(std::string_view text, std::string_view name) {
-  const auto is_letter = [&](std::size_t i) {
-    return i < text.size() && (std::isalnum(static_cast<unsigned char>(text[i])) != 0 ||
-                               text[i] == '-' || text[i] == '_');
-  };
-  std::size_t at = text.find(name);
-  while (at != std::string_view::npos &&
-         ((at > 0 && is_letter(at - 1)) || is_letter(at + name.size()))) {
-    at = text.find(name, at + 1);
-  }
-  return at;
-}
-
-// Returns the machines that `text` names, in its order.
-std::vector<std::uint32_t> machines_in(const Timeline& timeline, std::string_view text) {
-  std::set<std::pair<std::size_t, std::uint32_t>> found;
-  for (std::uint32_t machine = 1; machine < timeline.machines.size(); ++machine) {
-    const std::string& name = timeline.machines[machine].name;
-    const std::size_t at = name.empty() ? std::string_view::npos : find_name(text, name);
-    if (at != std::string_view::npos) found.emplace(at, machine);
-  }
-  std::vector<std::uint32_t> machines;
-  for (const auto& [at, machine] : found) machines.push_back(machine);
-  return machines;
-}
-
-std::uint32_t first_machine_in(const Timeline& timeline, std::string_view text) {
-  const std::vector<std::uint32_t> machines = machines_in(timeline, text);
-  return machines.empty() ? 0 : machines.front();
+// Returns 0, which is the world, for an unknown name.
+std::uint32_t machine_named(const Timeline& timeline, const std::string& name) {
+  const auto found = std::ranges::find(timeline.machines, name, &Timeline::Machine::name);
+  return found == timeline.machines.end() ? 0 : found - timeline.machines.begin();
 }
 
 // A long list keeps only its first and last operations.
@@ -78,7 +48,7 @@ FailureStep step_of(const Timeline& timeline, const Violation& violation) {
   const std::string first_line = violation.message.substr(0, violation.message.find('\n'));
   return {.kind = Kind::failure,
           .at = violation.at,
-          .machine = first_machine_in(timeline, first_line),
+          .machine = machine_named(timeline, violation.machine),
           .title = fmt::format("the promise '{}' is broken", violation.oracle),
           .details = {first_line}};
 }
@@ -101,10 +71,7 @@ std::size_t add_preemptions(std::vector<FailureStep>& steps, const Timeline& tim
   for (const Event& event : timeline.events) {
     if (!event.is_preemption || event.at > steps.back().at) continue;
     const std::string& text = timeline.texts.all()[event.text];
-    found.push_back({.kind = Kind::fault,
-                     .at = event.at,
-                     .machine = event.machine,
-                     .title = with_round_durations(text)});
+    found.push_back({.kind = Kind::fault, .at = event.at, .machine = event.machine, .title = text});
   }
   const auto shown = static_cast<std::ptrdiff_t>(std::min(found.size(), kMaxFaults));
   steps.insert(steps.end() - 1, found.end() - shown, found.end());

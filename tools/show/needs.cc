@@ -9,61 +9,26 @@
 
 #include "scenarios/faults/fault_choices.h"
 #include "scenarios/stage/printed_text.h"
+#include "sim/stream_table.h"
 #include "tools/show/timeline.h"
 
 namespace keelson::show {
 
 namespace {
 
-struct StreamMeaning {
-  std::string_view prefix;
-  Need::Kind kind = Need::Kind::input;
-  std::string_view name = {};
-  // Empty: the choice only makes another one possible, or shapes a fault that the run has told.
-  std::string_view words = {};
-};
+using StreamNeed = sim::StreamRow::Need;
 
-// The first row that fits counts.
-constexpr StreamMeaning kMeaningsOfStreams[] = {
-    {"plan/clocks", Need::Kind::condition, "bad_clocks", "a wrong clock"},
-    {"plan/test/midnight", Need::Kind::condition, "bad_clocks", "a start at an unusual time"},
-    {"plan/links", Need::Kind::condition, "bad_network", "a bad network"},
-    {"plan/disks", Need::Kind::condition, "bad_disk", "disks that are slow, or keep unsynced data"},
-    {"plan/syncs", Need::Kind::condition, "bad_disk", "slow syncs"},
-    {"plan/outcome", Need::Kind::condition, "bad_disk", "the loss of certain unsynced data"},
-    {"plan/order/", Need::Kind::timing, "order", "connections that learn of a fault out of order"},
-    {"plan/tactics/sl", Need::Kind::timing, "sleep", "sleeps that last longer than asked"},
-    {"plan/fit/values/", Need::Kind::input, "values", "large values"},
-    {"plan/fit/processors", Need::Kind::condition, "processors", "several processors"},
-    {"resume/", Need::Kind::timing, "resume", "a certain order of threads after a pause"},
-    {"plan/fit/"},
-    {"plan/known/"},
-    {"plan/swarm"},
-    {"plan/tactics/"},
-    {"plan/aim"},
-    {"plan/script/"},
-    {"plan/operator"},
-    {"plan/power"},
-    {"plan/test/"},
-    {"plan/places"},
-    {"plan/wakes/"},
-    {"plan/preemption"},
-    {"plan/aws"},
-    {"aws/"},
-    {"places/"},
-    {"given/"},
-    {"storm/strike"},
-    {"nemesis/"},
-    {"world/shuffle"},
-    {"preempt/", Need::Kind::timing, "preemption", "a preempted thread"},
-    {"preempt", Need::Kind::timing, "preemption", "a preempted thread"},
-    {"schedule/", Need::Kind::timing, "schedule", "a certain order of ready tasks"},
-    {"net/", Need::Kind::timing, "network", "a late, split or lost message"},
-    {"disk/", Need::Kind::timing, "disk", "a slow disk, or the loss of only some unsynced data"},
-    {"clock/", Need::Kind::input, "uptime", "a certain uptime"},
-    {"random/", Need::Kind::input, "random", "certain random numbers"},
-    {"client/", Need::Kind::input, "requests", "certain requests"},
-    {"", Need::Kind::input, "choices", "certain choices of the scenario"}};
+Need::Kind kind_of(StreamNeed::Sort sort) {
+  if (sort == StreamNeed::Sort::condition) return Need::Kind::condition;
+  return sort == StreamNeed::Sort::timing ? Need::Kind::timing : Need::Kind::input;
+}
+
+// Kinds of streams with the same words are one need, which stands at the first of their rows.
+std::size_t first_row_like(const sim::StreamRow& row) {
+  const auto table = sim::stream_table();
+  const auto words_of = [](const sim::StreamRow& each) { return each.need.words; };
+  return std::ranges::find(table, row.need.words, words_of) - table.begin();
+}
 
 // Returns what has happened to clocks, apart from the steps of faults and from their healing.
 std::vector<std::string> settings_of_clocks(const Timeline& timeline) {
@@ -82,7 +47,7 @@ std::vector<std::string> settings_of_clocks(const Timeline& timeline) {
   return settings;
 }
 
-Need need_of(const StreamMeaning& meaning, std::vector<std::string> details) {
+Need need_of(const StreamNeed& meaning, std::vector<std::string> details) {
   constexpr std::size_t kDetailsShown = 5;
   std::erase(details, "");
   if (details.size() > kDetailsShown) {
@@ -91,7 +56,7 @@ Need need_of(const StreamMeaning& meaning, std::vector<std::string> details) {
   }
   std::string text(meaning.words);
   if (!details.empty()) text += fmt::format(" ({})", fmt::join(details, "; "));
-  return {meaning.kind, std::string(meaning.name), scenarios::printable_text(text)};
+  return {kind_of(meaning.sort), std::string(meaning.name), scenarios::printable_text(text)};
 }
 
 }  // namespace
@@ -105,14 +70,13 @@ std::vector<Need> needs_of(const Timeline& timeline, const sim::ChoicesByStream&
   std::map<std::size_t, std::vector<std::string>> details;  // By row.
   for (const auto& [stream, drawn] : choices) {
     if (drawn.empty() || scenarios::part_of_fault({stream, drawn.front(), {}})) continue;
-    std::size_t row = 0;
-    while (!stream.starts_with(kMeaningsOfStreams[row].prefix)) ++row;
-    const std::string_view prefix = kMeaningsOfStreams[row].prefix;
-    details[row].push_back(prefix.empty() || prefix.ends_with('/') ? stream.substr(prefix.size())
-                                                                   : "");
+    const sim::StreamRow& row = sim::row_of_stream(stream);
+    // The id of a preempted thread tells a reader nothing.
+    const bool is_named = row.kind != sim::StreamKind::preemption;
+    details[first_row_like(row)].emplace_back(is_named ? sim::which_stream(stream) : "");
   }
   for (const auto& [row, streams] : details) {
-    const StreamMeaning& meaning = kMeaningsOfStreams[row];
+    const StreamNeed& meaning = sim::stream_table()[row].need;
     if (meaning.words.empty()) continue;
     needs.push_back(
         need_of(meaning, meaning.name == "bad_clocks" ? settings_of_clocks(timeline) : streams));

@@ -3,11 +3,8 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cmath>
 #include <cstdint>
-
-#include "scenarios/stage/time_grammar.h"
 
 namespace keelson::show {
 
@@ -21,11 +18,6 @@ struct TimeUnit {
 };
 constexpr TimeUnit kUnits[] = {{"s", 1s}, {"ms", 1ms}, {"us", 1us}, {"ns", 1ns}};
 
-std::string_view word_at(std::string_view text, std::size_t begin) {
-  text.remove_prefix(std::min(begin, text.size()));
-  return text.substr(0, text.find(' '));
-}
-
 }  // namespace
 
 std::string round_duration(std::chrono::nanoseconds span) {
@@ -38,23 +30,11 @@ std::string round_duration(std::chrono::nanoseconds span) {
   return "0 s";
 }
 
-std::string with_round_durations(std::string_view text) {
-  std::string plain;
-  for (std::size_t begin = 0; begin < text.size();) {
-    if (begin > 0) plain += ' ';
-    const std::string_view word = word_at(text, begin);
-    begin += word.size() + 1;
-    const std::string_view unit = word_at(text, begin);
-    const bool is_negative = word.starts_with('-');
-    const auto time = scenarios::parse_time(fmt::format("{} {}", word.substr(is_negative), unit));
-    if (!time || !scenarios::is_time_unit(unit)) {
-      plain += word;
-      continue;
-    }
-    plain += round_duration(is_negative ? -*time : *time);
-    begin += unit.size() + 1;
-  }
-  return plain;
+std::string with_round_duration(const sim::TimedEffect& effect) {
+  const std::chrono::nanoseconds unit = effect.is_in_ms ? 1ms : 1ns;
+  // A wall clock can be off by more than nanoseconds can count.
+  if (std::abs(effect.amount) > std::chrono::nanoseconds::max() / unit) return sentence_of(effect);
+  return effect.words + " " + round_duration(effect.amount * unit);
 }
 
 }  // namespace keelson::show

@@ -3,14 +3,15 @@
 
 #include <chrono>
 #include <string>
-#include <string_view>
+
+#include "sim/trace_events.h"
 
 namespace keelson::show {
 
 // Returns "12.5 ms".
 std::string round_duration(std::chrono::nanoseconds span);
 
-// Rounds each number that a unit follows, such as "110250000 ns".
-std::string with_round_durations(std::string_view text);
+// Returns "slower by 110 ms".
+std::string with_round_duration(const sim::TimedEffect& effect);
 
 }  // namespace keelson::show

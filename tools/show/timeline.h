@@ -131,6 +131,7 @@ struct Violation {
   std::string message;
   std::int64_t at = 0;
   std::string verdict = {};  // How `run` begins its sentence: "broke 'token'".
+  std::string machine = {};  // The failure is about this one, if that is known.
 };
 
 struct Timeline {

@@ -231,11 +231,10 @@ void TimelineBuilder::on_fault(const scenarios::FaultEvent& fault) {
 void TimelineBuilder::add_event(const sim::TraceEvent& event, EventKind kind) {
   const auto program = kind == EventKind::log ? program_in(event.component) : std::nullopt;
   const bool speaks = kind == EventKind::log && !program;
-  const bool is_effect =
-      kind == EventKind::clock || kind == EventKind::network_fault || kind == EventKind::disk_fault;
+  const auto* const effect = event.as<sim::TimedEffect>();
   const std::string text = speaks ? fmt::format("{}: {}", event.component, event.detail)
-                           : is_effect ? with_round_durations(event.detail)
-                                       : std::string(event.detail);
+                           : effect != nullptr ? with_round_duration(*effect)
+                                               : std::string(event.detail);
   timeline_.events.push_back({.at = event.at.ns,
                                .machine = event.machine,
                                .kind = program ? EventKind::output : kind,

@@ -5,13 +5,54 @@
 #include <algorithm>
 #include <cctype>
 
+#include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/time_grammar.h"
 #include "tools/files.h"
 #include "tools/simulate/reports/summary.h"
-#include "tools/simulate/runs/faults_flag.h"
+#include "tools/simulate/runs/scenario_flags.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
+
+namespace {
+
+cli::Option add_list_of_faults(cli::Command& command, const char* declaration,
+                               std::vector<std::string>& lists, const char* help) {
+  const auto store = [&lists](const std::string& list) -> Result<void> {
+    if (scenarios::names_in_list(list).empty() || list.find_first_of(".'+") != list.npos) {
+      return Error{ErrorCode::invalid_argument, "'" + list + "' is not a list of faults"};
+    }
+    lists.push_back(scenarios::in_lower_case(list));
+    return {};
+  };
+  return command.add_parsed(declaration, store, help);
+}
+
+// `target` is a text, or a list of them. A scenario file has `key` in the place of the flag.
+template <typename Target>
+cli::Option add_flag_of_command(cli::Command& command, const char* declaration, Target& target,
+                                const char* key, const char* help) {
+  const auto store = [&target, key](const std::string& value) -> Result<void> {
+    const auto refuse = [](std::string why) {
+      return Error{ErrorCode::invalid_argument, std::move(why)};
+    };
+    if (command_of_flags().words.empty()) {
+      return refuse(
+          fmt::format("it needs a command after \"--\"; in a scenario file, it is {}", key));
+    }
+    if (value.empty()) return refuse("it needs a value");
+    if constexpr (std::is_same_v<Target, std::string>) {
+      if (!target.empty()) return refuse("it is given twice");
+      target = value;
+    } else {
+      target.push_back(value);
+    }
+    return {};
+  };
+  return command.add_parsed(declaration, store, help);
+}
+
+}  // namespace
 
 int usage(const std::string& what) {
   fmt::print(stderr, "{}: {}\n", program_name(), what);
@@ -73,39 +114,52 @@ void add_explain_flag(cli::Command& command, std::optional<std::int64_t>& ms) {
     ms = std::chrono::ceil<std::chrono::milliseconds>(given).count();
     return {};
   };
-  command
-      .add_parsed("--explain TIME", store,
-                  "Processor time to find the causes of a command's failures")
+  command.add_parsed("--explain TIME", store, "Processor time to find the causes of failures")
       .by_default("1.5 times that of the seeds, and 30s for the first");
 }
 
-void add_faults_flag(cli::Command& command) {
+void add_scenario_flags(cli::Command& command) {
   if (this_program().read_scenario == nullptr) return;
-  scenarios::FaultSelection& selection = faults_of_flags();
-  const auto add = [&](const char* flag, scenarios::FaultSelection::Names& names,
-                       const char* help) {
-    const auto store = [&selection, &names](const std::string& list) -> Result<void> {
-      scenarios::FaultSelection::Names given = scenarios::names_in_list(list);
-      if (given.empty() || list.find_first_of(".'+") != list.npos) {
-        return Error{ErrorCode::invalid_argument, "'" + list + "' is not a list of faults"};
-      }
-      names.merge(given);
-      selection.is_for_antithesis |= selection.only.erase("antithesis") > 0;
-      return {};
-    };
-    return command.add_parsed(flag, store, help);
-  };
-  add("--faults LIST", selection.only,
-      "Use only these faults, such as crash,aws_late; none; or antithesis")
+  CommandScenario& flags = command_of_flags();
+  add_list_of_faults(command, "--faults LIST", flags.faults,
+                     "Use only these faults, such as crash,aws_late; none; or antithesis")
       .by_default("those of the scenario");
-  add("--with LIST", selection.with, "Add these faults").by_default("none");
-  add("--without LIST", selection.without, "Leave out these faults").by_default("none");
+  add_list_of_faults(command, "--with LIST", flags.with, "Add these faults").by_default("none");
+  add_list_of_faults(command, "--without LIST", flags.without, "Leave out these faults")
+      .by_default("none");
+  command.add_switch("--aws", flags.has_aws,
+                     "Give a command a simulated S3, DynamoDB, SQS and SNS, with their faults");
+  add_flag_of_command(command, "--check LINE", flags.check, "'check' of [test]",
+                      "Cut the power during a command; this shell line must then pass")
+      .by_default("none");
+  add_flag_of_command(command, "--env NAME[=VALUE]", flags.environment, "'environment'",
+                      "Set a variable of a command, or pass yours on")
+      .by_default("those of toolchains");
+  add_flag_of_command(command, "--file-system NAME", flags.file_system, "'file_system' of [storm]",
+                      "Let a command lose what ext4 or any posix file system may lose")
+      .by_default("ext4");
+  add_flag_of_command(command, "--folder DIR", flags.folder, "'folder' of [test]",
+                      "Run a command there")
+      .by_default("the current folder");
+  add_flag_of_command(command, "--timeout TIME", flags.timeout, "'timeout' of [test]",
+                      "Fail a command after this much simulated time")
+      .by_default("15m");
+  command.set_footer(R"(
+Without a file, put a command after "--". It runs in a private copy of the current folder, and must
+exit with 0. The program's flags --accept TEST and --known FILE may stand here, too.
+Example: keelson-sim run --seeds 100 -- python3 -m unittest)");
+}
+
+void add_scenario_argument(cli::Command& command, const std::string& declaration,
+                           std::string& target, const std::string& help) {
+  if (command_of_flags().words.empty()) command.add(declaration, target, help).required();
+  add_scenario_flags(command);
 }
 
 void add_study_flags(cli::Command& command, StudyOptions& options) {
-  command.add("run RUN", options.what, "A .repro file, or a scenario with --seed").required();
+  add_scenario_argument(command, "run RUN", options.what,
+                        "A .repro file, or a scenario with --seed");
   command.add("--seed N", options.seed, "Seed with which the scenario fails").by_default("none");
-  add_faults_flag(command);
   add_time(command, "--budget", options.budget, "Processor time for each worker");
   command.add("--jobs N", options.workers, "Number of worker processes").range(1, 64);
   command.add("--program FILE", options.program, "Build of this program that executes the runs")

@@ -15,9 +15,9 @@
 #include "scenarios/stage/scenario.h"
 #include "tools/command_line.h"
 #include "tools/simulate/crashes/watchdog.h"
+#include "tools/simulate/process_debugger.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/process_debugger.h"
 
 namespace keelson::simulate {
 
@@ -49,11 +49,11 @@ struct ProgramParts {
   bool feels_conditions = false;  // See ThisProgram.
   std::vector<void (*)(cli::Command& app, Command& chosen)> more_commands = {};
   // Reads a scenario from a file; see ThisProgram.
-  Result<scenarios::Scenario> (*read_scenario)(const std::string& path) = nullptr;
+  Result<scenarios::Scenario> (*read_scenario)(const ScenarioSpec& spec) = nullptr;
   // Replays a file of another kind than .repro and returns the exit code; nothing: it is none.
   std::optional<int> (*replay_other)(const std::string& file, const std::string& trace) = nullptr;
   MakeProcessDebugger debug_processes = nullptr;                     // See ThisProgram.
-  InputDigests (*digest_inputs)(const std::string& path) = nullptr;  // See ThisProgram.
+  InputDigests (*digest_inputs)(const ScenarioSpec& spec) = nullptr;  // See ThisProgram.
   std::optional<Claim> claim = {};                                   // See ThisProgram.
   std::string (*host_limits)() = nullptr;                            // See ThisProgram.
   std::optional<ForkedRuns> forks = {};                              // See ThisProgram.
@@ -86,8 +86,12 @@ RunTimes times_within(std::chrono::milliseconds limit);
 // Declares --explain. `ms` stays empty unless the flag is given.
 void add_explain_flag(cli::Command& command, std::optional<std::int64_t>& ms);
 
-// Declares --faults, --with and --without (runs/faults_flag.h).
-void add_faults_flag(cli::Command& command);
+// Declares the flags of runs/scenario_flags.h.
+void add_scenario_flags(cli::Command& command);
+// Declares those flags, and the argument that names a scenario or a run. A command after "--" takes
+// its place, and `target` then stays empty.
+void add_scenario_argument(cli::Command& command, const std::string& declaration,
+                           std::string& target, const std::string& help);
 
 // What people say of a run that is run again many times: by `shrink` and by `cause`.
 struct StudyOptions {

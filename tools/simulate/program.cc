@@ -15,17 +15,17 @@
 #include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/commands/replay_command.h"
-#include "tools/simulate/failures/known_failures.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/campaign.h"
-#include "tools/simulate/runs/command_scenario.h"
-#include "tools/simulate/runs/faults_flag.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/runs/scenario_flags.h"
 #include "tools/simulate/runs/test_program.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/inputs.h"
+#include "tools/simulate/workers/known_failures.h"
 #include "tools/simulate/workers/time_limit.h"
 #include "tools/simulate/workers/worker.h"
 
@@ -38,7 +38,8 @@ int exit_status(ExitCode code) {
 }
 
 struct RunCommand {
-  std::string scenario;
+  std::string argument;
+  ScenarioSpec scenario;
   std::uint64_t seed = 1;
   std::optional<std::uint64_t> seeds;
   std::chrono::milliseconds time{0};
@@ -165,9 +166,9 @@ int run_many(const RunCommand& command, const RunTimes& times) {
 int run(RunCommand command) {
   const TimeLimit limit(command.time.count() > 0 ? command.time.count() : kNoTimeLimit);
   if (command.seeds == 0U) return usage("--seeds must be at least 1");
-  const auto name = with_faults_flag(command.scenario);
-  if (!name) return usage(name.error().message);
-  command.scenario = *name;
+  const auto chosen = chosen_scenario(command.argument);
+  if (!chosen) return usage(chosen.error().message);
+  command.scenario = *chosen;
   const auto scenario = look_up_scenario(command.scenario);
   if (!scenario) return usage(scenario.error().message);
   if (command.jobs == 0 && !command.twice) return usage("--jobs must be at least 1");
@@ -187,10 +188,8 @@ int run(RunCommand command) {
 }
 
 void add_run_flags(cli::Command& command, RunCommand& options) {
-  command
-      .add("scenario SCENARIO", options.scenario,
-           "A scenario file, a Compose file, a name from `list`, or -- COMMAND")
-      .required();
+  add_scenario_argument(command, "scenario SCENARIO", options.argument,
+                        "A scenario file, a Compose file, a name from `list`, or -- COMMAND");
   command.add("--seed N", options.seed, "First seed");
   command.add("--seeds N", options.seeds, "Number of consecutive seeds to run")
       .by_default("1, or as many as fit in --time");
@@ -213,7 +212,6 @@ void add_run_flags(cli::Command& command, RunCommand& options) {
       .by_default("none");
   command.add("--junit FILE", options.junit_file, "Write a JUnit XML report").by_default("none");
   add_limit(command, options.limit);
-  add_faults_flag(command);
   if (this_program().read_scenario == nullptr) return;
   const cli::Option controls = command.add_switch(
       "--controls", options.controls, "Look for blind spots, also with fewer than 10 seeds");
@@ -287,6 +285,8 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   const auto of_test = hand_to_test_program({argv, argv + argc});
   if (!of_test) return usage(of_test.error().message);
   if (const std::optional<int> exit_code = *of_test) return *exit_code;
+  std::vector<std::string> arguments(argv + 1, argv + argc);
+  if (const auto taken = take_command(arguments); !taken) return usage(taken.error().message);
   cli::Program app(program_name(), parts.about, parts.version);
   app.require_commands(1);
   std::string images;
@@ -294,8 +294,6 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   KnownFailures known;
   add_known_flags(app, known);
   app.share_flags_with_commands();
-  // A subcommand inherits the footer that the program has when it is added.
-  if (parts.read_scenario != nullptr) app.set_footer(kCommandHelp);
 
   RunCommand run_command;
   cli::Command run_app = app.add_command("run", "Run one scenario with one or more seeds");
@@ -313,7 +311,6 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   add_show(app, chosen);
   add_logs(app, chosen);
   add_files(app, chosen);
-  app.set_footer("");
   add_bisect(app, chosen);
   add_merge(app, chosen);
   const cli::Command accept_app = add_accept(app, chosen);
@@ -328,11 +325,12 @@ int run_program(int argc, char** argv, ProgramParts parts) {
        {"for CI", {"gate", "merge", "accept"}},
        {"to find out why two runs differ", {"bisect", "events"}}});
 
-  const auto arguments = with_command_as_scenario({argv + 1, argv + argc});
-  if (!arguments) return usage(arguments.error().message);
-  if (const auto exit_code = app.parse(*arguments)) return *exit_code;
+  if (const auto exit_code = app.parse(arguments)) return *exit_code;
+  command_of_flags().accepted = known.tests;
+  const auto is_complete = complete_command(/*keeps_secrets=*/arguments.front() == "init");
+  if (!is_complete) return usage(is_complete.error().message);
   if (const auto usable = use_images(images); !usable) return usage(usable.error().message);
-  remember_call(*arguments, worker_app.is_chosen());
+  remember_call(arguments, worker_app.is_chosen());
   const auto is_read = use_known_failures(known.path, known.tests, accept_app.is_chosen());
   if (!is_read) return usage(is_read.error().message);
   if (list_command.is_chosen()) return list();

@@ -2,17 +2,15 @@
 // else begins and stay as they are.
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/base/result.h"
 #include "scenarios/stage/scenario.h"
-#include "tools/simulate/workers/process_debugger.h"
+#include "tools/simulate/process_debugger.h"
 
 namespace keelson::simulate {
 
@@ -39,6 +37,7 @@ struct Claim {
 
 struct Job;
 struct Outcome;
+struct ScenarioSpec;
 
 // A test's body lives in the process of its test framework, and may leave anything behind. So each
 // of its runs is a fork of that process. The fork calls these two around its run.
@@ -53,12 +52,12 @@ struct ThisProgram {
   // True if the systems of its scenarios notice every condition of a world, such as clocks that
   // drift: one that never has an effect is then a fault of the simulator.
   bool feels_conditions = false;
-  // Reads a scenario from a file, whose path is its name. Null: this program knows no such.
-  Result<scenarios::Scenario> (*read_scenario)(const std::string& path) = nullptr;
+  // Reads a scenario that a file or a command describes. Null: this program knows no such.
+  Result<scenarios::Scenario> (*read_scenario)(const ScenarioSpec& spec) = nullptr;
   // Shows the processes of such a scenario. Null: it has none.
   MakeProcessDebugger debug_processes = nullptr;
   // Returns what the runs of such a scenario depend on, after it has been read. May be null.
-  InputDigests (*digest_inputs)(const std::string& path) = nullptr;
+  InputDigests (*digest_inputs)(const ScenarioSpec& spec) = nullptr;
   bool is_worker = false;  // Another process shows its results.
   // These flags change a run, so the line that repeats it needs them. Each is empty or like
   // " --limit 5s". `replay` has no --limit.
@@ -77,14 +76,5 @@ void set_this_program(ThisProgram program);
 
 // "keelson-sim".
 std::string program_name();
-// One of the list, or one that a file describes. Errors: invalid_argument, with what people need to
-// know.
-Result<const scenarios::Scenario*> look_up_scenario(std::string_view name);
-// The same; null when there is none.
-const scenarios::Scenario* find_scenario(std::string_view name);
-// Whether the name is that of a file that describes a scenario.
-bool is_scenario_file(std::string_view name);
-// How files about this run are called, without their ending: "redis-3" for seed 3 of a/redis.toml.
-std::string file_stem(std::string_view scenario, std::uint64_t seed);
 
 }  // namespace keelson::simulate

@@ -7,6 +7,7 @@
 #include "scenarios/aws/referee/queue_model.h"
 #include "scenarios/aws/referee/table_model.h"
 #include "scenarios/aws/simulated_aws.h"
+#include "sim/stream_table.h"
 
 namespace keelson::scenarios {
 
@@ -18,7 +19,7 @@ void play_sequence(RunContext& context, Env& env) {
   constexpr decltype(&referee::make_table_model) kModels[] = {
       referee::make_table_model, referee::make_queue_model, referee::make_bucket_model,
       referee::make_table_model, referee::make_queue_model};
-  sim::ChoiceStream& plan = context.choices.stream("plan/referee");
+  sim::ChoiceStream& plan = context.choices.stream(stream_name(sim::StreamKind::referee));
   const auto make_model = sim::pick(plan, kModels);
   std::deque<referee::Client> clients;
   std::vector<std::unique_ptr<referee::Model>> models;

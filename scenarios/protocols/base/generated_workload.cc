@@ -9,6 +9,7 @@
 #include "scenarios/protocols/base/store.h"
 #include "scenarios/protocols/base/store_history.h"
 #include "scenarios/stage/client_trace.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -92,7 +93,8 @@ std::string GeneratedWorkload::Setting::session_name(std::size_t session) const 
 }
 
 sim::ChoiceStream& GeneratedWorkload::Setting::next_choices(std::size_t session) const {
-  sim::ChoiceStream& choices = context.choices.stream("client/" + session_name(session));
+  sim::ChoiceStream& choices =
+      context.choices.stream(stream_name(sim::StreamKind::client, session_name(session)));
   choices.begin_item();
   return choices;
 }

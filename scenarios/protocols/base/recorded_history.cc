@@ -9,6 +9,7 @@
 #include "scenarios/checker/history_checker.h"
 #include "scenarios/protocols/base/wire.h"
 #include "scenarios/stage/client_trace.h"
+#include "scenarios/stage/promise_table.h"
 
 namespace keelson::programs {
 
@@ -61,7 +62,7 @@ void RecordedHistory::check(bool is_final) {
   if (conclusion.kind != checker::Conclusion::Kind::invalid) return;
   const std::string& name = setting_.client.host.name;
   scenarios::fail_with_contradiction(
-      setting_.context, "history", name,
+      setting_.context, scenarios::promise::kHistory, name,
       fmt::format("the history of {} is {}", name,
                   operations_.with_times(checker::describe(conclusion))),
       conclusion.anomalies.empty() ? scenarios::Contradiction()

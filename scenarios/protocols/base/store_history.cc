@@ -10,6 +10,8 @@
 #include "scenarios/protocols/base/operation_label.h"
 #include "scenarios/protocols/base/stale_read.h"
 #include "scenarios/stage/client_trace.h"
+#include "scenarios/stage/promise_table.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -95,7 +97,7 @@ StoreHistory::StoreHistory(scenarios::RunContext& context, sim::Machine& machine
       plan_(client, context.world.now()),
       sessions_(client.store.sessions) {
   // A history is evidence only once a write was read back.
-  context.report.evidence().promises.try_emplace("linearizable",
+  context.report.evidence().promises.try_emplace(scenarios::promise::kLinearizable,
                                                  client.store.has_former_rules ? 1 : 0);
 }
 
@@ -104,8 +106,8 @@ std::string StoreHistory::key(std::size_t number) const {
 }
 
 checker::Operation StoreHistory::draw(std::size_t session) {
-  sim::ChoiceStream& choices =
-      context_.choices.stream(fmt::format("client/{}.{}", client_.host.name, session + 1));
+  sim::ChoiceStream& choices = context_.choices.stream(
+      stream_name(sim::StreamKind::client, fmt::format("{}.{}", client_.host.name, session + 1)));
   choices.begin_item();
   checker::Operation operation;
   operation.key = key(choices.choose(keys_));
@@ -201,7 +203,7 @@ FinalStep StoreHistory::finish(std::span<const Link> links, std::size_t session,
   read.key = progress.final_key;
   read.kind = model_ == checker::ModelKind::queues ? Kind::dequeue : Kind::read;
   std::string trouble = perform(read, store, session, env);
-  if (trouble.empty()) context_.report.checked("linearizable");
+  if (trouble.empty()) context_.report.checked(scenarios::promise::kLinearizable);
   return {.trouble = std::move(trouble)};
 }
 
@@ -306,7 +308,7 @@ void StoreHistory::check() {
                         "linearizable",
                         scenarios::say_in_order(operations), result.key);
   }
-  scenarios::fail_with_contradiction(context_, "linearizable", client_.host.name,
+  scenarios::fail_with_contradiction(context_, scenarios::promise::kLinearizable, client_.host.name,
                                      std::move(message), operations);
 }
 

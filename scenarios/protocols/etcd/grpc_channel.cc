@@ -208,7 +208,7 @@ std::string_view GrpcChannel::Session::trouble() const {
   const BytesView data = call_.received;
   const bool is_whole = data.size() >= kGrpcPrefixBytes &&
                         data.starts_with(grpc_prefix(data.size() - kGrpcPrefixBytes));
-  return is_whole && call_.has_status_ok ? "" : "it answered with a gRPC error";
+  return is_whole && call_.has_status_ok ? "" : with_reply("it", "with a gRPC error");
 }
 
 // Single bytes let this stop right after a frame. Each frame's answer is then a write of its own,

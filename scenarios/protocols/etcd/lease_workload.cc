@@ -5,6 +5,7 @@
 
 #include "scenarios/protocols/etcd/etcd.h"
 #include "scenarios/protocols/etcd/etcd_client.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::programs {
@@ -36,7 +37,8 @@ class LeaseSession : public GeneratedWorkload::Session {
     const EtcdReply reply = client_.get(cold_keys_.back());
     if (!reply.trouble.empty()) return {.trouble = reply.trouble};
     if (reply.changes.empty()) {
-      setting_.context.fail("lease", "lost key", cold_keys_.back() + " had no lease, but is gone");
+      setting_.context.fail(scenarios::promise::kLease, "lost key",
+                            cold_keys_.back() + " had no lease, but is gone");
     }
     cold_keys_.pop_back();
     return {.is_last = false};
@@ -90,7 +92,7 @@ class LeaseSession : public GeneratedWorkload::Session {
     const sim::TrueTime now = setting_.context.world.now();
     if (now < renewed_ + ttl_ / 2) {
       setting_.context.fail(
-          "lease", "ended early",
+          scenarios::promise::kLease, "ended early",
           fmt::format("{} was gone at {}, but its lease of {} was granted or renewed at {}", key_,
                       scenarios::say(now), scenarios::say(ttl_), scenarios::say(renewed_)));
     }
@@ -102,7 +104,7 @@ class LeaseSession : public GeneratedWorkload::Session {
     if (!reply.trouble.empty()) return reply.trouble;
     state_ = State::none;
     if (!reply.changes.empty()) {
-      setting_.context.fail("lease", "key outlives its lease",
+      setting_.context.fail(scenarios::promise::kLease, "key outlives its lease",
                             fmt::format("{} exists after its lease was revoked or expired", key_));
     }
     return "";

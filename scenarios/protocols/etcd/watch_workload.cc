@@ -9,6 +9,7 @@
 #include "scenarios/protocols/etcd/etcd.h"
 #include "scenarios/protocols/etcd/etcd_client.h"
 #include "scenarios/stage/client_trace.h"
+#include "scenarios/stage/promise_table.h"
 
 namespace keelson::programs {
 
@@ -25,7 +26,7 @@ class WatchWorkload : public GeneratedWorkload {
 
   void check() override {
     if (const auto& broken = rules_.broken()) {
-      setting_.context.fail("revisions", broken->name, broken->explanation);
+      setting_.context.fail(scenarios::promise::kRevisions, broken->name, broken->explanation);
     }
   }
 

@@ -59,8 +59,7 @@ std::string HttpStore::perform(checker::Operation& operation, Deadline deadline)
     next_ = next_server(requests_, next_);
   }
   if (!is_answered) return last_ + ": " + result.why;
-  return fmt::format("{} answered with status {}: {}", last_, result.response.status,
-                     printable(result.response.body));
+  return unexpected_status(last_, result.response.status, result.response.body);
 }
 
 // The server that the session has left may refuse, but it must answer.

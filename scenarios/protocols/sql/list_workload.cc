@@ -13,6 +13,7 @@
 #include "scenarios/protocols/base/recorded_history.h"
 #include "scenarios/protocols/sql/sql.h"
 #include "scenarios/protocols/sql/sql_client.h"
+#include "scenarios/stage/promise_table.h"
 
 namespace keelson::programs {
 
@@ -223,7 +224,7 @@ class ListWorkload : public GeneratedWorkload {
     const std::string& name = setting_.client.host.name;
     const auto append = history_.operations().describe(appended_by_.at(*lost));
     scenarios::fail_with_contradiction(
-        setting_.context, "history", name,
+        setting_.context, scenarios::promise::kHistory, name,
         fmt::format("{} committed an append of {} to key {} at {}, but after the storm the list "
                     "is {}",
                     name, *lost, key, scenarios::say_rounded(append.returned),

@@ -9,6 +9,7 @@
 #include "scenarios/run/clients/leader_promise.h"
 #include "scenarios/run/clients/probe_pace.h"
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::programs {
@@ -46,9 +47,10 @@ void Clients::start(const std::vector<sim::Machine*>& machines) {
       continue;
     }
     Dialogue& dialogue = dialogues_.emplace_back(Dialogue{.client = client});
+    dialogue.server = scenarios::host_of(client.request.to);
     machine.start([this, &dialogue, &machine](Env& env) {
       if (dialogue.client.request.to.empty()) {
-        return converse(env, dialogue, [&] { return command(env, machine, dialogue.client); });
+        return converse(env, dialogue, [&] { return command(env, machine, dialogue); });
       }
       RequestClient requester(env, dialogue.client.request);
       converse(env, dialogue, [&] { return request(requester, dialogue); });
@@ -61,6 +63,8 @@ void Clients::start_sessions(sim::Machine& machine, const Client& client,
   for (std::size_t session = 0; session < client.store.sessions; ++session) {
     Dialogue& dialogue = dialogues_.emplace_back(Dialogue{.client = client});
     FinalSteps::Progress& progress = final_steps_.add_session(client);
+    dialogue.server = progress.server =
+        scenarios::host_of(servers_of_session(client.store, session).front());
     const auto program = [this, session, &dialogue, &workload, &progress](Env& env) {
       const auto opened = workload.open(env, session);
       converse(env, dialogue, [&] { return opened->ask(); });
@@ -110,20 +114,20 @@ void Clients::report_to_group(Env& env, const Dialogue& dialogue, sim::TrueTime 
 std::string Clients::request(RequestClient& requester, Dialogue& dialogue) {
   const sim::TrueTime begin = context_.world.now();
   std::string trouble = requester.ask();
-  if (dialogue.client.request.is_strict) context_.report.checked("expect");
+  if (dialogue.client.request.is_strict) context_.report.checked(scenarios::promise::kExpect);
   if (requester.is_reply_wrong()) note_wrong_reply(dialogue, requester.reply());
   if (!trouble.empty() || !dialogue.client.request.must_grow) return trouble;
   const std::optional<std::int64_t> number = number_in(requester.reply());
   if (!number) return fmt::format("there is no number in '{}'", printable(requester.reply()));
   const GoodReply reply{.client = &dialogue.client, .begin = begin, .end = context_.world.now()};
-  if (dialogue.number) context_.report.checked("must grow");
+  if (dialogue.number) context_.report.checked(scenarios::promise::kMustGrow);
   if (dialogue.number && *number <= *dialogue.number) {
     const std::string& name = dialogue.client.host.name;
     const scenarios::Contradiction replies = {
         labelled(dialogue.numbered, fmt::format("answered {}", *dialogue.number)),
         labelled(reply, fmt::format("answered {}", *number))};
     scenarios::fail_with_contradiction(
-        context_, "must grow", name,
+        context_, scenarios::promise::kMustGrow, name,
         fmt::format("{} was told {} after {}: {}", name, *number, *dialogue.number,
                     scenarios::say_in_order(replies)),
         replies);
@@ -140,9 +144,10 @@ void Clients::note_wrong_reply(Dialogue& dialogue, const std::string& reply) {
   const std::string& name = dialogue.client.host.name;
   const std::string gist = scenarios::gist_of(printable(reply));
   if (asked.is_strict) {
-    context_.fail("expect", fmt::format("{}: {}", name, gist),
+    context_.fail(scenarios::promise::kExpect, fmt::format("{}: {}", name, gist),
                   fmt::format("{}, but {} expects '{}'", unexpected_reply(asked.to, reply), name,
-                              printable(asked.expect)));
+                              printable(asked.expect)),
+                  {.machines = {dialogue.server}, .reason = printable(reply)});
   } else if (!std::exchange(dialogue.has_warned, true)) {
     context_.report.warn(fmt::format(
         "{} got a reply without '{}'{}{}; if that is a bug, give the client 'strict = true'", name,
@@ -160,8 +165,10 @@ scenarios::ContradictingOperation Clients::labelled(const GoodReply& reply,
           .label = fmt::format("{} {}", server, words)};
 }
 
-std::string Clients::command(Env& env, sim::Machine& machine, const Client& client) {
+std::string Clients::command(Env& env, sim::Machine& machine, Dialogue& dialogue) {
+  const Client& client = dialogue.client;
   const Runner::End end = runner_.run(env, machine, client.host);
+  dialogue.said = end.exit_code == client.exit_code ? "" : end.last_line;
   if (end.exit_code == client.exit_code) return "";
   return fmt::format("{} ended with exit code {} and printed last: {}", client.host.program.path,
                      end.exit_code, end.last_line);
@@ -188,7 +195,7 @@ bool Clients::is_answered(const Dialogue& dialogue, sim::TrueTime since) const {
 std::optional<Clients::Unanswered> Clients::wait_for_answers(Duration within) {
   const sim::TrueTime since = context_.world.now();
   const auto is_done = [&](const Dialogue& each) { return is_answered(each, since); };
-  if (!dialogues_.empty()) context_.report.checked("answer within");
+  if (!dialogues_.empty()) context_.report.checked(scenarios::promise::kAnswerWithin);
   const bool are_all = context_.run_until(
       [&] { return std::all_of(dialogues_.begin(), dialogues_.end(), is_done); }, since + within);
   if (are_all || context_.report.failed()) return std::nullopt;
@@ -203,7 +210,9 @@ std::optional<Clients::Unanswered> Clients::wait_for_answers(Duration within) {
   const std::string& name = found->client.host.name;
   return Unanswered{.client = name,
                     .message = fmt::format("did not answer {} within {}: {}", name,
-                                           scenarios::say(within), found->trouble)};
+                                           scenarios::say(within), found->trouble),
+                    .server = found->server,
+                    .said = found->server.empty() ? found->said : reply_in(found->trouble)};
 }
 
 std::optional<Clients::Unanswered> Clients::finish(Duration within) {
@@ -213,7 +222,9 @@ std::optional<Clients::Unanswered> Clients::finish(Duration within) {
   const std::string& name = stuck->client.host.name;
   return Unanswered{.client = name,
                     .message = fmt::format("did not let {} finish within {}: {}", name,
-                                           scenarios::say(within), stuck->trouble)};
+                                           scenarios::say(within), stuck->trouble),
+                    .server = stuck->server,
+                    .said = reply_in(stuck->trouble)};
 }
 
 void Clients::begin_burst(const std::string& machine, std::size_t writes) {

@@ -33,6 +33,8 @@ class Clients {
   struct Unanswered {
     std::string client;
     std::string message;
+    std::string server = {};  // The machine that it asks first, if that is known.
+    std::string said = {};    // The last reply, or the last line of its command.
   };
   // Lets the world go on until each client has asked anew and was answered as it expects. Nothing:
   // they were, or the run has failed otherwise.
@@ -79,6 +81,8 @@ class Clients {
     std::optional<std::int64_t> number = {};     // In the last reply.
     GoodReply numbered = {};                     // That reply.
     bool has_warned = false;
+    std::string server = {};  // These two are as in Unanswered.
+    std::string said = {};
   };
 
   // Asks once; returns why the answer was not as expected.
@@ -93,7 +97,7 @@ class Clients {
   static scenarios::ContradictingOperation labelled(const GoodReply& reply, std::string_view words);
   // Whether the client, or another one in its place, was answered since then.
   bool is_answered(const Dialogue& dialogue, sim::TrueTime since) const;
-  std::string command(Env& env, sim::Machine& machine, const Client& client);
+  std::string command(Env& env, sim::Machine& machine, Dialogue& dialogue);
 
   scenarios::RunContext& context_;
   const System& system_;

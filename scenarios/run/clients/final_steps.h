@@ -16,6 +16,7 @@ class FinalSteps {
     sim::TrueTime at = {};  // When the session's last step succeeded.
     std::string trouble = "no reply came";
     bool is_done = false;
+    std::string server = {};  // The machine that it asks first.
   };
 
   // The arguments outlive this object.

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "scenarios/stage/contradiction.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/scenario.h"
 #include "scenarios/system/system.h"
 
@@ -51,7 +52,9 @@ class LeaderPromise {
     const std::string& machine() const { return probes.front().server; }
   };
 
-  const char* promise() const { return group_.empty() ? "one leader" : "only one"; }
+  const char* promise() const {
+    return group_.empty() ? scenarios::promise::kOneLeader : scenarios::promise::kOnlyOne;
+  }
   const std::string& candidate_of(const Probe& probe) const {
     return group_.empty() ? probe.server : probe.client;
   }

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "scenarios/protocols/base/wire.h"
+
 namespace keelson::programs {
 
 RequestClient::RequestClient(Env& env, const Request& request)
@@ -24,9 +26,9 @@ std::string RequestClient::ask_http(Deadline deadline) {
   reply_ = result.response.body;
   headers_ = result.response.headers;
   constexpr int kOk = 200;
-  return result.response.status == kOk ? ""
-                                       : fmt::format("{} answered with status {}: {}", request_.to,
-                                                     result.response.status, printable(reply_));
+  return result.response.status == kOk
+             ? ""
+             : unexpected_status(request_.to, result.response.status, reply_);
 }
 
 std::string RequestClient::ask_tcp(Deadline deadline) {

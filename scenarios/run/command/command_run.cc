@@ -9,9 +9,12 @@
 #include "scenarios/run/command/hang_watch.h"
 #include "scenarios/run/command/stored_preemptions.h"
 #include "scenarios/run/command/verdict.h"
+#include "scenarios/run/deployment/crash.h"
 #include "scenarios/run/harness/checks.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/search.h"
 #include "sim/kernel/channel.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -19,10 +22,14 @@ namespace {
 
 class LastCrash : public packaged::Observer {
  public:
-  void on_crash(const std::string& executable, const std::string& how) override {
-    last_crash = fmt::format("{} {}", plain_file_name(executable), how);
+  void on_process_crash(const packaged::ProcessCrash& crash) override {
+    last_crash = fmt::format("{} {}", plain_file_name(crash.executable), crash.how);
+    facts_of_crash = {};
+    add_facts_of(crash, facts_of_crash);
   }
+
   std::string last_crash;
+  scenarios::FailureFacts facts_of_crash;
 };
 
 // Follows one try of the command, and hands its calls to the faults.
@@ -165,7 +172,7 @@ class CommandRun final : public Extension {
     namespace chrono = std::chrono;
     const System& system = deployment_.system();
     if (!system.has_fault("bad_clocks") || !system.host(test_.machine).has_faults) return;
-    sim::ChoiceStream& stream = context_.choices.stream("plan/test/midnight");
+    sim::ChoiceStream& stream = context_.choices.stream(stream_name(sim::StreamKind::midnight));
     constexpr std::uint64_t kDoublings = 12;  // Up to 4 s.
     const std::uint64_t doublings = stream.rarely(500'000, kDoublings + 1);
     if (doublings == 0) return;
@@ -235,11 +242,12 @@ class CommandRun final : public Extension {
         result.end == CommandResult::End::exited || result.end == CommandResult::End::timed_out;
     if (has_verdict) {
       complete_record();
-      take_verdict({.promise = "command",
+      take_verdict({.promise = scenarios::promise::kCommand,
                     .result = result,
                     .last_crash = watch_->last_crash,
                     .tests = record_.tests,
-                    .was_waiting = is_waiting_for_aws()});
+                    .was_waiting = is_waiting_for_aws(),
+                    .facts_of_crash = watch_->facts_of_crash});
     }
     has_finished_ = result.succeeded();
     if (has_verdict && power_loss_ && !context_.report.failed()) power_loss_->on_exit();
@@ -266,7 +274,10 @@ class CommandRun final : public Extension {
   }
 
   void check_ended(const CommandResult& result) {
-    Ending ending{.promise = "check", .result = result, .last_crash = check_watch_->last_crash};
+    Ending ending{.promise = scenarios::promise::kCheck,
+                  .result = result,
+                  .last_crash = check_watch_->last_crash,
+                  .facts_of_crash = check_watch_->facts_of_crash};
     if (power_loss_ && !power_loss_->moment().empty()) {
       ending.prelude = fmt::format("the power failed {}, and then ", power_loss_->moment());
       ending.losses = record_.losses = power_loss_->losses();

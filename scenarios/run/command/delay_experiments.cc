@@ -6,6 +6,9 @@
 #include <set>
 #include <utility>
 
+#include "sim/shrinking/removal.h"
+#include "sim/stream_table.h"
+
 namespace keelson::programs {
 
 namespace {
@@ -16,15 +19,19 @@ constexpr std::uint64_t kSpareCalls = 1'000'000;
 // A test that hangs among timers would go on until its timeout, at the cost of thousands of runs.
 constexpr std::uint64_t kCallsOfAnyExperiment = 50'000;
 
+bool is_of_place(const std::string& stream) {
+  return sim::row_of_stream(stream).kind == sim::StreamKind::delay_at_place;
+}
+
 Duration total_length(const PlaceDelays& delays) {
   Duration all = {};
   for (const PlaceDelay& each : delays) all += each.length;
   return all;
 }
 
-class DelayShrinker {
+class DelayPasses {
  public:
-  DelayShrinker(DelayExperiments& experiments, PlaceDelays delays)
+  DelayPasses(DelayExperiments& experiments, PlaceDelays delays)
       : experiments_(experiments), delays_(std::move(delays)) {}
 
   PlaceDelays shrink() {
@@ -107,22 +114,21 @@ class DelayShrinker {
   }
 
   void drop_groups(GroupOf group_of) {
-    const std::uint64_t runs_to_leave = experiments_.spare_runs() / 2;
     constexpr int kMaxTriesInVain = 14;
+    const std::uint64_t runs_to_leave = experiments_.spare_runs() / 2;
     int tries_in_vain = 0;
-    auto groups = numbered(group_of);
-    for (std::size_t cut = groups.size(); cut > 1;) {
-      cut = (std::min(cut, groups.size()) + 1) / 2;
-      for (std::size_t first = 0; first < groups.size();) {
-        if (experiments_.spare_runs() <= runs_to_leave || tries_in_vain == kMaxTriesInVain) return;
-        PlaceDelays fewer = delays_;
-        std::erase_if(fewer,
-                      [&](const auto& each) { return groups.at(group_of(each)) - first < cut; });
-        tries_in_vain = try_with(fewer) ? 0 : tries_in_vain + 1;
-        if (tries_in_vain > 0) first += cut;
-        groups = numbered(group_of);
-      }
-    }
+    const auto drop = [&](sim::Parts gone) {
+      if (experiments_.spare_runs() <= runs_to_leave || tries_in_vain == kMaxTriesInVain)
+        return false;
+      const auto groups = numbered(group_of);
+      PlaceDelays fewer = delays_;
+      std::erase_if(fewer,
+                    [&](const auto& each) { return gone.contains(groups.at(group_of(each))); });
+      if (fewer.empty()) return false;
+      tries_in_vain = try_with(fewer) ? 0 : tries_in_vain + 1;
+      return tries_in_vain == 0;
+    };
+    sim::remove_parts([&] { return numbered(group_of).size(); }, sim::one_by_one(drop));
   }
 
   DelayExperiments& experiments_;
@@ -177,15 +183,15 @@ std::optional<ExperimentResult> DelayExperiments::run(Experiment experiment) {
 Experiment with_place_delays(sim::ChoicesByStream choices, const PlaceDelays& delays,
                              RaceTrial trial) {
   for (auto& [name, drawn] : choices) {
-    if (name.starts_with(kPlaceStreams)) drawn.resize(1);  // This one only makes the place slow.
+    if (is_of_place(name)) drawn.resize(1);  // This one only makes the place slow.
   }
   for (const PlaceDelay& each : delays) trial.lengths[each.id] = each.length;
   for (const auto& [id, length] : trial.lengths) {
-    choices[std::string(kPlaceStreams) + id.first].push_back({id.second, 1});
+    choices[stream_name(sim::StreamKind::delay_at_place, id.first)].push_back({id.second, 1});
   }
   // A breakpoint without delays only costs time. An agent would ask differently without its place.
   std::erase_if(choices, [](const auto& each) {
-    return each.first.starts_with(kPlaceStreams) && each.second.size() == 1 &&
+    return is_of_place(each.first) && each.second.size() == 1 &&
            each.first.find("+0x") != std::string::npos;
   });
   return {.choices = std::move(choices), .race_trial = std::move(trial)};
@@ -197,7 +203,7 @@ std::optional<RaceRecord> DelayExperiments::with(const PlaceDelays& delays, Race
 }
 
 PlaceDelays fewest_delays(DelayExperiments& experiments, PlaceDelays delays) {
-  return DelayShrinker(experiments, std::move(delays)).shrink();
+  return DelayPasses(experiments, std::move(delays)).shrink();
 }
 
 }  // namespace keelson::programs

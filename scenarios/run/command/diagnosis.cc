@@ -5,8 +5,11 @@
 
 #include <algorithm>
 
+#include "scenarios/faults/needed_faults.h"
+#include "scenarios/run/command/delay_experiments.h"
 #include "scenarios/run/command/needed_delays.h"
 #include "scenarios/run/command/needed_requests.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -90,10 +93,12 @@ class NeededDelay {
   }
 
   std::optional<Duration> find_for_requests() const {
-    const auto is_slow = [](const auto& each) { return each.first.starts_with("aws/slow/"); };
+    const auto is_slow = [](const auto& each) {
+      return each.first.starts_with(stream_name(sim::StreamKind::aws_fault, "slow/"));
+    };
     sim::ChoicesByStream choices = failed_.choices;
     std::erase_if(choices, [&](const auto& each) {
-      return each.first.starts_with("aws/") && !is_slow(each);
+      return sim::row_of_stream(each.first).kind == sim::StreamKind::aws_fault && !is_slow(each);
     });
     const auto fails_within = [&](Duration longest) {
       return fails({.choices = choices, .longest_request_delay = longest});
@@ -106,6 +111,33 @@ class NeededDelay {
   const std::string& fingerprint_;
   const RunExperiment& run_;
 };
+
+scenarios::FailingRun as_failing_run(const ExperimentResult& result) {
+  scenarios::FailingRun run{.choices = {}, .struck = result.struck};
+  for (const auto& [stream, choices] : result.choices) {
+    for (const sim::Choice& choice : choices) run.choices.push_back({stream, choice, {}});
+  }
+  return run;
+}
+
+// Replaces `failed` with a run in which the test says the same with fewer faults.
+scenarios::NeededFaults drop_needless_faults(ExperimentResult& failed,
+                                             const std::string& fingerprint,
+                                             const RunExperiment& run,
+                                             const std::function<bool()>& is_over) {
+  const std::string symptom = failed.record.findings.failures.at(fingerprint).symptom;
+  const std::uint64_t most_calls = most_calls_after(failed.record);
+  const auto rerun =
+      [&](const sim::ChoicesByStream& choices) -> std::optional<scenarios::FailingRun> {
+    ExperimentResult result = run({.choices = choices, .most_calls = most_calls});
+    const auto& failures = result.record.findings.failures;
+    if (!failures.contains(fingerprint) || failures.at(fingerprint).symptom != symptom)
+      return std::nullopt;
+    failed = std::move(result);
+    return as_failing_run(failed);
+  };
+  return find_needed_faults(as_failing_run(failed), rerun, is_over);
+}
 
 }  // namespace
 
@@ -131,8 +163,12 @@ scenarios::Search::Diagnoses diagnose_failure(const ExperimentResult& failed,
     const Diagnosis of_threads = diagnose_threads(failed, fingerprint, run);
     return {{fingerprint, is_cut_short ? Diagnosis{.is_cut_short = true} : of_threads}};
   }
-  const ExperimentResult needed = with_needed_requests(failed, fingerprint, run);
+  ExperimentResult needed = failed;
+  scenarios::NeededFaults needs = drop_needless_faults(needed, fingerprint, run, is_over);
+  needed = with_needed_requests(needed, fingerprint, run);
   const bool are_requests_needed = !is_cut_short;
+  needs.faults = faults_left_in(as_failing_run(needed));
+  if (is_cut_short) needs.proof = scenarios::NeededFaults::Proof::partial;
   Diagnosis diagnosis;
   if (!needed.record.losses.empty()) {
     diagnosis = MissingSync(needed, run).find();
@@ -149,6 +185,7 @@ scenarios::Search::Diagnoses diagnose_failure(const ExperimentResult& failed,
       are_requests_needed ? say_needed_requests(needed.record, fingerprint) : "";
   diagnosis.text =
       requests + (requests.empty() || diagnosis.text.empty() ? "" : " ") + diagnosis.text;
+  diagnosis.needs = needs;
   diagnosis.suspects = needed.record.requests.suspects;
   if (are_requests_needed) diagnosis.fault = only_fault_in(needed.record);
   scenarios::Search::Diagnoses all = failures_by_same_fault(needed.record, run);

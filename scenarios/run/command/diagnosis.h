@@ -25,12 +25,13 @@ struct ExperimentResult {
   bool has_failed = false;
   RunRecord record;
   sim::ChoicesByStream choices;
+  scenarios::NeededFaults struck = {};
 };
 
 using RunExperiment = std::function<ExperimentResult(const Experiment&)>;
 
-// It first drops the faults of AWS that are not needed. For a check, it then looks for the missing
-// sync. For a test, it looks for a delay that is enough.
+// It begins with the shrinker's first passes. Its further passes drop the faults of AWS that are
+// not needed, and look for the missing sync of a check, or for a delay that is enough for a test.
 // It makes no run once `is_over`, and then says only what it has shown by then.
 scenarios::Search::Diagnoses diagnose_failure(const ExperimentResult& failed,
                                               const std::string& fingerprint,

@@ -6,6 +6,8 @@
 #include <algorithm>
 
 #include "scenarios/run/command/needed_places.h"
+#include "sim/shrinking/removal.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -60,12 +62,14 @@ class PlainDelays {
 
   // Cuts off the delays of other tests at both ends.
   std::span<const ThreadDelay> narrow_down(std::span<const ThreadDelay> delays) const {
-    for (std::size_t cut = delays.size() / 2; cut > 0; cut = cut == 1 ? 0 : (cut + 1) / 2) {
-      if (cut < delays.size() && fails_with(delays.subspan(cut))) delays = delays.subspan(cut);
-      if (cut < delays.size() && fails_with(delays.first(delays.size() - cut))) {
-        delays = delays.first(delays.size() - cut);
-      }
-    }
+    const auto cut = [&](sim::Parts gone) {
+      const auto rest = gone.begin == 0 ? delays.subspan(gone.end) : delays.first(gone.begin);
+      if (!fails_with(rest)) return false;
+      delays = rest;
+      return true;
+    };
+    sim::remove_parts([&] { return delays.size(); }, sim::one_by_one(cut),
+                      sim::RemoveFrom::both_ends);
     return delays;
   }
 
@@ -75,7 +79,8 @@ class PlainDelays {
 
 bool needs_order_of_threads(DelayExperiments& experiments, sim::ChoicesByStream choices) {
   std::erase_if(choices, [](const auto& each) {
-    return each.first.starts_with("preempt") || each.first.starts_with("schedule/");
+    return sim::row_of_stream(each.first).has(sim::StreamRow::preempts) ||
+           sim::row_of_stream(each.first).kind == sim::StreamKind::schedule;
   });
   return !experiments.run({.choices = choices});
 }

@@ -10,6 +10,9 @@
 #include <span>
 #include <tuple>
 
+#include "sim/shrinking/removal.h"
+#include "sim/stream_table.h"
+
 namespace keelson::programs {
 
 namespace {
@@ -17,7 +20,7 @@ namespace {
 using RequestDraw = scenarios::RequestRecord::Draw;
 
 constexpr std::size_t kAimsTried = 8;
-constexpr std::size_t kRemovalsTried = 12;
+constexpr std::size_t kRemovalsTried = 16;
 constexpr std::size_t kEffectsNamed = 3;
 
 std::vector<RequestDraw> struck_in(const RunRecord& record) {
@@ -58,22 +61,19 @@ class NeededRequests {
     return true;
   }
 
-  // The failure needs more than requests. A wrong clock stays only if it is needed.
+  // The failure needs more than requests.
   void keep_other_choices(std::span<const RequestDraw> faults) {
-    sim::ChoicesByStream others = smallest_.choices;
-    for (const RequestDraw& each : faults) others.erase(each.stream);
-    other_choices_ = others;
-    const std::size_t clocks =
-        other_choices_.erase("plan/clocks") + other_choices_.erase("plan/test/midnight");
-    if (clocks > 0 && !fails_with(faults)) other_choices_ = std::move(others);
+    other_choices_ = smallest_.choices;
+    for (const RequestDraw& each : faults) other_choices_.erase(each.stream);
   }
 
+  std::vector<RequestDraw> struck() const { return struck_in(smallest_.record); }
+
   void cut_off_later_faults() {
-    const std::vector<RequestDraw> all = struck_in(smallest_.record);
-    for (std::size_t passing = 0, failing = all.size(); passing + 1 < failing;) {
-      const std::size_t middle = (passing + failing) / 2;
-      (fails_with(std::span(all).first(middle)) ? failing : passing) = middle;
-    }
+    const auto cut = [&](sim::Parts gone) {
+      return fails_with(without(struck(), gone.begin, gone.end));
+    };
+    sim::remove_parts([&] { return struck().size(); }, sim::one_by_one(cut), sim::RemoveFrom::end);
   }
 
   // It tries the requests of a run without faults that are most like the struck one.
@@ -94,21 +94,14 @@ class NeededRequests {
     });
   }
 
-  // The faults that a failure needs mostly lie close together, so the earliest go first.
+  // The last fault is known to be needed.
   void remove_earlier_faults() {
-    std::vector<RequestDraw> kept = struck_in(smallest_.record);
-    std::size_t needed = 0;
-    std::size_t step = std::max<std::size_t>(kept.size(), 3) - 2;
-    for (std::size_t tries = 0; tries < kRemovalsTried && needed + 1 < kept.size(); ++tries) {
-      step = std::min(step, kept.size() - 1 - needed);
-      if (fails_with(without(kept, needed, needed + step))) {
-        kept = struck_in(smallest_.record);
-      } else if (step > 1) {
-        step /= 2;
-      } else {
-        ++needed;
-      }
-    }
+    std::size_t tries = 0;
+    const auto remove = [&](sim::Parts gone) {
+      return ++tries <= kRemovalsTried && fails_with(without(struck(), gone.begin, gone.end));
+    };
+    sim::remove_parts([&] { return std::max<std::size_t>(struck().size(), 1) - 1; },
+                      sim::one_by_one(remove));
   }
 
   // Leaves out the faults in [from, to), and moves later ones back by the retries of those.
@@ -159,7 +152,7 @@ std::string say_needed_requests(const RunRecord& record, const std::string& fing
 std::string only_fault_in(const RunRecord& record) {
   std::set<std::string> faults;
   for (const RequestDraw& draw : struck_in(record)) {
-    const std::string site = draw.stream.substr(draw.stream.find('/') + 1);
+    const std::string site(sim::which_stream(draw.stream));
     if (!draw.effect.empty()) faults.insert("aws_" + site.substr(0, site.find('/')));
   }
   return faults.size() == 1 ? *faults.begin() : "";
@@ -183,8 +176,10 @@ scenarios::Search::Diagnoses failures_by_same_fault(const RunRecord& needed,
       if (test.fails_anyway || test.name.empty() ||
           record.timed_out.themselves.contains(fingerprint))
         continue;
-      found[fingerprint] = {.text = fmt::format("{} fails when {}.", test.name, fault.effect),
-                            .fault = only_fault_in(needed)};
+      found[fingerprint] = {
+          .text = fmt::format("{} fails when {}.", test.name, fault.effect),
+          .fault = only_fault_in(needed),
+          .needs = {scenarios::NeededFaults::Proof::needed, {{only_fault_in(needed)}}}};
     }
   }
   return found;

@@ -9,6 +9,7 @@
 #include "core/runtime/scheduler.h"
 #include "scenarios/faults/fault_event.h"
 #include "sim/kernel/inspection.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -58,7 +59,7 @@ PowerLoss::PowerLoss(Deployment& deployment, sim::Machine& machine, scenarios::C
       chances_(chances),
       syncs_(std::move(syncs)),
       history_(machine.disk(), folder) {
-  sim::ChoiceStream& plan = context_.choices.stream("plan/power");
+  sim::ChoiceStream& plan = context_.choices.stream(stream_name(sim::StreamKind::power_rate));
   // Every seed loses its power, but a shrunk run need not. Stored runs have choices up to 15.
   is_planned_ = plan.rarely(1'000'000, 16) != 0;
   first_visit_per_million_ = sim::pick(plan, kFirstVisitPerMillion);
@@ -113,7 +114,8 @@ void PowerLoss::on_exit() {
   if (has_changed_files_) {
     const Decision later =
         chances_.meet({ChanceKind::power_loss, kAfterExit, {}, has_only_changed_caches_});
-    sim::ChoiceStream& stream = context_.choices.stream(std::string("plan/power/") + kAfterExit);
+    sim::ChoiceStream& stream =
+        context_.choices.stream(stream_name(sim::StreamKind::power_loss, kAfterExit));
     if (is_planned_ && stream.chance(later.rate(300'000))) postponed_ = later;
   }
   const Decision decision = chances_.meet({ChanceKind::power_loss, "exit"});
@@ -131,7 +133,8 @@ bool PowerLoss::strike_if_postponed() {
 void PowerLoss::visit(const std::string& place, Decision decision) {
   if (!is_planned_ || !moment_.empty()) return;
   Visits& visits = sites_[place];
-  if (visits.stream == nullptr) visits.stream = &context_.choices.stream("plan/power/" + place);
+  if (visits.stream == nullptr)
+    visits.stream = &context_.choices.stream(stream_name(sim::StreamKind::power_loss, place));
   ++visits.count;
   const std::size_t divisor = visits.count * (1 + sites_.size() / kSitesPerHalving);
   const auto if_blind = static_cast<std::uint32_t>(first_visit_per_million_ / divisor);
@@ -157,7 +160,8 @@ void PowerLoss::choose_outcome(Decision decision) {
   const bool is_given = decision.verb == Decision::Verb::strike;
   std::vector<std::uint32_t> weights(1 + std::size(kOutcomes), is_given ? 0 : 1);
   weights[1 + decision.outcome] = 1;
-  const std::uint64_t choice = context_.choices.stream("plan/outcome").choose_weighted(weights);
+  const std::uint64_t choice =
+      context_.choices.stream(stream_name(sim::StreamKind::lost_data)).choose_weighted(weights);
   if (choice == 0) return;
   sim::DiskConditions conditions = machine_.disk().conditions();
   conditions.at_power_loss = kOutcomes[choice - 1];

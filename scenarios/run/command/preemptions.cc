@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "sim/machine.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -13,7 +14,7 @@ namespace {
 
 using packaged::Caller;
 
-constexpr const char* kStyleStream = "plan/test/style";
+constexpr const char* kStyle = "style";
 constexpr std::uint64_t kCallsOfStretch = 16;
 constexpr Duration kRestOfThread = std::chrono::milliseconds(20);
 constexpr Duration kLongestStopOfWalk = std::chrono::microseconds(1600);
@@ -25,7 +26,8 @@ Preemptions::Style draw_style(sim::Choices& choices, Preemptions::Style of_seed)
   std::vector<std::uint32_t> weights(static_cast<std::size_t>(Preemptions::Style::slow_places) + 1,
                                      1);
   weights[static_cast<std::size_t>(of_seed)] = UINT32_MAX;
-  return static_cast<Preemptions::Style>(choices.stream(kStyleStream).choose_weighted(weights));
+  return static_cast<Preemptions::Style>(
+      choices.stream(stream_name(sim::StreamKind::test_style, kStyle)).choose_weighted(weights));
 }
 
 // A script that runs one program after another has nothing to gain from a slow one.
@@ -42,9 +44,12 @@ Preemptions::Preemptions(scenarios::RunContext& context, scenarios::Chances& cha
       chances_(chances),
       delays_(delays),
       style_(draw_style(context.choices, of_seed)),
-      spares_first_threads_(context.choices.stream("plan/test/first").chance(500'000)),
+      spares_first_threads_(
+          context.choices.stream(stream_name(sim::StreamKind::test_style, "first"))
+              .chance(500'000)),
       slows_one_((style_ == Style::slow_threads || style_ == Style::plain_delays) &&
-                 context.choices.stream("plan/test/one").chance(rate_of_slowing_one(chances))) {}
+                 context.choices.stream(stream_name(sim::StreamKind::test_style, "one"))
+                     .chance(rate_of_slowing_one(chances))) {}
 
 void Preemptions::after_call(Caller& caller, const CommandProcesses::Known& process) {
   if (style_ == Style::slow_places) return;
@@ -82,7 +87,8 @@ Preemptions::Watched& Preemptions::watch(const Caller& caller,
   if (thread.process != process.label) {
     const std::uint64_t number = ++threads_by_label_[process.label];
     thread = {.process = process.label,
-              .name = fmt::format("preempt/{}/{}", process.label, number)};
+              .name = stream_name(sim::StreamKind::delay_at_call,
+                                  fmt::format("{}/{}", process.label, number))};
     thread.is_first_shell = process.only_waits && process.waiting_ancestors == 0;
     thread.stream = &context_.choices.stream(thread.name);
   }
@@ -191,8 +197,11 @@ void Preemptions::slow_down(Caller& caller, Watched& thread) {
 
 sim::ChoicesByStream Preemptions::with_plain_delays(sim::ChoicesByStream choices,
                                                     std::span<const ThreadDelay> delays) {
-  std::erase_if(choices, [](const auto& each) { return each.first.starts_with("preempt"); });
-  choices[kStyleStream] = {{0, static_cast<std::uint64_t>(Style::plain_delays)}};
+  std::erase_if(choices, [](const auto& each) {
+    return sim::row_of_stream(each.first).has(sim::StreamRow::preempts);
+  });
+  choices[stream_name(sim::StreamKind::test_style, kStyle)] = {
+      {0, static_cast<std::uint64_t>(Style::plain_delays)}};
   for (const ThreadDelay& delay : delays) {
     const auto length = static_cast<std::uint64_t>(delay.length / std::chrono::microseconds(1));
     if (length == 0) continue;

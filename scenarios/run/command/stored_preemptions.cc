@@ -3,18 +3,22 @@
 
 #include <algorithm>
 
+#include "sim/stream_table.h"
+
 namespace keelson::programs {
 
 namespace {
 
-constexpr const char* kRateStream = "plan/test/preemption";
+std::string rate_stream() {
+  return stream_name(sim::StreamKind::test_style, "preemption");
+}
 
 }  // namespace
 
 bool has_preemptions_by_rate(const sim::ChoicesByStream& choices, const std::string& machine) {
   // The thread's id follows. The stops of a walk have a longer name, which is still in use.
-  const std::string prefix = "preemption/" + machine + "/";
-  return choices.contains(kRateStream) || std::ranges::any_of(choices, [&](const auto& each) {
+  const std::string prefix = stream_name(sim::StreamKind::preemption, machine + "/");
+  return choices.contains(rate_stream()) || std::ranges::any_of(choices, [&](const auto& each) {
            return each.first.starts_with(prefix) && each.first.rfind('/') < prefix.size();
          });
 }
@@ -23,7 +27,7 @@ std::function<std::uint32_t()> falling_preemption_rate(scenarios::RunContext& co
   static constexpr std::uint32_t kWalks = 600'000, kFarStops = 900'000, kLowRate = 20'000;
   constexpr std::uint32_t kRates[] = {kWalks,   200'000, kFarStops, kWalks,
                                       kLowRate, 200'000, kFarStops, kWalks};
-  const std::uint32_t rate = sim::pick(context.choices.stream(kRateStream), kRates);
+  const std::uint32_t rate = sim::pick(context.choices.stream(rate_stream()), kRates);
   return [rate, &counts = context.world.ledger().counts()] {
     constexpr std::uint64_t kToHalfRate = 50, kOfCloseSearch = 200;
     const auto found = counts.find("thread.preempt");

@@ -75,10 +75,11 @@ scenarios::Baseline summarize(const RunRecord& record, const scenarios::Chances&
   const bool may_lack_variable =
       !record.findings.failures.empty() || (tests.is_count_known && tests.count == 0);
   if (may_lack_variable && !test.left_out_variables.empty()) {
-    baseline.warnings.push_back(
+    baseline.hint_at_variables =
         scenarios::printable_text(fmt::format("if it works in your shell, pass on what it lacks "
                                               "with --env NAME; these variables were left out: {}",
-                                              fmt::join(test.left_out_variables, " "))));
+                                              fmt::join(test.left_out_variables, " ")));
+    baseline.warnings.push_back(baseline.hint_at_variables);
   }
   return baseline;
 }
@@ -271,9 +272,10 @@ class CommandSearch final : public scenarios::Search {
                                  : sim::Choices(experiment.seed, sim::Choices::Recording::on);
       std::uint64_t calls = 0;
       orders_.is_void = [&](const CommandProcesses&) { return ++calls > experiment.most_calls; };
-      const bool has_failed = run(choices).failure.has_value();
+      const std::optional<scenarios::Failure> failure = run(choices).failure;
       orders_.is_void = {};
-      return ExperimentResult{has_failed, record_, choices.recorded()};
+      return ExperimentResult{failure.has_value(), record_, choices.recorded(),
+                              failure ? failure->facts.needs : scenarios::NeededFaults()};
     };
   }
 
@@ -287,7 +289,10 @@ class CommandSearch final : public scenarios::Search {
     record_.findings.seeds_failing_anyway = next->second.fails_anyway ? 1 : 0;
     failure->fingerprint = next->first;
     failure->message = next->second.message;
+    const scenarios::NeededFaults struck = failure->facts.needs;
+    failure->facts = next->second.facts;
     if (next->second.fails_anyway) return;
+    failure->facts.needs = struck;
     for (const std::string& line : record_.requests.suspects) {
       failure->message += scenarios::RequestRecord::kLineStart + line;
     }

@@ -10,6 +10,7 @@
 #include "scenarios/run/command/symptom.h"
 #include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/secrets.h"
 
 namespace keelson::programs {
@@ -49,6 +50,17 @@ std::string losses_as_text(const std::vector<FileLoss>& losses) {
   return text + fmt::format("\n  In all, {} files lost something.", losses.size());
 }
 
+scenarios::FailureFacts facts_of_whole(const Ending& ending) {
+  scenarios::FailureFacts said =
+      facts_of_command("the " + ending.promise, "", ending.result.output);
+  if (!has_crashed(ending)) return said;
+  scenarios::FailureFacts facts = ending.facts_of_crash;
+  facts.reason = said.reason;
+  facts.output = said.output;
+  if (facts.place.empty()) facts.place = said.place;
+  return facts;
+}
+
 OneFailure failure_of_whole(const Ending& ending, Duration timeout) {
   const CommandResult& result = ending.result;
   std::string how =
@@ -58,14 +70,14 @@ OneFailure failure_of_whole(const Ending& ending, Duration timeout) {
   }
   std::string reason = scenarios::stated_reason(result.output);
   if (reason.empty() && has_crashed(ending)) reason = ending.last_crash;
-  LastLines output;
-  output.add(result.output);
+  const scenarios::FailureFacts facts = facts_of_whole(ending);
   return {is_late(result) ? "timeout" : how + scenarios::reason_suffix(result.output),
           {.message = fmt::format("{}the {} {}{}{}{}{}{}", ending.prelude, ending.promise, how,
                                   reason.empty() ? "" : ": ", reason, losses_as_text(ending.losses),
-                                  ending.hang.threads.lines, output.show("the " + ending.promise)),
+                                  ending.hang.threads.lines, quote_as_text(facts.output.front())),
            .is_unfinished = is_late(result) || has_crashed(ending),
-           .symptom = symptom_in(result.output)},
+           .symptom = symptom_in(result.output),
+           .facts = facts},
           result.exit_code == kExitCodeOfTimeout || result.exit_code == kExitCodeOfAlarm ||
               (result.exit_code == kExitCodeOfLateCurl && ending.was_waiting) ||
               has_run_into_limit(result.output, ending.was_waiting)};
@@ -76,19 +88,21 @@ OneFailure failure_of_test(const TestResults::Test& test, const Ending& ending) 
   std::string message = fmt::format("the test '{}' failed{}{}{}", test.name,
                                     ending.result.succeeded() ? ", and passed only on a retry" : "",
                                     reason.empty() ? "" : ": ", reason);
+  scenarios::FailureFacts facts = scenarios::facts_in(test.output);
   if (!test.output.empty()) {
-    message += "\n  output of the test:";
+    scenarios::Quote& quote = facts.output.emplace_back(scenarios::Quote{"the test"});
     std::istringstream lines(test.output);
-    for (std::string line; std::getline(lines, line);) message += "\n    " + line;
+    for (std::string line; std::getline(lines, line);) quote.lines.push_back(line);
+    message += quote_as_text(quote, "output");
   } else if (ending.tests.failed.size() == 1) {
-    LastLines output;
-    output.add(ending.result.output);
-    message += output.show("the command");
+    facts.output = facts_of_whole(ending).output;
+    message += quote_as_text(facts.output.front());
   }
-  return {"test " + test.name,
-          {.name = test.name, .message = message, .symptom = symptom_in(test.output)},
-          has_run_into_limit(test.output, test.was_waiting),
-          test.short_name};
+  return {
+      "test " + test.name,
+      {.name = test.name, .message = message, .symptom = symptom_in(test.output), .facts = facts},
+      has_run_into_limit(test.output, test.was_waiting),
+      test.short_name};
 }
 
 // A hang or a crash comes first, so that no failed assertion hides it.
@@ -115,7 +129,10 @@ std::vector<OneFailure> failures_in(const Ending& ending, const OneFailure& whol
       const std::string message =
           fmt::format("in the test '{}', {}", test.name, whole.test.message);
       failures.push_back({"unfinished test " + test.name,
-                          {.name = test.name, .message = message, .is_unfinished = true},
+                          {.name = test.name,
+                           .message = message,
+                           .is_unfinished = true,
+                           .facts = whole.test.facts},
                           whole.has_timed_out,
                           test.short_name});
     }
@@ -132,7 +149,7 @@ std::vector<OneFailure> failures_in(const Ending& ending, const OneFailure& whol
 bool is_accepted(scenarios::RunContext& context, const std::string& promise,
                  const OneFailure& failure) {
   const auto is_excused = [&](const std::string& message) {
-    context.fail(promise, failure.kind, message);
+    context.fail(promise, failure.kind, message, failure.test.facts);
     const bool has_failed = context.report.failed();
     context.report.withdraw_failure();
     return !has_failed;
@@ -150,8 +167,9 @@ bool is_accepted(scenarios::RunContext& context, const std::string& promise,
 void report_ending(scenarios::RunContext& context, const TestedCommand& test, const Ending& ending,
                    const std::set<std::string>& failing_anyway, scenarios::Findings& findings,
                    TimedOutTests& timed_out) {
-  const auto cleaned = [&](const std::string& text) {
-    return scenarios::printable_text(scenarios::without_secrets(text, test.program.environment));
+  const auto cleaned = [&](std::string_view text) {
+    return scenarios::printable_text(
+        scenarios::without_secrets(std::string(text), test.program.environment));
   };
   context.report.checked(ending.promise);
   ++context.report.evidence().operations;
@@ -167,14 +185,21 @@ void report_ending(scenarios::RunContext& context, const TestedCommand& test, co
 
   const OneFailure whole = failure_of_whole(ending, test.timeout);
   findings.fingerprint_of_command = ending.promise + "/" + cleaned(whole.kind);
+  const packaged::Program& program =
+      test.check && ending.promise == scenarios::promise::kCheck ? *test.check : test.program;
   std::vector<OneFailure> failures;
   bool is_after_timeout = false;
   for (OneFailure each : failures_in(ending, whole)) {
     for (std::string* const text : {&each.kind, &each.test.name, &each.test.message})
       *text = cleaned(*text);
+    each.test.facts.test = each.test.name;
+    each.test.facts.machines = {test.machine};
+    if (each.test.facts.program.empty()) each.test.facts.program = program.path;
+    each.test.facts.clean(cleaned);
     each.test.fails_anyway = failing_anyway.contains(ending.promise + "/" + each.kind);
     if (each.test.fails_anyway) {
       each.test.message += "\n  It also fails without any fault.";
+      each.test.facts.needs.proof = scenarios::NeededFaults::Proof::needed;
     } else if (each.has_timed_out) {
       timed_out.themselves.insert(ending.promise + "/" + each.kind);
       is_after_timeout |= !each.test.is_unfinished;  // Such a test is listed first, but ran last.
@@ -191,7 +216,7 @@ void report_ending(scenarios::RunContext& context, const TestedCommand& test, co
   findings.seeds_failing_anyway = first.test.fails_anyway ? 1 : 0;
   for (const OneFailure& each : failures)
     findings.failures.emplace(ending.promise + "/" + each.kind, each.test);
-  context.fail(ending.promise, first.kind, first.test.message);
+  context.fail(ending.promise, first.kind, first.test.message, first.test.facts);
 }
 
 }  // namespace keelson::programs

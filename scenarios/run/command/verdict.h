@@ -24,6 +24,7 @@ struct Ending {
   std::vector<FileLoss> losses = {};
   Hang hang = {};            // Its threads may also be those of a Go program that has panicked.
   bool was_waiting = false;  // It ended while the latest request was being delayed.
+  scenarios::FailureFacts facts_of_crash = {};  // They belong to `last_crash`.
 };
 
 // Both are sets of fingerprints. They include accepted failures, but none of the baseline.

@@ -2,6 +2,7 @@
 #include "scenarios/run/deployment/accepted_failures.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <optional>
@@ -9,41 +10,38 @@
 
 #include "scenarios/stage/fingerprint.h"
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/system/accepted_test.h"
 
 namespace keelson::programs {
 
 namespace {
 
-// A run can go on after these. A system that is not ready or does not answer cannot be tested
-// further, and a broken history stays broken.
-constexpr std::string_view kPassingPromises[] = {
-    "program",    "never printed",  "assertion", "test command", "workload",
-    "invariant",  "replicas agree", "must grow", "only one",     "sanitizer",
-    "one leader", "command",        "check",     "expect"};
-
-// An entry of a list of known failures has no reason, and its text is a fingerprint.
-bool is_from_list(const AcceptedFailure& entry) {
-  return entry.reason.empty();
+bool is_meant_by(const AcceptedFailure& entry, const scenarios::Failure& failure) {
+  if (entry.promise != failure.oracle) return false;
+  const std::string fingerprint = scenarios::printable_text(failure.fingerprint);
+  if (!entry.fingerprint.empty()) return scenarios::is_listed_as(entry.fingerprint, fingerprint);
+  const scenarios::FailureFacts& facts = failure.facts;
+  return (entry.test.empty() || is_failure_of_test(fingerprint, entry.test)) &&
+         (entry.machine.empty() || std::ranges::count(facts.machines, entry.machine) > 0) &&
+         (entry.program.empty() || ("/" + facts.program).ends_with("/" + entry.program)) &&
+         (entry.signal.empty() || entry.signal == facts.signal) &&
+         (entry.place.empty() || (facts.place + ":").starts_with(entry.place + ":")) &&
+         scenarios::printable_text(failure.message).find(entry.text) != std::string::npos;
 }
 
-// `--accept TEST` has this form in a scenario, also in the files that `init` has written.
-std::optional<std::string> test_of_flag(const AcceptedFailure& entry) {
-  constexpr std::string_view kAfterName = "' failed";
-  if (entry.reason != "--accept" || !entry.text.ends_with(kAfterName)) return std::nullopt;
-  return entry.text.substr(0, entry.text.size() - kAfterName.size());
-}
-
-bool is_meant_by(const AcceptedFailure& entry, std::string_view fingerprint,
-                 std::string_view message) {
-  if (is_from_list(entry)) return scenarios::is_listed_as(entry.text, fingerprint);
-  if (const auto test = test_of_flag(entry)) return is_failure_of_test(fingerprint, *test);
-  return message.find(entry.text) != message.npos;
-}
-
+// The JSON of a report has it as a key.
 std::string label_of(const AcceptedFailure& entry) {
-  if (is_from_list(entry)) return entry.text;
-  return fmt::format("'{}' with \"{}\" ({})", entry.promise, entry.text, entry.reason);
+  if (!entry.fingerprint.empty()) return entry.fingerprint;
+  std::vector<std::string> parts = {entry.test.empty() ? "" : entry.test + kAfterNameOfTest,
+                                    entry.machine,
+                                    entry.program,
+                                    entry.signal,
+                                    entry.place,
+                                    entry.text};
+  std::erase(parts, "");
+  return fmt::format("'{}' with \"{}\" ({})", entry.promise, fmt::join(parts, "\", \""),
+                     entry.reason);
 }
 
 }  // namespace
@@ -55,7 +53,8 @@ AcceptedFailures::AcceptedFailures(scenarios::RunContext& context, const System&
     context.report.evidence().accepted[label_of(entry)] = 0;
   }
   context.report.set_excuse([this](const scenarios::Failure& failure) {
-    return std::ranges::count(kPassingPromises, failure.oracle) > 0 && accept(failure);
+    return scenarios::promise_has(failure.oracle, scenarios::PromiseRow::run_goes_on) &&
+           accept(failure);
   });
 }
 
@@ -70,10 +69,9 @@ void AcceptedFailures::finish() {
 
 bool AcceptedFailures::accept(const scenarios::Failure& failure) {
   const std::string message = scenarios::printable_text(failure.message);
-  const std::string fingerprint = scenarios::printable_text(failure.fingerprint);
   bool is_accepted = false;
   for (const AcceptedFailure& entry : system_.accepted) {
-    if (entry.promise != failure.oracle || !is_meant_by(entry, fingerprint, message)) continue;
+    if (!is_meant_by(entry, failure)) continue;
     is_accepted = true;
     if (std::exchange(context_.report.evidence().accepted[label_of(entry)], 1) > 0) continue;
     context_.world.trace().remark(fmt::format("accepted: {}: {}", failure.oracle, message));

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "scenarios/run/deployment/threads/hang_report.h"
 #include "scenarios/stage/printed_text.h"
 
 namespace keelson::programs {
@@ -18,48 +19,46 @@ std::string base_name(const std::string& path) {
   return path.substr(path.rfind('/') + 1);
 }
 
-std::string signal_of(const Crash& crash) {
-  const std::string before_place = crash.how.substr(0, crash.how.find(" at "));
-  return before_place.substr(before_place.rfind(' ') + 1);
-}
-
-// Returns "deposit+0x1f", which edits of other functions do not change, or else "server+0x1139". A
-// bare address, as in generated code, may differ in each run.
-std::string instruction_of(const Crash& crash) {
-  const std::size_t function = crash.how.find(" in ", crash.how.find('+'));
-  if (function != std::string::npos) return crash.how.substr(function + 4);
-  const std::size_t at = crash.how.find(" at ");
-  const bool is_in_file = at != std::string::npos && crash.how.find('+', at) != std::string::npos;
-  return is_in_file ? crash.how.substr(at + 4) : "";
-}
-
 }  // namespace
 
-bool is_allowed(const Crash& crash, const System& system) {
+bool is_allowed(const packaged::ProcessCrash& crash, const System& system) {
   const auto covers = [&](const AllowedCrash& allowed) {
     const bool is_path = allowed.program.starts_with('/');
     const std::string name = is_path ? crash.executable : base_name(crash.executable);
     return fnmatch(allowed.program.c_str(), name.c_str(), 0) == 0 &&
-           (allowed.signal.empty() || allowed.signal == signal_of(crash));
+           (allowed.signal.empty() || allowed.signal == crash.signal);
   };
   return system.may_crash || std::ranges::any_of(system.allowed_crashes, covers);
 }
 
-std::string reason_for(const Crash& crash, const Printed& printed) {
+std::string reason_for(const packaged::ProcessCrash& crash, const Printed& printed) {
   std::string reason = scenarios::stated_reason(printed.within(1s));
   // A program that calls abort() has just said why, or says nothing. An older line is unrelated.
-  if (reason.empty() && signal_of(crash) == "SIGABRT") {
+  if (reason.empty() && crash.signal == "SIGABRT") {
     return scenarios::last_line_of(printed.within(10ms));
   }
   return reason;
 }
 
-std::string kind_of(const Crash& crash, const std::string& reason) {
-  std::string kind = fmt::format("ended by {}: {}", signal_of(crash), base_name(crash.executable));
-  for (const std::string& part : {instruction_of(crash), scenarios::gist_of(reason)}) {
+std::string kind_of(const packaged::ProcessCrash& crash, const std::string& reason) {
+  std::string kind = fmt::format("ended by {}: {}", crash.signal, base_name(crash.executable));
+  for (const std::string& part : {crash.instruction, scenarios::gist_of(reason)}) {
     if (!part.empty()) kind += ": " + part;
   }
   return kind;
+}
+
+void add_facts_of(const packaged::ProcessCrash& crash, scenarios::FailureFacts& facts) {
+  facts.program = crash.executable;
+  facts.signal = crash.signal;
+  if (crash.unwind) {
+    for (const packaged::SourceLine& frame : telling_frames(crash.unwind())) {
+      facts.stack.push_back(frame_as_text(frame));
+      const bool is_own_line = frame.author == packaged::Author::user && frame.number > 0;
+      if (is_own_line && facts.place.empty()) facts.place = frame.brief();
+    }
+  }
+  if (facts.place.empty()) facts.place = crash.instruction;
 }
 
 }  // namespace keelson::programs

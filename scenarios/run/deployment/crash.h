@@ -4,21 +4,21 @@
 #include <string>
 
 #include "scenarios/run/deployment/output/printed.h"
+#include "scenarios/stage/failure.h"
 #include "scenarios/system/system.h"
+#include "sim/kernel/process_crash.h"
 
 namespace keelson::programs {
 
-struct Crash {
-  std::string executable;  // Its path.
-  std::string how;         // "ended by SIGSEGV at server+0x1139", or "ended by SIGABRT".
-};
-
-bool is_allowed(const Crash& crash, const System& system);
+bool is_allowed(const packaged::ProcessCrash& crash, const System& system);
 
 // Returns what the program said about the crash, such as a failed assertion, or an empty string.
-std::string reason_for(const Crash& crash, const Printed& printed);
+std::string reason_for(const packaged::ProcessCrash& crash, const Printed& printed);
 
 // Returns the kind of the failure. It has the signal, the program, and the instruction or `reason`.
-std::string kind_of(const Crash& crash, const std::string& reason);
+std::string kind_of(const packaged::ProcessCrash& crash, const std::string& reason);
+
+// Sets the program, the signal, the stack and the place. Call it while the crash is reported.
+void add_facts_of(const packaged::ProcessCrash& crash, scenarios::FailureFacts& facts);
 
 }  // namespace keelson::programs

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 
 namespace keelson::programs {
 
@@ -64,13 +65,6 @@ bool has_any(std::string_view text, const std::string_view (&marks)[kSize]) {
       marks, [&](std::string_view mark) { return text.find(mark) != std::string_view::npos; });
 }
 
-std::string in_lower_case(std::string text) {
-  for (char& letter : text) {
-    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-  }
-  return text;
-}
-
 // The name of a type ends with "Error" or "Exception", or begins the reason, as in Python.
 bool is_network_exception(const std::string& text) {
   std::istringstream words(text);
@@ -78,9 +72,9 @@ bool is_network_exception(const std::string& text) {
   for (std::string word; words >> word; is_first = false) {
     if (word.ends_with(':')) word.pop_back();
     const bool is_type = is_first || word.ends_with("Error") || word.ends_with("Exception");
-    if (is_type && has_any(in_lower_case(word), kNetworkTypes)) return true;
+    if (is_type && has_any(scenarios::in_lower_case(word), kNetworkTypes)) return true;
   }
-  return has_any(in_lower_case(text), kNetworkErrors);
+  return has_any(scenarios::in_lower_case(text), kNetworkErrors);
 }
 
 // Returns up to `count` lines, the last one first.
@@ -94,16 +88,8 @@ std::vector<std::string> last_lines_in(std::string_view text, std::size_t count)
   return lines;
 }
 
-// stated_reason() ends with a place such as " at connection.py:41", which says nothing of the
-// cause.
-std::string without_place(const std::string& reason) {
-  const std::size_t at = reason.rfind(" at ");
-  const bool is_last = at != std::string::npos && reason.find(' ', at + 4) == std::string::npos;
-  return is_last ? reason.substr(0, at) : reason;
-}
-
-bool admits_bug(const std::string& reason) {
-  return has_any(in_lower_case(without_place(reason)), kBugMarks);
+bool admits_bug(const scenarios::StatedReason& reason) {
+  return has_any(scenarios::in_lower_case(reason.words), kBugMarks);
 }
 
 }  // namespace
@@ -132,33 +118,36 @@ std::string cause_suffix(std::string_view last_words) {
   if (!scenarios::stated_reason(last_words).empty()) return suffix;
   for (const std::string& line : last_lines_in(last_words, 4)) {
     const std::string more = scenarios::reason_suffix(line);
-    if (more != suffix && has_any(in_lower_case(line), kErrorMarks)) return suffix + more;
+    if (more != suffix && has_any(scenarios::in_lower_case(line), kErrorMarks))
+      return suffix + more;
   }
   return suffix;
 }
 
 bool ends_with_network_error(std::string_view output) {
-  return !admits_bug(scenarios::stated_reason(output)) &&
+  return !admits_bug(scenarios::reason_in(output)) &&
          is_network_exception(scenarios::last_line_of(output));
 }
 
 void report_exit(scenarios::RunContext& context, const ErrorExit& exit) {
-  const std::string reason = scenarios::stated_reason(exit.last_words);
-  const bool is_uncaught = !reason.empty() || has_any(exit.last_words, kUncaughtMarks);
+  const scenarios::StatedReason reason = scenarios::reason_in(exit.last_words);
+  const bool is_uncaught = !reason.text.empty() || has_any(exit.last_words, kUncaughtMarks);
   const bool has_lost_peer =
       is_uncaught
           ? !admits_bug(reason) &&
-                is_network_exception(reason.empty() ? exit.last_words : without_place(reason))
-          : has_any(in_lower_case(scenarios::last_line_of(exit.last_words)), kPeerMarks);
+                is_network_exception(reason.text.empty() ? exit.last_words : reason.words)
+          : has_any(scenarios::in_lower_case(scenarios::last_line_of(exit.last_words)), kPeerMarks);
   const std::string what =
       fmt::format("{} ended by itself with exit code {}", exit.name, exit.code);
   const std::string gist = scenarios::reason_suffix(exit.last_words);
   // A service that may retry at its start can still be doing so when the storm begins.
   const bool has_no_excuse = !exit.follows_fault && !exit.service.may_exit_at_start;
   if ((is_uncaught && !has_lost_peer) || has_no_excuse) {
-    return context.fail("program", fmt::format("exit code {}{}", exit.code, gist),
+    return context.fail(scenarios::promise::kProgram,
+                        fmt::format("exit code {}{}", exit.code, gist),
                         fmt::format("{}, which no fault explains{}{}{}", what,
-                                    reason.empty() ? "" : ": ", reason, exit.last_lines));
+                                    reason.text.empty() ? "" : ": ", reason.text, exit.last_lines),
+                        exit.facts);
   }
   if (exit.service.restart == Restart::never) {
     context.report.warn(fmt::format(

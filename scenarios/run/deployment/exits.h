@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "scenarios/stage/failure.h"
 #include "scenarios/stage/scenario.h"
 #include "scenarios/system/system.h"
 
@@ -31,6 +32,7 @@ struct ErrorExit {
   std::string last_words;
   std::string last_lines;      // For the message of a failure.
   bool follows_fault = false;  // A fault has had an effect somewhere in the system.
+  scenarios::FailureFacts facts = {};
 };
 
 // Works like reason_suffix(), but has both lines if a program names its error and then says bye.

@@ -6,23 +6,26 @@
 #include <algorithm>
 #include <optional>
 
+#include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
+
 namespace keelson::programs {
 
 namespace {
 
 using Status = Supervisor::Status;
 
-constexpr const char* kAlive = "alive";
 constexpr Duration kLivenessPoll = std::chrono::milliseconds(100);
 constexpr Duration kServersWithin = std::chrono::minutes(1);
 
-// Returns what is wrong with a service, such as "does not run", or an empty string.
+// Returns what is wrong with a service, such as "does not run", or an empty string. These words are
+// part of a fingerprint, so they must not change.
 using Check = std::function<std::string(const Supervisor& node, const Status& status)>;
 
 struct Trouble {
   std::string service;
   std::string what;
-  std::string last_lines;
+  scenarios::FailureFacts facts = {};
 };
 
 // Returns the services that still fail the check after `within`; none if the run has failed.
@@ -37,8 +40,12 @@ std::vector<Trouble> wait_for_all(scenarios::RunContext& context,
       for (const Status& status : node.statuses()) {
         std::string what = check(node, status);
         if (what.empty()) continue;
-        troubles.push_back(
-            {status.name, std::move(what), is_late ? status.output.show(status.name) : ""});
+        troubles.push_back({status.name, std::move(what)});
+        if (!is_late) continue;
+        troubles.back().facts = {.machines = {node.host().name},
+                                 .program = status.service.program.path,
+                                 .reason = status.output.last(),
+                                 .output = {status.output.quote(status.name)}};
       }
     }
     if (troubles.empty() || is_late) return troubles;
@@ -51,9 +58,12 @@ void demand_of_all(scenarios::RunContext& context, const std::deque<Supervisor>&
   // A service that starts just in time still needs the time to show that it stays up.
   within += kStableAfter;
   for (const Trouble& trouble : wait_for_all(context, nodes, within, check)) {
-    context.fail(kAlive, fmt::format("{} after the {}: {}", trouble.service, when, trouble.what),
-                 fmt::format("{} after the {}, {} {}{}", scenarios::say(within), when,
-                             trouble.service, trouble.what, trouble.last_lines));
+    context.fail(
+        scenarios::promise::kAlive,
+        fmt::format("{} after the {}: {}", trouble.service, when, trouble.what),
+        fmt::format("{} after the {}, {} {}{}", scenarios::say(within), when, trouble.service,
+                    trouble.what, quote_as_text(trouble.facts.output.front())),
+        trouble.facts);
   }
 }
 
@@ -108,7 +118,7 @@ void check_alive_before_storm(Deployment& deployment, std::deque<Supervisor>& no
 void check_alive_after_storm(Deployment& deployment, const std::deque<Supervisor>& nodes,
                              const std::function<bool(const Supervisor&)>& is_excused) {
   const System& system = deployment.system();
-  deployment.context().report.checked(kAlive);
+  deployment.context().report.checked(scenarios::promise::kAlive);
   demand_of_all(deployment.context(), nodes,
                 std::max(system.start_within, deployment.time_to_recover()), "storm",
                 [&](const Supervisor& node, const Status& status) {

@@ -12,6 +12,8 @@
 
 #include "scenarios/faults/fault_table.h"
 #include "scenarios/run/deployment/supervisor.h"
+#include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 
 namespace keelson::programs {
 
@@ -33,94 +35,81 @@ bool has_name(std::string_view line, std::string_view name) {
 bool is_failure_about(const scenarios::Report& report, std::string_view machine) {
   const std::optional<scenarios::Failure>& failure = report.failure();
   if (!failure || failure->oracle == scenarios::kSimulatorFault) return false;
-  const std::string_view message = failure->message;
-  return has_name(message.substr(0, message.find('\n')), machine);
+  // A client's own error may name the server.
+  return std::ranges::count(failure->facts.machines, machine) > 0 ||
+         has_name(failure->facts.reason, machine);
 }
 
-// Any machine that has lost its data can cause these, whichever one gave the wrong answer.
-bool is_wrong_answer(const scenarios::Report& report) {
+using scenarios::PromiseRow;
+
+bool has_broken(const scenarios::Report& report, unsigned traits) {
   const std::optional<scenarios::Failure>& failure = report.failure();
-  return failure && (failure->oracle == "history" || failure->oracle == "linearizable");
+  return failure && scenarios::promise_has(failure->oracle, traits);
 }
 
-bool is_found_by_user(const scenarios::Failure& failure) {
-  constexpr std::string_view kPromises[] = {"workload", "invariant", "replicas agree", "history",
-                                            "command",  "check",     "test command",   "assertion"};
-  return std::ranges::count(kPromises, failure.oracle) > 0;
+// Returns false if the failure quotes that program already.
+bool add_quote(scenarios::Failure& failure, const scenarios::Quote& quote) {
+  if (quote.lines.empty()) return true;
+  std::vector<scenarios::Quote>& output = failure.facts.output;
+  if (std::ranges::count(output, quote.source, &scenarios::Quote::source) > 0) return false;
+  output.push_back(quote);
+  return true;
 }
 
 }  // namespace
 
 void note_dead_services(scenarios::Report& report, const std::deque<Supervisor>& nodes) {
-  const std::optional<scenarios::Failure> failure = report.failure();
-  if (!failure) return;
-  const bool is_silence = failure->oracle == "answer within" || failure->oracle == "ready";
-  if (!is_silence && !is_found_by_user(*failure)) return;
+  if (!has_broken(report, PromiseRow::silence | PromiseRow::found_by_user)) return;
+  scenarios::Failure& failure = *report.failure_to_complete();
   std::set<std::string> causes;
-  std::string notes;
   for (const Supervisor& node : nodes) {
     for (const Supervisor::Status& status : node.statuses()) {
       if (status.is_up || status.has_completed || !status.has_exited) continue;
       causes.insert(status.last_exit);
-      const std::string lines = status.output.show(status.name);
-      if (!lines.empty() && failure->message.find(lines) != std::string::npos) continue;
-      notes += fmt::format("\n  {} is not up: it ended by itself with {}{}", status.name,
-                           status.last_exit, lines);
+      const scenarios::Quote quote = status.output.quote(status.name);
+      if (!add_quote(failure, quote)) continue;
+      report.add_to_failure(fmt::format("\n  {} is not up: it ended by itself with {}{}",
+                                        status.name, status.last_exit, quote_as_text(quote)));
     }
   }
-  if (!is_silence || causes.empty()) return report.add_to_failure(notes);
-  const std::string kind = failure->fingerprint.substr(failure->oracle.size() + 1);
-  report.withdraw_failure();
-  report.fail(failure->oracle, fmt::format("{}: {}", kind, fmt::join(causes, ": ")),
-              failure->message + notes, failure->at);
+  if (!has_broken(report, PromiseRow::silence)) return;
+  for (const std::string& cause : causes) failure.fingerprint += ": " + cause;
 }
 
 void note_silent_services(scenarios::Report& report, const std::deque<Supervisor>& nodes) {
   constexpr std::size_t kServices = 3;
   constexpr std::size_t kLines = 3;
   const std::optional<scenarios::Failure>& failure = report.failure();
-  if (!failure || failure->oracle != "answer within") return;
+  if (!failure || failure->oracle != scenarios::promise::kAnswerWithin) return;
   std::size_t shown = 0;
   // The machine that the client has asked comes first, but it may only wait for another one.
   for (const bool is_named : {true, false}) {
     for (const Supervisor& node : nodes) {
       if (is_failure_about(report, node.host().name) != is_named) continue;
       for (const Supervisor::Status& status : node.statuses()) {
-        const std::string lines = status.is_up ? status.output.show(status.name, kLines) : "";
-        if (!lines.empty() && shown++ < kServices) report.add_to_failure(lines);
+        const scenarios::Quote quote = status.output.quote(status.name, kLines);
+        if (!status.is_up || quote.lines.empty() || shown++ >= kServices) continue;
+        if (add_quote(*report.failure_to_complete(), quote))
+          report.add_to_failure(quote_as_text(quote));
       }
     }
   }
 }
 
-void note_faults(scenarios::Report& report, std::vector<std::string> faults) {
-  constexpr std::string_view kPromises[] = {"linearizable", "history",      "must grow",
-                                            "one leader",   "only one",     "revisions",
-                                            "lease",        "answer within"};
-  constexpr std::size_t kShown = 5;
-  const std::optional<scenarios::Failure>& failure = report.failure();
-  if (!failure || faults.empty() || std::ranges::count(kPromises, failure->oracle) == 0) return;
-  // Power losses are the usual cause, and the simplest faults are the next likeliest.
-  std::ranges::sort(faults, {}, [](const std::string& fault) {
-    const scenarios::FaultRow& row = scenarios::fault_named(fault.substr(0, fault.find(' ')));
-    const scenarios::FaultRow& plain = row.carried_out_as ? row_of(*row.carried_out_as) : row;
-    return std::pair(plain.effects[0] == "machine.crash" ? 0 : plain.complexity, fault);
-  });
-  std::vector<std::string> parts;
-  auto next = faults.begin();
-  while (next != faults.end() && parts.size() < kShown) {
-    const auto times = std::ranges::count(faults, *next);
-    parts.push_back(times == 1 ? *next : fmt::format("{} ({} times)", *next, times));
-    next += times;
+void note_output_of_services(scenarios::Report& report, const std::deque<Supervisor>& nodes) {
+  scenarios::Failure* const failure = report.failure_to_complete();
+  if (failure == nullptr || (failure->oracle != scenarios::promise::kSetup &&
+                             failure->oracle != scenarios::promise::kAnswerWithin))
+    return;
+  for (const Supervisor& node : nodes) {
+    for (const Supervisor::Status& status : node.statuses())
+      (void)add_quote(*failure, status.output.quote(status.name));
   }
-  if (next != faults.end()) parts.push_back(fmt::format("and {} more", faults.end() - next));
-  report.add_to_failure(fmt::format("\n  faults of this run: {}", fmt::join(parts, ", ")));
 }
 
 void note_lost_messages(scenarios::Report& report, const std::vector<std::string>& losses) {
   constexpr std::size_t kShown = 3;
-  const std::optional<scenarios::Failure>& failure = report.failure();
-  if (!failure || !is_found_by_user(*failure)) return;
+  if (!has_broken(report, PromiseRow::found_by_user)) return;
   for (std::size_t i = losses.size() - std::min(losses.size(), kShown); i < losses.size(); ++i) {
     report.add_to_failure("\n  " + losses[i]);
   }
@@ -133,7 +122,9 @@ void note_damaged_disk(scenarios::Report& report, const std::string& machine) {
     const bool damages = row != nullptr && row->has(scenarios::FaultRow::damages);
     if (damages && count > 0) struck.push_back(fault);
   }
-  if (struck.empty() || !(is_failure_about(report, machine) || is_wrong_answer(report))) return;
+  if (struck.empty() ||
+      !(is_failure_about(report, machine) || has_broken(report, PromiseRow::wrong_history)))
+    return;
   report.add_to_failure(
       fmt::format("\n  the storm had damaged the disk of {} ({}); if the system needs an operator "
                   "for that, do not ask for the fault in [storm]",

@@ -19,13 +19,13 @@ void note_dead_services(scenarios::Report& report, const std::deque<Supervisor>&
 // If no answer came, this adds the last words of the services that still run.
 void note_silent_services(scenarios::Report& report, const std::deque<Supervisor>& nodes);
 
-// If a client got a wrong answer or none, this names the `faults`, each such as "crash n1".
-void note_faults(scenarios::Report& report, std::vector<std::string> faults);
+// The message of a failed start ends with the last lines of all services. This adds them as facts.
+void note_output_of_services(scenarios::Report& report, const std::deque<Supervisor>& nodes);
 
 // If a program of the user's has found something wrong, this adds the last of the `losses`.
 void note_lost_messages(scenarios::Report& report, const std::vector<std::string>& losses);
 
-// These add to the run's failure if its first line names the machine.
+// These add to the run's failure if it is about the machine.
 
 // This one also adds to a wrong history. REQUIRES: the report's evidence is complete.
 void note_damaged_disk(scenarios::Report& report, const std::string& machine);

@@ -9,8 +9,10 @@
 
 #include "scenarios/run/deployment/crash.h"
 #include "scenarios/run/deployment/deployment.h"
+#include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 #include "sim/kernel/container.h"
 #include "sim/kernel/tracing/abilities.h"
 
@@ -87,12 +89,15 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
     if (also) also(descriptor, bytes);
   };
   std::optional<sim::TrueTime> crashed_at;
-  program.on_crash = [&](const std::string& executable, const std::string& how) {
+  program.on_process_crash = [&](const packaged::ProcessCrash& crash) {
     crashed_at = context_.world.now();
-    report_crash(host, {.executable = executable, .how = how}, printed);
+    report_crash(host, crash, printed);
   };
+  bool is_transient = false;
+  program.on_host_trouble = [&] { is_transient = true; };
   program.on_limit = [&](const std::string& why) {
-    context_.fail(scenarios::kSimulatorFault, "limit", fmt::format("{}: {}", host.name, why));
+    context_.fail(scenarios::kSimulatorFault, "limit", fmt::format("{}: {}", host.name, why),
+                  {.machines = {host.name}, .is_transient = is_transient});
   };
   program.on_unsupported = [&](const std::string& what) {
     if (what != packaged::kLeakCheck) {
@@ -106,7 +111,9 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
   // Only the storm makes a disk fail. The caller may try again.
   const bool is_disk_fault = exit.why.ends_with(std::strerror(EIO));
   if (exit.status == kNotStarted && !exit.why.empty() && !is_disk_fault) {
-    context_.fail("program", exit.why, fmt::format("{}: {}", host.name, exit.why));
+    context_.fail(scenarios::promise::kProgram, exit.why,
+                  fmt::format("{}: {}", host.name, exit.why),
+                  {.machines = {host.name}, .program = program.path, .reason = exit.why});
   }
   const sim::TrueTime now = context_.world.now();
   if (exit.status != 0) unsupported_.on_failed_program(host.name, last_line, now);
@@ -116,7 +123,7 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
           .is_excused = crashed_at && now - *crashed_at <= kAftermath && !context_.report.failed()};
 }
 
-void Runner::report_crash(const Host& host, const Crash& crash, Printed& printed) {
+void Runner::report_crash(const Host& host, const packaged::ProcessCrash& crash, Printed& printed) {
   if (is_allowed(crash, system_)) return;
   const std::string last_line = printed.end();
   // A sanitizer may abort the program after its report, which has said all.
@@ -125,9 +132,16 @@ void Runner::report_crash(const Host& host, const Crash& crash, Printed& printed
   const std::string reason = reason_for(crash, printed);
   const bool says_more = !reason.empty() && reason != scenarios::last_line_of(last_line);
   unsupported_.on_failed_program(host.name, last_line, context_.world.now());
-  context_.fail("program", kind_of(crash, reason),
-                fmt::format("{}: {}: {}{}; it printed last: {}", host.name, crash.executable,
-                            crash.how, says_more ? ": " + reason : "", last_line));
+  scenarios::FailureFacts facts =
+      facts_of_command(host.name, host.name, printed.within(Duration::max()));
+  facts.reason = reason;
+  facts.place = scenarios::reason_in(printed.within(kAftermath)).place;
+  add_facts_of(crash, facts);
+  context_.fail(scenarios::promise::kProgram, kind_of(crash, reason),
+                fmt::format("{}: {}: {}{}; it printed {}", host.name, crash.executable, crash.how,
+                            says_more ? ": " + reason : "",
+                            last_line.empty() ? "nothing" : "last: " + last_line),
+                std::move(facts));
   // The file accepts this crash. Its words must not make the next crash look like it.
   if (!context_.report.failed()) printed.forget();
 }

@@ -13,7 +13,6 @@
 
 namespace keelson::programs {
 
-struct Crash;
 class Printed;
 
 class Runner {
@@ -45,7 +44,7 @@ class Runner {
   void name_unsupported_calls() { unsupported_.explain(context_.report); }
 
  private:
-  void report_crash(const Host& host, const Crash& crash, Printed& printed);
+  void report_crash(const Host& host, const packaged::ProcessCrash& crash, Printed& printed);
 
   scenarios::RunContext& context_;
   const System& system_;

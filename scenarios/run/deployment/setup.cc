@@ -6,6 +6,8 @@
 #include <optional>
 
 #include "scenarios/run/deployment/output/last_lines.h"
+#include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 
 namespace keelson::programs {
 
@@ -43,13 +45,14 @@ void run_setup(Deployment& deployment, const std::function<std::string()>& last_
             .value_or(CommandResult{.end = CommandResult::End::timed_out, .output = {}});
     if (context.report.failed()) return;
     if (result.succeeded()) continue;
-    LastLines output;
-    output.add(result.output);
+    const scenarios::FailureFacts facts =
+        facts_of_command(step.name, step.machines.front(), result.output);
     context.fail(
-        "setup", step.name,
+        scenarios::promise::kSetup, step.name,
         fmt::format("{} on {} did not succeed within {}: it {}{}{}", step.name,
                     step.machines.front(), scenarios::say(deployment.system().start_within),
-                    describe(result), output.show(step.name), last_lines()));
+                    describe(result), quote_as_text(facts.output.front()), last_lines()),
+        facts);
     return;
   }
 }

@@ -10,6 +10,7 @@
 #include "scenarios/run/deployment/command.h"
 #include "scenarios/run/deployment/post_start.h"
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/system/dependencies.h"
 #include "sim/kernel/inspection.h"
 
@@ -170,7 +171,8 @@ void Supervisor::run_hooks(Env& env, State& state, bool is_first_start) {
   if (!failure.empty()) {
     const std::string what = fmt::format("{}: {}", name_of(state), failure);
     env.log.event("supervisor", what);
-    if (is_first_start) shared_.context.fail("program", "a post_start hook failed", what);
+    if (is_first_start)
+      shared_.context.fail(scenarios::promise::kProgram, "a post_start hook failed", what);
   }
   while (true) env.scheduler.park();  // Their background processes run until the service ends.
 }
@@ -245,12 +247,17 @@ void Supervisor::record_exit(State& state, const Exit& exit, bool has_forked) {
   const char* const hint = has_forked ? kBackgroundHint : "";
   state.trouble = fmt::format("it {}{}", how, hint);
   state.last_exit = fmt::format("exit code {}{}{}", exit.code, cause_suffix(words), hint);
+  scenarios::FailureFacts facts = facts_of_command(name, host_.name, words);
+  facts.program = service.program.path;
+  facts.output = {state.output_since_start.quote(name)};
+  shared_.facts_of_last_exit = facts;
   shared_.last_exit_at = context.world.now();
   shared_.last_exit = fmt::format("{}{}; it printed last: {}", what, hint, state.output.last());
   if (shared_.phase == Phase::starting) {
     if (service.may_exit_at_start && service.restart != Restart::never && !has_forked) return;
-    return context.fail("program", "ended before any fault" + scenarios::reason_suffix(words),
-                        fmt::format("{} before any fault{}{}", what, hint, last_lines));
+    return context.fail(scenarios::promise::kProgram,
+                        "ended before any fault" + scenarios::reason_suffix(words),
+                        fmt::format("{} before any fault{}{}", what, hint, last_lines), facts);
   }
   if (exit.code == 0 || exit.is_excused) return;
   if (shared_.explains_exit && shared_.explains_exit(*this)) return;
@@ -259,7 +266,8 @@ void Supervisor::record_exit(State& state, const Exit& exit, bool has_forked) {
                         .code = exit.code,
                         .last_words = words,
                         .last_lines = last_lines,
-                        .follows_fault = has_fault_had_effect(context.world)});
+                        .follows_fault = has_fault_had_effect(context.world),
+                        .facts = facts});
 }
 
 bool Supervisor::is_running(const State& state) const {
@@ -346,7 +354,8 @@ void Supervisor::check_until_healthy(Env& env, State& state) {
     const bool is_last = counts && check.retries > 0 && ++state.failed_checks > check.retries;
     if (is_last && shared_.phase == Phase::starting) {
       const NotReady failure = not_ready(state);
-      shared_.context.fail("ready", name, failure.why + failure.last_lines);
+      shared_.context.fail(scenarios::promise::kReady, name, failure.why + failure.last_lines,
+                           failure.facts);
     }
     env.scheduler.sleep_for(check.interval);
   }
@@ -418,7 +427,12 @@ Supervisor::NotReady Supervisor::not_ready(const State& state) const {
           .last_lines = state.output.show(name) + state.check_output.show("its health check"),
           .is_waiting = !state.has_started,
           .gist = scenarios::reason_suffix(state.check_output.last()) +
-                  (hangs ? scenarios::reason_suffix(state.output_since_start.last()) : "")};
+                  (hangs ? scenarios::reason_suffix(state.output_since_start.last()) : ""),
+          .facts = {
+              .machines = {host_.name},
+              .program = state.service.program.path,
+              .reason = state.check_output.last(),
+              .output = {state.output.quote(name), state.check_output.quote("its health check")}}};
 }
 
 std::string Supervisor::last_lines() const {

@@ -37,6 +37,7 @@ struct Supervision {
   // The last time that a service exited by itself, and a sentence about it.
   sim::TrueTime last_exit_at = {};
   std::string last_exit = {};
+  scenarios::FailureFacts facts_of_last_exit = {};
   // True if the storm has given the machine's programs a reason to give up. It may be empty.
   std::function<bool(const Supervisor&)> explains_exit = {};
   // The number of setup commands, and of jobs that run once, that are under way on all machines.
@@ -71,6 +72,7 @@ class Supervisor {
     std::string last_lines;   // The service and its check printed these.
     bool is_waiting = false;  // For another service, which is the cause.
     std::string gist = {};    // Tells causes apart, as reason_suffix() does.
+    scenarios::FailureFacts facts = {};
   };
   bool is_ready() const;
   // Prefers a service that has started. REQUIRES: !is_ready().

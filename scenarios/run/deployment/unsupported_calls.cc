@@ -21,17 +21,10 @@ constexpr std::string_view kMissingFeature[] = {"not implemented", "not supporte
 constexpr std::string_view kGoesOn[] = {"falling back", "fall back", "fallback", "ignor",
                                         "continuing"};
 
-std::string lowered(std::string text) {
-  for (char& letter : text) {
-    letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
-  }
-  return text;
-}
-
 bool names_call(const std::string& line, const std::string& what) {
   const std::size_t end = what.find('(');
   if (end == std::string::npos) return false;
-  const std::string name = lowered(what.substr(0, end));
+  const std::string name = scenarios::in_lower_case(what.substr(0, end));
   // These two fail for many reasons, and "socket" is an everyday word.
   if (name == "socket" || name == "fcntl") return false;
   const auto is_in_word = [&](std::size_t at) {
@@ -51,7 +44,7 @@ void UnsupportedCalls::on_call(const std::string& machine, const std::string& wh
 void UnsupportedCalls::on_failed_program(const std::string& machine, const std::string& last_line,
                                          sim::TrueTime now) {
   const std::string shown = scenarios::last_line_of(last_line);
-  const std::string line = lowered(shown);
+  const std::string line = scenarios::in_lower_case(shown);
   const auto is_in_line = [&](std::string_view part) { return line.find(part) != line.npos; };
   if (std::ranges::any_of(kGoesOn, is_in_line)) return;
   const std::vector<Call>& calls = calls_[machine];
@@ -67,9 +60,13 @@ void UnsupportedCalls::on_failed_program(const std::string& machine, const std::
 void UnsupportedCalls::explain(scenarios::Report& report) const {
   const std::optional<scenarios::Failure>& failure = report.failure();
   if (!failure) return;
-  const std::string message = scenarios::printable_text(failure->message);
+  std::string quoted = failure->facts.reason;
+  for (const scenarios::Quote& quote : failure->facts.output) {
+    for (const std::string& line : quote.lines) quoted += "\n" + line;
+  }
+  quoted = scenarios::printable_text(quoted);
   for (const auto& [line, what] : blamed_) {
-    if (message.find(line) == std::string::npos) continue;
+    if (quoted.find(line) == std::string::npos) continue;
     return report.add_to_failure(fmt::format(
         "\n  the simulator does not support {}, which the program tried just before it failed",
         what));

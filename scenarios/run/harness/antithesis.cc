@@ -11,6 +11,7 @@
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/run/harness/program_channel.h"
 #include "scenarios/run/harness/test_schedule.h"
+#include "scenarios/stage/promise_table.h"
 
 namespace keelson::programs {
 
@@ -48,7 +49,7 @@ class AntithesisRun final : public Extension {
                             context_.world.now() + settings_.setup_within)) {
       if (!is_required) return warn_of_missing_setup();
       return context_.fail(
-          "setup", "setup_complete",
+          scenarios::promise::kSetup, "setup_complete",
           fmt::format("no program reported setup_complete within {}{}",
                       scenarios::say(settings_.setup_within), deployment_.last_lines()));
     }
@@ -115,7 +116,8 @@ class AntithesisRun final : public Extension {
   std::vector<TestCommand> commands() {
     Result<std::vector<TestCommand>> found = find_test_commands(deployment_);
     if (found) return *std::move(found);
-    context_.fail("setup", "not executable", excerpt(found.error().message, 1000));
+    context_.fail(scenarios::promise::kSetup, "not executable",
+                  excerpt(found.error().message, 1000));
     return {};
   }
 

@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/run/harness/json_lines.h"
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 #include "sim/kernel/channel.h"
 
 namespace keelson::programs {
@@ -56,14 +58,17 @@ class InvariantRun final : public Extension {
     while (true) {
       for (Try& each : tries_) start(each);
       if (!wait_for_results()) return;
-      context_.report.checked(invariant_.must_agree ? "replicas agree" : "invariant");
+      context_.report.checked(invariant_.must_agree ? scenarios::promise::kReplicasAgree
+                                                    : scenarios::promise::kInvariant);
       const std::string trouble = find_trouble();
       if (trouble.empty()) return;
       if (context_.world.now() >= deadline) {
-        return context_.fail(invariant_.must_agree ? "replicas agree" : "invariant",
+        return context_.fail(invariant_.must_agree ? scenarios::promise::kReplicasAgree
+                                                   : scenarios::promise::kInvariant,
                              invariant_.name,
                              fmt::format("{} does not hold within {} after the storm: {}", label_,
-                                         scenarios::say(invariant_.within), trouble));
+                                         scenarios::say(invariant_.within), trouble),
+                             facts_of_tries());
       }
       if (!context_.run_for(invariant_.every)) return;
     }
@@ -99,7 +104,7 @@ class InvariantRun final : public Extension {
       each.printed += bytes;
       return;
     }
-    context_.fail("invariant", "output of " + invariant_.name,
+    context_.fail(scenarios::promise::kInvariant, "output of " + invariant_.name,
                   fmt::format("{} printed more than 16 MiB on {}; print a checksum instead", label_,
                               each.place.machine));
   }
@@ -114,8 +119,9 @@ class InvariantRun final : public Extension {
     } else if (result.end == CommandResult::End::exited && !may_fail) {
       tally(deployment_, scenarios::AssertionType::command, label_, false);
       context_.fail(
-          "invariant", invariant_.name + scenarios::reason_suffix(result.output),
-          fmt::format("{} on {} {}", label_, each.place.machine, describe_with_output(result)));
+          scenarios::promise::kInvariant, invariant_.name + scenarios::reason_suffix(result.output),
+          fmt::format("{} on {} {}", label_, each.place.machine, describe_with_output(result)),
+          facts_of_command(label_, each.place.machine, result.output));
     }
     if (!is_in_storm_) return;
     context_.world.at(context_.world.now() + invariant_.every, [this, &each] {
@@ -128,6 +134,16 @@ class InvariantRun final : public Extension {
     const auto runs = [](const Try& each) { return each.command != nullptr; };
     return context_.run_until([&] { return std::ranges::none_of(tries_, runs); },
                               sim::TrueTime::end());
+  }
+
+  scenarios::FailureFacts facts_of_tries() const {
+    scenarios::FailureFacts facts;
+    for (const Try& each : tries_) {
+      if (!each.result.succeeded())
+        return facts_of_command(label_, each.place.machine, each.result.output);
+      facts.machines.push_back(each.place.machine);
+    }
+    return facts;
   }
 
   // Returns an empty string if the latest tries show that the invariant holds.

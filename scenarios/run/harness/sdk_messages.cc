@@ -10,6 +10,8 @@
 #include "core/base/text.h"
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/run/harness/json_lines.h"
+#include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 #include "sim/kernel/channel.h"
 
 namespace keelson::programs {
@@ -134,10 +136,13 @@ void evaluate(Deployment& deployment, const sim::Machine& machine, const Asserti
       fmt::format("{} '{}' was {}{}{}", name_of(assertion.type), assertion.message, outcome,
                   assertion.place, assertion.details);
   log_on(deployment, machine, "assertion", text);
-  deployment.context().report.checked("assertion");
+  deployment.context().report.checked(scenarios::promise::kAssertion);
   if (held || assertion.type == AssertionType::sometimes) return;
-  deployment.context().fail("assertion", assertion.message,
-                            fmt::format("{}: {}", machine.name(), text));
+  deployment.context().fail(scenarios::promise::kAssertion, assertion.message,
+                            fmt::format("{}: {}", machine.name(), text),
+                            {.machines = {machine.name()},
+                             .place = scenarios::facts_in(assertion.place).place,
+                             .reason = assertion.message});
 }
 
 }  // namespace
@@ -147,7 +152,7 @@ void SdkMessages::take(const sim::Machine& machine, std::string_view message) {
   if (without_margins(message).empty() || deployment_.context().report.failed()) return;
   // A message that is dropped in silence could be a broken assertion.
   const auto refuse = [&](const Error& error) {
-    deployment_.context().fail("assertion", "malformed message",
+    deployment_.context().fail(scenarios::promise::kAssertion, "malformed message",
                                fmt::format("{} sent a malformed message: {}: {}", machine.name(),
                                            error.message, excerpt(message)));
   };

@@ -9,8 +9,10 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 
 namespace keelson::programs {
 
@@ -182,10 +184,12 @@ void TestSchedule::ended(std::uint64_t number, const CommandResult& result) {
   }
   has_finished_driver_ |= std::ranges::count(drivers_, &command) > 0;
   tally(deployment_, scenarios::AssertionType::command, command.label(), result.succeeded());
-  context_.report.checked("test command");
+  context_.report.checked(scenarios::promise::kTestCommand);
   if (result.succeeded()) return;
-  context_.fail("test command", command.label() + scenarios::reason_suffix(result.output),
-                fmt::format("{}: {} {}", machine, command.label(), describe_with_output(result)));
+  context_.fail(scenarios::promise::kTestCommand,
+                command.label() + scenarios::reason_suffix(result.output),
+                fmt::format("{}: {} {}", machine, command.label(), describe_with_output(result)),
+                facts_of_command(command.label(), machine, result.output));
 }
 
 void TestSchedule::run_alone(const TestCommand& command) {

@@ -9,10 +9,12 @@
 
 #include "scenarios/checker/history_checker.h"
 #include "scenarios/protocols/base/timed_operations.h"
+#include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/run/harness/history_progress.h"
 #include "scenarios/run/harness/json_lines.h"
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 #include "sim/kernel/channel.h"
 #include "sim/network/sim_network.h"
 
@@ -214,8 +216,8 @@ class WorkloadRun final : public Extension {
     if (context_.report.failed()) return;
     if (!checker_) {
       return context_.fail(
-          "history", "no model for " + name_,
-          fmt::format("workload {} writes a history, but has no 'model' to check it", name_));
+          scenarios::promise::kHistory, "no model for " + name_,
+          fmt::format("workload {} writes a history, but has no 'model' to check it", name_), {});
     }
     ++lines_;
     context_.world.trace().line(deployment_.machine(workload_.machine).index(), sim::Kind::log,
@@ -225,9 +227,10 @@ class WorkloadRun final : public Extension {
             ? Error{ErrorCode::invalid_argument, "the line is longer than 16 MiB"}
             : checker_->add_line(line, name_of(copy));
     if (!added) {
-      context_.fail("history", "malformed line of " + name_,
+      context_.fail(scenarios::promise::kHistory, "malformed line of " + name_,
                     fmt::format("workload {}, line {} of its history: {}: {}", name_of(copy),
-                                lines_, excerpt(added.error().message), excerpt(line)));
+                                lines_, excerpt(added.error().message), excerpt(line)),
+                    {});
       return;
     }
     if (phase_ == Phase::storm) early_check_.add(name_of(copy), line);
@@ -250,8 +253,9 @@ class WorkloadRun final : public Extension {
   void ended(Copy& copy, const CommandResult& result) {
     const bool has_exited = result.end == CommandResult::End::exited;
     if (has_exited && result.exit_code != 0 && result.exit_code != kTryAgain) {
-      context_.fail("workload", name_ + scenarios::reason_suffix(result.output),
-                    fmt::format("workload {} {}", name_of(copy), describe_with_output(result)));
+      context_.fail(scenarios::promise::kWorkload, name_ + scenarios::reason_suffix(result.output),
+                    fmt::format("workload {} {}", name_of(copy), describe_with_output(result)),
+                    facts_of_command(name_of(copy), workload_.machine, result.output));
     }
     // A copy that was killed may have been in the middle of a line.
     for (const std::string& line : copy.lines.finish()) {
@@ -267,7 +271,7 @@ class WorkloadRun final : public Extension {
     }
     const bool has_succeeded = result.succeeded() && (!checker_ || copy.has_ok);
     copy.has_worked |= has_succeeded;
-    if (has_exited) context_.report.checked("workload");
+    if (has_exited) context_.report.checked(scenarios::promise::kWorkload);
     // The operations of a history are counted when it is checked.
     if (has_succeeded && !checker_) ++context_.report.evidence().operations;
     copy.is_done = has_succeeded && phase_ == Phase::final;
@@ -279,11 +283,11 @@ class WorkloadRun final : public Extension {
   }
 
   void demand_progress(std::string_view when, Duration within) {
-    context_.report.checked("answer within");
+    context_.report.checked(scenarios::promise::kAnswerWithin);
     for (const Copy& copy : copies_) {
       if (copy.has_worked) continue;
       context_.fail(
-          "answer within", fmt::format("{}: {}", when, name_),
+          scenarios::promise::kAnswerWithin, fmt::format("{}: {}", when, name_),
           fmt::format("{}, workload {} {} within {}: it {}", when, name_of(copy),
                       checker_ ? "recorded no successful operation" : "did not exit with code 0",
                       scenarios::say(within), copy.trouble));
@@ -301,7 +305,7 @@ class WorkloadRun final : public Extension {
         continue;
       }
       context_.fail(
-          "answer within", "unfinished final phase: " + name_,
+          scenarios::promise::kAnswerWithin, "unfinished final phase: " + name_,
           fmt::format(
               "after the storm, workload {} did not finish its final phase within {}: it {}",
               name_of(copy), scenarios::say(waited), copy.trouble));
@@ -320,8 +324,8 @@ class WorkloadRun final : public Extension {
     }
     context_.report.count("operations of workloads", conclusion.operations);
     context_.report.evidence().operations += conclusion.operations;
-    context_.report.evidence().promises.try_emplace("history", 0);
-    if (progress_.has_read_back()) context_.report.checked("history");
+    context_.report.evidence().promises.try_emplace(scenarios::promise::kHistory, 0);
+    if (progress_.has_read_back()) context_.report.checked(scenarios::promise::kHistory);
     // A gate in which no history could be decided has checked nothing.
     tally(deployment_, AssertionType::sometimes, fmt::format("the history of {} is decided", name_),
           conclusion.kind != Kind::unknown);
@@ -338,7 +342,7 @@ class WorkloadRun final : public Extension {
     if (first.name == "not linearizable" && !named.empty() && named.size() <= kMaxOperationsTold) {
       text = fmt::format("{}, so {}", scenarios::say_in_order(named), text);
     }
-    scenarios::fail_with_contradiction(context_, "history",
+    scenarios::fail_with_contradiction(context_, scenarios::promise::kHistory,
                                        fmt::format("{}: {}", name_, first.name),
                                        fmt::format("workload {}: {}", name_, text), named);
   }

@@ -10,6 +10,7 @@
 #include "core/runtime/address.h"
 #include "scenarios/checker/check_options.h"
 #include "scenarios/protocols/protocols.h"
+#include "scenarios/stage/printed_text.h"
 #include "scenarios/system/sizes.h"
 #include "scenarios/system/toml/host_keys.h"
 
@@ -145,7 +146,7 @@ void refuse_misplaced_keys(const Keys& keys, const StoreRequests& store) {
 StoreRequests read_store(const Keys& keys, const std::vector<Host>& machines) {
   StoreRequests store;
   store.protocol = keys.word("protocol");
-  store.model = keys.text("model", "kv");
+  store.model = scenarios::in_lower_case(keys.text("model", "kv"));
   for (const std::string& address : keys.text_or_texts("to")) {
     store.servers.push_back(read_server(keys, "to", address, machines));
   }

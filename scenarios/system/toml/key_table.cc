@@ -15,6 +15,7 @@
 #include "scenarios/run/command/tested_command.h"
 #include "scenarios/run/harness/invariant.h"
 #include "scenarios/run/harness/workload.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/system/system.h"
 #include "scenarios/system/toml/toml_keys.h"
 #include "scenarios/system/toml/variables.h"
@@ -365,16 +366,25 @@ const KeyTable& promises_table() {
   return kTable;
 }
 
+std::vector<std::string> acceptable_promises() {
+  std::vector<std::string> names;
+  for (const scenarios::PromiseRow& row : scenarios::promise_table()) {
+    if ((row.traits & scenarios::PromiseRow::acceptable) != 0) names.emplace_back(row.name);
+  }
+  return names;
+}
+
 const KeyTable& accept_table() {
   static const KeyTable kTable{"accept", "[[accept]]",
       "A [known failure](verdicts.md#known-failures) is counted, and does not fail the run.", {}, {
-    word("promise", {"alive", "answer within", "assertion", "history", "invariant", "lease",
-                     "linearizable", "must grow", "never printed", "one leader", "only one",
-                     "program", "ready",
-                     "replicas agree", "revisions", "sanitizer", "setup", "test command",
-                     "workload", "command", "check", "expect"},
-         kRequired, "The promise that the failure breaks."),
-    text("text", kRequired, "A part of the failure's message."),
+    word("promise", acceptable_promises(), kRequired, "The promise that the failure breaks."),
+    text("test", "any", "The name of the failed test, or the end of that name."),
+    text("machine", "any", "A machine that the failure is about."),
+    text("program", "any", "The program that has failed, by its file name or its path."),
+    text("signal", "any", "The signal of a crash, such as `SIGABRT`."),
+    text("place", "any", "The place of the failure, such as `server.c:41` or `server.c`."),
+    text("text", "any", "A part of the failure's message. It is required without any of the five "
+         "keys above."),
     text("reason", kRequired, "Why it is accepted, such as the number of its bug report."),
   }};
   return kTable;

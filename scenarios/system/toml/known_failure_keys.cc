@@ -2,8 +2,11 @@
 #include "scenarios/system/toml/known_failure_keys.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/text.h"
+#include "scenarios/stage/printed_text.h"
+#include "scenarios/system/accepted_test.h"
 #include "scenarios/system/toml/host_keys.h"
 #include "scenarios/system/variants.h"
 
@@ -11,22 +14,28 @@ namespace keelson::programs {
 
 namespace {
 
+Texts crash_signals() {
+  return {"SIGABRT", "SIGBUS", "SIGFPE", "SIGILL", "SIGKILL", "SIGSEGV", "SIGTRAP"};
+}
+
+bool is_crash_signal(const std::string& text) {
+  return std::ranges::count(crash_signals(), scenarios::in_lower_case(text),
+                            scenarios::in_lower_case) > 0;
+}
+
 // The forms are "postgres", "SIGABRT" and "postgres:SIGABRT".
 AllowedCrash read_allowed_crash(const Keys& keys, const std::string& text) {
-  const Texts signals = {"SIGABRT", "SIGBUS", "SIGFPE", "SIGILL", "SIGKILL", "SIGSEGV", "SIGTRAP"};
   const std::size_t colon = text.rfind(':');
   AllowedCrash allowed;
   if (colon != std::string::npos) {
     allowed = {.program = text.substr(0, colon), .signal = text.substr(colon + 1)};
-  } else if (text.starts_with("SIG")) {
+  } else if (text.starts_with("SIG") || is_crash_signal(text)) {
     allowed.signal = text;
   } else {
     allowed.program = text;
   }
   const bool has_signal = colon != std::string::npos || !allowed.signal.empty();
-  if (has_signal && std::ranges::count(signals, allowed.signal) == 0) {
-    keys.refuse_word("may_crash", allowed.signal, signals);
-  }
+  if (has_signal) allowed.signal = keys.one_of("may_crash", allowed.signal, crash_signals());
   if (allowed.program.empty()) keys.refuse("may_crash", "has an entry with an empty program");
   return allowed;
 }
@@ -42,6 +51,30 @@ void read_may_crash(const Keys& promises, System& system) {
   for (const std::string& text : promises.texts("may_crash")) {
     system.allowed_crashes.push_back(read_allowed_crash(promises, text));
   }
+}
+
+AcceptedFailure read_accepted(const Keys& keys) {
+  bool is_limited = false;
+  for (const std::string_view key :
+       {"test", "machine", "program", "signal", "place", "text", "reason"}) {
+    if (keys.has(key) && without_margins(keys.text(key)).empty()) keys.refuse(key, "is empty");
+    is_limited |= keys.has(key) && key != "reason";
+  }
+  AcceptedFailure entry{.promise = keys.word("promise"),
+                        .text = is_limited ? keys.text("text") : keys.needed_text("text"),
+                        .reason = keys.text("reason"),
+                        .test = keys.text("test"),
+                        .machine = keys.text("machine"),
+                        .program = keys.text("program"),
+                        .place = keys.text("place")};
+  if (keys.has("signal"))
+    entry.signal = keys.one_of("signal", keys.text("signal"), crash_signals());
+  if (entry.reason == kReasonOfFlag && entry.text.ends_with(kAfterNameOfTest) &&
+      entry.text != kAfterNameOfTest) {
+    entry.test = std::exchange(entry.text, "");
+    entry.test.erase(entry.test.rfind(kAfterNameOfTest));
+  }
+  return entry;
 }
 
 BlindSpot read_blind_spot(const Keys& keys, const System& system) {
@@ -64,12 +97,7 @@ void read_known_failures(const Keys& file, System& system) {
     system.blind_spots.push_back(read_blind_spot(keys, system));
   }
   for (const Keys& keys : file.each("accept")) {
-    for (const char* const key : {"text", "reason"}) {
-      if (keys.has(key) && without_margins(keys.text(key)).empty()) keys.refuse(key, "is empty");
-    }
-    system.accepted.push_back({.promise = keys.word("promise"),
-                               .text = keys.text("text"),
-                               .reason = keys.text("reason")});
+    system.accepted.push_back(read_accepted(keys));
   }
 }
 

@@ -25,7 +25,7 @@ bool has_upgrade(const Host& host) {
 // A fault that was asked for by name must be able to happen.
 void check_possible(const Keys& keys, std::string_view key, const System& system) {
   const bool can_upgrade = std::any_of(system.machines.begin(), system.machines.end(), has_upgrade);
-  for (const std::string& name : keys.texts(key)) {
+  for (const std::string& name : keys.words(key)) {
     if (name == kAction && system.actions.empty()) {
       keys.refuse(key, "has 'action', but there is no [[action]]");
     } else if (name == kUpgrade && !can_upgrade) {

@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/text.h"
+#include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/time_grammar.h"
 
 namespace keelson::programs {
@@ -270,19 +271,24 @@ std::int64_t Keys::number(std::string_view key, std::int64_t otherwise) const {
   return number(key, declared(key).least, declared(key).most, otherwise);
 }
 
-std::string Keys::word(std::string_view key, std::string otherwise) const {
-  std::string given = text(key, std::move(otherwise));
-  const Texts& known = declared(key).words;
-  if (has(key) && std::ranges::count(known, given) == 0) refuse_word(key, given, known);
+std::string Keys::one_of(std::string_view key, const std::string& given, const Texts& known) const {
+  const auto found =
+      std::ranges::find(known, scenarios::in_lower_case(given), scenarios::in_lower_case);
+  if (found != known.end()) return *found;
+  refuse_word(key, given, known);
   return given;
 }
 
+std::string Keys::word(std::string_view key, std::string otherwise) const {
+  const std::string given = text(key, std::move(otherwise));
+  return has(key) ? one_of(key, given, declared(key).words) : given;
+}
+
 Texts Keys::words(std::string_view key, Texts otherwise) const {
-  const Texts& known = declared(key).words;
-  for (const std::string& given : texts(key)) {
-    if (std::ranges::count(known, given) == 0) refuse_word(key, given, known);
-  }
-  return texts(key, std::move(otherwise));
+  if (!has(key)) return otherwise;
+  Texts all = texts(key);
+  for (std::string& given : all) given = one_of(key, given, declared(key).words);
+  return all;
 }
 
 Texts Keys::texts(std::string_view key, Texts otherwise) const {

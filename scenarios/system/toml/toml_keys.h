@@ -79,6 +79,8 @@ class Keys {
   void refuse(std::string_view key, const std::string& what) const;
   // The same of a word that is none of the `known` ones: what is probably meant, or all there are.
   void refuse_word(std::string_view key, const std::string& word, const Texts& known) const;
+  // Returns the one of the `known` words that is `given` in any letter case, or refuses it.
+  std::string one_of(std::string_view key, const std::string& given, const Texts& known) const;
 
   // Each returns `otherwise` if there is no such key, and if its value is refused.
   std::string text(std::string_view key, std::string otherwise = {}) const;

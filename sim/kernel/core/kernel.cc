@@ -13,6 +13,7 @@
 #include "sim/kernel/core/debug_hooks.h"
 #include "sim/kernel/core/job.h"
 #include "sim/machine.h"
+#include "sim/stream_table.h"
 #include "sim/world.h"
 
 namespace keelson::packaged {
@@ -27,8 +28,9 @@ bool Kernel::wait_for_change(Deadline deadline) {
   } const leaving{++waiters_for_change_};
   if (waiters_for_change_ > kFewWaiters && !is_crowded_) {
     sim::Choices& choices = machine.world().choices();
-    is_crowded_ = choices.stream("plan/wakes/" + machine.name()).chance(1'000'000) ||
-                  choices.fixed_count() == 0;
+    is_crowded_ =
+        choices.stream(stream_name(sim::StreamKind::wakes, machine.name())).chance(1'000'000) ||
+        choices.fixed_count() == 0;
   }
   return changes_.wait(deadline);
 }
@@ -43,6 +45,11 @@ Outcome Kernel::unsupported(const std::string& what, Outcome error) {
   env.log.event("kernel", "not supported by the simulator: " + what);
   processes_.begin()->second->job.observer.on_unsupported(what);
   return error;
+}
+
+void Kernel::give_up_for_host(const std::string& why) {
+  for (const auto& [id, process] : processes_) process->job.observer.on_host_trouble();
+  give_up(why);
 }
 
 void Kernel::give_up(const std::string& why) {

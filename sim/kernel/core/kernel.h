@@ -54,6 +54,8 @@ class Kernel {
   Outcome unsupported(const std::string& what, Outcome error);
   // Ends all programs, because one of them has met a limit of the simulator.
   void give_up(const std::string& why);
+  // The same if this computer is the cause.
+  void give_up_for_host(const std::string& why);
   // Fills the bytes from the seed.
   void fill_randomly(std::span<char> into);
   // Returns a new inode number for a pipe, a socket or the like.

@@ -14,6 +14,7 @@
 #include "core/base/check.h"
 #include "sim/kernel/core/job.h"
 #include "sim/kernel/core/kernel.h"
+#include "sim/kernel/process_crash.h"
 #include "sim/kernel/tracing/address_space.h"
 #include "sim/tripwire/tripwire.h"
 
@@ -113,7 +114,7 @@ void kill_for_memory(Process& victim, std::uint64_t used) {
                                              victim.id, victim.executable,
                                              victim.memory->last().charged >> 20, used >> 20));
   ++kernel.counts.kills_for_memory;
-  victim.job.observer.on_crash(victim.executable, how);
+  victim.job.observer.on_process_crash({victim.executable, "SIGKILL", how});
   victim.end(SIGKILL, how);
 }
 

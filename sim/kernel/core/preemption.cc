@@ -27,6 +27,7 @@
 #include "sim/kernel/tracing/memory.h"
 #include "sim/kernel/tracing/memory_access.h"
 #include "sim/machine.h"
+#include "sim/stream_table.h"
 #include "sim/world.h"
 
 namespace keelson::packaged {
@@ -124,7 +125,8 @@ void wait_before(Thread& thread, const MemoryAccess& access, Duration wait) {
 bool walk(Thread& thread, const Caller::StopRate& rate) {
   constexpr std::uint64_t kWaits = 4;  // From 25 us to 1.6 ms.
   sim::ChoiceStream& stops = thread.kernel.machine.world().choices().stream(
-      fmt::format("preemption/{}/{}/{}", thread.kernel.machine.name(), thread.id, thread.calls));
+      stream_name(sim::StreamKind::preemption,
+                  fmt::format("{}/{}/{}", thread.kernel.machine.name(), thread.id, thread.calls)));
   std::set<std::uint64_t> used;
   bool has_stopped = false;
   for (std::uint64_t steps = 1; step_thread(thread, 1) == 1 && steps < kStepsOfWalk; ++steps) {
@@ -252,7 +254,8 @@ bool search_closely(Thread& thread, std::uint64_t choice, bool is_far) {
 Preemption::Preemption(Thread& thread)
     : thread_(thread),
       choices_(thread.process.kernel.machine.world().choices().stream(
-          fmt::format("preemption/{}/{}", thread.process.kernel.machine.name(), thread.id))) {}
+          stream_name(sim::StreamKind::preemption,
+                      fmt::format("{}/{}", thread.process.kernel.machine.name(), thread.id)))) {}
 
 // Each doubling of the number of instructions is as likely as the one before, up to 1024: races are
 // near to system calls more often than far away.

@@ -13,6 +13,7 @@
 #include "sim/kernel/core/job.h"
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/core/memory_use.h"
+#include "sim/kernel/process_crash.h"
 #include "sim/kernel/tracing/address_space.h"
 
 namespace keelson::packaged {
@@ -51,6 +52,7 @@ void report_kill_from_outside(Process& process, const Tracee& thread) {
   if (!thread.has_ended()) waitid(P_PID, thread.id(), &end, WEXITED | WNOHANG | WNOWAIT | __WALL);
   const bool is_unnoticed = end.si_code == CLD_KILLED && end.si_status == SIGKILL;
   if (!is_unnoticed && thread.end_signal() != SIGKILL) return;
+  process.job.observer.on_host_trouble();
   process.job.observer.on_limit(process.executable + " was killed from outside the simulation");
 }
 
@@ -224,7 +226,16 @@ void Process::end_here(int wait_status, std::string why) {
 }
 
 void Process::crash_here(int signal, const std::string& why) {
-  if (!is_ending_) job.observer.on_crash(executable, why);
+  if (!is_ending_) job.observer.on_process_crash({executable, name_of_signal(signal), why});
+  end_here(signal, why);
+}
+
+void Process::crash_here(int signal, const std::string& why, Thread& thread,
+                         const std::string& instruction) {
+  CHECK(&thread.process == this);
+  const auto unwind = [&] { return kernel.upper.stack_of(thread); };
+  if (!is_ending_)
+    job.observer.on_process_crash({executable, name_of_signal(signal), why, instruction, unwind});
   end_here(signal, why);
 }
 

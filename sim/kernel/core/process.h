@@ -83,6 +83,9 @@ class Process {
   [[noreturn]] void end_here(int wait_status, std::string why = {});
   // The same, and reports the end as a crash.
   [[noreturn]] void crash_here(int signal, const std::string& why);
+  // The same where the stack of `thread` can still be read.
+  [[noreturn]] void crash_here(int signal, const std::string& why, Thread& thread,
+                               const std::string& instruction);
   // Unwinds its fibers. REQUIRES: none of them calls this.
   void halt();
   bool is_ending() const { return is_ending_; }  // It stays true after the end.

@@ -16,6 +16,7 @@
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/tracing/call_listener.h"
 #include "sim/machine.h"
+#include "sim/stream_table.h"
 #include "sim/world.h"
 
 namespace keelson::packaged {
@@ -125,10 +126,11 @@ Duration race_after_pause(Kernel& kernel, Instant began, Deadline deadline) {
   using namespace std::chrono_literals;
   if (deadline.at <= began || deadline.at > kernel.env.clock.now() - 100ms) return {};
   constexpr Duration kDelays[] = {0us, 0us, 50us, 1ms};
-  const std::uint64_t choice = kernel.machine.world()
-                                   .choices()
-                                   .stream("resume/" + kernel.machine.name())
-                                   .rarely(900'000, std::size(kDelays));
+  const std::uint64_t choice =
+      kernel.machine.world()
+          .choices()
+          .stream(stream_name(sim::StreamKind::resume, kernel.machine.name()))
+          .rarely(900'000, std::size(kDelays));
   if (choice > 0) kernel.env.scheduler.yield();
   return kDelays[choice];
 }
@@ -189,7 +191,7 @@ void Thread::live() {
         if (const int signal = tracee_->end_signal(); signal != SIGKILL && signal != 0) {
           process.crash_here(signal, "ended by " + name_of_signal(signal));
         }
-        kernel.give_up(
+        kernel.give_up_for_host(
             fmt::format("{} was killed from outside the simulation", process.executable));
         process.end_here(SIGKILL);
     }

@@ -76,7 +76,7 @@ siginfo_t Thread::take(int signal) {
   if (process.disposition(signal).handler != Disposition::kDefault) return *about;
   const std::string why = "ended by " + name_of_signal(signal);
   if (!means_crash(signal) || about->si_pid != process.id) process.end_here(signal, why);
-  process.crash_here(signal, why);
+  process.crash_here(signal, why, *this, "");
 }
 
 void Thread::send(int signal) {
@@ -134,9 +134,13 @@ void Thread::on_real_signal() {
   if (!means_crash(signal)) return;
   if (process.disposition(signal).handler > Disposition::kIgnore) return deliver(about);
   if (DebugHooks* const debugger = DebugHooks::present()) debugger->on_crash(*this, signal);
-  process.crash_here(signal, fmt::format("ended by {} at {}{}", name_of_signal(signal),
-                                         place_of(*this, tracee_->registers().rip),
-                                         kernel.upper.function_of(*this)));
+  const std::uint64_t address = tracee_->registers().rip;
+  const std::string place = place_of(*this, address);
+  const std::string function = kernel.upper.function_of(*this);
+  const std::string how = fmt::format("ended by {} at {}{}{}", name_of_signal(signal), place,
+                                      function.empty() ? "" : " in ", function);
+  const bool is_in_file = kernel.upper.mapped_at(process, address).has_value();
+  process.crash_here(signal, how, *this, function.empty() && is_in_file ? place : function);
 }
 
 void Thread::deliver(const siginfo_t& about) {

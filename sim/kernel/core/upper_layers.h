@@ -5,9 +5,11 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "sim/kernel/core/calls.h"
 #include "sim/kernel/core/mapped_place.h"
+#include "sim/kernel/source_line.h"
 
 namespace keelson::packaged {
 
@@ -32,8 +34,10 @@ class UpperLayers {
   // Returns where the thread is in the source, like " in deposit (bank.c:14)", or an empty text.
   // With `unwinds`, that is the innermost frame of the user's code.
   virtual std::string source_of(const Thread& thread, bool unwinds) const = 0;
-  // Returns the thread's instruction, like " in deposit+0x1f", or an empty text without symbols.
+  // Returns the thread's instruction, like "deposit+0x1f", or an empty text without symbols.
   virtual std::string function_of(const Thread& thread) const = 0;
+  // The innermost frame comes first.
+  virtual std::vector<SourceLine> stack_of(Thread& thread) const = 0;
 };
 
 }  // namespace keelson::packaged

@@ -53,8 +53,7 @@ std::string say_function(const Thread& thread) {
   const std::shared_ptr<CodeFile> file = thread.process.mappings->code_at(address);
   const CodeFunction* const function = place && file ? file->function_at(place->offset) : nullptr;
   if (function == nullptr || function->symbol.empty()) return "";
-  return fmt::format(" in {}+{:#x}", readable_name(function->symbol),
-                     place->offset - function->begin);
+  return fmt::format("{}+{:#x}", readable_name(function->symbol), place->offset - function->begin);
 }
 
 std::string say_source(const Thread& thread, bool unwinds) {

@@ -206,13 +206,20 @@ Outcome call_execve(Thread& thread, const Arguments& call) {
 }  // namespace
 
 Outcome execute(Thread& thread, Command command) {
+  std::string missing;
+  return execute(thread, std::move(command), missing);
+}
+
+Outcome execute(Thread& thread, Command command, std::string& missing) {
   Process& process = thread.process;
   const std::string path = command.path;
   if (command.arguments.empty()) command.arguments.emplace_back();
   ElfFile program, loader;
   Outcome found = find_program(thread, command, program);
+  if (found == -ENOENT && command.path != path) missing = "its interpreter " + command.path;
   if (found == 0 && !program.interpreter().empty()) {
     found = find_loader(thread, program.interpreter(), loader);
+    if (found == -ENOENT) missing = "its loader " + program.interpreter();
   }
   if (found < 0) return found;
   switch_off_leak_check(thread, program, command);
@@ -231,7 +238,7 @@ Outcome execute(Thread& thread, Command command) {
   if (process.program_file != nullptr) {
     auto tracee = launch(thread.kernel.clocks.file());
     if (!tracee) {
-      thread.kernel.give_up(tracee.error().message);
+      thread.kernel.give_up_for_host(tracee.error().message);
       process.end_here(SIGKILL);
     }
     (*tracee)->block_signals(thread.tracee().blocked_signals());

@@ -22,6 +22,9 @@ struct Command {
 // Returns 0 with the thread at the program's first instruction, or an error with the process
 // unchanged. May suspend.
 Outcome execute(Thread& thread, Command command);
+// The same. If the file is there but cannot run without another, `missing` names that one: "its
+// loader /lib/ld.so".
+Outcome execute(Thread& thread, Command command, std::string& missing);
 
 Calls exec_calls();
 

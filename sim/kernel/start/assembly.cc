@@ -43,6 +43,9 @@ class AllLayers final : public UpperLayers {
     return say_source(thread, unwinds);
   }
   std::string function_of(const Thread& thread) const override { return say_function(thread); }
+  std::vector<SourceLine> stack_of(Thread& thread) const override {
+    return Unwinder(loaded_code(thread.process)).stack_of(thread.tracee());
+  }
 };
 
 const AllLayers kUpperLayers;

@@ -72,15 +72,17 @@ Command command_of(const Program& program, const User& user) {
 }
 
 // Looks for a name without a slash in PATH, as execvp() does.
-Outcome execute_from_path(Thread& thread, const Program& program, Command command) {
-  if (program.path.find('/') != std::string::npos) return execute(thread, std::move(command));
+Outcome execute_from_path(Thread& thread, const Program& program, Command command,
+                          std::string& missing) {
+  if (program.path.find('/') != std::string::npos)
+    return execute(thread, std::move(command), missing);
   const auto given = program.environment.find("PATH");
   const std::string folders = given != program.environment.end() ? given->second : kDefaultPath;
   Outcome outcome = -ENOENT;
   for (std::size_t begin = 0; begin < folders.size();) {
     const std::size_t end = std::min(folders.find(':', begin), folders.size());
     command.path = folders.substr(begin, end - begin) + "/" + program.path;
-    const Outcome executed = execute(thread, command);
+    const Outcome executed = execute(thread, command, missing);
     if (executed != -ENOENT && executed != -ENOTDIR && executed != -EACCES) return executed;
     if (executed == -EACCES) outcome = executed;
     begin = end + 1;
@@ -110,9 +112,12 @@ void start(Thread& thread, const User& user) {
   if (const Outcome entered = thread.kernel.files().enter(process, program); entered < 0) {
     give_up(fmt::format("{} cannot be the working directory", program.working_directory), entered);
   }
-  const Outcome executed = execute_from_path(thread, program, command_of(program, user));
+  std::string missing;
+  const Outcome executed = execute_from_path(thread, program, command_of(program, user), missing);
   if (executed < 0) {
-    give_up(fmt::format("{} cannot be started", program.path), executed);
+    give_up(fmt::format("{} cannot be started{}{}", program.path,
+                        missing.empty() ? "" : " without ", missing),
+            executed);
   }
 }
 
@@ -179,6 +184,7 @@ posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
   const std::unique_ptr<Observer> observer = observer_of(program);
   auto tracee = launch(kernel->clocks.file());
   if (!tracee) {
+    observer->on_host_trouble();
     observer->on_limit(tracee.error().message);
     return {.status = kNotStarted, .why = tracee.error().message};
   }

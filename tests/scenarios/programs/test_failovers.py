@@ -78,6 +78,6 @@ def test_after_a_pause_a_waiting_connection_mostly_beats_a_timeout(sim, wait):
 
 
 def test_the_report_of_a_hang_has_the_last_words_first_and_names_the_faults(sim):
-    message = sim.failure(store(at_request=r'warn("I give up\n"), sleep 999 if $again') + CLIENT + ONE_KILL)["message"]
-    assert message.splitlines()[1:3] == ["  last lines of n1:", "    I give up"]
-    assert "faults of this run: kill n1" in message
+    failure = sim.failure(store(at_request=r'warn("I give up\n"), sleep 999 if $again') + CLIENT + ONE_KILL)
+    assert failure["message"].splitlines()[1:3] == ["  last lines of n1:", "    I give up"]
+    assert failure["facts"]["needs"]["faults"] == [{"name": "kill", "machine": "n1"}]

@@ -15,7 +15,8 @@ class FailureStepsTest : public testing::Test {
   FailureStepsTest() {
     timeline.machines = {{"world", false}, {"n1", true}, {"n10", true}, {"c", true}};
     timeline.texts.add("");
-    timeline.violation = {.oracle = "o", .message = "n10 exited\nn1 said", .at = 20 * kSecond};
+    timeline.violation = {
+        .oracle = "o", .message = "n10 exited\nn1 said", .at = 20 * kSecond, .machine = "n10"};
   }
 
   void operation(std::int64_t second, const char* label) {

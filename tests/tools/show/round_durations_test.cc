@@ -8,13 +8,12 @@ namespace keelson::show {
 namespace {
 
 TEST(RoundDurationsTest, TheEffectsOfFaultsGetRoundDurations) {
-  const std::pair<const char*, const char*> table[] = {
-      {"slower by 110250000 ns", "slower by 110 ms"},
-      {"clog n1>n2 5000000 ns", "clog n1>n2 5 ms"},
-      {"wall time steps by -40500 ms", "wall time steps by -40.5 s"},
-      {"drifts by 12 ppm", "drifts by 12 ppm"},
-      {"has space for 512 bytes", "has space for 512 bytes"}};
-  for (const auto& [text, plain] : table) EXPECT_EQ(with_round_durations(text), plain);
+  const std::pair<sim::TimedEffect, const char*> table[] = {
+      {{"slower by", 110'250'000}, "slower by 110 ms"},
+      {{"clog n1>n2", 5'000'000}, "clog n1>n2 5 ms"},
+      {{"wall time steps by", -40'500, true}, "wall time steps by -40.5 s"},
+      {{"off by", 10'000'000'000'000, true}, "off by 10000000000000 ms"}};
+  for (const auto& [effect, plain] : table) EXPECT_EQ(with_round_duration(effect), plain);
 }
 
 }  // namespace

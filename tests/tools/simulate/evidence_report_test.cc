@@ -17,7 +17,7 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 
 Summary summary_with(const std::function<void(Evidence&)>& change) {
-  Outcome outcome{.scenario = "my.toml"};
+  Outcome outcome{.scenario = built_in("my.toml")};
   outcome.evidence = {.is_counted = true,
                       .operations = 12,
                       .faults = {{"crash", 1}, {"pause", 2}},
@@ -34,7 +34,7 @@ GateReport gate_with(const Summary& summary) {
   GateReport report;
   report.canary = "was seen";
   report.scenarios = {summary, summary_with([](Evidence&) {})};
-  report.scenarios.back().scenario = "other.toml";
+  report.scenarios.back().scenario = built_in("other.toml");
   return *gate_report_from_json(to_json(report));
 }
 

@@ -12,14 +12,14 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 
 Outcome outcome(std::uint64_t seed, bool fails) {
-  Outcome made{.scenario = "pause", .seed = seed};
+  Outcome made{.scenario = built_in("pause"), .seed = seed};
   made.digest = seed * 77;
   made.virtual_ns = 1'500'000'000;
   made.faults["net.cut"] = {.injected = 30, .effective = seed};
   made.reached["raft: a path"] = seed;
   if (fails) {
-    made.failure = Outcome::Failure{
-        .oracle = "lease", .message = "two hold it", .fingerprint = "lease/two", .at_ns = 7};
+    made.failure = scenarios::Failure{
+        .oracle = "lease", .message = "two hold it", .fingerprint = "lease/two", .at = {7}};
   }
   return made;
 }
@@ -28,7 +28,7 @@ GateReport report_of(const std::vector<Outcome>& outcomes) {
   GateReport report;
   report.canary = "was seen";
   report.scenarios.emplace_back();
-  report.scenarios.back().scenario = "pause";
+  report.scenarios.back().scenario = built_in("pause");
   for (const Outcome& each : outcomes) report.scenarios.back().add(each);
   return report;
 }
@@ -148,7 +148,7 @@ GateReport gate_of(std::uint64_t seeds_each, std::uint64_t reached_by_last) {
   report.canary = "was seen";
   for (const char* const scenario : {"pause", "swizzle", "swarm"}) {
     Summary& summary = report.scenarios.emplace_back();
-    summary.scenario = scenario;
+    summary.scenario = built_in(scenario);
     summary.seeds = seeds_each;
     summary.faults["net.cut"] = {.injected = 1, .effective = 1};
     summary.reached["s3: a delete was done"] = 0;
@@ -202,7 +202,8 @@ ExitCode merged_exit_code(const std::vector<Shard>& shards) {
   for (const Shard& shard : shards) {
     GateReport report = report_of({outcome(1, false)});
     report.shards = {shard};
-    for (const std::string& name : shard.scenarios) report.scenarios.front().scenario = name;
+    for (const std::string& name : shard.scenarios)
+      report.scenarios.front().scenario = built_in(name);
     // It goes through JSON twice, as if merged reports were merged.
     GateReport alone;
     EXPECT_TRUE(merge_into(alone, *gate_report_from_json(to_json(report))).has_value());

@@ -47,8 +47,14 @@ EventTrace failing() {
   trace.events = {{.digest = "a", .text = "n1 call: first", .at_ns = 1'000'000},
                   {.digest = "b", .text = ""},
                   {.digest = "c", .text = "n1 call: last", .at_ns = 30'000'000},
-                  {.digest = "d", .text = "n1 machine: killed", .at_ns = 30'000'000},
-                  {.digest = "e", .text = "world world: must grow: no", .at_ns = 30'000'000}};
+                  {.digest = "d",
+                   .text = "n1 machine: killed",
+                   .at_ns = 30'000'000,
+                   .role = EventTrace::Role::of_harness},
+                  {.digest = "e",
+                   .text = "world world: must grow: no",
+                   .at_ns = 30'000'000,
+                   .role = EventTrace::Role::of_harness}};
   trace.failure = "must grow/a";
   return trace;
 }

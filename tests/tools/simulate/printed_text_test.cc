@@ -2,12 +2,31 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <boost/json.hpp>
 #include <set>
 #include <utility>
 
 namespace keelson::scenarios {
 namespace {
+
+TEST(FactsInOutput, TheReasonAndThePlaceComeApart) {
+  const std::string rust = "thread 'adds' panicked at till.rs:11:5:\nassertion failed: is_even\n";
+  const std::array<std::string, 3> table[] = {
+      {rust, "assertion failed: is_even", "till.rs:11"},
+      {rust + "stack backtrace:\n  0: std::panic::catch_unwind\n     at /std/panicking.rs:689:5\n",
+       "assertion failed: is_even", "till.rs:11"},
+      {"Traceback (most recent call last):\n  File \"/a/b.py\", line 4, in f\n    d[k]\nKeyError: "
+       "1",
+       "KeyError: 1", "b.py:4"},
+      {"panic: no\n\nmain.f()\n\t/src/main.go:7 +0x1d\n", "panic: no", "main.go:7"},
+      {"    sum_test.go:12: got 3\n", "sum_test.go:12: got 3", "sum_test.go:12"},
+      {"starting\ngiving up\n", "giving up", ""}};
+  for (const auto& [output, reason, place] : table) {
+    EXPECT_EQ(scenarios::facts_in(output).reason, reason);
+    EXPECT_EQ(scenarios::facts_in(output).place, place);
+  }
+}
 
 TEST(PrintedTextTest, AnyBytesBecomePrintable) {
   const std::pair<std::string_view, std::string_view> table[] = {

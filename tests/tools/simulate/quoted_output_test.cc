@@ -1,3 +1,5 @@
+#include <sstream>
+
 #include "tools/simulate/reports/quoted_output.h"
 
 #include <gtest/gtest.h>
@@ -12,12 +14,17 @@ std::string wide_log(const std::string& words, int lines) {
   return text;
 }
 
+std::vector<scenarios::Quote> quotes_of(const std::string& log) {
+  scenarios::Quote quote{"n1"};
+  std::istringstream lines(log);
+  for (std::string line; std::getline(lines >> std::ws, line);) quote.lines.push_back(line);
+  return {quote};
+}
+
 TEST(QuotedOutput, OnlyLongQuotationsChange) {
-  for (const std::string& message :
-       {std::string(), std::string("a\n\nb\n"), std::string("failed\n  last lines of n1:"),
-        "failed\n  last lines of n1:" + wide_log("info", 11),
-        "hangs\n  process 100:" + wide_log("thread", 40)}) {
-    EXPECT_EQ(with_short_output(message), message);
+  for (const std::string& log : {std::string(), wide_log("info", 11)}) {
+    const std::string message = "hangs" + wide_log("thread", 40) + "\n  last lines of n1:" + log;
+    EXPECT_EQ(with_short_output(message, quotes_of(log)), message);
   }
 }
 
@@ -33,7 +40,7 @@ TEST(QuotedOutput, AnExcerptHasTheFirstErrorAndTheLastOnes) {
        cause + wide_log("error", 2) + wide_log("panic", 1)}};
   const auto message = [&](const std::string& quotation) { return head + quotation + tail; };
   for (const auto& [whole, excerpt] : logs) {
-    EXPECT_EQ(with_short_output(message(whole)), message(excerpt + note));
+    EXPECT_EQ(with_short_output(message(whole), quotes_of(whole)), message(excerpt + note));
   }
 }
 

@@ -8,7 +8,7 @@ namespace {
 Summary ran(const std::string& scenario, std::uint64_t seeds, std::uint64_t failures,
             std::map<std::string, std::uint64_t> reached) {
   Summary summary;
-  summary.scenario = scenario;
+  summary.scenario = built_in(scenario);
   summary.seeds = seeds;
   summary.failure_count = failures;
   summary.reached = std::move(reached);

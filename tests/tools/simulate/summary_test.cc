@@ -10,7 +10,7 @@ TEST(SummaryTest, ItKeepsTheLowestFailingSeedsInOrder) {
   for (std::uint64_t seed = 2 * Summary::kFailuresKept; seed > 0; --seed) {
     Outcome outcome;
     outcome.seed = seed;
-    outcome.failure = Outcome::Failure{};
+    outcome.failure = scenarios::Failure{};
     summary.add(outcome);
   }
   ASSERT_EQ(summary.failures.size(), Summary::kFailuresKept);
@@ -25,7 +25,7 @@ TEST(SummaryTest, AFrequentFailureDoesNotHideARareOne) {
   for (std::uint64_t seed = 1; seed <= 3 * Summary::kFailuresKept; ++seed) {
     Outcome outcome;
     outcome.seed = seed;
-    outcome.failure = Outcome::Failure{};
+    outcome.failure = scenarios::Failure{};
     outcome.failure->fingerprint = seed == kRareSeed ? "rare" : "frequent";
     summary.add(outcome);
   }

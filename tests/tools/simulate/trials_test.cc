@@ -6,9 +6,9 @@ namespace keelson::simulate {
 namespace {
 
 Outcome failing(const std::string& oracle, const std::string& fingerprint) {
-  Outcome outcome{.scenario = "canary"};
-  outcome.failure = Outcome::Failure{
-      .oracle = oracle, .message = "as it happened", .fingerprint = fingerprint, .at_ns = 1};
+  Outcome outcome{.scenario = built_in("canary")};
+  outcome.failure = scenarios::Failure{
+      .oracle = oracle, .message = "as it happened", .fingerprint = fingerprint, .at = {1}};
   return outcome;
 }
 
@@ -21,7 +21,7 @@ TEST(TrialsTest, OnlyTheFailureThatIsShrunkCounts) {
   EXPECT_TRUE(trials.fails_as_demanded(same));
   EXPECT_FALSE(trials.fails_as_demanded(failing("vote", "vote/forgotten")));
   EXPECT_FALSE(trials.fails_as_demanded(failing("liveness", "vote/given twice")));
-  EXPECT_FALSE(trials.fails_as_demanded(Outcome{.scenario = "canary"}));
+  EXPECT_FALSE(trials.fails_as_demanded(Outcome{.scenario = built_in("canary")}));
 }
 
 }  // namespace

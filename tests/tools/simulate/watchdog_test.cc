@@ -38,7 +38,7 @@ void run(const std::function<void(Env&)>& body, const RunTimes& times) {
       }};
   const auto tell = [](const Outcome& outcome) { std::cerr << to_json_line(outcome) << std::endl; };
   sim::Choices choices(1);
-  tell(run_seed(scenario, {.scenario = "", .seed = 1}, choices, {}, tell, times));
+  tell(run_seed(scenario, {.scenario = built_in(""), .seed = 1}, choices, {}, tell, times));
   std::_Exit(0);
 }
 

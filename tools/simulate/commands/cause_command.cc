@@ -35,10 +35,10 @@ void print_json(const std::vector<CurvePoint>& curve) {
 }
 
 void print_curve(const Outcome& failing, const std::vector<CurvePoint>& curve) {
-  fmt::print("'{}' at {:.6f} s: {}\nof the runs whose choices are kept up to here, and drawn anew "
-             "from there on, so many fail in the same way:\n",
-             failing.failure->oracle, seconds_number(failing.failure->at_ns),
-             failing.failure->message);
+  fmt::print(
+      "'{}' at {:.6f} s: {}\nof the runs whose choices are kept up to here, and drawn anew "
+      "from there on, so many fail in the same way:\n",
+      failing.failure->oracle, seconds_number(failing.failure->at.ns), failing.failure->message);
   for (const CurvePoint& point : curve) {
     const auto filled = static_cast<std::size_t>(point.probability() * kBarWidth + 0.5);
     fmt::print("  {:>10.6f} s {:>5.1f} % |{:<40}| of {} runs\n", seconds_number(point.virtual_ns),

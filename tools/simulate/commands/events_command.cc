@@ -25,7 +25,7 @@ namespace {
 int record(const std::string& what, std::optional<std::uint64_t> seed) {
   const auto job = find_run(what, seed);
   if (!job) return usage(job.error().message);
-  fmt::print("{}", event_lines_of(*job));
+  fmt::print("{}", to_lines(trace_of(run_with_events(*job))));
   return static_cast<int>(ExitCode::held);
 }
 
@@ -35,9 +35,8 @@ void add_events(cli::Command& app, Command& chosen) {
   const auto what = std::make_shared<std::string>();
   const auto seed = std::make_shared<std::optional<std::uint64_t>>();
   cli::Command command = app.add_command("events", "Print all events of a run, with digests");
-  command.add("run RUN", *what, "A .repro file, or a scenario with --seed").required();
+  add_scenario_argument(command, "run RUN", *what, "A .repro file, or a scenario with --seed");
   command.add("--seed N", *seed, "Seed of the scenario").by_default("none");
-  add_faults_flag(command);
   command.on_chosen([&chosen, what, seed] {
     chosen = [what, seed] { return record(*what, *seed); };
   });

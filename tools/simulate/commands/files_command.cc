@@ -18,6 +18,7 @@
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {
@@ -74,7 +75,7 @@ Result<std::uint64_t> copy_disk(const sim::DiskContent& disk, const std::string&
 int copy_files(const FilesCommand& command) {
   auto job = find_run(command.what, command.seed);
   if (!job) return usage(job.error().message);
-  if (command.stops && !is_scenario_file(job->scenario)) {
+  if (command.stops && !job->scenario.is_described()) {
     return usage("--stop needs a scenario file, because only those have programs");
   }
   if (command.out_directory.empty()) return usage("--out: the name of the directory is empty");
@@ -127,9 +128,9 @@ void add_files(cli::Command& app, Command& chosen) {
   const auto options = std::make_shared<FilesCommand>();
   cli::Command command =
       app.add_command("files", "Copy the files that a run wrote, as they were when it ended");
-  command.add("what RUN", options->what, "A .repro file, or a scenario with --seed").required();
+  add_scenario_argument(command, "what RUN", options->what,
+                        "A .repro file, or a scenario with --seed");
   command.add("--seed N", options->seed, "Seed of the scenario").by_default("none");
-  add_faults_flag(command);
   command.add("--out DIR", options->out_directory, "New directory, with a folder for each machine")
       .required();
   command.add("--machine NAME", options->machine, "Copy only from this machine").by_default("all");

@@ -10,6 +10,7 @@
 #include "tools/show/timeline.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/worker.h"
 
@@ -37,7 +38,7 @@ int print_logs(const LogsCommand& command) {
   auto job = find_run(command.what, command.seed);
   if (!job) return usage(job.error().message);
   // A scenario in C++ has no programs. The event logs of its machines are their output.
-  const bool only_programs = is_scenario_file(job->scenario);
+  const bool only_programs = job->scenario.is_described();
   std::set<std::string> machines;
   scenarios::RunOptions options;
   options.listener = [&](const sim::TraceEvent& event) {
@@ -62,9 +63,9 @@ int print_logs(const LogsCommand& command) {
 void add_logs(cli::Command& app, Command& chosen) {
   const auto options = std::make_shared<LogsCommand>();
   cli::Command command = app.add_command("logs", "Print the output of a run's programs");
-  command.add("what RUN", options->what, "A .repro file, or a scenario with --seed").required();
+  add_scenario_argument(command, "what RUN", options->what,
+                        "A .repro file, or a scenario with --seed");
   command.add("--seed N", options->seed, "Seed of the scenario").by_default("none");
-  add_faults_flag(command);
   command.add("--machine NAME", options->machine, "Print only the programs of this machine")
       .by_default("all");
   command.on_chosen([&chosen, options] { chosen = [options] { return print_logs(*options); }; });

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/thread_events.h"
 #include "scenarios/stage/time_grammar.h"
 #include "sim/tripwire/tripwire.h"
@@ -23,6 +24,8 @@
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/divergence.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/runs/scenario_flags.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/event_trace.h"
@@ -102,20 +105,20 @@ Result<std::unique_ptr<Stop>> prepare_stop(const ReplayCommand& command, const J
     if (!given) return Error{ErrorCode::invalid_argument, "--back: " + given.error().message};
     back = *given;
   }
-  std::string failure;
+  bool is_crash = false;
   const auto trace = [&] {
-    EventTrace events = parse_event_trace(event_lines_of(job));
-    failure = events.failure;
-    return events;
+    Outcome outcome = run_with_events(job);
+    is_crash = outcome.failure && outcome.failure->oracle == scenarios::promise::kProgram &&
+               !outcome.failure->facts.signal.empty();
+    return trace_of(std::move(outcome));
   };
   TRY(const Moment moment, find_moment(command.stop_at, back, trace));
   const bool is_interactive = isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
   const MakeProcessDebugger make = this_program().debug_processes;
   std::unique_ptr<ProcessDebugger> debugger;
-  if (make != nullptr && is_scenario_file(job.scenario)) {
+  if (make != nullptr && job.scenario.is_described()) {
     debugger = make(command.gdb || is_interactive);
     // A crash is no event: the signal itself is the moment.
-    const bool is_crash = failure.find("ended by SIG") != std::string::npos;
     if (command.stop_at == "failure" && command.back.empty() && is_crash) {
       debugger->stop_at_crash();
       constexpr Moment kNever = {.event = UINT64_MAX, .time = {}};
@@ -205,9 +208,9 @@ int run_again(const ReplayCommand& command, const Job& job, const sim::Repro& re
 }  // namespace
 
 void ReplayCommand::add_to(cli::Command& command) {
-  command.add("file RUN", what, "A .repro file, a recording, or a scenario with --seed").required();
+  add_scenario_argument(command, "file RUN", what,
+                        "A .repro file, a recording, or a scenario with --seed");
   command.add("--seed N", seed, "Seed of the scenario").by_default("none");
-  add_faults_flag(command);
   command.add("--trace FILE", trace_file, "Write the run's trace").by_default("none");
   command.add_switch("--verbose", verbose, "Also print the counters of faults and paths");
   add_time(command, "--search", search, "If the run passes, search this long for its failure")
@@ -226,7 +229,7 @@ void ReplayCommand::add_to(cli::Command& command) {
 
 int replay(const ReplayCommand& command) {
   sim::Repro recorded;
-  if (!command.seed && !is_scenario_file(command.what)) {
+  if (!command.seed && !describes_scenario(command.what)) {
     const auto repro = read_repro(command.what);
     if (!repro) return usage(repro.error().message);
     recorded = *repro;

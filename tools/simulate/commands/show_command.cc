@@ -10,8 +10,8 @@
 #include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reports/wording.h"
-#include "tools/simulate/runs/command_scenario.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/run_telling.h"
 #include "tools/simulate/workers/worker.h"
@@ -30,11 +30,10 @@ struct ShowCommand {
   std::string cause_file;       // What keelson-sim cause has written; empty: none.
 };
 
-std::string file_of(const ShowCommand& command, const scenarios::Scenario& scenario,
-                    std::uint64_t seed) {
+std::string file_of(const ShowCommand& command, const ScenarioSpec& scenario, std::uint64_t seed) {
   if (!command.out_file.empty()) return command.out_file;
   if (command.format == "text") return kStandardOutput;
-  return file_stem(scenario.name, seed) + (command.format == "html" ? ".html" : ".json");
+  return file_stem(scenario, seed) + (command.format == "html" ? ".html" : ".json");
 }
 
 TellingOrder order_for(const ShowCommand& command, const Job& job) {
@@ -60,7 +59,7 @@ int show(const ShowCommand& command) {
     if (!parsed) return usage(command.cause_file + ": " + parsed.error().message);
     cause = *std::move(parsed);
   }
-  const std::string path = file_of(command, scenario, job->seed);
+  const std::string path = file_of(command, job->scenario, job->seed);
   const auto usable = check_flags({{"--out", files::check_writable(command.out_file)}});
   if (!usable) return usage(usable.error().message);
   const auto opened = files::create(path);
@@ -91,13 +90,13 @@ int show(const ShowCommand& command) {
 void add_show(cli::Command& app, Command& chosen) {
   const auto options = std::make_shared<ShowCommand>();
   cli::Command command = app.add_command("show", "Show a run as a diagram or a text timeline");
-  command.add("what RUN", options->what, "A .repro file, or a scenario with --seed").required();
+  add_scenario_argument(command, "what RUN", options->what,
+                        "A .repro file, or a scenario with --seed");
   command.add("--seed N", options->seed, "Seed of the scenario").by_default("none");
-  add_faults_flag(command);
   command.add("--out FILE", options->out_file, "File to write")
       .by_default("named after the run, or standard output for text");
   command.add("--format FORMAT", options->format, "Output format")
-      .one_of({"html", "text", "perfetto"});
+      .one_of_any_case({"html", "text", "perfetto"});
   command.add("--cause FILE", options->cause_file, "Output of `cause --json` to add to the diagram")
       .by_default("none");
   command.on_chosen([&chosen, options] { chosen = [options] { return show(*options); }; });

@@ -17,9 +17,11 @@
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/json_forms.h"
+#include "tools/simulate/workers/time_limit.h"
 
 namespace keelson::simulate {
 
@@ -33,8 +35,8 @@ struct ShrinkOptions : StudyOptions {
   bool verbose = false;
 };
 
-std::string default_out_file(const ShrinkOptions& options) {
-  if (options.seed) return file_stem(options.what, *options.seed) + ".shrunk.repro";
+std::string default_out_file(const ShrinkOptions& options, const Job& job) {
+  if (options.seed) return file_stem(job.scenario, *options.seed) + ".shrunk.repro";
   const std::string suffix = ".repro";
   const bool ends_so = options.what.ends_with(suffix);
   return options.what.substr(0, options.what.size() - (ends_so ? suffix.size() : 0)) +
@@ -58,7 +60,7 @@ std::size_t faults_of(const Outcome& outcome) {
 void print_json(const Shrunk& shrunk, std::int64_t took_ms, const std::string& out_file,
                 const Telling& telling) {
   const sim::Script& script = shrunk.repro.script;
-  const boost::json::object object{{"scenario", shrunk.outcome.scenario},
+  const boost::json::object object{{"scenario", shrunk.outcome.scenario.name()},
                                    {"seed", shrunk.outcome.seed},
                                    {"oracle", shrunk.outcome.failure->oracle},
                                    {"fingerprint", shrunk.outcome.failure->fingerprint},
@@ -136,7 +138,7 @@ void print_text(const Shrunk& shrunk, std::int64_t took_ms, const std::string& o
 // Programs print too much for a screen, so their events are left to `show`.
 void print_summary_of_shrunk(const Shrunk& shrunk, const std::string& out_file,
                              const Telling& telling) {
-  const std::optional<Outcome::Failure>& failure = shrunk.outcome.failure;
+  const std::optional<scenarios::Failure>& failure = shrunk.outcome.failure;
   CHECK(failure.has_value());
   fmt::print("the shrunk run {}\n", verdict_of(*failure));
   if (!telling.text.empty()) fmt::print("what happens:\n{}", telling.text);
@@ -153,13 +155,14 @@ int shrink_run(const ShrinkOptions& options) {
   if (!job) return usage(job.error().message);
   const auto start = std::chrono::steady_clock::now();
   const std::string out_file =
-      options.out_file.empty() ? default_out_file(options) : options.out_file;
+      options.out_file.empty() ? default_out_file(options, *job) : options.out_file;
   const auto usable = check_flags({{"--program", files::check_executable(options.program)},
                                    {"--out", files::check_writable(out_file)}});
   if (!usable) return usage(usable.error().message);
+  catch_stop_signals();
   WorkerPool pool(options.workers, options.program);
   ShrinkSettings settings{.budget_ms = options.budget.count()};
-  const bool is_summary = !options.verbose && is_scenario_file(job->scenario);
+  const bool is_summary = !options.verbose && job->scenario.is_described();
   if (!options.json && !is_summary) {
     settings.on_failing = print_failing;
     settings.on_fewer_faults = print_progress;
@@ -169,6 +172,8 @@ int shrink_run(const ShrinkOptions& options) {
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(
       std::chrono::steady_clock::now() - start);
   const Telling telling = explain(pool, shrunk->repro, {.is_summary = is_summary}).telling;
+  if (was_told_to_stop())
+    fmt::print(stderr, "stopped; the best result so far is in {}\n", out_file);
   if (options.json) {
     print_json(*shrunk, took.count(), out_file, telling);
   } else if (is_summary) {
@@ -192,7 +197,9 @@ void add_shrink(cli::Command& app, Command& chosen) {
   command.add_switch(
       "--verbose", options->verbose,
       "For a scenario file or a command, also print the choices and the last events");
-  command.on_chosen([&chosen, options] { chosen = [options] { return shrink_run(*options); }; });
+  command.on_chosen([&chosen, options] {
+    chosen = [options] { return exit_code_unless_stopped(shrink_run(*options)); };
+  });
 }
 
 }  // namespace keelson::simulate

@@ -16,6 +16,7 @@
 
 #include "core/base/check.h"
 #include "core/runtime/fiber.h"
+#include "scenarios/stage/promise_table.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/crashes/places.h"
 
@@ -107,7 +108,7 @@ std::string text_of_exception() {
 void on_signal(int number, siginfo_t* about, void* context) {
   const sim::TripwireLifted lifted;
   if (const char* const call = sim::tripped_by()) {
-    report_and_end({.oracle = "tripwire",
+    report_and_end({.oracle = scenarios::promise::kTripwire,
                     .kind = call,
                     .message = fmt::format("{} was called while a simulated world was running{}",
                                            call, in_callers())});
@@ -116,7 +117,7 @@ void on_signal(int number, siginfo_t* about, void* context) {
   const std::string place = number == SIGABRT ? "abort()" : place_of(interrupted_at(context));
   if (is_out_of_stack(number, *about, context)) {
     const Fiber* const fiber = Fiber::current();
-    report_and_end({.oracle = "crash",
+    report_and_end({.oracle = scenarios::promise::kCrash,
                     .kind = fmt::format("out of stack in {}", place),
                     .message = fmt::format("fiber '{}' went beyond its stack in {}",
                                            fiber == nullptr ? "" : fiber->name(),
@@ -124,7 +125,7 @@ void on_signal(int number, siginfo_t* about, void* context) {
   }
   const std::string function =
       number == SIGABRT ? place + in_callers() : functions_interrupted(context);
-  report_and_end({.oracle = "crash",
+  report_and_end({.oracle = scenarios::promise::kCrash,
                   .kind = fmt::format("{} in {}", name_of_signal(number), place),
                   .message = fmt::format("{} in {}", name_of_signal(number), function)});
 }
@@ -133,7 +134,7 @@ void after_sanitizer_report() {
   const sim::TripwireLifted lifted;
   const char* const kind =
       __asan_report_present() != 0 ? __asan_get_report_description() : "an error";
-  report_and_end({.oracle = "sanitizer",
+  report_and_end({.oracle = scenarios::promise::kSanitizer,
                   .kind = kind,
                   .message = fmt::format("the sanitizer has reported {}{}", kind, in_callers())});
 }
@@ -163,7 +164,7 @@ void set_handlers(bool on) {
 
 Crash crash_of_check(std::string_view expression, std::string_view file, int line) {
   const sim::TripwireLifted lifted;
-  Crash crash{.oracle = "check",
+  Crash crash{.oracle = scenarios::promise::kCheck,
               .kind = fmt::format("{}: {}", file, expression),
               .message = fmt::format("{}:{}: CHECK failed: {}", file, line, expression)};
   if (file.ends_with("core/base/result.cc")) {
@@ -179,7 +180,7 @@ Crash crash_of_check(std::string_view expression, std::string_view file, int lin
 Crash crash_of_exception() {
   const sim::TripwireLifted lifted;
   const std::string type = demangled(abi::__cxa_current_exception_type()->name());
-  return {.oracle = "crash",
+  return {.oracle = scenarios::promise::kCrash,
           .kind = "SIGABRT in abort()",  // Stored failures have this kind.
           .message = fmt::format("uncaught {}{}{}", type, text_of_exception(), in_callers())};
 }
@@ -209,8 +210,9 @@ extern "C" void __assert_fail(const char* assertion, const char* file, unsigned 
   const std::string what =
       fmt::format("{}:{}: {}: Assertion `{}' failed.", file, line, function, assertion);
   if (reporter()) {
-    keelson::simulate::report_and_end(
-        {.oracle = "assert", .kind = fmt::format("{}: {}", file, assertion), .message = what});
+    keelson::simulate::report_and_end({.oracle = scenarios::promise::kAssert,
+                                       .kind = fmt::format("{}: {}", file, assertion),
+                                       .message = what});
   }
   std::fprintf(stderr, "%s\n", what.c_str());
   std::abort();

@@ -18,6 +18,7 @@
 #include "core/base/check.h"
 #include "core/runtime/fiber.h"
 #include "scenarios/checker/check_in_progress.h"
+#include "scenarios/stage/promise_table.h"
 #include "sim/machine.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/crashes/crashes.h"
@@ -114,7 +115,7 @@ void set_timers(std::int64_t ms) {
                               : fmt::format("fiber '{}' of {}", fiber->name(),
                                             machine == nullptr ? "no machine" : machine->name());
   end_run_by(
-      {.oracle = "stuck",
+      {.oracle = scenarios::promise::kStuck,
        .kind = who,
        .message = fmt::format("{} {}: it is in {}", who, why, functions_interrupted(context))});
 }

@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "scenarios/faults/script_variants.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/report.h"
-#include "tools/simulate/failures/known_failures.h"
+#include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/known_failures.h"
 #include "tools/simulate/workers/struck_faults.h"
 
 namespace keelson::simulate {
@@ -94,7 +96,7 @@ class FailureSearch {
     }
     if (kind == kPlainRuns && this_program().forks) return kMostRatedRuns;
     // A gate runs the plain seeds of a built-in scenario anyway.
-    if (kind == kPlainRuns && !is_scenario_file(repro_.scenario)) return 0;
+    if (kind == kPlainRuns && !scenario_of(repro_).is_described()) return 0;
     if (kind == kPlainRuns && new_runs_.is_of_command()) return 2 * kManyRuns;
     const bool is_blind =
         best_rate_of(repro_) == nullptr || (has_missed_faults_ && kind != kNeighbourRuns);
@@ -122,7 +124,7 @@ class FailureSearch {
   bool take(const Turn& turn, const Outcome& outcome) {
     const bool is_found = likeness_to(repro_, outcome) != scenarios::Likeness::different;
     const bool is_cut_off =
-        outcome.failure && (outcome.failure->oracle == "stuck" ||
+        outcome.failure && (outcome.failure->oracle == scenarios::promise::kStuck ||
                             outcome.failure->oracle == scenarios::kSimulatorFault);
     if (!outcome.script.refusal.empty() || (is_cut_off && !is_found)) return true;
     ++result_.runs;
@@ -176,7 +178,7 @@ class FailureSearch {
 
 SearchResult search_for_failure(OrderedRuns& runs, sim::Repro repro, const Outcome& replayed,
                                 std::uint64_t first_seed) {
-  if (is_scenario_file(repro.scenario)) repro.script = script_to_play(repro, replayed);
+  if (scenario_of(repro).is_described()) repro.script = script_to_play(repro, replayed);
   return FailureSearch(repro, replayed, first_seed).run(runs);
 }
 

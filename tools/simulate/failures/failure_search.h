@@ -17,7 +17,7 @@ struct SearchResult {
   std::uint64_t runs = 0;
   // This run has the stored failure. If no run has, it is the first that failed in another way.
   std::optional<Job> failing = {};
-  std::optional<Outcome::Failure> failure = {};  // That of this run.
+  std::optional<scenarios::Failure> failure = {};  // That of this run.
   // True if the runs would have shown the failure at its stored rate, in 99 of 100 searches.
   // They may have had faults like the stored ones, at other sites.
   bool is_conclusive = false;

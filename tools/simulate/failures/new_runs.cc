@@ -5,6 +5,7 @@
 
 #include "scenarios/faults/fault_choices.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -28,7 +29,7 @@ scenarios::Likeness likeness_to(const sim::Repro& recorded, const Outcome& outco
   if (!outcome.failure) return scenarios::Likeness::different;
   // Tests of 0.6.0 stored no fingerprint.
   if (recorded.fingerprint.empty() && this_program().forks) return scenarios::Likeness::same;
-  const bool is_former = recorded.rules.empty() && is_scenario_file(recorded.scenario);
+  const bool is_former = recorded.rules.empty() && scenario_of(recorded).is_described();
   const auto compare = is_former ? scenarios::likeness_to_former : scenarios::likeness_of;
   scenarios::Likeness best = compare(recorded.fingerprint, outcome.failure->fingerprint);
   if (!outcome.findings) return best;
@@ -47,7 +48,7 @@ NewRuns::NewRuns(const sim::Repro& repro, const Outcome& replayed)
       is_of_command_(replayed.findings.has_value()) {}
 
 Job NewRuns::plain(std::uint64_t seed) const {
-  return {.scenario = repro_.scenario, .seed = seed, .times = times_};
+  return {.scenario = scenario_of(repro_), .seed = seed, .times = times_};
 }
 
 Job NewRuns::scripted(const sim::Script& script, std::uint64_t seed) const {

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "scenarios/faults/fault_choices.h"
+#include "sim/stream_table.h"
 #include "tools/simulate/runs/run_source.h"
 
 namespace keelson::simulate {
@@ -40,7 +41,7 @@ std::vector<sim::ChoicesByStream> changes_to_try(const Outcome& failing) {
         .push_back({{each.stream, {{each.choice.nth, 0}}}});
   }
   if (last_fault.empty() && !failing.script.drafts.empty())
-    changes.push_back({{scenarios::kScriptCutStream, {{0, 1}}}});
+    changes.push_back({{stream_name(sim::StreamKind::script_cut), {{0, 1}}}});
   changes.insert(changes.end(), of_faults.begin(), of_faults.end());
   std::ranges::reverse(changes);
   changes.resize(std::min(changes.size(), kTriesToPass));
@@ -54,7 +55,8 @@ bool has_passed(const Outcome& outcome) {
 
 std::string say_change(const sim::ChoicesByStream& changes) {
   const auto& [stream, changed] = *changes.begin();
-  if (stream == scenarios::kScriptCutStream) return "lacks the last line of the script";
+  if (stream == stream_name(sim::StreamKind::script_cut))
+    return "lacks the last line of the script";
   if (scenarios::causes_fault({stream, changed.front(), {}})) return "lacks one fault";
   return fmt::format("lacks the choice {} {}", stream, changed.front().nth);
 }

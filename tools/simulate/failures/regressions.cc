@@ -10,12 +10,15 @@
 
 #include "core/base/bytes.h"
 #include "sim/shrinking/shrink.h"
+#include "sim/stream_table.h"
 #include "tools/files.h"
 #include "tools/simulate/failures/failure_search.h"
-#include "tools/simulate/failures/known_failures.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/specs/catalogue.h"
+#include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/known_failures.h"
 #include "tools/simulate/workers/struck_faults.h"
 #include "tools/simulate/workers/worker.h"
 
@@ -46,14 +49,13 @@ Result<std::vector<std::string>> repro_files_in(const std::string& folder) {
 // The files of earlier releases list no faults. But an aimed fault has a stream of choices for its
 // site, which a run that misses the site never draws from.
 std::vector<std::string> missed_sites(const sim::Repro& repro, const Outcome& outcome) {
-  constexpr std::string_view kAimed = "plan/aimed/";
   const sim::ChoicesByStream drawn = sim::by_stream(outcome.choices);
   std::vector<std::string> missed;
   for (const auto& [stream, choices] : repro.choices) {
-    if (!stream.starts_with(kAimed)) continue;
+    if (sim::row_of_stream(stream).kind != sim::StreamKind::aimed_fault) continue;
     const auto found = drawn.find(stream);
     if (found == drawn.end() || found->second.back().nth < choices.back().nth) {
-      missed.push_back("aimed at " + stream.substr(kAimed.size()));
+      missed.push_back("aimed at " + std::string(sim::which_stream(stream)));
     }
   }
   return missed;
@@ -61,9 +63,9 @@ std::vector<std::string> missed_sites(const sim::Repro& repro, const Outcome& ou
 
 std::int64_t search_budget_of(const sim::Repro& repro, const SearchSettings& settings) {
   if (repro.fingerprint.empty() && !this_program().forks) return 0;
-  if (is_scenario_file(repro.scenario)) return settings.budget_ms.value_or(kSearchMs);
-  const std::vector<std::string>& named = settings.scenarios;
-  if (!named.empty() && std::ranges::count(named, repro.scenario) == 0) return 0;
+  if (scenario_of(repro).is_described()) return settings.budget_ms.value_or(kSearchMs);
+  const std::vector<ScenarioSpec>& named = settings.scenarios;
+  if (!named.empty() && std::ranges::count(named, scenario_of(repro)) == 0) return 0;
   const bool has_rate = best_rate_of(repro) != nullptr;
   return settings.budget_ms.value_or(has_rate ? kSearchMs : kSearchMsOfBuiltInWithoutRate);
 }
@@ -129,10 +131,10 @@ class RegressionRuns {
     const Outcome outcome = run_one(pool_, job);
     job.may_print = false;
     if (outcome.is_cut_off)
-      return Regression{.file = file, .scenario = job.scenario, .was_run = false};
+      return Regression{.file = file, .scenario = job.scenario.name(), .was_run = false};
     const Outcome again = run_one(other_, job);
     Regression regression{.file = file,
-                          .scenario = job.scenario,
+                          .scenario = job.scenario.name(),
                           .matched = outcome.matched,
                           .failure = outcome.failure,
                           .is_deterministic = again.is_cut_off || outcome.digest == again.digest};

@@ -16,7 +16,7 @@ struct Regression {
   std::string scenario;
   std::uint64_t listed = 0;   // Choices in the file,
   std::uint64_t matched = 0;  // and those that the run asked for.
-  std::optional<Outcome::Failure> failure = {};
+  std::optional<scenarios::Failure> failure = {};
   bool is_deterministic = true;
   std::vector<std::string> missed_faults = {};  // They struck when the failure was stored.
   bool is_accepted = false;                     // The run met a failure that its file accepts.
@@ -46,7 +46,7 @@ struct SearchSettings {
   std::size_t workers = 2;
   std::string out_directory = ".";
   // If it is not empty, the files of other built-in scenarios are only replayed.
-  std::vector<std::string> scenarios = {};
+  std::vector<ScenarioSpec> scenarios = {};
   std::uint64_t shard = 0;  // Of a folder, shard I of N takes every Nth file.
   std::uint64_t shards = 1;
 };

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "scenarios/faults/fault_choices.h"
+#include "scenarios/faults/needed_faults.h"
+#include "scenarios/stage/promise_table.h"
 #include "tools/files.h"
 #include "tools/simulate/failures/passing_run.h"
 #include "tools/simulate/failures/script_tuning.h"
@@ -42,7 +44,7 @@ class Shrinking {
     sim::Repro& repro = shrunk_.repro;
     const scenarios::ScriptRecord& record = shrunk_.outcome.script;
     sim::Script script;
-    if (is_scenario_file(shrunk_.failing.scenario)) {
+    if (shrunk_.failing.scenario.is_described()) {
       TRY(shrink_choices(kEndOfFirstShrinking));
       // Dropping a fault takes one run here, and several in a script.
       if (record.drafts.empty() || record.drafts.front().size() > kLinesOfShortScript) {
@@ -54,7 +56,7 @@ class Shrinking {
     TRY(shrink_choices(kEndOfEdits));
     if (!script.empty() && !record.drafts.empty()) repro.script = script;
     // Each run that is stuck takes its whole limit.
-    if (budget_ms_ > 0 && shrunk_.failing.failure->oracle != "stuck") {
+    if (budget_ms_ > 0 && shrunk_.failing.failure->oracle != scenarios::promise::kStuck) {
       allow(kEndOfPassingRun);
       runs_.set_budget(std::max(budget_ms_ * kEndOfPassingRun / 100, runs_.spent_ms() + 1));
       repro.passes_with = find_passing_run(runs_, shrunk_.outcome);
@@ -79,13 +81,15 @@ class Shrinking {
     // A simpler value may need fewer faults, and the other way round.
     (void)trials_.shrink_values();
     do {
-      (void)sim::shrink(trials_.smallest().choices, trials_, scenarios::part_of_fault);
+      (void)sim::shrink(trials_.smallest().choices, trials_, scenarios::part_of_fault,
+                        families_of(trials_.struck()), sim::Passes::all);
     } while (trials_.shrink_values());
     is_minimal_ = !runs_.is_over();
     Job again = job_like(trials_.smallest(), sim::by_stream(trials_.smallest().choices));
     again.times = times_;
     again.wants_choices = again.wants_faults = true;
     left = runs_.run_alone(again);
+    if (left.is_cut_off) left = trials_.smallest();
     if (!trials_.fails_as_demanded(left)) {
       return Error{ErrorCode::corrupt, "the shrunk run does not fail again: not deterministic"};
     }
@@ -135,6 +139,8 @@ Result<Shrunk> shrink_job(WorkerPool& pool, Job job, const ShrinkSettings& setti
   OrderedRuns runs(pool);
   job.wants_choices = job.wants_faults = true;
   const Outcome failing = runs.run_alone(job);
+  if (failing.is_cut_off)
+    return Error{ErrorCode::timed_out, "it was stopped before its first run had ended"};
   if (!failing.failure) {
     return Error{ErrorCode::invalid_argument, "this run holds: there is nothing to shrink"};
   }

@@ -8,9 +8,9 @@
 
 #include "tools/files.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/failures/known_failures.h"
 #include "tools/simulate/gate/merging.h"
 #include "tools/simulate/reports/wording.h"
+#include "tools/simulate/workers/known_failures.h"
 
 namespace keelson::simulate {
 
@@ -21,7 +21,7 @@ constexpr const char* kHeadOfList =
     "# Remove a line when its bug is fixed. A comment such as \" # bug 812\" may follow it.\n";
 
 void collect_entries(const GateReport& report, std::set<std::string>& entries) {
-  const auto add = [&](const Outcome::Failure& failure) {
+  const auto add = [&](const scenarios::Failure& failure) {
     if (exit_code_of(failure) == ExitCode::broken) entries.insert(failure.fingerprint);
   };
   for (const Summary& summary : report.scenarios) {

@@ -13,9 +13,10 @@
 
 #include "core/base/bytes.h"
 #include "tools/files.h"
-#include "tools/simulate/failures/known_failures.h"
 #include "tools/simulate/runs/ordered_runs.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/known_failures.h"
 
 namespace keelson::simulate {
 
@@ -48,7 +49,7 @@ std::optional<Checkpoint> parse_checkpoint(const std::string& text, const std::s
   for (Summary& each : report->scenarios) {
     if (find_scenario(each.scenario) == nullptr) return std::nullopt;
     each.repro_files =
-        json::value_to<decltype(each.repro_files)>(state.at("files").at(each.scenario));
+        json::value_to<decltype(each.repro_files)>(state.at("files").at(each.scenario.name()));
     each.notes.clear();
   }
   return Checkpoint{*std::move(report),
@@ -97,7 +98,7 @@ Result<void> save_checkpoint(const GateOptions& options, const GateReport& repor
   namespace json = boost::json;
   json::object repro_files;
   for (const Summary& each : report.scenarios)
-    repro_files[each.scenario] = json::value_from(each.repro_files);
+    repro_files[each.scenario.name()] = json::value_from(each.repro_files);
   json::value whole = json::parse(to_json(report));
   whole.as_object()["checkpoint"] =
       json::object{{"key", key_of_checkpoint(options, report.shards.front())},

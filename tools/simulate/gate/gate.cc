@@ -21,6 +21,7 @@
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 
@@ -32,7 +33,7 @@ using WallClock = std::chrono::steady_clock;
 
 // The canary fails by design in a known share of its seeds, so this many must show a failure, and
 // one rare delay is all that it takes.
-constexpr std::string_view kCanary = "canary";
+constexpr const char* kCanary = "canary";
 constexpr std::uint64_t kCanarySeeds = 60;
 constexpr std::size_t kCanaryChoices = 5;
 constexpr std::int64_t kCanaryShrinkMs = 20'000;
@@ -46,17 +47,16 @@ std::string watch_canary(const GateOptions& options) {
   const auto next_job = [&]() -> std::optional<Job> {
     if (given == kCanarySeeds) return std::nullopt;
     const std::string name = fmt::format("{}/{}/{}", options.base, kCanary, given++);
-    return Job{.scenario = std::string(kCanary), .seed = hash64(name) >> 16};
+    return Job{.scenario = built_in(kCanary), .seed = hash64(name) >> 16};
   };
   const CampaignOptions campaign{.workers = options.workers, .until_failure = true};
   const auto summaries = run_campaign(campaign, next_job, kCanarySeeds);
   if (summaries.empty() || summaries.front().failures.empty()) return {};
   const std::uint64_t seed = summaries.front().failures.front().seed;
   WorkerPool pool(options.workers);
-  const auto shrunk =
-      shrink_job(pool, {.scenario = std::string(kCanary), .seed = seed},
-                 {.budget_ms = kCanaryShrinkMs},
-                 fmt::format("{}/canary-{}.shrunk.repro", options.out_directory, seed));
+  const auto shrunk = shrink_job(
+      pool, {.scenario = built_in(kCanary), .seed = seed}, {.budget_ms = kCanaryShrinkMs},
+      fmt::format("{}/canary-{}.shrunk.repro", options.out_directory, seed));
   if (!shrunk || shrunk->outcome.choices.size() > kCanaryChoices) return {};
   return fmt::format("was seen to fail by seed {}, and shrunk from {} choices to {}", seed,
                      shrunk->failing.choices.size(), shrunk->outcome.choices.size());
@@ -123,18 +123,18 @@ Result<std::vector<Regression>> run_stored_failures(const GateOptions& options) 
 }
 
 // Returns an empty text if a baseline did not end. Each worker needs the baselines anyway.
-std::string identify_build(WorkerPool& pool, const std::vector<std::string>& names,
+std::string identify_build(WorkerPool& pool, const std::vector<ScenarioSpec>& specs,
                            const RunTimes& times) {
   std::vector<Job> jobs;
   bool has_built_in = false;
-  for (const std::string& name : names) {
-    const bool is_file = is_scenario_file(name);
+  for (const ScenarioSpec& spec : specs) {
+    const bool is_file = spec.is_described();
     if (!is_file && std::exchange(has_built_in, true)) continue;  // All are part of this program.
     jobs.insert(jobs.end(), is_file ? pool.size() : 1,
-                {.scenario = name, .times = times, .wants_build = true});
+                {.scenario = spec, .times = times, .wants_build = true});
   }
   std::map<std::string, std::string> builds;
-  for (const Outcome& each : run_all(pool, jobs, "")) builds[each.scenario] = each.build;
+  for (const Outcome& each : run_all(pool, jobs, "")) builds[each.scenario.name()] = each.build;
   std::uint64_t digest = 0;
   for (const auto& [name, build] : builds) {
     if (build.empty()) return "";
@@ -146,11 +146,11 @@ std::string identify_build(WorkerPool& pool, const std::vector<std::string>& nam
 // Runs one shard, and keeps its checkpoint up to date.
 class ShardRun {
  public:
-  ShardRun(const GateOptions& options, const std::vector<std::string>& names, const Shares& shares)
+  ShardRun(const GateOptions& options, const std::vector<ScenarioSpec>& specs, const Shares& shares)
       : options_(options),
-        names_(names),
+        specs_(specs),
         pool_(options.workers),
-        source_(options, names, shares, resume()) {}
+        source_(options, specs, shares, resume()) {}
 
   Result<GateReport> run() {
     save();
@@ -173,11 +173,15 @@ class ShardRun {
 
  private:
   std::vector<SeedProgress> resume() {
+    std::vector<std::string> names;
+    for (const ScenarioSpec& spec : specs_) {
+      if (!options_.scenarios.empty()) names.push_back(spec.name());
+    }
     const Shard shard{.base = options_.base,
                       .index = options_.shard,
                       .count = options_.shards,
-                      .scenarios = options_.scenarios.empty() ? options_.scenarios : names_,
-                      .build = identify_build(pool_, names_, options_.times),
+                      .scenarios = names,
+                      .build = identify_build(pool_, specs_, options_.times),
                       .is_unfinished = true};
     Checkpoint earlier = checkpoint_to_resume(options_, shard, pool_).value_or(Checkpoint());
     report_ = std::move(earlier.report);
@@ -201,8 +205,8 @@ class ShardRun {
                              .earlier = report_.scenarios};
     // The stored failures are shared out from the first shard on, and the controls from the last.
     for (std::uint64_t i = options_.shards - 1 - options_.shard;
-         i < names_.size() && !options_.skips_controls; i += options_.shards) {
-      campaign.with_controls.push_back(names_[i]);
+         i < specs_.size() && !options_.skips_controls; i += options_.shards) {
+      campaign.with_controls.push_back(specs_[i]);
     }
     campaign.on_progress = [this](const std::vector<Summary>& so_far) {
       if (WallClock::now() < next_save_) return;
@@ -222,7 +226,7 @@ class ShardRun {
   }
 
   // The standard output is for the report, which may be JSON.
-  void announce(const std::string& run, const Outcome::Failure& failure) {
+  void announce(const std::string& run, const scenarios::Failure& failure) {
     if (!announced_.insert(failure.fingerprint).second) return;
     fmt::print(stderr, "{}{} {}\n", isatty(STDERR_FILENO) == 1 ? "\r\033[K" : "", run,
                first_lines(verdict_of(failure), announced_.size() == 1 ? 3 : 1));
@@ -243,7 +247,7 @@ class ShardRun {
   }
 
   const GateOptions& options_;
-  const std::vector<std::string>& names_;
+  const std::vector<ScenarioSpec>& specs_;
   WorkerPool pool_;
   GateReport report_;
   SeedSource source_;
@@ -254,21 +258,21 @@ class ShardRun {
 }  // namespace
 
 int run_gate(const GateOptions& options) {
-  std::vector<std::string> names = options.scenarios;
-  if (names.empty()) {
+  std::vector<ScenarioSpec> specs = options.scenarios;
+  if (specs.empty()) {
     for (const auto& scenario : this_program().scenarios) {
-      if (!scenario.fails_by_design) names.emplace_back(scenario.name);
+      if (!scenario.fails_by_design) specs.push_back(built_in(std::string(scenario.name)));
     }
   }
-  std::erase(names, kCanary);
-  for (auto name = names.begin(); name != names.end(); ++name) {
-    if (std::find(names.begin(), name, *name) == name) continue;
-    return usage("--scenario: '" + *name + "' was given twice");
+  std::erase(specs, built_in(kCanary));
+  for (auto spec = specs.begin(); spec != specs.end(); ++spec) {
+    if (std::find(specs.begin(), spec, *spec) == spec) continue;
+    return usage("--scenario: '" + spec->name() + "' was given twice");
   }
-  if (names.empty()) return usage("--scenario: name a scenario other than the canary");
+  if (specs.empty()) return usage("--scenario: name a scenario other than the canary");
   auto shares = read_shares(options.shares_file);
   if (!shares) return usage(options.shares_file + ": " + shares.error().message);
-  const Result<GateReport> ended = ShardRun(options, names, *shares).run();
+  const Result<GateReport> ended = ShardRun(options, specs, *shares).run();
   if (!ended) return usage(ended.error().message);
   const GateReport& report = *ended;
   fmt::print("{}", options.json ? to_json(report) + "\n" : to_text(report, options.verbose));

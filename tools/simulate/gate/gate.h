@@ -10,12 +10,13 @@
 #include <vector>
 
 #include "tools/simulate/crashes/watchdog.h"
+#include "tools/simulate/specs/scenario_spec.h"
 
 namespace keelson::simulate {
 
 struct GateOptions {
   std::uint64_t seeds = 0;             // 0: as many as fit in the time limit (time_limit.h).
-  std::vector<std::string> scenarios;  // Empty: all.
+  std::vector<ScenarioSpec> scenarios;  // Empty: all.
   std::string base;           // Fresh seeds derive from it: a commit id, so a rerun is the same.
   std::uint64_t shard = 0;    // This is shard I of N: it takes every Nth seed.
   std::uint64_t shards = 1;

@@ -10,8 +10,9 @@
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
 #include "tools/simulate/gate/merging.h"
-#include "tools/simulate/runs/faults_flag.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/runs/scenario_flags.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/time_limit.h"
 
@@ -25,6 +26,7 @@ struct GateFlags {
   GateOptions options;
   std::chrono::milliseconds time{0};
   std::string shard;
+  std::vector<std::string> scenarios;
   std::chrono::milliseconds shrink{20'000};
   std::chrono::milliseconds limit{600'000};
   std::chrono::milliseconds search{-1};  // It is negative unless it is given.
@@ -45,12 +47,13 @@ int gate(GateFlags flags) {
       return usage("--shard: '" + flags.shard + "' is not I/N with I < N");
     }
   }
-  if (has_faults_flag() && options.scenarios.empty()) return usage("--faults needs --scenario");
-  for (std::string& name : options.scenarios) {
-    const auto limited = with_faults_flag(name);
-    if (!limited) return usage(limited.error().message);
-    name = *limited;
-    if (const auto scenario = look_up_scenario(name); !scenario) {
+  if (!command_of_flags().words.empty()) flags.scenarios.emplace(flags.scenarios.begin());
+  if (has_faults_flag() && flags.scenarios.empty()) return usage("--faults needs --scenario");
+  for (const std::string& argument : flags.scenarios) {
+    const auto chosen = chosen_scenario(argument);
+    if (!chosen) return usage(chosen.error().message);
+    options.scenarios.push_back(*chosen);
+    if (const auto scenario = look_up_scenario(*chosen); !scenario) {
       return usage(scenario.error().message);
     }
   }
@@ -93,7 +96,7 @@ void add_gate(cli::Command& app, Command& chosen) {
       .by_default("60s without --seeds");
   command.add("--seeds N", options.seeds, "Number of seeds to run in each shard")
       .by_default("as many as fit in --time");
-  command.add("--scenario NAME", options.scenarios, "Run only this scenario; may be repeated")
+  command.add("--scenario NAME", flags->scenarios, "Run only this scenario; may be repeated")
       .by_default("all");
   command.add("--base TEXT", options.base, "New seeds are derived from this, such as a commit id");
   command.add("--shard I/N", flags->shard, "Run every Nth seed, starting at index I")
@@ -116,7 +119,7 @@ void add_gate(cli::Command& app, Command& chosen) {
            "Share of the passing seeds that run twice, to check determinism")
       .range(0, 100);
   add_limit(command, flags->limit);
-  add_faults_flag(command);
+  add_scenario_flags(command);
   if (this_program().read_scenario != nullptr) {
     command.add_switch("--no-controls", options.skips_controls, "Do not look for blind spots");
   }

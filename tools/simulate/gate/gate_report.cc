@@ -15,6 +15,7 @@
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/verdict_json.h"
 
 namespace keelson::simulate {
 
@@ -65,9 +66,7 @@ json::object to_object(const Regression& regression) {
                       {"out_of_time", regression.is_out_of_time},
                       {"verdict", verdict(regression)}};
   if (!regression.failure) return object;
-  object["failure"] = json::object{{"oracle", regression.failure->oracle},
-                                   {"message", regression.failure->message},
-                                   {"fingerprint", regression.failure->fingerprint}};
+  object["failure"] = failure_as_json(*regression.failure);
   return object;
 }
 
@@ -93,10 +92,7 @@ Regression regression_from(const json::object& object) {
     regression.is_out_of_time = object.at("out_of_time").as_bool();
   }
   if (const json::value* const failure = object.if_contains("failure")) {
-    regression.failure = Outcome::Failure{
-        .oracle = std::string(failure->at("oracle").as_string()),
-        .message = std::string(failure->at("message").as_string()),
-        .fingerprint = std::string(failure->at("fingerprint").as_string())};
+    regression.failure = failure_in(failure->as_object());
   }
   return regression;
 }
@@ -164,7 +160,7 @@ void add_failure(pugi::xml_node test, const std::string& message, const std::str
 }
 
 void add_cases_of(pugi::xml_node suite, const std::string& group, const Summary& summary) {
-  pugi::xml_node test = add_case(suite, group, summary.scenario);
+  pugi::xml_node test = add_case(suite, group, summary.scenario.name());
   test.append_attribute("time") = fmt::format("{:.3f}", seconds_number(summary.wall_ns)).c_str();
   const std::string caveats = scenarios::printable_text(
       caveats_as_text(summary) + notes_as_text(summary) + known_as_text(summary));
@@ -176,7 +172,7 @@ void add_cases_of(pugi::xml_node suite, const std::string& group, const Summary&
       has_ignored_damage(summary.controls) ? kIgnoredDamage : "not deterministic or vacuous";
   add_failure(test, summary.failures.empty() ? other : summary.failures.front().failure->message,
               to_text(summary));
-  const std::string scenario = scenarios::printable_text(summary.scenario);
+  const std::string scenario = scenarios::printable_text(summary.scenario.name());
   for (const TestCase& each : failed_test_cases(summary)) {
     add_failure(add_case(suite, scenario, each.name), each.message, each.text);
   }
@@ -198,7 +194,7 @@ void judge_reached(const GateReport& report, Summary& all) {
     for (const auto& [name, count] : each.reached) {
       if (count > 0) continue;
       if (each.seeds >= kSeedsToJudgeReached) {
-        all.vacuities.push_back(fmt::format("{}: never reached: {}", each.scenario, name));
+        all.vacuities.push_back(fmt::format("{}: never reached: {}", each.scenario.name(), name));
       } else if (all.reached.at(name) == 0) {
         seeds_in_vain[name] += each.seeds;
       }
@@ -216,13 +212,13 @@ void add_missing_evidence(const GateReport& report, std::vector<std::string>& va
   Summary built_in;
   for (const Summary& each : report.scenarios) {
     if (each.has_only_known_endings())
-      vacuities.push_back(each.scenario + ": " + kOnlyKnownEndings);
+      vacuities.push_back(each.scenario.name() + ": " + kOnlyKnownEndings);
     if (!each.evidence.is_counted) {
       add(built_in, each);
       continue;
     }
     for (const std::string& missing : missing_evidence(each)) {
-      vacuities.push_back(each.scenario + ": " + missing);
+      vacuities.push_back(each.scenario.name() + ": " + missing);
     }
   }
   if (built_in.seeds == 0) return;
@@ -242,7 +238,7 @@ void add_missing_work(const GateReport& report, std::vector<std::string>& vacuit
   }
   if (report.scenarios.empty() && without_seeds.empty()) without_seeds.insert("gate");
   for (const Summary& each : report.scenarios) {
-    if (each.seeds > 0) without_seeds.erase(each.scenario);
+    if (each.seeds > 0) without_seeds.erase(each.scenario.name());
   }
   for (const std::string& name : without_seeds) {
     vacuities.push_back(name + ": no seed was run; raise --seeds or --time");
@@ -261,7 +257,7 @@ void add_untested_claim(const GateReport& report, Summary& all) {
 
 Summary judge(const GateReport& report) {
   Summary all;
-  all.scenario = "gate";
+  all.scenario = built_in("gate");
   for (const Summary& each : report.scenarios) add(all, each);
   if (report.is_shard()) return all;
   add_untested_claim(report, all);

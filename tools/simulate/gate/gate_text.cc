@@ -14,6 +14,7 @@
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/failure_text.h"
 
 namespace keelson::simulate {
 
@@ -29,7 +30,7 @@ constexpr std::size_t kExamplesShown = 3;
 const Summary* walk_of(const GateReport& report) {
   const std::optional<Claim>& claim = this_program().claim;
   if (!claim || report.scenarios.size() < 2) return nullptr;
-  const auto walk = std::ranges::find(report.scenarios, claim->walk, &Summary::scenario);
+  const auto walk = std::ranges::find(report.scenarios, built_in(claim->walk), &Summary::scenario);
   return walk == report.scenarios.end() ? nullptr : &*walk;
 }
 
@@ -65,11 +66,15 @@ std::vector<std::string> say_failures(const Summary& all, std::size_t lines_of_f
   std::vector<std::string> texts;
   for (const Outcome* const each : all.kinds_of_failures()) {
     const std::size_t lines = texts.empty() ? lines_of_first : lines_of_others;
-    const std::string& message = each->failure->message;
+    const std::string message = each->failure->message + details_of(*each->failure);
     texts.push_back(
-        fmt::format("BROKEN '{}' in {}: {}\n  repeat: {}\n", each->failure->oracle, each->scenario,
-                    lines == SIZE_MAX ? message : first_lines(with_short_output(message), lines),
-                    repeat_line(*each)));
+        fmt::format(
+            "BROKEN '{}' in {}: {}\n  repeat: {}\n", each->failure->oracle, each->scenario.name(),
+            lines == SIZE_MAX
+                ? message
+                : first_lines(with_short_output(message, each->failure->facts.output), lines),
+            repeat_line(*each)) +
+        needs_as_text(*each));
   }
   return texts;
 }
@@ -122,7 +127,7 @@ std::string say_walks_and_seeds(const Summary& all, const GateReport& report, Ex
   const Summary* const walk = walk_of(report);
   if (walk == nullptr) return seeds;
   return fmt::format("walks: {} of {} ran without whole nodes, and are not counted below\n{}",
-                     counted(walk->seeds, "seed"), walk->scenario, seeds);
+                     counted(walk->seeds, "seed"), walk->scenario.name(), seeds);
 }
 
 std::string say_claim(const Summary& all) {
@@ -159,8 +164,8 @@ std::string say_stored_failures(const std::vector<Regression>& all) {
 std::string say_scenario(const Summary& each, const GateReport& report, ExitCode code,
                          bool is_verbose) {
   std::string text =
-      fmt::format("{:20} {:>7} seeds, {:>9.0f} virtual seconds: {}\n", each.scenario, each.seeds,
-                  seconds_number(each.virtual_ns), bound(each, report, code));
+      fmt::format("{:20} {:>7} seeds, {:>9.0f} virtual seconds: {}\n", each.scenario.name(),
+                  each.seeds, seconds_number(each.virtual_ns), bound(each, report, code));
   if (each.evidence.is_counted) text += "  evidence: " + say_evidence(each) + "\n";
   for (const std::string& line : {say_controls(each.controls), say_coverage(each)}) {
     if (!line.empty()) text += " " + line + "\n";

@@ -7,8 +7,9 @@
 
 #include "core/base/text.h"
 #include "tools/files.h"
-#include "tools/simulate/failures/known_failures.h"
 #include "tools/simulate/gate/checkpoint.h"
+#include "tools/simulate/reports/known_in_summary.h"
+#include "tools/simulate/workers/known_failures.h"
 
 namespace keelson::simulate {
 

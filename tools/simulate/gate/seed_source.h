@@ -24,7 +24,7 @@ struct SeedProgress {
 class SeedSource {
  public:
   // `earlier` is empty, or has an entry for each name. `options` outlive this object.
-  SeedSource(const GateOptions& options, std::vector<std::string> names, const Shares& shares,
+  SeedSource(const GateOptions& options, std::vector<ScenarioSpec> specs, const Shares& shares,
              std::vector<SeedProgress> earlier);
 
   std::optional<Job> next();
@@ -36,7 +36,7 @@ class SeedSource {
   Job job(std::size_t scenario, std::uint64_t nth) const;
 
   const GateOptions& options_;
-  const std::vector<std::string> names_;
+  const std::vector<ScenarioSpec> specs_;
   std::vector<SeedProgress> progress_;  // These three are by scenario.
   std::vector<std::uint64_t> weights_;
   std::vector<std::int64_t> spent_ns_;

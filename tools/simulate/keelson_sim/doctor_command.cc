@@ -12,8 +12,8 @@
 #include "sim/kernel/tracing/abilities.h"
 #include "tools/files.h"
 #include "tools/simulate/reports/wording.h"
-#include "tools/simulate/runs/command_scenario.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/specs/catalogue.h"
 
 namespace keelson::simulate {
 
@@ -66,13 +66,15 @@ bool is_installed(const std::string& program) {
 
 // Runs one seed in two processes. Returns what went wrong, or an empty string.
 std::string try_a_run() {
-  const std::string name = name_of(CommandScenario{
-      .words = {"/bin/sh", "-c", "echo one | (read word && test $word = one)"}, .folder = "/"});
-  if (const auto scenario = look_up_scenario(name); !scenario) return scenario.error().message;
+  const ScenarioSpec spec{
+      .kind = ScenarioSpec::Kind::command,
+      .command = {.words = {"/bin/sh", "-c", "echo one | (read word && test $word = one)"},
+                  .folder = "/"}};
+  if (const auto scenario = look_up_scenario(spec); !scenario) return scenario.error().message;
   std::vector<std::uint64_t> digests;
   for (int run = 0; run < 2; ++run) {
     WorkerPool pool(1);
-    const Outcome outcome = run_one(pool, {.scenario = name, .seed = 1});
+    const Outcome outcome = run_one(pool, {.scenario = spec, .seed = 1});
     if (outcome.failure) return outcome.failure->message;
     digests.push_back(outcome.digest);
   }

@@ -7,11 +7,12 @@
 #include <filesystem>
 #include <memory>
 
-#include "scenarios/system/toml/generated_file.h"
 #include "tools/files.h"
+#include "tools/simulate/keelson_sim/command_keys.h"
 #include "tools/simulate/keelson_sim/scenario_files.h"
 #include "tools/simulate/keelson_sim/scenario_text.h"
 #include "tools/simulate/reports/wording.h"
+#include "tools/simulate/runs/scenario_flags.h"
 
 namespace keelson::simulate {
 
@@ -41,7 +42,7 @@ std::string seen_from_file(const InitFlags& flags, const std::filesystem::path& 
 
 Result<std::string> describe_command(const InitFlags& flags, CommandScenario command) {
   // This reports a program or a folder that does not exist.
-  TRY(const programs::System system, programs::read_generated_system(text_for_command(command)));
+  TRY(const programs::System system, system_of(command));
   const std::filesystem::path folder = system.machines.front().program.working_directory;
   if (flags.port == 0) {
     command.folder = seen_from_file(flags, folder);
@@ -54,7 +55,7 @@ Result<std::string> describe_command(const InitFlags& flags, CommandScenario com
                               .folder = command.folder,
                               .has_aws = command.has_aws};
   const auto has_value = [](const std::string& each) { return each.find('=') != each.npos; };
-  if (name_of(plain) != name_of(command) || !std::ranges::all_of(plain.environment, has_value)) {
+  if (plain != command || !std::ranges::all_of(plain.environment, has_value)) {
     return init_refusal("with --port, a command takes only --folder and --env NAME=VALUE");
   }
   std::string& program = command.words.front();
@@ -83,9 +84,13 @@ Result<std::string> describe_compose_file(const InitFlags& flags) {
 int run_init(const InitFlags& flags) {
   const bool is_printed = flags.out_file == "-";
   if (!is_printed && !flags.out_file.ends_with(".toml")) return usage("--out must end with .toml");
-  const std::optional<CommandScenario> command = command_in(flags.what);
+  const CommandScenario& command = command_of_flags();
+  if (!command.words.empty() && !flags.what.empty())
+    return usage("name a Compose file or a command, and not both");
+  if (command.words.empty() && has_faults_flag())
+    return usage("--faults, --with and --without are for a command after \"--\"");
   const Result<std::string> text =
-      command ? describe_command(flags, *command) : describe_compose_file(flags);
+      command.words.empty() ? describe_compose_file(flags) : describe_command(flags, command);
   if (!text) return usage(text.error().message);
   if (is_printed) {
     fmt::print("{}", *text);
@@ -115,7 +120,7 @@ void add_init(cli::Command& app, Command& chosen) {
       .range(1, UINT16_MAX)
       .by_default("it is a test");
   command.add("--out FILE", flags->out_file, "The file to write; - is standard output");
-  command.set_footer(kCommandHelp);
+  add_scenario_flags(command);
   command.on_chosen([&chosen, flags] { chosen = [flags] { return run_init(*flags); }; });
 }
 

@@ -5,8 +5,10 @@
 
 #include <memory>
 
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/system/toml/key_reference.h"
 #include "tools/simulate/keelson_sim/scenario_files.h"
+#include "tools/simulate/runs/scenario_flags.h"
 
 namespace keelson::simulate {
 
@@ -14,15 +16,23 @@ namespace {
 
 struct KeysFlags {
   bool as_schema = false;
+  bool lists_promises = false;
   std::string check;
 };
 
 int run_keys(const KeysFlags& flags) {
+  if (flags.lists_promises) {
+    fmt::print("{}", scenarios::promise_reference());
+    return 0;
+  }
   if (flags.check.empty()) {
     fmt::print("{}", flags.as_schema ? programs::key_schema() : programs::key_reference());
     return 0;
   }
-  const Result<scenarios::Scenario> scenario = read_scenario_file(flags.check);
+  Result<ScenarioSpec> spec = chosen_scenario(flags.check);
+  if (!spec) return usage(spec.error().message);
+  if (!spec->is_described()) spec->kind = ScenarioSpec::Kind::file;  // It may have any ending.
+  const Result<scenarios::Scenario> scenario = read_scenario_file(*spec);
   if (!scenario) return usage(scenario.error().message);
   fmt::print("{} is valid\n", flags.check);
   return 0;
@@ -35,8 +45,13 @@ void add_keys(cli::Command& app, Command& chosen) {
   cli::Command command = app.add_command("keys", "Print all keys of a scenario file, in Markdown");
   const cli::Option schema =
       command.add_switch("--schema", flags->as_schema, "Print a JSON Schema for editors instead");
+  const cli::Option promises = command
+                                   .add_switch("--promises", flags->lists_promises,
+                                               "Print the promises that a run can break instead")
+                                   .excludes(schema);
   command.add("--check FILE", flags->check, "Read this file instead, and report its first mistake")
       .by_default("none")
+      .excludes(promises)
       .excludes(schema);
   command.on_chosen([&chosen, flags] { chosen = [flags] { return run_keys(*flags); }; });
 }

@@ -7,6 +7,7 @@
 #include "tools/simulate/keelson_sim/packaged_debugger.h"
 #include "tools/simulate/keelson_sim/replay_recording.h"
 #include "tools/simulate/keelson_sim/scenario_files.h"
+#include "tools/simulate/specs/scenario_spec.h"
 
 int main(int argc, char** argv) {
   namespace simulate = keelson::simulate;
@@ -30,9 +31,9 @@ int main(int argc, char** argv) {
   parts.debug_processes = simulate::debug_packaged_programs;
   parts.host_limits = simulate::missing_abilities;
 #else
-  parts.read_scenario = [](const std::string& path) {
+  parts.read_scenario = [](const simulate::ScenarioSpec& spec) {
     return keelson::Result<keelson::scenarios::Scenario>(keelson::Error{
-        keelson::ErrorCode::unsupported, path + ": packaged programs run on x86-64 only"});
+        keelson::ErrorCode::unsupported, spec.name() + ": packaged programs run on x86-64 only"});
   };
 #endif
   return simulate::run_program(argc, argv, std::move(parts));

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "tools/simulate/workers/process_debugger.h"
+#include "tools/simulate/process_debugger.h"
 
 namespace keelson::simulate {
 

@@ -6,7 +6,6 @@
 #include "sim/posix/program.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/reports/summary.h"
-#include "tools/simulate/runs/command_scenario.h"
 
 namespace keelson::simulate {
 
@@ -27,7 +26,6 @@ void add_refused(cli::Command& app, Command& chosen) {
   cli::Command command =
       app.add_command("refused", "List the unsupported functions that a Linux program may call");
   command.add("file FILE", *path, "The program, or the shared object built from it").required();
-  command.set_footer(kCommandHelp);
   command.on_chosen([&chosen, path] { chosen = [path] { return list_refused(*path); }; });
 }
 

@@ -10,6 +10,7 @@
 #include "admin/console_files.h"
 #include "admin/run_node.h"
 #include "net/tls/tls_chance.h"
+#include "scenarios/stage/promise_table.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/build_id.h"
 #include "tools/server/launch.h"
@@ -35,16 +36,19 @@ void report_check(void* context, std::string_view expression, const char* file, 
   std::_Exit(1);
 }
 
-Report run(recorder::Replay& replay, const NodeConfig& config, recorder::Replay::Trace trace) {
+Report run(recorder::Replay& replay, const NodeConfig& config, recorder::Replay::Trace trace,
+           const WatchNode& watch) {
   std::optional<admin::StaticBundle> console;
   if (auto files = admin::console_files(); !files.empty()) console.emplace(std::move(files));
   Node* serving = nullptr;
+  Node* watched = nullptr;
   Env* env_of_node = nullptr;
   const auto node = [&](Env& env) {
     env_of_node = &env;
     const TlsChance chance(env.random);
     (void)run_node(env, config,
-                   {.on_started = [&](Node& started) { serving = &started; },
+                   {.on_started = [&](Node& started) { serving = watched = &started; },
+                    .on_drained = [&] { watched = nullptr; },
                     .console = console ? &*console : nullptr});
     serving = nullptr;
   };
@@ -56,9 +60,15 @@ Report run(recorder::Replay& replay, const NodeConfig& config, recorder::Replay:
     }();
     server::renew(*serving, env_of_node->log, renewed);
   };
+  if (watch) {
+    trace = [&, also = std::move(trace)](const std::string& line) {
+      if (also) also(line);
+      if (watched != nullptr) watch(*watched, replay.elapsed());
+    };
+  }
   set_check_handler(report_check, &replay);
   const CrashReports reports([&](const Crash& crash) {
-    report_end(replay, crash.oracle == "tripwire"
+    report_end(replay, crash.oracle == scenarios::promise::kTripwire
                            ? crash.kind + " was called outside the recorded environment"
                            : crash.message);
   });
@@ -74,7 +84,8 @@ Report run(recorder::Replay& replay, const NodeConfig& config, recorder::Replay:
 
 }  // namespace
 
-Result<PlayedNode> play(const std::string& file, recorder::Replay::Trace trace) {
+Result<PlayedNode> play(const std::string& file, recorder::Replay::Trace trace,
+                        const WatchNode& watch) {
   TRY(const auto replay, recorder::Replay::open(file));
   if (replay->build() != build_id()) {
     return Error{ErrorCode::invalid_argument,
@@ -83,7 +94,7 @@ Result<PlayedNode> play(const std::string& file, recorder::Replay::Trace trace) 
                              file, replay->build(), build_id())};
   }
   TRY(const NodeConfig config, server::config_of_launch(replay->about()));
-  const Report report = run(*replay, config, std::move(trace));
+  const Report report = run(*replay, config, std::move(trace), watch);
   return PlayedNode{.config = config, .report = report, .where = replay->where()};
 }
 

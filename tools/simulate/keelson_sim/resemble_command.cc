@@ -9,10 +9,13 @@
 
 #include "scenarios/faults/fault_plan.h"
 #include "sim/shrinking/repro.h"
+#include "sim/stream_table.h"
 #include "tools/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/keelson_sim/recorded_faults.h"
 #include "tools/simulate/keelson_sim/replay_recording.h"
+#include "tools/simulate/runs/scenario_flags.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -35,15 +38,22 @@ struct ResembleOptions {
 Result<RecordedProcess> read_life(const std::string& file) {
   RecordedProcess life;
   std::map<std::int64_t, KnownLeader> known;
-  const auto watch = [&known](const std::string& line) {
-    if (line.find(": raft: g0: term ") == std::string::npos) return;
-    const double seconds = std::strtod(line.c_str() + 1, nullptr);  // "[  1.200s] ..."
-    known[static_cast<std::int64_t>(seconds * 1000)] =
-        line.find(" -> leader,") != std::string::npos ? KnownLeader::itself
-        : line.ends_with(", leader unknown")          ? KnownLeader::none
-                                                      : KnownLeader::another;
+  std::pair<raft::Term, std::optional<NodeId>> seen;
+  bool has_looked = false;
+  const auto watch = [&](Node& node, Duration elapsed) {
+    constexpr GroupId kWatched(0);
+    if (!node.raft().has_group(kWatched)) return;
+    const raft::Raft& core = node.raft().core(kWatched);
+    const decltype(seen) now = {core.current_term(), core.leader()};
+    // A node that has just started knows no leader, which is no news.
+    const bool is_first = !std::exchange(has_looked, true);
+    if (std::exchange(seen, now) == now || (is_first && !core.leader())) return;
+    known[elapsed / std::chrono::milliseconds(1)] = core.role() == raft::Role::leader
+                                                        ? KnownLeader::itself
+                                                    : core.leader() ? KnownLeader::another
+                                                                    : KnownLeader::none;
   };
-  TRY(auto played, play(file, watch));
+  TRY(auto played, play(file, {}, watch));
   if (played.report.parting) {
     return Error{ErrorCode::invalid_argument, file + ": " + *played.report.parting};
   }
@@ -104,7 +114,8 @@ Result<std::vector<RecordedProcess>> read_lives(const std::vector<std::string>& 
 }
 
 int resemble(const ResembleOptions& options) {
-  if (find_scenario(options.scenario) == nullptr) {
+  const Result<ScenarioSpec> scenario = chosen_scenario(options.scenario);
+  if (!scenario || find_scenario(*scenario) == nullptr) {
     return usage("unknown scenario '" + options.scenario + "'; `keelson-sim list` lists them");
   }
   const auto lives = read_lives(options.recordings);
@@ -133,7 +144,7 @@ int resemble(const ResembleOptions& options) {
     if (slot >= kSlots) break;
     action.at = std::max(action.at, kSlot * static_cast<std::int64_t>(slot));
     next_slot = slot + 1;
-    repro.choices[fmt::format("plan/slot/{}", slot)] = draws_of(action, nodes);
+    repro.choices[stream_name(sim::StreamKind::slot, slot)] = draws_of(action, nodes);
     fmt::print("{}\n", scenarios::describe(action));
     --left_out;
   }

@@ -10,14 +10,15 @@
 
 #include "scenarios/aws/extension/with_aws.h"
 #include "scenarios/run/scenario_file.h"
+#include "scenarios/stage/promise_table.h"
+#include "scenarios/system/accepted_test.h"
 #include "scenarios/system/compose/description.h"
 #include "scenarios/system/compose/project.h"
 #include "scenarios/system/images/real_files.h"
-#include "scenarios/system/toml/generated_file.h"
 #include "sim/kernel/tracing/abilities.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/failures/known_failures.h"
-#include "tools/simulate/keelson_sim/scenario_text.h"
+#include "tools/simulate/keelson_sim/command_keys.h"
+#include "tools/simulate/workers/known_failures.h"
 
 namespace keelson::simulate {
 
@@ -51,10 +52,9 @@ InputDigests digest_command(const programs::Host& host) {
   return digests;
 }
 
-Result<compose::Description> describe_scenario(const std::string& name) {
-  const std::optional<CommandScenario> command = command_in(name);
-  if (!command) return compose::read_description(name, process_environment());
-  TRY(programs::System system, programs::read_generated_system(text_for_command(*command)));
+Result<compose::Description> describe_scenario(const ScenarioSpec& spec) {
+  if (!spec.is_command()) return compose::read_description(spec.source, process_environment());
+  TRY(programs::System system, system_of(spec.command));
   auto digest = [host = system.machines.front()] { return digest_command(host); };
   return compose::Description{std::move(system), std::move(digest)};
 }
@@ -62,11 +62,17 @@ Result<compose::Description> describe_scenario(const std::string& name) {
 // They also hold for a stored failure, whose scenario was named before they were known.
 void accept_known_failures(programs::System& system) {
   for (const std::string& entry : known_failures().entries) {
-    system.accepted.push_back({entry.substr(0, entry.find('/')), entry, ""});
+    system.accepted.push_back({.promise = entry.substr(0, entry.find('/')),
+                               .text = {},
+                               .reason = {},
+                               .fingerprint = entry});
   }
   if (!system.search) return;
   for (const std::string& test : known_failures().tests) {
-    system.accepted.push_back({"command", test + "' failed", "--accept"});
+    system.accepted.push_back({.promise = scenarios::promise::kCommand,
+                               .text = {},
+                               .reason = programs::kReasonOfFlag,
+                               .test = test});
   }
 }
 
@@ -106,18 +112,19 @@ compose::Variables process_environment() {
   return variables;
 }
 
-Result<scenarios::Scenario> read_scenario_file(const std::string& name) {
+Result<scenarios::Scenario> read_scenario_file(const ScenarioSpec& spec) {
   warn_of_tight_limits();
-  return programs::read_scenario(name, [&](const std::string& path) -> Result<programs::System> {
-    TRY(compose::Description read, describe_scenario(path));
-    inputs_of_files()[name] = {std::move(read.digest_inputs)};
-    accept_known_failures(read.system);
-    return programs::with_aws(std::move(read.system));
-  });
+  TRY(compose::Description read, describe_scenario(spec));
+  inputs_of_files()[spec.name()] = {std::move(read.digest_inputs)};
+  accept_known_failures(read.system);
+  auto scenario =
+      programs::scenario_of(spec.name(), programs::with_aws(std::move(read.system)), spec.faults);
+  if (scenario || spec.is_command()) return scenario;
+  return Error{scenario.error().code, spec.source + ": " + scenario.error().message};
 }
 
-InputDigests digest_inputs_of_file(const std::string& name) {
-  FileInputs& inputs = inputs_of_files().at(name);
+InputDigests digest_inputs_of_file(const ScenarioSpec& spec) {
+  FileInputs& inputs = inputs_of_files().at(spec.name());
   if (!inputs.digests) inputs.digests = inputs.digest();
   return *inputs.digests;
 }

@@ -7,6 +7,7 @@
 
 #include "core/base/result.h"
 #include "scenarios/stage/scenario.h"
+#include "tools/simulate/specs/scenario_spec.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -14,9 +15,9 @@ namespace keelson::simulate {
 std::map<std::string, std::string> process_environment();
 
 // See ThisProgram::read_scenario.
-Result<scenarios::Scenario> read_scenario_file(const std::string& name);
+Result<scenarios::Scenario> read_scenario_file(const ScenarioSpec& spec);
 // See ThisProgram::digest_inputs.
-InputDigests digest_inputs_of_file(const std::string& name);
+InputDigests digest_inputs_of_file(const ScenarioSpec& spec);
 
 // Returns one line for each ability that this computer lacks, with what follows from that.
 std::string missing_abilities();

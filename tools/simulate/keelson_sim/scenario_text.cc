@@ -6,14 +6,12 @@
 
 #include <algorithm>
 #include <charconv>
-#include <map>
 #include <optional>
 #include <span>
-#include <sstream>
 #include <utility>
 #include <vector>
 
-#include "core/aws_faults/fault.h"
+#include "tools/simulate/keelson_sim/command_keys.h"
 
 namespace keelson::simulate {
 
@@ -55,88 +53,43 @@ std::string toml_list(std::span<const std::string> words) {
   return fmt::format("[{}]", fmt::join(quoted, ", "));
 }
 
-std::string list_line(std::string_view key, const std::vector<std::string>& words) {
-  return words.empty() ? "" : fmt::format("{} = {}\n", key, toml_list(words));
+std::string toml_value(const toml::node& node) {
+  if (const auto* const text = node.as_string()) return quoted_string(text->get());
+  std::vector<std::string> parts;
+  if (const toml::array* const list = node.as_array()) {
+    for (const toml::node& each : *list) parts.push_back(toml_value(each));
+    return fmt::format("[{}]", fmt::join(parts, ", "));
+  }
+  if (!node.is_table()) return node.value_or(false) ? "true" : "false";
+  for (const auto& [key, value] : *node.as_table())
+    parts.push_back(quoted_string(std::string(key.str())) + " = " + toml_value(value));
+  return fmt::format("{{ {} }}", fmt::join(parts, ", "));
+}
+
+// Returns a line for each of these keys that the table has.
+std::string lines_of_keys(const toml::node& table, std::initializer_list<const char*> keys) {
+  std::string text;
+  for (const char* const key : keys) {
+    if (const toml::node* const value = table.as_table()->get(key))
+      text += fmt::format("{} = {}\n", key, toml_value(*value));
+  }
+  return text;
 }
 
 std::string environment_line(const CommandScenario& command) {
   if (command.environment.empty()) return "# environment = { LOG_LEVEL = \"debug\" }\n";
-  std::map<std::string, std::string> values;  // The last value of a name counts.
-  std::vector<std::string> inherited;
-  for (const std::string& each : command.environment) {
-    const std::size_t equals = each.find('=');
-    if (equals == std::string::npos) {
-      inherited.push_back(each);
-      values.erase(each);
-    } else {
-      values[each.substr(0, equals)] = each.substr(equals + 1);
-    }
-  }
-  std::vector<std::string> pairs;
-  pairs.reserve(values.size());
-  for (const auto& [name, value] : values) {
-    pairs.push_back(quoted_string(name) + " = " + quoted_string(value));
-  }
-  return fmt::format("environment = {{ {} }}\n", fmt::join(pairs, ", ")) +
-         list_line("inherit", inherited);
+  return lines_of_keys(*keys_of(command).get("test"), {"environment", "inherit"});
 }
 
-// Reports call the faults of AWS "aws_late" and so on. [aws] has them without that prefix.
-std::vector<std::string> faults_in(const std::vector<std::string>& lists, bool are_of_aws) {
-  constexpr std::string_view kPrefix = "aws_";
-  std::vector<std::string> names;
-  for (std::string list : lists) {
-    std::ranges::replace(list, ',', ' ');
-    std::istringstream words(list);
-    for (std::string name; words >> name;) {
-      if (name == "none" || name.starts_with(kPrefix) != are_of_aws) continue;
-      names.push_back(name.substr(are_of_aws ? kPrefix.size() : 0));
-    }
-  }
-  return names;
-}
-
-std::string storm_lines(const CommandScenario& command) {
-  std::string text = command.faults.empty()
-                         ? ""
-                         : "faults = " + toml_list(faults_in(command.faults, false)) + "\n";
-  if (!command.file_system.empty())
-    text += "file_system = " + quoted_string(command.file_system) + "\n";
-  return text + list_line("with", faults_in(command.with, false)) +
-         list_line("without", faults_in(command.without, false));
-}
-
-// A fault of AWS implies --aws.
-std::string aws_table(const CommandScenario& command) {
-  std::vector<std::string> named = faults_in(command.faults, true);
-  std::ranges::copy(faults_in(command.with, true), std::back_inserter(named));
-  if (!command.has_aws && named.empty()) return "";
-  std::vector<std::string> without = faults_in(command.without, true);
-  if (std::ranges::count(named, "outage") == 0) without.emplace_back("outage");
-  // "aws_resources" is no fault of its own. It lets the others strike more requests.
-  bool spares_resources = std::erase(named, "resources") == 0;
-  spares_resources |= std::erase(without, "resources") > 0;
-  if (spares_resources && std::ranges::count(named, "not_ready") == 0)
-    without.emplace_back("not_ready");
-  std::string lines =
-      list_line("without", without) + fmt::format("spare_resources = {}\n", spares_resources);
-  if (!command.faults.empty() || !named.empty()) {
-    std::vector<std::string> all = command.faults.empty() ? aws_faults::all_fault_names() : named;
-    for (const std::string& name : named) {
-      if (std::ranges::count(all, name) == 0) all.push_back(name);  // The reader refuses it.
-    }
-    lines += "faults = " + toml_list(all) + "\n";
-  }
-  return fmt::format(kAwsOfCommands, lines);
-}
-
-// The quote ends the name, so the end of a long name is enough, and "test_a" is not "test_ab".
-std::string accept_tables(const CommandScenario& command) {
-  std::string text;
-  for (const std::string& test : command.accepted) {
-    text += fmt::format("\n[[accept]]\npromise = \"command\"\ntext = {}\nreason = \"--accept\"\n",
-                        quoted_string(test + "' failed"));
-  }
+std::string text_after_storm_heading(const CommandScenario& command, const toml::table& keys) {
+  std::string text =
+      lines_of_keys(*keys.get("storm"), {"faults", "file_system", "with", "without"});
+  if (const toml::node* const aws = keys.get("aws"))
+    text +=
+        fmt::format(kAwsOfCommands, lines_of_keys(*aws, {"without", "spare_resources", "faults"}));
+  if (command.accepted.empty()) return text;
+  for (const toml::node& entry : *keys.get_as<toml::array>("accept"))
+    text += "\n[[accept]]\n" + lines_of_keys(entry, {"promise", "test", "reason"});
   return text;
 }
 
@@ -178,6 +131,7 @@ std::string client_for(const compose::Node& service) {
 }  // namespace
 
 std::string text_for_command(const CommandScenario& command) {
+  const toml::table keys = keys_of(command);
   return fmt::format(
       R"({}about = {}
 
@@ -199,17 +153,14 @@ command = {}
 # To lose what file systems other than ext4 can lose:
 # file_system = "posix"
 {})",
-      kHeading,
-      quoted_string(command.check.empty() ? "The command always succeeds."
-                                          : "The check passes after a power loss."),
-      toml_list(command.words),
+      kHeading, toml_value(*keys.get("about")), toml_list(command.words),
       command.folder.empty() ? "" : "folder = " + quoted_string(command.folder) + "\n",
       environment_line(command),
       command.check.empty() ? "# check = \"./verify data\"\n"
                             : "check = " + quoted_string(command.check) + "\n",
       command.timeout.empty() ? "# timeout = \"15m\""
                               : "timeout = " + quoted_string(command.timeout),
-      storm_lines(command) + aws_table(command) + accept_tables(command));
+      text_after_storm_heading(command, keys));
 }
 
 std::string text_for_server(const CommandScenario& server, std::uint16_t port) {

@@ -1,12 +1,11 @@
-// Writes scenario files for a command, a server or a Compose file. `init` saves them, and
-// `run -- COMMAND` reads the same text without saving it.
+// Writes scenario files for a command, a server or a Compose file. `init` saves them.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
 #include "scenarios/system/compose/project.h"
-#include "tools/simulate/runs/command_scenario.h"
+#include "tools/simulate/specs/scenario_spec.h"
 
 namespace keelson::simulate {
 

@@ -42,7 +42,7 @@ boost::json::value assertions_as_json(const Summary& summary) {
 void add_vacuous_assertions(const Summary& summary, std::vector<std::string>& vacuities) {
   for (const scenarios::AssertionCounts& each : scenarios::assertions_in(summary.counts)) {
     if (each.vacuity().empty()) continue;
-    vacuities.push_back(fmt::format("{}: {} '{}' {}", summary.scenario, name_of(each.type),
+    vacuities.push_back(fmt::format("{}: {} '{}' {}", summary.scenario.name(), name_of(each.type),
                                     each.message, each.vacuity()));
   }
 }

@@ -4,20 +4,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <functional>
 #include <utility>
 
 #include "scenarios/stage/controls.h"
 #include "scenarios/stage/request_record.h"
 #include "tools/simulate/reports/wording.h"
-#include "tools/simulate/reports/world_evidence.h"
-#include "tools/simulate/runs/command_scenario.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/world_evidence.h"
 
 namespace keelson::simulate {
-
-namespace json = boost::json;
 
 namespace {
 
@@ -57,7 +53,7 @@ std::uint64_t effects_in_ledger(const Summary& summary) {
 
 std::string why_no_fault(const Summary& summary) {
   const Evidence& evidence = summary.evidence;
-  if (command_in(summary.scenario)) return "no fault struck; run more seeds, as with --seeds 100";
+  if (summary.scenario.is_command()) return "no fault struck; run more seeds, as with --seeds 100";
   if (evidence.faults.empty()) {
     return "no fault struck, because the storm allows none; name some in 'faults' of [storm]";
   }
@@ -111,7 +107,7 @@ std::vector<std::string> missing_evidence(const Summary& summary) {
     return summary.findings->baseline.vacuities;
   }
   if (!evidence.is_counted) {
-    missing = missing_world_evidence(summary);
+    missing = missing_world_evidence(summary.counts, summary.seeds);
     // A test without a plan is an ordinary test.
     if (missing.empty() && !this_program().forks && effects_in_ledger(summary) == 0) {
       missing.emplace_back("no fault struck; run more seeds, or add faults to the scenario");
@@ -175,7 +171,7 @@ std::vector<std::string> warnings_of(const Summary& summary) {
 std::string say_evidence(const Summary& summary) {
   const Evidence& evidence = summary.evidence;
   if (!evidence.is_counted) return counted(effects_in_ledger(summary), "effect") + " of faults";
-  if (command_in(summary.scenario)) return say_struck_faults(evidence.faults);
+  if (summary.scenario.is_command()) return say_struck_faults(evidence.faults);
   std::vector<std::string> parts = {counted(evidence.operations, "operation")};
   if (evidence.health_checks > 0) parts.push_back(counted(evidence.health_checks, "health check"));
   parts.push_back(say_struck_faults(evidence.faults));
@@ -197,28 +193,6 @@ std::string caveats_as_text(const Summary& summary) {
   }
   for (const std::string& warning : warnings_of(summary)) text += "  warning: " + warning + "\n";
   return text + blind_spots_as_text(summary.controls);
-}
-
-json::value evidence_as_json(const Evidence& evidence) {
-  if (!evidence.is_counted) return nullptr;
-  return json::object{{"operations", evidence.operations},
-                      {"health_checks", evidence.health_checks},
-                      {"faults", json::value_from(evidence.faults)},
-                      {"promises", json::value_from(evidence.promises)},
-                      {"accepted", json::value_from(evidence.accepted)},
-                      {"warnings", json::value_from(evidence.warnings)}};
-}
-
-Evidence evidence_in(const json::object& owner) {
-  const json::value* const value = owner.if_contains("evidence");
-  if (value == nullptr || value->is_null()) return {};
-  return {.is_counted = true,
-          .operations = value->at("operations").to_number<std::uint64_t>(),
-          .health_checks = value->at("health_checks").to_number<std::uint64_t>(),
-          .faults = json::value_to<Evidence::Counts>(value->at("faults")),
-          .promises = json::value_to<Evidence::Counts>(value->at("promises")),
-          .accepted = json::value_to<Evidence::Counts>(value->at("accepted")),
-          .warnings = json::value_to<Evidence::Counts>(value->at("warnings"))};
 }
 
 }  // namespace keelson::simulate

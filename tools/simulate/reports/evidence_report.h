@@ -1,7 +1,6 @@
 // Says what a verdict rests on, and what it lacks.
 #pragma once
 
-#include <boost/json/fwd.hpp>
 #include <string>
 #include <vector>
 
@@ -21,9 +20,5 @@ std::string say_evidence(const Summary& summary);
 
 // Returns indented lines with the accepted failures, the warnings and the blind spots.
 std::string caveats_as_text(const Summary& summary);
-
-boost::json::value evidence_as_json(const scenarios::Evidence& evidence);
-// Reads the member "evidence" of `owner`, which earlier releases do not write.
-scenarios::Evidence evidence_in(const boost::json::object& owner);
 
 }  // namespace keelson::simulate

@@ -23,10 +23,6 @@ std::size_t rows_of_line(std::string_view line) {
   return 1 + line.size() / kColumnsOfTerminal;
 }
 
-bool opens_quotation(std::string_view line) {
-  return line.starts_with("  last lines of ") || line.starts_with("  output of ");
-}
-
 bool mentions_error(std::string_view line) {
   std::string lower(line);
   for (char& each : lower) each = static_cast<char>(std::tolower(each & 0xff));
@@ -35,7 +31,7 @@ bool mentions_error(std::string_view line) {
 }
 
 // The first error is often the cause of the others, and the last one has ended the program.
-std::vector<std::size_t> lines_by_importance(std::span<const std::string_view> lines) {
+std::vector<std::size_t> lines_by_importance(std::span<const std::string> lines) {
   std::vector<std::size_t> order(lines.size());
   std::iota(order.rbegin(), order.rend(), 0);
   const auto others = std::stable_partition(order.begin(), order.end(),
@@ -44,7 +40,7 @@ std::vector<std::size_t> lines_by_importance(std::span<const std::string_view> l
   return order;
 }
 
-std::string excerpt_of(std::span<const std::string_view> lines) {
+std::string excerpt_of(std::span<const std::string> lines) {
   std::size_t rows = 0;
   for (const std::string_view line : lines) rows += rows_of_line(line);
   if (rows <= kRowsOfLongQuotation) return fmt::format("{}", fmt::join(lines, "\n"));
@@ -63,21 +59,15 @@ std::string excerpt_of(std::span<const std::string_view> lines) {
 
 }  // namespace
 
-std::string with_short_output(const std::string& message) {
-  std::vector<std::string_view> lines;
-  for (std::size_t begin = 0; begin <= message.size(); begin += lines.back().size() + 1) {
-    lines.push_back(std::string_view(message).substr(begin, message.find('\n', begin) - begin));
+std::string with_short_output(std::string message, const std::vector<scenarios::Quote>& quotes) {
+  for (const scenarios::Quote& quote : quotes) {
+    std::vector<std::string> lines = quote.lines;
+    for (std::string& line : lines) line.insert(0, "    ");
+    const std::string whole = fmt::to_string(fmt::join(lines, "\n"));
+    const std::size_t at = message.find(whole);
+    if (at != std::string::npos) message.replace(at, whole.size(), excerpt_of(lines));
   }
-  std::vector<std::string> parts;
-  for (auto line = lines.begin(); line != lines.end();) {
-    parts.emplace_back(*line++);
-    if (!opens_quotation(parts.back())) continue;
-    const auto end =
-        std::find_if(line, lines.end(), [](auto each) { return !each.starts_with("    "); });
-    if (end != line) parts.push_back(excerpt_of({line, end}));
-    line = end;
-  }
-  return fmt::format("{}", fmt::join(parts, "\n"));
+  return message;
 }
 
 }  // namespace keelson::simulate

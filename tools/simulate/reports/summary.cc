@@ -16,8 +16,10 @@
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
-#include "tools/simulate/runs/command_scenario.h"
+#include "tools/simulate/specs/scenario_name.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/failure_text.h"
+#include "tools/simulate/workers/verdict_json.h"
 
 namespace keelson::simulate {
 
@@ -40,10 +42,10 @@ bool comes_unasked(std::string_view kind) {
 
 // A frequent failure must not push a rare one out of the report.
 void drop_last_repetition(std::vector<Outcome>& failures) {
-  std::set<std::pair<std::string_view, std::string_view>> seen;
+  std::set<std::pair<std::string, std::string_view>> seen;
   auto last = failures.end();
   for (auto each = failures.begin(); each != failures.end(); ++each) {
-    if (!seen.emplace(each->scenario, each->failure->fingerprint).second) last = each;
+    if (!seen.emplace(each->scenario.name(), each->failure->fingerprint).second) last = each;
   }
   if (last != failures.end()) failures.erase(last);
 }
@@ -100,11 +102,12 @@ std::vector<FailureKind> Summary::kinds() const {
   }
   if (!findings) return all;
   for (const auto& [fingerprint, test] : findings->failures) {
-    all.push_back({{fingerprint.substr(0, fingerprint.find('/')), test.message, fingerprint},
-                   test.seed,
-                   test.seeds,
-                   true,
-                   test.is_timing_assumption});
+    all.push_back(
+        {{fingerprint.substr(0, fingerprint.find('/')), test.message, fingerprint, {}, test.facts},
+         test.seed,
+         test.seeds,
+         true,
+         test.is_timing_assumption});
   }
   return all;
 }
@@ -123,32 +126,32 @@ std::vector<const Outcome*> Summary::kinds_of_failures() const {
   std::set<std::string> seen;
   std::vector<const Outcome*> kinds;
   for (const Outcome& each : failures) {
-    if (seen.insert(each.scenario + each.failure->fingerprint).second) kinds.push_back(&each);
+    if (seen.insert(each.scenario.name() + each.failure->fingerprint).second)
+      kinds.push_back(&each);
   }
   return kinds;
 }
 
 void Summary::judge_vacuity(bool judge_reached) {
-  const bool feels_conditions =
-      this_program().feels_conditions && !is_scenario_file(scenario);
+  const bool feels_conditions = this_program().feels_conditions && !scenario.is_described();
   for (const auto& [kind, count] : faults) {
     if (comes_unasked(kind) && !feels_conditions) continue;
     if (count.injected >= kInjectedToJudge && count.effective == 0) {
-      vacuities.push_back(
-          fmt::format("{}: {} was injected {} times and never had an effect", scenario, kind,
-                      count.injected));
+      vacuities.push_back(fmt::format("{}: {} was injected {} times and never had an effect",
+                                      scenario.name(), kind, count.injected));
     }
   }
   if (!judge_reached) return;
   for (const auto& [name, count] : reached) {
-    if (count == 0) vacuities.push_back(fmt::format("{}: never reached: {}", scenario, name));
+    if (count == 0)
+      vacuities.push_back(fmt::format("{}: never reached: {}", scenario.name(), name));
   }
   add_vacuous_assertions(*this, vacuities);
 }
 
 std::uint64_t Summary::digest() const { return seeds == 1 ? last_digest : digest_sum; }
 
-ExitCode exit_code_of(const Outcome::Failure& failure) {
+ExitCode exit_code_of(const scenarios::Failure& failure) {
   return failure.oracle == scenarios::kSimulatorFault ? ExitCode::simulator_fault
                                                       : ExitCode::broken;
 }
@@ -165,14 +168,9 @@ ExitCode Summary::exit_code() const {
   return ExitCode::held;
 }
 
-std::string say_what_broke(const Outcome::Failure& failure) {
-  return exit_code_of(failure) == ExitCode::broken ? fmt::format("broke '{}'", failure.oracle)
-                                                   : "met a bug or a limit of the simulator";
-}
-
-std::string verdict_of(const Outcome::Failure& failure) {
-  return fmt::format("{} at {} s: {}", say_what_broke(failure), seconds_text(failure.at_ns),
-                     failure.message);
+std::string verdict_of(const scenarios::Failure& failure) {
+  return fmt::format("{} at {} s: {}", say_what_broke(failure), seconds_text(failure.at.ns),
+                     failure.message + details_of(failure));
 }
 
 std::string repeat_line(const Outcome& outcome) {
@@ -183,13 +181,12 @@ std::string repeat_line(const Outcome& outcome) {
 std::string to_json(const Summary& summary) {
   json::array failures;
   for (const Outcome& outcome : summary.failures) {
-    failures.push_back(json::object{{"scenario", outcome.scenario},
-                                    {"seed", outcome.seed},
-                                    {"oracle", outcome.failure->oracle},
-                                    {"message", outcome.failure->message},
-                                    {"fingerprint", outcome.failure->fingerprint},
-                                    {"at_seconds", seconds_number(outcome.failure->at_ns)},
-                                    {"repeat", repeat_line(outcome)}});
+    json::object entry{{"scenario", outcome.scenario.name()}, {"seed", outcome.seed}};
+    for (const auto& member : failure_as_json(*outcome.failure))
+      entry[member.key()] = member.value();
+    entry["at_seconds"] = seconds_number(outcome.failure->at.ns);
+    entry["repeat"] = repeat_line(outcome);
+    failures.push_back(std::move(entry));
   }
   json::object faults;
   for (const auto& [kind, count] : summary.faults) {
@@ -197,7 +194,7 @@ std::string to_json(const Summary& summary) {
   }
   std::vector<std::string> warnings = warnings_of(summary);
   std::ranges::copy(notes_of(summary), std::back_inserter(warnings));
-  const json::object object{{"scenario", summary.scenario},
+  const json::object object{{"scenario", summary.scenario.name()},
                             {"seeds", summary.seeds},
                             {"failure_count", summary.failure_count},
                             {"failures", std::move(failures)},
@@ -241,17 +238,14 @@ Result<Summary> summary_from_json(const std::string& text) {
     return static_cast<std::int64_t>(each.to_number<double>() * 1e9 + 0.5);
   };
   Summary summary;
-  summary.scenario = std::string(object->at("scenario").as_string());
+  summary.scenario = spec_named(object->at("scenario").as_string());
   summary.seeds = number(object->at("seeds"));
   summary.failure_count = number(object->at("failure_count"));
   for (const json::value& each : object->at("failures").as_array()) {
-    Outcome outcome{.scenario = std::string(each.at("scenario").as_string()),
+    Outcome outcome{.scenario = spec_named(each.at("scenario").as_string()),
                     .seed = number(each.at("seed"))};
-    outcome.failure = Outcome::Failure{
-        .oracle = std::string(each.at("oracle").as_string()),
-        .message = std::string(each.at("message").as_string()),
-        .fingerprint = std::string(each.at("fingerprint").as_string()),
-        .at_ns = nanoseconds(each.at("at_seconds"))};
+    outcome.failure = failure_in(each.as_object());
+    outcome.failure->at = {nanoseconds(each.at("at_seconds"))};
     summary.failures.push_back(std::move(outcome));
   }
   summary.divergences = json::value_to<std::vector<std::string>>(object->at("divergences"));

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "tools/simulate/reports/control_report.h"
+#include "tools/simulate/specs/scenario_spec.h"
 #include "tools/simulate/workers/outcome.h"
 
 namespace keelson::simulate {
@@ -24,13 +25,13 @@ enum class ExitCode {
 };
 
 // Returns `broken` or `simulator_fault`.
-ExitCode exit_code_of(const Outcome::Failure& failure);
+ExitCode exit_code_of(const scenarios::Failure& failure);
 
 inline constexpr const char* kOnlyKnownEndings = "a known failure ended every run";
 
 // All failures with one fingerprint.
 struct FailureKind {
-  Outcome::Failure failure;  // It is that of `seed`.
+  scenarios::Failure failure;  // It is that of `seed`.
   std::uint64_t seed = 0;
   std::uint64_t seeds = 0;
   bool is_test = false;  // It is among the findings of a tested command.
@@ -38,7 +39,7 @@ struct FailureKind {
 };
 
 struct Summary {
-  std::string scenario;  // One, or "gate".
+  ScenarioSpec scenario;  // One, or "gate".
   std::uint64_t seeds = 0;
   // Has the lowest seed of each fingerprint, and other low ones up to `kFailuresKept`, in order.
   std::vector<Outcome> failures;
@@ -91,10 +92,8 @@ double seconds_number(std::int64_t ns);
 // Returns "1.250".
 std::string seconds_text(std::int64_t ns);
 
-// Returns "broke 'token'". The text of `run` and the page share it.
-std::string say_what_broke(const Outcome::Failure& failure);
 // Returns "broke 'token' at 0.222 s: ...".
-std::string verdict_of(const Outcome::Failure& failure);
+std::string verdict_of(const scenarios::Failure& failure);
 
 // The line to paste that repeats a run.
 std::string repeat_line(const Outcome& outcome);

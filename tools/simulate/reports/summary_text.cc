@@ -8,12 +8,13 @@
 #include <cstdio>
 #include <utility>
 
+#include "scenarios/stage/promise_table.h"
 #include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
-#include "tools/simulate/runs/command_scenario.h"
+#include "tools/simulate/workers/failure_text.h"
 
 namespace keelson::simulate {
 
@@ -60,10 +61,10 @@ std::string say_verdict(const Summary& summary) {
     return fmt::format("Vacuous: no promise was broken in {}{}, but too little was tested.", seeds,
                        except);
   }
-  const std::optional<CommandScenario> command = command_in(summary.scenario);
-  const char* const held = !command                 ? "no promise was broken"
-                           : command->check.empty() ? "the command passed"
-                                                    : "the check passed";
+  const ScenarioSpec& scenario = summary.scenario;
+  const char* const held = !scenario.is_command()           ? "no promise was broken"
+                           : scenario.command.check.empty() ? "the command passed"
+                                                            : "the check passed";
   return fmt::format("Held: {} in {}{}, with {}.{}", held, seeds, except, say_evidence(summary),
                      say_coverage(summary) + say_controls(summary.controls));
 }
@@ -75,9 +76,19 @@ std::string failure_as_text(const Outcome& outcome, const std::string& repeat) {
                      repeat);
 }
 
+std::string needs_as_text(const Outcome& failed) {
+  const std::optional<scenarios::Failure>& failure = failed.failure;
+  if (!failure || exit_code_of(*failure) != ExitCode::broken ||
+      failure->oracle == scenarios::promise::kCommand ||
+      failure->oracle == scenarios::promise::kCheck)
+    return "";
+  const std::string needs = say_needs(failure->facts.needs);
+  return needs.empty() ? "" : fmt::format("  seed {} {}\n", failed.seed, needs);
+}
+
 std::string findings_as_text(const Summary& summary, bool is_verbose) {
   std::string text = fmt::format("{}: {}, {} virtual seconds in {} s, {} events, digest {:016x}\n",
-                                 summary.scenario, counted(summary.seeds, "seed"),
+                                 summary.scenario.name(), counted(summary.seeds, "seed"),
                                  seconds_text(summary.virtual_ns), seconds_text(summary.wall_ns),
                                  summary.events, summary.digest());
   text += assertions_as_text(summary) + caveats_as_text(summary) + notes_as_text(summary);
@@ -146,7 +157,9 @@ std::string counters_as_text(const Summary& summary) {
 }
 
 std::string conclusion_as_text(const Summary& summary, bool with_counters) {
-  std::string text = findings_as_text(summary, with_counters);
+  std::string text;
+  for (const Outcome* const each : summary.kinds_of_failures()) text += needs_as_text(*each);
+  text += findings_as_text(summary, with_counters);
   for (const std::string& each : missing_evidence(summary)) text += "  vacuous: " + each + "\n";
   if (with_counters) text += counters_as_text(summary);
   for (const auto& [fingerprint, file] : summary.repro_files) {
@@ -159,7 +172,8 @@ std::string conclusion_as_text(const Summary& summary, bool with_counters) {
 
 std::string to_text(const Summary& summary, bool with_counters) {
   std::string text;
-  for (const Outcome& each : summary.failures) text += failure_as_text(each, repeat_line(each));
+  for (const Outcome& each : summary.failures)
+    text += failure_as_text(each, repeat_line(each)) + needs_as_text(each);
   if (summary.failure_count > summary.failures.size()) {
     text += fmt::format("... and {} more\n", summary.failure_count - summary.failures.size());
   }
@@ -191,9 +205,11 @@ void FailurePrinter::print(const Outcome& outcome) {
   const bool is_in_table = outcome.findings && !outcome.findings->failures.empty();
   // One fault of AWS can fail a whole suite, which the table sums up in a line.
   const bool is_of_aws = shown.failure->message != outcome.failure->message;
-  if (!is_verbose_) shown.failure->message = with_short_output(shown.failure->message);
+  if (!is_verbose_)
+    shown.failure->message = with_short_output(shown.failure->message, shown.failure->facts.output);
   if (!fingerprints_.insert(outcome.failure->fingerprint).second) {
     if (is_in_table || printed_ >= Summary::kFailuresKept) return;
+    shown.failure->facts = {};
     shown.failure->message =
         outcome.failure->message.substr(0, outcome.failure->message.find('\n'));
   }

@@ -12,6 +12,9 @@ namespace keelson::simulate {
 // Returns the failure, and below it the command `repeat`. REQUIRES: the run failed.
 std::string failure_as_text(const Outcome& outcome, const std::string& repeat);
 
+// Returns a line with the faults that the failure needs. It is empty for a tested command, whose
+// table has them.
+std::string needs_as_text(const Outcome& failed);
 // Returns the totals and what is wrong with the runs, apart from their failures.
 std::string findings_as_text(const Summary& summary, bool is_verbose = true);
 

@@ -4,32 +4,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/describe/class.hpp>
-#include <boost/json.hpp>
 #include <cctype>
 
 #include "scenarios/stage/request_record.h"
 #include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/wording.h"
-#include "tools/simulate/runs/command_scenario.h"
 #include "tools/simulate/this_program.h"
-
-// These names are the members of "command" in the output of --json.
-namespace keelson::scenarios {
-BOOST_DESCRIBE_STRUCT(Baseline, (),
-                      (date, tests, may_have_passing_tests, processes, tool_processes, vacuities,
-                       warnings))
-BOOST_DESCRIBE_STRUCT(Coverage, (), (wording, chances, outcomes, seeds_for_all, struck))
-BOOST_DESCRIBE_STRUCT(Diagnosis, (), (text, delay_ns, suspects, fault, is_cut_short))
-BOOST_DESCRIBE_STRUCT(SlowTest, (), (seeds, delay_ns))
-BOOST_DESCRIBE_STRUCT(SeedGroup, (), (seeds, seed, message))
-BOOST_DESCRIBE_STRUCT(FailedTest, (),
-                      (name, message, fails_anyway, is_unfinished, seeds, seed, is_first, diagnosis,
-                       is_timing_assumption, symptom, groups))
-BOOST_DESCRIBE_STRUCT(Findings, (),
-                      (baseline, coverage, failures, seeds_failing_anyway, fingerprint_of_command,
-                       slow_tests))
-}  // namespace keelson::scenarios
+#include "tools/simulate/workers/failure_text.h"
 
 namespace keelson::simulate {
 
@@ -104,6 +85,10 @@ std::string say_covered(const scenarios::Coverage& coverage, std::uint64_t seeds
 std::string diagnosis_as_text(const FailedTest& test, bool is_verbose) {
   const scenarios::Diagnosis& diagnosis = test.diagnosis;
   std::string text = diagnosis.text.empty() ? "" : fmt::format("      {}\n", diagnosis.text);
+  // The sentence about a fault of AWS says more than its name.
+  const bool is_said = !diagnosis.fault.empty() && diagnosis.needs.faults.size() == 1;
+  const std::string needs = is_said ? "" : say_needs(diagnosis.needs);
+  if (!needs.empty()) text += fmt::format("      This seed {}.\n", needs);
   if (diagnosis.is_cut_short && diagnosis.text.empty() && !is_verbose) return text;
   for (const std::string& line : diagnosis.suspects) text += fmt::format("      {}\n", line);
   return text;
@@ -144,9 +129,10 @@ std::string outputs_of_tests(const Summary& summary, bool is_verbose) {
   for (const FailedTest* const test : by_importance(*summary.findings)) {
     const bool is_full = std::ranges::count(text, '\n') >= std::ptrdiff_t{kLinesOfOutputs};
     if (test->is_first || (!is_verbose && (is_full || !test->diagnosis.fault.empty()))) continue;
-    text += fmt::format("  in seed {}, {}\n  repeat: {}\n", test->seed,
-                        is_verbose ? test->message : with_short_output(test->message),
-                        repeat_of_test(*test, summary));
+    text += fmt::format(
+        "  in seed {}, {}\n  repeat: {}\n", test->seed,
+        is_verbose ? test->message : with_short_output(test->message, test->facts.output),
+        repeat_of_test(*test, summary));
   }
   return text;
 }
@@ -251,26 +237,6 @@ std::vector<TestCase> failed_test_cases(const Summary& summary) {
                      test->diagnosis.text, test->message, repeat_of_test(*test, summary))});
   }
   return cases;
-}
-
-boost::json::value findings_as_json(const std::optional<scenarios::Findings>& findings) {
-  return findings ? boost::json::value_from(*findings) : boost::json::value();
-}
-
-std::optional<scenarios::Findings> findings_in(const boost::json::object& owner) {
-  const boost::json::value* const value = owner.if_contains("command");
-  if (value == nullptr || value->is_null()) return std::nullopt;
-  boost::json::value findings = *value;
-  // Reports of earlier releases lack these members.
-  findings.as_object().emplace("slow_tests", boost::json::object());
-  for (auto& test : findings.at("failures").as_object()) {
-    test.value().as_object().emplace("is_timing_assumption", false);
-    test.value().as_object().emplace("symptom", "");
-    test.value().as_object().emplace("groups", boost::json::object());
-    test.value().at("diagnosis").as_object().emplace("fault", "");
-    test.value().at("diagnosis").as_object().emplace("is_cut_short", false);
-  }
-  return boost::json::value_to<scenarios::Findings>(findings);
 }
 
 }  // namespace keelson::simulate

@@ -1,7 +1,6 @@
 // Tells people and programs what the runs of a tested command have shown, test by test.
 #pragma once
 
-#include <boost/json/fwd.hpp>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,9 +34,5 @@ struct TestCase {
   std::string text;
 };
 std::vector<TestCase> failed_test_cases(const Summary& summary);
-
-boost::json::value findings_as_json(const std::optional<scenarios::Findings>& findings);
-// Reads the member "command" of `owner`, which earlier releases do not write.
-std::optional<scenarios::Findings> findings_in(const boost::json::object& owner);
 
 }  // namespace keelson::simulate

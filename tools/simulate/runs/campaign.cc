@@ -11,12 +11,14 @@
 #include "core/base/bytes.h"
 #include "scenarios/stage/controls.h"
 #include "scenarios/stage/printed_text.h"
-#include "tools/simulate/failures/known_failures.h"
+#include "tools/simulate/reports/known_in_summary.h"
 #include "tools/simulate/runs/control_runs.h"
 #include "tools/simulate/runs/diagnoses.h"
 #include "tools/simulate/runs/divergence.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/known_failures.h"
 #include "tools/simulate/workers/time_limit.h"
 
 namespace keelson::simulate {
@@ -97,8 +99,8 @@ class Campaign {
       set_known_aside(summary);
       store_uncovered_failures(summary);
       add_controls(summary);
-      if (unfinished_.contains(summary.scenario))
-        summary.notes.insert(unfinished_.at(summary.scenario));
+      if (unfinished_.contains(summary.scenario.name()))
+        summary.notes.insert(unfinished_.at(summary.scenario.name()));
     }
     if (is_terminal()) std::fprintf(stderr, "\r\033[K");
     add_wall_time();
@@ -115,7 +117,7 @@ class Campaign {
   void explain(Summary& summary) {
     constexpr std::uint64_t kSeedsOfShortCampaign = 10;
     DiagnosisBudget budget =
-        usual_diagnosis_budget(processor_ns_[summary.scenario] / 1'000'000,
+        usual_diagnosis_budget(processor_ns_[summary.scenario.name()] / 1'000'000,
                                options_.until_failure || jobs_done_ < kSeedsOfShortCampaign);
     // The verdict then depends on every diagnosis.
     const bool decides = known_failures().accepts_timing_assumptions();
@@ -165,8 +167,8 @@ class Campaign {
       return std::min(time_ms_ / 3, kMostForFailuresMs);
     }
     std::size_t controls = 0;
-    for (const std::string& name : options_.with_controls)
-      controls += controls_of(*find_scenario(name)).size();
+    for (const ScenarioSpec& each : options_.with_controls)
+      controls += controls_of(*find_scenario(each)).size();
     // The seeds under way must end first, and a control may wait for a timeout.
     const auto runs =
         static_cast<std::int64_t>(controls == 0 ? 0 : 4 + 3 * controls / pool_.size());
@@ -213,7 +215,7 @@ class Campaign {
     InFlight done = std::move(running_[worker]);
     if (!done.job.repro_path.empty()) return on_repro_written(done, outcome);
     if (outcome.is_cut_off) return on_cut_off(done);
-    processor_ns_[outcome.scenario] += outcome.processor_ns;
+    processor_ns_[outcome.scenario.name()] += outcome.processor_ns;
     longest_run_ns_ = std::max(longest_run_ns_, since_ns(done.began));
     if (!outcome.discarded.empty() || !outcome.skipped.empty()) return on_outcome_(outcome);
     if (!done.first && needs_second_run(outcome, done.number)) {
@@ -231,8 +233,8 @@ class Campaign {
     }
     if (done.first && !are_alike(*done.first, outcome)) {
       summary.divergences.push_back(
-          fmt::format("{} --seed {} gave {:016x} and {:016x}", outcome.scenario, outcome.seed,
-                      done.first->digest, outcome.digest) +
+          fmt::format("{} --seed {} gave {:016x} and {:016x}", outcome.scenario.name(),
+                      outcome.seed, done.first->digest, outcome.digest) +
           (summary.divergences.size() < kDivergencesDescribed
                ? scenarios::printable_text(describe_divergence(outcome.scenario, outcome.seed))
                : ""));
@@ -256,7 +258,9 @@ class Campaign {
     summary_of(outcome.scenario).add(outcome);
     ++jobs_done_;
     has_work_after_seeds_ |=
-        outcome.failure && (outcome.findings || options_.leaves_time_to_shrink);
+        outcome.failure &&
+        (outcome.findings || (outcome.scenario.is_described() && options_.explain_ms != 0) ||
+         options_.leaves_time_to_shrink);
     if (on_outcome_) on_outcome_(outcome);
   }
 
@@ -267,7 +271,7 @@ class Campaign {
     }
     const std::int64_t ns = since_ns(done.began);
     if (ns < std::max<std::int64_t>(5 * longest_run_ns_, 1'000'000'000)) return;
-    unfinished_[done.job.scenario] = fmt::format(
+    unfinished_[done.job.scenario.name()] = fmt::format(
         "seed {} was cut off after {} s, far longer than the others took; run it alone, as it may "
         "never end",
         done.job.seed, ns / 1'000'000'000);
@@ -294,7 +298,7 @@ class Campaign {
     count(failed);
   }
 
-  Summary& summary_of(const std::string& scenario) {
+  Summary& summary_of(const ScenarioSpec& scenario) {
     for (Summary& summary : summaries_) {
       if (summary.scenario == scenario) return summary;
     }

@@ -24,7 +24,8 @@ struct CampaignOptions {
   // REQUIRES: the directory exists.
   std::string out_directory = {};
   bool progress = true;  // It goes to stderr.
-  std::vector<std::string> with_controls = {};  // The controls of these scenarios follow the seeds.
+  std::vector<ScenarioSpec> with_controls =
+      {};                                     // The controls of these scenarios follow the seeds.
   std::uint64_t jobs_run_twice = UINT64_MAX;  // Later jobs run once, whatever `runs` says.
   std::uint64_t percent_run_twice = 100;      // This applies only to the seeds that pass.
   std::optional<std::int64_t> explain_ms = {};  // It replaces the usual budget of diagnoses.

@@ -8,7 +8,10 @@
 #include <optional>
 
 #include "scenarios/stage/controls.h"
+#include "scenarios/stage/promise_table.h"
+#include "sim/stream_table.h"
 #include "tools/simulate/runs/ordered_runs.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -16,18 +19,18 @@ namespace keelson::simulate {
 namespace {
 
 // The seed is always the same, so every campaign and shard finds the same blind spots.
-Job job_for_control(const std::string& scenario, std::size_t position, const RunTimes& times,
+Job job_for_control(const ScenarioSpec& scenario, std::size_t position, const RunTimes& times,
                     bool has_damage) {
   sim::ChoicesByStream given;
-  if (!has_damage) given[scenarios::kNoDamageStream] = {{.nth = 0, .value = 1}};
-  given[scenarios::kControlStream] = {{.nth = 0, .value = position + 1}};
+  if (!has_damage) given[stream_name(sim::StreamKind::no_damage)] = {{.nth = 0, .value = 1}};
+  given[stream_name(sim::StreamKind::control)] = {{.nth = 0, .value = position + 1}};
   return {.scenario = scenario,
           .fixed = std::move(given),
           .redraw = sim::Choices::Redraw{.from = {1}, .seed = 1},
           .times = times};
 }
 
-std::string first_line_of_failure(const Outcome::Failure& failure) {
+std::string first_line_of_failure(const scenarios::Failure& failure) {
   return failure.message.substr(0, failure.message.find('\n'));
 }
 
@@ -53,12 +56,13 @@ std::optional<ControlResult> result_of_control(const scenarios::Control& control
     if (was_accepted) return result(undecided, "an accepted failure ended its run");
     return std::nullopt;
   }
-  const Outcome::Failure& failure = *outcome.failure;
+  const scenarios::Failure& failure = *outcome.failure;
   const std::string first_line = first_line_of_failure(failure);
-  if (!has_struck || failure.oracle == "stuck" || exit_code_of(failure) != ExitCode::broken) {
+  if (!has_struck || failure.oracle == scenarios::promise::kStuck ||
+      exit_code_of(failure) != ExitCode::broken) {
     return result(undecided, "its run failed for another reason: " + first_line);
   }
-  if (control.restarts && failure.oracle == "alive") {
+  if (control.restarts && failure.oracle == scenarios::promise::kAlive) {
     return result(undecided, "a server did not come back: " + first_line);
   }
   return result(noticed, failure.oracle);
@@ -76,11 +80,9 @@ void discount(ControlResult& result, const Outcome& undamaged) {
 // scenario would see a silent one only if it is known to use those data after the storm.
 void discount_server_that_gave_up(ControlResult& result, const Outcome& damaged,
                                   const Outcome& undamaged) {
-  constexpr std::string_view kPromisesOfProcesses[] = {"program", "alive", "never printed",
-                                                       "sanitizer"};
   if (!damaged.failure || undamaged.counts.contains(scenarios::kWriteAfterControl)) return;
   if (!damaged.counts.contains(scenarios::kExitAfterControl) &&
-      std::ranges::count(kPromisesOfProcesses, damaged.failure->oracle) == 0) {
+      !scenarios::promise_has(damaged.failure->oracle, scenarios::PromiseRow::of_process)) {
     return;
   }
   result.kind = ControlResult::Kind::undecided;

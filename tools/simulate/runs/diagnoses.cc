@@ -5,15 +5,19 @@
 #include <deque>
 #include <utility>
 
-#include "tools/simulate/failures/known_failures.h"
+#include "scenarios/faults/needed_faults.h"
+#include "tools/simulate/reports/known_in_summary.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/runs/ordered_runs.h"
+#include "tools/simulate/runs/trials.h"
+#include "tools/simulate/workers/known_failures.h"
 
 namespace keelson::simulate {
 
 namespace {
 
 using FailedTests = std::map<std::string, scenarios::FailedTest>;
+using Proof = scenarios::NeededFaults::Proof;
 
 // The failures of a check mostly have one cause.
 constexpr std::size_t kMaxDiagnosedOthers = 3;
@@ -35,9 +39,8 @@ void drop_hint_at_variables(Summary& summary) {
     if (test.seeds == summary.seeds && test.diagnosis.text.empty()) return;
     has_flaky_test = true;
   }
-  std::erase_if(summary.findings->baseline.warnings, [&](const std::string& each) {
-    return has_flaky_test && each.find("--env NAME") != std::string::npos;
-  });
+  scenarios::Baseline& baseline = summary.findings->baseline;
+  if (has_flaky_test) std::erase(baseline.warnings, std::exchange(baseline.hint_at_variables, ""));
 }
 
 // Returns the fingerprints to diagnose, and marks them as not yet done. Hangs and crashes come
@@ -66,12 +69,15 @@ void take_diagnoses(const Outcome& outcome, FailedTests& tests, std::vector<Outc
     if (test == tests.end() || !test->second.diagnosis.is_cut_short) continue;
     const scenarios::Diagnosis& diagnosis = found.diagnosis;
     test->second.diagnosis = diagnosis;
+    if (diagnosis.needs.proof != Proof::unknown) test->second.facts.needs = diagnosis.needs;
     // A test that a slow request has merely timed out is excused before. This one went wrong.
     test->second.is_timing_assumption = diagnosis.delay_ns > 0 && diagnosis.fault.empty();
     for (Outcome& kept : failures) {
       const bool is_it =
           kept.seed == outcome.seed && kept.failure && kept.failure->fingerprint == fingerprint;
-      if (is_it) replace_suspects(kept, diagnosis.suspects);
+      if (!is_it) continue;
+      replace_suspects(kept, diagnosis.suspects);
+      if (diagnosis.needs.proof != Proof::unknown) kept.failure->facts.needs = diagnosis.needs;
     }
   }
 }
@@ -103,6 +109,58 @@ void run_diagnoses(OrderedRuns& runs, std::size_t workers, std::deque<std::strin
   }
 }
 
+void diagnose_tests(OrderedRuns& runs, std::size_t workers, Summary& summary, const RunTimes& times,
+                    DiagnosisBudget budget) {
+  if (!summary.findings) return;
+  FailedTests& tests = summary.findings->failures;
+  std::deque<std::string> plan = plan_diagnoses(tests, summary);
+  while (!plan.empty()) {
+    run_diagnoses(runs, workers, std::exchange(plan, {}), summary, times, budget);
+    for (const std::string& fingerprint : set_known_aside(summary)) {
+      tests.at(fingerprint).diagnosis.is_cut_short = true;
+      plan.push_back(fingerprint);
+    }
+  }
+  drop_hint_at_variables(summary);
+}
+
+// The seed runs once more, to record its choices.
+void find_needs_of_seed(OrderedRuns& runs, const Job& seed, scenarios::Failure& failure) {
+  const Outcome recorded = runs.run_alone(seed);
+  if (!recorded.failure || recorded.failure->fingerprint != failure.fingerprint) return;
+  WorkerTrials trials(runs, recorded, {});
+  const auto rerun =
+      [&](const sim::ChoicesByStream& choices) -> std::optional<scenarios::FailingRun> {
+    const auto once = [&](std::size_t number) {
+      return number == 0 ? std::optional(choices) : std::nullopt;
+    };
+    if (!trials.first_failing(once)) return std::nullopt;
+    return scenarios::FailingRun{trials.smallest().choices, trials.struck()};
+  };
+  failure.facts.needs = scenarios::find_needed_faults({recorded.choices, trials.struck()}, rerun,
+                                                      [&] { return runs.is_over(); });
+}
+
+// A failed test gets the same passes in its worker, where its diagnosis goes on from their result.
+void find_needs_of_kinds(OrderedRuns& runs, Summary& summary, const RunTimes& times,
+                         DiagnosisBudget budget) {
+  std::set<std::string> seen;
+  for (Outcome& kept : summary.failures) {
+    if (!kept.failure || exit_code_of(*kept.failure) != ExitCode::broken) continue;
+    scenarios::Failure& failure = *kept.failure;
+    if (failure.facts.needs.proof == Proof::unknown ||
+        (summary.findings && summary.findings->failures.contains(failure.fingerprint)))
+      continue;
+    runs.set_budget(seen.empty() ? budget.for_first_ms : budget.for_all_ms);
+    if (!seen.insert(failure.fingerprint).second || failure.facts.needs.proof != Proof::struck ||
+        runs.is_over())
+      continue;
+    find_needs_of_seed(
+        runs, {.scenario = kept.scenario, .seed = kept.seed, .times = times, .wants_choices = true},
+        failure);
+  }
+}
+
 }  // namespace
 
 DiagnosisBudget usual_diagnosis_budget(std::int64_t seeds_ms, bool is_short) {
@@ -113,19 +171,11 @@ DiagnosisBudget usual_diagnosis_budget(std::int64_t seeds_ms, bool is_short) {
 
 void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times,
                        DiagnosisBudget budget) {
-  if (!summary.findings || summary.failures.empty()) return;
-  FailedTests& tests = summary.findings->failures;
-  std::deque<std::string> plan = plan_diagnoses(tests, summary);
+  if (summary.failures.empty()) return;
   OrderedRuns runs(pool);
   runs.set_activity("looking for the causes of failures");
-  while (!plan.empty()) {
-    run_diagnoses(runs, pool.size(), std::exchange(plan, {}), summary, times, budget);
-    for (const std::string& fingerprint : set_known_aside(summary)) {
-      tests.at(fingerprint).diagnosis.is_cut_short = true;
-      plan.push_back(fingerprint);
-    }
-  }
-  drop_hint_at_variables(summary);
+  diagnose_tests(runs, pool.size(), summary, times, budget);
+  find_needs_of_kinds(runs, summary, times, budget);
 }
 
 }  // namespace keelson::simulate

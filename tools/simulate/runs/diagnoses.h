@@ -1,4 +1,4 @@
-// After a campaign, further runs show what each failure of a tested command needs.
+// After a campaign, further runs show what each kind of failure needs.
 #pragma once
 
 #include "tools/simulate/reports/summary.h"
@@ -16,8 +16,9 @@ struct DiagnosisBudget {
 // started to look at its failures, so all of them share what the first would get.
 DiagnosisBudget usual_diagnosis_budget(std::int64_t seeds_ms, bool is_short);
 
-// Fills in the diagnoses of the summary's findings, and marks those for which the budget or the
-// time ran out. What proves to be known is set aside. REQUIRES: no worker is busy.
+// Fills in the needed faults of the summary's failures and the diagnoses of its findings, and marks
+// those for which the budget or the time ran out. What proves to be known is set aside. REQUIRES:
+// no worker is busy.
 void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times,
                        DiagnosisBudget budget);
 

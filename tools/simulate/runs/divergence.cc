@@ -20,10 +20,8 @@ using Events = std::vector<EventTrace::Event>;
 
 // The first system call after the runs have parted; else whatever came first.
 std::string first_call(const Events& events) {
-  const auto is_call = [](const EventTrace::Event& event) {
-    return event.text.find(" call: ") != std::string::npos;
-  };
-  const auto found = std::find_if(events.begin(), events.end(), is_call);
+  const auto found =
+      std::ranges::find(events, EventTrace::Role::system_call, &EventTrace::Event::role);
   const auto shown = found != events.end() ? found : events.begin();
   if (shown == events.end()) return "ended";
   return fmt::format("[{:>3}.{:06}s] {}", shown->at_ns / 1'000'000'000,
@@ -41,26 +39,34 @@ std::string describe_divergence(const EventTrace& one, const EventTrace& other) 
                      first_call(parting->after_in_b));
 }
 
-std::string event_lines_of(Job job) {
-  job.wants_choices = false;
-  job.wants_events = true;
+Outcome run_with_events(Job job) {
+  job.wants_choices = job.wants_events = true;
   WorkerPool pool(1);
-  return run_one(pool, std::move(job)).event_lines;
+  return run_one(pool, std::move(job));
 }
 
-std::string describe_host(const std::string& scenario) {
-  if (this_program().host_limits == nullptr || !is_scenario_file(scenario)) return "";
+EventTrace trace_of(Outcome outcome) {
+  EventTrace trace;
+  if (outcome.all_events.empty()) return trace;
+  trace.events = std::move(outcome.all_events);
+  for (const auto& [stream, choice, at] : outcome.choices) {
+    trace.choices.push_back({at.ns, fmt::format("{} {} {}", stream, choice.nth, choice.value)});
+  }
+  if (outcome.failure) trace.failure = outcome.failure->fingerprint;
+  return trace;
+}
+
+std::string describe_host(const ScenarioSpec& scenario) {
+  if (this_program().host_limits == nullptr || !scenario.is_described()) return "";
   std::istringstream limits(this_program().host_limits());
   std::string text;
   for (std::string line; std::getline(limits, line);) text += "\n    " + line;
   return text;
 }
 
-std::string describe_divergence(const std::string& scenario, std::uint64_t seed) {
+std::string describe_divergence(const ScenarioSpec& scenario, std::uint64_t seed) {
   constexpr int kPairs = 3;
-  const auto run = [&] {
-    return parse_event_trace(event_lines_of({.scenario = scenario, .seed = seed}));
-  };
+  const auto run = [&] { return trace_of(run_with_events({.scenario = scenario, .seed = seed})); };
   for (int i = 0; i < kPairs; ++i) {
     std::string lines = describe_divergence(run(), run());
     if (is_time_up()) return describe_host(scenario);

@@ -6,20 +6,22 @@
 
 #include "tools/simulate/workers/event_trace.h"
 #include "tools/simulate/workers/job.h"
+#include "tools/simulate/workers/outcome.h"
 
 namespace keelson::simulate {
 
-// Runs the job in a new process, and returns what parse_event_trace() reads.
-std::string event_lines_of(Job job);
+// Runs the job in a new process, so that the outcome has all events and choices.
+Outcome run_with_events(Job job);
+EventTrace trace_of(Outcome outcome);
 
 // Runs the seed again, in pairs, until two runs differ. Returns lines that name the first system
 // call that does, or the first event if there is none.
-std::string describe_divergence(const std::string& scenario, std::uint64_t seed);
+std::string describe_divergence(const ScenarioSpec& scenario, std::uint64_t seed);
 
 // The lines for these two runs; empty if they are the same.
 std::string describe_divergence(const EventTrace& one, const EventTrace& other);
 
 // Names what this computer lacks for repeating runs of the scenario. Each line begins with "\n".
-std::string describe_host(const std::string& scenario);
+std::string describe_host(const ScenarioSpec& scenario);
 
 }  // namespace keelson::simulate

@@ -91,7 +91,7 @@ std::vector<Outcome> run_all(WorkerPool& pool, const std::vector<Job>& jobs, std
              outcomes.push_back(std::move(outcome));
              return true;
            });
-  outcomes.resize(jobs.size(), {.scenario = "", .is_cut_off = true});
+  outcomes.resize(jobs.size(), {.scenario = {}, .is_cut_off = true});
   return outcomes;
 }
 

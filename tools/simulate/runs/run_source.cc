@@ -5,10 +5,11 @@
 
 #include "core/base/check.h"
 #include "scenarios/stage/controls.h"
+#include "sim/stream_table.h"
 #include "tools/files.h"
-#include "tools/simulate/runs/command_scenario.h"
-#include "tools/simulate/runs/faults_flag.h"
-#include "tools/simulate/runs/repro_location.h"
+#include "tools/simulate/runs/scenario_flags.h"
+#include "tools/simulate/specs/catalogue.h"
+#include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/inputs.h"
 
@@ -18,34 +19,36 @@ Result<sim::Repro> read_repro(const std::string& path) {
   TRY(const std::string text, files::read(path));
   auto repro = sim::parse_repro(text);
   if (!repro) return Error{ErrorCode::invalid_argument, path + ": " + repro.error().message};
-  repro->scenario = locate_scenario(*repro, path);
-  if (const auto scenario = look_up_scenario(repro->scenario); !scenario) {
+  const ScenarioSpec located = locate_scenario(*repro, path);
+  repro->scenario = located.name();
+  if (const auto scenario = look_up_scenario(located); !scenario) {
     return Error{ErrorCode::invalid_argument, path + ": " + scenario.error().message};
   }
   if (!repro->rules.empty() && repro->rules != sim::kPresentRules) {
     return Error{ErrorCode::invalid_argument, path + ": its 'rules' are those of a later release"};
   }
   // As a choice, the former rules reach every worker, and `shrink` drops them if it can.
-  if (repro->rules.empty() && is_scenario_file(repro->scenario) && !command_in(repro->scenario)) {
-    repro->choices[scenarios::kFormerRulesStream] = {{.nth = 0, .value = 1}};
+  if (repro->rules.empty() && located.kind == ScenarioSpec::Kind::file) {
+    repro->choices[stream_name(sim::StreamKind::former_rules)] = {{.nth = 0, .value = 1}};
   }
   return repro;
 }
 
 Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed) {
-  if (seed || is_scenario_file(what)) {
-    TRY(const std::string name, with_faults_flag(what));
-    const auto scenario = look_up_scenario(name);
+  if (seed || describes_scenario(what)) {
+    TRY(const ScenarioSpec chosen, chosen_scenario(what));
+    const auto scenario = look_up_scenario(chosen);
     if (!scenario) return scenario.error();
-    if (!seed) return Error{ErrorCode::invalid_argument, what + " is a scenario: add --seed N"};
-    return Job{.scenario = name, .seed = *seed, .wants_choices = true};
+    if (!seed)
+      return Error{ErrorCode::invalid_argument, chosen.name() + " is a scenario: add --seed N"};
+    return Job{.scenario = chosen, .seed = *seed, .wants_choices = true};
   }
-  if (find_scenario(what) != nullptr) {
+  if (find_scenario(built_in(what)) != nullptr) {
     return Error{ErrorCode::invalid_argument, what + " is a scenario: add --seed N"};
   }
   TRY(auto repro, read_repro(what));
-  TRY(const std::string limited, with_faults_flag(repro.scenario));
-  if (limited != repro.scenario) {
+  TRY(const ScenarioSpec limited, with_faults_flag(scenario_of(repro)));
+  if (limited != scenario_of(repro)) {
     return Error{ErrorCode::invalid_argument, what + " was recorded with other --faults"};
   }
   warn_of_other_inputs(what, repro);
@@ -55,7 +58,7 @@ Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed)
 }
 
 Job job_of_repro(const sim::Repro& repro) {
-  return {.scenario = repro.scenario,
+  return {.scenario = scenario_of(repro),
           .seed = repro.seed,
           .fixed = repro.choices,
           .played = repro.played};
@@ -82,7 +85,7 @@ scenarios::RunLimits limits_beyond(const Outcome& failing) {
   // It may fail later than the original, as benign choices can be slower ones: an early failure by
   // several times.
   return {.events = 2 * failing.events + 10'000,
-          .time = {failing.failure->at_ns / 4 * 5 + 2'000'000'000}};
+          .time = {failing.failure->at.ns / 4 * 5 + 2'000'000'000}};
 }
 
 RunTimes times_beyond(const Outcome& like, std::int64_t least_ms) {

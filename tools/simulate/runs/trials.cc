@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "scenarios/faults/fault_choices.h"
+#include "scenarios/stage/promise_table.h"
 #include "tools/simulate/runs/run_source.h"
 
 namespace keelson::simulate {
@@ -59,7 +60,7 @@ bool WorkerTrials::take_simpler(std::size_t value) {
   };
   bool is_taken = false;
   runs_.run(job, [&](std::size_t, Outcome outcome) {
-    if (outcome.failure && outcome.failure->oracle == "process") return true;
+    if (outcome.failure && outcome.failure->oracle == scenarios::promise::kProcess) return true;
     // A path ends early where its tree does.
     if (value >= outcome.values.size() || outcome.values[value].path.size() < path.size()) {
       return false;
@@ -74,8 +75,10 @@ bool WorkerTrials::take_simpler(std::size_t value) {
 Job WorkerTrials::job_for(const Outcome& like, sim::ChoicesByStream choices) const {
   Job job = job_like(like, std::move(choices));
   job.limits = limits_beyond(failing_);
-  job.times = failing_.failure->oracle == "stuck" ? kTimesIfStuck : times_beyond(failing_, 2'000);
-  job.wants_choices = true;
+  job.times = failing_.failure->oracle == scenarios::promise::kStuck
+                  ? kTimesIfStuck
+                  : times_beyond(failing_, 2'000);
+  job.wants_choices = job.wants_faults = true;
   return job;
 }
 

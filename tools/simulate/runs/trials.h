@@ -34,6 +34,10 @@ class WorkerTrials : public sim::Trials {
   bool shrink_values();
   // The last run that failed as demanded.
   const Outcome& smallest() const { return smallest_; }
+  // Returns the faults of that run.
+  scenarios::NeededFaults struck() const {
+    return smallest_.failure ? smallest_.failure->facts.needs : scenarios::NeededFaults();
+  }
 
  private:
   bool take_simpler(std::size_t value);

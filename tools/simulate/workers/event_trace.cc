@@ -9,9 +9,19 @@
 #include <sstream>
 #include <string_view>
 
+#include "scenarios/stage/thread_events.h"
+
 namespace keelson::simulate {
 
 namespace {
+
+EventTrace::Role role_of(const sim::TraceEvent& event) {
+  using enum EventTrace::Role;
+  if (event.kind == sim::Kind::call) return system_call;
+  if (event.as<scenarios::HangEvent>() != nullptr) return of_system;
+  const bool is_of_machine = event.kind >= sim::Kind::start && event.kind <= sim::Kind::resume;
+  return event.machine == 0 || is_of_machine ? of_harness : of_system;
+}
 
 // Splits off the first word.
 std::string_view take_word(std::string_view& line) {
@@ -74,21 +84,32 @@ EventRecorder::EventRecorder(scenarios::RunOptions& options) {
   options.digest_log = &digests_;
   options.detail = sim::Trace::Detail::all;
   options.listener = [this](const sim::TraceEvent& event) {
-    texts_[event.number] = fmt::format(" {} {} {}: {}", event.at.ns, event.machine_name,
-                                       event.component, event.detail);
+    told_[event.number] = {
+        .digest = {},
+        .text = fmt::format("{} {}: {}", event.machine_name, event.component, event.detail),
+        .at_ns = event.at.ns,
+        .role = role_of(event)};
   };
 }
 
-std::string EventRecorder::lines(const sim::Choices& choices, const Outcome& outcome) const {
+std::vector<EventTrace::Event> EventRecorder::events() const {
+  std::vector<EventTrace::Event> all(digests_.size());
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (const auto told = told_.find(i + 1); told != told_.end()) all[i] = told->second;
+    all[i].digest = fmt::format("{:016x}", digests_[i]);
+  }
+  return all;
+}
+
+std::string to_lines(const EventTrace& trace) {
   std::string all;
-  for (std::size_t i = 0; i < digests_.size(); ++i) {
-    const auto text = texts_.find(i + 1);
-    all += fmt::format("event {:016x}{}\n", digests_[i], text == texts_.end() ? "" : text->second);
+  for (const EventTrace::Event& event : trace.events) {
+    all += event.text.empty()
+               ? fmt::format("event {}\n", event.digest)
+               : fmt::format("event {} {} {}\n", event.digest, event.at_ns, event.text);
   }
-  for (const auto& [stream, choice, at] : choices.history()) {
-    all += fmt::format("choice {} {} {} {}\n", at.ns, stream, choice.nth, choice.value);
-  }
-  return outcome.failure ? all + "failure " + outcome.failure->fingerprint + "\n" : all;
+  for (const auto& [at_ns, text] : trace.choices) all += fmt::format("choice {} {}\n", at_ns, text);
+  return trace.failure.empty() ? all : all + "failure " + trace.failure + "\n";
 }
 
 EventTrace parse_event_trace(const std::string& text) {

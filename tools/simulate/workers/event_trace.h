@@ -9,15 +9,17 @@
 #include <vector>
 
 #include "scenarios/stage/run.h"
-#include "tools/simulate/workers/outcome.h"
 
 namespace keelson::simulate {
 
 struct EventTrace {
+  // The harness speaks, and starts and ends machines, also after a failure.
+  enum class Role : std::uint8_t { of_system, system_call, of_harness };
   struct Event {
     std::string digest;
     std::string text;  // Empty: it tells none, and no time.
     std::int64_t at_ns = 0;
+    Role role = Role::of_system;
     bool operator==(const Event&) const = default;
   };
   struct Drawn {
@@ -30,19 +32,20 @@ struct EventTrace {
   std::string failure;         // Empty: it held.
 };
 
-// Writes the lines that commands/events_command.cc describes.
 class EventRecorder {
  public:
   // The run's options refer to this object from now on.
   explicit EventRecorder(scenarios::RunOptions& options);
-  std::string lines(const sim::Choices& choices, const Outcome& outcome) const;
+  std::vector<EventTrace::Event> events() const;
 
  private:
   std::vector<std::uint64_t> digests_;
-  std::map<std::uint64_t, std::string> texts_;  // By the number of the event, from 1.
+  std::map<std::uint64_t, EventTrace::Event> told_;  // By the number of the event, from 1.
 };
 
-// Lines that it does not know are skipped.
+// These two write and read the format of commands/events_command.cc, in which `bisect` gets a run
+// from another build. It has no roles. Unknown lines are skipped.
+std::string to_lines(const EventTrace& trace);
 EventTrace parse_event_trace(const std::string& text);
 
 struct Parting {

@@ -13,9 +13,10 @@
 #include "core/base/bytes.h"
 #include "core/base/check.h"
 #include "core/base/version.h"
-#include "scenarios/stage/scenario_name.h"
 #include "scenarios/stage/search.h"
 #include "tools/files.h"
+#include "tools/simulate/specs/catalogue.h"
+#include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/subprocess.h"
 
 namespace keelson::simulate {
@@ -55,23 +56,24 @@ std::string digest_of_content(const std::string& path) {
 
 }  // namespace
 
-InputDigests inputs_of(const std::string& scenario) {
-  if (this_program().digest_inputs == nullptr || !is_scenario_file(scenario)) return {};
+InputDigests inputs_of(const ScenarioSpec& scenario) {
+  if (this_program().digest_inputs == nullptr || !scenario.is_described()) return {};
   InputDigests inputs;
   for (const auto& [name, digest] : this_program().digest_inputs(scenario)) {
     std::string one_line = name;
     std::replace(one_line.begin(), one_line.end(), '\n', ' ');
     inputs[one_line] = digest;
   }
-  if (const auto text = files::read(std::string(scenarios::file_of_scenario(scenario)))) {
+  if (scenario.is_command()) return inputs;
+  if (const auto text = files::read(scenario.source)) {
     inputs[kScenarioFile] = fmt::format("{:016x}", hash64(*text));
   }
   return inputs;
 }
 
-std::string tested_build(const std::string& scenario) {
+std::string tested_build(const ScenarioSpec& scenario) {
   std::set<std::string> parts = {KEELSON_VERSION};
-  if (!is_scenario_file(scenario)) parts.insert(digest_of_content(kThisProgram));
+  if (!scenario.is_described()) parts.insert(digest_of_content(kThisProgram));
   for (const auto& [name, digest] : inputs_of(scenario)) parts.insert(digest);
   if (const scenarios::Search* const search = search_of(*find_scenario(scenario))) {
     for (const auto& [relative, path] : search->files_of_baseline()) {
@@ -85,7 +87,7 @@ std::string tested_build(const std::string& scenario) {
 
 void warn_of_other_inputs(const std::string& file, const sim::Repro& repro) {
   if (repro.inputs.empty()) return;  // An earlier release wrote the file, or a person did.
-  const InputDigests present = inputs_of(repro.scenario);
+  const InputDigests present = inputs_of(scenario_of(repro));
   std::string lines;
   for (const auto& [name, digest] : repro.inputs) {
     const auto now = present.find(name);

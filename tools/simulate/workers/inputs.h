@@ -4,16 +4,17 @@
 #include <string>
 
 #include "sim/shrinking/repro.h"
+#include "tools/simulate/specs/scenario_spec.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
 // Empty for a scenario that is part of this program. REQUIRES: the scenario has been looked up.
-InputDigests inputs_of(const std::string& scenario);
+InputDigests inputs_of(const ScenarioSpec& scenario);
 
 // Returns a digest of the code that the scenario tests. It is the same in every checkout.
 // REQUIRES: a tested command has had its baseline.
-std::string tested_build(const std::string& scenario);
+std::string tested_build(const ScenarioSpec& scenario);
 
 // Prints a warning if the run was recorded with other inputs than its scenario has now.
 void warn_of_other_inputs(const std::string& file, const sim::Repro& repro);

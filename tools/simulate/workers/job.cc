@@ -5,13 +5,24 @@
 
 #include "core/base/check.h"
 #include "scenarios/stage/search.h"
+#include "tools/simulate/specs/catalogue.h"
+#include "tools/simulate/specs/scenario_name.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/json_forms.h"
+
+namespace keelson::scenarios {
+BOOST_DESCRIBE_STRUCT(FaultSelection, (), (only, with, without, is_for_antithesis))
+}  // namespace keelson::scenarios
 
 namespace keelson::simulate {
 
 namespace json = boost::json;
 
+BOOST_DESCRIBE_STRUCT(CommandScenario, (),
+                      (words, check, environment, folder, has_aws, timeout, file_system, faults,
+                       with, without, accepted))
+BOOST_DESCRIBE_ENUM(ScenarioSpec::Kind, built_in, file, command)
+BOOST_DESCRIBE_STRUCT(ScenarioSpec, (), (kind, source, command, faults))
 BOOST_DESCRIBE_STRUCT(TellingOrder, (),
                       (repeat, page, trace, is_brief, shrunk, comparison, is_summary))
 
@@ -46,15 +57,13 @@ sim::ChoicesByStream to_choices(const json::object& object) {
 }  // namespace
 
 std::string to_json_line(const Job& job) {
-  json::object object{{"scenario", job.scenario},
-                      {"seed", job.seed},
-                      {"repro_path", job.repro_path},
-                      {"events_limit", job.limits.events},
-                      {"time_limit_ns", job.limits.time.ns},
-                      {"run_ms", job.times.run_ms},
-                      {"event_ms", job.times.event_ms},
-                      {"wants_choices", job.wants_choices},
+  // With --program, the worker may be of 0.7.0 or before, and know only the name.
+  json::object object{{"scenario", job.scenario.name()},     {"seed", job.seed},
+                      {"repro_path", job.repro_path},        {"events_limit", job.limits.events},
+                      {"time_limit_ns", job.limits.time.ns}, {"run_ms", job.times.run_ms},
+                      {"event_ms", job.times.event_ms},      {"wants_choices", job.wants_choices},
                       {"wants_faults", job.wants_faults}};
+  if (job.scenario.is_described()) object["spec"] = json::value_from(job.scenario);
   if (!job.diagnoses.empty()) object["diagnoses"] = job.diagnoses;
   if (!job.diagnoses.empty()) object["diagnosis_ms"] = job.diagnosis_ms;
   if (job.wants_build) object["wants_build"] = true;
@@ -78,7 +87,9 @@ Result<Job> job_from_json(const std::string& line) {
   const json::value value = json::parse(line, failed, {}, options);
   if (failed || !value.is_object()) return Error{ErrorCode::corrupt, "not a job: " + line};
   const json::object& object = value.as_object();
-  Job job{.scenario = std::string(object.at("scenario").as_string()),
+  const json::value* const spec = object.if_contains("spec");
+  Job job{.scenario = spec != nullptr ? json::value_to<ScenarioSpec>(*spec)
+                                      : spec_named(object.at("scenario").as_string()),
           .seed = object.at("seed").to_number<std::uint64_t>(),
           .repro_path = std::string(object.at("repro_path").as_string()),
           .limits = {.events = object.at("events_limit").to_number<std::uint64_t>(),

@@ -11,6 +11,7 @@
 #include "sim/shrinking/script.h"
 #include "tools/show/comparison.h"
 #include "tools/simulate/crashes/watchdog.h"
+#include "tools/simulate/specs/scenario_spec.h"
 
 namespace keelson::simulate {
 
@@ -26,7 +27,7 @@ struct TellingOrder {
 };
 
 struct Job {
-  std::string scenario;
+  ScenarioSpec scenario;
   std::uint64_t seed = 0;
   std::string repro_path = {};  // Not empty: write the run's .repro there.
   // Not of the seed, but of these choices,
@@ -41,7 +42,7 @@ struct Job {
   std::string diagnoses = {};
   sim::Script played = {};    // Unless it is empty, it replaces the storm of a scenario file.
   bool wants_lines = false;   // The outcome is to have the trace, without system calls.
-  bool wants_events = false;  // The outcome is to have all events, as event_trace.h reads them.
+  bool wants_events = false;  // The outcome is to have all events (event_trace.h).
   std::optional<TellingOrder> telling = {};
   bool may_print = false;         // Otherwise, what a forked run prints is dropped.
   std::int64_t diagnosis_ms = 0;  // The processor time for `diagnoses`.

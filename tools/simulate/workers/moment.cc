@@ -5,7 +5,6 @@
 
 #include <charconv>
 
-#include "scenarios/stage/thread_events.h"
 #include "scenarios/stage/time_grammar.h"
 
 namespace keelson::simulate {
@@ -20,9 +19,7 @@ bool is_number(std::string_view text) {
 
 // What tells of the harness itself comes after the failure.
 bool is_of_the_run(const EventTrace::Event& event) {
-  if (event.text.ends_with(sentence_of(scenarios::HangEvent()))) return true;
-  return !event.text.empty() && event.text.find(" machine: ") == std::string::npos &&
-         !event.text.starts_with("world ");
+  return !event.text.empty() && event.role != EventTrace::Role::of_harness;
 }
 
 }  // namespace

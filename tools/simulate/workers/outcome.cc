@@ -2,9 +2,8 @@
 
 #include <boost/json.hpp>
 
-#include "tools/simulate/reports/evidence_report.h"
-#include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/workers/json_forms.h"
+#include "tools/simulate/workers/verdict_json.h"
 
 namespace keelson::simulate {
 
@@ -37,6 +36,26 @@ std::vector<sim::DrawnChoice> to_choices(const json::value& value) {
   return choices;
 }
 
+// A run may have millions of events, so their fields follow each other in one array.
+json::array to_array(const std::vector<EventTrace::Event>& events) {
+  json::array array;
+  for (const auto& [digest, text, at_ns, role] : events) {
+    array.insert(array.end(), {digest, text, at_ns, static_cast<int>(role)});
+  }
+  return array;
+}
+
+std::vector<EventTrace::Event> to_events(const json::array& array) {
+  std::vector<EventTrace::Event> events;
+  for (std::size_t i = 0; i + 3 < array.size(); i += 4) {
+    events.push_back({json::value_to<std::string>(array[i]),
+                      json::value_to<std::string>(array[i + 1]),
+                      array[i + 2].to_number<std::int64_t>(),
+                      static_cast<EventTrace::Role>(array[i + 3].to_number<int>())});
+  }
+  return events;
+}
+
 }  // namespace
 
 sim::ChoicesByStream with_values(sim::ChoicesByStream choices,
@@ -52,9 +71,11 @@ sim::ChoicesByStream with_values(sim::ChoicesByStream choices,
 }
 
 std::string to_json_line(const Outcome& outcome) {
-  json::object object{{"scenario", outcome.scenario},     {"seed", outcome.seed},
-                      {"digest", outcome.digest},         {"virtual_ns", outcome.virtual_ns},
-                      {"wall_ns", outcome.wall_ns},       {"events", outcome.events},
+  json::object object{{"seed", outcome.seed},
+                      {"digest", outcome.digest},
+                      {"virtual_ns", outcome.virtual_ns},
+                      {"wall_ns", outcome.wall_ns},
+                      {"events", outcome.events},
                       {"reached", json::value_from(outcome.reached)},
                       {"counts", json::value_from(outcome.counts)},
                       {"choices", to_array(outcome.choices)},
@@ -69,7 +90,7 @@ std::string to_json_line(const Outcome& outcome) {
                       {"values", json::value_from(outcome.values)},
                       {"discarded", outcome.discarded},
                       {"skipped", outcome.skipped},
-                      {"event_lines", outcome.event_lines},
+                      {"all_events", to_array(outcome.all_events)},
                       {"telling", json::value_from(outcome.telling)},
                       {"is_last", outcome.is_last}};
   object["known"] = json::value_from(outcome.known);
@@ -80,10 +101,9 @@ std::string to_json_line(const Outcome& outcome) {
   }
   object["faults"] = std::move(faults);
   if (outcome.failure) {
-    object["failure"] = json::object{{"oracle", outcome.failure->oracle},
-                                     {"message", outcome.failure->message},
-                                     {"fingerprint", outcome.failure->fingerprint},
-                                     {"at_ns", outcome.failure->at_ns}};
+    json::object failure = failure_as_json(*outcome.failure);
+    failure["at_ns"] = outcome.failure->at.ns;
+    object["failure"] = std::move(failure);
   }
   return json::serialize(object);
 }
@@ -96,7 +116,6 @@ Result<Outcome> outcome_from_json(const std::string& line) {
   if (failed || !value.is_object()) return Error{ErrorCode::corrupt, "not an outcome: " + line};
   const json::object& object = value.as_object();
   Outcome outcome;
-  outcome.scenario = std::string(object.at("scenario").as_string());
   outcome.seed = object.at("seed").to_number<std::uint64_t>();
   outcome.digest = object.at("digest").to_number<std::uint64_t>();
   outcome.virtual_ns = object.at("virtual_ns").to_number<std::int64_t>();
@@ -124,8 +143,9 @@ Result<Outcome> outcome_from_json(const std::string& line) {
     outcome.values = json::value_to<std::vector<GeneratedValue>>(object.at("values"));
     outcome.discarded = json::value_to<std::string>(object.at("discarded"));
     outcome.skipped = json::value_to<std::string>(object.at("skipped"));
-    outcome.event_lines = json::value_to<std::string>(object.at("event_lines"));
   }
+  if (const json::value* const all = object.if_contains("all_events"))
+    outcome.all_events = to_events(all->as_array());
   if (const json::value* const known = object.if_contains("known")) {
     outcome.known = json::value_to<Counts>(*known);
     outcome.build = json::value_to<std::string>(object.at("build"));
@@ -136,11 +156,8 @@ Result<Outcome> outcome_from_json(const std::string& line) {
         .effective = count.as_array().at(1).to_number<std::uint64_t>()};
   }
   if (const json::value* const failure = object.if_contains("failure")) {
-    outcome.failure = Outcome::Failure{
-        .oracle = std::string(failure->at("oracle").as_string()),
-        .message = std::string(failure->at("message").as_string()),
-        .fingerprint = std::string(failure->at("fingerprint").as_string()),
-        .at_ns = failure->at("at_ns").to_number<std::int64_t>()};
+    outcome.failure = failure_in(failure->as_object());
+    outcome.failure->at = {failure->at("at_ns").to_number<std::int64_t>()};
   }
   return outcome;
 }

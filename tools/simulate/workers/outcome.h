@@ -10,11 +10,14 @@
 
 #include "core/base/result.h"
 #include "scenarios/stage/evidence.h"
+#include "scenarios/stage/failure.h"
 #include "scenarios/stage/findings.h"
 #include "scenarios/stage/scripted_run.h"
 #include "sim/choices.h"
 #include "tools/show/comparison.h"
 #include "tools/show/needs.h"
+#include "tools/simulate/specs/scenario_spec.h"
+#include "tools/simulate/workers/event_trace.h"
 
 namespace keelson::simulate {
 
@@ -37,16 +40,9 @@ struct Telling {
 };
 
 struct Outcome {
-  struct Failure {
-    std::string oracle;
-    std::string message;
-    std::string fingerprint;
-    std::int64_t at_ns = 0;
-  };
-
-  std::string scenario;
+  ScenarioSpec scenario;
   std::uint64_t seed = 0;
-  std::optional<Failure> failure = {};
+  std::optional<scenarios::Failure> failure = {};
   std::uint64_t digest = 0;
   std::int64_t virtual_ns = 0;
   std::int64_t wall_ns = 0;
@@ -73,7 +69,7 @@ struct Outcome {
   // A test may end a run without a verdict. At most one of these two then has the reason.
   std::string discarded = {};
   std::string skipped = {};
-  std::string event_lines = {};  // These two are there if the job asked for them.
+  std::vector<EventTrace::Event> all_events = {};  // These two are there if the job asked for them.
   Telling telling = {};
   // The entries of the list of known failures that the run has met, each with 1.
   std::map<std::string, std::uint64_t> known = {};
@@ -89,7 +85,7 @@ sim::ChoicesByStream with_values(sim::ChoicesByStream choices,
 
 // Without an end of line.
 std::string to_json_line(const Outcome& outcome);
-// Errors: corrupt.
+// The caller sets the scenario, which is that of its job. Errors: corrupt.
 Result<Outcome> outcome_from_json(const std::string& line);
 
 }  // namespace keelson::simulate

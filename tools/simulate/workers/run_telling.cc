@@ -10,7 +10,7 @@
 #include "tools/show/explanation.h"
 #include "tools/show/failure_steps.h"
 #include "tools/show/story.h"
-#include "tools/simulate/reports/summary.h"
+#include "tools/simulate/workers/failure_text.h"
 
 namespace keelson::simulate {
 
@@ -26,18 +26,20 @@ RunTelling::RunTelling(TellingOrder order, scenarios::RunOptions& options)
 
 show::Timeline RunTelling::take_timeline(const Outcome& outcome, const sim::Choices& choices) {
   show::Timeline timeline = builder_.take();
-  timeline.scenario = scenarios::printable_text(outcome.scenario);
+  timeline.scenario = scenarios::printable_text(outcome.scenario.name());
   timeline.seed = outcome.seed;
   timeline.repeat = scenarios::printable_text(order_.repeat);
   timeline.digest = outcome.digest;
   if (!order_.comparison.heading.empty()) timeline.comparison = order_.comparison;
   if (!outcome.failure) return timeline;
-  const Outcome::Failure& failure = *outcome.failure;
-  timeline.end = std::max(timeline.end, failure.at_ns);
-  timeline.violation = {.oracle = scenarios::printable_text(failure.oracle),
-                        .message = failure.message,
-                        .at = failure.at_ns != 0 ? failure.at_ns : timeline.end,
-                        .verdict = scenarios::printable_text(say_what_broke(failure))};
+  const scenarios::Failure& failure = *outcome.failure;
+  timeline.end = std::max(timeline.end, failure.at.ns);
+  timeline.violation = {
+      .oracle = scenarios::printable_text(failure.oracle),
+      .message = failure.message + details_of(failure),
+      .at = failure.at.ns != 0 ? failure.at.ns : timeline.end,
+      .verdict = scenarios::printable_text(say_what_broke(failure)),
+      .machine = failure.facts.machines.empty() ? "" : failure.facts.machines.front()};
   if (!order_.shrunk.empty()) {
     timeline.needs = {needs_of(timeline, choices.recorded()), order_.shrunk != sim::kFullyShrunk};
   }

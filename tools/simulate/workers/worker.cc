@@ -19,6 +19,7 @@
 #include "core/runtime/unwinding.h"
 #include "scenarios/stage/controls.h"
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/search.h"
 #include "sim/kernel/program.h"
 #include "sim/shrinking/repro.h"
@@ -27,17 +28,18 @@
 #include "tools/files.h"
 #include "tools/show/timeline.h"
 #include "tools/simulate/crashes/crashes.h"
-#include "tools/simulate/failures/known_failures.h"
-#include "tools/simulate/reports/world_evidence.h"
-#include "tools/simulate/runs/repro_location.h"
+#include "tools/simulate/specs/catalogue.h"
+#include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/event_trace.h"
 #include "tools/simulate/workers/free_memory.h"
 #include "tools/simulate/workers/inputs.h"
 #include "tools/simulate/workers/job.h"
+#include "tools/simulate/workers/known_failures.h"
 #include "tools/simulate/workers/run_telling.h"
 #include "tools/simulate/workers/struck_faults.h"
+#include "tools/simulate/workers/world_evidence.h"
 
 // These are null in a program that runs no programs for Linux.
 namespace keelson::packaged {
@@ -57,6 +59,7 @@ Outcome with_printable_texts(Outcome outcome) {
   if (outcome.failure) {
     outcome.failure->message = scenarios::printable_text(outcome.failure->message);
     outcome.failure->fingerprint = scenarios::printable_text(outcome.failure->fingerprint);
+    outcome.failure->facts.clean(scenarios::printable_text);
     std::ranges::replace(outcome.failure->fingerprint, '\n', ' ');
   }
   if (!outcome.evidence.is_counted) return outcome;  // The names below are literals of ours.
@@ -72,7 +75,7 @@ Outcome with_printable_texts(Outcome outcome) {
 // What it takes to report a run that ends its process.
 struct RunInProgress {
   const scenarios::Scenario& scenario;
-  std::uint64_t seed;
+  const Job& job;
   const sim::Choices& choices;
   const std::function<void(const Outcome&)>& on_end;
   const std::chrono::steady_clock::time_point start = std::chrono::steady_clock::now();
@@ -93,16 +96,16 @@ struct RunInProgress {
   }
 
   void report(const std::optional<Crash>& crash) {
-    Outcome outcome{.scenario = std::string(scenario.name), .seed = seed, .failure = {}};
+    Outcome outcome{.scenario = job.scenario, .seed = job.seed, .failure = {}};
     outcome.virtual_ns = choices.now().ns;
-    const bool is_stuck = crash && crash->oracle == "stuck";
+    const bool is_stuck = crash && crash->oracle == scenarios::promise::kStuck;
     if (crash) {
-      outcome.failure = Outcome::Failure{.oracle = crash->oracle,
-                                         .message = crash->message,
-                                         .fingerprint = crash->oracle + "/" + crash->kind,
-                                         .at_ns = outcome.virtual_ns};
+      outcome.failure = scenarios::Failure{.oracle = crash->oracle,
+                                           .message = crash->message,
+                                           .fingerprint = crash->oracle + "/" + crash->kind,
+                                           .at = choices.now()};
       // The programs of a scenario file are processes of their own, so this crash is not theirs.
-      if (is_scenario_file(scenario.name) && !is_stuck) {
+      if (job.scenario.is_described() && !is_stuck) {
         outcome.failure->oracle = scenarios::kSimulatorFault;
       }
     }
@@ -127,9 +130,9 @@ void report_failed_check(void*, std::string_view expression, const char* file, i
   end_run(crash_of_check(expression, file, line));
 }
 
-Outcome to_outcome(const scenarios::Scenario& scenario, std::uint64_t seed,
+Outcome to_outcome(const scenarios::Scenario& scenario, const Job& job,
                    const scenarios::RunResult& result) {
-  Outcome outcome{.scenario = std::string(scenario.name), .seed = seed, .failure = {}};
+  Outcome outcome{.scenario = job.scenario, .seed = job.seed, .failure = {}};
   outcome.digest = result.digest;
   outcome.virtual_ns = result.virtual_ns;
   outcome.events = result.events;
@@ -140,12 +143,7 @@ Outcome to_outcome(const scenarios::Scenario& scenario, std::uint64_t seed,
   for (const auto& [path, count] : result.reached) outcome.reached[path] += count;
   outcome.counts = result.counts;
   outcome.evidence = result.evidence;
-  if (result.failure) {
-    outcome.failure = Outcome::Failure{.oracle = result.failure->oracle,
-                                       .message = result.failure->message,
-                                       .fingerprint = result.failure->fingerprint,
-                                       .at_ns = result.failure->at.ns};
-  }
+  outcome.failure = result.failure;
   return with_printable_texts(std::move(outcome));
 }
 
@@ -183,7 +181,7 @@ struct AnswerTo {
   StruckFaults faults = {};
   std::vector<show::TraceLine> lines = {};
   const std::int64_t processor_ns_before = processor_ns_so_far();
-  const bool is_of_file = is_scenario_file(job.scenario);
+  const bool is_of_file = job.scenario.is_described();
 
   void listen(scenarios::RunOptions& options) {
     const bool lists_faults =
@@ -215,7 +213,7 @@ struct AnswerTo {
     outcome.processor_ns = processor_ns_so_far() - processor_ns_before;
     if (!job.repro_path.empty()) write_repro(job.repro_path, outcome, choices);
     if (job.wants_choices) outcome.choices = choices.history();
-    if (events) outcome.event_lines = events->lines(choices, outcome);
+    if (events) outcome.all_events = events->events();
     if (telling) outcome.telling = telling->tell(outcome, choices);
     outcome.matched = choices.matched();
     // Only a new process gets back the memory that abandoned stacks have held.
@@ -244,14 +242,8 @@ void watch_host_unless_used(scenarios::RunOptions& options) {
 // The run may have been a baseline, which later seeds would build on. So the worker ends, and its
 // pool repeats the job.
 void end_if_program_was_killed(const RunInProgress& run, const scenarios::RunResult& result) {
-  if (!this_program().is_worker || !result.failure ||
-      result.failure->oracle != scenarios::kSimulatorFault)
-    return;
-  const auto says = [&text = result.failure->message](const char* words) {
-    return text.find(words) != std::string::npos;
-  };
-  if (!says("killed from outside") && !says("cannot start a real process")) return;
-  Outcome outcome = to_outcome(run.scenario, run.seed, result);
+  if (!this_program().is_worker || !result.failure || !result.failure->facts.is_transient) return;
+  Outcome outcome = to_outcome(run.scenario, run.job, result);
   outcome.is_last = true;
   run.on_end(outcome);
   std::_Exit(1);
@@ -265,7 +257,7 @@ scenarios::RunResult run_guarded(RunInProgress& in_progress, sim::Choices& choic
   {
     const CrashReports reports([&](const Crash& crash) { in_progress.report(crash); });
     Watchdog watchdog(times);
-    watchdog.show_progress_of(in_progress.seed);
+    watchdog.show_progress_of(in_progress.job.seed);
     options.on_world = [&, also = options.on_world](sim::World* world) {
       if (also) also(world);
       if (world == nullptr) in_progress.count_evidence();
@@ -288,7 +280,7 @@ scenarios::Search::Run runs_for_search(const scenarios::Scenario& scenario, cons
                                        const OnEnd& on_end) {
   return [&](sim::Choices& choices) {
     RunInProgress in_progress{
-        .scenario = scenario, .seed = job.seed, .choices = choices, .on_end = on_end};
+        .scenario = scenario, .job = job, .choices = choices, .on_end = on_end};
     return run_guarded(in_progress, choices, {}, job.times);
   };
 }
@@ -328,8 +320,7 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
   run_baseline(scenario, job, on_end);
   scenarios::Search* const search = search_of(scenario);
   if (search != nullptr) search->prepare(job.seed, job.fixed ? &*job.fixed : nullptr);
-  RunInProgress in_progress{
-      .scenario = scenario, .seed = job.seed, .choices = choices, .on_end = on_end};
+  RunInProgress in_progress{.scenario = scenario, .job = job, .choices = choices, .on_end = on_end};
   scenarios::ScriptedRun script{.given = job.played};
   options.script = &script;
   scenarios::RunResult result = run_guarded(in_progress, choices, std::move(options), times);
@@ -337,7 +328,7 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
     search->excuse_slowness(choices, result, runs_for_search(scenario, job, on_end));
   if (search != nullptr && !job.fixed && known_failures().accepts_timing_assumptions())
     search->group_failures(choices, runs_for_search(scenario, job, on_end));
-  Outcome outcome = to_outcome(scenario, job.seed, result);
+  Outcome outcome = to_outcome(scenario, job, result);
   outcome.script = with_printable_lines(std::move(script.record));
   if (search != nullptr) outcome.findings = search->findings();
   if (outcome.findings && job.fixed) outcome.findings->coverage.clear();
@@ -398,7 +389,6 @@ int run_worker() {
 
 sim::Repro repro_of(const Outcome& outcome, sim::ChoicesByStream choices, const std::string& path) {
   sim::Repro repro;
-  repro.scenario = outcome.scenario;
   repro.build_id = build_id();
   repro.seed = outcome.seed;
   if (outcome.failure) {
@@ -406,11 +396,11 @@ sim::Repro repro_of(const Outcome& outcome, sim::ChoicesByStream choices, const 
     repro.fingerprint = outcome.failure->fingerprint;
   }
   repro.inputs = inputs_of(outcome.scenario);
-  record_location(repro, path);
+  record_scenario(repro, outcome.scenario, path);
   repro.played = outcome.played;
   if (!outcome.script.drafts.empty()) repro.script.lines = outcome.script.drafts.front();
   repro.faults = outcome.struck;
-  if (is_scenario_file(outcome.scenario)) repro.rules = sim::kPresentRules;
+  if (outcome.scenario.is_described()) repro.rules = sim::kPresentRules;
   repro.choices = with_values(std::move(choices), outcome.values);
   return repro;
 }

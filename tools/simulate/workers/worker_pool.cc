@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/stage/promise_table.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/time_limit.h"
@@ -151,6 +152,7 @@ void WorkerPool::read_from(std::size_t index,
     auto outcome = outcome_from_json(worker.received.substr(0, end_of_line));
     worker.received.erase(0, end_of_line + 1);
     CHECK(outcome.has_value());
+    outcome->scenario = worker.job.scenario;
     worker.busy = false;
     if (outcome->is_last) {
       const Worker ended = worker;
@@ -170,13 +172,12 @@ void WorkerPool::read_from(std::size_t index,
   const std::string how = WIFSIGNALED(status)
                               ? fmt::format("signal {}", WTERMSIG(status))
                               : fmt::format("exit status {}", WEXITSTATUS(status));
-  died.failure = Outcome::Failure{.oracle = "process",
-                                  .message = "the run ended its process: " + how,
-                                  .fingerprint = "process/" + how,
-                                  .at_ns = 0};
+  died.failure = scenarios::Failure{.oracle = scenarios::promise::kProcess,
+                                    .message = "the run ended its process: " + how,
+                                    .fingerprint = "process/" + how};
   const Worker lost = std::exchange(worker, {});
   // The programs of a scenario file cannot reach their worker, so its end is never their doing.
-  const bool is_of_file = is_scenario_file(died.scenario);
+  const bool is_of_file = died.scenario.is_described();
   const bool was_killed = was_killed_from_outside(status);
   if ((was_killed || is_of_file) && repeat(index, lost)) return;
   if (was_killed) {

@@ -1,19 +1,16 @@
 // Tested by tests/scenarios/programs/test_deployment.py.
 #include "scenarios/run/deployment/output/last_lines.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <vector>
 
 #include "core/base/text.h"
+#include "scenarios/stage/printed_text.h"
 
 namespace keelson::programs {
 
 namespace {
 
-constexpr std::size_t kShownLines = 20;
 constexpr std::size_t kKeptOutputBytes = std::size_t{32} << 10;
 
 std::vector<std::string_view> lines_with_text(std::string_view text) {
@@ -39,16 +36,28 @@ std::string LastLines::show(const std::string& program) const {
 }
 
 std::string LastLines::show(const std::string& program, std::size_t count) const {
-  std::vector<std::string_view> lines = lines_with_text(output_);
-  if (lines.empty()) return "";
+  return quote_as_text(quote(program, count));
+}
+
+scenarios::Quote LastLines::quote(const std::string& program, std::size_t count) const {
+  const std::vector<std::string_view> lines = lines_with_text(output_);
   const auto shown = static_cast<std::ptrdiff_t>(std::min(lines.size(), count));
-  lines.erase(lines.begin(), lines.end() - shown);
-  return fmt::format("\n  last lines of {}:\n    {}", program, fmt::join(lines, "\n    "));
+  return {program, {lines.end() - shown, lines.end()}};
 }
 
 std::string LastLines::last() const {
   const std::vector<std::string_view> lines = lines_with_text(output_);
   return lines.empty() ? "" : std::string(lines.back());
+}
+
+scenarios::FailureFacts facts_of_command(const std::string& name, const std::string& machine,
+                                         std::string_view output) {
+  LastLines lines;
+  lines.add(output);
+  scenarios::FailureFacts facts = scenarios::facts_in(output);
+  facts.machines = {machine};
+  facts.output = {lines.quote(name)};
+  return facts;
 }
 
 }  // namespace keelson::programs

@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "scenarios/stage/failure.h"
+
 namespace keelson::programs {
 
 class LastLines {
@@ -14,11 +16,19 @@ class LastLines {
   std::string show(const std::string& program) const;
   // The same with at most `count` lines.
   std::string show(const std::string& program, std::size_t count) const;
+  // Returns the same lines as a value.
+  scenarios::Quote quote(const std::string& program, std::size_t count = kShownLines) const;
   // Returns the last line that is not empty.
   std::string last() const;
 
  private:
+  static constexpr std::size_t kShownLines = 20;
+
   std::string output_;  // Only its end is kept.
 };
+
+// Returns what the `output` of a failed command on a machine says, with its last lines.
+scenarios::FailureFacts facts_of_command(const std::string& name, const std::string& machine,
+                                         std::string_view output);
 
 }  // namespace keelson::programs

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/stage/promise_table.h"
 
 namespace keelson::programs {
 
@@ -13,6 +14,12 @@ namespace {
 
 // A runtime may print the stacks of many threads after its reason for a crash.
 constexpr std::size_t kRecentLines = 400;
+
+scenarios::FailureFacts facts_of_line(const std::string& machine, const std::string& line) {
+  scenarios::FailureFacts facts = scenarios::facts_in(line);
+  facts.machines = {machine};
+  return facts;
+}
 
 }  // namespace
 
@@ -31,23 +38,29 @@ void Printed::take(const std::string& source, BytesView octets) {
   }
 }
 
-std::string Printed::end() {
-  std::string last = recent_.empty() ? "" : recent_.back().text;
-  for (auto& [source, reader] : sanitizers_) fail_by(reader.end());
+std::vector<const Printed::Line*> Printed::in_order() const {
+  std::vector<const Line*> all;
+  all.reserve(recent_.size() + lines_.size());
+  for (const Line& line : recent_) all.push_back(&line);
   for (const auto& [source, line] : lines_) {
-    judge(line.text);
-    if (!line.text.empty()) last = line.text;
+    if (!line.text.empty()) all.push_back(&line);
   }
-  return last;
+  std::ranges::stable_sort(all, {}, &Line::at);
+  return all;
+}
+
+std::string Printed::end() {
+  for (auto& [source, reader] : sanitizers_) fail_by(reader.end());
+  for (const auto& [source, line] : lines_) judge(line.text);
+  const std::vector<const Line*> all = in_order();
+  return all.empty() ? "" : all.back()->text;
 }
 
 std::string Printed::within(Duration span) const {
   std::string text;
-  const auto add = [&](const Line& line) {
-    if (context_.world.now() - line.at <= span) text += line.text + "\n";
-  };
-  for (const Line& line : recent_) add(line);
-  for (const auto& [source, line] : lines_) add(line);
+  for (const Line* const line : in_order()) {
+    if (context_.world.now() - line->at <= span) text += line->text + "\n";
+  }
   return text;
 }
 
@@ -58,16 +71,18 @@ void Printed::judge(const std::string& line) {
   for (const std::string& text : system_.never_printed) {
     if (line.find(text) == line.npos && seen.find(text) == seen.npos) continue;
     const std::string gist = scenarios::gist_of(line);
-    context_.fail("never printed", gist.empty() || gist == text ? text : text + ": " + gist,
-                  fmt::format("{} printed '{}'", host_, line));
+    context_.fail(scenarios::promise::kNeverPrinted,
+                  gist.empty() || gist == text ? text : text + ": " + gist,
+                  fmt::format("{} printed '{}'", host_, line), facts_of_line(host_, line));
   }
 }
 
 void Printed::fail_by(const std::optional<SanitizerReport>& report) {
   if (!report) return;
   sanitizer_reported_at_ = context_.world.now();
-  context_.fail("sanitizer", scenarios::gist_of(report->summary),
-                fmt::format("{}: {}{}", host_, report->summary, report->text));
+  context_.fail(scenarios::promise::kSanitizer, scenarios::gist_of(report->summary),
+                fmt::format("{}: {}{}", host_, report->summary, report->text),
+                facts_of_line(host_, report->summary));
 }
 
 void LogFiles::on_write(const sim::Machine&, const std::string& path, std::uint64_t,

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "scenarios/run/deployment/output/sanitizer_report.h"
@@ -46,6 +47,9 @@ class Printed {
     std::string text;
     sim::TrueTime at;  // When its last byte was written.
   };
+  // Returns the finished and the unfinished lines, in the order of their last bytes.
+  std::vector<const Line*> in_order() const;
+
   std::map<std::string, Line> lines_;                  // Unfinished ones, by source.
   std::deque<Line> recent_;                            // Finished ones that are not empty.
   std::map<std::string, SanitizerReader> sanitizers_;  // By source.

@@ -9,6 +9,7 @@
 
 #include "core/runtime/scheduler.h"
 #include "scenarios/faults/fault_event.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -53,8 +54,8 @@ void AimedFaults::turn_on(std::vector<std::string> kinds, Duration longest_inter
   if (kinds_.empty()) return;
   weights_.assign(kinds_.size(), 20);
   constexpr std::int64_t kStrikesPerInterval[] = {1, 2, 4, 8};
-  const std::int64_t strikes =
-      sim::pick(world_.choices().stream("plan/aimed"), kStrikesPerInterval);
+  const std::int64_t strikes = sim::pick(
+      world_.choices().stream(stream_name(sim::StreamKind::aimed_rate)), kStrikesPerInterval);
   interval_ = std::max<Duration>(longest_interval / strikes, 1us);
 }
 
@@ -116,7 +117,7 @@ std::optional<AimedFaults::Blow> AimedFaults::draw_blow(const Call& call, const 
                                                         Visits& visits) {
   if (visits.stream == nullptr) {
     // A path may hold a line end, which the name of a stream must not.
-    std::string name = "plan/aimed/" + place;
+    std::string name = stream_name(sim::StreamKind::aimed_fault, place);
     std::replace_if(
         name.begin(), name.end(), [](char each) { return each < ' ' || each > '~'; }, '?');
     visits.stream = &world_.choices().stream(name);

@@ -11,6 +11,7 @@
 #include "scenarios/run/deployment/storm/request_name.h"
 #include "scenarios/stage/contradiction.h"
 #include "sim/network/wire.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -85,7 +86,8 @@ void AimedResets::visit(Dialogue& dialogue, bool is_reply) {
   Visits& visits = sites_[place];
   ++visits.count;
   if (system_.script.empty()) {
-    sim::ChoiceStream& stream = world_.choices().stream("plan/aimed/" + place);
+    sim::ChoiceStream& stream =
+        world_.choices().stream(stream_name(sim::StreamKind::aimed_fault, place));
     stream.begin_item();
     if (stream.chance(rate_per_million(dialogue.request, is_reply, visits.count))) {
       strike(dialogue, is_reply, visits);

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/stream_table.h"
+
 namespace keelson::programs {
 
 FollowUps::FollowUps(sim::World& world, const scenarios::Nemesis& nemesis,
@@ -35,7 +37,8 @@ void FollowUps::draw_slot(std::int64_t slot) {
   if (nemesis_.is_over()) return;
   world_.at(world_.now() + slot_, [this, slot] { draw_slot(slot + 1); });
   if (nemesis_.is_held()) return;
-  sim::ChoiceStream& stream = world_.choices().stream(fmt::format("plan/follow/{}", slot));
+  sim::ChoiceStream& stream =
+      world_.choices().stream(stream_name(sim::StreamKind::follow_up, slot));
   if (!stream.chance(chance_per_million())) return;
   const auto kind = static_cast<scenarios::FaultKind>(stream.choose_weighted(weights_of_kinds()));
   const Duration offset = slot_ / 1000 * static_cast<std::int64_t>(stream.choose(1000));

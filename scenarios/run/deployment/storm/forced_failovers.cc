@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "scenarios/system/storm_fit.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -74,7 +75,8 @@ ForcedFailovers::ForcedFailovers(Deployment& deployment, Means means)
 }
 
 ForcedFailovers::Round ForcedFailovers::draw_round() {
-  sim::ChoiceStream& stream = world_.choices().stream(fmt::format("plan/failover/{}", rounds_++));
+  sim::ChoiceStream& stream =
+      world_.choices().stream(stream_name(sim::StreamKind::failover, rounds_++));
   Round round{.victim = static_cast<Victim>(stream.choose_weighted({1, 76, 20, 4}))};
   if (round.victim == Victim::none) return round;
   round.pattern =

@@ -10,6 +10,7 @@
 #include "scenarios/stage/words.h"
 #include "sim/machine.h"
 #include "sim/network/sim_network.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -77,8 +78,8 @@ void HearingOrder::delay(const std::vector<Incoming>& streams, const scenarios::
   const Duration spare = longest_fault_ - action.duration;
   if (streams.size() < 2 || spare < 1ms) return;
   // The fault's time names the stream, so leaving one fault out changes no other.
-  sim::ChoiceStream& stream = world_.choices().stream(
-      fmt::format("plan/order/{}/{}", name_of(action.kind), action.at / 1ms));
+  sim::ChoiceStream& stream = world_.choices().stream(stream_name(
+      sim::StreamKind::hearing_order, fmt::format("{}/{}", name_of(action.kind), action.at / 1ms)));
   constexpr std::uint64_t kOrders = 1 << 12;
   const std::uint64_t order = stream.rarely(is_on_ ? 800'000 : 1, kOrders);
   if (order == 0) return;

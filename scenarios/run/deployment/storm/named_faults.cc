@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "sim/stream_table.h"
+
 namespace keelson::programs {
 
 namespace {
@@ -33,8 +35,8 @@ void NamedFaults::try_step(const Fault& fault, std::uint64_t count_before, std::
   const auto is_calm = [this] { return nemesis_.is_over() || nemesis_.is_held(); };
   if (is_calm() || fault.count() > count_before) return;
   // Each step has its own stream, so leaving one fault out changes no other.
-  sim::ChoiceStream& stream =
-      world_.choices().stream(fmt::format("plan/named/{}/{}", fault.name, step));
+  sim::ChoiceStream& stream = world_.choices().stream(
+      stream_name(sim::StreamKind::named_fault, fmt::format("{}/{}", fault.name, step)));
   // With these chances, all steps are equally likely to be the one.
   if (!stream.chance(static_cast<std::uint32_t>(1'000'000 / (kSteps - step % kSteps)))) return;
   const Duration offset = length / 1000 * static_cast<std::int64_t>(stream.choose(1000));

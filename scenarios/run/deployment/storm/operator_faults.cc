@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "scenarios/faults/fault_event.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -50,7 +51,8 @@ void OperatorFaults::start() {
   if (kinds_.empty()) return;
   // The least is not 0, so that a shrunk run can keep a single fault.
   constexpr std::uint32_t kBusyPerMillion[] = {100'000, 300'000, 600'000, 900'000};
-  busy_per_million_ = sim::pick(world_.choices().stream("plan/operator"), kBusyPerMillion);
+  busy_per_million_ = sim::pick(
+      world_.choices().stream(stream_name(sim::StreamKind::operator_rate)), kBusyPerMillion);
   prolong(system_.storm);
 }
 
@@ -76,7 +78,8 @@ void OperatorFaults::add_named_faults(NamedFaults& named) {
 
 void OperatorFaults::draw_slot(std::int64_t slot) {
   // Each slot has its own stream, so leaving one fault out changes no other.
-  sim::ChoiceStream& stream = world_.choices().stream(fmt::format("plan/operator/{}", slot));
+  sim::ChoiceStream& stream =
+      world_.choices().stream(stream_name(sim::StreamKind::operator_fault, slot));
   if (nemesis_.is_over() || nemesis_.is_held() || !stream.chance(busy_per_million_)) return;
   strike(kinds_[stream.choose(kinds_.size())], stream);
 }

@@ -5,6 +5,8 @@
 
 #include <vector>
 
+#include "sim/stream_table.h"
+
 namespace keelson::programs {
 
 void RollingIsolation::start(Duration period) {
@@ -20,8 +22,9 @@ void RollingIsolation::take_turn(std::int64_t turn) {
   weights[0] = 20;
   if (const auto leader = roles_.leader()) weights[1 + *leader] = 200;
   if (last_) weights[1 + *last_] = 1;
-  const std::uint64_t choice =
-      world_.choices().stream(fmt::format("plan/rolling/{}", turn)).choose_weighted(weights);
+  const std::uint64_t choice = world_.choices()
+                                   .stream(stream_name(sim::StreamKind::rolling_isolation, turn))
+                                   .choose_weighted(weights);
   last_.reset();
   if (choice == 0) return;
   last_ = choice - 1;

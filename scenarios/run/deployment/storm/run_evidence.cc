@@ -6,17 +6,10 @@
 #include <utility>
 
 #include "scenarios/faults/fault_table.h"
+#include "scenarios/stage/promise_table.h"
 #include "sim/fault_ledger.h"
 
 namespace keelson::programs {
-
-namespace {
-
-// These built-in workloads count what they check.
-constexpr std::pair<std::string_view, std::string_view> kPromisesOfCounts[] = {
-    {"operations checked", "history"}, {"watch events checked", "revisions"}};
-
-}  // namespace
 
 void complete_evidence(scenarios::RunContext& context, const System& system,
                        scenarios::Evidence::Counts tried) {
@@ -38,11 +31,27 @@ void complete_evidence(scenarios::RunContext& context, const System& system,
   for (const std::string& fault : system.occasional_faults) {
     if (tried[fault] > 0) evidence.faults[fault] = tried[fault];
   }
-  if (!system.may_crash) report.checked("program");
-  if (!system.never_printed.empty()) report.checked("never printed");
-  for (const auto& [count, promise] : kPromisesOfCounts) {
-    if (report.counts().contains(count)) report.checked(promise);
+  if (!system.may_crash) report.checked(scenarios::promise::kProgram);
+  if (!system.never_printed.empty()) report.checked(scenarios::promise::kNeverPrinted);
+  for (const scenarios::PromiseRow& row : scenarios::promise_table()) {
+    if (!row.count.empty() && report.counts().contains(row.count)) report.checked(row.name);
   }
+}
+
+void list_struck_faults(scenarios::Report& report, const System& system,
+                        std::vector<scenarios::NeededFault> of_storm) {
+  scenarios::Failure* const failure = report.failure_to_complete();
+  // A test that fails in the baseline is known to need none.
+  if (failure == nullptr || failure->facts.needs.proof == scenarios::NeededFaults::Proof::needed)
+    return;
+  for (const auto& [name, count] : report.evidence().faults) {
+    if (count > 0 && std::ranges::count(of_storm, name, &scenarios::NeededFault::name) == 0)
+      of_storm.insert(of_storm.end(), count, {name});
+  }
+  using enum scenarios::NeededFaults::Proof;
+  failure->facts.needs = {.proof = of_storm.empty() ? needed : struck,
+                          .faults = std::move(of_storm),
+                          .script_lines = system.script.size()};
 }
 
 }  // namespace keelson::programs

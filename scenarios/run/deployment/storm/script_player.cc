@@ -8,8 +8,19 @@
 #include <numeric>
 
 #include "scenarios/faults/place_name.h"
+#include "scenarios/stage/controls.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
+
+namespace {
+
+// A line that is left out keeps its time, so that the others keep theirs.
+bool is_line_skipped(sim::Choices& choices, std::uint64_t line) {
+  return scenarios::given_choice(choices, stream_name(sim::StreamKind::skipped_line, line), 2) != 0;
+}
+
+}  // namespace
 
 ScriptPlayer::ScriptPlayer(Deployment& deployment, Means means)
     : context_(deployment.context()),
@@ -18,7 +29,7 @@ ScriptPlayer::ScriptPlayer(Deployment& deployment, Means means)
       began_(context_.world.now()) {}
 
 sim::ChoiceStream& ScriptPlayer::stream() {
-  return context_.choices.stream(fmt::format("plan/script/{}", struck_.size() + 1));
+  return context_.choices.stream(stream_name(sim::StreamKind::script_step, struck_.size() + 1));
 }
 
 void ScriptPlayer::schedule_next() {
@@ -43,6 +54,7 @@ void ScriptPlayer::play() {
   if (is_aimed_fault(line.fault)) return play_aimed();
   const Nodes nodes = line.fault == kAction ? Nodes() : draw_nodes();
   const std::optional<std::size_t> first = nodes.empty() ? std::nullopt : std::optional(nodes[0]);
+  if (is_line_skipped(context_.choices, struck_.size() + 1)) return advance(first);
   if (const auto kind = nemesis_kind(line.fault)) {
     play_on_nemesis(*kind, nodes);
   } else if (!means_.operator_faults.play(line, first, stream())) {
@@ -53,6 +65,7 @@ void ScriptPlayer::play() {
 
 // The role counts at the time of the call.
 void ScriptPlayer::play_aimed() {
+  if (is_line_skipped(context_.choices, struck_.size() + 1)) return advance(std::nullopt);
   const auto fits = [this](std::size_t node) {
     return std::ranges::count(nodes_meant_by(step().machines[0]), node) > 0;
   };

@@ -32,7 +32,7 @@ void ScriptWriter::add(ScriptStep step, sim::TrueTime last_visit) {
   awaits_action_ = scenarios::fault_named(step.fault).carried_out_as.has_value();
   lines_.push_back(to_line(step));
   titles_.push_back(has_victim ? step.fault + " " + victim : step.fault);
-  struck_.push_back(std::move(victim));
+  faults_.push_back({step.fault, std::move(victim)});
   last_at_ = now;
 }
 
@@ -65,11 +65,11 @@ std::string ScriptWriter::word_for(const std::string& machine) const {
     is_replica = is_replica || roles_.are_replicas(*node, other);
   }
   if (!is_replica) return machine;
-  if (!struck_.empty() && struck_.back() == machine) return "same";
+  if (!faults_.empty() && faults_.back().machine == machine) return "same";
   if (node == leader) return kLeader;
-  const auto earlier = std::ranges::find(struck_, machine);
-  if (earlier == struck_.end()) return kFollower;
-  return fmt::format("same_as_{}", earlier - struck_.begin() + 1);
+  const auto earlier = std::ranges::find(faults_, machine, &scenarios::NeededFault::machine);
+  if (earlier == faults_.end()) return kFollower;
+  return fmt::format("same_as_{}", earlier - faults_.begin() + 1);
 }
 
 }  // namespace keelson::programs

@@ -8,6 +8,7 @@
 
 #include "scenarios/faults/fault_script.h"
 #include "scenarios/run/deployment/roles.h"
+#include "scenarios/stage/failure.h"
 
 namespace keelson::programs {
 
@@ -29,6 +30,7 @@ class ScriptWriter {
   const std::vector<std::string>& lines() const { return lines_; }
   // Returns the fault of each line with the name of its first machine, such as "crash n1".
   const std::vector<std::string>& titles() const { return titles_; }
+  const std::vector<scenarios::NeededFault>& faults() const { return faults_; }
 
  private:
   std::string word_for(const std::string& machine) const;
@@ -37,7 +39,7 @@ class ScriptWriter {
   const Roles& roles_;
   std::vector<std::string> lines_;
   std::vector<std::string> titles_;
-  std::vector<std::string> struck_;  // By line: the name of its first machine, or an empty text.
+  std::vector<scenarios::NeededFault> faults_;  // By line.
   sim::TrueTime last_at_;
   bool awaits_action_ = false;
 };

@@ -10,6 +10,7 @@
 #include "scenarios/run/deployment/data_directories.h"
 #include "scenarios/system/replicas.h"
 #include "sim/disk/sim_disk.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -111,7 +112,7 @@ scenarios::FaultPlan SystemStorm::draw_plan() {
     plan.draw_later = [this, draw = plan.draw_later](std::size_t slot) {
       std::optional<scenarios::FaultAction> action = draw(slot);
       if (!action) return action;
-      action = adjusted(aimed(*action, fmt::format("plan/aim/{}", slot)));
+      action = adjusted(aimed(*action, stream_name(sim::StreamKind::target, slot)));
       if (!needs_moment(action->kind)) return action;
       world_.at(began_ + action->at, [this, due = *action] { strike_soon(due); });
       return std::optional<scenarios::FaultAction>();
@@ -195,7 +196,7 @@ void SystemStorm::add_named_faults() {
 void SystemStorm::strike_named(FaultKind kind, sim::ChoiceStream& stream) {
   scenarios::FaultAction action =
       adjusted(aimed(scenarios::draw_fault_action(stream, kind, targets_.nodes.size(), profile_),
-                     fmt::format("plan/aim/{}", name_of(kind))));
+                     stream_name(sim::StreamKind::target, name_of(kind))));
   action.at = world_.now() - began_;
   // A long list of faults must leave the system time to work.
   const Duration share = system_.storm / static_cast<std::int64_t>(named_faults_.size());

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <string>
 
+#include "sim/stream_table.h"
+
 namespace keelson::programs {
 
 namespace {
@@ -24,7 +26,7 @@ Duration draw_rolling_period(sim::ChoiceStream& stream, const System& system) {
 
 Tactics draw_tactics(sim::Choices& choices, const System& system) {
   const auto stream = [&](const char* name) -> sim::ChoiceStream& {
-    return choices.stream(std::string("plan/tactics/") + name);
+    return choices.stream(stream_name(sim::StreamKind::tactics, name));
   };
   Tactics tactics;
   // Linux itself adds 50 us of timer slack, and the time to wake up.
@@ -60,10 +62,12 @@ Tactics draw_tactics(sim::Choices& choices, const System& system) {
     tactics.skips_preemption |= tactics.slows_places;
   }
   // Long sleeps slow a program down, which the file must allow.
-  if (system.has_fault("slow_machine") && stream("sleep").chance(875'000)) {
+  if (system.has_fault("slow_machine") &&
+      choices.stream(stream_name(sim::StreamKind::long_sleeps)).chance(875'000)) {
     tactics.shortest_sleep = std::chrono::milliseconds(1);
   }
-  if (stream("slack").chance(875'000)) tactics.shortest_calm_sleep = kSlack;
+  if (choices.stream(stream_name(sim::StreamKind::timer_slack)).chance(875'000))
+    tactics.shortest_calm_sleep = kSlack;
   tactics.shortest_sleep = std::max(tactics.shortest_sleep, tactics.shortest_calm_sleep);
   return tactics;
 }

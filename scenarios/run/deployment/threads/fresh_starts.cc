@@ -6,6 +6,7 @@
 
 #include "scenarios/run/deployment/file_name.h"
 #include "sim/kernel/code/code_file.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -41,13 +42,15 @@ std::uint64_t visit_up_to(sim::ChoiceStream& stream, std::uint64_t last) {
 FreshStarts::FreshStarts(sim::Choices& choices, const PlaceScope& scope, const KnownPlaces& known)
     : ScopedWatcher(scope),
       choices_(choices),
-      is_late_(draw_planned(choices.stream("places/late/start"), plan(known) ? 1 : 0, 2) != 0) {}
+      is_late_(draw_planned(choices.stream(stream_name(sim::StreamKind::places, "late/start")),
+                            plan(known) ? 1 : 0, 2) != 0) {}
 
 // Delays change the counts, so only a late start can aim at the end of a burst.
 bool FreshStarts::plan(const KnownPlaces& known) {
   constexpr std::uint64_t kStartsOfShortRun = 6, kCallsForStart = 5000;
   const std::vector<FreshStart>& all = known.starts;
-  sim::ChoiceStream& stream = choices_.stream("plan/places/starts");
+  sim::ChoiceStream& stream =
+      choices_.stream(stream_name(sim::StreamKind::place_tactics, "starts"));
   const bool is_late = stream.chance(rate_of_late_start(all));
   std::uint64_t position = 0;
   if (is_late) {
@@ -72,7 +75,8 @@ std::uint64_t FreshStarts::chosen_visit(const std::string& place) {
   const auto [chosen, is_new] = chosen_.try_emplace(place);
   if (!is_new) return chosen->second;
   const std::uint64_t planned = planned_.contains(place) ? planned_.at(place).start.visit : 0;
-  sim::ChoiceStream& stream = choices_.stream("places/start/" + place);
+  sim::ChoiceStream& stream =
+      choices_.stream(stream_name(sim::StreamKind::places, "start/" + place));
   chosen->second = draw_planned(stream, planned > 0 ? 1 : 0, 2);
   if (chosen->second == 0) return 0;
   for (const int shift : {0, 8, 16}) {
@@ -91,7 +95,8 @@ packaged::Offsets FreshStarts::places_in(const packaged::MappedCode& code,
     const std::uint64_t offset = each.start.offset;
     if (name == name_of_place(code, offset)) blocks.insert(offset - offset % kBytesOfBlock);
   }
-  sim::ChoiceStream& stream = choices_.stream("places/starts/" + plain_file_name(code.path));
+  sim::ChoiceStream& stream =
+      choices_.stream(stream_name(sim::StreamKind::places, "starts/" + plain_file_name(code.path)));
   for (std::uint64_t begin = 0; begin < file.functions().back().end; begin += kBytesOfBlock) {
     if (!stream.chance(blocks.contains(begin) ? 1'000'000 : 1)) continue;
     for (const std::uint64_t place : places_in_block(file, begin)) {

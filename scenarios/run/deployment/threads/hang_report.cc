@@ -18,29 +18,11 @@ constexpr std::size_t kMaxShownFrames = 6;
 // Once the stacks of a process have so many lines, each further one gets a single line.
 constexpr std::ptrdiff_t kLinesOfWholeStacks = 10;
 
-// Keeps the user's frames, and the one call with which they leave the user's code.
-std::vector<packaged::SourceLine> telling_frames(std::vector<packaged::SourceLine> stack) {
-  using packaged::SourceLine;
-  std::erase_if(stack,
-                [](const SourceLine& each) { return each.function.starts_with("runtime."); });
-  if (stack.empty()) return stack;
-  const packaged::Author best = std::ranges::min(stack, {}, &SourceLine::author).author;
-  const auto first = std::ranges::find(stack, best, &SourceLine::author);
-  std::vector<SourceLine> kept;
-  if (first != stack.begin() && !std::prev(first)->function.empty())
-    kept.push_back(*std::prev(first));
-  std::copy_if(first, stack.end(), std::back_inserter(kept),
-               [&](const SourceLine& each) { return each.author == best; });
-  kept.resize(std::min(kept.size(), kMaxShownFrames));
-  return kept;
-}
-
 std::string stack_as_text(const packaged::ThreadState& thread, SourceTexts& texts) {
   std::string text = thread.state;
   bool has_source = false;
   for (const packaged::SourceLine& frame : telling_frames(thread.stack)) {
-    text += fmt::format("\n      {}{}at {}", frame.function, frame.function.empty() ? "" : " ",
-                        frame.brief());
+    text += "\n      " + frame_as_text(frame);
     if (frame.author != packaged::Author::user || std::exchange(has_source, true)) continue;
     if (const std::string source = texts.text_of(frame); !source.empty()) text += ": " + source;
   }
@@ -51,8 +33,7 @@ std::string stack_as_line(const packaged::ThreadState& thread) {
   const std::vector<packaged::SourceLine> frames = telling_frames(thread.stack);
   if (frames.empty()) return thread.state;
   const packaged::SourceLine own = std::ranges::min(frames, {}, &packaged::SourceLine::author);
-  return fmt::format("{}: {}{}at {}", thread.state, own.function, own.function.empty() ? "" : " ",
-                     own.brief());
+  return thread.state + ": " + frame_as_text(own);
 }
 
 // Idle threads wait for work, too. They seldom wait for a lock, or to hand something over.
@@ -148,6 +129,26 @@ ExplainedHang explain_panic(const std::string& dump) {
   const RuntimeStacks own = read_runtime_stacks(packaged::Runtime::go, dump);
   if (own.threads.empty()) return {};
   return {"\n  the goroutines at its end:" + threads_as_text(own.threads), own.tests};
+}
+
+std::vector<packaged::SourceLine> telling_frames(std::vector<packaged::SourceLine> stack) {
+  using packaged::SourceLine;
+  std::erase_if(stack,
+                [](const SourceLine& each) { return each.function.starts_with("runtime."); });
+  if (stack.empty()) return stack;
+  const packaged::Author best = std::ranges::min(stack, {}, &SourceLine::author).author;
+  const auto first = std::ranges::find(stack, best, &SourceLine::author);
+  std::vector<SourceLine> kept;
+  if (first != stack.begin() && !std::prev(first)->function.empty())
+    kept.push_back(*std::prev(first));
+  std::copy_if(first, stack.end(), std::back_inserter(kept),
+               [&](const SourceLine& each) { return each.author == best; });
+  kept.resize(std::min(kept.size(), kMaxShownFrames));
+  return kept;
+}
+
+std::string frame_as_text(const packaged::SourceLine& frame) {
+  return fmt::format("{}{}at {}", frame.function, frame.function.empty() ? "" : " ", frame.brief());
 }
 
 }  // namespace keelson::programs

@@ -43,4 +43,9 @@ class HangReport {
 // Takes the dump of packaged::keep_stacks_of_panics(), which may be empty.
 ExplainedHang explain_panic(const std::string& dump);
 
+// Keeps the user's frames, and the one call with which they leave the user's code.
+std::vector<packaged::SourceLine> telling_frames(std::vector<packaged::SourceLine> stack);
+// Returns "deposit at bank.c:14".
+std::string frame_as_text(const packaged::SourceLine& frame);
+
 }  // namespace keelson::programs

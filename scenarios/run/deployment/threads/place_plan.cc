@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "sim/stream_table.h"
+
 namespace keelson::programs {
 
 constexpr std::uint64_t kMaxSlowPlaces = 200;
@@ -27,7 +29,7 @@ PlacePlan draw_place_plan(sim::Choices& choices, std::uint64_t turn) {
                                   Threads::not_first, Threads::not_first, Threads::not_first,
                                   Threads::half};
   constexpr std::uint64_t kPlaces[] = {256, 512, 1024};
-  sim::ChoiceStream& stream = choices.stream("plan/places");
+  sim::ChoiceStream& stream = choices.stream(stream_name(sim::StreamKind::place_plan));
   PlacePlan plan = kWays[turn % std::size(kWays)];
   plan.budget = std::min(sim::pick(stream, kPlaces), kMaxSlowPlaces * 1'000'000 / plan.share);
   plan.has_libraries = stream.chance(200'000);

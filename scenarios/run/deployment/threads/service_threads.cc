@@ -7,6 +7,8 @@
 
 #include "scenarios/run/deployment/threads/hang_report.h"
 #include "scenarios/stage/clean_stop.h"
+#include "scenarios/stage/promise_table.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -25,7 +27,8 @@ ServiceThreads::ServiceThreads(Deployment& deployment, const Supervision& superv
            thread.threads_of_process + thread.processes_of_machine > 2 && is_subject(thread);
   };
   sim::Choices& choices = deployment.context().choices;
-  const PlacePlan plan = draw_place_plan(choices, choices.stream("plan/places/way").choose(1000));
+  const PlacePlan plan = draw_place_plan(
+      choices, choices.stream(stream_name(sim::StreamKind::place_tactics, "way")).choose(1000));
   slow_.emplace(deployment.context(), PlaceScope{is_subject, may_race}, none_known_, plan, false);
 }
 
@@ -43,7 +46,7 @@ void ServiceThreads::finish() {
   const std::optional<scenarios::Failure>& failure = report.failure();
   if (!failure) return;
   if (slow_) (void)slow_->explain_failure();
-  if (failure->oracle == "answer within" || failure->oracle == "ready") explain_silence();
+  if (scenarios::promise_has(failure->oracle, scenarios::PromiseRow::silence)) explain_silence();
 }
 
 bool ServiceThreads::is_service(const sim::Machine& machine, std::string_view program) const {

@@ -10,6 +10,7 @@
 #include "scenarios/run/deployment/file_name.h"
 #include "sim/kernel/code/code_file.h"
 #include "sim/machine.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
@@ -107,7 +108,8 @@ packaged::Offsets SlowPlaces::places_in(const packaged::MappedCode& code,
   const std::uint64_t blind_blocks = is_surveyed ? 4 : plan_.budget / (is_users ? 4 : 16);
   const std::uint32_t blind_rate =
       possible_rate(is_users || plan_.has_libraries ? kCertain * blind_blocks / blocks : 0);
-  sim::ChoiceStream& stream = context_.choices.stream("places/" + plain_file_name(code.path));
+  sim::ChoiceStream& stream =
+      context_.choices.stream(stream_name(sim::StreamKind::places, plain_file_name(code.path)));
   for (std::uint64_t begin = 0; begin < end; begin += kBytesOfBlock) {
     if (!stream.chance(std::max(blind_rate, rate_of_block(code, begin)))) continue;
     for (const std::uint64_t offset : places_in_block(file, begin)) {
@@ -171,7 +173,8 @@ bool SlowPlaces::has_python_library() {
   if (!has_python_library_) {
     constexpr std::uint64_t kFewPlaces = 8;
     const std::uint32_t rate = known_.of_user < kFewPlaces ? 500'000 : 200'000;
-    sim::ChoiceStream& stream = context_.choices.stream("places/of/python");
+    sim::ChoiceStream& stream =
+        context_.choices.stream(stream_name(sim::StreamKind::places, "of/python"));
     has_python_library_ = stream.chance(plan_.has_libraries ? kCertain : rate);
     plan_.has_libraries |= *has_python_library_;
   }
@@ -211,7 +214,8 @@ SlowPlaces::Place SlowPlaces::draw_place(const std::string& name, const PlacePla
   weights[0] = possible_rate(kCertain - per_million);
   const std::uint64_t levels = 1 + plan.slowest_level - plan.fastest_level;
   std::fill_n(&weights[plan.fastest_level], levels, possible_rate(per_million / levels));
-  sim::ChoiceStream& stream = context_.choices.stream(std::string(kPlaceStreams) + name);
+  sim::ChoiceStream& stream =
+      context_.choices.stream(stream_name(sim::StreamKind::delay_at_place, name));
   return {.name = name, .stream = &stream, .level = stream.choose_weighted(weights)};
 }
 

@@ -26,7 +26,6 @@
 
 namespace keelson::programs {
 
-inline constexpr std::string_view kPlaceStreams = "preempt/at/";
 inline constexpr std::string_view kEndOfExitPlace = ":exit";
 
 class SlowPlaces final : public ScopedWatcher {

@@ -1,5 +1,5 @@
 // Tested by tests/tools/test_fronts.py and tests/tools/gtest/test_macros.py.
-#include "tools/simulate/reports/world_evidence.h"
+#include "tools/simulate/workers/world_evidence.h"
 
 #include <fmt/format.h>
 
@@ -43,9 +43,10 @@ void count_world_evidence(sim::World& world, scenarios::Evidence::Counts& counts
   counts[kStartedPlans] = plans.started > 0 || counts[kStruckPlans] > 0;
 }
 
-std::vector<std::string> missing_world_evidence(const Summary& summary) {
+std::vector<std::string> missing_world_evidence(const scenarios::Evidence::Counts& counts,
+                                                std::uint64_t seeds) {
   std::vector<std::string> missing;
-  for (const auto& [name, count] : summary.counts) {
+  for (const auto& [name, count] : counts) {
     if (count > 0) continue;
     if (name.starts_with(kRunsOfMachine)) {
       missing.push_back(
@@ -54,8 +55,7 @@ std::vector<std::string> missing_world_evidence(const Summary& summary) {
                       name.substr(kRunsOfMachine.size())));
     } else if (name == kStartedPlans) {
       missing.emplace_back("no fault struck; give the plan to a Nemesis, and call its start()");
-    } else if (name == kStruckPlans && summary.seeds >= kSeedsToStrike &&
-               summary.counts.at(kStartedPlans) > 0) {
+    } else if (name == kStruckPlans && seeds >= kSeedsToStrike && counts.at(kStartedPlans) > 0) {
       missing.emplace_back(
           "no fault struck; let the world run while the Nemesis exists, and plan faults that this "
           "system can feel");

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/stage/evidence.h"
 #include "sim/world.h"
-#include "tools/simulate/reports/summary.h"
 
 namespace keelson::simulate {
 
@@ -16,6 +16,7 @@ inline constexpr const char* kStartedPlans = "plans that started";
 void count_world_evidence(sim::World& world, scenarios::Evidence::Counts& counts);
 
 // Returns a sentence for each thing that was in vain in all runs.
-std::vector<std::string> missing_world_evidence(const Summary& summary);
+std::vector<std::string> missing_world_evidence(const scenarios::Evidence::Counts& counts,
+                                                std::uint64_t seeds);
 
 }  // namespace keelson::simulate

@@ -1,14 +1,13 @@
 // Tested by tests/tools/test_verdicts.py and test_repro_files.py.
-#include "tools/simulate/runs/repro_location.h"
+#include "tools/simulate/specs/repro_location.h"
 
 #include <algorithm>
 #include <filesystem>
 #include <set>
 #include <vector>
 
-#include "scenarios/stage/scenario_name.h"
 #include "tools/files.h"
-#include "tools/simulate/runs/command_scenario.h"
+#include "tools/simulate/specs/scenario_name.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 
@@ -143,11 +142,11 @@ void replace_folder(std::string& text, const std::string& old, const std::string
   }
 }
 
-std::string locate_command(CommandScenario command, const sim::Repro& repro,
-                           const std::string& repro_path) {
-  if (repro.location.empty()) return repro.scenario;
+CommandScenario locate_command(CommandScenario command, const sim::Repro& repro,
+                               const std::string& repro_path) {
+  if (repro.location.empty()) return command;
   const fs::path found = find_folder_of_command(repro, folder_of_file(repro_path));
-  if (found.empty()) return repro.scenario;
+  if (found.empty()) return command;
   std::error_code ignored;
   if (found != folder_of_command(command))
     command.folder = found.lexically_proximate(fs::current_path(ignored));
@@ -156,47 +155,49 @@ std::string locate_command(CommandScenario command, const sim::Repro& repro,
     for (std::string& word : command.words) replace_folder(word, repro.folder, found);
     for (std::string& variable : command.environment) replace_folder(variable, repro.folder, found);
   }
-  return name_of(command) +
-         repro.scenario.substr(scenarios::file_of_scenario(repro.scenario).size());
+  return command;
 }
 
 }  // namespace
 
-void record_location(sim::Repro& repro, const std::string& repro_path) {
+void record_scenario(sim::Repro& repro, const ScenarioSpec& scenario,
+                     const std::string& repro_path) {
+  repro.scenario = scenario.name();
   if (this_program().forks) {
     std::error_code ignored;
     const std::string program =
         fs::canonical(kThisProgram, ignored).lexically_relative(folder_of_file(repro_path));
     if (program.find('\n') == program.npos) repro.program = program;
   }
-  if (!is_scenario_file(repro.scenario)) return;
-  const std::optional<CommandScenario> command = command_in(repro.scenario);
-  const fs::path place = command
-                             ? folder_of_command(*command)
-                             : whole_path(std::string(scenarios::file_of_scenario(repro.scenario)));
+  if (!scenario.is_described()) return;
+  const fs::path place =
+      scenario.is_command() ? folder_of_command(scenario.command) : whole_path(scenario.source);
   const std::string location = place.lexically_relative(folder_of_file(repro_path));
   if (location.find('\n') == location.npos) repro.location = location;
-  if (!command) return;
+  if (!scenario.is_command()) return;
   repro.landmarks = landmarks_in(place, folder_of_file(repro_path));
   if (place.has_relative_path() && repro.scenario.find(place) != std::string::npos)
     repro.folder = place;
 }
 
-std::string locate_scenario(const sim::Repro& repro, const std::string& repro_path) {
-  if (!is_scenario_file(repro.scenario)) return repro.scenario;
-  if (const auto command = command_in(repro.scenario)) {
-    return locate_command(*command, repro, repro_path);
-  }
-  const std::string named(scenarios::file_of_scenario(repro.scenario));
+ScenarioSpec scenario_of(const sim::Repro& repro) {
+  return spec_named(repro.scenario);
+}
+
+ScenarioSpec locate_scenario(const sim::Repro& repro, const std::string& repro_path) {
+  ScenarioSpec scenario = scenario_of(repro);
+  if (scenario.is_command()) scenario.command = locate_command(scenario.command, repro, repro_path);
+  if (scenario.kind != ScenarioSpec::Kind::file) return scenario;
+  const std::string named = scenario.source;
   std::error_code ignored;
   for (const fs::path& place : places_of(named, repro.location, folder_of_file(repro_path))) {
     if (!fs::is_regular_file(place, ignored)) continue;
     const fs::path found = whole_path(place);
-    if (found == whole_path(named)) break;
-    return found.lexically_proximate(fs::current_path(ignored)).string() +
-           repro.scenario.substr(named.size());
+    if (found != whole_path(named))
+      scenario.source = found.lexically_proximate(fs::current_path(ignored));
+    break;
   }
-  return repro.scenario;
+  return scenario;
 }
 
 }  // namespace keelson::simulate

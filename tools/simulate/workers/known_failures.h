@@ -6,11 +6,10 @@
 #pragma once
 
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
-#include "tools/simulate/reports/summary.h"
+#include "tools/simulate/workers/outcome.h"
 
 namespace keelson::simulate {
 
@@ -43,9 +42,6 @@ Outcome without_known(Outcome outcome);
 // True if all failures of the run are of tests that a diagnosis may show to be timing assumptions,
 // and the list accepts those.
 bool may_prove_known(const Outcome& outcome);
-// Withdraws what a diagnosis has shown to be known, or what was listed after the runs were made.
-// A diagnosis excuses only the SeedGroup of its seed. Returns the fingerprints of the tests that
-// now show another group, which has no diagnosis yet.
-std::set<std::string> set_known_aside(Summary& summary);
+bool can_be_known(const ScenarioSpec& scenario, const scenarios::Failure& failure);
 
 }  // namespace keelson::simulate

@@ -1,0 +1,24 @@
+// ProcessCrash: a process ends by a fault, by abort(), or for lack of memory.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "sim/kernel/source_line.h"
+
+namespace keelson::packaged {
+
+struct ProcessCrash {
+  std::string executable;  // Its path.
+  std::string signal;      // "SIGSEGV".
+  std::string how;         // Words for people: "ended by SIGSEGV at server+0x1139".
+  // It is like "deposit+0x1f", which edits of other functions do not change, or else like
+  // "server+0x1139". It is empty after abort(), and in generated code, whose addresses may vary.
+  std::string instruction = {};
+  // Returns the frames of the thread, the innermost first. That takes time, and works only while
+  // the crash is being reported. It may be empty.
+  std::function<std::vector<SourceLine>()> unwind = {};
+};
+
+}  // namespace keelson::packaged

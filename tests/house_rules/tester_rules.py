@@ -1,0 +1,57 @@
+"""The rules that keep the tester one engine. house_rules.py runs them."""
+
+import re
+from collections.abc import Iterator
+from typing import Any
+
+Breaches = Iterator[tuple[str, int, str]]
+
+ENGINE = "tools/simulate/"
+# Each folder or file may include those before it.
+LAYERS = ["process_debugger", "this_program", "subprocess", "crashes", "specs", "workers", "reports", "runs",
+          "failures", "command", "gate", "commands", "program", "keelson_sim", "tutorial"]
+
+STREAM_TABLE = "sim/stream_table"
+# The other beginnings, such as "net/", are also paths. They count only where a stream is looked up or told apart.
+STREAM_NAME = re.compile(r'"(plan|given|preempt|preemption|places|nemesis)/'
+                         r'|stream(\.starts_with)?\(\s*(fmt::format\()?"(aws|net|disk|client|random|schedule|clock)/')
+
+# A released function takes a name with a suffix, so the suffix has its own files below the engine.
+KNOW_THE_FORM = ["scenarios/stage/scenario_name", "scenarios/stage/fault_selection", "scenarios/run/scenario_file",
+                 ENGINE + "specs/scenario_name"]
+FORM_OF_NAME = re.compile(r'\b(file_of_scenario|selection_in|suffix_of)\(|"\+(faults|with|antithesis)|"command --')
+# A name comes in with a .repro file, an argument, a stored report, or the job of an earlier release.
+GET_NAMES = [ENGINE + stem for stem in ("specs/scenario_name", "specs/repro_location", "runs/scenario_flags",
+                                        "reports/summary", "workers/job")]
+
+
+def layer_of(path: str) -> str:
+    return re.split(r"[/.]", path.removeprefix(ENGINE))[0]
+
+
+def engine_layers(tree: Any) -> Breaches:
+    for path, _ in tree.cpp([ENGINE.rstrip("/")]):
+        if layer_of(path) not in LAYERS:
+            yield path, 1, f"{layer_of(path)} is no layer; add it to the README and to tester_rules.py"
+            continue
+        for line, target, _ in tree.includes(path):
+            if target.startswith(ENGINE) and layer_of(target) in LAYERS[LAYERS.index(layer_of(path)) + 1:]:
+                yield path, line, f"{layer_of(path)} is below {target}"
+
+
+def matches(tree: Any, pattern: re.Pattern[str], allowed: list[str], advice: str) -> Breaches:
+    for path, text in tree.cpp(["sim", "scenarios", "tools"]):
+        if path.rpartition(".")[0] in allowed:
+            continue
+        code = re.sub(r"//.*", "", text)
+        for match in pattern.finditer(code):
+            yield path, code.count("\n", 0, match.start()) + 1, advice
+
+
+def stream_name(tree: Any) -> Breaches:
+    return matches(tree, STREAM_NAME, [STREAM_TABLE], f"name the stream by its row in {STREAM_TABLE}.h")
+
+
+def scenario_name(tree: Any) -> Breaches:
+    yield from matches(tree, FORM_OF_NAME, KNOW_THE_FORM, "use the fields of ScenarioSpec")
+    yield from matches(tree, re.compile(r"\bspec_named\("), GET_NAMES, "pass the ScenarioSpec, and not its name")
