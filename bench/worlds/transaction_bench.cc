@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "bench/production_limits.h"
+#include "bench/worlds/production_limits.h"
 #include "core/coordinator/transaction.h"
 #include "core/kv/spread.h"
 #include "scenarios/node/cluster/cluster.h"

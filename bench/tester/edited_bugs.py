@@ -1,10 +1,10 @@
-"""Small bugs, each with five harmless edits and a real fix. bench/lasting and the tests use them."""
+"""Small bugs, each with five harmless edits and a real fix. bench/tester/lasting and the tests use them."""
 
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 Edit = dict[str, str]  # Each key is replaced with its value, in the names and the texts of the files.
 
 

@@ -12,7 +12,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "bench/production_limits.h"
+#include "bench/worlds/production_limits.h"
 #include "core/runtime/fiber.h"
 #include "scenarios/node/storms/storm.h"
 #include "sim/choices.h"

@@ -12,7 +12,7 @@ import sys
 import tempfile
 from typing import Any, Callable, Iterable
 
-ROOT = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
 sys.path.insert(0, ROOT)
 
 from tests.support.cluster import Cluster  # noqa: E402

@@ -4,7 +4,7 @@
 //
 //   keelson-growth-bench [--machines 9] [--clients 128] [--one-bucket GROUPS] [--milliseconds 200]
 //
-// Prints one line of JSON. bench/growth runs it for several sizes, and draws the curve.
+// Prints one line of JSON. bench/node/growth runs it for several sizes, and draws the curve.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "bench/processors.h"
-#include "bench/production_limits.h"
+#include "bench/worlds/processors.h"
+#include "bench/worlds/production_limits.h"
 #include "core/placement/placement.h"
 #include "core/s3/store/bucket_keys.h"
 #include "scenarios/node/cluster/cluster.h"
