@@ -11,7 +11,7 @@ import pytest
 from tests.scenarios.programs.harness_support import NEEDS_X86, command_line  # noqa: F401
 from tests.scenarios.programs.scenario_runs import IDLE_CLIENT, shell
 from tests.scenarios.programs.small_store import CLIENT, bash, store, workload
-from tests.scenarios.programs.test_antithesis import assertion, say
+from tests.scenarios.programs.test_antithesis import SETUP, assertion, say
 from tests.support import ROOT, commands
 
 pytestmark = NEEDS_X86
@@ -24,16 +24,16 @@ ASKS = '[[client]]\nname = "c"\nget = "http://n1/"\nevery = "300ms"\n'
 FORGETS = store(at_start="unlink <k*>")
 SECOND_LEADER = store(at_request="return $again ? 200 : 503") + store("n2", at_request="return 200")
 IS_FIRST_LIFE = "[ ! -e /srv/again ]"
-READS_BACK = r"""tell() { echo "{\"process\":0,\"event\":\"$1\",\"op\":\"$2\",\"key\":\"k\",\"value\":$3,\"node\":\"n1\"}" \
-    >>$KEELSON_HISTORY; }
+READS_BACK = r"""tell() {
+    printf '{"process":0,"event":"%s","op":"%s","key":"k","value":%s,"node":"n1"}\n' "$@" >>$KEELSON_HISTORY; }
     if mkdir /srv/wrote; then tell invoke write 1; ask n1 PUT k 1 && tell ok write 1; exit; fi
     ask n1 GET k; [[ $reply ]] || exit 75; value=null; [[ $reply = *1 ]] && value=1
     tell invoke read null; tell ok read $value"""
 
 
-def restarted(then="touch /srv/again", keys="", name="n1"):
+def restarted(then="touch /srv/again", keys="", name="n1", first=""):
     """Returns a machine that does this whenever it starts again."""
-    script = f"if ! mkdir /srv/ran 2>/dev/null; then {then}\nfi; exec sleep 999"
+    script = f"{first}if ! mkdir /srv/ran 2>/dev/null; then {then}\nfi; exec sleep 999"
     return f'[[machine]]\nname = "{name}"\n{keys}\n' + shell(script)
 
 
@@ -61,11 +61,11 @@ NEED_THE_KILL = {
     "lease": etcd("lease"),
     "history": FORGETS + workload(READS_BACK) + 'model = "kv"\n',
     "workload": store(at_request="return $again ? 500 : 200") + workload('ask n1 GET k; [[ $reply != *" 500 "* ]]'),
-    "invariant": restarted() + f'[[invariant]]\nname = "i"\non = "n1"\n{shell(IS_FIRST_LIFE)}',
+    "invariant": restarted() + f'[[invariant]]\nname = "i"\non = "n1"\ncommand = "{IS_FIRST_LIFE}"\n',
     "replicas agree": restarted() + restarted(name="n2")
-    + f'[[invariant]]\nname = "i"\non = "n*"\nagree = true\nwithin = "1s"\n{shell("ls /srv")}',
+    + '[[invariant]]\nname = "i"\non = "n*"\nagree = true\nwithin = "1s"\ncommand = "ls /srv"\n',
     "assertion": restarted(say(assertion("Always", "it starts once", False))) + "[antithesis]\n",
-    "test command": restarted(keys='root = "image"') + "[antithesis]\n",
+    "test command": restarted(keys='root = "image"', first=say(SETUP)) + "[antithesis]\n",
     "command": store(at_request="return $again ? 500 : 200")
     + f"[test]\ncommand = ['/bin/bash', {bash('sleep 2.5; ask n1 GET k')}]\n",
 }
@@ -177,8 +177,7 @@ def test_a_failure_is_accepted_by_its_facts(sim, server):
     right = {"machine": "n1", "program": "server", "signal": "sigabrt", "place": "server.c"}
     for wrong in {}, {"machine": "c"}, {"program": "ver"}, {"signal": "SIGSEGV"}, {"place": "server.c:50"}:
         keys = "".join(f'{key} = "{value}"\n' for key, value in (right | wrong).items())
-        report = sim.report(f'{CRASHING}[[accept]]\npromise = "Program"\nreason = "a bug"\n{keys}', "--seeds", "3",
-                            "--explain", "0")
+        report = sim.report(f'{CRASHING}[[accept]]\npromise = "Program"\nreason = "a bug"\n{keys}', "--seeds", "3")
         assert bool(report["failures"]) == bool(wrong), wrong
 
 

@@ -25,7 +25,7 @@ class DescribedSystem(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             with open(os.path.join(folder, "my.toml"), "w", encoding="utf-8") as file:
                 file.write(text)
-            done = run("run", "my.toml", "--json", *arguments, cwd=folder)
+            done = run("run", "my.toml", "--json", "--explain", "0", *arguments, cwd=folder)
         self.skip_if_it_cannot_run(done)
         self.assertIn(done.returncode, (0, 1), done.stderr)
         return done.returncode, json.loads(done.stdout)

@@ -49,7 +49,9 @@ class Simulator:
         return self.run_file("my.toml", *flags)
 
     def report(self, text, *flags):
-        done = self.run(text, "--json", *flags)
+        # Few tests read what a server's failure needs, and finding that takes many runs. A later flag wins.
+        quick = [] if "[test]" in text else ["--explain", "0"]
+        done = self.run(text, "--json", *quick, *flags)
         assert done.returncode in (0, 1), done.output
         return json.loads(done.stdout)
 

@@ -66,7 +66,7 @@ class PlantedBugs(unittest.TestCase):
             file.write(MACHINE.format(programs=PROGRAMS, bug=name))
             file.writelines(CLIENT.format(name=client) for client in bug.clients)
             file.write(STORM.format(length=bug.length, faults=json.dumps(bug.faults)))
-        done = run(self.folder, "run", "system.toml", "--seeds", str(seeds), *flags)
+        done = run(self.folder, "run", "system.toml", "--seeds", str(seeds), "--explain", "0", *flags)
         if done.returncode == 2 and "packaged program" in done.stderr:
             self.skipTest(done.stderr.strip())  # ptrace is forbidden here.
         return done
