@@ -77,7 +77,7 @@ TEST_F(FailureStepsTest, PreemptionsExplainARunWithoutFaults) {
                                .is_preemption = true});
   }
   EXPECT_EQ(titles().size(), 4U);
-  EXPECT_EQ(titles().front(), "preemption: thread 7 waits for 6.4 ms");
+  EXPECT_EQ(titles().front(), "preemption: thread 7 waits for 6400 us");
   EXPECT_EQ(steps().faults_left_out, 1U);
   fault(5, "kill n1 for 1 s", 1, 1000);
   EXPECT_THAT(titles(), testing::ElementsAre("kill n1 for 1 s", "the promise 'o' is broken"));

@@ -15,9 +15,9 @@ TEST(ScenarioNameTest, AStoredNameAndAJobKeepAllOfASpec) {
     return Result<scenarios::Scenario>(scenarios::Scenario());
   }});
   const std::pair<std::string, ScenarioSpec> table[] = {
-      {"canary", built_in("canary")},
-      {"command --", built_in("command --")},
-      {"command --check", built_in("command --check")},
+      {"canary", simulate::built_in("canary")},
+      {"command --", simulate::built_in("command --")},
+      {"command --check", simulate::built_in("command --check")},
       {"a b/MY.TOML", {.kind = file, .source = "a b/MY.TOML"}},
       {"c.yml+faults=crash,kill+antithesis",
        {.kind = file,

@@ -16,7 +16,6 @@
 
 #include "core/base/check.h"
 #include "core/runtime/fiber.h"
-#include "scenarios/stage/promise_table.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/crashes/places.h"
 
@@ -108,7 +107,7 @@ std::string text_of_exception() {
 void on_signal(int number, siginfo_t* about, void* context) {
   const sim::TripwireLifted lifted;
   if (const char* const call = sim::tripped_by()) {
-    report_and_end({.oracle = scenarios::promise::kTripwire,
+    report_and_end({.oracle = "tripwire",
                     .kind = call,
                     .message = fmt::format("{} was called while a simulated world was running{}",
                                            call, in_callers())});
@@ -117,7 +116,7 @@ void on_signal(int number, siginfo_t* about, void* context) {
   const std::string place = number == SIGABRT ? "abort()" : place_of(interrupted_at(context));
   if (is_out_of_stack(number, *about, context)) {
     const Fiber* const fiber = Fiber::current();
-    report_and_end({.oracle = scenarios::promise::kCrash,
+    report_and_end({.oracle = "crash",
                     .kind = fmt::format("out of stack in {}", place),
                     .message = fmt::format("fiber '{}' went beyond its stack in {}",
                                            fiber == nullptr ? "" : fiber->name(),
@@ -125,7 +124,7 @@ void on_signal(int number, siginfo_t* about, void* context) {
   }
   const std::string function =
       number == SIGABRT ? place + in_callers() : functions_interrupted(context);
-  report_and_end({.oracle = scenarios::promise::kCrash,
+  report_and_end({.oracle = "crash",
                   .kind = fmt::format("{} in {}", name_of_signal(number), place),
                   .message = fmt::format("{} in {}", name_of_signal(number), function)});
 }
@@ -134,7 +133,7 @@ void after_sanitizer_report() {
   const sim::TripwireLifted lifted;
   const char* const kind =
       __asan_report_present() != 0 ? __asan_get_report_description() : "an error";
-  report_and_end({.oracle = scenarios::promise::kSanitizer,
+  report_and_end({.oracle = "sanitizer",
                   .kind = kind,
                   .message = fmt::format("the sanitizer has reported {}{}", kind, in_callers())});
 }
@@ -164,7 +163,7 @@ void set_handlers(bool on) {
 
 Crash crash_of_check(std::string_view expression, std::string_view file, int line) {
   const sim::TripwireLifted lifted;
-  Crash crash{.oracle = scenarios::promise::kCheck,
+  Crash crash{.oracle = "check",
               .kind = fmt::format("{}: {}", file, expression),
               .message = fmt::format("{}:{}: CHECK failed: {}", file, line, expression)};
   if (file.ends_with("core/base/result.cc")) {
@@ -180,7 +179,7 @@ Crash crash_of_check(std::string_view expression, std::string_view file, int lin
 Crash crash_of_exception() {
   const sim::TripwireLifted lifted;
   const std::string type = demangled(abi::__cxa_current_exception_type()->name());
-  return {.oracle = scenarios::promise::kCrash,
+  return {.oracle = "crash",
           .kind = "SIGABRT in abort()",  // Stored failures have this kind.
           .message = fmt::format("uncaught {}{}{}", type, text_of_exception(), in_callers())};
 }
@@ -210,9 +209,8 @@ extern "C" void __assert_fail(const char* assertion, const char* file, unsigned 
   const std::string what =
       fmt::format("{}:{}: {}: Assertion `{}' failed.", file, line, function, assertion);
   if (reporter()) {
-    keelson::simulate::report_and_end({.oracle = scenarios::promise::kAssert,
-                                       .kind = fmt::format("{}: {}", file, assertion),
-                                       .message = what});
+    keelson::simulate::report_and_end(
+        {.oracle = "assert", .kind = fmt::format("{}: {}", file, assertion), .message = what});
   }
   std::fprintf(stderr, "%s\n", what.c_str());
   std::abort();

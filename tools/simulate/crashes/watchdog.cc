@@ -18,7 +18,6 @@
 #include "core/base/check.h"
 #include "core/runtime/fiber.h"
 #include "scenarios/checker/check_in_progress.h"
-#include "scenarios/stage/promise_table.h"
 #include "sim/machine.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/crashes/crashes.h"
@@ -115,7 +114,7 @@ void set_timers(std::int64_t ms) {
                               : fmt::format("fiber '{}' of {}", fiber->name(),
                                             machine == nullptr ? "no machine" : machine->name());
   end_run_by(
-      {.oracle = scenarios::promise::kStuck,
+      {.oracle = "stuck",
        .kind = who,
        .message = fmt::format("{} {}: it is in {}", who, why, functions_interrupted(context))});
 }
