@@ -18,6 +18,12 @@ using sim::StreamKind;
 // This is enough for two or three needed faults among some dozens. `shrink` does the rest.
 constexpr std::size_t kMaxRunsForNeeds = 40;
 
+// A good disk also loses unsynced data, so that loss is part of the crash.
+std::string_view family_of_choice(const sim::DrawnChoice& choice) {
+  const sim::StreamRow& row = sim::row_of_stream(choice.stream);
+  return row.kind == StreamKind::disk && choice.stream.ends_with("/power_loss") ? "" : row.family;
+}
+
 bool names_condition(std::string_view name) {
   const FaultRow* const row = find_fault(name);
   return row != nullptr && row->agent == FaultRow::Agent::condition;
@@ -89,15 +95,14 @@ sim::FindFamily families_of(const NeededFaults& struck) {
     if (has_struck) families.insert(row.family);
   }
   return [families](const sim::DrawnChoice& choice) {
-    const std::string_view family = sim::row_of_stream(choice.stream).family;
+    const std::string_view family = family_of_choice(choice);
     return families.contains(family) ? family : std::string_view();
   };
 }
 
 std::vector<NeededFault> faults_left_in(const FailingRun& run) {
   std::set<std::string_view> drawn;
-  for (const sim::DrawnChoice& each : run.choices)
-    drawn.insert(sim::row_of_stream(each.stream).family);
+  for (const sim::DrawnChoice& each : run.choices) drawn.insert(family_of_choice(each));
   std::vector<NeededFault> faults = run.struck.faults;
   std::erase_if(faults, [&](const NeededFault& each) {
     return names_condition(each.name) && !drawn.contains(each.name);

@@ -151,8 +151,10 @@ std::vector<std::string_view> without_backtraces_of_rust(
   for (const std::string_view line : lines) {
     const std::size_t digits = line.find_first_not_of(kDigits);
     const bool is_frame = line.starts_with("at ") || (digits > 0 && digits == line.find(": "));
-    is_inside = line == "stack backtrace:" || (is_inside && is_frame);
-    if (!is_inside) kept.push_back(line);
+    // A long output has lost lines in its middle, so another line does not end the frames.
+    is_inside = is_inside || line == "stack backtrace:";
+    const bool is_of_rust = is_inside || (line.starts_with("at ") && has_text(line, ".rs:"));
+    if (!is_frame || !is_of_rust) kept.push_back(line);
   }
   return kept;
 }

@@ -26,9 +26,9 @@ SECOND_LEADER = store(at_request="return $again ? 200 : 503") + store("n2", at_r
 IS_FIRST_LIFE = "[ ! -e /srv/again ]"
 READS_BACK = r"""tell() {
     printf '{"process":0,"event":"%s","op":"%s","key":"k","value":%s,"node":"n1"}\n' "$@" >>$KEELSON_HISTORY; }
-    if mkdir /srv/wrote; then tell invoke write 1; ask n1 PUT k 1 && tell ok write 1; exit; fi
+    if mkdir /srv/wrote; then tell invoke put 1; ask n1 PUT k 1 && tell ok put 1; exit; fi
     ask n1 GET k; [[ $reply ]] || exit 75; value=null; [[ $reply = *1 ]] && value=1
-    tell invoke read null; tell ok read $value"""
+    tell invoke get null; tell ok get $value"""
 
 
 def restarted(then="touch /srv/again", keys="", name="n1", first=""):
@@ -142,8 +142,8 @@ def test_a_report_does_not_blame_the_storm_for_what_fails_anyway(sim, promise):
 
 
 @pytest.mark.parametrize("promise, fault, flags, script", [
-    ("command", "bad_clocks", [], '[ "$(date +%H)" = 00 ] | cat; [ "$(date +%H)" = 00 ]'),
-    ("command", "preemption", [], "echo >/dev/shm/done & sleep 0.002; [ -e /dev/shm/done ]"),
+    ("command", "bad_clocks", [], '[ "$(date +%H)" = 00 ]'),
+    ("command", "preemption", [], "echo >done & /bin/true; /bin/true; [ -e done ]"),
     ("check", "crash", ["--check", '[ "$KEELSON_FINISHED" = 0 ] || [ -s saved ]'], "echo 1 >saved"),
     ("sanitizer", "bad_clocks", [], '[ "$(date +%H)" = 00 ] || echo a.c:1:2: runtime error: overflow')])
 def test_a_command_names_the_needed_fault(sim, promise, fault, flags, script):

@@ -14,7 +14,8 @@ TEST(FactsInOutput, TheReasonAndThePlaceComeApart) {
   const std::string rust = "thread 'adds' panicked at till.rs:11:5:\nassertion failed: is_even\n";
   const std::array<std::string, 3> table[] = {
       {rust, "assertion failed: is_even", "till.rs:11"},
-      {rust + "stack backtrace:\n  0: std::panic::catch_unwind\n     at /std/panicking.rs:689:5\n",
+      {rust + "stack backtrace:\n  0: std::panic::catch_unwind\n...\n     at "
+              "/std/panicking.rs:689:5\n",
        "assertion failed: is_even", "till.rs:11"},
       {"Traceback (most recent call last):\n  File \"/a/b.py\", line 4, in f\n    d[k]\nKeyError: "
        "1",

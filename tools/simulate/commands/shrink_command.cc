@@ -18,6 +18,7 @@
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/catalogue.h"
+#include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/json_forms.h"
@@ -150,6 +151,15 @@ void print_summary_of_shrunk(const Shrunk& shrunk, const std::string& out_file,
   fmt::print("  repeat: {}\n", replay_line(program, out_file));
 }
 
+// Until the first run has ended, the best result is the given file.
+Result<void> copy_unshrunk(const std::string& file, const std::string& out_file) {
+  TRY(sim::Repro repro, read_repro(file));
+  record_scenario(repro, scenario_of(repro), out_file);
+  TRY(files::write(out_file, sim::to_text(repro)));
+  fmt::print(stderr, "{} has the run as it was\n", out_file);
+  return {};
+}
+
 int shrink_run(const ShrinkOptions& options) {
   auto job = find_run(options.what, options.seed);
   if (!job) return usage(job.error().message);
@@ -168,6 +178,10 @@ int shrink_run(const ShrinkOptions& options) {
     settings.on_fewer_faults = print_progress;
   }
   const auto shrunk = shrink_job(pool, *job, settings, out_file);
+  if (!shrunk && was_told_to_stop() && job->fixed) {
+    const Result<void> copied = copy_unshrunk(options.what, out_file);
+    if (!copied) return usage(copied.error().message);
+  }
   if (!shrunk) return usage(shrunk.error().message);
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(
       std::chrono::steady_clock::now() - start);
