@@ -15,7 +15,8 @@ class FailureStepsTest : public testing::Test {
   FailureStepsTest() {
     timeline.machines = {{"world", false}, {"n1", true}, {"n10", true}, {"c", true}};
     timeline.texts.add("");
-    timeline.violation = {.oracle = "o", .message = "n10 exited\nn1 said", .at = 20 * kSecond};
+    timeline.violation = {
+        .oracle = "o", .message = "n10 exited\nn1 said", .at = 20 * kSecond, .machine = "n10"};
   }
 
   void operation(std::int64_t second, const char* label) {
@@ -76,7 +77,7 @@ TEST_F(FailureStepsTest, PreemptionsExplainARunWithoutFaults) {
                                .is_preemption = true});
   }
   EXPECT_EQ(titles().size(), 4U);
-  EXPECT_EQ(titles().front(), "preemption: thread 7 waits for 6.4 ms");
+  EXPECT_EQ(titles().front(), "preemption: thread 7 waits for 6400 us");
   EXPECT_EQ(steps().faults_left_out, 1U);
   fault(5, "kill n1 for 1 s", 1, 1000);
   EXPECT_THAT(titles(), testing::ElementsAre("kill n1 for 1 s", "the promise 'o' is broken"));
