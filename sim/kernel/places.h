@@ -122,6 +122,9 @@ class PlaceWatcher {
   // A rationed breakpoint rests after some visits, so that a hot loop stays fast.
   enum class Next : std::uint8_t { remove, ration, keep };
   virtual Next on_visit(Visit& visit) = 0;
+  // True if on_visit() never holds a thread, and always returns `remove`. The single steps of a
+  // preemption then pass the watcher's breakpoints, where they end at those of others.
+  virtual bool only_notes_visits() const { return false; }
   // The place has had so many visits since Visit::count_visits(). This thread has made the last.
   virtual void on_counted(const WatchedThread& /*thread*/, std::uint64_t /*label*/,
                           std::uint64_t /*visits*/) {}

@@ -34,6 +34,7 @@ class CompilationUnit {
     std::uint64_t address;
     std::size_t file;
     int line;  // 0: no line begins here.
+    bool is_statement = false;  // An optimiser may have moved the code of other rows.
   };
 
   explicit CompilationUnit(Dwarf_Die entry) : entry_(entry) {}
@@ -89,6 +90,7 @@ class CompilationUnit {
       bool ends = false;
       if (dwarf_lineaddr(line, &row.address) != 0 || dwarf_lineno(line, &row.line) != 0 ||
           dwarf_line_file(line, &files, &row.file) != 0 ||
+          dwarf_linebeginstatement(line, &row.is_statement) != 0 ||
           dwarf_lineendsequence(line, &ends) != 0) {
         continue;
       }
@@ -174,6 +176,20 @@ class DwarfLines final : public LineTable {
       }
     }
     return addresses;
+  }
+
+  std::vector<Statement> statements_in(const CodeFunction& function) override {
+    std::vector<Statement> found;
+    CompilationUnit* const unit = unit_at(function.begin);
+    if (unit == nullptr) return found;
+    for (auto row = std::ranges::lower_bound(unit->rows(), function.begin, {}, &Row::address);
+         row != unit->rows().end() && row->address < function.end; ++row) {
+      const SourceLine& source = unit->file(row->file);
+      if (row->line > 0 && row->is_statement && source.author == Author::user) {
+        found.push_back({row->address, source.file, row->line});
+      }
+    }
+    return found;
   }
 
  private:

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <map>
 
 #include "core/base/check.h"
 #include "sim/kernel/code/authors.h"
@@ -141,6 +142,21 @@ std::vector<std::uint64_t> GoLines::addresses_of(std::string_view file, int line
     }
   }
   return addresses;
+}
+
+std::vector<Statement> GoLines::statements_in(const CodeFunction& function) {
+  std::vector<Statement> found;
+  const std::optional<std::size_t> index = function_at(function.begin);
+  if (!index || author_of(function) != Author::user) return found;
+  const Values files = values_of(*index, kFilesField);
+  std::map<int, std::string_view> paths;  // The path of another author's file is empty.
+  for (const auto& [address, line] : values_of(*index, kLinesField)) {
+    const auto [path, is_new] = paths.try_emplace(value_at(files, address));
+    if (is_new) path->second = path_of(*index, path->first);
+    if (is_new && author_of_go("", path->second, root_) != Author::user) path->second = {};
+    if (!path->second.empty() && line > 0) found.push_back({address, path->second, line});
+  }
+  return found;
 }
 
 std::uint64_t GoLines::number_at(std::uint64_t position, std::size_t bytes) const {

@@ -27,6 +27,7 @@ class GoLines final : public LineTable {
   std::optional<SourceLine> line_at(std::uint64_t address) override;
   std::optional<Author> author_of(const CodeFunction& function) override;
   std::vector<std::uint64_t> addresses_of(std::string_view file, int line) override;
+  std::vector<Statement> statements_in(const CodeFunction& function) override;
 
  private:
   // A value holds from its address up to the next one's.

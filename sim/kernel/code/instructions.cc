@@ -3,6 +3,7 @@
 
 #include <Zydis/Zydis.h>
 
+#include <algorithm>
 #include <span>
 
 #include "core/base/check.h"
@@ -11,12 +12,16 @@ namespace keelson::packaged {
 
 namespace {
 
+ZydisDecoder make_decoder() {
+  ZydisDecoder decoder;
+  CHECK(ZYAN_SUCCESS(ZydisDecoderInit(&decoder, ZYDIS_MACHINE_MODE_LONG_64, ZYDIS_STACK_WIDTH_64)));
+  return decoder;
+}
+
 class Instruction {
  public:
   bool decode(std::string_view code) {
-    ZydisDecoder decoder;
-    CHECK(
-        ZYAN_SUCCESS(ZydisDecoderInit(&decoder, ZYDIS_MACHINE_MODE_LONG_64, ZYDIS_STACK_WIDTH_64)));
+    const ZydisDecoder decoder = make_decoder();
     return ZYAN_SUCCESS(
         ZydisDecoderDecodeFull(&decoder, code.data(), code.size(), &head_, operands_));
   }
@@ -112,6 +117,37 @@ bool is_start_of_instruction(std::string_view function, std::uint64_t offset) {
     is_start |= at == offset;
   }
   return is_start;
+}
+
+Offsets find_blocks(std::string_view function, const Offsets& labels) {
+  const ZydisDecoder decoder = make_decoder();
+  Offsets instructions;
+  Offsets targets = {0};
+  bool has_table = false;
+  ZydisDecodedInstruction next = {};
+  for (std::uint64_t at = 0; at < function.size(); at += next.length) {
+    if (!ZYAN_SUCCESS(ZydisDecoderDecodeInstruction(&decoder, nullptr, &function[at],
+                                                    function.size() - at, &next))) {
+      return {};
+    }
+    instructions.push_back(at);
+    const ZydisInstructionCategory kind = next.meta.category;
+    const bool jumps = kind == ZYDIS_CATEGORY_COND_BR || kind == ZYDIS_CATEGORY_UNCOND_BR;
+    const bool is_direct = next.raw.imm[0].is_relative != 0;
+    has_table = has_table || (jumps && !is_direct);
+    if (jumps && is_direct) targets.push_back(at + next.length + next.raw.imm[0].value.s);
+    // No jump names a handler of exceptions, which may follow padding or a trap.
+    if (jumps || kind == ZYDIS_CATEGORY_CALL || kind == ZYDIS_CATEGORY_RET ||
+        next.mnemonic == ZYDIS_MNEMONIC_UD2 || next.mnemonic == ZYDIS_MNEMONIC_INT3 ||
+        (next.mnemonic == ZYDIS_MNEMONIC_NOP && targets.back() == at)) {
+      targets.push_back(at + next.length);
+    }
+  }
+  if (has_table) targets.insert(targets.end(), labels.begin(), labels.end());
+  std::ranges::sort(targets);
+  Offsets blocks;
+  std::ranges::set_intersection(instructions, targets, std::back_inserter(blocks));
+  return blocks;
 }
 
 std::optional<MovableInstruction> as_movable(std::string_view code) {

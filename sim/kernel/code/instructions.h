@@ -24,6 +24,11 @@ std::vector<std::uint64_t> find_places(const ElfImage& image, const CodeFunction
 // instructions, since these may be data.
 bool is_start_of_instruction(std::string_view function, std::uint64_t offset);
 
+// Returns the sorted offsets at which the function's basic blocks begin. A call ends a block too,
+// since it may never return. After a jump by a table, a block may also begin at each of `labels`.
+// Returns none if the function has bytes that are no instructions.
+Offsets find_blocks(std::string_view function, const Offsets& labels);
+
 // An instruction that can run at another address. A call has become the jump to its target.
 struct MovableInstruction {
   std::string bytes;

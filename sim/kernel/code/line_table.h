@@ -16,6 +16,13 @@ struct CodeFunction {
   std::string_view symbol = {};  // It may be empty.
 };
 
+// The code of a line, or of a part of it, begins at `address`.
+struct Statement {
+  std::uint64_t address = 0;
+  std::string_view file;  // It is valid as long as the table.
+  int line = 0;
+};
+
 // Each method returns nothing for code that the table does not cover.
 class LineTable {
  public:
@@ -27,6 +34,8 @@ class LineTable {
   virtual std::optional<Author> author_of(const CodeFunction& function) = 0;
   // Returns where the line's instructions begin. `file` may be the end of a path.
   virtual std::vector<std::uint64_t> addresses_of(std::string_view file, int line) = 0;
+  // Returns those from the user's sources, sorted by address.
+  virtual std::vector<Statement> statements_in(const CodeFunction& /*function*/) { return {}; }
 };
 
 }  // namespace keelson::packaged

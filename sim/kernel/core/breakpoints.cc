@@ -31,6 +31,30 @@ void Breakpoints::set(const Tracee& thread, std::uint64_t address, char original
   if (!site.has_trap) sites_.erase(address);
 }
 
+void Breakpoints::set_all(const Tracee& thread, const std::vector<std::uint64_t>& addresses,
+                          std::uint64_t begin, BytesView code, Owner owner) {
+  // Copying this many bytes costs about as much as writing one trap by itself.
+  constexpr std::size_t kBytesPerTrap = 2048;
+  Bytes memory(addresses.size() * kBytesPerTrap > code.size() ? code.size() : 0, '\0');
+  const bool is_read = !memory.empty() && thread.read(begin, memory);
+  std::vector<std::uint64_t> others;
+  for (const std::uint64_t address : addresses) {
+    const char original = code.at(address - begin);
+    const std::size_t known = sites_.size();
+    if (is_read && original != kInt3 && memory[address - begin] == original) {
+      sites_.try_emplace(sites_.end(), address,
+                         Site{original, true, {{owner, {.credit = kFirstCredit}}}});
+    }
+    if (sites_.size() > known) {
+      memory[address - begin] = kInt3;
+    } else {
+      others.push_back(address);
+    }
+  }
+  if (others.size() < addresses.size()) thread.change_code(begin, memory);
+  for (const std::uint64_t address : others) set(thread, address, code[address - begin], owner);
+}
+
 void Breakpoints::remove(const Tracee& thread, std::uint64_t address, Owner owner) {
   Claim* const claim = find({address, owner});
   if (claim == nullptr) return;

@@ -22,6 +22,10 @@ class Breakpoints {
 
   // Gives the owner full credit there. Does nothing unless the memory has the byte `original`.
   void set(const Tracee& thread, std::uint64_t address, char original, Owner owner);
+  // Does the same for many addresses, with one write. `code` has the original bytes from `begin`.
+  // REQUIRES: that range is mapped, and has all the addresses.
+  void set_all(const Tracee& thread, const std::vector<std::uint64_t>& addresses,
+               std::uint64_t begin, BytesView code, Owner owner);
   void remove(const Tracee& thread, std::uint64_t address, Owner owner);
   // Takes one visit from the owner's credit.
   void ration(const Tracee& thread, std::uint64_t address, Owner owner);

@@ -57,9 +57,19 @@ bool has_rivals(const Process& process) {
 
 std::uint64_t single_step(Thread& thread, std::uint64_t instructions) {
   DebugHooks* const debugger = DebugHooks::present();
-  if (debugger == nullptr) return thread.tracee().step(instructions);
+  const auto& hooks = thread.kernel.hooks;
+  if (debugger == nullptr && std::ranges::none_of(hooks, &ThreadHooks::watches_steps)) {
+    return thread.tracee().step(instructions);
+  }
+  thread.tracee().stop_for_ptrace();
   std::uint64_t steps = 0;
-  while (steps < instructions && debugger->step(thread)) ++steps;
+  for (;; ++steps) {
+    for (const auto& each : hooks) {
+      if (each->watches_steps() && !thread.tracee().has_ended()) each->between_steps(thread);
+    }
+    if (steps == instructions) break;
+    if (!(debugger != nullptr ? debugger->step(thread) : thread.tracee().step())) break;
+  }
   return steps;
 }
 

@@ -26,6 +26,10 @@ class ThreadHooks {
   // True if on_signal() would take the trap that the thread has just had.
   virtual bool owns_trap(const Thread& /*thread*/) const { return false; }
 
+  // If the first is true, the second is called before and after each step of a preemption.
+  virtual bool watches_steps() const { return false; }
+  virtual void between_steps(Thread& /*thread*/) {}
+
   virtual void after_call(Thread& /*thread*/) {}
   virtual void before_exec(Thread& /*thread*/, const std::string& /*executable*/,
                            std::vector<std::string>& /*arguments*/) {}

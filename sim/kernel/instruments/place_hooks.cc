@@ -57,12 +57,16 @@ Offsets offsets_on_stack(const Thread& thread, const CodeArea& area) {
 
 void set_breakpoints(Thread& thread, const CodeArea& area, const CodeFile& file,
                      const Offsets& offsets, Owner owner) {
+  std::vector<std::uint64_t> addresses;
   for (const std::uint64_t offset : offsets) {
     const std::uint64_t address = area.base + offset;
-    if (address < area.begin || address >= area.end) continue;
-    thread.process.mappings->breakpoints.set(thread.tracee(), address, file.code_at(offset)[0],
-                                             owner);
+    if (address >= area.begin && address < area.end) addresses.push_back(address);
   }
+  if (addresses.empty()) return;
+  const auto [first, last] = std::ranges::minmax(addresses);
+  thread.process.mappings->breakpoints.set_all(
+      thread.tracee(), addresses, first,
+      file.code_at(first - area.base).substr(0, last + 1 - first), owner);
 }
 
 using Watchers = std::vector<PlaceWatcher*>;
@@ -287,6 +291,23 @@ class PlaceHooks final : public ThreadHooks {
     }
     visit.execute();
     return visit.was_held ? Taken::after_wait : Taken::unseen;
+  }
+
+  bool watches_steps() const override {
+    return std::ranges::any_of(watchers_, &PlaceWatcher::only_notes_visits);
+  }
+
+  // A trap would end the steps early, and so change the run.
+  void between_steps(Thread& thread) override {
+    Breakpoints& breakpoints = thread.process.mappings->breakpoints;
+    const std::uint64_t address = thread.tracee().registers().rip;
+    for (Owner owner = 0; (owner = breakpoints.next_owner(address, owner)) != 0;) {
+      if (owner == kPythonAgent || !watchers_.at(owner - 1)->only_notes_visits()) continue;
+      ThreadVisit visit(thread, watchers_);
+      visit.owner = owner;
+      CHECK(watchers_[owner - 1]->on_visit(visit) == PlaceWatcher::Next::remove);
+      breakpoints.remove(thread.tracee(), address, owner);
+    }
   }
 
   void after_call(Thread& thread) override {

@@ -1,9 +1,11 @@
 // Tested by tests/sim/kernel/program_test.cc.
 #include "sim/kernel/tracing/tracee.h"
 
+#include <fcntl.h>
 #include <sys/ptrace.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -219,9 +221,24 @@ bool Tracee::write(std::uint64_t address, BytesView octets) const {
   return process_vm_writev(id_, &here, 1, &there, 1, 0) == static_cast<ssize_t>(octets.size());
 }
 
+namespace {
+
+// A hardened kernel refuses this for pages that the program itself may not write.
+bool write_through_proc(pid_t id, std::uint64_t address, BytesView bytes) {
+  const sim::TripwireLifted lifted;
+  const int memory = open(("/proc/" + std::to_string(id) + "/mem").c_str(), O_WRONLY | O_CLOEXEC);
+  if (memory < 0) return false;
+  const ssize_t written = pwrite(memory, bytes.data(), bytes.size(), static_cast<off_t>(address));
+  close(memory);
+  return written == std::ssize(bytes);
+}
+
+}  // namespace
+
 void Tracee::change_code(std::uint64_t address, BytesView octets) const {
   constexpr std::uint64_t kWord = sizeof(long);  // Whole aligned words never reach another page.
   stop_for_ptrace();
+  if (octets.size() > 4 * kWord && write_through_proc(id_, address, octets)) return;
   for (std::size_t done = 0; done < octets.size();) {
     const std::uint64_t begin = (address + done) / kWord * kWord;
     const std::uint64_t offset = address + done - begin;
@@ -229,8 +246,9 @@ void Tracee::change_code(std::uint64_t address, BytesView octets) const {
     errno = 0;
     long word = ptrace(PTRACE_PEEKTEXT, id_, begin, nullptr);
     CHECK(errno == 0);
+    const long before = word;
     std::memcpy(reinterpret_cast<char*>(&word) + offset, octets.data() + done, size);
-    CHECK(ptrace(PTRACE_POKETEXT, id_, begin, word) == 0);
+    CHECK(word == before || ptrace(PTRACE_POKETEXT, id_, begin, word) == 0);
     done += size;
   }
 }

@@ -18,13 +18,9 @@ packaged::Offsets EnteredFunctions::places_in(const packaged::MappedCode& code,
   }
   packaged::Offsets offsets;
   for (const packaged::CodeFunction& function : file.functions()) {
-    const bool is_entered = entered.contains(function.begin);
-    // The author of a function in C++ takes long to find, so that waits until it runs.
-    if ((is_entered || file.is_go()) && file.author_of(function) == packaged::Author::runtime)
-      continue;
-    if (is_entered) {
-      std::ranges::copy(file.places_in(function), std::back_inserter(offsets));
-    } else {
+    if (entered.contains(function.begin)) {
+      std::ranges::copy(places_of(file, function), std::back_inserter(offsets));
+    } else if (watches_entry(file, function)) {
       offsets.push_back(function.begin);
     }
   }
@@ -37,9 +33,21 @@ bool EnteredFunctions::on_visit(packaged::Visit& visit) {
   CHECK(function != nullptr);
   if (function->begin != visit.offset) return true;
   entries_[file.shape()].insert(visit.offset);
-  if (file.author_of(*function) == packaged::Author::runtime) return false;
-  visit.add_places(file.places_in(*function));
-  return file.is_place(visit.offset);
+  const packaged::Offsets places = places_of(file, *function);
+  visit.add_places(places);
+  return !places.empty() && places.front() == visit.offset;
+}
+
+// The author of a function in C++ takes long to find, so that waits until it runs.
+bool EnteredFunctions::watches_entry(packaged::CodeFile& file,
+                                     const packaged::CodeFunction& function) {
+  return !file.is_go() || file.author_of(function) != packaged::Author::runtime;
+}
+
+packaged::Offsets EnteredFunctions::places_of(packaged::CodeFile& file,
+                                              const packaged::CodeFunction& function) {
+  if (file.author_of(function) == packaged::Author::runtime) return {};
+  return file.places_in(function);
 }
 
 packaged::Offsets places_in_block(packaged::CodeFile& file, std::uint64_t begin) {

@@ -6,18 +6,26 @@
 #include <map>
 #include <set>
 
+#include "sim/kernel/code/line_table.h"
 #include "sim/kernel/places.h"
 
 namespace keelson::programs {
 
 class EnteredFunctions {
  public:
+  virtual ~EnteredFunctions() = default;
+
   // See PlaceWatcher::places_in().
   packaged::Offsets places_in(const packaged::MappedCode& code, const packaged::Offsets& running);
   // Returns false if the visit is only to an entry, and not to a place.
   bool on_visit(packaged::Visit& visit);
 
  private:
+  // By default, these two give the places of races.
+  virtual bool watches_entry(packaged::CodeFile& file, const packaged::CodeFunction& function);
+  virtual packaged::Offsets places_of(packaged::CodeFile& file,
+                                      const packaged::CodeFunction& function);
+
   std::map<std::uint64_t, std::set<std::uint64_t>> entries_;  // By the shape of the file.
 };
 
