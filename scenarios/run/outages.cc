@@ -7,6 +7,7 @@
 #include <numeric>
 #include <optional>
 
+#include "scenarios/run/deployment/extension.h"
 #include "sim/stream_table.h"
 
 namespace keelson::programs {
@@ -56,8 +57,14 @@ std::optional<Duration> time_recovery(const RunningSystem& running, std::size_t 
 
 // Returns false if the system did not answer in time, or wrongly.
 bool read_and_check(const RunningSystem& running, const std::string& away, Duration within) {
-  const bool is_complete = running.clients.read_all(away, within);
+  const sim::TrueTime limit = running.context.world.now() + within;
+  bool is_complete = !running.clients.can_read_all() || running.clients.read_all(away, within);
   running.clients.check();
+  for (Extension* const reader : running.readers) {
+    const Duration left = limit - running.context.world.now();
+    const bool may_read = left > 0s && !running.context.report.failed();
+    is_complete = may_read && reader->read_all(away, left) && is_complete;
+  }
   if (is_complete) running.context.report.reached("tour: all keys were read again");
   return is_complete && !running.context.report.failed();
 }
@@ -101,7 +108,7 @@ void tour_replicas(const RunningSystem& running) {
   scenarios::RunContext& context = running.context;
   const System& system = running.system;
   const std::optional<scenarios::FaultKind> kind = fault_that_removes(system);
-  if (!kind || !running.clients.can_read_all()) return;
+  if (!kind || (!running.clients.can_read_all() && running.readers.empty())) return;
   const Duration failover = expected_failover(system);
   const Duration patience = 3 * failover + system.fit.recovery + kPatience;
   constexpr auto kRestart = scenarios::FaultKind::crash_all;

@@ -19,6 +19,7 @@ struct RunningSystem {
   const Roles& roles;
   const FailoverWatch& watch;
   Clients& clients;
+  std::vector<Extension*> readers = {};  // They take the tour, beside the clients.
 };
 
 // Fills in the times and the vital machines.

@@ -20,6 +20,7 @@
 #include "scenarios/run/deployment/sabotage.h"
 #include "scenarios/run/deployment/setup.h"
 #include "scenarios/run/deployment/storm/forced_failovers.h"
+#include "scenarios/run/deployment/storm/quorum_rounds.h"
 #include "scenarios/run/deployment/storm/run_evidence.h"
 #include "scenarios/run/deployment/storm/system_storm.h"
 #include "scenarios/run/deployment/threads/service_threads.h"
@@ -209,7 +210,11 @@ class SystemRun : public Deployment {
     lines_before_tour_ = storm_->script().size();
     supervision_.phase = Phase::storm;
     supervision_.shortest_sleep = tactics_.shortest_sleep;
-    tour_replicas(running(*storm_));
+    RunningSystem toured = running(*storm_);
+    for (const auto& each : extensions_) {
+      if (tactics_.drives_workloads && each->can_read_all()) toured.readers.push_back(each.get());
+    }
+    tour_replicas(toured);
   }
 
   void note_states_of_machines() {
@@ -389,10 +394,20 @@ class SystemRun : public Deployment {
   }
 
   void force_failovers(SystemStorm& storm) {
-    forced_failovers_.emplace(
-        *this, ForcedFailovers::Means{storm, *roles_, *failover_watch_,
-                                      std::bind_front(&Clients::begin_burst, &clients_),
-                                      std::bind_front(&Clients::is_bursting, &clients_)});
+    const auto begin_burst = [this](const std::string& machine, std::size_t writes) {
+      clients_.begin_burst(machine, writes);
+      if (!tactics_.drives_workloads) return;
+      for (const auto& extension : extensions_) extension->begin_burst(writes);
+    };
+    const auto is_bursting = [this] {
+      return clients_.is_bursting() || std::ranges::any_of(extensions_, &Extension::is_bursting);
+    };
+    const ForcedFailovers::Means means{storm, *roles_, *failover_watch_, begin_burst, is_bursting};
+    if (tactics_.aims_at_quorums) {
+      quorum_rounds_.emplace(*this, means);
+    } else {
+      forced_failovers_.emplace(*this, means);
+    }
   }
 
   void hold_storm() {
@@ -490,6 +505,7 @@ class SystemRun : public Deployment {
   std::unique_ptr<FailoverWatch> failover_watch_;
   std::optional<SystemStorm> storm_;
   std::optional<ForcedFailovers> forced_failovers_;
+  std::optional<QuorumRounds> quorum_rounds_;
   std::size_t lines_before_tour_ = SIZE_MAX;
   ServiceThreads threads_{*this, supervision_, tactics_.slows_places,
                           [this] { return storm_ ? &storm_->aimed_faults() : nullptr; }};

@@ -27,6 +27,12 @@ class Extension {
 
   // Asked when the storm's time is over, and then every 500 ms. It goes on while one returns true.
   virtual bool needs_more_storm() { return false; }
+
+  // These work like those of Clients. A burst comes during the storm, and the tour after on_end().
+  virtual void begin_burst(std::size_t /*writes*/) {}
+  virtual bool is_bursting() const { return false; }
+  virtual bool can_read_all() const { return false; }
+  virtual bool read_all(const std::string& /*away*/, Duration /*within*/) { return false; }
 };
 
 }  // namespace keelson::programs

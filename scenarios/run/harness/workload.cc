@@ -11,6 +11,7 @@
 #include "scenarios/protocols/base/timed_operations.h"
 #include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/run/harness/checks.h"
+#include "scenarios/run/harness/early_check.h"
 #include "scenarios/run/harness/history_progress.h"
 #include "scenarios/run/harness/json_lines.h"
 #include "scenarios/stage/printed_text.h"
@@ -40,50 +41,6 @@ std::string describe_anomalies(const checker::CheckOptions& options,
   return text;
 }
 
-// Checks a history while it grows, so that a run can stop soon after it has failed. A checker works
-// only once, so each check starts afresh. They come ever less often, which bounds their cost.
-class EarlyCheck {
- public:
-  // The models of sets take the last read as final, which in a storm it is not.
-  explicit EarlyCheck(const std::optional<checker::CheckOptions>& options)
-      : options_(options && options->model.find("set") == std::string::npos ? &*options : nullptr) {
-  }
-
-  // A line that the real checker has accepted, or no line if the client has ended.
-  void add(std::string client, std::optional<std::string> line) {
-    if (options_ != nullptr) entries_.push_back({std::move(client), std::move(line)});
-  }
-
-  // Returns a conclusion only if no later line can make the history valid.
-  std::optional<checker::Conclusion> find_anomaly() {
-    if (options_ == nullptr || entries_.size() <= checked_ + checked_ / 2) return std::nullopt;
-    checked_ = entries_.size();
-    checker::HistoryChecker fresh(*options_);
-    for (const auto& [client, line] : entries_) {
-      if (!line) fresh.end_client(client);
-      if (line && !fresh.add_line(*line, client)) return std::nullopt;
-    }
-    checker::Conclusion conclusion = fresh.check();
-    // A transaction may be recorded only when it ends, after another has read what it wrote.
-    const auto may_pass = [](const checker::Anomaly& each) { return each.name == "garbage read"; };
-    if (conclusion.kind != checker::Conclusion::Kind::invalid ||
-        std::ranges::any_of(conclusion.anomalies, may_pass)) {
-      return std::nullopt;
-    }
-    return conclusion;
-  }
-
- private:
-  struct Entry {
-    std::string client;
-    std::optional<std::string> line;
-  };
-
-  const checker::CheckOptions* const options_;  // Null: there are no early checks.
-  std::vector<Entry> entries_;
-  std::size_t checked_ = 0;
-};
-
 class WorkloadRun final : public Extension {
  public:
   WorkloadRun(Deployment& deployment, const OwnWorkload& workload)
@@ -92,10 +49,13 @@ class WorkloadRun final : public Extension {
         workload_(workload),
         name_(workload.name),
         copies_(workload.copies),
+        burst_copies_(workload.burst_copies),
         operations_(workload.machine),
         early_check_(workload.check) {
     if (workload.check) checker_.emplace(*workload.check);
-    for (std::size_t i = 0; i < copies_.size(); ++i) copies_[i].number = i + 1;
+    std::size_t number = 0;
+    for (Copy& copy : copies_) copy.number = ++number;
+    for (Copy& copy : burst_copies_) copy.number = ++number;
   }
 
   void on_ready() override {
@@ -105,7 +65,38 @@ class WorkloadRun final : public Extension {
     demand_progress("before any fault", within);
   }
 
+  void begin_burst(std::size_t writes) override {
+    if (!checker_ || phase_ != Phase::storm) return;
+    burst_writes_ = writes;
+    burst_ends_ = now() + deployment_.system().longest_fault;
+    for (Copy& copy : burst_copies_) {
+      if (!copy.command) start(copy);
+    }
+  }
+
+  bool is_bursting() const override {
+    return phase_ == Phase::storm && burst_writes_ > 0 && now() < burst_ends_;
+  }
+
+  // In the other models, a read may lag or may take what it finds.
+  bool can_read_all() const override {
+    return workload_.takes_tour && workload_.check &&
+           (workload_.check->model == "kv" || workload_.check->model == "register");
+  }
+
+  bool read_all(const std::string& away, Duration within) override {
+    if (workload_.check) checker_.emplace(*workload_.check);  // It only checks the form of lines.
+    away_ = away;
+    begin(Phase::tour);
+    const bool is_complete = context_.run_until([this] { return all(&Copy::is_done); }, now() + within);
+    stop();
+    if (const auto conclusion = early_check_.find_anomaly()) report_anomalies(*conclusion);
+    return is_complete;
+  }
+
   void on_storm() override {
+    if (!is_bursting()) cancel(burst_copies_);
+    if (!early_check_.is_due()) return;
     if (const auto conclusion = early_check_.find_anomaly()) take(*conclusion);
   }
 
@@ -137,7 +128,7 @@ class WorkloadRun final : public Extension {
   }
 
  private:
-  enum class Phase : std::uint8_t { stopped, storm, final };
+  enum class Phase : std::uint8_t { stopped, storm, final, tour };
 
   struct Copy {
     std::size_t number = 0;
@@ -171,32 +162,40 @@ class WorkloadRun final : public Extension {
   }
 
   std::string name_of(const Copy& copy) const {
-    return copies_.size() == 1 ? name_ : fmt::format("{}.{}", name_, copy.number);
+    return copies_.size() == 1 && copy.number == 1 ? name_ : fmt::format("{}.{}", name_, copy.number);
   }
 
   void begin(Phase phase) {
     phase_ = phase;
     for (Copy& copy : copies_) {
-      copy.has_worked = false;
+      copy.has_worked = copy.is_done = false;
       copy.trouble = "is still running";
       start(copy);
     }
   }
 
-  void stop() {
-    phase_ = Phase::stopped;
-    for (const Copy& copy : copies_) {
+  static void cancel(const std::vector<Copy>& copies) {
+    for (const Copy& copy : copies) {
       if (copy.command) copy.command->cancel();
     }
+  }
+
+  void stop() {
+    phase_ = Phase::stopped;
+    cancel(copies_);
+    cancel(burst_copies_);
     const auto runs = [](const Copy& copy) { return copy.command != nullptr; };
-    (void)context_.run_until([&] { return std::ranges::none_of(copies_, runs); },
-                             now() + std::chrono::minutes(1));
+    const auto have_ended = [&] {
+      return std::ranges::none_of(copies_, runs) && std::ranges::none_of(burst_copies_, runs);
+    };
+    (void)context_.run_until(have_ended, now() + std::chrono::minutes(1));
   }
 
   void start(Copy& copy) {
     packaged::Program program = workload_.program;
     if (name_of(copy) != workload_.machine) program.name = name_of(copy);
-    program.environment["KEELSON_PHASE"] = phase_ == Phase::final ? "final" : "storm";
+    program.environment["KEELSON_PHASE"] = phase_ == Phase::storm ? "storm" : "final";
+    if (away_) program.environment["KEELSON_AWAY"] = *away_;
     program.environment["KEELSON_COPY"] = std::to_string(copy.number);
     program.environment["KEELSON_START"] = std::to_string(++starts_);
     program.environment["KEELSON_RANDOM"] = packaged::kRandomDevice;
@@ -233,17 +232,18 @@ class WorkloadRun final : public Extension {
                     {});
       return;
     }
-    if (phase_ == Phase::storm) early_check_.add(name_of(copy), line);
+    early_check_.add(name_of(copy), line);
     operations_.add_line(line, lines_, now(), name_of(copy));
     note_progress(copy, progress_.add(line, name_of(copy), now()));
     if (const auto since = progress_.stored_since()) deployment_.note_stored_value(*since);
   }
 
-  void note_progress(Copy& copy, HistoryProgress::Step step) const {
+  void note_progress(Copy& copy, HistoryProgress::Step step) {
     using Step = HistoryProgress::Step;
     if (step == Step::failed_to_read) copy.failed_at = now();
     if (step == Step::wrote) copy.wrote_at = now();
     if (step == Step::wrote) deployment_.note_write();
+    if (step == Step::wrote && burst_writes_ > 0) --burst_writes_;
     copy.is_unanswered = step != Step::read && step != Step::wrote;
     if (copy.is_unanswered) return;
     copy.succeeded_at = now();
@@ -252,7 +252,8 @@ class WorkloadRun final : public Extension {
 
   void ended(Copy& copy, const CommandResult& result) {
     const bool has_exited = result.end == CommandResult::End::exited;
-    if (has_exited && result.exit_code != 0 && result.exit_code != kTryAgain) {
+    // A final phase need not expect that a server is away.
+    if (has_exited && !away_ && result.exit_code != 0 && result.exit_code != kTryAgain) {
       context_.fail(scenarios::promise::kWorkload, name_ + scenarios::reason_suffix(result.output),
                     fmt::format("workload {} {}", name_of(copy), describe_with_output(result)),
                     facts_of_command(name_of(copy), workload_.machine, result.output));
@@ -262,7 +263,7 @@ class WorkloadRun final : public Extension {
       if (has_exited) record(copy, line);
     }
     if (checker_) checker_->end_client(name_of(copy));
-    if (phase_ == Phase::storm) early_check_.add(name_of(copy), std::nullopt);
+    early_check_.add(name_of(copy), std::nullopt);
     if (has_exited) {
       copy.trouble = describe_with_output(result);
       if (!result.succeeded()) copy.failed_at = now();
@@ -274,11 +275,15 @@ class WorkloadRun final : public Extension {
     if (has_exited) context_.report.checked(scenarios::promise::kWorkload);
     // The operations of a history are counted when it is checked.
     if (has_succeeded && !checker_) ++context_.report.evidence().operations;
-    copy.is_done = has_succeeded && phase_ == Phase::final;
+    copy.is_done = has_succeeded && (phase_ == Phase::final || phase_ == Phase::tour);
     copy.command = nullptr;
-    if (copy.is_done) return;
-    context_.world.at(now() + workload_.every, [this, &copy, phase = phase_] {
-      if (phase == phase_ && phase != Phase::stopped) start(copy);
+    if (!copy.is_done) start_after(copy, has_succeeded && is_bursting() ? workload_.every / 16 : workload_.every);
+  }
+
+  void start_after(Copy& copy, Duration pause) {
+    context_.world.at(now() + pause, [this, &copy, phase = phase_] {
+      const bool is_wanted = copy.number <= copies_.size() ? !copy.is_done : is_bursting();
+      if (phase == phase_ && phase != Phase::stopped && is_wanted && !copy.command) start(copy);
     });
   }
 
@@ -352,6 +357,10 @@ class WorkloadRun final : public Extension {
   const OwnWorkload& workload_;
   const std::string& name_;
   std::vector<Copy> copies_;  // Callbacks refer to the elements.
+  std::vector<Copy> burst_copies_;
+  std::size_t burst_writes_ = 0;  // The burst ends after so many more.
+  sim::TrueTime burst_ends_;
+  std::optional<std::string> away_;  // It is set from the tour on.
   TimedOperations operations_;
   std::optional<checker::HistoryChecker> checker_;
   EarlyCheck early_check_;

@@ -19,6 +19,8 @@ struct OwnWorkload {
   std::optional<checker::CheckOptions> check = {};  // Without it, there is no history.
   std::size_t copies = 1;                           // How many run at once.
   Duration every = std::chrono::milliseconds(100);  // The pause before a copy starts again.
+  std::size_t burst_copies = 0;                     // So many more run during a burst.
+  bool takes_tour = true;
 };
 
 // Both arguments outlive the result.

@@ -115,6 +115,9 @@ OwnWorkload read_workload(const Keys& keys, std::string name, const std::filesys
   OwnWorkload workload{.name = std::move(name), .check = read_model(keys)};
   workload.copies = static_cast<std::size_t>(keys.number("copies", 1));
   workload.every = keys.time("every", workload.every);
+  workload.burst_copies = static_cast<std::size_t>(keys.number("burst_copies", 0));
+  workload.takes_tour = keys.flag("tour", workload.takes_tour);
+  if (workload.burst_copies > 0 && !workload.check) keys.refuse("burst_copies", "needs a 'model'");
   (void)keys.needed_text("program");
   if (keys.has("on")) {
     place_on_given_machine(keys, system, workload);

@@ -68,10 +68,8 @@ ForcedFailovers::ForcedFailovers(Deployment& deployment, Means means)
       means_(std::move(means)),
       failover_(std::max<Duration>(expected_failover(system_), 400ms)) {
   if (std::ranges::max(weights_of_patterns(means_.storm, false)) == 0) return;
-  // No fiber may call the nemesis.
-  means_.watch.set_on_write([this] { world_.at(world_.now(), [this] { try_next_step(); }); });
-  after(failover_ / 8, &ForcedFailovers::begin_round);
-  poll();
+  steps_.after(failover_ / 8, [this] { begin_round(); });
+  steps_.start(means_.watch, failover_ / 32);
 }
 
 ForcedFailovers::Round ForcedFailovers::draw_round() {
@@ -108,28 +106,27 @@ ForcedFailovers::Round ForcedFailovers::draw_round() {
 
 void ForcedFailovers::begin_round() {
   round_ = draw_round();
-  if (round_.victim == Victim::none) return after(failover_, &ForcedFailovers::begin_round);
+  if (round_.victim == Victim::none) return steps_.after(failover_, [this] { begin_round(); });
   switch (round_.moment) {
     case Moment::recovered:
-      return after(std::max(system_.fit.recovery, failover_ / 2), &ForcedFailovers::await_write);
+      return steps_.after(std::max(system_.fit.recovery, failover_ / 2), [this] { await_write(); });
     case Moment::at_once:
       return strike();
     case Moment::catching_up:
-      return after(round_.part / 2, &ForcedFailovers::strike);
+      return steps_.after(round_.part / 2, [this] { strike(); });
     case Moment::next_write:
       return await_write();
   }
 }
 
 void ForcedFailovers::await_write() {
-  await([this, since = world_.now()] { return means_.watch.has_served(since); }, 2 * failover_,
-        &ForcedFailovers::strike);
+  steps_.await([this, since = world_.now()] { return means_.watch.has_served(since); }, 2 * failover_,
+        [this] { strike(); });
 }
 
 void ForcedFailovers::strike() {
-  if (means_.storm.nemesis().is_held()) return after(failover_, &ForcedFailovers::strike);
+  if (means_.storm.nemesis().is_held()) return steps_.after(failover_, [this] { strike(); });
   victim_ = choose_victim();
-  is_due_ = [] { return false; };
   means_.storm.await_moment(failover_patterns()[round_.pattern].parts[0].kind, victim_,
                             [this] { strike_victim(); });
 }
@@ -158,9 +155,9 @@ void ForcedFailovers::strike_victim() {
                 means_.storm.strike(kind, node, failover_ / 16);
               });
   }
-  if (ends_.empty()) return after(longest, &ForcedFailovers::release);
-  await([this] { return means_.watch.is_replaced(victim_, struck_at_); }, time_left(),
-        &ForcedFailovers::write_while_away);
+  if (ends_.empty()) return steps_.after(longest, [this] { release(); });
+  steps_.await([this] { return means_.watch.is_replaced(victim_, struck_at_); }, time_left(),
+        [this] { write_while_away(); });
 }
 
 // A replica that has missed many writes needs a snapshot, or many batches.
@@ -171,12 +168,12 @@ void ForcedFailovers::write_while_away() {
   }
   if (round_.burst == 0) return linger();
   means_.begin_burst(means_.roles.name(other_than(victim_)), round_.burst);
-  await([this] { return !means_.is_bursting(); }, time_left(), &ForcedFailovers::linger);
+  steps_.await([this] { return !means_.is_bursting(); }, time_left(), [this] { linger(); });
 }
 
 void ForcedFailovers::linger() {
   const Duration to_shortest = struck_at_ + system_.shortest_fault - world_.now();
-  after(std::min(std::max(round_.linger, to_shortest), time_left()), &ForcedFailovers::release);
+  steps_.after(std::min(std::max(round_.linger, to_shortest), time_left()), [this] { release(); });
 }
 
 void ForcedFailovers::release() {
@@ -209,29 +206,6 @@ std::size_t ForcedFailovers::other_than(std::size_t node) const {
 
 Duration ForcedFailovers::time_left() const {
   return std::max(struck_at_ + system_.longest_fault - world_.now(), Duration());
-}
-
-void ForcedFailovers::await(std::function<bool()> condition, Duration limit, Step next) {
-  const sim::TrueTime latest = world_.now() + limit;
-  is_due_ = [this, latest, condition = std::move(condition)] {
-    return world_.now() >= latest || condition();
-  };
-  next_ = next;
-  world_.at(latest, [this] { try_next_step(); });
-}
-
-void ForcedFailovers::after(Duration span, Step next) {
-  await([] { return false; }, span, next);
-}
-
-void ForcedFailovers::poll() {
-  if (means_.storm.nemesis().is_over()) return;
-  try_next_step();
-  world_.at(world_.now() + failover_ / 32, [this] { poll(); });
-}
-
-void ForcedFailovers::try_next_step() {
-  if (!means_.storm.nemesis().is_over() && is_due_()) (this->*next_)();
 }
 
 }  // namespace keelson::programs

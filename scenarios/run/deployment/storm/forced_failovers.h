@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "scenarios/run/deployment/storm/failover_watch.h"
+#include "scenarios/run/deployment/storm/round_steps.h"
 #include "scenarios/run/deployment/storm/system_storm.h"
 
 namespace keelson::programs {
@@ -23,7 +24,7 @@ class ForcedFailovers {
     SystemStorm& storm;
     const Roles& roles;
     FailoverWatch& watch;
-    // These are Clients::begin_burst() and is_bursting().
+    // These work like those of Clients.
     std::function<void(const std::string& machine, std::size_t writes)> begin_burst;
     std::function<bool()> is_bursting;
   };
@@ -47,7 +48,6 @@ class ForcedFailovers {
     std::optional<scenarios::FaultKind> in_election = {};
     std::size_t misses = 0;  // So many of its victims have turned out not to lead.
   };
-  using Step = void (ForcedFailovers::*)();
 
   Round draw_round();
   // The steps of a round, in their order.
@@ -63,11 +63,6 @@ class ForcedFailovers {
   std::size_t choose_victim() const;
   std::size_t other_than(std::size_t node) const;
   Duration time_left() const;
-  // Takes the step when the condition holds, and after `limit` at the latest.
-  void await(std::function<bool()> condition, Duration limit, Step next);
-  void after(Duration span, Step next);
-  void poll();
-  void try_next_step();
 
   const System& system_;
   sim::World& world_;
@@ -79,8 +74,7 @@ class ForcedFailovers {
   bool was_replaced_ = false;
   sim::TrueTime struck_at_;
   std::vector<std::function<void()>> ends_;
-  std::function<bool()> is_due_;
-  Step next_ = nullptr;
+  RoundSteps steps_{world_, means_.storm.nemesis()};
 };
 
 }  // namespace keelson::programs

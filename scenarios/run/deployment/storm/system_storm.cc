@@ -225,9 +225,16 @@ void SystemStorm::strike(FaultKind kind, std::size_t node, Duration length) {
 
 std::function<void()> SystemStorm::strike_until(FaultKind kind, std::size_t node,
                                                 const std::string& until) {
+  return strike_in_order(kind, action_on(kind, node, {}).targets, until);
+}
+
+std::function<void()> SystemStorm::strike_in_order(FaultKind kind, std::vector<std::size_t> nodes,
+                                                   const std::string& until) {
+  scenarios::FaultAction action = action_on(kind, 0, system_.longest_fault);
+  action.targets = std::move(nodes);
   const std::size_t line = script().size();
   return [this, line, since = world_.now(),
-          end = nemesis_.strike_until(action_on(kind, node, system_.longest_fault), until)] {
+          end = nemesis_.strike_until(action, until)] {
     if (line < script().size()) script_writer_.set_length(line, world_.now() - since);
     end();
   };

@@ -22,6 +22,13 @@ Duration draw_rolling_period(sim::ChoiceStream& stream, const System& system) {
   return std::max(system.shortest_fault, system.longest_fault * percent / 100);
 }
 
+// Some faults of these rounds last only for a moment.
+bool can_aim_at_quorums(const System& system) {
+  const auto is_server = [](const Host& host) { return host.has_faults && !host.services.empty(); };
+  return system.has_fault("isolate") && system.shortest_fault == Duration::zero() &&
+         std::ranges::count_if(system.machines, is_server) >= 3;
+}
+
 }  // namespace
 
 Tactics draw_tactics(sim::Choices& choices, const System& system) {
@@ -38,6 +45,12 @@ Tactics draw_tactics(sim::Choices& choices, const System& system) {
     constexpr std::uint32_t kFollowUps[] = {0, 500'000, 0, 900'000};
     tactics.follow_ups_per_million = sim::pick(stream("follow"), kFollowUps);
     tactics.rolling_period = draw_rolling_period(stream("rolling"), system);
+  }
+  if (system.fit.forces_failovers && can_aim_at_quorums(system)) {
+    tactics.aims_at_quorums = stream("quorum").chance(500'000);
+  }
+  if (system.has_own_history && (system.fit.forces_failovers || system.fit.has_tour)) {
+    tactics.drives_workloads = stream("workloads").chance(1'000'000);
   }
   tactics.reorders_connections = stream("order").chance(750'000);
   if (tactics.reorders_connections && system.script.empty() && system.has_fault("pause") &&

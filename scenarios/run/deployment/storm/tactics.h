@@ -23,6 +23,8 @@ struct Tactics {
   Duration rolling_period = {};  // If not 0, machines are cut off in turn (rolling_isolation.h).
   bool slows_places = false;     // Preemption is by slow_places.h, and not by single steps.
   bool pauses_after_broadcasts = false;  // See hearing_order.h.
+  bool aims_at_quorums = false;          // The forced failovers are those of quorum_rounds.h.
+  bool drives_workloads = false;         // Users' workloads take part in bursts and in the tour.
 };
 
 Tactics draw_tactics(sim::Choices& choices, const System& system);
