@@ -151,6 +151,7 @@ void Nemesis::strike(const FaultAction& action) {
 
 std::function<void()> Nemesis::strike_until(const FaultAction& action, const std::string& until) {
   require_valid(action, states_.size());
+  if (!may_begin(action)) return [] {};
   announce(action, until);
   return [this, ended = action, since = world_.now(), state = std::pair(holds_, over_),
           end = row_of(action.kind).begin(*this, action)]() mutable {
@@ -280,6 +281,7 @@ void Nemesis::announce(const FaultAction& action, const std::string& until) {
 }
 
 void Nemesis::begin(const FaultAction& action) {
+  if (!may_begin(action)) return;
   announce(action, "");
   later(action.duration, [this, action, end = row_of(action.kind).begin(*this, action)] {
     if (targets_.before_end) targets_.before_end(action);

@@ -66,6 +66,8 @@ struct NemesisTargets {
   // Called just before an action begins, and just before its time is over; each may be empty.
   std::function<void(const FaultAction& action)> before_begin = {};
   std::function<void(const FaultAction& action)> before_end = {};
+  // An action is skipped if this returns false; may be empty.
+  std::function<bool(const FaultAction& action)> may_begin = {};
 };
 
 class Nemesis {
@@ -82,6 +84,9 @@ class Nemesis {
   // Goes on drawing actions beyond the plan's slots, until this long after start().
   void prolong(Duration until);
 
+  bool may_begin(const FaultAction& action) const {
+    return !targets_.may_begin || targets_.may_begin(action);
+  }
   // Does this too, now; nothing once the plan is over. REQUIRES: start() was called.
   void strike(const FaultAction& action);
   // Begins a fault that lasts until the result is called or everything is healed. It also works

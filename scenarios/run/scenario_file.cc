@@ -57,10 +57,12 @@ struct Described {
     System variant = is_former ? with_former_rules(base) : base;
     if (is_cut) variant.script.pop_back();
     if (is_baseline) variant.script.clear();  // Its faults would strike without a choice.
-    if (control != 0) {
-      variant = with_control(std::move(variant), controls[control - 1]);
-      variant.omits_damage =
-          given_choice(context.choices, stream_name(sim::StreamKind::no_damage), 2) != 0;
+    // Without a control, this choice asks for a run without any fault.
+    variant.omits_damage =
+        given_choice(context.choices, stream_name(sim::StreamKind::no_damage), 2) != 0;
+    if (control != 0 || variant.omits_damage) {
+      variant = with_control(std::move(variant),
+                             control != 0 ? controls[control - 1] : scenarios::Control());
       // The choices of the first instant are fixed, and a seed draws the later ones.
       (void)context.run_for(std::chrono::milliseconds(1));
     }

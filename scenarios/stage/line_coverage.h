@@ -1,5 +1,5 @@
-// LineCoverage: the source lines of the tested programs, and which of them have run. It adds up over
-// seeds, workers and shards.
+// LineCoverage: the source lines of the tested programs, and which of them have run. It adds up
+// over seeds, workers and shards.
 #pragma once
 
 #include <any>
@@ -34,7 +34,7 @@ struct LineCoverage {
 // The coverage that one worker has seen of one scenario. Later runs do not watch those lines again.
 struct LineRecord {
   LineCoverage seen = {};
-  Reach reach = Reach::under_faults;           // The present run gives this to its lines.
+  Reach reach = Reach::under_faults;  // The present run gives this to its lines.
   std::set<const SourceCoverage*> changed = {};
   std::any watcher = {};  // Runs keep here what they have read of their programs.
 

@@ -234,6 +234,12 @@ struct StormFit {
   std::uint32_t processors = 1;  // For the servers whose number the file leaves open.
 };
 
+// The limits of [tolerates] that do more than leave faults out.
+struct Tolerance {
+  std::optional<std::size_t> power_losses = {};  // So many machines at a time.
+  bool stops_at_disk_error = false;
+};
+
 struct System {
   std::string about;
   std::vector<Host> machines;
@@ -290,6 +296,7 @@ struct System {
   bool has_answer_limit = false;  // The file sets `answer_within`.
   bool has_own_history = false;   // A workload records its operations.
   StormFit fit = {};
+  Tolerance tolerates = {};
 
   bool has_fault(std::string_view name) const;
   bool has_named_fault(std::string_view name) const;

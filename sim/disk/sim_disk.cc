@@ -201,9 +201,14 @@ bool SimDisk::fails(DiskOperation kind, const std::string& path) {
   constexpr std::string_view kKinds[3] = {"disk.eio_read", "disk.eio_write", "disk.eio_sync"};
   world_.ledger().injected(kKinds[index]);
   world_.ledger().effective(kKinds[index]);
+  note_error();
   constexpr std::string_view kOperations[3] = {"read", "write", "sync"};
   note_fault(fmt::format("a {} of /{} fails with EIO", kOperations[index], path));
   return true;
+}
+
+void SimDisk::note_error() {
+  last_error_at_ = world_.now();
 }
 
 std::uint64_t SimDisk::free_bytes() const {
@@ -218,6 +223,7 @@ std::uint64_t SimDisk::space_for(std::uint64_t wanted) const {
 Error SimDisk::no_space(const std::string& path) {
   if (capacity_) {
     world_.ledger().effective("disk.no_space");
+    note_error();
     note_fault(fmt::format("no space for /{}", path));
   }
   return {ErrorCode::no_space, fmt::format("no space for \"{}\"", path)};

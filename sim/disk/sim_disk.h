@@ -195,6 +195,11 @@ class SimDisk : private EventTarget {
 
   // --- for oracles and tests ---
 
+  // A program has last got an error then. Call note_error() for one that is injected above the
+  // disk.
+  std::optional<TrueTime> last_error_at() const { return last_error_at_; }
+  void note_error();
+
   // Null ends the watching.
   void set_tap(DiskTap* tap) { tap_ = tap; }
   // What a loss of power would leave of the file for sure. Nothing if its name is not durable.
@@ -330,6 +335,7 @@ class SimDisk : private EventTarget {
   ChoiceStream* misdirect_choices_ = nullptr;
   ChoiceStream* lost_sync_choices_ = nullptr;
   ChoiceStream* rot_choices_ = nullptr;
+  std::optional<TrueTime> last_error_at_;
 };
 
 }  // namespace keelson::sim

@@ -108,6 +108,11 @@ RunTimes times_within(std::chrono::milliseconds limit) {
   return times;
 }
 
+void add_coverage_flag(cli::Command& command, std::string& file) {
+  command.add("--coverage FILE", file, "Write which lines of the programs ran, in lcov's format")
+      .by_default("none");
+}
+
 void add_explain_flag(cli::Command& command, std::optional<std::int64_t>& ms) {
   if (this_program().read_scenario == nullptr) return;
   const auto store = [&ms](const std::string& text) -> Result<void> {

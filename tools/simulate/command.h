@@ -85,6 +85,7 @@ RunTimes times_within(std::chrono::milliseconds limit);
 
 // Declares --explain. `ms` stays empty unless the flag is given.
 void add_explain_flag(cli::Command& command, std::optional<std::int64_t>& ms);
+void add_coverage_flag(cli::Command& command, std::string& file);
 
 // Declares the flags of runs/scenario_flags.h.
 void add_scenario_flags(cli::Command& command);

@@ -15,6 +15,7 @@
 #include "tools/simulate/command.h"
 #include "tools/simulate/commands/replay_command.h"
 #include "tools/simulate/gate/gate_report.h"
+#include "tools/simulate/reports/coverage_report.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/campaign.h"
@@ -55,6 +56,7 @@ struct RunCommand {
   std::string trace_file;
   std::string out_directory;
   std::string junit_file;
+  std::string coverage_file;
   std::chrono::milliseconds limit{600'000};
 };
 
@@ -131,7 +133,8 @@ int run_many(const RunCommand& command, const RunTimes& times) {
                                                              : Runs::once,
                           .until_failure = command.until_failure,
                           .out_directory = command.out_directory,
-                          .explain_ms = command.explain_ms};
+                          .explain_ms = command.explain_ms,
+                          .covers_lines = !command.coverage_file.empty()};
   if (command.controls || (seeds >= kSeedsForControls && !command.no_controls)) {
     options.with_controls = {command.scenario};
   }
@@ -160,7 +163,8 @@ int run_many(const RunCommand& command, const RunTimes& times) {
   constexpr std::uint64_t kSeedsToJudge = 1000;
   if (summary.seeds >= kSeedsToJudge) summary.judge_vacuity(true);
   print_summary(summary, command);
-  return exit_status(summary.exit_code());
+  const auto saved = check_flags({{"--coverage", write_lcov(command.coverage_file, summaries)}});
+  return saved ? exit_status(summary.exit_code()) : usage(saved.error().message);
 }
 
 int run(RunCommand command) {
@@ -172,7 +176,9 @@ int run(RunCommand command) {
   const auto scenario = look_up_scenario(command.scenario);
   if (!scenario) return usage(scenario.error().message);
   if (command.jobs == 0 && !command.twice) return usage("--jobs must be at least 1");
-  const auto can_report = check_flags({{"--junit", files::check_writable(command.junit_file)}});
+  const auto can_report =
+      check_flags({{"--junit", files::check_writable(command.junit_file)},
+                   {"--coverage", check_can_cover(command.coverage_file, {&command.scenario, 1})}});
   if (!can_report) return usage(can_report.error().message);
   const auto usable = check_flags({{"--out", files::prepare_directory(command.out_directory)}});
   if (!usable) return usage(usable.error().message);
@@ -181,6 +187,8 @@ int run(RunCommand command) {
     if (command.time.count() > 0) return usage("--trace needs a whole run: remove --time");
     if (command.seeds > 1U) return usage("--trace needs a single run: remove --seeds");
     if (command.controls) return usage("--trace needs a single run: remove --controls");
+    if (!command.coverage_file.empty())
+      return usage("--trace needs a single run: remove --coverage");
     return run_traced(**scenario, command, times);
   }
   catch_stop_signals();
@@ -213,6 +221,7 @@ void add_run_flags(cli::Command& command, RunCommand& options) {
   command.add("--junit FILE", options.junit_file, "Write a JUnit XML report").by_default("none");
   add_limit(command, options.limit);
   if (this_program().read_scenario == nullptr) return;
+  add_coverage_flag(command, options.coverage_file);
   const cli::Option controls = command.add_switch(
       "--controls", options.controls, "Look for blind spots, also with fewer than 10 seeds");
   command.add_switch("--no-controls", options.no_controls, "Do not look for blind spots")

@@ -8,10 +8,13 @@
 #include <optional>
 #include <utility>
 
+#include "scenarios/faults/fault_families.h"
 #include "scenarios/stage/fingerprint.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/system/accepted_test.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/machine.h"
 
 namespace keelson::programs {
 
@@ -44,15 +47,30 @@ std::string label_of(const AcceptedFailure& entry) {
                      entry.reason);
 }
 
+// Another fault may hold the program up between the error and its stop.
+bool is_stop_at_disk_error(sim::World& world, const System& system,
+                           const scenarios::Failure& failure) {
+  if (!system.tolerates.stops_at_disk_error || !may_be_deliberate_stop(failure)) return false;
+  return std::ranges::any_of(world.machines(), [&](const auto& machine) {
+    const auto error_at = machine->disk().last_error_at();
+    return machine->name() == failure.facts.machines[0] && error_at &&
+           world.now() - *error_at <= 2 * system.longest_fault;
+  });
+}
+
 }  // namespace
 
 AcceptedFailures::AcceptedFailures(scenarios::RunContext& context, const System& system)
     : context_(context), system_(system) {
-  if (system.accepted.empty()) return;
+  if (system.accepted.empty() && !system.tolerates.stops_at_disk_error) return;
   for (const AcceptedFailure& entry : system.accepted) {
     context.report.evidence().accepted[label_of(entry)] = 0;
   }
   context.report.set_excuse([this](const scenarios::Failure& failure) {
+    if (is_stop_at_disk_error(context_.world, system_, failure)) {
+      context_.report.count("stops at a disk error");
+      return true;
+    }
     return scenarios::promise_has(failure.oracle, scenarios::PromiseRow::run_goes_on) &&
            accept(failure);
   });

@@ -88,7 +88,8 @@ class WorkloadRun final : public Extension {
     if (workload_.check) checker_.emplace(*workload_.check);  // It only checks the form of lines.
     away_ = away;
     begin(Phase::tour);
-    const bool is_complete = context_.run_until([this] { return all(&Copy::is_done); }, now() + within);
+    const bool is_complete =
+        context_.run_until([this] { return all(&Copy::is_done); }, now() + within);
     stop();
     if (const auto conclusion = early_check_.find_anomaly()) report_anomalies(*conclusion);
     return is_complete;
@@ -162,7 +163,8 @@ class WorkloadRun final : public Extension {
   }
 
   std::string name_of(const Copy& copy) const {
-    return copies_.size() == 1 && copy.number == 1 ? name_ : fmt::format("{}.{}", name_, copy.number);
+    return copies_.size() == 1 && copy.number == 1 ? name_
+                                                   : fmt::format("{}.{}", name_, copy.number);
   }
 
   void begin(Phase phase) {
@@ -277,7 +279,8 @@ class WorkloadRun final : public Extension {
     if (has_succeeded && !checker_) ++context_.report.evidence().operations;
     copy.is_done = has_succeeded && (phase_ == Phase::final || phase_ == Phase::tour);
     copy.command = nullptr;
-    if (!copy.is_done) start_after(copy, has_succeeded && is_bursting() ? workload_.every / 16 : workload_.every);
+    if (!copy.is_done)
+      start_after(copy, has_succeeded && is_bursting() ? workload_.every / 16 : workload_.every);
   }
 
   void start_after(Copy& copy, Duration pause) {

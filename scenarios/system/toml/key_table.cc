@@ -390,6 +390,23 @@ const KeyTable& accept_table() {
   return kTable;
 }
 
+const KeyTable& tolerates_table() {
+  static const KeyTable kTable{"tolerates", "[tolerates]",
+      "The storm stays within these limits, and the verdict names the families that it left out.", {}, {
+    number("power_losses", 0, 1000, "all machines",
+           "So many machines may lose power at a time. A machine counts until it has had "
+           "`longest_fault` to catch up, without any other fault."),
+    word("disk_errors", {"survive", "stop", "never"}, "`\"survive\"`",
+         "A server may always exit after a disk error. With `stop` it may also abort, fail an "
+         "assertion or print a forbidden line, but must keep its data. `never` leaves these faults out."),
+    flag("network_faults", true, "Links are cut, slow or lossy, and connections are reset."),
+    flag("kills", true, "Programs are killed without a warning."),
+    flag("stalls", true, "Machines, threads and disks pause or are slow."),
+    flag("wrong_clocks", true, "Clocks drift, step and stand still."),
+  }};
+  return kTable;
+}
+
 const KeyTable& blind_spot_table() {
   static const KeyTable kTable{"blind_spot", "[[blind_spot]]",
       "The scenario is not meant to notice these [controls](verdicts.md#controls).", {}, {
@@ -525,6 +542,7 @@ const KeyTable& top_table() {
     tables("setup", setup_table(), "Commands that run once, before the clients start."),
     tables("action", action_table(), "Commands of an operator during the storm."),
     table("storm", storm_table(), "Which faults strike, and for how long."),
+    table("tolerates", tolerates_table(), "Which faults the system is meant to survive."),
     table("leader", leader_table(), "How to tell the leader, which faults prefer."),
     table("promises", promises_table(), "What the system must keep."),
     tables("accept", accept_table(), "Known failures that must not hide new ones."),

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "scenarios/faults/fault_families.h"
 #include "scenarios/system/toml/host_keys.h"
 #include "scenarios/system/toml/script_keys.h"
 
@@ -105,6 +106,36 @@ void read_file_system(const Keys& keys, System& system) {
   }
 }
 
+void leave_out_fault(const Keys& keys, std::string_view key, std::string_view fault,
+                     System& system) {
+  if (system.has_named_fault(fault) ||
+      std::ranges::count(system.script, fault, &ScriptStep::fault) > 0) {
+    keys.refuse(key, fmt::format("rules out '{}', which [storm] asks for", fault));
+  }
+  std::erase(system.faults, fault);
+  std::erase(system.occasional_faults, fault);
+}
+
+void read_tolerance(const Keys& keys, System& system) {
+  using scenarios::kDiskErrors, scenarios::kPowerLosses;
+  system.tolerates.stops_at_disk_error = keys.word(kDiskErrors) == "stop";
+  const std::int64_t machines = std::ranges::count_if(system.machines, &Host::has_faults);
+  const std::int64_t losses = keys.number(kPowerLosses, machines);
+  if (losses < machines) {
+    system.tolerates.power_losses = losses;
+    leave_out_fault(keys, kPowerLosses, "crash_all", system);
+  }
+  for (const scenarios::FaultFamily& family : scenarios::fault_families()) {
+    if (family.key.empty() || !keys.has(family.key)) continue;
+    const bool is_tolerated = family.key == kPowerLosses  ? losses > 0
+                              : family.key == kDiskErrors ? keys.word(kDiskErrors) != "never"
+                                                          : keys.flag(family.key, true);
+    if (is_tolerated) continue;
+    for (const std::string_view fault : family.faults)
+      leave_out_fault(keys, family.key, fault, system);
+  }
+}
+
 Action read_action(const Keys& keys, std::string name, const System& system) {
   Action action{.name = std::move(name), .machines = read_machine_names(keys, "on", system)};
   if (!is_name(action.name)) keys.refuse("name", "must have letters, digits, '-' and '_' alone");
@@ -133,6 +164,7 @@ void read_storm(const Keys& file, System& system) {
     if (std::find(struck.begin(), struck.end(), host.name) == struck.end()) host.has_faults = false;
   }
   read_script(keys, system);
+  read_tolerance(file.one("tolerates"), system);
 }
 
 void read_operator_commands(const Keys& file, System& system) {

@@ -40,7 +40,8 @@ std::vector<std::string> places_of_debug_file(const ElfImage& program, const std
   const std::string real =
       fs::read_symlink(fmt::format("/proc/self/fd/{}", program.descriptor()), unknown);
   // An unpacked image or package has its own /usr/lib/debug.
-  const std::string own_root = real.ends_with(path) ? real.substr(0, real.size() - path.size()) : "";
+  const std::string own_root =
+      real.ends_with(path) ? real.substr(0, real.size() - path.size()) : "";
   const std::string folder = fs::path(path).parent_path();
   const std::string id = gnu_build_id(program);
   std::vector<std::string> places;
@@ -69,7 +70,8 @@ std::unique_ptr<ElfImage> find_debug_file(const ElfImage& program, const std::st
     if (descriptor < 0) continue;
     auto found = std::make_unique<ElfImage>(descriptor);
     if (!found->section(".debug_line")) continue;
-    if (id.empty() ? checksum_of_image(*found) == checksum : gnu_build_id(*found) == id) return found;
+    if (id.empty() ? checksum_of_image(*found) == checksum : gnu_build_id(*found) == id)
+      return found;
   }
   return nullptr;
 }

@@ -19,8 +19,8 @@ namespace {
 // The search for races looks at these sources too, but nobody wants their coverage. Go's -trimpath
 // leaves only a version to mark a dependency.
 bool is_foreign_source(const std::string& path) {
-  constexpr const char* kPatterns[] = {"*.pb.*",       "*generated*", "*@v[0-9]*/*",
-                                       "*/_cgo_*",     "*/sysdeps/*", "*/golang.org/x/*",
+  constexpr const char* kPatterns[] = {"*.pb.*",         "*generated*",         "*@v[0-9]*/*",
+                                       "*/_cgo_*",       "*/sysdeps/*",         "*/golang.org/x/*",
                                        "golang.org/x/*", "*google.golang.org/*"};
   return std::ranges::any_of(kPatterns, [&](const char* pattern) {
     const bool is_for_name = std::string_view(pattern).find('/') == std::string_view::npos;
@@ -40,7 +40,8 @@ void for_each_own_function(const MappedCode& code, const OnOwnFunction& take) {
       file.is_go() ? std::make_unique<GoLines>(image) : read_dwarf_lines(debug ? *debug : image);
   std::map<std::uint64_t, std::string_view> debug_symbols;
   if (debug) {
-    for (const CodeFunction& each : debug->function_symbols()) debug_symbols[each.begin] = each.symbol;
+    for (const CodeFunction& each : debug->function_symbols())
+      debug_symbols[each.begin] = each.symbol;
   }
   const std::uint64_t to_address = image.code().address - image.code().offset;
   std::map<const char*, bool> foreign;  // The table has each path once for each unit.

@@ -18,6 +18,7 @@
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
 #include "tools/simulate/gate/shares.h"
+#include "tools/simulate/reports/coverage_report.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"
@@ -184,6 +185,10 @@ class ShardRun {
                       .build = identify_build(pool_, specs_, options_.times),
                       .is_unfinished = true};
     Checkpoint earlier = checkpoint_to_resume(options_, shard, pool_).value_or(Checkpoint());
+    const auto lacks_lines = [&](const Summary& each) {
+      return !options_.coverage_file.empty() && each.scenario.is_described() && !each.line_coverage;
+    };
+    if (std::ranges::any_of(earlier.report.scenarios, lacks_lines)) earlier = {};
     report_ = std::move(earlier.report);
     report_.shards = {shard};
     if (seeds() > 0)
@@ -202,7 +207,8 @@ class ShardRun {
                              .explain_ms = options_.explain_ms,
                              .leaves_time_to_shrink = options_.shrink_ms > 0,
                              .pool = &pool_,
-                             .earlier = report_.scenarios};
+                             .earlier = report_.scenarios,
+                             .covers_lines = !options_.coverage_file.empty()};
     // The stored failures are shared out from the first shard on, and the controls from the last.
     for (std::uint64_t i = options_.shards - 1 - options_.shard;
          i < specs_.size() && !options_.skips_controls; i += options_.shards) {
@@ -280,8 +286,10 @@ int run_gate(const GateOptions& options) {
   const auto save = [](const std::string& path, const std::string& text) {
     return path.empty() ? Result<void>() : files::write(path, text);
   };
-  const auto saved = check_flags({{"--shares", save(options.shares_file, shares->to_json() + "\n")},
-                                  {"--junit", save(options.junit_file, to_junit(report))}});
+  const auto saved =
+      check_flags({{"--shares", save(options.shares_file, shares->to_json() + "\n")},
+                   {"--junit", save(options.junit_file, to_junit(report))},
+                   {"--coverage", write_lcov(options.coverage_file, report.scenarios)}});
   return saved ? static_cast<int>(exit_code(report)) : usage(saved.error().message);
 }
 

@@ -34,6 +34,7 @@ struct GateOptions {
   std::optional<std::int64_t> search_ms;  // It becomes SearchSettings::budget_ms.
   std::optional<std::int64_t> explain_ms;  // These two are as in CampaignOptions.
   std::uint64_t percent_run_twice = 100;
+  std::string coverage_file;
 };
 
 // Returns the exit code.

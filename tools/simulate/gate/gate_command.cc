@@ -1,6 +1,7 @@
 // The flags of `keelson-sim gate` and `keelson-sim merge`.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 #include <sstream>
 
@@ -10,6 +11,7 @@
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
 #include "tools/simulate/gate/merging.h"
+#include "tools/simulate/reports/coverage_report.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/runs/scenario_flags.h"
 #include "tools/simulate/specs/catalogue.h"
@@ -59,9 +61,11 @@ int gate(GateFlags flags) {
     }
   }
   if (options.out_directory.empty()) return usage("--out: the name of the directory is empty");
-  const auto usable = check_flags({{"--out", files::prepare_directory(options.out_directory)},
-                                   {"--junit", files::check_writable(options.junit_file)},
-                                   {"--shares", files::check_writable(options.shares_file)}});
+  const auto usable =
+      check_flags({{"--out", files::prepare_directory(options.out_directory)},
+                   {"--junit", files::check_writable(options.junit_file)},
+                   {"--shares", files::check_writable(options.shares_file)},
+                   {"--coverage", check_can_cover(options.coverage_file, options.scenarios)}});
   if (!usable) return usage(usable.error().message);
   catch_stop_signals();
   return exit_code_unless_stopped(run_gate(options));
@@ -70,6 +74,7 @@ int gate(GateFlags flags) {
 struct MergeFlags {
   std::vector<std::string> files;
   std::string junit_file;
+  std::string coverage_file;
   bool json = false;
   bool verbose = false;
 };
@@ -78,6 +83,13 @@ int merge(const MergeFlags& flags) {
   const Result<GateReport> merged = merge_reports(flags.files);
   if (!merged) return usage(merged.error().message);
   const GateReport& whole = *merged;
+  const auto has_lines = [](const Summary& each) { return each.line_coverage.has_value(); };
+  if (!flags.coverage_file.empty() && std::ranges::none_of(whole.scenarios, has_lines)) {
+    return usage("--coverage: no shard has recorded any; give that flag to each gate too");
+  }
+  const auto saved =
+      check_flags({{"--coverage", write_lcov(flags.coverage_file, whole.scenarios)}});
+  if (!saved) return usage(saved.error().message);
   if (!flags.junit_file.empty()) {
     const auto written = files::write(flags.junit_file, to_junit(whole));
     if (!written) return usage("--junit: " + written.error().message);
@@ -125,6 +137,7 @@ void add_gate(cli::Command& app, Command& chosen) {
   add_limit(command, flags->limit);
   add_scenario_flags(command);
   if (this_program().read_scenario != nullptr) {
+    add_coverage_flag(command, options.coverage_file);
     command.add_switch("--no-controls", options.skips_controls, "Do not look for blind spots");
   }
   command.add("--junit FILE", options.junit_file, "Write a JUnit XML report").by_default("none");
@@ -145,6 +158,7 @@ void add_merge(cli::Command& app, Command& chosen) {
   command.add("files PATH", flags->files, "The shards' --out folders, or their outputs of --json")
       .required();
   command.add("--junit FILE", flags->junit_file, "Write a JUnit XML report").by_default("none");
+  add_coverage_flag(command, flags->coverage_file);
   command.add_switch("--verbose", flags->verbose, kVerboseHelp);
   command.add_switch("--json", flags->json, "Print the result as one JSON object");
   command.on_chosen([&chosen, flags] { chosen = [flags] { return merge(*flags); }; });

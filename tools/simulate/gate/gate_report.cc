@@ -370,6 +370,7 @@ Result<void> merge_into(GateReport& report, const GateReport& shard) {
       report.scenarios.push_back(each);
     } else {
       add(*known, each);
+      known->add_lines(each.line_coverage);
       known->add_findings(each.findings);
       if (known->controls.empty()) known->controls = each.controls;
     }

@@ -8,7 +8,9 @@
 #include <set>
 
 #include "tools/simulate/reports/assertion_report.h"
+#include "tools/simulate/reports/coverage_report.h"
 #include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/family_report.h"
 #include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
@@ -167,10 +169,11 @@ std::string say_scenario(const Summary& each, const GateReport& report, ExitCode
       fmt::format("{:20} {:>7} seeds, {:>9.0f} virtual seconds: {}\n", each.scenario.name(),
                   each.seeds, seconds_number(each.virtual_ns), bound(each, report, code));
   if (each.evidence.is_counted) text += "  evidence: " + say_evidence(each) + "\n";
-  for (const std::string& line : {say_controls(each.controls), say_coverage(each)}) {
+  for (const std::string& line :
+       {say_controls(each.controls), say_coverage(each), say_left_out(each)}) {
     if (!line.empty()) text += " " + line + "\n";
   }
-  text += caveats_as_text(each) + notes_as_text(each);
+  text += caveats_as_text(each) + notes_as_text(each) + line_coverage_as_text(each);
   if (is_verbose) text += outputs_of_tests(each, true);
   return text + tests_as_text(each, true, is_verbose) + news_as_text(each);
 }

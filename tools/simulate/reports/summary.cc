@@ -18,6 +18,7 @@
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/specs/scenario_name.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/coverage_json.h"
 #include "tools/simulate/workers/failure_text.h"
 #include "tools/simulate/workers/verdict_json.h"
 
@@ -118,6 +119,10 @@ bool Summary::has_only_known_endings() const {
   return !evidence.is_counted && ended > 0 && ended >= seeds;
 }
 
+void Summary::add_lines(const std::optional<scenarios::LineCoverage>& more) {
+  if (more) (line_coverage ? *line_coverage : line_coverage.emplace()).add(*more);
+}
+
 void Summary::add_findings(const std::optional<scenarios::Findings>& more) {
   if (more) (findings ? *findings : findings.emplace()).add(*more);
 }
@@ -194,30 +199,31 @@ std::string to_json(const Summary& summary) {
   }
   std::vector<std::string> warnings = warnings_of(summary);
   std::ranges::copy(notes_of(summary), std::back_inserter(warnings));
-  const json::object object{{"scenario", summary.scenario.name()},
-                            {"seeds", summary.seeds},
-                            {"failure_count", summary.failure_count},
-                            {"failures", std::move(failures)},
-                            {"divergences", json::value_from(summary.divergences)},
-                            {"vacuities", json::value_from(summary.vacuities)},
-                            {"virtual_seconds", seconds_number(summary.virtual_ns)},
-                            {"wall_seconds", seconds_number(summary.wall_ns)},
-                            {"events", summary.events},
-                            {"digest_sum", summary.digest_sum},
-                            {"digest", fmt::format("{:016x}", summary.digest())},
-                            {"faults", std::move(faults)},
-                            {"reached", json::value_from(summary.reached)},
-                            {"assertions", assertions_as_json(summary)},
-                            {"counts", json::value_from(summary.counts)},
-                            {"evidence", evidence_as_json(summary.evidence)},
-                            {"command", findings_as_json(summary.findings)},
-                            {"controls", controls_as_json(summary.controls)},
-                            {"missing_evidence", json::value_from(missing_evidence(summary))},
-                            {"warnings", json::value_from(warnings)},
-                            {"kinds", json::value_from(summary.seeds_by_kind)},
-                            {"known", json::value_from(summary.known)},
-                            {"seeds_run_once", summary.seeds_run_once},
-                            {"notes", json::value_from(summary.notes)}};
+  json::object object{{"scenario", summary.scenario.name()},
+                      {"seeds", summary.seeds},
+                      {"failure_count", summary.failure_count},
+                      {"failures", std::move(failures)},
+                      {"divergences", json::value_from(summary.divergences)},
+                      {"vacuities", json::value_from(summary.vacuities)},
+                      {"virtual_seconds", seconds_number(summary.virtual_ns)},
+                      {"wall_seconds", seconds_number(summary.wall_ns)},
+                      {"events", summary.events},
+                      {"digest_sum", summary.digest_sum},
+                      {"digest", fmt::format("{:016x}", summary.digest())},
+                      {"faults", std::move(faults)},
+                      {"reached", json::value_from(summary.reached)},
+                      {"assertions", assertions_as_json(summary)},
+                      {"counts", json::value_from(summary.counts)},
+                      {"evidence", evidence_as_json(summary.evidence)},
+                      {"command", findings_as_json(summary.findings)},
+                      {"controls", controls_as_json(summary.controls)},
+                      {"missing_evidence", json::value_from(missing_evidence(summary))},
+                      {"warnings", json::value_from(warnings)},
+                      {"kinds", json::value_from(summary.seeds_by_kind)},
+                      {"known", json::value_from(summary.known)},
+                      {"seeds_run_once", summary.seeds_run_once},
+                      {"notes", json::value_from(summary.notes)}};
+  add_line_coverage(object, summary.line_coverage);
   return printable_json(object);
 }
 
@@ -262,6 +268,7 @@ Result<Summary> summary_from_json(const std::string& text) {
   summary.counts = json::value_to<Counts>(object->at("counts"));
   summary.evidence = evidence_in(*object);
   summary.findings = findings_in(*object);
+  summary.line_coverage = line_coverage_in(*object);
   summary.controls = controls_in(*object);
   summary.last_digest = std::stoull(json::value_to<std::string>(object->at("digest")), nullptr, 16);
   if (!object->contains("kinds")) {  // It is from 0.6.0 or before.

@@ -61,6 +61,7 @@ struct Summary {
   std::map<std::string, std::uint64_t> known;          // How often each entry of the list was met.
   std::uint64_t seeds_run_once = 0;  // Only a campaign that runs seeds twice counts them.
   std::set<std::string> notes;       // Each says what the campaign had to leave undone.
+  std::optional<scenarios::LineCoverage> line_coverage;
 
   struct ReproFile {
     std::uint64_t seed = 0;
@@ -73,6 +74,7 @@ struct Summary {
   void add(const Outcome& outcome);
   // Adds to `failures` without counting.
   void keep(const Outcome& failed);
+  void add_lines(const std::optional<scenarios::LineCoverage>& more);
   void add_findings(const std::optional<scenarios::Findings>& more);
   // Finds faults without effect, of those that the scenarios draw, and, if `judge_reached`, paths
   // never taken. Call it once, at the end.

@@ -10,7 +10,9 @@
 
 #include "scenarios/stage/promise_table.h"
 #include "tools/simulate/reports/assertion_report.h"
+#include "tools/simulate/reports/coverage_report.h"
 #include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/family_report.h"
 #include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
@@ -65,8 +67,9 @@ std::string say_verdict(const Summary& summary) {
   const char* const held = !scenario.is_command()           ? "no promise was broken"
                            : scenario.command.check.empty() ? "the command passed"
                                                             : "the check passed";
-  return fmt::format("Held: {} in {}{}, with {}.{}", held, seeds, except, say_evidence(summary),
-                     say_coverage(summary) + say_controls(summary.controls));
+  return fmt::format(
+      "Held: {} in {}{}, with {}.{}", held, seeds, except, say_evidence(summary),
+      say_coverage(summary) + say_controls(summary.controls) + say_left_out(summary));
 }
 
 }  // namespace
@@ -83,7 +86,9 @@ std::string needs_as_text(const Outcome& failed) {
       failure->oracle == scenarios::promise::kCheck)
     return "";
   const std::string needs = say_needs(failure->facts.needs);
-  return needs.empty() ? "" : fmt::format("  seed {} {}\n", failed.seed, needs);
+  return needs.empty()
+             ? ""
+             : fmt::format("  seed {} {}\n", failed.seed, needs) + tolerance_as_text(failed);
 }
 
 std::string findings_as_text(const Summary& summary, bool is_verbose) {
@@ -92,6 +97,7 @@ std::string findings_as_text(const Summary& summary, bool is_verbose) {
                                  seconds_text(summary.virtual_ns), seconds_text(summary.wall_ns),
                                  summary.events, summary.digest());
   text += assertions_as_text(summary) + caveats_as_text(summary) + notes_as_text(summary);
+  text += line_coverage_as_text(summary);
   const bool has_list = !summary.known.empty();
   text += outputs_of_tests(summary, is_verbose) + tests_as_text(summary, has_list, is_verbose);
   if (has_list) text += news_as_text(summary) + known_as_text(summary);

@@ -7,11 +7,13 @@
 #include <chrono>
 #include <cstdio>
 #include <deque>
+#include <set>
 
 #include "core/base/bytes.h"
 #include "scenarios/stage/controls.h"
 #include "scenarios/stage/printed_text.h"
 #include "tools/simulate/reports/known_in_summary.h"
+#include "tools/simulate/runs/clock_trials.h"
 #include "tools/simulate/runs/control_runs.h"
 #include "tools/simulate/runs/diagnoses.h"
 #include "tools/simulate/runs/divergence.h"
@@ -60,6 +62,7 @@ struct InFlight {
   std::size_t first_worker = 0;
   std::uint64_t number = 0;  // Its position among the jobs.
   WallClock::time_point began = {};
+  std::optional<Job> next = {};  // If set, `job` only shows the lines that run without faults.
 };
 
 using Runs = CampaignOptions::Runs;
@@ -154,7 +157,7 @@ class Campaign {
       return;
     if (controls_of(*find_scenario(summary.scenario)).empty() || summary.failure_count > 0) return;
     run_controls(pool_, summary, times_);
-    if (!is_time_up()) return;
+    if (!is_time_up()) return try_clock_jumps(pool_, summary, times_);
     summary.controls.clear();
     summary.notes.insert("no time was left for the controls, so blind spots are unknown");
   }
@@ -170,8 +173,8 @@ class Campaign {
     for (const ScenarioSpec& each : options_.with_controls)
       controls += controls_of(*find_scenario(each)).size();
     // The seeds under way must end first, and a control may wait for a timeout.
-    const auto runs =
-        static_cast<std::int64_t>(controls == 0 ? 0 : 4 + 3 * controls / pool_.size());
+    const auto runs = static_cast<std::int64_t>(
+        controls == 0 ? 0 : 4 + 3 * (controls + clock_trials_after(jobs_done_)) / pool_.size());
     return std::min(time_ms_ / 2, runs * longest_run_ns_ / 1'000'000);
   }
 
@@ -194,6 +197,14 @@ class Campaign {
       return;
     }
     times_ = job->times;
+    if (options_.covers_lines && job->scenario.is_described()) {
+      job->covers = scenarios::Reach::under_faults;
+      if (covered_.insert(job->scenario.name()).second) {
+        return start(
+            worker,
+            {.job = job_without_faults(*job), .first = {}, .number = jobs_given_++, .next = job});
+      }
+    }
     start(worker, InFlight{.job = *std::move(job), .first = {}, .number = jobs_given_++});
   }
 
@@ -213,6 +224,11 @@ class Campaign {
 
   void on_done(std::size_t worker, Outcome outcome) {
     InFlight done = std::move(running_[worker]);
+    // Further runs of the seed are not watched, and so also show that watching changes nothing.
+    if (std::exchange(done.job.covers, std::nullopt) && outcome.line_coverage) {
+      summary_of(outcome.scenario).add_lines(std::exchange(outcome.line_coverage, std::nullopt));
+    }
+    if (done.next) return start(worker, {.job = *done.next, .first = {}, .number = done.number});
     if (!done.job.repro_path.empty()) return on_repro_written(done, outcome);
     if (outcome.is_cut_off) return on_cut_off(done);
     processor_ns_[outcome.scenario.name()] += outcome.processor_ns;
@@ -356,6 +372,7 @@ class Campaign {
   std::map<std::string, std::uint64_t> jobs_of_files_;
   std::map<std::string, std::int64_t> processor_ns_;  // These two are by scenario.
   std::map<std::string, std::string> unfinished_;
+  std::set<std::string> covered_;
   std::int64_t longest_run_ns_ = 0;
   bool has_work_after_seeds_ = false;
   std::uint64_t jobs_given_ = 0;

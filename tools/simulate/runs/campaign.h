@@ -34,6 +34,7 @@ struct CampaignOptions {
   std::vector<Summary> earlier = {};  // The campaign adds to these.
   // It is called several times a second while seeds run, and may be empty.
   std::function<void(const std::vector<Summary>&)> on_progress = {};
+  bool covers_lines = false;
 };
 
 // Hands out what to run next, until it returns nothing.

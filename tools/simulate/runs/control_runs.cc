@@ -9,6 +9,7 @@
 
 #include "scenarios/stage/controls.h"
 #include "scenarios/stage/promise_table.h"
+#include "scenarios/stage/search.h"
 #include "sim/stream_table.h"
 #include "tools/simulate/runs/ordered_runs.h"
 #include "tools/simulate/specs/catalogue.h"
@@ -102,6 +103,18 @@ void spare_servers_without_data(ControlResults& results) {
 }
 
 }  // namespace
+
+Job job_without_faults(const Job& seed) {
+  const sim::ChoicesByStream given = {
+      {stream_name(sim::StreamKind::no_damage), {{.nth = 0, .value = 1}}}};
+  Job job{.scenario = seed.scenario,
+          .fixed = given,
+          .times = seed.times,
+          .covers = scenarios::Reach::without_faults};
+  // Clients need choices for their requests. A command would draw its faults from them.
+  if (search_of(*find_scenario(seed.scenario)) == nullptr) job.redraw = {.from = {1}, .seed = 1};
+  return job;
+}
 
 void run_controls(WorkerPool& pool, Summary& summary, const RunTimes& times) {
   if (summary.exit_code() != ExitCode::held) return;

@@ -10,4 +10,7 @@ namespace keelson::simulate {
 // REQUIRES: no worker is busy.
 void run_controls(WorkerPool& pool, Summary& summary, const RunTimes& times);
 
+// Returns a job for the lines that the seed's scenario runs without any fault.
+Job job_without_faults(const Job& seed);
+
 }  // namespace keelson::simulate

@@ -66,6 +66,7 @@ std::string to_json_line(const Job& job) {
   if (job.scenario.is_described()) object["spec"] = json::value_from(job.scenario);
   if (!job.diagnoses.empty()) object["diagnoses"] = job.diagnoses;
   if (!job.diagnoses.empty()) object["diagnosis_ms"] = job.diagnosis_ms;
+  if (job.covers) object["covers"] = static_cast<int>(*job.covers);
   if (job.wants_build) object["wants_build"] = true;
   if (!job.played.empty()) object["played"] = json::value_from(job.played);
   if (job.wants_lines) object["wants_lines"] = true;
@@ -121,6 +122,9 @@ Result<Job> job_from_json(const std::string& line) {
   }
   if (const json::value* const budget = object.if_contains("diagnosis_ms")) {
     job.diagnosis_ms = budget->to_number<std::int64_t>();
+  }
+  if (const auto* const reach = object.if_contains("covers")) {
+    job.covers = static_cast<scenarios::Reach>(reach->to_number<int>());
   }
   job.wants_build = object.contains("wants_build");
   job.wants_lines = object.contains("wants_lines");

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "core/base/result.h"
+#include "scenarios/stage/line_coverage.h"
 #include "scenarios/stage/scenario.h"
 #include "sim/choices.h"
 #include "sim/shrinking/script.h"
@@ -47,6 +48,8 @@ struct Job {
   bool may_print = false;         // Otherwise, what a forked run prints is dropped.
   std::int64_t diagnosis_ms = 0;  // The processor time for `diagnoses`.
   bool wants_build = false;  // No seed is run. The outcome only identifies what would be tested.
+  // If set, the outcome has the source lines that have run, with this mark.
+  std::optional<scenarios::Reach> covers = {};
 };
 
 // Without an end of line.

@@ -2,6 +2,7 @@
 
 #include <boost/json.hpp>
 
+#include "tools/simulate/workers/coverage_json.h"
 #include "tools/simulate/workers/json_forms.h"
 #include "tools/simulate/workers/verdict_json.h"
 
@@ -94,6 +95,7 @@ std::string to_json_line(const Outcome& outcome) {
                       {"telling", json::value_from(outcome.telling)},
                       {"is_last", outcome.is_last}};
   object["known"] = json::value_from(outcome.known);
+  add_line_coverage(object, outcome.line_coverage);
   object["build"] = outcome.build;
   json::object faults;
   for (const auto& [kind, count] : outcome.faults) {
@@ -127,6 +129,7 @@ Result<Outcome> outcome_from_json(const std::string& line) {
   outcome.matched = object.at("matched").to_number<std::uint64_t>();
   outcome.is_last = object.at("is_last").as_bool();
   outcome.evidence = evidence_in(object);
+  outcome.line_coverage = line_coverage_in(object);
   outcome.findings = findings_in(object);
   if (const json::value* const struck = object.if_contains("struck")) {
     outcome.struck = json::value_to<std::vector<std::string>>(*struck);

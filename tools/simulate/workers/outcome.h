@@ -12,6 +12,7 @@
 #include "scenarios/stage/evidence.h"
 #include "scenarios/stage/failure.h"
 #include "scenarios/stage/findings.h"
+#include "scenarios/stage/line_coverage.h"
 #include "scenarios/stage/scripted_run.h"
 #include "sim/choices.h"
 #include "tools/show/comparison.h"
@@ -75,6 +76,8 @@ struct Outcome {
   std::map<std::string, std::uint64_t> known = {};
   std::string build = {};   // It is there if the job asked for it.
   bool is_cut_off = false;  // The time was up (time_limit.h), so nothing is known of the run.
+  // It has only the sources in which this worker has seen something new.
+  std::optional<scenarios::LineCoverage> line_coverage = {};
 };
 
 // Among fixed choices, the path of value N is the stream "rapidcheck/N". Its positions count from

@@ -285,6 +285,14 @@ scenarios::Search::Run runs_for_search(const scenarios::Scenario& scenario, cons
   };
 }
 
+scenarios::LineRecord* line_record_for(const Job& job) {
+  static std::map<std::string, scenarios::LineRecord> records;
+  if (!job.covers) return nullptr;
+  scenarios::LineRecord& record = records[job.scenario.name()];
+  record.reach = *job.covers;
+  return &record;
+}
+
 Outcome diagnose(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
   scenarios::Search* const search = search_of(scenario);
   CHECK(search != nullptr);
@@ -323,12 +331,15 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
   RunInProgress in_progress{.scenario = scenario, .job = job, .choices = choices, .on_end = on_end};
   scenarios::ScriptedRun script{.given = job.played};
   options.script = &script;
+  scenarios::LineRecord::present = line_record_for(job);
   scenarios::RunResult result = run_guarded(in_progress, choices, std::move(options), times);
+  scenarios::LineRecord* const lines = std::exchange(scenarios::LineRecord::present, nullptr);
   if (search != nullptr)
     search->excuse_slowness(choices, result, runs_for_search(scenario, job, on_end));
   if (search != nullptr && !job.fixed && known_failures().accepts_timing_assumptions())
     search->group_failures(choices, runs_for_search(scenario, job, on_end));
   Outcome outcome = to_outcome(scenario, job, result);
+  if (lines != nullptr) outcome.line_coverage = lines->take_news();
   outcome.script = with_printable_lines(std::move(script.record));
   if (search != nullptr) outcome.findings = search->findings();
   if (outcome.findings && job.fixed) outcome.findings->coverage.clear();

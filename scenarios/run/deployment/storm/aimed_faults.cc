@@ -9,6 +9,7 @@
 
 #include "core/runtime/scheduler.h"
 #include "scenarios/faults/fault_event.h"
+#include "sim/disk/sim_disk.h"
 #include "sim/stream_table.h"
 
 namespace keelson::programs {
@@ -77,6 +78,9 @@ bool AimedFaults::visit(sim::Machine& machine, const packaged::Site& site, bool 
   const sim::TrueTime last_visit = std::exchange(visits.last_at, world_.now());
   std::optional<Blow> blow = kinds_.empty() ? awaited_blow(call) : draw_blow(call, place, visits);
   if (!blow) return false;
+  const auto plain = scenarios::fault_named(blow->kind).carried_out_as;
+  if (plain && !nemesis_.may_begin({.kind = *plain, .targets = {call.node}})) return false;
+  if (blow->kind == kAimedError) machine.disk().note_error();
 
   scenarios::record_fault(
       world_, {.name = blow->kind,

@@ -120,8 +120,8 @@ void ForcedFailovers::begin_round() {
 }
 
 void ForcedFailovers::await_write() {
-  steps_.await([this, since = world_.now()] { return means_.watch.has_served(since); }, 2 * failover_,
-        [this] { strike(); });
+  steps_.await([this, since = world_.now()] { return means_.watch.has_served(since); },
+               2 * failover_, [this] { strike(); });
 }
 
 void ForcedFailovers::strike() {
@@ -157,7 +157,7 @@ void ForcedFailovers::strike_victim() {
   }
   if (ends_.empty()) return steps_.after(longest, [this] { release(); });
   steps_.await([this] { return means_.watch.is_replaced(victim_, struck_at_); }, time_left(),
-        [this] { write_while_away(); });
+               [this] { write_while_away(); });
 }
 
 // A replica that has missed many writes needs a snapshot, or many batches.

@@ -60,7 +60,8 @@ QuorumRounds::QuorumRounds(Deployment& deployment, ForcedFailovers::Means means)
 }
 
 QuorumRounds::Round QuorumRounds::draw_round() {
-  sim::ChoiceStream& stream = world_.choices().stream(stream_name(sim::StreamKind::failover, fmt::format("quorum/{}", rounds_++)));
+  sim::ChoiceStream& stream = world_.choices().stream(
+      stream_name(sim::StreamKind::failover, fmt::format("quorum/{}", rounds_++)));
   const auto if_allowed = [this](FaultKind kind, std::uint32_t weight) {
     return means_.storm.allows(kind) ? weight : 0;
   };
@@ -112,9 +113,8 @@ void QuorumRounds::begin_round() {
   round_ = draw_round();
   if (round_.decision == Decision::none) return steps_.after(failover_, [this] { begin_round(); });
   steps_.after(std::max(deployment_.system().fit.recovery, failover_ / 2), [this] {
-    await_write(2 * failover_, [this] {
-      steps_.after(failover_ / 64, [this] { shut_outsiders_out(); });
-    });
+    await_write(2 * failover_,
+                [this] { steps_.after(failover_ / 64, [this] { shut_outsiders_out(); }); });
   });
 }
 
@@ -140,7 +140,8 @@ void QuorumRounds::await_write_of_few() {
 // pivot stays down long enough that its own timer is not the first to run out.
 void QuorumRounds::await_vote() {
   if (round_.stalls) strike(FaultKind::pause, outsiders_, "while the smallest quorum decides");
-  if (round_.restart) means_.storm.strike(*round_.restart, pivots_[0], failover_ / 4 + round_.linger);
+  if (round_.restart)
+    means_.storm.strike(*round_.restart, pivots_[0], failover_ / 4 + round_.linger);
   const auto counts = [this] {
     return DurableReply::Counts{messages(witnesses_, pivots_), means_.storm.syncs_of(pivots_[0]),
                                 messages(pivots_, witnesses_)};
@@ -207,7 +208,8 @@ void QuorumRounds::await_write(Duration limit, RoundSteps::Step next) {
 
 void QuorumRounds::strike(FaultKind kind, const Nodes& nodes, const char* until) {
   if (!means_.storm.allows(kind) || means_.storm.nemesis().is_held()) return;
-  for (const std::size_t node : nodes) ends_.push_back(means_.storm.strike_until(kind, node, until));
+  for (const std::size_t node : nodes)
+    ends_.push_back(means_.storm.strike_until(kind, node, until));
 }
 
 // Ends the oldest faults.
@@ -225,7 +227,8 @@ std::uint64_t QuorumRounds::messages(const Nodes& from, const Nodes& to) const {
   };
   std::uint64_t sum = 0;
   for (const std::size_t sender : from) {
-    for (const std::size_t each : to) sum += world_.network().sent(machine(sender), machine(each)).messages;
+    for (const std::size_t each : to)
+      sum += world_.network().sent(machine(sender), machine(each)).messages;
   }
   return sum;
 }

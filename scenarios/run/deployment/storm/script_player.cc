@@ -90,6 +90,7 @@ void ScriptPlayer::play_on_nemesis(scenarios::FaultKind kind, const Nodes& nodes
   action.at = context_.world.now() - began_;
   action.duration = step().length.value_or(action.duration);
   action.amount = step().amount.value_or(action.amount);
+  if (!means_.nemesis.may_begin(action)) warn("is more than [tolerates] allows, and was skipped");
   means_.nemesis.strike(action);
 }
 

@@ -170,6 +170,7 @@ void SystemStorm::strike_follow_up(FaultKind kind, sim::ChoiceStream& stream) {
 
 void SystemStorm::before_begin(const scenarios::FaultAction& action) {
   script_writer_.add(action);
+  power_budget_.note_begin(action);
   targeting_.note(action);
   follow_ups_.note(action);
   if (clocks_) clocks_->note(action);
@@ -232,9 +233,9 @@ std::function<void()> SystemStorm::strike_in_order(FaultKind kind, std::vector<s
                                                    const std::string& until) {
   scenarios::FaultAction action = action_on(kind, 0, system_.longest_fault);
   action.targets = std::move(nodes);
+  if (!nemesis_.may_begin(action)) return [] {};
   const std::size_t line = script().size();
-  return [this, line, since = world_.now(),
-          end = nemesis_.strike_until(action, until)] {
+  return [this, line, since = world_.now(), end = nemesis_.strike_until(action, until)] {
     if (line < script().size()) script_writer_.set_length(line, world_.now() - since);
     end();
   };
@@ -276,6 +277,7 @@ scenarios::Evidence::Counts SystemStorm::tried_faults() const {
 
 void SystemStorm::hold(Duration span) {
   operator_faults_.heal();
+  power_budget_.note_healing();
   if (clocks_) clocks_->undo_steps();
   nemesis_.hold(span);
 }
@@ -283,6 +285,7 @@ void SystemStorm::hold(Duration span) {
 void SystemStorm::heal() {
   script_player_.finish();
   operator_faults_.heal();
+  power_budget_.note_healing();
   if (clocks_) clocks_->heal();
   nemesis_.heal_everything();
 }
@@ -299,8 +302,10 @@ scenarios::NemesisTargets SystemStorm::nemesis_targets() {
     roles_->note_start(node);
     operator_faults_.on_restart(node);
   };
+  targets.may_begin = std::bind_front(&PowerBudget::allows, &power_budget_);
   targets.before_begin = [this](const scenarios::FaultAction& action) { before_begin(action); };
   targets.before_end = [this](const scenarios::FaultAction& action) {
+    power_budget_.note_end();
     if (row_of(action.kind).has(FaultRow::cuts_links)) hearing_order_.before_healing(action);
   };
   targets.before_wipe = [this](std::size_t position) {

@@ -14,6 +14,7 @@
 #include "scenarios/run/deployment/storm/hearing_order.h"
 #include "scenarios/run/deployment/storm/named_faults.h"
 #include "scenarios/run/deployment/storm/operator_faults.h"
+#include "scenarios/run/deployment/storm/power_budget.h"
 #include "scenarios/run/deployment/storm/rolling_isolation.h"
 #include "scenarios/run/deployment/storm/script_player.h"
 #include "scenarios/run/deployment/storm/script_writer.h"
@@ -105,6 +106,7 @@ class SystemStorm {
   Targeting targeting_;
   HearingOrder hearing_order_;
   ScriptWriter script_writer_;
+  PowerBudget power_budget_{world_, system_};
   scenarios::Nemesis nemesis_;
   OperatorFaults operator_faults_;
   AimedFaults aimed_faults_;

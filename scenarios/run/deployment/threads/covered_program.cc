@@ -22,8 +22,9 @@ constexpr int kLastCoveredLine = 1 << 20;
 
 // Closures, and the pieces that compilers make, count as a part of the function around them.
 bool is_whole_function(const std::string& symbol) {
-  constexpr const char* kPieces[] = {"*.cold*", "*.part.[0-9]*", "*.func[0-9]*", "*wrap[0-9]*",
-                                     "*-range[0-9]*", "_ZZ*", "*closure$*", "_GLOBAL_*", ""};
+  constexpr const char* kPieces[] = {"*.cold*",     "*.part.[0-9]*", "*.func[0-9]*",
+                                     "*wrap[0-9]*", "*-range[0-9]*", "_ZZ*",
+                                     "*closure$*",  "_GLOBAL_*",     ""};
   return std::ranges::none_of(
       kPieces, [&](const char* pattern) { return fnmatch(pattern, symbol.c_str(), 0) == 0; });
 }
@@ -103,8 +104,8 @@ void CoveredProgram::decode(const packaged::CodeFile& file, const packaged::Code
                             Function& function) {
   packaged::Offsets labels;
   for (const Line& line : function.lines) labels.push_back(line.offset - bounds.begin);
-  const packaged::Offsets blocks =
-      packaged::find_blocks(file.code_at(bounds.begin).substr(0, bounds.end - bounds.begin), labels);
+  const packaged::Offsets blocks = packaged::find_blocks(
+      file.code_at(bounds.begin).substr(0, bounds.end - bounds.begin), labels);
   if (blocks.empty()) {
     // Only the entry is safe to watch.
     std::erase_if(function.lines, [&](const Line& line) { return line.offset != bounds.begin; });
