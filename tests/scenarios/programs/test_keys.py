@@ -29,7 +29,7 @@ BEFORE_KEY = {
     "blind_spot": MACHINE + '[[blind_spot]]\nreason = "r"\ncontrols = ["dead_server"] \n',
     "setup": MACHINE + '[[setup]]\ncommand = "true"\n',
     "action": MACHINE + '[[action]]\nname = "a"\ncommand = "true"\n',
-    **{name: f"{MACHINE}[{name}]\n" for name in ("storm", "promises", "antithesis")},
+    **{name: f"{MACHINE}[{name}]\n" for name in ("storm", "promises", "antithesis", "tolerates")},
 }
 
 
