@@ -1,9 +1,9 @@
 // RuleGuard: the store for one request that was judged by cached rules.
 //
 // Every change of a bucket's rules gives its record a new version. So the guard compares that
-// version when the request reads the record, and makes it a condition of each write until one has
-// held. The request then needs no quorum round of its own for the rules. If the version is another,
-// the call fails and changes nothing, and the adapter judges the request again.
+// version when the request reads the record. Until it has held once, it is a condition of each
+// write. So the rules need no quorum round of their own. If the version is another, the call fails
+// and changes nothing, and the adapter judges the request again.
 #pragma once
 
 #include <optional>
