@@ -143,7 +143,7 @@ def test_a_report_does_not_blame_the_storm_for_what_fails_anyway(sim, promise):
 
 @pytest.mark.parametrize("promise, fault, flags, script", [
     ("command", "bad_clocks", [], '[ "$(date +%H)" = 00 ]'),
-    ("command", "preemption", [], "echo >done & /bin/true; /bin/true; [ -e done ]"),
+    ("command", "preemption", [], "(sleep 0.001; echo >done) & sleep 0.003; [ -e done ]"),
     ("check", "crash", ["--check", '[ "$KEELSON_FINISHED" = 0 ] || [ -s saved ]'], "echo 1 >saved"),
     ("sanitizer", "bad_clocks", [], '[ "$(date +%H)" = 00 ] || echo a.c:1:2: runtime error: overflow')])
 def test_a_command_names_the_needed_fault(sim, promise, fault, flags, script):

@@ -88,7 +88,10 @@ std::string diagnosis_as_text(const FailedTest& test, bool is_verbose) {
   // The sentence about a fault of AWS says more than its name.
   const bool is_said = !diagnosis.fault.empty() && diagnosis.needs.faults.size() == 1;
   const std::string needs = is_said ? "" : say_needs(diagnosis.needs);
-  if (!needs.empty()) text += fmt::format("      This seed {}.\n", needs);
+  if (!needs.empty())
+    text += fmt::format(
+        "      This seed {}{}.\n", needs,
+        diagnosis.needs.faults.empty() ? ", by its order of threads or its random numbers" : "");
   if (diagnosis.is_cut_short && diagnosis.text.empty() && !is_verbose) return text;
   for (const std::string& line : diagnosis.suspects) text += fmt::format("      {}\n", line);
   return text;
