@@ -29,13 +29,15 @@ constexpr PromiseRow kPromiseRows[] = {
     {promise::kSanitizer, acceptable | run_goes_on | of_process,
      "a [sanitizer](linux.md#sanitizers) reports an error"},
     {promise::kExpect, acceptable | run_goes_on,
-     "a client with [`strict`](keys.md#keys-of-a-fixed-request) gets a reply without the expected "
+     "a client with [`strict`](../reference/keys.md#keys-of-a-fixed-request) gets a reply without "
+     "the expected "
      "text"},
     {promise::kMustGrow, acceptable | run_goes_on,
      "the numbers in a client's replies break its key "
-     "[`must_grow`](keys.md#keys-of-a-fixed-request)"},
+     "[`must_grow`](../reference/keys.md#keys-of-a-fixed-request)"},
     {promise::kOnlyOne, acceptable | run_goes_on,
-     "two clients with the same [`only_one`](keys.md#keys-of-a-fixed-request) get the expected "
+     "two clients with the same [`only_one`](../reference/keys.md#keys-of-a-fixed-request) get the "
+     "expected "
      "reply at once"},
     {promise::kOneLeader, acceptable | run_goes_on,
      "the probes of `[leader]` find [a stale leader, or two at once](one-leader.md)"},

@@ -49,7 +49,7 @@ def with_workload(keys="", **settings):
     (5, 0, "isolate n4, isolate n5, stuck_disk n3, isolate n1, isolate n2, crash n3")])
 def test_the_two_quorums_share_only_what_restarts(sim, count, leader, faults):
     trace = replay(sim, replicas(count), one_round(1, leader, 0, 1, 1))
-    assert ", ".join(f"{each.name} {each.machine}" for each in faults_of(trace)) == faults
+    assert ", ".join(f"{each.name} {each.machine.rstrip(':')}" for each in faults_of(trace)) == faults
 
 
 def test_a_voter_is_cut_off_just_after_the_reply_that_it_has_synced(sim):
