@@ -67,7 +67,7 @@ TEST(StormPartsTest, EachRareEpisodeTakesItsPath) {
       {"full_listener", "probe: it met a full listener"},
       {"wrong_row", "scrub: found damage"},
       {"tight_disk", "node: the old state made room for the new one"},
-      {"fresh_damage", "repair: a value came from the log in memory"},
+      {"fresh_damage", "damage: a new value was struck"},
       {"partial_restore", "all protocols: a partial backup was restored"}};
   for (const auto& [part, path] : paths) {
     const auto run = [name = part](RunContext& context) {

@@ -49,7 +49,9 @@ class FreshDamage : public DrawnEpisode {
     for (const auto& [path, content] : disk.visible_content().files) {
       const std::size_t at = content.rfind(value_);
       if (!path.starts_with("wal/") || at == Bytes::npos) continue;
-      (void)disk.harm_at(sim::HarmKind::flipped_bits, path, at + chance_.choose(kValueBytes), 1);
+      if (disk.harm_at(sim::HarmKind::flipped_bits, path, at + chance_.choose(kValueBytes), 1)) {
+        context_.report.reached("damage: a new value was struck");
+      }
     }
   }
 
@@ -65,7 +67,7 @@ void add_fresh_damage(StormDraft& draft) {
     config.body_bytes_least =
         std::min<std::uint64_t>(config.body_bytes_least, FreshDamage::kValueBytes);
     config.log_bytes_max = 16 << 20;
-    config.wal_bytes_max = 4 * config.log_bytes_max;
+    config.wal_bytes_max = std::max(config.wal_bytes_max, 4 * config.log_bytes_max);
   });
   draft.add_episode<FreshDamage>();
 }

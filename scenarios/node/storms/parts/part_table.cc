@@ -47,7 +47,7 @@ std::vector<StormPart> episode_rows() {
     {"tight_disk", nullptr, 15, 0, 0, {{"wrong_row"}}},
     // An operator could compact the logs.
     {"fresh_damage", add_fresh_damage, 20, kStableReplicas | kFixedShards | kOpenAdmin,
-     kFaultBudget | kReadableValues},
+     kFaultBudget | kReadableValues, {{"one_voter", 400}}},
     {"recovery", add_disaster, 50, kBeforeLoss, kLoss,
      with_jobs({{"placement", 500}, {"three_groups", 700}})},
     {"restore", add_disaster, 10, kBeforeLoss, kLoss, with_jobs({})},
