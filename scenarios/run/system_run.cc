@@ -11,6 +11,7 @@
 
 #include "scenarios/run/clients/clients.h"
 #include "scenarios/run/clients/leader_watch.h"
+#include "scenarios/run/coverage_watcher.h"
 #include "scenarios/run/deployment/accepted_failures.h"
 #include "scenarios/run/deployment/extension.h"
 #include "scenarios/run/deployment/file_system_note.h"
@@ -132,6 +133,7 @@ class SystemRun : public Deployment {
  private:
   // Each phase returns false if the run has failed.
   bool boot() {
+    if (auto* const record = scenarios::LineRecord::present) coverage_.emplace(system_, *record);
     connect_aimed_faults();
     supervision_.shortest_sleep = tactics_.shortest_calm_sleep;
     supervision_.explains_exit = [this](const Supervisor& node) {
@@ -491,6 +493,7 @@ class SystemRun : public Deployment {
                    for (const auto& extension : extensions_) extension->prepare(host, program);
                    leader_watch_->prepare(host, program);
                    threads_.prepare(host);
+                   if (coverage_) packaged::watch_places(host, *coverage_);
                  }};
   Supervision supervision_{context_, runner_,
                            [this](const Dependency& each) { return is_satisfied(each); }};
@@ -509,6 +512,7 @@ class SystemRun : public Deployment {
   std::size_t lines_before_tour_ = SIZE_MAX;
   ServiceThreads threads_{*this, supervision_, tactics_.slows_places,
                           [this] { return storm_ ? &storm_->aimed_faults() : nullptr; }};
+  std::optional<CoverageWatcher> coverage_;
   sim::TrueTime held_until_;
   std::uint64_t first_preemption_rate_ = 0;
   bool is_storm_cut_short_ = false;

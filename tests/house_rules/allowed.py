@@ -8,6 +8,11 @@ ALLOWED = [
     Allowed("include_form", "tests/package/example/released_system.cc", "played_system.h", "the path of an earlier release"),
     Allowed("named_path", "tests/tools/test_changed.py", "", "the paths are those of a small project that it makes"),
     Allowed("banned_name", "core/base/immutable.h", "shared_ptr", "a shared constant behaves as a value"),
+    Allowed("mutable_static", "scenarios/stage/line_coverage.h", "present", "runs add to it, and do not depend on it"),
+    *[Allowed("banned_name", path, text, "it is only searched, and never walked")
+      for path, text in [("scenarios/stage/line_coverage.h", "SourceCoverage*"),
+                         ("scenarios/run/covered_program.cc", "map<const char*"),
+                         ("sim/kernel/code/own_functions.cc", "map<const char*")]],
     Allowed("outside_header", "core/runtime/fiber.cc", "<sys/mman.h>",
             "guarded stacks for fibers come from mmap; nothing of the outside can be learnt from it"),
     Allowed("mutable_static", "core/runtime/fiber.cc", "current_fiber",

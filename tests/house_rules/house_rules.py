@@ -45,8 +45,7 @@ KERNEL = ["sim/kernel"] + [f"sim/kernel/{layer}" for layer in ("tracing", "code"
 ANY_SYSTEM = ["sim", "scenarios/stage", "scenarios/faults", "scenarios/checker"]
 # The tester of other people's programs knows nothing of the node.
 TESTER = RUNTIME + ANY_SYSTEM + ["sim/kernel", "sim/kernel/files/root_folder.h", "sim/kernel/tracing/abilities.h",
-                                 "sim/kernel/code/authors.h", "sim/kernel/code/code_file.h", "sim/kernel/code/go_statements.h",
-                                 "scenarios/system", "core/aws_faults/fault.h"]
+                                 "sim/kernel/code", "scenarios/system", "core/aws_faults/fault.h"]
 PROTOCOLS = [f"scenarios/protocols/{folder.name}"
              for folder in sorted((pathlib.Path(__file__).resolve().parents[2] / "scenarios" / "protocols").iterdir())
              if folder.is_dir() and folder.name != "base"]

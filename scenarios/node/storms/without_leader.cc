@@ -90,7 +90,7 @@ class WithoutLeader {
     const bool was_full = context_.run_until(is_full, end + -2 * election_timeout());
     if (!context_.run_until(end)) return false;
     if (was_full && storm_.claim().latest()->term.value == term_before_) {
-      context_.fail("without leader", "a leader with a full disk kept the lead");
+      context_.fail("without leader", "a leader with a full disk did not hand over");
     }
     return !context_.report.failed();
   }

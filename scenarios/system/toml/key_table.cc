@@ -392,13 +392,14 @@ const KeyTable& accept_table() {
 
 const KeyTable& tolerates_table() {
   static const KeyTable kTable{"tolerates", "[tolerates]",
-      "The storm stays within these limits, and the verdict names the families that it left out.", {}, {
+      "The storm stays within these limits.", {}, {
     number("power_losses", 0, 1000, "all machines",
            "So many machines may lose power at a time. A machine counts until it has had "
            "`longest_fault` to catch up, without any other fault."),
     word("disk_errors", {"survive", "stop", "never"}, "`\"survive\"`",
          "A server may always exit after a disk error. With `stop` it may also abort, fail an "
-         "assertion or print a forbidden line, but must keep its data. `never` leaves these faults out."),
+         "assertion or print a forbidden line, but must keep its data."
+         " `never` leaves these faults out."),
     flag("network_faults", true, "Links are cut, slow or lossy, and connections are reset."),
     flag("kills", true, "Programs are killed without a warning."),
     flag("stalls", true, "Machines, threads and disks pause or are slow."),
@@ -556,54 +557,10 @@ const KeyTable& top_table() {
 
 }  // namespace row
 
-void collect_tables(const KeyTable& table, std::vector<const KeyTable*>& into) {
-  if (std::ranges::count(into, &table) > 0) return;
-  into.push_back(&table);
-  for (const KeyTable* shared : table.shares) collect_tables(*shared, into);
-  for (const Key& key : table.keys) {
-    if (key.table != nullptr) collect_tables(*key.table, into);
-  }
-}
-
 }  // namespace
-
-std::vector<const Key*> KeyTable::all_keys() const {
-  std::vector<const Key*> all;
-  for (const KeyTable* shared : shares) {
-    for (const Key* key : shared->all_keys()) all.push_back(key);
-  }
-  for (const Key& key : keys) all.push_back(&key);
-  return all;
-}
-
-const Key* KeyTable::find(std::string_view name) const {
-  for (const Key* key : all_keys()) {
-    if (key->name == name) return key;
-  }
-  return nullptr;
-}
-
-Texts KeyTable::names() const {
-  Texts all;
-  for (const Key* key : all_keys()) all.push_back(key->name);
-  return all;
-}
 
 const KeyTable& top_level_keys() {
   return row::top_table();
-}
-
-std::vector<const KeyTable*> all_key_tables() {
-  std::vector<const KeyTable*> all;
-  collect_tables(top_level_keys(), all);
-  return all;
-}
-
-const KeyTable& key_table(std::string_view id) {
-  const std::vector<const KeyTable*> all = all_key_tables();
-  const auto found = std::ranges::find(all, id, &KeyTable::id);
-  CHECK(found != all.end());
-  return **found;
 }
 
 }  // namespace keelson::programs

@@ -17,9 +17,6 @@ ServiceThreads::ServiceThreads(Deployment& deployment, const Supervision& superv
     : deployment_(deployment),
       supervision_(supervision),
       scripted_(deployment.system(), std::move(faults)) {
-  if (auto* const record = scenarios::LineRecord::present) {
-    coverage_.emplace(deployment.system(), *record);
-  }
   const auto is_struck = [](const Host& host) { return host.has_faults && !host.services.empty(); };
   if (!has_slow_places || std::ranges::none_of(deployment.system().machines, is_struck)) return;
   const auto is_subject = [this](const packaged::WatchedThread& thread) {
@@ -38,7 +35,6 @@ ServiceThreads::ServiceThreads(Deployment& deployment, const Supervision& superv
 void ServiceThreads::prepare(const sim::Machine& machine) {
   const std::vector<Host>& hosts = deployment_.system().machines;
   const auto host = std::ranges::find(hosts, machine.name(), &Host::name);
-  if (coverage_ && host != hosts.end()) packaged::watch_places(machine, *coverage_);
   if (host == hosts.end() || !host->has_faults) return;
   if (scripted_.is_needed()) packaged::watch_places(machine, scripted_);
   if (slow_ && !host->services.empty()) slow_->watch(machine);

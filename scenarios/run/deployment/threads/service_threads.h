@@ -5,7 +5,6 @@
 #include <functional>
 #include <optional>
 
-#include "scenarios/run/deployment/threads/coverage_watcher.h"
 #include "scenarios/run/deployment/threads/scripted_places.h"
 #include "scenarios/run/deployment/threads/slow_places.h"
 
@@ -31,7 +30,6 @@ class ServiceThreads {
   const KnownPlaces none_known_ = {};
   ScriptedPlaces scripted_;
   std::optional<SlowPlaces> slow_;
-  std::optional<CoverageWatcher> coverage_;
 };
 
 }  // namespace keelson::programs

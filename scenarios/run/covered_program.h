@@ -3,7 +3,7 @@
 #pragma once
 
 #include <cstdint>
-#include <unordered_map>
+#include <map>
 #include <vector>
 
 #include "scenarios/run/deployment/threads/entered_functions.h"
@@ -39,8 +39,8 @@ class CoveredProgram : private EnteredFunctions {
   bool is_open(const Line& line) const { return line.source->lines[line.number] < record_.reach; }
 
   scenarios::LineRecord& record_;
-  std::unordered_map<std::uint64_t, Function> functions_;  // By their beginning.
-  packaged::Offsets cold_parts_;  // Jumps enter these functions in the middle.
+  std::map<std::uint64_t, Function> functions_;  // By their beginning.
+  packaged::Offsets cold_parts_;                 // Jumps enter these functions in the middle.
 };
 
 }  // namespace keelson::programs

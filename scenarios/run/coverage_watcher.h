@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "scenarios/run/deployment/threads/covered_program.h"
+#include "scenarios/run/covered_program.h"
 #include "scenarios/system/system.h"
 
 namespace keelson::programs {

@@ -1,5 +1,5 @@
 // Tested by tests/tools/test_coverage.py.
-#include "scenarios/run/deployment/threads/coverage_watcher.h"
+#include "scenarios/run/coverage_watcher.h"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // Tested by tests/tools/test_coverage.py.
-#include "scenarios/run/deployment/threads/covered_program.h"
+#include "scenarios/run/covered_program.h"
 
 #include <fnmatch.h>
 
@@ -39,7 +39,7 @@ std::string as_one_printable_line(const std::string& text) {
 
 CoveredProgram::CoveredProgram(const packaged::MappedCode& code, scenarios::LineRecord& record)
     : record_(record) {
-  std::unordered_map<const char*, scenarios::SourceCoverage*> sources;
+  std::map<const char*, scenarios::SourceCoverage*> sources;
   const auto source_of = [&](const packaged::Statement& statement) {
     scenarios::SourceCoverage*& source = sources[statement.file.data()];
     if (source != nullptr) return source;
