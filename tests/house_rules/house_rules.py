@@ -114,7 +114,7 @@ MAY_INCLUDE = {
     "scenarios/run/clients": TESTER + ["scenarios/protocols", "scenarios/protocols/base", "scenarios/protocols/http",
                                        "scenarios/run/deployment"],
     "scenarios/run": TESTER + ["scenarios/system/toml", "scenarios/run/clients", "scenarios/run/deployment",
-                               "scenarios/run/harness"],
+                               "scenarios/run/harness", "scenarios/run/command/processes.h"],
     "scenarios/programs": TESTER + ["scenarios/system/toml", "scenarios/protocols", "scenarios/protocols/base", *PROTOCOLS,
                                     "scenarios/run", "scenarios/run/clients"],
     "scenarios/aws": CORE + ["core/aws_faults", "net/tls", "sim", "sim/tripwire", "scenarios/stage", "scenarios/faults"],
