@@ -21,7 +21,8 @@ def shrunk_bugs(programs, tmp_path_factory):
         sim = CommandLine(programs, tmp_path_factory.mktemp(name))
         BUGS[name].write(sim.folder, {})
         (sim.folder / "stored").mkdir()
-        sim("run", "--seeds", "200", "--until-failure", "--jobs", "1", "--out", "found", *BUGS[name].scenario, expect=1)
+        sim("run", "--seeds", "200", "--until-failure", "--jobs", "1", "--out", "found", "--explain", "0",
+            *BUGS[name].scenario, expect=1)
         found = next((sim.folder / "found").iterdir())
         return sim.folder, sim("shrink", found, "--jobs", "1", "--budget", "5m", "--verbose", "--out", STORED).stdout
 

@@ -158,7 +158,8 @@ def test_a_power_loss_reaches_only_a_volume_that_is_not_shared(project, other, e
           a: {{image: box, command: sh /write, volumes: [./write:/write, ./data:/data, ./witness:/witness]}}
           b: {{image: box, command: sleep 1000, volumes: [{other}, ./witness:/witness], x-keelson: {{faults: false}}}}
         """)
-    report = project.report("run", "compose.yaml", "--seeds", "12", "--until-failure", "--jobs", "1", expect=expect)
+    report = project.report("run", "compose.yaml", "--seeds", "12", "--until-failure", "--jobs", "1", "--explain", "0",
+                            expect=expect)
     assert report["faults"]["machine.crash"]["effective"] > 0
     assert all("LOST a write" in failure["message"] for failure in report["failures"])
 

@@ -28,7 +28,8 @@ def repro(project):
     project.add_image()
     project.write("scripts/serve", "mkdir /lock && exec nc -ll -p 80 -e true\nexec sleep 1000\n")
     project.write("compose.yml", COMPOSE)
-    project.sim("run", "compose.yml", "--seeds", "30", "--until-failure", "--jobs", "1", "--out", "found", expect=1)
+    project.sim("run", "compose.yml", "--seeds", "30", "--until-failure", "--jobs", "1", "--out", "found",
+                "--explain", "0", expect=1)
     (path,) = (project.folder / "found").iterdir()
     assert re.fullmatch(r"compose-\d+\.repro", path.name)
     return path

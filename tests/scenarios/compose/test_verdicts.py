@@ -45,7 +45,8 @@ def run(project, **changes):
     project.write("suite/main/serial_driver_add", ADD, 0o755)
     project.write("suite/main/finally_verify", VERIFY, 0o755)
     project.write("compose.yaml", COMPOSE)
-    return project.sim("run", "compose.yaml", "--seeds", "12", "--until-failure", "--jobs", "1", expect=None)
+    return project.sim("run", "compose.yaml", "--seeds", "12", "--until-failure", "--jobs", "1", "--explain", "0",
+                       expect=None)
 
 
 def test_the_correct_project_is_not_accused(project):
