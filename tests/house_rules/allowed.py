@@ -7,6 +7,7 @@ Allowed = namedtuple("Allowed", "rule path text reason")  # An empty text excuse
 ALLOWED = [
     Allowed("include_form", "tests/package/example/released_system.cc", "played_system.h", "the path of an earlier release"),
     Allowed("named_path", "tests/tools/test_changed.py", "", "the paths are those of a small project that it makes"),
+    Allowed("banned_name", "core/base/immutable.h", "shared_ptr", "a shared constant behaves as a value"),
     Allowed("outside_header", "core/runtime/fiber.cc", "<sys/mman.h>",
             "guarded stacks for fibers come from mmap; nothing of the outside can be learnt from it"),
     Allowed("mutable_static", "core/runtime/fiber.cc", "current_fiber",
@@ -83,6 +84,7 @@ ALLOWED = [
     Allowed("mutable_static", "scenarios/guests/linux/dqlite_server.cc", "is_stopping", "what a signal's handler can reach"),
     Allowed("banned_name", "tests/sim/posix/guest.cc", "sleep", "in the simulated program, where time is virtual"),
     Allowed("banned_name", "tests/sim/posix/guest_on_linux.cc", "sleep", "the same"),
+    Allowed("banned_name", "tests/sim/posix/guest_waiting.cc", "sleep", "the same"),
     Allowed("macros", "tests/sim/posix/guest.h", "EXPECT", "a program for Linux has neither CHECK nor GoogleTest"),
     Allowed("heavy_header", "core/aws/json_members_impl.h", "boost/json.hpp",
             "the functions of a template, for the two .cc files that instantiate it"),

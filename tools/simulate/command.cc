@@ -11,6 +11,7 @@
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/runs/scenario_flags.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/processors.h"
 
 namespace keelson::simulate {
 
@@ -107,6 +108,11 @@ RunTimes times_within(std::chrono::milliseconds limit) {
   return times;
 }
 
+void add_coverage_flag(cli::Command& command, std::string& file) {
+  command.add("--coverage FILE", file, "Write which lines of the programs ran, in lcov's format")
+      .by_default("none");
+}
+
 void add_explain_flag(cli::Command& command, std::optional<std::int64_t>& ms) {
   if (this_program().read_scenario == nullptr) return;
   const auto store = [&ms](const std::string& text) -> Result<void> {
@@ -161,7 +167,10 @@ void add_study_flags(cli::Command& command, StudyOptions& options) {
                         "A .repro file, or a scenario with --seed");
   command.add("--seed N", options.seed, "Seed with which the scenario fails").by_default("none");
   add_time(command, "--budget", options.budget, "Processor time for each worker");
-  command.add("--jobs N", options.workers, "Number of worker processes").range(1, 64);
+  options.workers = std::min(options.workers, usable_processors());
+  command.add("--jobs N", options.workers, "Number of worker processes")
+      .range(1, 64)
+      .by_default("2, or 1 on one core");
   command.add("--program FILE", options.program, "Build of this program that executes the runs")
       .by_default("this one");
 }

@@ -1,5 +1,5 @@
 // To add a key, add its row here and read it where its table is read. Then write the reference page
-// again: `keelson-sim keys > docs/testing/keys.md`.
+// again: `keelson-sim keys > docs/reference/keys.md`.
 // Tested by tests/scenarios/programs/test_keys.py.
 #include "scenarios/system/toml/key_table.h"
 
@@ -356,7 +356,7 @@ const KeyTable& promises_table() {
          "How soon after the storm each client must get its expected reply."),
     other("may_crash", "boolean or list of strings",
           "{ anyOf = [{ type = 'boolean' }, { type = 'array', items = { type = 'string' } }] }",
-          nullptr, "`false`", "[These crashes](verdicts.md#known-failures) do not fail the run: "
+          nullptr, "`false`", "[These crashes](known-failures.md) do not fail the run: "
           "all, or those such as `\"postgres\"`, `\"SIGABRT\"` and `\"postgres:SIGABRT\"`. "
           "For a `[test]` without other machines, the default is `true`."),
     texts("never_printed", "none", "Strings that no line of a program's output may contain."),
@@ -376,7 +376,7 @@ std::vector<std::string> acceptable_promises() {
 
 const KeyTable& accept_table() {
   static const KeyTable kTable{"accept", "[[accept]]",
-      "A [known failure](verdicts.md#known-failures) is counted, and does not fail the run.", {}, {
+      "A [known failure](known-failures.md) is counted, and does not fail the run.", {}, {
     word("promise", acceptable_promises(), kRequired, "The promise that the failure breaks."),
     text("test", "any", "The name of the failed test, or the end of that name."),
     text("machine", "any", "A machine that the failure is about."),
@@ -386,6 +386,23 @@ const KeyTable& accept_table() {
     text("text", "any", "A part of the failure's message. It is required without any of the five "
          "keys above."),
     text("reason", kRequired, "Why it is accepted, such as the number of its bug report."),
+  }};
+  return kTable;
+}
+
+const KeyTable& tolerates_table() {
+  static const KeyTable kTable{"tolerates", "[tolerates]",
+      "The storm stays within these limits, and the verdict names the families that it left out.", {}, {
+    number("power_losses", 0, 1000, "all machines",
+           "So many machines may lose power at a time. A machine counts until it has had "
+           "`longest_fault` to catch up, without any other fault."),
+    word("disk_errors", {"survive", "stop", "never"}, "`\"survive\"`",
+         "A server may always exit after a disk error. With `stop` it may also abort, fail an "
+         "assertion or print a forbidden line, but must keep its data. `never` leaves these faults out."),
+    flag("network_faults", true, "Links are cut, slow or lossy, and connections are reset."),
+    flag("kills", true, "Programs are killed without a warning."),
+    flag("stalls", true, "Machines, threads and disks pause or are slow."),
+    flag("wrong_clocks", true, "Clocks drift, step and stand still."),
   }};
   return kTable;
 }
@@ -407,6 +424,9 @@ const KeyTable& workload_table() {
     text_or_texts("on", "a host of its own", "The one machine of the system on which it runs."),
     number("copies", 1, 100, "1", "How many run at once. They share one history."),
     span("every", OwnWorkload{}.every, "The pause before the next start."),
+    number("burst_copies", 0, 100, "0", "So many more copies run during a burst of writes."),
+    flag("tour", OwnWorkload{}.takes_tour,
+         "For `kv` and `register`: some seeds repeat the final phase while a server is away."),
     word("model", checker::model_names(), "no history",
          "The model by which [the checker](checker.md) checks its history."),
     word("isolation", checker::isolation_names(), "`\"strict-serializable\"`",
@@ -522,6 +542,7 @@ const KeyTable& top_table() {
     tables("setup", setup_table(), "Commands that run once, before the clients start."),
     tables("action", action_table(), "Commands of an operator during the storm."),
     table("storm", storm_table(), "Which faults strike, and for how long."),
+    table("tolerates", tolerates_table(), "Which faults the system is meant to survive."),
     table("leader", leader_table(), "How to tell the leader, which faults prefer."),
     table("promises", promises_table(), "What the system must keep."),
     tables("accept", accept_table(), "Known failures that must not hide new ones."),

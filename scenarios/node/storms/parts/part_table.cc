@@ -1,4 +1,4 @@
-// Tested by tests/scenarios/storm_parts_test.cc. docs/testing/cluster.md describes each part.
+// Tested by tests/scenarios/storm_parts_test.cc. docs/reference/storm-parts.md lists them.
 #include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
@@ -36,6 +36,7 @@ std::vector<StormPart> episode_rows() {
     {"replaced_leader", add_replaced_leader, 250, 0, 0,
      {{"member_changes", 300}, {"transfers", 400}, {"two_cores", 200}, {"shared_port", 400}}},
     {"late_replies", add_late_replies, 100, 0, kRunningClocks},
+    {"false_refusals", add_false_refusals, 120},
     {"outage", add_outage, 200, 0, 0,
      {{"placement", 350}, {"three_groups", 900}, {"cycle", 750}, {"appends", 250}}},
     {"drain", add_drain, 30, 0, 0, {{"two_cores", 300}}},
@@ -43,6 +44,10 @@ std::vector<StormPart> episode_rows() {
     {"full_listener", add_full_listener, 30, 0, kFreeListeners},
     {"wrong_row", add_wrong_row, 15, kStableReplicas | kThreeVoters | kFixedShards,
      kFaultBudget | kReadableValues},
+    {"tight_disk", nullptr, 15, 0, 0, {{"wrong_row"}}},
+    // An operator could compact the logs.
+    {"fresh_damage", add_fresh_damage, 20, kStableReplicas | kFixedShards | kOpenAdmin,
+     kFaultBudget | kReadableValues, {{"one_voter", 400}}},
     {"recovery", add_disaster, 50, kBeforeLoss, kLoss,
      with_jobs({{"placement", 500}, {"three_groups", 700}})},
     {"restore", add_disaster, 10, kBeforeLoss, kLoss, with_jobs({})},

@@ -14,6 +14,7 @@
 #include "scenarios/run/deployment/storm/hearing_order.h"
 #include "scenarios/run/deployment/storm/named_faults.h"
 #include "scenarios/run/deployment/storm/operator_faults.h"
+#include "scenarios/run/deployment/storm/power_budget.h"
 #include "scenarios/run/deployment/storm/rolling_isolation.h"
 #include "scenarios/run/deployment/storm/script_player.h"
 #include "scenarios/run/deployment/storm/script_writer.h"
@@ -67,6 +68,10 @@ class SystemStorm {
   // As Nemesis::strike_until().
   std::function<void()> strike_until(scenarios::FaultKind kind, std::size_t node,
                                      const std::string& until);
+  // The same for a fault that needs an order of all nodes.
+  std::function<void()> strike_in_order(scenarios::FaultKind kind, std::vector<std::size_t> nodes,
+                                        const std::string& until);
+  std::uint64_t syncs_of(std::size_t node) const { return targets_.syncs(*targets_.nodes[node]); }
 
   // True if a fault has destroyed durable data of the node. It may then need an operator.
   bool has_damaged(const Supervisor& node);
@@ -101,6 +106,7 @@ class SystemStorm {
   Targeting targeting_;
   HearingOrder hearing_order_;
   ScriptWriter script_writer_;
+  PowerBudget power_budget_{world_, system_};
   scenarios::Nemesis nemesis_;
   OperatorFaults operator_faults_;
   AimedFaults aimed_faults_;
