@@ -57,9 +57,11 @@ def test_a_verdict_names_its_evidence_in_the_words_of_the_file(sim):
     sim.save(IDLE + CLIENT + KILLS.replace("kill", "crash") + '[promises]\nnever_printed = ["FATAL"]\n')
     text = sim("run", "my.toml", "--seeds", "4", "--verbose").stdout
     assert re.fullmatch(r"Held: no promise was broken in 4 seeds, with \d+ operations, (\d+) faults \(\1 crash\) and "
-                        r"the promises 'alive', 'answer within', 'never printed' and 'program'\.",
+                        r"the promises 'alive', 'answer within', 'never printed' and 'program'\. "
+                        r"The storm left out [^.]+\.",
                         text.splitlines()[-1])
-    assert "kill" not in text  # The end of a run kills its machines, but that is no fault.
+    # The end of a run kills its machines, but that is no fault.
+    assert "kill" not in text.partition("The storm left out")[0]
 
 
 @pytest.mark.parametrize("text, words", [
