@@ -44,10 +44,12 @@ struct EvidenceCase {
 };
 
 TEST(EvidenceReportTest, AVerdictNamesItsEvidence) {
-  EXPECT_THAT(conclusion_as_text(summary_with([](Evidence&) {}), false),
-              ::testing::EndsWith("\nHeld: no promise was broken in 10 seeds, with 120 operations, "
-                                  "30 faults (20 pause, 10 crash) and the promises 'history' and "
-                                  "'program'.\n"));
+  EXPECT_THAT(
+      conclusion_as_text(summary_with([](Evidence&) {}), false),
+      ::testing::EndsWith("\nHeld: no promise was broken in 10 seeds, with 120 operations, "
+                          "30 faults (20 pause, 10 crash) and the promises 'history' and "
+                          "'program'. The storm left out network faults, kills, disk "
+                          "errors, wrong clocks, clock jumps and damage to stored data.\n"));
 }
 
 TEST(EvidenceReportTest, WithoutEvidenceNothingHasHeld) {
