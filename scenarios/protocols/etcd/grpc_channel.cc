@@ -67,7 +67,7 @@ class GrpcChannel::Session {
   void cancel_call();
   const Call& call() const { return call_; }
   // Returns an empty text if the call has succeeded. REQUIRES: it has ended.
-  std::string_view trouble() const;
+  std::string trouble() const;
   // True if the next call needs a new connection.
   bool is_closing() const { return is_closing_; }
 
@@ -201,7 +201,7 @@ void GrpcChannel::Session::cancel_call() {
   collect_output();
 }
 
-std::string_view GrpcChannel::Session::trouble() const {
+std::string GrpcChannel::Session::trouble() const {
   CHECK(call_.has_ended);
   if (call_.reset_code == NGHTTP2_REFUSED_STREAM && is_closing_) return "it is shutting down";
   if (call_.reset_code != NGHTTP2_NO_ERROR) return "it broke the call off";
@@ -252,7 +252,7 @@ GrpcReply GrpcChannel::call(std::string_view method, BytesView request, Deadline
     }
   }
   if (session_->is_closing()) connection_.reset();
-  if (const std::string_view why = session_->trouble(); !why.empty()) return failure(why);
+  if (const std::string why = session_->trouble(); !why.empty()) return failure(why);
   return {.message = session_->call().received.substr(kGrpcPrefixBytes)};
 }
 
