@@ -72,8 +72,8 @@ class StateSaver {
   StateBodies& bodies_;
   FiberLock& checkpoints_;
   std::optional<Instant> had_room_at_;  // The disk then had room for all that may be unsaved.
-  std::optional<Error> error_;  // Why `applied_.saving` is still there.
-  WaitQueue wanted_;            // Where that fiber waits until there is enough.
+  std::optional<Error> error_;          // Why `applied_.saving` is still there.
+  WaitQueue wanted_;                    // Where that fiber waits until there is enough.
   TaskGroup fiber_;
 };
 

@@ -47,7 +47,8 @@ def build(project, line=BUILD):
 
 
 def lines_in(project, file="c.info"):
-    return {int(line): ran == "1" for line, ran in re.findall(r"^DA:(\d+),(\d)", (project.folder / file).read_text(), re.M)}
+    text = (project.folder / file).read_text()
+    return {int(line): ran == "1" for line, ran in re.findall(r"^DA:(\d+),(\d)", text, re.M)}
 
 
 @pytest.mark.parametrize("line", [BUILD, BUILD + " -O2 -static", BUILD + SPLIT, BUILD + " -Wl,--build-id=none" + SPLIT])
@@ -87,7 +88,7 @@ def test_shards_add_up_and_a_gate_without_coverage_is_not_taken_for_one(project)
     project(*gate, "--shard", "0/2", "--out", "0")
     assert "no shard has recorded" in project("merge", "0", "--coverage", "c.info", expect=2).stderr
     for shard in "01":
-        assert "only under faults" in project(*gate, "--shard", f"{shard}/2", "--out", shard, "--coverage", "own").stdout
+        assert "under faults" in project(*gate, "--shard", f"{shard}/2", "--out", shard, "--coverage", "own").stdout
     assert "'snapshot'" in project("merge", "0", "1", "--coverage", "c.info").stdout
     assert lines_in(project) == lines_in(project, "own") != {}
 

@@ -33,7 +33,7 @@ class CompilationUnit {
   struct Row {
     std::uint64_t address;
     std::size_t file;
-    int line;  // 0: no line begins here.
+    int line;                   // 0: no line begins here.
     bool is_statement = false;  // An optimiser may have moved the code of other rows.
   };
 

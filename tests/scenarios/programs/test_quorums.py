@@ -15,7 +15,8 @@ while ($ARGV[0] > 1) { socket(S, PF_INET, SOCK_STREAM, 0); connect(S, $to) and s
   close S; select($n, $n, $n, 0.3) }
 print "I lead\n"; socket(L, PF_INET, SOCK_STREAM, 0); setsockopt(L, SOL_SOCKET, SO_REUSEADDR, 1); bind(L, $to);
 listen(L, 9); open(F, ">/srv/vote");
-while (accept(C, L)) { sysread(C, $_, 1); syswrite(F, "v"), F->sync, print "voted\n" if ++$asked == 3; syswrite(C, "!") }"""
+while (accept(C, L)) { sysread(C, $_, 1); syswrite(F, "v"), F->sync, print "voted\n" if ++$asked == 3;
+  syswrite(C, "!") }"""
 DRIVEN = "plan/tactics/workloads 0 1\n"
 # It writes once in the storm, and reads in the final phase.
 WORKLOAD = workload(r"""say() { echo "{\"event\":\"$1\",\"process\":1,\"op\":\"$2\",\"value\":$3}" >$KEELSON_HISTORY; }
@@ -59,7 +60,8 @@ def test_a_voter_is_cut_off_just_after_the_reply_that_it_has_synced(sim):
     assert 0 <= times_of(trace, "just after its vote")[0] - voted[1] < 0.002
 
 
-@pytest.mark.parametrize("flaw, keys, is_found", [(OWN_DATA, "", True), ("", "", False), (OWN_DATA, "tour = false\n", False)])
+@pytest.mark.parametrize("flaw, keys, is_found", [
+    (OWN_DATA, "", True), ("", "", False), (OWN_DATA, "tour = false\n", False)])
 def test_a_workload_takes_the_tour(sim, flaw, keys, is_found):
     trace = replay(sim, with_workload(keys, flaw=flaw, storm='faults = ["kill"]\nlength = "1s"\n'), TOUR + DRIVEN)
     assert bool(times_of(trace, "while the others are read")) == (not keys)

@@ -99,7 +99,8 @@ QuorumRounds::Nodes QuorumRounds::replicas_of(std::size_t leader) const {
 void QuorumRounds::give_parts() {
   const std::size_t leader = means_.roles.leader().value_or(0);
   Nodes all = replicas_of(leader);
-  std::ranges::rotate(all, all.begin() + static_cast<std::ptrdiff_t>(round_.turn % all.size()));
+  std::rotate(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(round_.turn % all.size()),
+              all.end());
   const std::ptrdiff_t minority = std::ssize(all) / 2;
   const std::ptrdiff_t places[] = {0, minority, std::ssize(all)};
   all.insert(all.begin() + places[static_cast<int>(round_.leader)], leader);
