@@ -100,7 +100,7 @@ class Md5Digest : public RunningDigest {
 template <std::uint64_t (*extend)(std::uint64_t, BytesView), std::size_t bits>
 class CrcDigest : public RunningDigest {
  public:
-  void put(BytesView octets) override { value_ = extend(value_, octets); }
+  void put(BytesView bytes) override { value_ = extend(value_, bytes); }
   Bytes take() override {
     Bytes big_endian;
     for (std::size_t shift = bits; shift > 0; shift -= 8) {

@@ -18,7 +18,7 @@ struct SourceCoverage {
   std::vector<Reach> lines = {};              // By number.
   std::map<int, std::string> functions = {};  // By first line.
 
-  // Of several names for one line, it keeps the same one in any order.
+  // A line keeps its alphabetically first name, so the order of calls does not matter.
   void add_function(int line, const std::string& name);
 };
 

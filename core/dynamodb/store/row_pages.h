@@ -29,7 +29,7 @@ struct RowRequest {
 
 struct RowPage {
   std::vector<Item> rows;
-  std::size_t bytes = 0;        // Of all rows, as DynamoDB counts them.
+  std::size_t bytes = 0;        // This is the size of all rows, as DynamoDB counts it.
   bool is_cut = false;          // By one of the limits: there may be more.
   std::vector<Item> lost = {};  // It has the keys of the lost items that were passed over.
 };

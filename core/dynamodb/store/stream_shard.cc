@@ -88,7 +88,7 @@ Outcome<void> StreamShard::number_changes(Deadline deadline) {
     if (goal && is_written && bounds.last.version >= *goal) return {};
     TRY(bounds, read_bounds(deadline));
     if (goal && bounds.last.version >= *goal) return {};
-    // Nothing is left to number, so wrong bounds would never reach the goal.
+    // All changes have their numbers. With wrong bounds, the loop would never end.
     if (goal && found.ready.empty() && found.complete_to >= *goal) return {};
     until = std::max(until, found.newest);
   }
