@@ -68,10 +68,10 @@ if(CCACHE)
     cmake_path(GET base PARENT_PATH base)
     cmake_path(IS_PREFIX base ${PROJECT_BINARY_DIR} has_both)
   endwhile()
-  include(tools/compile/huge_pages.cmake)
+  # The tunable of glibc gives the compiler huge pages, and so fewer page faults.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${base}
       CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=--param=ggc-* CCACHE_SLOPPINESS=pch_defines,time_macros
-      CCACHE_PCH_EXTSUM=1 ${huge_pages} ${CCACHE})
+      CCACHE_PCH_EXTSUM=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${CCACHE})
 endif()
 # Linked by GNU ld: tests/hermetic/unwinding.py says what LLD does to killed fibers.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=${PROJECT_BINARY_DIR}/=)

@@ -46,18 +46,12 @@ set(usual_options $<$<CONFIG:Release>:-O1>)
 set(hot_options $<$<CONFIG:Release>:-O2>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # GCC 12 gives these warnings wrongly for inlined code of the standard library, above all from a precompiled header.
-  set(quiet -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds)
+  set(quiet -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread)
   if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
     list(APPEND quiet -Wno-dangling-pointer)  # It overlooks that a destructor takes a local out of an intrusive list.
   endif()
   list(APPEND usual_options -fno-plt ${quiet})
   list(APPEND hot_options -fno-plt ${quiet})
-  # These passes take a fifth of the compiler's time, and gain little in code that is not hot.
-  list(APPEND usual_options -fno-inline-functions-called-once -fno-tree-pta -fno-tree-dominator-opts -fno-ipa-modref
-                            -fno-ipa-reference -fno-thread-jumps -fno-tree-bit-ccp -fno-tree-ch -fno-tree-copy-prop
-                            -fno-tree-loop-optimize -fno-tree-reassoc -fno-tree-sink -fno-tree-slsr -fno-cprop-registers
-                            -fno-dce -fno-dse -fno-forward-propagate -fno-if-conversion -fno-if-conversion2
-                            -fno-move-loop-invariants -fno-shrink-wrap -fno-split-wide-types -fira-region=one)
   if(NOT KEELSON_SANITIZE)
     # In a unity file GCC soon uses up its budget for inlining, and then calls even string_view::substr(). These flags
     # save about a tenth of the instructions.
