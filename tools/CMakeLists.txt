@@ -12,7 +12,7 @@ function(keelson_tool program folder library)
 endfunction()
 
 foreach(name files command_line)
-  add_library(keelson_${name} STATIC ${name}.cc)
+  add_library(keelson_${name} STATIC common/${name}.cc)
   target_link_libraries(keelson_${name} PUBLIC keelson_base fmt::fmt)
   keelson_options(keelson_${name})
   keelson_install_library(keelson_${name})
@@ -36,12 +36,12 @@ set(made_of base digest runtime storage raft transport kv state coordinator plac
 list(TRANSFORM made_of PREPEND keelson_)
 set(made_of_files ${made_of})
 list(TRANSFORM made_of_files REPLACE "(.+)" "$<TARGET_FILE:\\1>")
-set(build_id ${PROJECT_BINARY_DIR}/generated/tools/build_id.cc)
+set(build_id ${PROJECT_BINARY_DIR}/generated/tools/common/build_id.cc)
 add_custom_command(
   OUTPUT ${build_id}
   COMMAND ${CMAKE_COMMAND} "-DFILES=$<JOIN:${made_of_files},|>" -DOUT=${build_id}
-          -P ${CMAKE_CURRENT_SOURCE_DIR}/build_id.cmake
-  DEPENDS ${made_of} build_id.cmake VERBATIM)
+          -P ${CMAKE_CURRENT_SOURCE_DIR}/common/build_id.cmake
+  DEPENDS ${made_of} common/build_id.cmake VERBATIM)
 add_library(keelson_build_id STATIC ${build_id})
 keelson_options(keelson_build_id)
 

@@ -36,7 +36,7 @@
 #include "core/base/bytes.h"
 #include "core/base/check.h"
 #include "net/socket_address.h"
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 
 namespace keelson::floor {
 namespace {

@@ -14,7 +14,7 @@
 
 #include "core/base/check.h"
 #include "net/real_env.h"
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 
 namespace keelson::bench {
 namespace {

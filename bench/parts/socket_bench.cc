@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 
 namespace keelson {
 namespace {

@@ -21,7 +21,7 @@
 #include "scenarios/protocols/s3/s3_client.h"
 #include "scenarios/stage/scenario.h"
 #include "sim/choices.h"
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 
 namespace keelson::bench {
 namespace {

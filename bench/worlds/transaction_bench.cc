@@ -24,7 +24,7 @@
 #include "scenarios/stage/scenario.h"
 #include "sim/choices.h"
 #include "sim/world.h"
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 
 namespace keelson::bench {
 namespace {

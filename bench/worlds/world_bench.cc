@@ -17,7 +17,7 @@
 #include "scenarios/node/storms/storm.h"
 #include "sim/choices.h"
 #include "sim/world.h"
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 
 namespace keelson::bench {
 namespace {

@@ -290,8 +290,8 @@ def wrapped_library(tree):
     # CLI11 is slow to compile, so this holds for programs, tests and benchmarks too.
     for path, _ in tree.cpp():
         for line, target, _ in tree.includes(path):
-            if target.startswith("CLI/") and path != "tools/command_line.cc":
-                yield path, line, f"{target} is wrapped by tools/command_line.h"
+            if target.startswith("CLI/") and path != "tools/common/command_line.cc":
+                yield path, line, f"{target} is wrapped by tools/common/command_line.h"
 
 
 def outside_header(tree):

@@ -17,8 +17,8 @@
 #include "scenarios/checker/reading/records.h"
 #include "scenarios/checker/reading/time_order.h"
 #include "tools/check/history_file.h"
-#include "tools/command_line.h"
-#include "tools/files.h"
+#include "tools/common/command_line.h"
+#include "tools/common/files.h"
 
 namespace keelson::checker {
 namespace {

@@ -15,8 +15,8 @@
 
 #include "core/node/founding.h"
 #include "core/storage/data_directory.h"
+#include "tools/common/files.h"
 #include "tools/ctl/operator.h"
-#include "tools/files.h"
 
 namespace keelson::ctl {
 

@@ -12,11 +12,11 @@
 #include "core/base/secret_list.h"
 #include "core/base/text.h"
 #include "core/base/version.h"
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
+#include "tools/common/files.h"
 #include "tools/ctl/backup.h"
 #include "tools/ctl/bootstrap.h"
 #include "tools/ctl/operator.h"
-#include "tools/files.h"
 
 namespace keelson::ctl {
 

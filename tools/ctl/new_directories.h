@@ -1,5 +1,5 @@
-// The data directories that a restore is making. Each is marked (tools/restore_marks.h) from add()
-// until keep(), however the process ends. A later restore takes such a directory over.
+// The data directories that a restore is making. Each is marked (tools/common/restore_marks.h) from
+// add() until keep(), however the process ends. A later restore takes such a directory over.
 #pragma once
 
 #include <map>
@@ -9,7 +9,7 @@
 #include "core/base/result.h"
 #include "core/raft/types.h"
 #include "net/descriptor.h"
-#include "tools/restore_marks.h"
+#include "tools/common/restore_marks.h"
 
 namespace keelson::ctl {
 

@@ -6,8 +6,8 @@
 
 #include "core/http/http.h"
 #include "core/http/json.h"
+#include "tools/common/files.h"
 #include "tools/ctl/operator.h"
-#include "tools/files.h"
 
 namespace keelson::ctl {
 

@@ -8,10 +8,10 @@
 #include <filesystem>
 
 #include "scenarios/stage/promise_table.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
+#include "tools/common/shell_word.h"
 #include "tools/gtest/settings.h"
 #include "tools/gtest/test_scenario.h"
-#include "tools/shell_word.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/failures/regressions.h"

@@ -9,7 +9,7 @@
 
 #include "core/base/version.h"
 #include "net/socket_address.h"
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 #include "tools/load/load.h"
 #include "tools/load/report.h"
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/node/node_config.h"
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 
 namespace keelson::server {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 #include "tools/server/settings.h"
 
 namespace keelson::server {

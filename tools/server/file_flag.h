@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 
 namespace keelson::server {
 

@@ -7,7 +7,7 @@
 
 #include "core/aws_faults/fault.h"
 #include "core/base/version.h"
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 #include "tools/server/dev.h"
 #include "tools/server/environment.h"
 #include "tools/server/serve.h"

@@ -7,7 +7,7 @@
 
 #include "core/node/siblings.h"
 #include "core/storage/sqlite_vfs.h"
-#include "tools/build_id.h"
+#include "tools/common/build_id.h"
 #include "tools/server/launch.h"
 #include "tools/server/real_nodes.h"
 #include "tools/server/start_failure.h"

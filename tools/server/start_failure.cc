@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "core/base/check.h"
-#include "tools/restore_marks.h"
+#include "tools/common/restore_marks.h"
 
 namespace keelson::server {
 

@@ -7,7 +7,7 @@
 
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/time_grammar.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/runs/scenario_flags.h"
 #include "tools/simulate/this_program.h"

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "scenarios/stage/scenario.h"
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 #include "tools/simulate/crashes/watchdog.h"
 #include "tools/simulate/process_debugger.h"
 #include "tools/simulate/subprocess.h"

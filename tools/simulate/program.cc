@@ -10,8 +10,8 @@
 
 #include "core/base/version.h"
 #include "scenarios/stage/canary.h"
-#include "tools/command_line.h"
-#include "tools/files.h"
+#include "tools/common/command_line.h"
+#include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/commands/replay_command.h"
 #include "tools/simulate/gate/gate_report.h"

@@ -6,7 +6,7 @@
 #include <memory>
 #include <optional>
 
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/runs/inevitability.h"

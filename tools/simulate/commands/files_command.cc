@@ -13,7 +13,7 @@
 #include "scenarios/stage/clean_stop.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reports/wording.h"

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 
 namespace keelson::simulate {
 

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/show/diagram.h"
 #include "tools/show/perfetto.h"
 #include "tools/simulate/command.h"

@@ -8,8 +8,8 @@
 #include <optional>
 
 #include "core/base/check.h"
-#include "tools/files.h"
-#include "tools/shell_word.h"
+#include "tools/common/files.h"
+#include "tools/common/shell_word.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/failures/new_runs.h"

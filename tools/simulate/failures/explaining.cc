@@ -1,7 +1,7 @@
 // Tested by tests/tools/test_fronts.py and test_explained_failure.py.
 #include "tools/simulate/failures/explaining.h"
 
-#include "tools/shell_word.h"
+#include "tools/common/shell_word.h"
 #include "tools/simulate/failures/passing_run.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"

@@ -11,7 +11,7 @@
 #include "core/base/bytes.h"
 #include "sim/shrinking/shrink.h"
 #include "sim/stream_table.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/failures/failure_search.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/run_source.h"

@@ -7,7 +7,7 @@
 #include "scenarios/faults/fault_choices.h"
 #include "scenarios/faults/needed_faults.h"
 #include "scenarios/stage/promise_table.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/failures/passing_run.h"
 #include "tools/simulate/failures/script_tuning.h"
 #include "tools/simulate/runs/run_source.h"

@@ -6,7 +6,7 @@
 #include <memory>
 #include <set>
 
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/gate/merging.h"
 #include "tools/simulate/reports/wording.h"

@@ -12,7 +12,7 @@
 #include <cstdio>
 
 #include "core/base/bytes.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/runs/ordered_runs.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"

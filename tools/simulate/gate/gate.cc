@@ -10,7 +10,7 @@
 #include <set>
 
 #include "core/base/bytes.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/failures/shrinking.h"

@@ -5,7 +5,7 @@
 #include <memory>
 #include <sstream>
 
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/gate/gate.h"
 #include "tools/simulate/gate/gate_report.h"

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "core/base/text.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/gate/checkpoint.h"
 #include "tools/simulate/reports/known_in_summary.h"
 #include "tools/simulate/workers/known_failures.h"

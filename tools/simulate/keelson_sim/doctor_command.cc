@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "sim/kernel/tracing/abilities.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/catalogue.h"

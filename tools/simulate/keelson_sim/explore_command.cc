@@ -14,7 +14,7 @@
 #include "scenarios/node/explore/explored_cluster.h"
 #include "sim/explore/schedule.h"
 #include "sim/explore/search.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/reports/summary.h"
 

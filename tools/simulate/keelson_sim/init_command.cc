@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <memory>
 
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/keelson_sim/command_keys.h"
 #include "tools/simulate/keelson_sim/scenario_files.h"
 #include "tools/simulate/keelson_sim/scenario_text.h"

@@ -12,7 +12,7 @@
 #include "net/tls/tls_chance.h"
 #include "scenarios/stage/promise_table.h"
 #include "sim/tripwire/tripwire.h"
-#include "tools/build_id.h"
+#include "tools/common/build_id.h"
 #include "tools/server/launch.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/crashes/crashes.h"

@@ -10,7 +10,7 @@
 #include "scenarios/faults/fault_plan.h"
 #include "sim/shrinking/repro.h"
 #include "sim/stream_table.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/keelson_sim/recorded_faults.h"
 #include "tools/simulate/keelson_sim/replay_recording.h"

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <set>
 
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/reports/unrun_functions.h"
 #include "tools/simulate/reports/wording.h"
 

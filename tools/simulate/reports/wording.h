@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/shell_word.h"
+#include "tools/common/shell_word.h"
 
 namespace keelson::simulate {
 

@@ -6,7 +6,7 @@
 #include "core/base/check.h"
 #include "scenarios/stage/controls.h"
 #include "sim/stream_table.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/runs/scenario_flags.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"

@@ -11,7 +11,7 @@
 #include <filesystem>
 
 #include "sim/shrinking/repro.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 

@@ -6,7 +6,7 @@
 #include <set>
 #include <vector>
 
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/specs/scenario_name.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"

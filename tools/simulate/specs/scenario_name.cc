@@ -9,7 +9,7 @@
 
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/scenario_name.h"
-#include "tools/shell_word.h"
+#include "tools/common/shell_word.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {

@@ -14,7 +14,7 @@
 #include "core/base/check.h"
 #include "core/base/version.h"
 #include "scenarios/stage/search.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/subprocess.h"

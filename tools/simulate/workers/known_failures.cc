@@ -15,7 +15,7 @@
 #include "scenarios/stage/fingerprint.h"
 #include "scenarios/stage/report.h"
 #include "scenarios/system/accepted_test.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {

@@ -5,7 +5,7 @@
 
 #include "scenarios/stage/printed_text.h"
 #include "sim/shrinking/repro.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/show/diagram.h"
 #include "tools/show/explanation.h"
 #include "tools/show/failure_steps.h"

@@ -25,7 +25,7 @@
 #include "sim/shrinking/repro.h"
 #include "sim/tripwire/system_calls.h"
 #include "sim/tripwire/tripwire.h"
-#include "tools/files.h"
+#include "tools/common/files.h"
 #include "tools/show/timeline.h"
 #include "tools/simulate/crashes/crashes.h"
 #include "tools/simulate/specs/catalogue.h"

@@ -1,5 +1,5 @@
 // Tested by tests/tools/test_help.py.
-#include "tools/command_line.h"
+#include "tools/common/command_line.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,5 +1,5 @@
 // Tested by tests/tools/test_paths.py.
-#include "tools/files.h"
+#include "tools/common/files.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
