@@ -50,6 +50,8 @@ struct FailureFacts {
   std::vector<Quote> output = {};
   NeededFaults needs = {};
   bool is_transient = false;  // This computer has disturbed the run, so another try may succeed.
+  // Each names a failed assertion or an error of a test, in words that outlast most edits.
+  std::vector<std::string> causes = {};
 
   // Replaces each text that may come from a program.
   void clean(const std::function<std::string(std::string_view)>& cleaned);

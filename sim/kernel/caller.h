@@ -18,6 +18,12 @@ struct CallingProcess {
   std::string_view command_line;  // Each argument ends with a zero byte.
 };
 
+struct Execution {
+  CallingProcess process;
+  std::string_view environment;  // Each variable ends with a zero byte.
+  std::string working_directory;
+};
+
 // A call that changes or syncs a file.
 struct FileCall {
   enum class Effect : std::uint8_t { other, creates, truncates, writes, renames, removes, syncs };

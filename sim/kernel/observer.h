@@ -12,6 +12,7 @@
 namespace keelson::packaged {
 
 class Caller;
+struct Execution;
 struct FileCall;
 struct ProcessCrash;
 
@@ -71,6 +72,11 @@ class Observer {
   // A program has come across a regular file of this computer, which was written at this time, in
   // seconds since 1970. Only the observer of the program that boots a machine is told.
   virtual void on_host_file(const std::string& /*path*/, std::int64_t /*written_at*/) {}
+  // The run depends on this path of this computer, whether or not it exists, or on the names in
+  // this directory. The same observer is told.
+  virtual void on_host_path(const std::string& /*path*/, bool /*is_listed*/) {}
+  // A process has loaded a new program.
+  virtual void on_execution(const Execution& /*execution*/) {}
 };
 
 }  // namespace keelson::packaged
