@@ -89,6 +89,10 @@ class ProgramObserver final : public Observer {
   void on_host_file(const std::string& path, std::int64_t written_at) override {
     next_->on_host_file(path, written_at);
   }
+  void on_host_path(const std::string& path, bool is_listed) override {
+    next_->on_host_path(path, is_listed);
+  }
+  void on_execution(const Execution& execution) override { next_->on_execution(execution); }
 
  private:
   const Program callbacks_;

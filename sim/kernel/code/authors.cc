@@ -49,7 +49,7 @@ Author author_of_binary(const std::string& path) {
 Author author_of_source(std::string_view path) {
   const bool is_library =
       begins_with_any(path, {"/usr/include/", "/usr/lib/", "/rustc/", "/rust/deps/", "<frozen"}) ||
-      has_any(path, {"/include/c++/", "/.cargo/registry/", "/rustlib/", "/pkg/mod/", "/vendor/",
+      has_any(path, {"/include/c++/", "cargo/registry/", "/rustlib/", "/pkg/mod/", "/vendor/",
                      "/googletest/", "/lib/python", "/site-packages/", "/node_modules/"});
   return is_library ? Author::library : Author::user;
 }

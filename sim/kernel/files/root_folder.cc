@@ -18,6 +18,7 @@
 #include "sim/kernel/container.h"
 #include "sim/kernel/files/channel_files.h"
 #include "sim/kernel/files/runtime_directories.h"
+#include "sim/kernel/host_stamps.h"
 #include "sim/kernel/program.h"
 #include "sim/tripwire/tripwire.h"
 
@@ -131,6 +132,24 @@ void raise_descriptor_limit() {
 }
 
 }  // namespace
+
+std::uint64_t stamp_of_host_path(const std::string& path, bool is_listed) {
+  if (is_listed) {
+    std::map<std::string, mode_t> entries;
+    add_real_entries(path, entries);
+    std::uint64_t stamp = 0;
+    for (const auto& [name, type] : entries) stamp = hash64(name, stamp + type);
+    return stamp;
+  }
+  struct stat about = {};
+  if (lstat(path.c_str(), &about) != 0) return 0;
+  const std::uint64_t owned =
+      hash64(fmt::format("{} {}", about.st_uid, about.st_gid), about.st_mode);
+  if (S_ISDIR(about.st_mode)) return owned;
+  return hash64(fmt::format("{} {} {} {} {} {}", about.st_ino, about.st_size, about.st_mtim.tv_sec,
+                            about.st_mtim.tv_nsec, about.st_ctim.tv_sec, about.st_ctim.tv_nsec),
+                owned);
+}
 
 RootFolder::RootFolder(const Program& program, const std::string& host_name)
     : root_(program.root), visible_(program), observer_(program.observer) {
@@ -250,6 +269,7 @@ const std::vector<std::string>* RootFolder::hard_links_of(const std::string& pat
 std::optional<RootFolder::File> RootFolder::find_real(const std::string& prefix,
                                                       const std::string& path) const {
   const std::string real = prefix + path;
+  if (observer_ && visible_.is_visible(path, S_IFLNK)) observer_->on_host_path(real, false);
   struct stat about = {};
   if (lstat(real.c_str(), &about) != 0 || !is_shown_type(about.st_mode & S_IFMT)) {
     return std::nullopt;
@@ -290,7 +310,9 @@ std::map<std::string, mode_t> RootFolder::list(const std::string& directory) con
   if (!is_of_machine_) return entries;
   for (const auto& [path, mode] : kStandardDirectories) add_if_here(path, S_IFDIR);
   if (!root_.empty()) add_real_entries(root_ + directory, entries);
-  if (uses_computer_ && visible_.is_listed(directory)) add_real_entries(directory, entries);
+  if (!uses_computer_ || !visible_.is_listed(directory)) return entries;
+  if (observer_) observer_->on_host_path(directory, true);
+  add_real_entries(directory, entries);
   return entries;
 }
 

@@ -11,9 +11,12 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "sim/kernel/caller.h"
 #include "sim/kernel/core/injection.h"
+#include "sim/kernel/core/job.h"
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/files/file_system.h"
+#include "sim/kernel/files/inode.h"
 #include "sim/kernel/processes/elf.h"
 #include "sim/kernel/processes/exec_credentials.h"
 #include "sim/kernel/tracing/abilities.h"
@@ -249,6 +252,10 @@ Outcome execute(Thread& thread, Command command, std::string& missing) {
   if (load(thread, command, path, program, loader) < 0) {
     process.end_here(SIGSEGV, fmt::format("{} could not be loaded", process.executable));
   }
+  process.job.observer.on_execution(
+      {{process.id, process.parent, process.executable, process.loaded.command_line},
+       process.loaded.environment,
+       process.paths.working_directory->path(process.paths.root.get())});
   return 0;
 }
 
