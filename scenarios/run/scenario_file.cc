@@ -22,6 +22,15 @@ namespace keelson::programs {
 
 namespace {
 
+void add_compiled_programs(System& system) {
+  for (Host& host : system.machines) {
+    for (auto& [path, content] : system.search->compiled_for(host.name)) {
+      host.program.files[path] = std::move(content);
+      host.program.modes[path] = 0755;
+    }
+  }
+}
+
 // The scenario's function owns this, and with it what the scenario's texts refer to.
 struct Described {
   Described(std::string its_name, System its_system)
@@ -71,6 +80,7 @@ struct Described {
     if (context.script != nullptr && variant.longest_fault != base.longest_fault) {
       context.script->record.bounds = bounds_of(variant);
     }
+    if (system.search) add_compiled_programs(variant);
     run_system(context, variant, disks);
   }
 };

@@ -148,6 +148,21 @@ std::pair<std::string, std::uint32_t> ChanceList::find(std::uint64_t number) con
   return {site.series, site.visits[number - site.first_number]};
 }
 
+Chances::Lists Chances::lists() const {
+  Lists all;
+  for (const OfKind& kind : kinds_) all.push_back(kind.list.all_sites());
+  return all;
+}
+
+Chances Chances::of_lists(const Lists& lists) {
+  Chances chances;
+  for (std::size_t i = 0; i < kChanceKinds; ++i) {
+    chances.kinds_[i].list = ChanceList(lists.at(i));
+    chances.kinds_[i].list.close();
+  }
+  return chances;
+}
+
 void Chances::end_baseline() {
   CHECK(is_baseline_);
   is_baseline_ = false;

@@ -47,6 +47,17 @@ struct Decision {
 // The chances of one kind that the baseline has met. Each takes four bytes.
 class ChanceList {
  public:
+  struct Site {
+    std::string series;
+    bool is_last_resort = false;
+    std::vector<std::uint32_t> visits = {};  // Their positions in the series.
+    std::uint64_t first_number = 0;
+  };
+
+  ChanceList() = default;
+  explicit ChanceList(std::vector<Site> sites) : sites_(std::move(sites)) {}
+  const std::vector<Site>& all_sites() const { return sites_; }
+
   void add(const Chance& chance, std::uint32_t nth);
   // Call it once, after the last add().
   void close();
@@ -65,13 +76,6 @@ class ChanceList {
   std::pair<std::string, std::uint32_t> find(std::uint64_t number) const;
 
  private:
-  struct Site {
-    std::string series;
-    bool is_last_resort = false;
-    std::vector<std::uint32_t> visits = {};  // Their positions in the series.
-    std::uint64_t first_number = 0;
-  };
-
   std::vector<Site> sites_;  // In the order of their first visits.
   std::map<std::string, std::size_t> positions_;
   std::map<std::string, std::uint32_t, std::less<>> lengths_;
@@ -81,6 +85,11 @@ class ChanceList {
 // It is blind until it is told otherwise.
 class Chances {
  public:
+  // These two carry the lists of a baseline to another process.
+  using Lists = std::vector<std::vector<ChanceList::Site>>;  // By kind.
+  Lists lists() const;
+  static Chances of_lists(const Lists& lists);
+
   // These three say what the following runs are.
   void begin_baseline() { is_baseline_ = true; }
   void end_baseline();

@@ -12,6 +12,7 @@ void FailureFacts::clean(const std::function<std::string(std::string_view)>& cle
   for (std::string* const text : {&test, &program, &place, &reason}) *text = cleaned(*text);
   for (std::string& machine : machines) machine = cleaned(machine);
   for (std::string& frame : stack) frame = cleaned(frame);
+  for (std::string& cause : causes) cause = cleaned(cause);
   std::erase_if(output, [](const Quote& quote) { return quote.lines.empty(); });
   for (Quote& quote : output) {
     // The lines go together, because a secret may have several.

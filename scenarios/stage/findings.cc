@@ -15,10 +15,17 @@ std::map<std::string, SeedGroup> groups_of_both(const FailedTest& one, const Fai
     const auto [known, is_new] = groups.try_emplace(symptom, more);
     if (is_new) continue;
     const std::uint64_t seeds = known->second.seeds + more.seeds;
-    if (more.seed < known->second.seed) known->second = more;
+    if (std::tie(more.effort, more.seed) < std::tie(known->second.effort, known->second.seed))
+      known->second = more;
     known->second.seeds = seeds;
   }
-  while (groups.size() > kMaxGroups) groups.erase(std::prev(groups.end()));
+  while (groups.size() > kMaxGroups) {
+    const SeedGroup last = groups.extract(std::prev(groups.end())).mapped();
+    const auto alike = std::find_if(groups.rbegin(), groups.rend(), [&](const auto& each) {
+      return each.second.facts.causes == last.facts.causes && each.second.need == last.need;
+    });
+    if (alike != groups.rend()) alike->second.seeds += last.seeds;
+  }
   return groups;
 }
 
@@ -42,10 +49,18 @@ void Findings::add(const Findings& other) {
     SlowTest& sum = slow_tests.try_emplace(name, SlowTest{0, more.delay_ns}).first->second;
     sum = {sum.seeds + more.seeds, std::min(sum.delay_ns, more.delay_ns)};
   }
+  for (const auto& [test, more] : other.turns) {
+    turns[test].seeds += more.seeds;
+    turns[test].cut_short += more.cut_short;
+  }
+  changed_tests = std::max(changed_tests, other.changed_tests);
+  for (const auto& [fingerprint, causes] : other.accepted_causes) {
+    accepted_causes[fingerprint].insert(causes.begin(), causes.end());
+  }
   // One shard may have found a race in a test, and another only an assumption about time.
   const auto rank = [](const FailedTest& test) {
-    return std::tuple(test.diagnosis.text.empty(), test.is_timing_assumption, !test.is_first,
-                      test.seed);
+    return std::tuple(test.diagnosis.text.empty(), test.is_timing_assumption, test.fails_anyway,
+                      test.effort, !test.is_first, test.seed);
   };
   for (const auto& [fingerprint, test] : other.failures) {
     const auto [known, is_new] = failures.try_emplace(fingerprint, test);

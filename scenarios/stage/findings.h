@@ -50,8 +50,12 @@ struct Diagnosis {
 // Seeds in which a test has failed in the same way, so that one diagnosis holds for all of them.
 struct SeedGroup {
   std::uint64_t seeds = 1;
-  std::uint64_t seed = 0;  // The lowest. The message is from this one.
+  std::uint64_t seed = 0;  // It is the easiest to explain. The fields below are from this one.
   std::string message = {};
+  std::string need = {};  // See known_cause.h. It is empty unless further runs have shown it.
+  std::uint64_t effort = 0;
+  bool fails_anyway = false;
+  FailureFacts facts = {};
 };
 
 struct FailedTest {
@@ -66,9 +70,16 @@ struct FailedTest {
   // The diagnosis has shown that its only cause is an assumption about how long something takes.
   bool is_timing_assumption = false;
   std::string symptom = {};  // It identifies the way in which `seed` has failed.
-  // By symptom. Only Search::group_failures() makes groups, and a sum keeps a limited number.
+  // The keys are symptoms. A sum keeps a limited number.
   std::map<std::string, SeedGroup> groups = {};
   FailureFacts facts = {};  // They are those of `seed`. The diagnosis has the faults that it needs.
+  std::uint64_t effort = 0;  // The seed with the least is the one to explain.
+};
+
+// Counts the seeds that were to run a test.
+struct Turns {
+  std::uint64_t seeds = 0;
+  std::uint64_t cut_short = 0;  // A failure has ended them, perhaps before the test began.
 };
 
 // A test that only ran into its time limit, because the simulator made its requests slow.
@@ -85,6 +96,11 @@ struct Findings {
   // Earlier releases read no tests, and stored this fingerprint for the run.
   std::string fingerprint_of_command = {};
   std::map<std::string, SlowTest> slow_tests = {};  // By name.
+  // The keys are the tests of parts (suite_part.h). The empty name is the whole command.
+  std::map<std::string, Turns> turns = {};
+  std::uint64_t changed_tests = 0;  // So many tests reach changed lines.
+  // The causes of the failures that were accepted by the name of their test, by fingerprint.
+  std::map<std::string, std::set<std::string>> accepted_causes = {};
 
   // The result does not depend on the order.
   void add(const Findings& other);

@@ -135,14 +135,6 @@ std::string function_in(std::string_view call) {
   return fmt::format(" in {}", call.substr(call.rfind('/') + 1));
 }
 
-// Returns the first place that a line of several words names.
-std::string place_in_line(std::string_view line) {
-  for (const std::string_view word : parts_of(line, " \t")) {
-    if (!place_in(word).empty()) return std::string(place_in(word));
-  }
-  return "";
-}
-
 // Rust prints its frames only with RUST_BACKTRACE, which must not change what the failure is.
 std::vector<std::string_view> without_backtraces_of_rust(
     const std::vector<std::string_view>& lines) {
@@ -261,6 +253,13 @@ std::string printable_text(std::string_view bytes) {
     bytes.remove_prefix(std::max<std::size_t>(size, 1));
   }
   return text;
+}
+
+std::string place_in_line(std::string_view line) {
+  for (const std::string_view word : parts_of(line, " \t")) {
+    if (!place_in(word).empty()) return std::string(place_in(word));
+  }
+  return "";
 }
 
 std::string stated_reason(std::string_view output) {

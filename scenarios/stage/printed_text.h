@@ -28,6 +28,9 @@ StatedReason reason_in(std::string_view output);
 // of that.
 FailureFacts facts_in(std::string_view output);
 
+// Returns the first place that the line names, such as "server.c:41", or an empty text.
+std::string place_in_line(std::string_view line);
+
 // Returns the lines below a heading such as "last lines of n1:". Each begins with a line break and
 // an indent.
 std::string quote_as_text(const Quote& quote, std::string_view heading = "last lines");

@@ -8,12 +8,16 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "scenarios/stage/chances.h"
 #include "scenarios/stage/findings.h"
 #include "scenarios/stage/request_record.h"
 #include "scenarios/stage/run.h"
+#include "scenarios/stage/search_setup.h"
+#include "scenarios/stage/suite_part.h"
 
 namespace keelson::scenarios {
 
@@ -25,26 +29,30 @@ class Search {
 
   // Runs the scenario once, without a listener.
   using Run = std::function<RunResult(sim::Choices& choices)>;
-  // Makes the baseline run, unless that is done.
-  virtual void look_first(const Run& run) = 0;
+  virtual void set_up(SearchSetup setup) = 0;
+  // Makes the baseline runs that the seed needs, unless that is done. The following runs have the
+  // tests of that seed (suite_part.h).
+  virtual void look_first(std::uint64_t seed, const Run& run) = 0;
+  // Returns the parts that should share the seeds. Without `changes`, it uses no filters.
+  virtual std::vector<SuitePart> plan(const std::function<ChangedLines()>& changes,
+                                      const Run& run) = 0;
+  virtual std::string folder() const = 0;
   // Call it before each run. `replayed` is null unless the run has fixed choices.
   virtual void prepare(std::uint64_t seed, const sim::ChoicesByStream* replayed) = 0;
   // Returns those of the last run.
   virtual Findings findings() const = 0;
   // Call it after each run, which has recorded its `choices`. It withdraws the failures of tests
-  // that were only too slow, which may take a further run.
-  virtual void excuse_slowness(const sim::Choices& choices, RunResult& result, const Run& run) = 0;
-  // Call it next if a diagnosis is to excuse failures. It gives each failed test its SeedGroup,
-  // which may take two further runs.
-  virtual void group_failures(const sim::Choices& /*choices*/, const Run& /*run*/) {}
+  // that were only too slow, or whose cause is known. With `wants_needs`, it learns SeedGroup::need
+  // for the others. Both may take further runs.
+  virtual void judge(const sim::Choices& choices, bool wants_needs, RunResult& result,
+                     const Run& run) = 0;
   // Varies the seed's run until `is_over`, to learn what one of its failures needs. The result may
   // also explain other failures that have the same cause.
   using Diagnoses = std::map<std::string, Diagnosis>;  // By fingerprint.
   virtual Diagnoses diagnose(std::uint64_t seed, const std::string& fingerprint, const Run& run,
                              const std::function<bool()>& is_over) = 0;
-  // Returns the files of the command's folder that the baseline has come across, by relative path,
-  // each with its absolute one.
-  virtual std::map<std::string, std::string> files_of_baseline() const = 0;
+  // Returns the absolute paths of the files that the baseline has come across.
+  virtual std::set<std::string> files_of_baseline() const = 0;
 
   // --- for a run ---
 
@@ -54,6 +62,10 @@ class Search {
   // A diagnosis may limit how long a request is delayed.
   virtual std::optional<Duration> longest_request_delay() const = 0;
   virtual RequestRecord& requests() = 0;
+  // The baseline notes here whether a port of a machine's localhost leads to AWS.
+  virtual std::map<std::uint16_t, bool>& forwarded_ports(const std::string& machine) = 0;
+  // Returns the executables that the machine is to have from the start, by path.
+  virtual std::map<std::string, std::string> compiled_for(const std::string& machine) const = 0;
 };
 
 // A scenario with a search has this as its `run`.

@@ -133,7 +133,7 @@ MAY_INCLUDE = {
 }
 # These folders are one module each. Their subfolders without a rule above are their parts, and share their rule.
 WITH_PARTS = ["admin", "core/dynamodb", "core/s3", "core/sqs", "scenarios/checker", "scenarios/run/deployment", "sim",
-              "scenarios/node/storms", "sim/kernel/files", "tools/simulate"]
+              "scenarios/run/command", "scenarios/node/storms", "sim/kernel/files", "tools/simulate"]
 # These may include anything but what is above them.
 ABOVE = {"tools": ["bench", "tests"], "bench": ["tests"], "tests": []}
 

@@ -16,11 +16,11 @@ def test_recorded_failures_are_known_and_others_are_new(sim):
     (sim.folder / LIST).write_text("command/test S.gone  # bug 7")
     sim(*GATE, "--seeds", "2", "--", "./suite", "broken", expect=1)
     assert "Added 1 line" in sim("accept", "out").stdout and "Added 0 lines" in sim("accept", "out").stdout
-    assert (sim.folder / LIST).read_text() == "command/test S.gone  # bug 7\ncommand/test S.broken\n"
+    assert (sim.folder / LIST).read_text().startswith("command/test S.gone  # bug 7\ncommand/test S.broken; says: ")
     assert report_of(sim, "merge", "out", expect=None)["failure_count"] == 0
     sim(*GATE, "--seeds", "8", "--", "./suite", "broken")
     text = sim(*GATE, "--seeds", "24", "--", "./suite", "broken", "race", expect=1).stdout
-    for line in ("new: S.race: ", "known: command/test S.broken: 24 times", "not seen this time: command/test S.gone"):
+    for line in ("new: S.race: ", "known: command/test S.broken;", "needs: no fault: 24 times"):
         assert text.count(line) == 1, text
     assert "--known none" in sim("run", "--known", "none", "--", "./suite", "broken", expect=1).stdout
 

@@ -10,6 +10,7 @@
 
 #include "core/base/version.h"
 #include "scenarios/stage/canary.h"
+#include "scenarios/stage/search.h"
 #include "tools/common/command_line.h"
 #include "tools/common/files.h"
 #include "tools/simulate/command.h"
@@ -21,6 +22,7 @@
 #include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/runs/scenario_flags.h"
+#include "tools/simulate/runs/seed_plan.h"
 #include "tools/simulate/runs/test_program.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
@@ -42,6 +44,7 @@ struct RunCommand {
   std::string argument;
   ScenarioSpec scenario;
   std::uint64_t seed = 1;
+  bool is_seed_given = false;
   std::optional<std::uint64_t> seeds;
   std::chrono::milliseconds time{0};
   std::optional<std::int64_t> explain_ms;
@@ -111,7 +114,7 @@ int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
     if (command.twice || command.twice_in_process || command.explain_ms) {
       summary.notes.insert("--trace makes one run, which is neither repeated nor explained");
     }
-    if (!command.json) FailurePrinter(command.seed, command.verbose).take(outcome);
+    if (!command.json) FailurePrinter(command.verbose).take(outcome, 0);
     print_summary(summary, command);
     return summary.exit_code();
   };
@@ -122,12 +125,11 @@ int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
   return exit_status(code);
 }
 
-int run_many(const RunCommand& command, const RunTimes& times) {
-  const std::uint64_t seeds = command.seeds.value_or(command.time.count() > 0 ? UINT64_MAX : 1);
+CampaignOptions options_of_campaign(const RunCommand& command, std::uint64_t seeds) {
   // With fewer seeds, the controls would take much of the time.
   constexpr std::uint64_t kSeedsForControls = 10;
   using Runs = CampaignOptions::Runs;
-  CampaignOptions options{.workers = command.jobs,
+  CampaignOptions options{.workers = std::max<std::size_t>(command.jobs, 1),
                           .runs = command.twice              ? Runs::twice_in_two_processes
                                   : command.twice_in_process ? Runs::twice_in_one_process
                                                              : Runs::once,
@@ -138,17 +140,55 @@ int run_many(const RunCommand& command, const RunTimes& times) {
   if (command.controls || (seeds >= kSeedsForControls && !command.no_controls)) {
     options.with_controls = {command.scenario};
   }
+  return options;
+}
+
+// --seed asks for certain seeds. With --seeds, each is to run all tests of a program.
+SeedPlan plan_of_run(const RunCommand& command, std::uint64_t seeds, const RunTimes& times,
+                     WorkerPool& pool) {
+  const SeedPlan::Settings settings{.first_seed = command.seed,
+                                    .is_counted = command.seeds.has_value()};
+  if (command.is_seed_given || seeds == 1 || search_of(*find_scenario(command.scenario)) == nullptr)
+    return {{}, settings};
+  const Job job{.scenario = command.scenario,
+                .seed = command.seed,
+                .times = times,
+                .wants_build = true,
+                .plans = PlanOrder{.uses_filters = !command.seeds}};
+  return {run_one(pool, job).parts, settings};
+}
+
+std::vector<Summary> run_seeds(const RunCommand& command, std::uint64_t seeds,
+                               const RunTimes& times) {
+  CampaignOptions options = options_of_campaign(command, seeds);
+  WorkerPool pool(options.workers);
+  options.pool = &pool;
+  SeedPlan plan = plan_of_run(command, seeds, times, pool);
+  std::map<std::uint64_t, std::uint64_t> positions;  // They belong to the seeds under way.
   std::uint64_t given = 0;
+  std::uint64_t nth = 0;
   const auto next_job = [&]() -> std::optional<Job> {
     if (given == seeds) return std::nullopt;
-    return Job{.scenario = command.scenario, .seed = command.seed + given++, .times = times};
+    nth = plan.next_position(nth);
+    const std::uint64_t seed = plan.seed_at(nth++);
+    positions[seed] = given++;
+    return Job{.scenario = command.scenario, .seed = seed, .times = times};
   };
-  FailurePrinter printer(command.seed, command.verbose);
+  FailurePrinter printer(command.verbose);
   auto summaries =
       run_campaign(options, next_job, command.seeds.value_or(0), [&](const Outcome& outcome) {
-        if (!command.json) printer.take(outcome);
+        plan.on_outcome(outcome);
+        if (!command.json) printer.take(outcome, positions[outcome.seed]);
+        positions.erase(outcome.seed);
       });
   printer.finish();
+  for (Summary& each : summaries) plan.complete(each);
+  return summaries;
+}
+
+int run_many(const RunCommand& command, const RunTimes& times) {
+  const std::uint64_t seeds = command.seeds.value_or(command.time.count() > 0 ? UINT64_MAX : 1);
+  std::vector<Summary> summaries = run_seeds(command, seeds, times);
   Summary& summary = summaries.empty() ? summaries.emplace_back() : summaries.front();
   summary.scenario = command.scenario;
   if (summary.seeds == 0) summary.vacuities.emplace_back("no seed has ended in time");
@@ -343,6 +383,7 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   const auto is_read = use_known_failures(known.path, known.tests, accept_app.is_chosen());
   if (!is_read) return usage(is_read.error().message);
   if (list_command.is_chosen()) return list();
+  run_command.is_seed_given = !flag_as_given(arguments, "--seed").empty();
   if (run_app.is_chosen()) return run(run_command);
   if (replay_app.is_chosen()) {
     const auto other = parts.replay_other

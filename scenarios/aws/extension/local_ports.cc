@@ -40,7 +40,9 @@ LocalPorts::LocalPorts(const AwsSettings& aws, const Host& host) {
   }
 }
 
-void LocalPorts::begin_run(const sim::World& world, bool is_baseline) {
+void LocalPorts::begin_run(const sim::World& world, bool is_baseline,
+                           std::map<std::uint16_t, bool>* learnt) {
+  is_forwarded_ = learnt;
   world_ = &world;
   is_baseline_ = is_baseline;
   taken_.clear();
@@ -51,7 +53,7 @@ bool LocalPorts::forward_awaited_ports(Duration patience) {
   bool has_learnt = false;
   for (const auto& [port, since] : first_refusals_) {
     if (since + patience <= world_->now())
-      has_learnt |= is_forwarded_.try_emplace(port, true).second;
+      has_learnt |= is_forwarded_->try_emplace(port, true).second;
   }
   return has_learnt;
 }
@@ -59,8 +61,9 @@ bool LocalPorts::forward_awaited_ports(Duration patience) {
 std::optional<std::string> LocalPorts::machine_for(std::uint16_t port) {
   if (world_ == nullptr || !candidates_.contains(port) || taken_.contains(port))
     return std::nullopt;
-  const auto known = is_forwarded_.find(port);
-  if (known != is_forwarded_.end() ? known->second : !is_baseline_) return kAwsMachine;
+  if (is_forwarded_ == nullptr) return kAwsMachine;
+  const auto known = is_forwarded_->find(port);
+  if (known != is_forwarded_->end() ? known->second : !is_baseline_) return kAwsMachine;
   first_refusals_.try_emplace(port, world_->now());
   return std::nullopt;
 }
@@ -68,7 +71,7 @@ std::optional<std::string> LocalPorts::machine_for(std::uint16_t port) {
 void LocalPorts::on_listen(std::uint16_t port) {
   if (world_ == nullptr) return;
   taken_.insert(port);
-  if (is_baseline_) is_forwarded_.try_emplace(port, false);
+  if (is_baseline_) is_forwarded_->try_emplace(port, false);
 }
 
 }  // namespace keelson::programs

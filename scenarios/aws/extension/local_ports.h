@@ -20,8 +20,9 @@ class LocalPorts final : public packaged::PortForwarding {
 
   const std::set<std::uint16_t>& candidates() const { return candidates_; }
 
-  // Nothing is forwarded outside a run. `world` lasts until end_run().
-  void begin_run(const sim::World& world, bool is_baseline);
+  // Nothing is forwarded outside a run. The arguments last until end_run(). `learnt` is
+  // Search::forwarded_ports(), or null without a search.
+  void begin_run(const sim::World& world, bool is_baseline, std::map<std::uint16_t, bool>* learnt);
   void end_run() { world_ = nullptr; }
   // Forwards the ports that the baseline has been refused at for so long. True if there are any.
   bool forward_awaited_ports(Duration patience);
@@ -31,11 +32,11 @@ class LocalPorts final : public packaged::PortForwarding {
 
  private:
   std::set<std::uint16_t> candidates_;
-  std::map<std::uint16_t, bool> is_forwarded_;  // The baseline has learnt this.
 
   // These belong to the present run.
   const sim::World* world_ = nullptr;
   bool is_baseline_ = false;
+  std::map<std::uint16_t, bool>* is_forwarded_ = nullptr;
   std::set<std::uint16_t> taken_;  // A program has listened on these.
   std::map<std::uint16_t, sim::TrueTime> first_refusals_;
 };

@@ -68,7 +68,8 @@ class AwsRun final : public Extension {
     surroundings_.loaded_mocks.clear();
     const bool is_baseline = search_ != nullptr && search_->chances().is_baseline();
     for (const auto& [machine, ports] : surroundings_.local_ports) {
-      ports->begin_run(deployment.context().world, is_baseline && machine != kAwsInitMachine);
+      ports->begin_run(deployment.context().world, is_baseline && machine != kAwsInitMachine,
+                       search_ != nullptr ? &search_->forwarded_ports(machine) : nullptr);
     }
   }
 

@@ -1,2 +1,2 @@
-keelson_library(keelson_tested_command keelson_harness)
-target_link_libraries(keelson_tested_command PRIVATE pugixml)
+keelson_library(keelson_tested_command keelson_harness PARTS suite)
+target_link_libraries(keelson_tested_command PRIVATE pugixml boost_json)

@@ -35,11 +35,13 @@ class LastCrash : public packaged::Observer {
 // Follows one try of the command, and hands its calls to the faults.
 class CommandWatch final : public LastCrash {
  public:
-  explicit CommandWatch(const std::string& folder) : processes(folder), output(folder) {}
+  CommandWatch(const std::string& folder, const std::string& package)
+      : processes(folder), output(folder, package) {}
 
   void on_output(int descriptor, BytesView bytes) override {
     output.set_waiting(is_waiting());
     output.add(descriptor, bytes);
+    if (survey != nullptr) survey->on_output(descriptor, bytes);
     if (descriptor != 1 || !keeps_output) return;
     ++writes;
     printed += bytes;
@@ -52,6 +54,8 @@ class CommandWatch final : public LastCrash {
     const CommandProcesses::Known& process = processes.meet(caller.process);
     ++calls;
     if (on_call) on_call();
+    if (survey != nullptr)
+      survey->on_call(caller.thread_id, process.is_tool, requests->draws.size());
     if (races != nullptr) races->after_call(caller, process);
   }
   bool watches_file_calls() const override { return power_loss != nullptr; }
@@ -61,10 +65,17 @@ class CommandWatch final : public LastCrash {
   bool watches_changes() const override { return true; }
   void on_change(const std::string& path) override {
     if (path.ends_with(".xml") || path.ends_with(".XML")) xml_files.insert(path);
+    if (survey != nullptr) survey->on_change(path);
+  }
+  void on_execution(const packaged::Execution& execution) override {
+    if (on_new_program) on_new_program(execution);
   }
 
   PowerLoss* power_loss = nullptr;
   RaceSearch* races = nullptr;
+  TestSurvey* survey = nullptr;
+  const scenarios::RequestRecord* requests = nullptr;
+  std::function<void(const packaged::Execution&)> on_new_program;
   std::function<void()> on_call;
   std::function<bool()> is_waiting;
   bool keeps_output = false;
@@ -106,6 +117,10 @@ class CommandRun final : public Extension {
       power_loss_.emplace(deployment, machine_, chances, test.program.working_directory,
                           orders.syncs);
     }
+    if (orders.survey) {
+      survey_.emplace(*orders.survey, std::bind_front(&CommandRun::is_users, this),
+                      system.has_fault(kPreemption), record.list);
+    }
     if (!system.has_fault(kPreemption)) return;
     if (orders.preempts_by_rate) {
       preemption_rate_ = falling_preemption_rate(context_);
@@ -124,6 +139,7 @@ class CommandRun final : public Extension {
     packaged::watch_places(machine, self_timing_);
     packaged::keep_stacks_of_panics(machine, panic_stacks_);
     if (races_) races_->watch(machine);
+    if (survey_) packaged::watch_places(machine, *survey_);
   }
 
   void on_storm() override {
@@ -195,11 +211,19 @@ class CommandRun final : public Extension {
   }
 
   void start_command() {
-    watch_ = std::make_shared<CommandWatch>(test_.program.working_directory);
+    watch_ = std::make_shared<CommandWatch>(test_.program.working_directory, test_.package);
     watch_->keeps_output = test_.check.has_value();
     watch_->is_waiting = std::bind_front(&CommandRun::is_waiting_for_aws, this);
     if (power_loss_) watch_->power_loss = &*power_loss_;
     if (races_) watch_->races = &*races_;
+    if (survey_) watch_->survey = &*survey_;
+    watch_->requests = &record_.requests;
+    if (orders_.store_of_programs != nullptr) {
+      watch_->on_new_program = [this](const packaged::Execution& execution) {
+        record_.programs.note(execution, test_.program, watch_->processes, machine_.disk(),
+                              *orders_.store_of_programs);
+      };
+    }
     if (orders_.is_void) {
       watch_->on_call = [this] {
         if (orders_.is_void(watch_->processes)) context_.fail("baseline", "it must be repeated");
@@ -232,6 +256,8 @@ class CommandRun final : public Extension {
                   is_running_ = false;
                   hang_ = hang_watch_.take();
                   if (hang_) result.end = CommandResult::End::timed_out;
+                  if (result.exit_code != 0 && test_.exit_code_of_failure != 0)
+                    result.exit_code = test_.exit_code_of_failure;
                   (this->*ended)(result);
                 },
             .before_timeout = [this] { hang_watch_.explain(); }};
@@ -242,12 +268,12 @@ class CommandRun final : public Extension {
         result.end == CommandResult::End::exited || result.end == CommandResult::End::timed_out;
     if (has_verdict) {
       complete_record();
-      take_verdict({.promise = scenarios::promise::kCommand,
-                    .result = result,
-                    .last_crash = watch_->last_crash,
-                    .tests = record_.tests,
-                    .was_waiting = is_waiting_for_aws(),
-                    .facts_of_crash = watch_->facts_of_crash});
+      record_.all_failures = take_verdict({.promise = scenarios::promise::kCommand,
+                                           .result = result,
+                                           .last_crash = watch_->last_crash,
+                                           .tests = record_.tests,
+                                           .was_waiting = is_waiting_for_aws(),
+                                           .facts_of_crash = watch_->facts_of_crash});
     }
     has_finished_ = result.succeeded();
     if (has_verdict && power_loss_ && !context_.report.failed()) power_loss_->on_exit();
@@ -263,6 +289,7 @@ class CommandRun final : public Extension {
       if (file != nullptr)
         watch_->output.add_file(file->read(0, std::min(file->size(), kMaxXmlBytes)));
     }
+    if (survey_) survey_->finish();
     record_.has_ended = true;
     record_.system_calls = watch_->calls;
     record_.calls_of_baseline = orders_.threads.known.calls;
@@ -288,11 +315,12 @@ class CommandRun final : public Extension {
     take_verdict(ending);
   }
 
-  void take_verdict(Ending ending) {
+  AllFailures take_verdict(Ending ending) {
     ending.hang = hang_.value_or(Hang{.threads = explain_panic(panic_stacks_)});
-    report_ending(context_, test_, ending, orders_.failing_anyway, record_.findings,
-                  record_.timed_out);
+    AllFailures all = report_ending(context_, test_, ending, orders_.earlier, record_.findings,
+                                    record_.timed_out);
     if (races_ && context_.report.failed()) races_->explain_failure();
+    return all;
   }
 
   // Returns false if the run has failed. Every command has a timeout.
@@ -312,6 +340,7 @@ class CommandRun final : public Extension {
   SelfTiming self_timing_;
   std::optional<PowerLoss> power_loss_;
   std::optional<RaceSearch> races_;
+  std::optional<TestSurvey> survey_;
   std::shared_ptr<RunningCommand> running_;  // The last try of the command.
   std::optional<Hang> hang_;                 // It is set if the last command or check has hung.
   std::string panic_stacks_;

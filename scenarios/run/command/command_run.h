@@ -3,12 +3,15 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "scenarios/run/command/power_loss.h"
 #include "scenarios/run/command/race_search.h"
 #include "scenarios/run/command/self_timing.h"
+#include "scenarios/run/command/suite/test_programs.h"
+#include "scenarios/run/command/suite/test_survey.h"
 #include "scenarios/run/command/test_output.h"
 #include "scenarios/run/command/tested_command.h"
 #include "scenarios/run/command/verdict.h"
@@ -19,8 +22,7 @@ namespace keelson::programs {
 
 // What the search tells a run.
 struct RunOrders {
-  // The failures of the baseline, by fingerprint.
-  std::set<std::string> failing_anyway = {};
+  EarlierFailures earlier = {};
   bool keeps_power = false;
   bool preempts_by_rate = false;  // See stored_preemptions.h.
   bool may_skip_to_new_year = true;
@@ -30,6 +32,8 @@ struct RunOrders {
   // The baseline adds to these two.
   RaceOrders threads = {};
   TimedSites timed_sites = {};
+  std::optional<SurveyOrder> survey = {};
+  scenarios::BaselineStore* store_of_programs = nullptr;  // If set, the run notes test programs.
 };
 
 // What a run tells the search.
@@ -49,6 +53,9 @@ struct RunRecord {
   TimedOutTests timed_out = {};
   std::uint64_t system_calls = 0;
   std::uint64_t calls_of_baseline = 0;
+  AllFailures all_failures = {};  // They are those of the command, and not of its check.
+  TestPrograms programs = {};
+  TestList list = {};
 };
 
 // The arguments outlive the result.

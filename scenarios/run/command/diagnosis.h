@@ -26,6 +26,7 @@ struct ExperimentResult {
   RunRecord record;
   sim::ChoicesByStream choices;
   scenarios::NeededFaults struck = {};
+  std::uint64_t seed = 0;
 };
 
 using RunExperiment = std::function<ExperimentResult(const Experiment&)>;

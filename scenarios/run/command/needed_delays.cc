@@ -99,13 +99,20 @@ OtherSeed explain_by_other_seed(DelayExperiments& experiments) {
     if (!run) continue;
     scenarios::Diagnosis found = explain_by_places(experiments, *run);
     if (found.text.empty()) continue;
-    found.text += fmt::format("\n      This was shown with seed {}.", seed);
+    found.text += fmt::format("\n      This was shown with seed {}.", run->seed);
     return {found, run->record.findings};
   }
   return {};
 }
 
 }  // namespace
+
+bool fails_alike(const RunRecord& failed, const RunRecord& other, const std::string& fingerprint) {
+  if (!other.findings.failures.contains(fingerprint)) return false;
+  const auto& causes = failed.findings.failures.at(fingerprint).facts.causes;
+  return std::ranges::find_first_of(causes, other.findings.failures.at(fingerprint).facts.causes) !=
+         causes.end();
+}
 
 std::optional<Duration> shortest_long_delay(Duration failing,
                                             const std::function<bool(Duration)>& fails) {
@@ -131,7 +138,7 @@ std::set<std::string> failures_by_long_delays(const ExperimentResult& failed,
     experiment.most_calls = most_calls_after(failed.record);
     const RunRecord record = run(experiment).record;
     std::erase_if(found, [&](const std::string& each) {
-      return !record.has_ended || record.findings.failures.contains(each) != fail;
+      return !record.has_ended || fails_alike(failed.record, record, each) != fail;
     });
   };
   if (!threads.place_delays.empty()) {

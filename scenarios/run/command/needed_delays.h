@@ -14,6 +14,9 @@ namespace keelson::programs {
 scenarios::Diagnosis diagnose_threads(const ExperimentResult& failed,
                                       const std::string& fingerprint, const RunExperiment& run);
 
+// True if the other run has the failure too, with one of its causes.
+bool fails_alike(const RunRecord& failed, const RunRecord& other, const std::string& fingerprint);
+
 // Returns the fingerprints of the run's failures that go away when its delays are cut short. Only
 // those can be timing assumptions. It takes at most two runs.
 std::set<std::string> failures_by_long_delays(const ExperimentResult& failed,

@@ -149,11 +149,15 @@ std::string say_needed_requests(const RunRecord& record, const std::string& fing
                      fmt::join(effects, ", and then "));
 }
 
+std::string fault_of(const RequestDraw& draw) {
+  const std::string site(sim::which_stream(draw.stream));
+  return "aws_" + site.substr(0, site.find('/'));
+}
+
 std::string only_fault_in(const RunRecord& record) {
   std::set<std::string> faults;
   for (const RequestDraw& draw : struck_in(record)) {
-    const std::string site(sim::which_stream(draw.stream));
-    if (!draw.effect.empty()) faults.insert("aws_" + site.substr(0, site.find('/')));
+    if (!draw.effect.empty()) faults.insert(fault_of(draw));
   }
   return faults.size() == 1 ? *faults.begin() : "";
 }

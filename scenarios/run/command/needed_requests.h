@@ -16,6 +16,9 @@ ExperimentResult with_needed_requests(const ExperimentResult& failed,
 // fault has struck a request. REQUIRES: the run has that failure.
 std::string say_needed_requests(const RunRecord& record, const std::string& fingerprint);
 
+// Returns a name such as "aws_late".
+std::string fault_of(const scenarios::RequestRecord::Draw& draw);
+
 // Returns the name of the one kind of fault that has struck, such as "aws_late", or an empty text.
 std::string only_fault_in(const RunRecord& record);
 

@@ -54,6 +54,7 @@ const CommandProcesses::Known& CommandProcesses::meet(const packaged::CallingPro
   known.label = fmt::format("{} {}", known.name, ++started_[known.name]);
   if (const auto parent = known_.find(process.parent); parent != known_.end()) {
     known.is_job = parent->second.is_job || parent->second.is_parallel;
+    known.has_working_ancestor = parent->second.has_working_ancestor || !parent->second.only_waits;
     known.waiting_ancestors =
         parent->second.waiting_ancestors + (parent->second.only_waits ? 1 : 0);
   }

@@ -23,6 +23,7 @@ class CommandProcesses {
     std::string command_line = {};
     bool is_parallel = false;  // It is a tool that runs jobs at once, such as make -j.
     bool is_job = false;       // It descends from such a tool.
+    bool has_working_ancestor = false;
   };
 
   // A program in `folder` is the user's own, whatever its name.
@@ -30,6 +31,9 @@ class CommandProcesses {
 
   // The result is valid as long as this object.
   const Known& meet(const packaged::CallingProcess& process);
+
+  // Returns null for a process that it has not met.
+  const Known* find(int id) const { return known_.contains(id) ? &known_.at(id) : nullptr; }
 
   // These work like the fields of Known, for any program.
   bool is_tool(std::string_view executable, std::string_view command_line) const;

@@ -10,20 +10,23 @@ namespace {
 
 // A letter is a style: Walks, Far stops, pAuses, slow Threads, or slow Places. Single steps cost
 // much, and are left for the code that has no places: that of a runtime, or what it generates.
-std::string_view turns_of_styles(const KnownPlaces& known, const scenarios::Chances& chances) {
+std::string_view turns_of_styles(const RaceOrders& orders, const scenarios::Chances& chances) {
+  const KnownPlaces& known = orders.known;
   using scenarios::ChanceKind;
   const bool has_threads = chances.count(ChanceKind::thread) > 0;
   if (known.count == 0) return has_threads ? "WWFATWFWA" : "ATA";
   if (!has_threads) return "PAT";
   if (known.has_shared_arrays) return "WPFWWPFWPAT";
   if (!known.unreadable_files.empty() || known.of_user == 0) return "WPFATWP";
+  // One seed with single steps can cost as much as a hundred seeds of a single test.
+  if (orders.is_filtered) return "PPPPPTPPPAPPPPPPP";
   if (known.has_agent) return "PPPPPTPPPAPPPPPPPTPPPAPWPPPPPPF";
   return "PPPPPTPPPAPPPPPPPTPPPAPPPPPPPPPTPPPAPPPPPPPPPPW";
 }
 
 Preemptions::Style style_of_seed(const RaceOrders& orders, const scenarios::Chances& chances) {
   using Style = Preemptions::Style;
-  const std::string_view turns = turns_of_styles(orders.known, chances);
+  const std::string_view turns = turns_of_styles(orders, chances);
   switch (turns[(orders.seed - 1) % turns.size()]) {
     case 'P':
       return Style::slow_places;

@@ -25,6 +25,7 @@ struct RaceOrders {
   bool surveys_again = false;  // This run adds the places that an early exit has hidden.
   std::uint64_t seed = 0;
   RaceTrial trial = {};
+  bool is_filtered = false;  // Other seeds run the whole suite.
 };
 
 struct RaceRecord {

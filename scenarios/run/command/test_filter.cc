@@ -1,5 +1,8 @@
-// Tested by tests/tools/test_time_limit.py.
+// Tested by tests/tools/test_suite_parts.py.
 #include "scenarios/run/command/test_filter.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -23,49 +26,108 @@ std::string after_last(const std::string& text, std::string_view separator) {
   return at == std::string::npos ? text : text.substr(at + separator.size());
 }
 
-std::string go_filter(const std::string& name) {
-  return "run=^" + name.substr(0, name.find('/')) + "$";
+using FilterWords = std::vector<std::string>;
+
+std::string as_filter_knows_it(std::string_view format, const std::string& name) {
+  if (format == "Go") return name.substr(0, name.find('/'));
+  if (format == "pytest") return after_last(name.substr(0, name.find('[')), "::");
+  if (format == "unittest") return name.substr(0, name.find(' '));
+  if (format == "Jest") return after_last(name, " › ");
+  return format == "Vitest" ? after_last(name, " > ") : name;
 }
 
-std::vector<std::string> filter_arguments(std::string_view format, const std::string& name) {
-  if (format == "Go") return {"-test." + go_filter(name)};
-  if (format == "cargo") return {name};
-  if (format == "unittest") return {"-k", name.substr(0, name.find(' '))};
-  if (format == "ctest") return {"-R", "^" + as_regular_expression(name) + "$"};
-  if (format == "Mocha") return {"--fgrep", name};
-  if (format == "Jest") return {"-t", as_regular_expression(after_last(name, " › ")) + "$"};
-  if (format == "Vitest") return {"-t", as_regular_expression(after_last(name, " > ")) + "$"};
-  if (format == "RSpec") return {"-e", name};
-  if (format == "minitest") return {"-n", name};
-  return {};
+std::string ending_in_one_of(FilterWords names) {
+  for (std::string& name : names) name = as_regular_expression(name);
+  return fmt::format("({})$", fmt::join(names, "|"));
+}
+
+FilterWords each_after(const char* flag, const FilterWords& names) {
+  FilterWords words;
+  for (const std::string& name : names) words.insert(words.end(), {flag, name});
+  return words;
+}
+
+FilterWords filter_arguments(std::string_view format, FilterWords names) {
+  const std::string pattern = ending_in_one_of(names);
+  if (format == "Go") return {"-test.run=^" + pattern};
+  if (format == "unittest") return each_after("-k", names);
+  if (format == "ctest") return {"-R", "^" + pattern};
+  if (format == "Mocha") return {"--grep", pattern};
+  if (format == "Jest" || format == "Vitest") return {"-t", pattern};
+  if (format == "RSpec") return each_after("-e", names);
+  if (format == "minitest") return {"-n", "/^" + pattern + "/"};
+  if (format != "cargo") return {};
+  names.emplace_back("--exact");
+  return names;
+}
+
+// Returns false if the arguments would not reach the runner.
+bool add_arguments(packaged::Program& command, const FilterWords& more) {
+  const std::string program = plain_file_name(command.path);
+  if (more.empty() || program == "make" || program == "sh" || program == "bash") return false;
+  FilterWords& arguments = command.arguments;
+  if ((program == "npm" || program == "cargo") && std::ranges::count(arguments, "--") == 0)
+    arguments.emplace_back("--");
+  arguments.insert(arguments.end(), more.begin(), more.end());
+  return true;
+}
+
+// Our filter would replace the user's, and bring back what that has left out.
+bool has_finer_filter(const packaged::Program& command, std::string_view format) {
+  if (format == "pytest") {
+    const auto options = command.environment.find("PYTEST_ADDOPTS");
+    return options != command.environment.end() &&
+           (" " + options->second).find(" -k") != std::string::npos;
+  }
+  std::string flag;
+  for (const std::string& each : command.arguments) {
+    if (each.starts_with('-')) flag = each.substr(0, each.find('='));
+    if (flag == "-test.run" && each.find('/') != each.npos) return true;
+  }
+  return false;
 }
 
 }  // namespace
 
-std::optional<packaged::Program> with_only_test(packaged::Program command,
-                                                const TestResults::Test& test) {
-  const std::string& name = test.short_name;
+std::optional<packaged::Program> with_only_tests(packaged::Program command, std::string_view format,
+                                                 std::vector<std::string> names,
+                                                 const std::vector<std::string>& other_files) {
+  if (has_finer_filter(command, format)) return std::nullopt;
+  for (std::string& name : names) name = as_filter_knows_it(format, name);
   const std::string program = plain_file_name(command.path);
-  std::vector<std::string>& arguments = command.arguments;
   // A variable also gets through scripts and Makefiles.
-  if (test.format == "GoogleTest") {
-    command.environment["GTEST_FILTER"] = name;
-  } else if (test.format == "pytest") {
-    command.environment["PYTEST_ADDOPTS"] +=
-        " -k " + after_last(name.substr(0, name.find('[')), "::");
-  } else if (test.format == "Go" && command.environment.contains("GOFLAGS") &&
+  if (format == "GoogleTest") {
+    command.environment["GTEST_FILTER"] = fmt::to_string(fmt::join(names, ":"));
+  } else if (format == "pytest") {
+    std::string& options = command.environment["PYTEST_ADDOPTS"];
+    options += fmt::format(" -k '{}'", fmt::join(names, " or "));
+    for (const std::string& file : other_files) {
+      if (file.find('\'') == file.npos) options += " '--ignore=" + file + "'";
+    }
+  } else if (format == "Go" && command.environment.contains("GOFLAGS") &&
              !program.ends_with(".test")) {
-    command.environment["GOFLAGS"] += " -" + go_filter(name);
-  } else if ((test.format == "TAP" || test.format == "node --test") && program == "node") {
-    arguments.insert(arguments.begin(),
-                     "--test-name-pattern=^" + as_regular_expression(name) + "$");
-  } else {
-    const std::vector<std::string> more = filter_arguments(test.format, name);
-    if (more.empty() || program == "make" || program == "sh" || program == "bash")
-      return std::nullopt;
-    if (program == "npm" && std::ranges::count(arguments, "--") == 0) arguments.emplace_back("--");
-    arguments.insert(arguments.end(), more.begin(), more.end());
+    command.environment["GOFLAGS"] += " -run=^" + ending_in_one_of(names);
+  } else if ((format == "TAP" || format == "node --test") && program == "node") {
+    command.arguments.insert(command.arguments.begin(),
+                             "--test-name-pattern=^" + ending_in_one_of(names));
+  } else if (!add_arguments(command, filter_arguments(format, names))) {
+    return std::nullopt;
   }
+  return command;
+}
+
+packaged::Program with_each_test_named(packaged::Program command, std::string_view format) {
+  if (format == "pytest") command.environment["PYTEST_ADDOPTS"] += " -vvv";  // It outweighs -qq.
+  if (format == "cargo") {
+    command.environment["RUST_TEST_THREADS"] = "1";
+    std::erase_if(command.arguments, [](const std::string& each) {
+      return each == "--quiet" || each == "-q" || each == "--nocapture";
+    });
+  }
+  if (format == "Go") add_arguments(command, {"-test.v=true", "-test.parallel=1"});
+  if (format == "unittest") add_arguments(command, {"-v"});
+  if (format == "Jest") add_arguments(command, {"--verbose"});
+  if (format == "Vitest") add_arguments(command, {"--reporter=verbose"});
   return command;
 }
 

@@ -1,16 +1,24 @@
-// Makes a command run only one of its tests, so that the many runs of a diagnosis are short.
+// Makes a command run only some of its tests, or name each test that ends.
+//
+// A script may still ignore these changes, so the caller must check their effect.
 #pragma once
 
 #include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
 
-#include "scenarios/run/command/test_output.h"
 #include "sim/kernel/program.h"
 
 namespace keelson::programs {
 
-// Returns nothing if the test's runner has no filter that can be set from here. A script may still
-// ignore the filter, so the caller must check its effect.
-std::optional<packaged::Program> with_only_test(packaged::Program command,
-                                                const TestResults::Test& test);
+// `format` is TestFormat::name, and the names lack their package. The runner need not load
+// `other_files`. Returns nothing if it has no filter that can be set from here.
+std::optional<packaged::Program> with_only_tests(packaged::Program command, std::string_view format,
+                                                 std::vector<std::string> names,
+                                                 const std::vector<std::string>& other_files = {});
+
+// The tests also run one after another, if the runner can be told so.
+packaged::Program with_each_test_named(packaged::Program command, std::string_view format);
 
 }  // namespace keelson::programs

@@ -55,7 +55,7 @@ const std::vector<TestFormat> kTestFormats = {
   {"pytest", {
     {"=% FAILURES =%", opens_section}, {"=% ERRORS =%", opens_section},
     {"=% short test summary info =%", opens_section},
-    {"_ _ _ *", is_output},
+    {"_ _ _ *", is_output}, {"!% stopping after *", gives_up}, {"!% Interrupted: *", gives_up},
     {"_% ERROR at % of {*} _%", fails_below, kInSection},
     {"_% ERROR collecting {*} _%", fails_below, kInSection},
     {"_% {*} _%", fails_below, kInSection}, {"_ {*} _", fails_below, kInSection},
@@ -148,7 +148,7 @@ const std::vector<TestFormat> kTestFormats = {
     {"# cancelled {@}", counts}, {"# Subtest: {*}", opens_group},
     {"location: '{*}:@:@'", file_of_last},
     {"failureType: 'subtestsFailed'", was_a_suite}, {"# Subtest*", separates},
-    {"1..@", separates}}},
+    {"1..{@}", plans}, {"Bail out!*", gives_up}}},
   {"prove", {
     {"#~Failed test '{*}'", fails_below}, {"# Looks like *", separates},
     {"#~at {*} line @.", file_of_last},

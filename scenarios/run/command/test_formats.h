@@ -35,6 +35,8 @@ enum class LineMeaning : std::uint8_t {
   none_ran,     // This part of the suite has no test that ran, unless another line counts some.
   cached,       // An earlier result is repeated.
   was_a_suite,  // The last failure only sums up others.
+  plans,        // So many tests are to run.
+  gives_up,     // The remaining tests will not run.
   opens_section,
   panics,  // It opens a section, and is also output.
   closes_section,

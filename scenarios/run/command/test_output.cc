@@ -20,10 +20,10 @@
 namespace keelson::programs {
 
 // Some frameworks give the reason first, and others last.
-class OutputExcerpt {
+template <std::size_t kLinesAtEachEnd>
+class EndsOfOutput {
  public:
   void add(std::string_view line) {
-    constexpr std::size_t kLinesAtEachEnd = 10;
     if (without_margins(line).empty()) return;
     (first_.size() < kLinesAtEachEnd ? first_ : last_).push_back(fmt::format("{}\n", line));
     if (last_.size() <= kLinesAtEachEnd) return;
@@ -41,6 +41,17 @@ class OutputExcerpt {
   std::deque<std::string> first_;
   std::deque<std::string> last_;
   std::size_t left_out_ = 0;
+};
+
+struct OutputExcerpt {
+  EndsOfOutput<10> shown;
+  EndsOfOutput<200> searched;
+
+  void add(std::string_view line) {
+    shown.add(line);
+    searched.add(line);
+  }
+  std::string text() const { return shown.text(); }
 };
 
 namespace {
@@ -104,7 +115,8 @@ void read_junit_case(pugi::xml_node test, TestResults& results) {
       {.name = name,
        .output = output.text(),
        .short_name = name_in(test.attribute("classname").value()),
-       .was_retried = test.child("failure").empty() && test.child("error").empty()});
+       .was_retried = test.child("failure").empty() && test.child("error").empty(),
+       .long_output = output.searched.text()});
 }
 
 bool is_count(LineMeaning meaning) {
@@ -134,8 +146,8 @@ void add_new_tests(const std::vector<TestResults::Test>& more,
 // Reads the lines as those of one format.
 class TestOutput::Reader {
  public:
-  Reader(const TestFormat& format, const std::string& folder)
-      : format_(&format), prefix_(folder + "/") {}
+  Reader(const TestFormat& format, const std::string& folder, std::string package)
+      : format_(&format), prefix_(folder + "/"), file_(std::move(package)) {}
 
   // `text` is the line without its margins.
   void read(std::string_view line, std::string_view text, bool is_waiting) {
@@ -149,6 +161,8 @@ class TestOutput::Reader {
       const std::optional<std::string_view> marked = match_line(rule.pattern, text);
       if (!marked) continue;
       is_in_section_ |= rule.meaning == LineMeaning::panics;
+      results_.has_stopped_early |=
+          rule.meaning == LineMeaning::panics || rule.meaning == LineMeaning::gives_up;
       if (rule.meaning == LineMeaning::is_output || rule.meaning == LineMeaning::panics) break;
       apply(rule.meaning, std::string(*marked), text, has_matched);
       has_matched = true;
@@ -161,13 +175,16 @@ class TestOutput::Reader {
     if (passed_ > 0 && !has_counts_) found.count = passed_ + failed_.size();
     found.count -= std::min(found.count, skipped_);
     found.is_count_known |= has_uncounted_tests_ && has_only_skipped();
+    if (found.count > 0 || has_uncounted_tests_ || has_passes_ || !failed_.empty())
+      found.formats.insert(format_->name);
+    found.has_stopped_early |= !failed_.empty() && numbered_ < planned_;
     for (const Failed& each : failed_) {
       // Go also reports the test around a subtest.
       const std::string below = each.name + "/";
       const auto is_part = [&](const Failed& other) { return other.name.starts_with(below); };
       if (std::ranges::any_of(failed_, is_part)) continue;
       found.failed.push_back({each.name, each.output.text(), each.short_name, format_->name,
-                              each.was_retried, each.was_waiting});
+                              each.was_retried, each.was_waiting, each.output.searched.text()});
     }
     for (const auto& [name, output] : running_) {
       found.unfinished.push_back({joined(file_, name), output.text(), name, format_->name});
@@ -241,6 +258,8 @@ class TestOutput::Reader {
     if (meaning == counts_skipped) skipped_ += number;
     if (meaning == is_skipped) ++skipped_;
     if (meaning == one_passed) ++passed_;
+    if (meaning == plans) planned_ += number;
+    if (line.starts_with("ok") || line.starts_with("not ok")) ++numbered_;
     if (meaning == cached) results_.cached_line = line;
     if (meaning == counts_retries && failed_.empty()) {
       apply_to_test(was_retried, "(unnamed; run pytest with -v)", line);
@@ -332,14 +351,16 @@ class TestOutput::Reader {
   std::string heading_;               // The beginning of a name that has several lines.
   std::uint64_t passed_ = 0;
   std::uint64_t skipped_ = 0;
+  std::uint64_t planned_ = 0;  // These two count the lines of TAP.
+  std::uint64_t numbered_ = 0;
   bool has_counts_ = false;
   bool has_passes_ = false;
   bool is_in_section_ = false;
   bool has_uncounted_tests_ = false;
 };
 
-TestOutput::TestOutput(const std::string& folder) {
-  for (const TestFormat& format : test_formats()) readers_.emplace_back(format, folder);
+TestOutput::TestOutput(const std::string& folder, const std::string& package) {
+  for (const TestFormat& format : test_formats()) readers_.emplace_back(format, folder, package);
 }
 
 TestOutput::~TestOutput() = default;
@@ -391,6 +412,8 @@ TestResults TestOutput::finish() {
     add_new_tests(more.unfinished, all.unfinished);
     all.count = std::max(all.count, more.count);  // One framework may run another.
     all.is_count_known |= more.is_count_known || more.count > 0;
+    all.formats.insert(more.formats.begin(), more.formats.end());
+    all.has_stopped_early |= more.has_stopped_early;
     if (all.cached_line.empty()) all.cached_line = more.cached_line;
   };
   for (const Reader& reader : readers_) add_results(reader.results());

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,18 +20,22 @@ struct TestResults {
     std::string_view format = {};  // As TestFormat::name.
     bool was_retried = false;
     bool was_waiting = false;  // See TestOutput::set_waiting().
+    std::string long_output = {};  // It has far more lines than `output`, which is for people.
   };
   std::vector<Test> failed = {};
   std::vector<Test> unfinished = {};
   std::uint64_t count = 0;       // How many ran, as far as the output says.
   bool is_count_known = false;   // If it is, 0 means that no test ran.
   std::string cached_line = {};  // A line that repeats an earlier result.
+  std::set<std::string_view> formats = {};  // Tests have run in these.
+  bool has_stopped_early = false;           // The runner has left out the tests after a failure.
 };
 
 class TestOutput {
  public:
-  // The names of tests have paths that are relative to `folder`.
-  explicit TestOutput(const std::string& folder = "");
+  // The names of tests have paths that are relative to `folder`. They begin with `package`, which
+  // is for a test program that runs without the launcher that would print it.
+  explicit TestOutput(const std::string& folder = "", const std::string& package = "");
   ~TestOutput();
   TestOutput(const TestOutput&) = delete;
   TestOutput& operator=(const TestOutput&) = delete;

@@ -1,108 +1,25 @@
 // Tested by tests/tools/test_command.py.
 #include "scenarios/run/command/tested_command.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <utility>
 
-#include "scenarios/run/command/command_date.h"
-#include "scenarios/run/command/command_run.h"
 #include "scenarios/run/command/diagnosis.h"
 #include "scenarios/run/command/environment.h"
 #include "scenarios/run/command/needed_delays.h"
-#include "scenarios/run/command/slowness.h"
+#include "scenarios/run/command/seed_verdict.h"
 #include "scenarios/run/command/stored_preemptions.h"
-#include "scenarios/run/command/test_filter.h"
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/run/command/struck_chances.h"
+#include "scenarios/run/command/suite/division.h"
+#include "scenarios/run/command/suite/suite.h"
 #include "scenarios/stage/search.h"
 
 namespace keelson::programs {
 
 namespace {
 
-// A baseline that needs another date or variable is given up at once, but only this often. Then it
-// runs to its end, so that a folder with a file of each day does not take a try for each.
-constexpr int kHastyBaselines = 5;
-constexpr int kMaxBaselines = 8;
-// Running a test alone pays if the suite has this many system calls, and the test far fewer.
-constexpr std::uint64_t kCallsOfLongSuite = 2000;
-constexpr std::uint64_t kSuitesToFailAlone = 6;  // The search for its seed may cost so many.
+constexpr std::uint64_t kSuitesToFailAlone = 6;  // The search for a test's seed may cost so many.
 constexpr std::uint64_t kSeedsToFailAlone = 64;
-
-// Returns an empty text if the baseline has shown something worth testing.
-std::string why_vacuous(const RunRecord& record, const scenarios::Chances& chances,
-                        bool has_check) {
-  using scenarios::ChanceKind;
-  if (record.tests.is_count_known && record.tests.count == 0) return "no test ran";
-  if (!record.is_alone) return "";
-  if (has_check) {
-    return record.has_changed_files ? ""
-                                    : "the command changed no file, so a power loss tests nothing";
-  }
-  if (record.has_aws) {
-    return chances.count(ChanceKind::request) > 0 ? ""
-                                                  : "AWS got no request that a fault could strike";
-  }
-  if (record.processes == record.tool_processes) return "no test ran, only launchers and compilers";
-  if (chances.count(ChanceKind::thread) + chances.count(ChanceKind::process) > 0) return "";
-  return "nothing could be preempted, so only the clock and the random numbers varied; for a "
-         "command with one thread, try --check or --aws";
-}
-
-scenarios::Baseline summarize(const RunRecord& record, const scenarios::Chances& chances,
-                              const TestedCommand& test) {
-  const TestResults& tests = record.tests;
-  scenarios::Baseline baseline{
-      .tests = tests.is_count_known ? tests.count : 0,
-      .may_have_passing_tests =
-          !tests.failed.empty() && (!tests.is_count_known || tests.count > tests.failed.size()),
-      .processes = record.processes,
-      .tool_processes = record.tool_processes};
-  if (!record.has_ended) return baseline;
-  const std::string vacuity = why_vacuous(record, chances, test.check.has_value());
-  if (!vacuity.empty()) baseline.vacuities.push_back(vacuity);
-  if (!tests.cached_line.empty()) {
-    baseline.warnings.push_back("a result came from a cache, so switch that off: " +
-                                tests.cached_line);
-  }
-  if (record.seems_to_buffer) {
-    baseline.warnings.emplace_back(
-        "the command printed all its lines at once; if it buffers them, the check misses what it "
-        "has promised, so flush each line");
-  }
-  const bool may_lack_variable =
-      !record.findings.failures.empty() || (tests.is_count_known && tests.count == 0);
-  if (may_lack_variable && !test.left_out_variables.empty()) {
-    baseline.hint_at_variables =
-        scenarios::printable_text(fmt::format("if it works in your shell, pass on what it lacks "
-                                              "with --env NAME; these variables were left out: {}",
-                                              fmt::join(test.left_out_variables, " ")));
-    baseline.warnings.push_back(baseline.hint_at_variables);
-  }
-  return baseline;
-}
-
-void add_warnings_about_code(const RunOrders& orders, scenarios::Baseline& baseline) {
-  std::vector<std::string> warnings = orders.timed_sites.warnings();
-  for (const std::string& path : orders.threads.known.unreadable_files) {
-    warnings.push_back(say_unreadable(path));
-  }
-  for (const auto& [path, error] : orders.threads.known.errors_of_dwarf) {
-    if (error.empty()) continue;
-    warnings.push_back(
-        fmt::format("the debug information of {} cannot be read ({}), so reports lack its lines; "
-                    "if it is compressed, use zlib",
-                    path, error));
-  }
-  if (!orders.threads.uses_places) {
-    warnings.emplace_back(
-        "the command fails when its code is watched, so races are found only near system calls");
-  }
-  for (const std::string& each : warnings)
-    baseline.warnings.push_back(scenarios::printable_text(each));
-}
 
 // Returns nothing if the command has failed as a whole.
 std::optional<TestResults::Test> failed_test_in(const RunRecord& record,
@@ -144,86 +61,81 @@ std::optional<ExperimentResult> simple_failure(const std::string& fingerprint,
 
 class CommandSearch final : public scenarios::Search {
  public:
-  CommandSearch(TestedCommand test, std::shared_ptr<CommandDate> date)
-      : test_(std::move(test)), date_(std::move(date)) {}
-
-  void look_first(const Run& run) override {
-    if (baseline_) return;
-    chances_.begin_baseline();
-    for (int tries = 1; !try_baseline(run, tries <= kHastyBaselines) && tries < kMaxBaselines;
-         ++tries) {
-      date_->advance();
-    }
-    if (orders_.threads.known.count > 0 || orders_.threads.known.has_agent) try_without_places(run);
-    chances_.end_baseline();
-    complete_survey(run);
-    baseline_ = summarize(record_, chances_, test_);
-    add_warnings_about_code(orders_, *baseline_);
-    baseline_->date = date_->text();
-    for (const auto& [fingerprint, test] : record_.findings.failures)
-      orders_.failing_anyway.insert(fingerprint);
-    // A power loss would get the blame, or would hide the failure.
-    orders_.keeps_power = !orders_.failing_anyway.empty();
-    orders_.may_skip_to_new_year = !date_->has_met_certificate();
-    files_of_baseline_ = date_->files();
+  CommandSearch(TestedCommand test, std::shared_ptr<KeptResults> kept)
+      : kept_(std::move(kept)), suite_(std::move(test), kept_) {
+    set_up({});
   }
 
+  void set_up(scenarios::SearchSetup setup) override {
+    setup_ = std::move(setup);
+    kept_->store = setup_.store;
+    state().orders.earlier = {
+        .known = setup_.known,
+        .reader = std::make_shared<CauseReader>(folder(), setup_.list_sources)};
+  }
+
+  void look_first(std::uint64_t seed, const Run& run) override { suite_.turn_to_seed(seed, run); }
+  std::vector<scenarios::SuitePart> plan(const std::function<scenarios::ChangedLines()>& changes,
+                                         const Run& run) override {
+    return suite_.plan(changes, run);
+  }
+  std::string folder() const override {
+    return suite_.whole().state.test.program.working_directory;
+  }
+  std::set<std::string> files_of_baseline() const override { return suite_.whole().baseline.files; }
+
   void prepare(std::uint64_t seed, const sim::ChoicesByStream* replayed) override {
-    seed_ = orders_.threads.seed = seed;
-    orders_.threads.trial = {};
-    chances_.share_for(replayed == nullptr ? std::optional(seed) : std::nullopt);
-    orders_.preempts_by_rate =
-        replayed != nullptr && has_preemptions_by_rate(*replayed, test_.machine);
-    orders_.syncs = {};
-    longest_request_delay_.reset();
+    RunOrders& orders = state().orders;
+    orders.threads.seed = seed;
+    orders.threads.trial = {};
+    orders.threads.is_filtered = suite_.present().is_filtered;
+    chances().share_for(replayed == nullptr ? std::optional(seed) : std::nullopt);
+    orders.preempts_by_rate =
+        replayed != nullptr && has_preemptions_by_rate(*replayed, state().test.machine);
+    orders.syncs = {};
+    state().longest_request_delay.reset();
   }
 
   scenarios::Findings findings() const override {
-    scenarios::Findings all = record_.findings;
-    all.baseline = baseline_.value_or(scenarios::Baseline());
-    all.coverage = coverage();
+    const RunRecord& record = state().record;
+    scenarios::Findings all = record.findings;
+    all.baseline = suite_.whole().baseline.summary;
+    all.coverage = struck_chances(suite_.whole().state, state());
+    const Suite::Part& part = suite_.present();
+    const bool is_alone = part.is_filtered && part.tests.size() == 1;
+    for (const std::string& test : part.tests)
+      all.turns[test] = {1, record.all_failures.have_ended_run && !is_alone ? 1U : 0U};
     for (auto& [fingerprint, test] : all.failures) {
-      test.seed = seed_;
-      if (!test.fails_anyway) test.diagnosis.suspects = record_.requests.suspects;
+      test.seed = state().orders.threads.seed;
+      if (!test.fails_anyway) test.diagnosis.suspects = record.requests.suspects;
     }
     return all;
   }
 
-  void excuse_slowness(const sim::Choices& choices, scenarios::RunResult& result,
-                       const Run& run) override {
-    if (!result.failure || !record_.findings.failures.contains(result.failure->fingerprint)) return;
-    if (record_.timed_out.themselves.empty() || record_.requests.suspects.empty()) return;
-    const CommandSearch before = *this;
-    const scenarios::Findings left =
-        without_slow_tests({true, record_, choices.recorded()}, experiments_with(run));
-    *this = before;
-    record_.findings = left;
-    if (!left.failures.contains(result.failure->fingerprint)) take_next_failure(result.failure);
-  }
-
-  // Two seeds are alike if the test says the same in both, and both need their long delays.
-  void group_failures(const sim::Choices& choices, const Run& run) override {
-    if (record_.findings.failures.empty()) return;
-    const CommandSearch before = *this;
-    const std::set<std::string> by_long_delays =
-        failures_by_long_delays({true, record_, choices.recorded()}, experiments_with(run));
-    *this = before;
-    for (auto& [fingerprint, test] : record_.findings.failures) {
-      if (test.is_unfinished || test.fails_anyway) continue;
-      if (!by_long_delays.contains(fingerprint)) test.symptom = fmt::format("seed {}", seed_);
-      test.groups[test.symptom] = {.seed = seed_, .message = test.message};
-    }
+  void judge(const sim::Choices& choices, bool wants_needs, scenarios::RunResult& result,
+             const Run& run) override {
+    if (state().record.findings.failures.empty()) return;
+    CommandState judged = state();
+    judged.record.findings =
+        judge_seed(judged.orders.threads.seed, {true, judged.record, choices.recorded()},
+                   wants_needs, setup_, result, experiments_with(run));
+    state() = std::move(judged);
   }
 
   Diagnoses diagnose(std::uint64_t seed, const std::string& fingerprint, const Run& run,
                      const std::function<bool()>& is_over) override {
-    const RunExperiment experiment = experiments_with(run);
-    const ExperimentResult failed = experiment({.seed = seed});
-    const CommandSearch whole = *this;
+    const ExperimentResult failed = experiments_with(run)({.seed = seed});
+    if (!failed.record.findings.failures.contains(fingerprint)) return {};
+    const RunExperiment experiment = [&](Experiment wanted) {
+      if (!wanted.choices) wanted.seed = scenarios::seed_in_part_of(seed, wanted.seed);
+      return without_known_cause(experiments_with(run)(wanted), failed.record, fingerprint);
+    };
     Diagnoses found;
-    const auto alone = fail_alone(failed.record, fingerprint, run, is_over);
+    std::optional<ExperimentResult> alone;
+    if (turn_to_failed_test(failed.record, fingerprint, run))
+      alone = simple_failure(fingerprint, experiment, failed.record.system_calls, is_over);
     if (alone) found = diagnose_failure(*alone, fingerprint, experiment, is_over);
-    *this = whole;
+    suite_.turn_to_seed(seed, run);
     // A timeout of the test alone does not excuse a race in the suite.
     const auto symptom_of = [&](const ExperimentResult& each) {
       return each.record.findings.failures.at(fingerprint).symptom;
@@ -237,170 +149,91 @@ class CommandSearch final : public scenarios::Search {
     return found;
   }
 
-  std::map<std::string, std::string> files_of_baseline() const override {
-    const std::string prefix = test_.program.working_directory + "/";
+  std::int64_t begin_run() override {
+    state().record = {};
+    chances().begin_run();
+    return state().epoch_ms;
+  }
+  scenarios::Chances& chances() override { return state().chances; }
+  std::optional<Duration> longest_request_delay() const override {
+    return state().longest_request_delay;
+  }
+  scenarios::RequestRecord& requests() override { return state().record.requests; }
+  std::map<std::uint16_t, bool>& forwarded_ports(const std::string& machine) override {
+    return state().ports[machine];
+  }
+  std::map<std::string, std::string> compiled_for(const std::string& machine) const override {
+    const TestProgram* const program = suite_.present().program;
     std::map<std::string, std::string> files;
-    for (const std::string& path : files_of_baseline_) {
-      if (path.starts_with(prefix)) files[path.substr(prefix.size())] = path;
-    }
+    if (machine == state().test.machine && program != nullptr && !program->stored_as.empty())
+      files[program->path] = suite_.compiled_program();
     return files;
   }
 
-  std::int64_t begin_run() override {
-    record_ = {};
-    chances_.begin_run();
-    return date_->epoch_ms();
-  }
-  scenarios::Chances& chances() override { return chances_; }
-  std::optional<Duration> longest_request_delay() const override { return longest_request_delay_; }
-  scenarios::RequestRecord& requests() override { return record_.requests; }
-
   std::unique_ptr<Extension> join(Deployment& deployment) {
-    return make_command_run(deployment, test_, orders_, record_);
+    return make_command_run(deployment, state().test, state().orders, state().record);
   }
 
  private:
+  CommandState& state() const { return suite_.present().state; }
+
   // `run` outlives the result.
   RunExperiment experiments_with(const Run& run) {
     return [this, &run](const Experiment& experiment) {
       prepare(experiment.seed, experiment.choices ? &*experiment.choices : nullptr);
-      orders_.syncs = experiment.syncs;
-      orders_.threads.trial = experiment.race_trial;
-      longest_request_delay_ = experiment.longest_request_delay;
+      state().orders.syncs = experiment.syncs;
+      state().orders.threads.trial = experiment.race_trial;
+      state().longest_request_delay = experiment.longest_request_delay;
       sim::Choices choices = experiment.choices
                                  ? sim::Choices(*experiment.choices)
                                  : sim::Choices(experiment.seed, sim::Choices::Recording::on);
       std::uint64_t calls = 0;
-      orders_.is_void = [&](const CommandProcesses&) { return ++calls > experiment.most_calls; };
+      state().orders.is_void = [&](const CommandProcesses&) {
+        return ++calls > experiment.most_calls;
+      };
       const std::optional<scenarios::Failure> failure = run(choices).failure;
-      orders_.is_void = {};
-      return ExperimentResult{failure.has_value(), record_, choices.recorded(),
-                              failure ? failure->facts.needs : scenarios::NeededFaults()};
+      state().orders.is_void = {};
+      return ExperimentResult{failure.has_value(), state().record, choices.recorded(),
+                              failure ? failure->facts.needs : scenarios::NeededFaults(),
+                              experiment.seed};
     };
   }
 
-  // The run's own failure was excused, so another of its failures takes that place, if it has one.
-  void take_next_failure(std::optional<scenarios::Failure>& failure) {
-    auto& failures = record_.findings.failures;
-    const auto next = std::ranges::min_element(
-        failures, {}, [](const auto& each) { return each.second.fails_anyway; });
-    if (next == failures.end() || !failure) return failure.reset();
-    next->second.is_first = true;
-    record_.findings.seeds_failing_anyway = next->second.fails_anyway ? 1 : 0;
-    failure->fingerprint = next->first;
-    failure->message = next->second.message;
-    const scenarios::NeededFaults struck = failure->facts.needs;
-    failure->facts = next->second.facts;
-    if (next->second.fails_anyway) return;
-    failure->facts.needs = struck;
-    for (const std::string& line : record_.requests.suspects) {
-      failure->message += scenarios::RequestRecord::kLineStart + line;
-    }
+  // A new failure must not be traded for a known one of the same test.
+  ExperimentResult without_known_cause(ExperimentResult result, const RunRecord& failed,
+                                       const std::string& fingerprint) const {
+    auto& failures = result.record.findings.failures;
+    if (!failures.contains(fingerprint) || fails_alike(failed, result.record, fingerprint))
+      return result;
+    const auto& causes = failures.at(fingerprint).facts.causes;
+    if (!excuses_for(setup_.known, fingerprint, causes, std::nullopt).empty())
+      failures.erase(fingerprint);
+    return result;
   }
 
-  // Becomes the search of a command that runs only the failed test, and returns a run in which it
-  // fails. The choices of the whole suite mean nothing there, so it takes new seeds. Under AWS, the
-  // runs of the whole suite explain many tests at once.
-  std::optional<ExperimentResult> fail_alone(const RunRecord& whole, const std::string& fingerprint,
-                                             const Run& run, const std::function<bool()>& is_over) {
+  // Returns true if the following runs have only that test, and are much shorter for it. The
+  // choices of the whole suite mean nothing there. Under AWS, its runs explain many tests at once.
+  bool turn_to_failed_test(const RunRecord& whole, const std::string& fingerprint, const Run& run) {
     const std::optional<TestResults::Test> test = failed_test_in(whole, fingerprint);
-    if (!test || whole.has_aws || whole.system_calls < kCallsOfLongSuite) return std::nullopt;
-    const std::optional<packaged::Program> filtered = with_only_test(test_.program, *test);
-    if (!filtered) return std::nullopt;
-    // The copy keeps this baseline from moving the date of later seeds.
-    *this = CommandSearch(test_, std::make_shared<CommandDate>(*date_));
-    test_.program = *filtered;
-    look_first(run);
-    if (!orders_.failing_anyway.empty() || 2 * record_.system_calls > whole.system_calls)
-      return std::nullopt;
-    return simple_failure(fingerprint, experiments_with(run), whole.system_calls, is_over);
+    if (!test || whole.has_aws || whole.system_calls < kCallsOfLongSuite ||
+        suite_.present().is_filtered || !suite_.turn_to_test(*test, run))
+      return false;
+    const CommandBaseline& baseline = suite_.present().baseline;
+    return baseline.failing_anyway.empty() && 2 * baseline.calls <= whole.system_calls;
   }
 
-  // Only some seeds take their share of the stretches, so the number for all would be wrong.
-  std::map<std::string, scenarios::Coverage> coverage() const {
-    std::map<std::string, scenarios::Coverage> all = chances_.coverage();
-    for (const char* const kind : {"thread", "process"}) {
-      if (all.contains(kind)) all[kind].seeds_for_all = 0;
-      if (orders_.threads.known.count > 0 && all[kind].struck.empty()) all.erase(kind);
-    }
-    if (const std::uint64_t places = orders_.threads.known.count) {
-      all["place"] = {.wording = "threads were delayed at {} places in the code",
-                      .chances = places,
-                      .struck = record_.threads.struck};
-    }
-    const std::vector<FreshStart>& starts = orders_.threads.known.starts;
-    if (std::ranges::any_of(starts, [](const auto& each) { return each.visit > 1; })) {
-      all["repetition"] = {.wording = "code that runs often was tried in {} parts of the run",
-                           .chances = starts.size(),
-                           .struck = record_.threads.starts};
-    }
-    return all;
-  }
-
-  // Threads that are not joined may not have run yet. A long suite has little of its code there.
-  void complete_survey(const Run& run) {
-    constexpr std::uint64_t kCallsOfShortRun = 2000;
-    RaceOrders& orders = orders_.threads;
-    orders.known.calls = record_.threads.calls;
-    if (!orders.known.exits_early || orders.known.calls > kCallsOfShortRun) return;
-    const RunRecord baseline = record_;
-    sim::Choices no_faults{sim::ChoicesByStream()};
-    orders.surveys_again = true;
-    (void)run(no_faults);
-    orders.surveys_again = false;
-    record_ = baseline;
-  }
-
-  // A program may notice breakpoints or an agent, and must not get the blame for that.
-  void try_without_places(const Run& run) {
-    const std::size_t failures = record_.findings.failures.size();
-    if (failures == 0) return;
-    const RaceOrders with_places = std::exchange(orders_.threads, {.uses_places = false});
-    (void)try_baseline(run, false);
-    if (record_.findings.failures.size() >= failures) orders_.threads = with_places;
-  }
-
-  // Returns false if the baseline must be repeated.
-  bool try_baseline(const Run& run, bool is_hasty) {
-    packaged::Program adapted = test_.program;
-    bool is_adapted = false;
-    orders_.is_void = [&](const CommandProcesses& processes) {
-      is_adapted |= adapt_to_tools(processes, adapted);
-      return is_hasty && (is_adapted || is_baseline_outdated());
-    };
-    do {
-      sim::Choices no_faults{sim::ChoicesByStream()};
-      (void)run(no_faults);
-    } while (orders_.timed_sites.end_try(!record_.findings.failures.empty()));
-    orders_.is_void = {};
-    test_.program = adapted;
-    return !is_adapted && !is_baseline_outdated();
-  }
-
-  bool is_baseline_outdated() const {
-    return date_->has_met_future_file() || record_.requests.needs_another_baseline;
-  }
-
-  TestedCommand test_;
-  std::shared_ptr<CommandDate> date_;
-  std::set<std::string> files_of_baseline_;
-  scenarios::Chances chances_;
-  std::optional<scenarios::Baseline> baseline_;
-
-  // These belong to the present or the last run.
-  std::uint64_t seed_ = 0;
-  RunOrders orders_;
-  std::optional<Duration> longest_request_delay_;
-  RunRecord record_;
+  const std::shared_ptr<KeptResults> kept_;
+  Suite suite_;
+  scenarios::SearchSetup setup_;
 };
 
 }  // namespace
 
 void add_tested_command(TestedCommand test, Host host, System& system) {
   if (test.check) stop_buffering(test.program, host.program);
-  const auto date = std::make_shared<CommandDate>();
-  host.program.observer = date;
-  const auto search = std::make_shared<CommandSearch>(std::move(test), date);
+  const auto kept = std::make_shared<KeptResults>();
+  host.program.observer = kept;
+  const auto search = std::make_shared<CommandSearch>(std::move(test), kept);
   system.machines.push_back(std::move(host));
   system.search = search;
   system.extensions.emplace_back(

@@ -19,6 +19,10 @@ struct TestedCommand {
   std::optional<packaged::Program> check = {};
   Duration timeout = std::chrono::minutes(15);       // For the program, and again for the check.
   std::vector<std::string> left_out_variables = {};  // The caller has these, and the program not.
+  bool has_other_machines = false;
+  // These two are for a test program that runs without its launcher (suite/test_programs.h).
+  std::string package = {};
+  int exit_code_of_failure = 0;
 };
 
 // Adds the test with its machine, and the search (scenarios/stage/search.h) that aims its faults.

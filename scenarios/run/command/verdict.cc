@@ -29,6 +29,7 @@ struct OneFailure {
   scenarios::FailedTest test;
   bool has_timed_out = false;
   std::string short_name = {};
+  std::string long_output = {};
 };
 
 bool is_late(const CommandResult& result) {
@@ -102,7 +103,8 @@ OneFailure failure_of_test(const TestResults::Test& test, const Ending& ending) 
       "test " + test.name,
       {.name = test.name, .message = message, .symptom = symptom_in(test.output), .facts = facts},
       has_run_into_limit(test.output, test.was_waiting),
-      test.short_name};
+      test.short_name,
+      test.long_output};
 }
 
 // A hang or a crash comes first, so that no failed assertion hides it.
@@ -162,11 +164,60 @@ bool is_accepted(scenarios::RunContext& context, const std::string& promise,
          is_excused(message.replace(at + 1, failure.test.name.size(), failure.short_name));
 }
 
+std::vector<std::string> causes_of_hang(const Ending& ending) {
+  std::vector<std::string> causes;
+  for (const std::string& function : ending.hang.threads.functions) {
+    causes.push_back(as_cause("a hang in " + function));
+  }
+  if (causes.empty()) causes.emplace_back("a hang");
+  return causes;
+}
+
+std::vector<std::string> causes_of(const OneFailure& failure, const Ending& ending,
+                                   CauseReader& reader) {
+  const scenarios::FailedTest& test = failure.test;
+  if (!test.name.empty() && !test.is_unfinished)
+    return reader.causes_of({.name = test.name, .long_output = failure.long_output});
+  // Go ends a test that hangs with a panic, whose stacks may push its reason out of the output.
+  const std::string reason = scenarios::stated_reason(ending.result.output);
+  const bool is_hang_of_go = !ending.hang.threads.functions.empty() &&
+                             (reason.empty() || reason.starts_with("panic: test timed out") ||
+                              reason.starts_with("fatal error: all goroutines are asleep"));
+  if (is_late(ending.result) || is_hang_of_go) return causes_of_hang(ending);
+  if (has_crashed(ending) && reason.empty()) {
+    const auto& stack = test.facts.stack;
+    return {as_cause(fmt::format("a crash {} {}", test.facts.signal,
+                                 stack.empty() ? "" : scenarios::gist_of(stack.front())))};
+  }
+  // The rest of the output may belong to other tests.
+  const std::string& output = ending.result.output;
+  const std::size_t panic = output.rfind("\npanic: ");
+  return reader.causes_of({.name = test.name,
+                           .long_output = reason.empty()
+                                              ? scenarios::last_line_of(output)
+                                              : output.substr(panic == output.npos ? 0 : panic)});
+}
+
+// It also counts the accepted failure.
+bool is_known_or_accepted(scenarios::RunContext& context, const std::string& promise,
+                          const OneFailure& failure, const EarlierFailures& earlier,
+                          scenarios::Findings& findings) {
+  const std::string fingerprint = promise + "/" + failure.kind;
+  const std::vector<std::string>& causes = failure.test.facts.causes;
+  const auto excuses = excuses_for(earlier.known, fingerprint, causes, "");
+  for (const auto& entry : excuses) context.report.evidence().accepted[entry.text()] = 1;
+  if (!excuses.empty()) return true;
+  if (!is_accepted(context, promise, failure)) return false;
+  if (!failure.test.name.empty())
+    findings.accepted_causes[fingerprint].insert(causes.begin(), causes.end());
+  return true;
+}
+
 }  // namespace
 
-void report_ending(scenarios::RunContext& context, const TestedCommand& test, const Ending& ending,
-                   const std::set<std::string>& failing_anyway, scenarios::Findings& findings,
-                   TimedOutTests& timed_out) {
+AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& test,
+                          const Ending& ending, const EarlierFailures& earlier,
+                          scenarios::Findings& findings, TimedOutTests& timed_out) {
   const auto cleaned = [&](std::string_view text) {
     return scenarios::printable_text(
         scenarios::without_secrets(std::string(text), test.program.environment));
@@ -181,13 +232,14 @@ void report_ending(scenarios::RunContext& context, const TestedCommand& test, co
         cleaned(fmt::format("the command exited with 0, although it says that the test '{}' failed",
                             ending.tests.failed.front().name)));
   }
-  if (has_passed || context.report.failed()) return;
+  if (has_passed || context.report.failed()) return {};
 
   const OneFailure whole = failure_of_whole(ending, test.timeout);
   findings.fingerprint_of_command = ending.promise + "/" + cleaned(whole.kind);
   const packaged::Program& program =
       test.check && ending.promise == scenarios::promise::kCheck ? *test.check : test.program;
   std::vector<OneFailure> failures;
+  AllFailures all{.have_ended_run = ending.tests.has_stopped_early};
   bool is_after_timeout = false;
   for (OneFailure each : failures_in(ending, whole)) {
     for (std::string* const text : {&each.kind, &each.test.name, &each.test.message})
@@ -195,8 +247,12 @@ void report_ending(scenarios::RunContext& context, const TestedCommand& test, co
     each.test.facts.test = each.test.name;
     each.test.facts.machines = {test.machine};
     if (each.test.facts.program.empty()) each.test.facts.program = program.path;
+    each.test.facts.causes = causes_of(each, ending, *earlier.reader);
     each.test.facts.clean(cleaned);
-    each.test.fails_anyway = failing_anyway.contains(ending.promise + "/" + each.kind);
+    all.fingerprints.insert(ending.promise + "/" + each.kind);
+    all.have_ended_run |=
+        each.test.is_unfinished || (each.test.name.empty() && ending.tests.count == 0);
+    each.test.fails_anyway = earlier.of_baseline.contains(ending.promise + "/" + each.kind);
     if (each.test.fails_anyway) {
       each.test.message += "\n  It also fails without any fault.";
       each.test.facts.needs.proof = scenarios::NeededFaults::Proof::needed;
@@ -206,9 +262,10 @@ void report_ending(scenarios::RunContext& context, const TestedCommand& test, co
     } else if (is_after_timeout) {
       timed_out.later_failures.insert(ending.promise + "/" + each.kind);
     }
-    if (!is_accepted(context, ending.promise, each)) failures.push_back(std::move(each));
+    if (!is_known_or_accepted(context, ending.promise, each, earlier, findings))
+      failures.push_back(std::move(each));
   }
-  if (failures.empty()) return;
+  if (failures.empty()) return all;
   std::stable_partition(failures.begin(), failures.end(),
                         [](const auto& each) { return !each.test.fails_anyway; });
   OneFailure& first = failures.front();
@@ -217,6 +274,7 @@ void report_ending(scenarios::RunContext& context, const TestedCommand& test, co
   for (const OneFailure& each : failures)
     findings.failures.emplace(ending.promise + "/" + each.kind, each.test);
   context.fail(ending.promise, first.kind, first.test.message, first.test.facts);
+  return all;
 }
 
 }  // namespace keelson::programs

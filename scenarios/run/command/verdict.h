@@ -1,16 +1,19 @@
 // Turns the end of a tested command, or of its check, into one failure for each failed test.
 #pragma once
 
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "scenarios/run/command/causes.h"
 #include "scenarios/run/command/file_history.h"
 #include "scenarios/run/command/hang_watch.h"
 #include "scenarios/run/command/test_output.h"
 #include "scenarios/run/command/tested_command.h"
 #include "scenarios/run/deployment/command.h"
 #include "scenarios/stage/findings.h"
+#include "scenarios/stage/known_cause.h"
 #include "scenarios/stage/scenario.h"
 
 namespace keelson::programs {
@@ -33,10 +36,23 @@ struct TimedOutTests {
   std::set<std::string> later_failures = {};
 };
 
+// The verdict compares failures with these.
+struct EarlierFailures {
+  std::vector<scenarios::KnownCause> known = {};
+  std::set<std::string> of_baseline = {};  // These fingerprints lack the accepted failures.
+  std::shared_ptr<CauseReader> reader = {};
+};
+
+// Both include accepted failures.
+struct AllFailures {
+  std::set<std::string> fingerprints = {};
+  bool have_ended_run = false;  // Some tests may not have begun.
+};
+
 // Adds the failures that the scenario does not accept to `findings`, and fails the run with the
-// one that matters most. `failing_anyway` has the fingerprints of the baseline's failures.
-void report_ending(scenarios::RunContext& context, const TestedCommand& test, const Ending& ending,
-                   const std::set<std::string>& failing_anyway, scenarios::Findings& findings,
-                   TimedOutTests& timed_out);
+// one that matters most. An entry with a narrow need accepts nothing yet.
+AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& test,
+                          const Ending& ending, const EarlierFailures& earlier,
+                          scenarios::Findings& findings, TimedOutTests& timed_out);
 
 }  // namespace keelson::programs

@@ -17,9 +17,7 @@
 
 namespace keelson::compose {
 
-namespace {
-
-Result<images::Path> cache_folder(const Variables& environment) {
+Result<std::filesystem::path> cache_folder(const Variables& environment) {
   constexpr std::pair<const char*, const char*> kPlaces[] = {
       {"KEELSON_CACHE", ""}, {"XDG_CACHE_HOME", "keelson"}, {"HOME", ".cache/keelson"}};
   for (const auto& [variable, below] : kPlaces) {
@@ -29,6 +27,8 @@ Result<images::Path> cache_folder(const Variables& environment) {
   }
   return images::invalid("set KEELSON_CACHE to a folder in which images can be unpacked");
 }
+
+namespace {
 
 Result<images::ImageStore> image_store(const Project& project, const Variables& environment) {
   TRY(const images::Path cache, cache_folder(environment));

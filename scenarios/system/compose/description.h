@@ -4,6 +4,7 @@
 //   YAML files --project.h--> normal form --translation.h--> programs::System
 #pragma once
 
+#include <filesystem>
 #include <functional>
 #include <map>
 #include <string>
@@ -20,6 +21,9 @@ struct Description {
   programs::System system;
   std::function<InputDigests()> digest_inputs;  // It reads every program, so it takes a moment.
 };
+
+// Returns the folder in which the tester keeps its caches. Errors: invalid_argument.
+Result<std::filesystem::path> cache_folder(const Variables& environment);
 
 // `environment` is this process's. Errors: invalid_argument.
 Result<Description> read_description(const std::string& path, const Variables& environment);

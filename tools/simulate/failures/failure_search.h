@@ -24,9 +24,11 @@ struct SearchResult {
   bool has_struck = false;  // True if some run has met all the stored faults.
 };
 
-// `replayed` is the outcome of the file's own choices, with the faults that struck.
+// `replayed` is the outcome of the file's own choices, with the faults that struck. If `is_it` is
+// given, it recognizes the failure in place of the fingerprint, and gets the needs of each run.
+using Recognize = std::function<bool(const Outcome&)>;
 SearchResult search_for_failure(OrderedRuns& runs, sim::Repro repro, const Outcome& replayed,
-                                std::uint64_t first_seed);
+                                std::uint64_t first_seed, const Recognize& is_it = {});
 
 // Returns the kind of runs in which the failure came most often, or null if it never came again.
 const std::pair<const std::string, sim::Rate>* best_rate_of(const sim::Repro& repro);

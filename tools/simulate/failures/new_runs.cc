@@ -48,6 +48,7 @@ NewRuns::NewRuns(const sim::Repro& repro, const Outcome& replayed)
       is_of_command_(replayed.findings.has_value()) {}
 
 Job NewRuns::plain(std::uint64_t seed) const {
+  if (is_of_command_) seed = scenarios::seed_in_part_of(repro_.seed, seed);
   return {.scenario = scenario_of(repro_), .seed = seed, .times = times_};
 }
 

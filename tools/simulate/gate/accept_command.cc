@@ -3,12 +3,15 @@
 #include <fmt/format.h>
 
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <set>
 
 #include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/gate/merging.h"
+#include "tools/simulate/reports/known_in_summary.h"
+#include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/workers/known_failures.h"
 
@@ -20,33 +23,99 @@ constexpr const char* kHeadOfList =
     "# Known failures, one in each line. They are counted, but do not fail a run or a gate.\n"
     "# Remove a line when its bug is fixed. A comment such as \" # bug 812\" may follow it.\n";
 
-void collect_entries(const GateReport& report, std::set<std::string>& entries) {
-  const auto add = [&](const scenarios::Failure& failure) {
-    if (exit_code_of(failure) == ExitCode::broken) entries.insert(failure.fingerprint);
-  };
-  for (const Summary& summary : report.scenarios) {
-    for (const FailureKind& kind : summary.kinds()) {
-      add(kind.failure);
-      if (kind.is_timing_assumption) entries.insert(kTimingAssumption);
-    }
-  }
-  for (const Regression& each : report.regressions) {
-    if (each.failure) add(*each.failure);
-  }
-  for (const GateReport& other : report.other_builds) collect_entries(other, entries);
+// `run` does not learn the need of each seed, but may have explained one.
+std::string need_to_list(const Summary& summary, const DistinctFailure& failure) {
+  if (!failure.group.need.empty() || failure.symptom.empty() || !summary.findings)
+    return failure.group.need;
+  if (failure.group.fails_anyway) return scenarios::need::kNoFault;
+  const scenarios::FailedTest& test = summary.findings->failures.at(failure.fingerprint);
+  if (test.symptom != failure.symptom) return "";
+  return test.is_timing_assumption ? scenarios::need::kLongDelay : test.diagnosis.fault;
 }
 
+class NewEntries {
+ public:
+  void add(const GateReport& report) {
+    for (const Summary& summary : report.scenarios) add(summary);
+    for (const Regression& each : report.regressions) {
+      if (each.failure && exit_code_of(*each.failure) == ExitCode::broken)
+        add(each.failure->fingerprint, {.seeds = 0, .facts = each.failure->facts}, each.scenario);
+    }
+    for (const GateReport& other : report.other_builds) add(other);
+  }
+
+  // Returns the rates by entry.
+  std::map<std::string, sim::Rate> all() const {
+    std::map<std::string, sim::Rate> entries = of_list_;
+    for (const auto& [entry, seeds_by_scenario] : with_broadest_needs()) {
+      sim::Rate& highest = entries[entry.text()];
+      for (const auto& [scenario, seeds] : seeds_by_scenario) {
+        if (seeds == 0) continue;
+        const sim::Rate rate = rate_of_failure(sums_.at(scenario), entry.fingerprint, seeds);
+        if (rate.percent() > highest.percent()) highest = rate;
+      }
+    }
+    return entries;
+  }
+
+ private:
+  using Counts = std::map<scenarios::KnownCause, std::map<std::string, std::uint64_t>>;
+
+  void add(const Summary& summary) {
+    Summary& sum = sums_[summary.scenario.name()];
+    sum.seeds += summary.seeds;
+    sum.add_findings(summary.findings);
+    for (DistinctFailure& each : distinct_failures(summary)) {
+      each.group.need = need_to_list(summary, each);
+      add(each.fingerprint, each.group, summary.scenario.name());
+    }
+    if (!known_.accepts_timing_assumptions() &&
+        std::ranges::any_of(summary.kinds(), &FailureKind::is_timing_assumption))
+      of_list_[kTimingAssumption] = {};
+    for (const auto& [entry, rate] : summary.excuses.too_frequent) {
+      if (!known_.rates.contains(entry) || known_.rates.at(entry) != rate) of_list_[entry] = rate;
+    }
+  }
+
+  void add(const std::string& fingerprint, const scenarios::SeedGroup& group,
+           const std::string& scenario) {
+    for (const auto& entry : scenarios::entries_for(fingerprint, group.facts.causes, group.need)) {
+      if (known_.entries_for(fingerprint, {.causes = {entry.cause}}, entry.need).empty())
+        counts_[entry][scenario] += group.seeds;
+    }
+  }
+
+  // An entry with a broad need accepts the other seeds of its cause too, so its rate must have
+  // them.
+  Counts with_broadest_needs() const {
+    Counts merged;
+    for (const auto& each : counts_) {
+      const auto broad = std::ranges::find_if(counts_, [&](const auto& other) {
+        return other.first.fingerprint == each.first.fingerprint &&
+               other.first.cause == each.first.cause && !scenarios::is_narrow(other.first.need);
+      });
+      for (const auto& [scenario, seeds] : each.second)
+        merged[broad == counts_.end() ? each.first : broad->first][scenario] += seeds;
+    }
+    return merged;
+  }
+
+  const KnownFailures& known_ = known_failures();
+  std::map<std::string, Summary> sums_;       // By scenario.
+  Counts counts_;                             // It has the failed seeds of each scenario.
+  std::map<std::string, sim::Rate> of_list_;  // These entries belong to no new failure.
+};
+
 Result<void> accept_failures(const std::vector<std::string>& paths) {
-  std::set<std::string> entries;
+  NewEntries found;
   for (const std::string& path : paths) {
     for (const Result<GateReport>& report : reports_at(path, true)) {
       if (!report) return report.error();
-      collect_entries(*report, entries);
+      found.add(*report);
     }
   }
+  const std::map<std::string, sim::Rate> entries = found.all();
   const KnownFailures& known = known_failures();
-  std::erase_if(entries,
-                [&](const std::string& each) { return known.entry_for(each).has_value(); });
   const std::string path = known.path.empty() ? kKnownFailuresFile : known.path;
   std::string text = kHeadOfList;
   if (std::error_code ignored; std::filesystem::exists(path, ignored)) {
@@ -54,7 +123,7 @@ Result<void> accept_failures(const std::vector<std::string>& paths) {
   }
   if (!text.empty() && !text.ends_with('\n')) text += '\n';
   std::string added;
-  for (const std::string& each : entries) added += as_line_of_list(each) + "\n";
+  for (const auto& [entry, rate] : entries) added += as_line_of_list(entry, rate) + "\n";
   if (!added.empty() || text == kHeadOfList) TRY(files::write(path, text + added));
   fmt::print("{}Added {} to {}.\n", added, counted(entries.size(), "line"), path);
   return {};

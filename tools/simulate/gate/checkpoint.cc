@@ -20,7 +20,7 @@
 
 namespace keelson::simulate {
 
-BOOST_DESCRIBE_STRUCT(SeedProgress, (), (given, open))
+BOOST_DESCRIBE_STRUCT(SeedProgress, (), (given, open, plan))
 BOOST_DESCRIBE_STRUCT(Summary::ReproFile, (), (seed, path))
 
 namespace {
@@ -35,8 +35,8 @@ std::string key_of_checkpoint(const GateOptions& options, const Shard& shard) {
   const std::string text =
       fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}", shard.base, shard.count, shard.build,
                   options.times.run_ms, fmt::join(shard.scenarios, "\n"),
-                  fmt::join(known.entries, "\n"), fmt::join(known.tests, "\n"));
-  return fmt::format("1-{:016x}", hash64(text));
+                  fmt::join(known.all_entries(), "\n"), fmt::join(known.tests, "\n"));
+  return fmt::format("1-{:016x}", hash64(text + options.before));
 }
 
 // Boost.JSON throws if a member is missing or has another type.

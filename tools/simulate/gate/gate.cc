@@ -15,9 +15,11 @@
 #include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/gate/checkpoint.h"
+#include "tools/simulate/gate/earlier_build.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
 #include "tools/simulate/gate/shares.h"
+#include "tools/simulate/gate/tested_build.h"
 #include "tools/simulate/reports/coverage_report.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/campaign.h"
@@ -123,27 +125,6 @@ Result<std::vector<Regression>> run_stored_failures(const GateOptions& options) 
   return regressions;
 }
 
-// Returns an empty text if a baseline did not end. Each worker needs the baselines anyway.
-std::string identify_build(WorkerPool& pool, const std::vector<ScenarioSpec>& specs,
-                           const RunTimes& times) {
-  std::vector<Job> jobs;
-  bool has_built_in = false;
-  for (const ScenarioSpec& spec : specs) {
-    const bool is_file = spec.is_described();
-    if (!is_file && std::exchange(has_built_in, true)) continue;  // All are part of this program.
-    jobs.insert(jobs.end(), is_file ? pool.size() : 1,
-                {.scenario = spec, .times = times, .wants_build = true});
-  }
-  std::map<std::string, std::string> builds;
-  for (const Outcome& each : run_all(pool, jobs, "")) builds[each.scenario.name()] = each.build;
-  std::uint64_t digest = 0;
-  for (const auto& [name, build] : builds) {
-    if (build.empty()) return "";
-    digest = hash64(build, digest);
-  }
-  return fmt::format("{:012x}", digest >> 16);
-}
-
 // Runs one shard, and keeps its checkpoint up to date.
 class ShardRun {
  public:
@@ -151,7 +132,8 @@ class ShardRun {
       : options_(options),
         specs_(specs),
         pool_(options.workers),
-        source_(options, specs, shares, resume()) {}
+        build_(options, specs, pool_),
+        source_(options, specs, shares, build_.plans, resume()) {}
 
   Result<GateReport> run() {
     save();
@@ -182,13 +164,16 @@ class ShardRun {
                       .index = options_.shard,
                       .count = options_.shards,
                       .scenarios = names,
-                      .build = identify_build(pool_, specs_, options_.times),
+                      .build = build_.digest,
                       .is_unfinished = true};
     Checkpoint earlier = checkpoint_to_resume(options_, shard, pool_).value_or(Checkpoint());
     const auto lacks_lines = [&](const Summary& each) {
       return !options_.coverage_file.empty() && each.scenario.is_described() && !each.line_coverage;
     };
-    if (std::ranges::any_of(earlier.report.scenarios, lacks_lines)) earlier = {};
+    if (std::ranges::any_of(earlier.report.scenarios, lacks_lines) ||
+        !std::ranges::equal(earlier.progress, build_.plans, {}, &SeedProgress::plan,
+                            &SeedPlan::digest))
+      earlier = {};
     report_ = std::move(earlier.report);
     report_.shards = {shard};
     if (seeds() > 0)
@@ -198,6 +183,10 @@ class ShardRun {
   }
 
   std::uint64_t seeds() const { return judge(report_).seeds; }
+
+  std::size_t position_of(const Summary& summary) const {
+    return std::ranges::find(specs_, summary.scenario) - specs_.begin();
+  }
 
   void run_seeds() {
     CampaignOptions campaign{.workers = options_.workers,
@@ -219,6 +208,8 @@ class ShardRun {
       report_.scenarios = so_far;
       save();
     };
+    if (!build_.earlier.empty())
+      campaign.excuse = [this](Summary& each) { build_.earlier[position_of(each)].excuse(each); };
     const auto take = [this](const Outcome& outcome) {
       source_.on_outcome(outcome);
       if (outcome.failure) announce(fmt::format("seed {}", outcome.seed), *outcome.failure);
@@ -226,6 +217,7 @@ class ShardRun {
     const std::uint64_t expected = options_.seeds == 0 ? 0 : options_.seeds - seeds();
     report_.scenarios = run_campaign(
         campaign, [this] { return source_.next(); }, expected, take);
+    for (Summary& each : report_.scenarios) build_.plans[position_of(each)].complete(each);
     if (seeds() < options_.seeds && !report_.scenarios.empty() && !was_told_to_stop()) {
       report_.scenarios.front().notes.insert("--time was not enough for all of --seeds");
     }
@@ -255,6 +247,7 @@ class ShardRun {
   const GateOptions& options_;
   const std::vector<ScenarioSpec>& specs_;
   WorkerPool pool_;
+  TestedBuild build_;
   GateReport report_;
   SeedSource source_;
   std::set<std::string> announced_;

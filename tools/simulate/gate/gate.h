@@ -35,6 +35,8 @@ struct GateOptions {
   std::optional<std::int64_t> explain_ms;  // These two are as in CampaignOptions.
   std::uint64_t percent_run_twice = 100;
   std::string coverage_file;
+  // The build before the change: a checkout, or the program that has the built-in scenarios.
+  std::string before;
 };
 
 // Returns the exit code.

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <sstream>
 
@@ -15,6 +16,7 @@
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/runs/scenario_flags.h"
 #include "tools/simulate/specs/catalogue.h"
+#include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/processors.h"
 #include "tools/simulate/workers/time_limit.h"
@@ -34,6 +36,28 @@ struct GateFlags {
   std::chrono::milliseconds limit{600'000};
   std::chrono::milliseconds search{-1};  // It is negative unless it is given.
 };
+
+// It also makes the path canonical.
+Result<void> check_before(GateOptions& options) {
+  namespace fs = std::filesystem;
+  if (options.before.empty()) return {};
+  const auto refuse = [given = options.before](const char* why) {
+    return Error{ErrorCode::invalid_argument, fmt::format("'{}' {}", given, why)};
+  };
+  std::error_code error;
+  options.before = fs::canonical(options.before, error);
+  if (error) return refuse("does not exist");
+  if (fs::equivalent(options.before, ".", error) ||
+      fs::equivalent(options.before, kThisProgram, error))
+    return refuse("is the present build, and would excuse every failure");
+  const auto described = std::ranges::count_if(options.scenarios, &ScenarioSpec::is_described);
+  if (!fs::is_directory(options.before, error)) {
+    if (described == 0) return files::check_executable(options.before);
+    return refuse("is no folder; name a checkout of the code before the change");
+  }
+  if (described > 0 && described == std::ssize(options.scenarios)) return {};
+  return refuse("is a folder; built-in scenarios need the earlier build of this program");
+}
 
 int gate(GateFlags flags) {
   GateOptions& options = flags.options;
@@ -62,7 +86,8 @@ int gate(GateFlags flags) {
   }
   if (options.out_directory.empty()) return usage("--out: the name of the directory is empty");
   const auto usable =
-      check_flags({{"--out", files::prepare_directory(options.out_directory)},
+      check_flags({{"--before", check_before(options)},
+                   {"--out", files::prepare_directory(options.out_directory)},
                    {"--junit", files::check_writable(options.junit_file)},
                    {"--shares", files::check_writable(options.shares_file)},
                    {"--coverage", check_can_cover(options.coverage_file, options.scenarios)}});
@@ -112,6 +137,10 @@ void add_gate(cli::Command& app, Command& chosen) {
   command.add("--scenario NAME", flags->scenarios, "Run only this scenario; may be repeated")
       .by_default("all");
   command.add("--base TEXT", options.base, "New seeds are derived from this, such as a commit id");
+  command
+      .add("--before DIR", options.before,
+           "A built checkout of the code before the change; failures that it has too are not red")
+      .by_default("none");
   command.add("--shard I/N", flags->shard, "Run every Nth seed, starting at index I")
       .by_default("0/1");
   options.workers = std::min(options.workers, usable_processors());

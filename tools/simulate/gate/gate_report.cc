@@ -12,6 +12,7 @@
 #include "scenarios/stage/printed_text.h"
 #include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/known_text.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/this_program.h"
@@ -32,6 +33,7 @@ void add(Summary& sum, const Summary& each) {
   for (const Outcome& failed : each.failures) sum.keep(failed);
   for (const auto& [kind, count] : each.seeds_by_kind) sum.seeds_by_kind[kind] += count;
   for (const auto& [entry, count] : each.known) sum.known[entry] += count;
+  sum.excuses.add(each.excuses);
   sum.seeds_run_once += each.seeds_run_once;
   sum.notes.insert(each.notes.begin(), each.notes.end());
   sum.divergences.insert(sum.divergences.end(), each.divergences.begin(), each.divergences.end());
@@ -168,8 +170,10 @@ void add_cases_of(pugi::xml_node suite, const std::string& group, const Summary&
     if (!caveats.empty()) test.append_child("system-out").text() = caveats.c_str();
     return;
   }
-  const char* const other =
-      has_ignored_damage(summary.controls) ? kIgnoredDamage : "not deterministic or vacuous";
+  const char* const other = has_ignored_damage(summary.controls) ? kIgnoredDamage
+                            : !summary.excuses.too_frequent.empty()
+                                ? kTooFrequent
+                                : "not deterministic or vacuous";
   add_failure(test, summary.failures.empty() ? other : summary.failures.front().failure->message,
               to_text(summary));
   const std::string scenario = scenarios::printable_text(summary.scenario.name());
@@ -287,7 +291,7 @@ ExitCode exit_code(const GateReport& report) {
   if (std::any_of(regressions.begin(), regressions.end(), broken)) return ExitCode::broken;
   if (std::ranges::any_of(report.scenarios, has_ignored_damage, &Summary::controls))
     return ExitCode::broken;
-  if (all.failure_count > 0) return all.exit_code();
+  if (all.failure_count > 0 || !all.excuses.too_frequent.empty()) return all.exit_code();
   if (std::any_of(regressions.begin(), regressions.end(), parted)) {
     return ExitCode::not_deterministic;
   }

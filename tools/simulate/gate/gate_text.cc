@@ -11,6 +11,7 @@
 #include "tools/simulate/reports/coverage_report.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/family_report.h"
+#include "tools/simulate/reports/known_text.h"
 #include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
@@ -53,10 +54,15 @@ Summary without_walk(Summary all, const GateReport& report) {
 // The seeds of one scenario, or of all, have held only if the whole gate has.
 std::string bound(const Summary& each, const GateReport& report, ExitCode whole) {
   if (each.failure_count > 0) return "BROKEN in " + counted(each.failure_count, "seed");
+  if (!each.excuses.too_frequent.empty()) return fmt::format("BROKEN: {}", kTooFrequent);
   if (!each.divergences.empty()) return "NOT DETERMINISTIC";
   if (whole == ExitCode::vacuous) return "no failure, but the gate is VACUOUS";
   if (whole != ExitCode::held) return "no failure in these seeds, but the gate has failed";
   if (report.is_shard()) return "no failure in this shard; `merge` gives the verdict";
+  if (const std::uint64_t excused = std::min(each.excuses.seeds, each.seeds)) {
+    return fmt::format("held, apart from accepted failures in {}; {} passed",
+                       counted(excused, "seed"), each.seeds - excused);
+  }
   if (each.seeds <= 3) return "held; too few runs to estimate a failure rate";
   return fmt::format("held; with 95 % confidence fewer than {:.2g} of such runs fail (3/{})",
                      3.0 / static_cast<double>(each.seeds), each.seeds);
@@ -175,7 +181,14 @@ std::string say_scenario(const Summary& each, const GateReport& report, ExitCode
   }
   text += caveats_as_text(each) + notes_as_text(each) + line_coverage_as_text(each);
   if (is_verbose) text += outputs_of_tests(each, true);
-  return text + tests_as_text(each, true, is_verbose) + news_as_text(each);
+  return text + tests_as_text(each, true, is_verbose) + news_as_text(each) + excuses_as_text(each);
+}
+
+// The seeds of one scenario say nothing about the entries that belong to another.
+std::string say_known(const GateReport& report, Summary all) {
+  if (report.scenarios.size() == 1) return known_as_text(report.scenarios.front());
+  std::erase_if(all.known, [](const auto& entry) { return entry.second == 0; });
+  return known_as_text(all);
 }
 
 // What is wrong comes first.
@@ -201,6 +214,7 @@ std::string full_text(const GateReport& report, const Summary& all, ExitCode cod
   Summary totals = all;
   totals.evidence = {};
   totals.known.clear();
+  totals.excuses = {};
   totals.notes.clear();
   // The evidence of a scenario file counts its faults by the names that the file uses.
   const bool with_counters =
@@ -216,7 +230,7 @@ std::string full_text(const GateReport& report, const Summary& all, ExitCode cod
                  : failures + at_most(examples, labelled("NOT DETERMINISTIC", all.divergences)) +
                        assertions_as_text(all);
   for (const Summary& each : report.scenarios) text += say_scenario(each, report, code, is_verbose);
-  text += known_as_text(all) + say_each_stored_failure(report.regressions, is_verbose);
+  text += say_known(report, all) + say_each_stored_failure(report.regressions, is_verbose);
   if (is_verbose && !report.canary.empty())
     text += fmt::format("{:20} {}\n", "canary", report.canary);
   text += at_most(examples, labelled("written", report.artifacts));
@@ -277,7 +291,8 @@ std::string short_text(const GateReport& report, const Summary& all, ExitCode co
                       all.reached.size());
   if (!report.regressions.empty()) text += say_stored_failures(report.regressions);
   if (!report.canary.empty()) text += "canary: this planted bug " + report.canary + "\n";
-  if (!all.known.empty()) text += news_as_text(all) + known_as_text(all);
+  if (!all.known.empty()) text += news_as_text(all) + say_known(report, all);
+  text += excuses_as_text(all);
   return text + say_claim(all) + say_walks_and_seeds(all, report, code) +
          say_problems(problems_of(report, all));
 }

@@ -57,7 +57,9 @@ Result<void> add_to_its_build(std::vector<GateReport>& builds, const GateReport&
 void set_all_known_aside(GateReport& report) {
   for (Summary& each : report.scenarios) set_known_aside(each);
   for (Regression& each : report.regressions) {
-    if (!each.failure || !known_failures().entry_for(each.failure->fingerprint)) continue;
+    if (!each.failure ||
+        known_failures().entries_for(each.failure->fingerprint, each.failure->facts).empty())
+      continue;
     each.failure.reset();
     each.is_accepted = each.has_struck_in_search = true;
   }

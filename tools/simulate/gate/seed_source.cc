@@ -13,15 +13,34 @@
 
 namespace keelson::simulate {
 
+namespace {
+
+std::uint64_t seed_of_base(const GateOptions& options, const ScenarioSpec& scenario,
+                           std::uint64_t number) {
+  // 48 bits are short.
+  return hash64(fmt::format("{}/{}/{}", options.base, scenario.name(), number)) >> 16;
+}
+
+}  // namespace
+
+SeedPlan plan_of_shard(const GateOptions& options, const ScenarioSpec& scenario,
+                       std::vector<scenarios::SuitePart> parts) {
+  return {std::move(parts),
+          {seed_of_base(options, scenario, 0), options.shard, options.shards, options.seeds > 0}};
+}
+
 SeedSource::SeedSource(const GateOptions& options, std::vector<ScenarioSpec> specs,
-                       const Shares& shares, std::vector<SeedProgress> earlier)
+                       const Shares& shares, std::vector<SeedPlan>& plans,
+                       std::vector<SeedProgress> earlier)
     : options_(options),
       specs_(std::move(specs)),
+      plans_(plans),
       progress_(std::move(earlier)),
       spent_ns_(specs_.size()) {
   progress_.resize(specs_.size());
   for (std::size_t i = 0; i < specs_.size(); ++i) {
     weights_.push_back(shares.weight(specs_[i].name()));
+    progress_[i].plan = plans[i].digest();
     total_given_ += progress_[i].given;
     for (const std::uint64_t nth : progress_[i].open)
       left_open_.insert(left_open_.begin(), job(i, nth));
@@ -48,7 +67,8 @@ std::optional<Job> SeedSource::next() {
     if (cost(i) < cost(chosen)) chosen = i;
   }
   ++total_given_;
-  const std::uint64_t nth = progress_[chosen].given++;
+  const std::uint64_t nth = plans_[chosen].next_position(progress_[chosen].given);
+  progress_[chosen].given = nth + 1;
   progress_[chosen].open.insert(nth);
   return job(chosen, nth);
 }
@@ -57,6 +77,7 @@ void SeedSource::on_outcome(const Outcome& outcome) {
   const auto scenario =
       static_cast<std::size_t>(std::ranges::find(specs_, outcome.scenario) - specs_.begin());
   spent_ns_[scenario] += outcome.wall_ns;
+  plans_[scenario].on_outcome(outcome);
   std::erase_if(progress_[scenario].open,
                 [&](std::uint64_t nth) { return job(scenario, nth).seed == outcome.seed; });
 }
@@ -72,13 +93,13 @@ std::uint64_t SeedSource::cost(std::size_t scenario) const {
 }
 
 Job SeedSource::job(std::size_t scenario, std::uint64_t nth) const {
-  const std::uint64_t number = nth * options_.shards + options_.shard;
-  // Consecutive seeds share out the chances of a tested command, without a gap.
-  const bool is_in_row = search_of(*find_scenario(specs_[scenario])) != nullptr;
-  const std::string name =
-      fmt::format("{}/{}/{}", options_.base, specs_[scenario].name(), is_in_row ? 0 : number);
-  const std::uint64_t seed = (hash64(name) >> 16) + (is_in_row ? number : 0);  // 48 bits are short.
-  return {.scenario = specs_[scenario], .seed = seed, .times = options_.times};
+  const ScenarioSpec& spec = specs_[scenario];
+  const bool is_command = search_of(*find_scenario(spec)) != nullptr;
+  return {.scenario = spec,
+          .seed = is_command ? plans_[scenario].seed_at(nth)
+                             : seed_of_base(options_, spec, nth * options_.shards + options_.shard),
+          .times = options_.times,
+          .wants_needs = is_command};
 }
 
 }  // namespace keelson::simulate

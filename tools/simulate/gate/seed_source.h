@@ -11,6 +11,7 @@
 
 #include "tools/simulate/gate/gate.h"
 #include "tools/simulate/gate/shares.h"
+#include "tools/simulate/runs/seed_plan.h"
 #include "tools/simulate/workers/job.h"
 
 namespace keelson::simulate {
@@ -19,13 +20,18 @@ namespace keelson::simulate {
 struct SeedProgress {
   std::uint64_t given = 0;
   std::set<std::uint64_t> open = {};  // These were given, but have no result.
+  std::uint64_t plan = 0;             // The numbers hold for the SeedPlan with this digest.
 };
+
+SeedPlan plan_of_shard(const GateOptions& options, const ScenarioSpec& scenario,
+                       std::vector<scenarios::SuitePart> parts);
 
 class SeedSource {
  public:
-  // `earlier` is empty, or has an entry for each name. `options` outlive this object.
+  // `earlier` is empty, or has an entry for each name. `plans` has one. The references outlive this
+  // object.
   SeedSource(const GateOptions& options, std::vector<ScenarioSpec> specs, const Shares& shares,
-             std::vector<SeedProgress> earlier);
+             std::vector<SeedPlan>& plans, std::vector<SeedProgress> earlier);
 
   std::optional<Job> next();
   void on_outcome(const Outcome& outcome);
@@ -37,7 +43,8 @@ class SeedSource {
 
   const GateOptions& options_;
   const std::vector<ScenarioSpec> specs_;
-  std::vector<SeedProgress> progress_;  // These three are by scenario.
+  std::vector<SeedPlan>& plans_;  // These four are by scenario.
+  std::vector<SeedProgress> progress_;
   std::vector<std::uint64_t> weights_;
   std::vector<std::int64_t> spent_ns_;
   std::vector<Job> left_open_;  // By an earlier start.

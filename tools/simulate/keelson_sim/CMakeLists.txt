@@ -10,7 +10,7 @@ add_executable(keelson-sim main.cc explore_command.cc recorded_faults.cc replay_
 target_link_libraries(keelson-sim PRIVATE keelson_built_in_storms keelson_explored_cluster keelson_server)
 if(KEELSON_LINUX_PROGRAMS)
   target_sources(keelson-sim PRIVATE keys_command.cc packaged_debugger.cc refused_command.cc scenario_files.cc
-                 command_keys.cc doctor_command.cc init_command.cc scenario_text.cc)
+                 baseline_folder.cc command_keys.cc doctor_command.cc init_command.cc scenario_text.cc)
   target_link_libraries(keelson-sim PRIVATE keelson_posix keelson_compose keelson_aws_extension)
 endif()
 keelson_program(keelson-sim)

@@ -2,23 +2,32 @@
 #include "tools/simulate/keelson_sim/scenario_files.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <memory>
 #include <optional>
+#include <random>
 #include <utility>
 
 #include "scenarios/aws/extension/with_aws.h"
 #include "scenarios/run/scenario_file.h"
 #include "scenarios/stage/promise_table.h"
+#include "scenarios/stage/search.h"
 #include "scenarios/system/accepted_test.h"
 #include "scenarios/system/compose/description.h"
 #include "scenarios/system/compose/project.h"
 #include "scenarios/system/images/real_files.h"
+#include "sim/kernel/host_stamps.h"
 #include "sim/kernel/tracing/abilities.h"
+#include "tools/common/files.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/keelson_sim/baseline_folder.h"
 #include "tools/simulate/keelson_sim/command_keys.h"
+#include "tools/simulate/subprocess.h"
+#include "tools/simulate/workers/inputs.h"
 #include "tools/simulate/workers/known_failures.h"
+#include "tools/simulate/workers/sources.h"
 
 namespace keelson::simulate {
 
@@ -76,6 +85,37 @@ void accept_known_failures(programs::System& system) {
   }
 }
 
+// Workers inherit it.
+std::string id_of_this_call() {
+  constexpr const char* kVariable = "KEELSON_CALL";
+  static const std::string own = fmt::format("{} {}", getpid(), std::random_device()());
+  setenv(kVariable, own.c_str(), this_program().is_worker ? 0 : 1);
+  return process_environment()[kVariable];
+}
+
+// After a reboot, the kernel or the processor may be another. The files of a scenario's other
+// machines are not watched, so such a baseline lasts for one call.
+std::string context_of_baselines(const ScenarioSpec& spec, const programs::System& system) {
+  std::error_code ignored;
+  const std::string tester = std::filesystem::canonical(file_to_start(kThisProgram), ignored);
+  const Result<std::string> boot = files::read("/proc/sys/kernel/random/boot_id");
+  const bool is_alone =
+      spec.is_command() || (system.machines.size() == 1 && system.clients.empty() && !system.aws);
+  return fmt::format(
+      "{} {} {} {} {} {} {} {}", packaged::stamp_of_host_path(tester, false), boot ? *boot : "",
+      missing_abilities(), spec.name(), spec.is_command() ? InputDigests() : inputs_of(spec),
+      known_failures().all_entries(), known_failures().tests, is_alone ? "" : id_of_this_call());
+}
+
+void set_up_search(const ScenarioSpec& spec, const programs::System& system) {
+  const auto cache = compose::cache_folder(process_environment());
+  system.search->set_up(
+      {.known = known_failures().causes,
+       .explains_each_timeout = known_failures().accepts_timing_assumptions(),
+       .store = open_baseline_folder(cache ? *cache : "", context_of_baselines(spec, system)),
+       .list_sources = list_sources});
+}
+
 int print_normal_form(const std::vector<std::string>& files) {
   const compose::Variables environment = process_environment();
   const Result<std::vector<std::string>> all =
@@ -117,6 +157,7 @@ Result<scenarios::Scenario> read_scenario_file(const ScenarioSpec& spec) {
   TRY(compose::Description read, describe_scenario(spec));
   inputs_of_files()[spec.name()] = {std::move(read.digest_inputs)};
   accept_known_failures(read.system);
+  if (read.system.search) set_up_search(spec, read.system);
   auto scenario =
       programs::scenario_of(spec.name(), programs::with_aws(std::move(read.system)), spec.faults);
   if (scenario || spec.is_command()) return scenario;

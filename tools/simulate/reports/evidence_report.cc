@@ -9,6 +9,7 @@
 
 #include "scenarios/stage/controls.h"
 #include "scenarios/stage/request_record.h"
+#include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/world_evidence.h"
@@ -103,6 +104,7 @@ std::vector<std::string> missing_evidence(const Summary& summary) {
   std::vector<std::string> missing;
   const Evidence& evidence = summary.evidence;
   if (summary.failure_count > 0) return missing;
+  if (const auto sentence = say_no_turn(summary)) return {*sentence};
   if (summary.findings && !summary.findings->baseline.vacuities.empty()) {
     return summary.findings->baseline.vacuities;
   }
@@ -145,6 +147,7 @@ std::vector<std::string> warnings_of(const Summary& summary) {
                            : fmt::format("{} ({} of {} seeds)", sentence, runs, summary.seeds));
   }
   if (summary.failure_count > 0) return warnings;
+  std::ranges::move(warnings_about_turns(summary), std::back_inserter(warnings));
   if (evidence.operations == 0 && evidence.health_checks > 0) {
     warnings.push_back(fmt::format(
         "only health checks used the system, so lost data or wrong answers would go unnoticed; {}",
@@ -163,7 +166,8 @@ std::vector<std::string> warnings_of(const Summary& summary) {
   for (const auto& [entry, runs] : evidence.accepted) {
     if (runs > 0) continue;
     warnings.push_back(
-        fmt::format("no failure matched the accepted {}; remove it if the bug is fixed", entry));
+        fmt::format("no failure matched the accepted {}{}", entry,
+                    summary.seeds < kSeedsToMissAnEntry ? "" : "; remove it if the bug is fixed"));
   }
   return warnings;
 }

@@ -20,11 +20,16 @@
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/coverage_json.h"
 #include "tools/simulate/workers/failure_text.h"
+#include "tools/simulate/workers/json_forms.h"
 #include "tools/simulate/workers/verdict_json.h"
 
 namespace keelson::simulate {
 
 namespace json = boost::json;
+
+BOOST_DESCRIBE_STRUCT(Excuses, (),
+                      (seeds, seed_of_entry, too_frequent, also_before, not_before,
+                       as_frequent_before, timeouts))
 
 namespace {
 
@@ -59,6 +64,18 @@ std::string seconds_text(std::int64_t ns) {
 
 double seconds_number(std::int64_t ns) { return static_cast<double>(ns) / 1e9; }
 
+// The highest seed runs the fewest tests.
+void Excuses::add(const Excuses& other) {
+  seeds += other.seeds;
+  for (const auto& [entry, seed] : other.seed_of_entry)
+    seed_of_entry[entry] = std::max(seed_of_entry[entry], seed);
+  too_frequent.insert(other.too_frequent.begin(), other.too_frequent.end());
+  for (const auto& [entry, count] : other.also_before) also_before[entry] += count;
+  not_before.insert(other.not_before.begin(), other.not_before.end());
+  as_frequent_before.insert(other.as_frequent_before.begin(), other.as_frequent_before.end());
+  timeouts.insert(other.timeouts.begin(), other.timeouts.end());
+}
+
 void Summary::add(const Outcome& outcome) {
   ++seeds;
   if (outcome.failure) {
@@ -66,7 +83,15 @@ void Summary::add(const Outcome& outcome) {
     ++seeds_by_kind[outcome.failure->fingerprint];
     keep(outcome);
   }
-  for (const auto& [entry, count] : outcome.known) known[entry] += count;
+  for (const auto& [entry, count] : outcome.known) {
+    known[entry] += count;
+    const bool has_run_all = outcome.findings && outcome.findings->turns.contains("");
+    if (!has_run_all || !scenarios::names_part(outcome.seed))
+      excuses.add({.seed_of_entry = {{entry, outcome.seed}}});
+  }
+  const bool has_accepted = std::ranges::any_of(outcome.evidence.accepted,
+                                                [](const auto& each) { return each.second > 0; });
+  if (!outcome.failure && (has_accepted || !outcome.known.empty())) ++excuses.seeds;
   virtual_ns += outcome.virtual_ns;
   events += outcome.events;
   // A sum of mixed digests: the order in which workers finish does not matter.
@@ -116,6 +141,7 @@ std::vector<FailureKind> Summary::kinds() const {
 bool Summary::has_only_known_endings() const {
   std::uint64_t ended = 0;
   for (const auto& [entry, count] : known) ended += count;
+  for (const auto& [entry, count] : excuses.also_before) ended += count;
   return !evidence.is_counted && ended > 0 && ended >= seeds;
 }
 
@@ -166,7 +192,7 @@ ExitCode Summary::exit_code() const {
   for (const Outcome& each : failures) {
     if (exit_code_of(*each.failure) == ExitCode::broken) return ExitCode::broken;
   }
-  if (has_ignored_damage(controls)) return ExitCode::broken;
+  if (has_ignored_damage(controls) || !excuses.too_frequent.empty()) return ExitCode::broken;
   if (failure_count > 0) return failures.empty() ? ExitCode::broken : ExitCode::simulator_fault;
   if (!divergences.empty()) return ExitCode::not_deterministic;
   if (!vacuities.empty()) return ExitCode::vacuous;
@@ -223,6 +249,7 @@ std::string to_json(const Summary& summary) {
                       {"known", json::value_from(summary.known)},
                       {"seeds_run_once", summary.seeds_run_once},
                       {"notes", json::value_from(summary.notes)}};
+  object["excuses"] = json::value_from(summary.excuses);
   add_line_coverage(object, summary.line_coverage);
   return printable_json(object);
 }
@@ -277,6 +304,7 @@ Result<Summary> summary_from_json(const std::string& text) {
   }
   summary.seeds_by_kind = json::value_to<Counts>(object->at("kinds"));
   summary.known = json::value_to<Counts>(object->at("known"));
+  if (object->contains("excuses")) summary.excuses = json::value_to<Excuses>(object->at("excuses"));
   summary.seeds_run_once = number(object->at("seeds_run_once"));
   summary.notes = json::value_to<std::set<std::string>>(object->at("notes"));
   return summary;

@@ -38,6 +38,22 @@ struct FailureKind {
   bool is_timing_assumption = false;
 };
 
+// It says what was excused, and what an excuse no longer covers.
+struct Excuses {
+  std::uint64_t seeds = 0;  // They have failed only in accepted ways.
+  std::map<std::string, std::uint64_t> seed_of_entry = {};
+  std::map<std::string, sim::Rate> too_frequent = {};  // By entry.
+  // These three are for `gate --before`. The keys are entries as `accept` writes them.
+  std::map<std::string, std::uint64_t> also_before = {};  // It counts seeds.
+  std::map<std::string, std::string> not_before = {};     // Each says what the search has shown.
+  std::set<std::string> as_frequent_before = {};
+  // A diagnosis has shown these groups to be timing assumptions. Each is a fingerprint and a
+  // symptom.
+  std::set<std::string> timeouts = {};
+
+  void add(const Excuses& other);
+};
+
 struct Summary {
   ScenarioSpec scenario;  // One, or "gate".
   std::uint64_t seeds = 0;
@@ -59,6 +75,7 @@ struct Summary {
   ControlResults controls;
   std::map<std::string, std::uint64_t> seeds_by_kind;  // By the fingerprint of a run's own failure.
   std::map<std::string, std::uint64_t> known;          // How often each entry of the list was met.
+  Excuses excuses;
   std::uint64_t seeds_run_once = 0;  // Only a campaign that runs seeds twice counts them.
   std::set<std::string> notes;       // Each says what the campaign had to leave undone.
   std::optional<scenarios::LineCoverage> line_coverage;

@@ -13,6 +13,7 @@
 #include "tools/simulate/reports/coverage_report.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/family_report.h"
+#include "tools/simulate/reports/known_text.h"
 #include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
@@ -23,6 +24,8 @@ namespace keelson::simulate {
 namespace {
 
 std::string say_broken(const Summary& summary) {
+  if (summary.failure_count == 0 && !summary.excuses.too_frequent.empty())
+    return fmt::format("Broken: {}.", kTooFrequent);
   if (summary.failure_count == 0) {
     return fmt::format("Broken: no seed failed, but {}. Any run with --controls repeats that.",
                        kIgnoredDamage);
@@ -101,6 +104,7 @@ std::string findings_as_text(const Summary& summary, bool is_verbose) {
   const bool has_list = !summary.known.empty();
   text += outputs_of_tests(summary, is_verbose) + tests_as_text(summary, has_list, is_verbose);
   if (has_list) text += news_as_text(summary) + known_as_text(summary);
+  text += excuses_as_text(summary);
   for (const std::string& each : summary.divergences) text += "  not deterministic: " + each + "\n";
   for (const std::string& each : summary.vacuities) text += "  vacuous: " + each + "\n";
   return text;
@@ -132,18 +136,6 @@ std::string news_as_text(const Summary& summary) {
                         kind.seeds, counted(summary.seeds, "seed"), kind.seed);
   }
   return text;
-}
-
-std::string known_as_text(const Summary& summary) {
-  std::string seen;
-  std::string unseen;
-  for (const auto& [entry, count] : summary.known) {
-    if (count == 0) unseen += fmt::format("  not seen this time: {}\n", entry);
-    if (count > 0)
-      seen += fmt::format("  known: {}: {} in {}\n", entry, counted(count, "time"),
-                          counted(summary.seeds, "seed"));
-  }
-  return seen + unseen;
 }
 
 std::string counters_as_text(const Summary& summary) {
@@ -186,19 +178,19 @@ std::string to_text(const Summary& summary, bool with_counters) {
   return text + findings_as_text(summary) + (with_counters ? counters_as_text(summary) : "");
 }
 
-void FailurePrinter::take(const Outcome& outcome) {
-  waiting_[outcome.seed] = {.scenario = outcome.scenario,
-                            .seed = outcome.seed,
-                            .failure = outcome.failure,
-                            .findings = outcome.findings};
-  while (const auto next = waiting_.extract(next_seed_)) {
+void FailurePrinter::take(const Outcome& outcome, std::uint64_t position) {
+  waiting_[position] = {.scenario = outcome.scenario,
+                        .seed = outcome.seed,
+                        .failure = outcome.failure,
+                        .findings = outcome.findings};
+  while (const auto next = waiting_.extract(next_)) {
     if (next.mapped().failure) print(next.mapped());
-    ++next_seed_;
+    ++next_;
   }
 }
 
 void FailurePrinter::finish() {
-  for (const auto& [seed, outcome] : std::exchange(waiting_, {})) {
+  for (const auto& [position, outcome] : std::exchange(waiting_, {})) {
     if (outcome.failure) print(outcome);
   }
 }

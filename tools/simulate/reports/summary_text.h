@@ -24,8 +24,6 @@ std::string notes_as_text(const Summary& summary);
 
 // Returns a line for each kind of failure, except those in the table of tests.
 std::string news_as_text(const Summary& summary);
-// Returns a line for each entry of the list of known failures.
-std::string known_as_text(const Summary& summary);
 
 // Returns the simulator's own counters: faults by their mechanism, and paths that were reached.
 std::string counters_as_text(const Summary& summary);
@@ -40,21 +38,20 @@ std::string to_text(const Summary& summary, bool with_counters = true);
 // not depend on which worker finishes first.
 class FailurePrinter {
  public:
-  explicit FailurePrinter(std::uint64_t first_seed, bool is_verbose = true)
-      : next_seed_(first_seed), is_verbose_(is_verbose) {}
+  explicit FailurePrinter(bool is_verbose) : is_verbose_(is_verbose) {}
 
-  // REQUIRES: the campaign runs consecutive seeds.
-  void take(const Outcome& outcome);
+  // The campaign's first seed has the position 0.
+  void take(const Outcome& outcome, std::uint64_t position);
   // Prints the failures that wait for a seed which was cut off.
   void finish();
 
  private:
   void print(const Outcome& outcome);
 
-  std::uint64_t next_seed_;
+  std::uint64_t next_ = 0;
   const bool is_verbose_;
   std::size_t lines_ = 0;
-  std::map<std::uint64_t, Outcome> waiting_;  // By seed.
+  std::map<std::uint64_t, Outcome> waiting_;  // By position.
   std::set<std::string> fingerprints_;
   std::size_t printed_ = 0;
 };

@@ -2,12 +2,14 @@
 #include "tools/simulate/reports/test_report.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cctype>
 
 #include "scenarios/stage/request_record.h"
 #include "tools/simulate/reports/quoted_output.h"
+#include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/failure_text.h"
@@ -97,6 +99,19 @@ std::string diagnosis_as_text(const FailedTest& test, bool is_verbose) {
   return text;
 }
 
+// The diagnosis is about one seed, and the test may fail in other ways too.
+std::string other_causes(const FailedTest& test) {
+  std::set<std::string> said(test.facts.causes.begin(), test.facts.causes.end());
+  std::vector<std::string> lines;
+  for (const auto& [symptom, group] : test.groups) {
+    for (const std::string& cause : group.facts.causes) {
+      if (!group.need.empty() && said.insert(cause).second)
+        lines.push_back(fmt::format("      Seed {} has another cause: {}\n", group.seed, cause));
+    }
+  }
+  return at_most(3, lines);
+}
+
 // The words follow "15 tests".
 std::string say_mistake(const FailedTest& test) {
   constexpr std::pair<std::string_view, const char*> kMistakes[] = {
@@ -147,7 +162,7 @@ std::string tests_as_text(const Summary& summary, bool marks_news, bool is_verbo
   for (const FailedTest* const test : tests) {
     if (!is_verbose && !test->name.empty()) groups[test->diagnosis.fault].push_back(test);
   }
-  std::string table = baseline_as_text(summary.findings->baseline);
+  std::string table = baseline_as_text(summary.findings->baseline) + turns_as_text(summary);
   std::optional<std::size_t> heading;
   for (const FailedTest* const test : tests) {
     const std::vector<const FailedTest*>& group = groups[test->diagnosis.fault];
@@ -160,7 +175,7 @@ std::string tests_as_text(const Summary& summary, bool marks_news, bool is_verbo
     table += marks_news ? "    new: " : "    ";
     table += is_grouped ? group_as_text(group, summary)
                         : fmt::format("{}: {}\n{}", title_of(*test), rate_of(*test, summary),
-                                      diagnosis_as_text(*test, is_verbose));
+                                      diagnosis_as_text(*test, is_verbose) + other_causes(*test));
   }
   return table;
 }

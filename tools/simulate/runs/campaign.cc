@@ -81,6 +81,22 @@ class Campaign {
         summaries_(options.earlier) {}
 
   std::vector<Summary> run() {
+    do {
+      run_seeds();
+      for (Summary& summary : summaries_) settle(summary);
+    } while (resume_seeds());
+    for (Summary& summary : summaries_) {
+      add_controls(summary);
+      if (unfinished_.contains(summary.scenario.name()))
+        summary.notes.insert(unfinished_.at(summary.scenario.name()));
+    }
+    if (is_terminal()) std::fprintf(stderr, "\r\033[K");
+    add_wall_time();
+    return std::move(summaries_);
+  }
+
+ private:
+  void run_seeds() {
     while (true) {
       for (std::size_t worker = 0; worker < pool_.size(); ++worker) {
         if (!pool_.is_busy(worker)) give_work_to(worker);
@@ -97,20 +113,27 @@ class Campaign {
       add_wall_time();
       if (options_.on_progress) options_.on_progress(summaries_);
     }
-    for (Summary& summary : summaries_) {
-      explain(summary);
-      set_known_aside(summary);
-      store_uncovered_failures(summary);
-      add_controls(summary);
-      if (unfinished_.contains(summary.scenario.name()))
-        summary.notes.insert(unfinished_.at(summary.scenario.name()));
-    }
-    if (is_terminal()) std::fprintf(stderr, "\r\033[K");
-    add_wall_time();
-    return std::move(summaries_);
   }
 
- private:
+  void settle(Summary& summary) {
+    set_known_aside(summary);
+    if (options_.excuse) options_.excuse(summary);
+    store_uncovered_failures(summary);
+    explain(summary);
+    set_known_aside(summary);
+    store_uncovered_failures(summary);
+  }
+
+  // If all failures were excused, the seeds get back the time that they have left for those.
+  bool resume_seeds() {
+    const auto has_failed = [](const Summary& each) { return each.failure_count > 0; };
+    if (!is_paused_ || !has_work_after_seeds_ || std::ranges::any_of(summaries_, has_failed))
+      return false;
+    is_paused_ = source_is_empty_ = has_work_after_seeds_ = failed_ = false;
+    cheapest_failure_ns_.reset();
+    return true;
+  }
+
   void add_wall_time() {
     const std::int64_t more = since_ns(std::exchange(timed_until_, WallClock::now()));
     for (Summary& summary : summaries_)
@@ -126,14 +149,17 @@ class Campaign {
     const bool decides = known_failures().accepts_timing_assumptions();
     if (decides) budget = {kNoTimeLimit, kNoTimeLimit};
     if (options_.explain_ms) budget = {*options_.explain_ms, *options_.explain_ms};
-    const TimeLimit limit(time_left_ms() * (options_.leaves_time_to_shrink && !decides ? 70 : 100) /
-                          100);
+    // The lines of a race are worth more than its shrunk file.
+    const bool leaves_time = options_.leaves_time_to_shrink && !decides && !summary.findings;
+    if (summary.findings && time_ms_ != kNoTimeLimit && !options_.explain_ms)
+      budget.for_first_ms = std::max(budget.for_first_ms, time_left_ms());
+    const TimeLimit limit(time_left_ms() * (leaves_time ? 70 : 100) / 100);
     diagnose_failures(pool_, summary, times_, budget);
   }
 
   // The file of a test goes with its excused seeds, so a failure behind those needs a new one.
   void store_uncovered_failures(Summary& summary) {
-    if (!summary.findings || !known_failures().accepts_timing_assumptions()) return;
+    if (!summary.findings || summary.excuses.seeds == 0) return;
     for (Outcome& kept : summary.failures) {
       if (!kept.failure || !needs_repro(kept, UINT64_MAX)) continue;
       const Job job{.scenario = kept.scenario,
@@ -166,16 +192,28 @@ class Campaign {
   std::int64_t reserve_ms() const {
     constexpr std::int64_t kMostForFailuresMs = 600'000;
     if (jobs_done_ == 0) return 0;
-    if (has_work_after_seeds_ || known_failures().accepts_timing_assumptions()) {
-      return std::min(time_ms_ / 3, kMostForFailuresMs);
-    }
+    const std::int64_t for_failures = std::min(reserve_for_failures_ms(), kMostForFailuresMs);
+    if (has_work_after_seeds_) return for_failures;
     std::size_t controls = 0;
     for (const ScenarioSpec& each : options_.with_controls)
       controls += controls_of(*find_scenario(each)).size();
     // The seeds under way must end first, and a control may wait for a timeout.
     const auto runs = static_cast<std::int64_t>(
         controls == 0 ? 0 : 4 + 3 * (controls + clock_trials_after(jobs_done_)) / pool_.size());
-    return std::min(time_ms_ / 2, runs * longest_run_ns_ / 1'000'000);
+    return std::max(for_failures, std::min(time_ms_ / 2, runs * longest_run_ns_ / 1'000'000));
+  }
+
+  // A failure of the last seed must still have time for its excuse. A team that has excuses wants
+  // a new failure explained, and one that records its failures wants many seeds.
+  std::int64_t reserve_for_failures_ms() const {
+    constexpr std::int64_t kRunsToExplain = 150;
+    const KnownFailures& list = known_failures();
+    if (!has_work_after_seeds_)
+      return options_.excuse ? time_ms_ / 10 : list.accepts_timing_assumptions() ? time_ms_ / 7 : 0;
+    const bool has_excuses = options_.excuse || !list.entries.empty() || !list.causes.empty();
+    const std::int64_t needed = kRunsToExplain * cheapest_failure_ns_.value_or(0) / 1'000'000;
+    return std::clamp<std::int64_t>(has_excuses && options_.explain_ms != 0 ? needed : 0,
+                                    time_ms_ / 3, time_ms_ * 4 / 5);
   }
 
   void give_work_to(std::size_t worker) {
@@ -194,6 +232,7 @@ class Campaign {
     auto job = is_over ? std::nullopt : next_job_();
     if (!job) {
       source_is_empty_ = true;
+      is_paused_ = is_over;
       return;
     }
     times_ = job->times;
@@ -260,6 +299,7 @@ class Campaign {
     if (!needs_repro(outcome, done.number)) return count(outcome);
     // The failure is counted, and so printed, when its file is there.
     done.job.may_print = false;
+    done.job.wants_needs = false;
     done.job.repro_path = repro_path_of(outcome);
     done.first = std::move(outcome);
     start(worker, std::move(done));
@@ -273,10 +313,11 @@ class Campaign {
   void count(const Outcome& outcome) {
     summary_of(outcome.scenario).add(outcome);
     ++jobs_done_;
+    if (outcome.failure && outcome.findings)
+      cheapest_failure_ns_ = std::min(cheapest_failure_ns_.value_or(INT64_MAX), outcome.wall_ns);
     has_work_after_seeds_ |=
-        outcome.failure &&
-        (outcome.findings || (outcome.scenario.is_described() && options_.explain_ms != 0) ||
-         options_.leaves_time_to_shrink);
+        outcome.failure && ((outcome.scenario.is_described() && options_.explain_ms != 0) ||
+                            options_.leaves_time_to_shrink || options_.excuse);
     if (on_outcome_) on_outcome_(outcome);
   }
 
@@ -379,6 +420,8 @@ class Campaign {
   std::uint64_t jobs_done_ = 0;
   std::int64_t last_shown_ns_ = 0;
   bool source_is_empty_ = false;
+  bool is_paused_ = false;  // The source has more jobs, but their time is reserved.
+  std::optional<std::int64_t> cheapest_failure_ns_;
   bool failed_ = false;
 };
 

@@ -35,6 +35,8 @@ struct CampaignOptions {
   // It is called several times a second while seeds run, and may be empty.
   std::function<void(const std::vector<Summary>&)> on_progress = {};
   bool covers_lines = false;
+  // It may withdraw failures before they are explained, and may be empty. No worker is busy then.
+  std::function<void(Summary&)> excuse = {};
 };
 
 // Hands out what to run next, until it returns nothing.

@@ -57,7 +57,8 @@ std::deque<std::string> plan_diagnoses(FailedTests& tests, const Summary& summar
   }
   std::ranges::stable_sort(plan, {}, [&](const std::string& fingerprint) {
     const scenarios::FailedTest& test = tests.at(fingerprint);
-    return std::tuple(test.fails_anyway, !test.is_unfinished, !test.is_first, test.seed);
+    return std::tuple(test.fails_anyway, !test.is_unfinished, test.effort, !test.is_first,
+                      test.seed);
   });
   return plan;
 }

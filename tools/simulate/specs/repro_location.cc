@@ -133,15 +133,6 @@ fs::path find_folder_of_command(const sim::Repro& repro, const fs::path& repro_f
   return best;
 }
 
-void replace_folder(std::string& text, const std::string& old, const std::string& present) {
-  for (std::size_t at = text.find(old); at != text.npos; at = text.find(old, at)) {
-    const std::size_t end = at + old.size();
-    const bool is_whole = end == text.size() || text.find_first_of("/: '\";", end) == end;
-    if (is_whole) text.replace(at, old.size(), present);
-    at += is_whole ? present.size() : old.size();
-  }
-}
-
 CommandScenario locate_command(CommandScenario command, const sim::Repro& repro,
                                const std::string& repro_path) {
   if (repro.location.empty()) return command;
@@ -159,6 +150,15 @@ CommandScenario locate_command(CommandScenario command, const sim::Repro& repro,
 }
 
 }  // namespace
+
+void replace_folder(std::string& text, const std::string& old, const std::string& present) {
+  for (std::size_t at = text.find(old); at != text.npos; at = text.find(old, at)) {
+    const std::size_t end = at + old.size();
+    const bool is_whole = end == text.size() || text.find_first_of("/: '\";", end) == end;
+    if (is_whole) text.replace(at, old.size(), present);
+    at += is_whole ? present.size() : old.size();
+  }
+}
 
 void record_scenario(sim::Repro& repro, const ScenarioSpec& scenario,
                      const std::string& repro_path) {

@@ -20,4 +20,7 @@ ScenarioSpec scenario_of(const sim::Repro& repro);
 // directory. If its file is not found, that is the recorded one.
 ScenarioSpec locate_scenario(const sim::Repro& repro, const std::string& repro_path);
 
+// Replaces the folder wherever the text names it, or a path below it.
+void replace_folder(std::string& text, const std::string& old, const std::string& present);
+
 }  // namespace keelson::simulate

@@ -18,6 +18,7 @@
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/subprocess.h"
+#include "tools/simulate/workers/sources.h"
 
 namespace keelson::simulate {
 
@@ -33,15 +34,14 @@ bool has_only_moved(const std::string& digest, const InputDigests& here,
   });
 }
 
-// Caches, logs and reports also lie in a command's folder, and differ from shard to shard.
+}  // namespace
+
 bool is_code(const std::string& relative, const std::string& path) {
-  constexpr std::string_view kEndings[] = {".c",   ".cc",  ".cjs", ".class", ".cpp", ".dll", ".go",
-                                           ".h",   ".hpp", ".jar", ".java",  ".js",  ".jsx", ".lua",
-                                           ".mjs", ".php", ".pl",  ".pm",    ".py",  ".rb",  ".rs",
-                                           ".sh",  ".so",  ".t",   ".ts",    ".tsx"};
+  constexpr std::string_view kEndings[] = {".class", ".dll", ".jar", ".so"};
   if (("/" + relative).find("/.") != std::string::npos) return false;
   const std::string ending = std::filesystem::path(path).extension();
-  return std::ranges::count(kEndings, ending) > 0 || access(path.c_str(), X_OK) == 0;
+  return is_source(path) || std::ranges::count(kEndings, ending) > 0 ||
+         access(path.c_str(), X_OK) == 0;
 }
 
 std::string digest_of_content(const std::string& path) {
@@ -53,8 +53,6 @@ std::string digest_of_content(const std::string& path) {
   }
   return std::to_string(digest);
 }
-
-}  // namespace
 
 InputDigests inputs_of(const ScenarioSpec& scenario) {
   if (this_program().digest_inputs == nullptr || !scenario.is_described()) return {};
@@ -76,7 +74,10 @@ std::string tested_build(const ScenarioSpec& scenario) {
   if (!scenario.is_described()) parts.insert(digest_of_content(kThisProgram));
   for (const auto& [name, digest] : inputs_of(scenario)) parts.insert(digest);
   if (const scenarios::Search* const search = search_of(*find_scenario(scenario))) {
-    for (const auto& [relative, path] : search->files_of_baseline()) {
+    const std::string prefix = search->folder() + "/";
+    for (const std::string& path : search->files_of_baseline()) {
+      if (!path.starts_with(prefix)) continue;
+      const std::string relative = path.substr(prefix.size());
       if (is_code(relative, path)) parts.insert(relative + digest_of_content(path));
     }
   }

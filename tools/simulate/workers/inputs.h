@@ -12,6 +12,10 @@ namespace keelson::simulate {
 // Empty for a scenario that is part of this program. REQUIRES: the scenario has been looked up.
 InputDigests inputs_of(const ScenarioSpec& scenario);
 
+// Caches, logs and reports also lie in a command's folder, and differ from shard to shard.
+bool is_code(const std::string& relative, const std::string& path);
+std::string digest_of_content(const std::string& path);
+
 // Returns a digest of the code that the scenario tests. It is the same in every checkout.
 // REQUIRES: a tested command has had its baseline.
 std::string tested_build(const ScenarioSpec& scenario);

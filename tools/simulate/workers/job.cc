@@ -23,6 +23,7 @@ BOOST_DESCRIBE_STRUCT(CommandScenario, (),
                        with, without, accepted))
 BOOST_DESCRIBE_ENUM(ScenarioSpec::Kind, built_in, file, command)
 BOOST_DESCRIBE_STRUCT(ScenarioSpec, (), (kind, source, command, faults))
+BOOST_DESCRIBE_STRUCT(PlanOrder, (), (uses_filters, folder_before))
 BOOST_DESCRIBE_STRUCT(TellingOrder, (),
                       (repeat, page, trace, is_brief, shrunk, comparison, is_summary))
 
@@ -69,6 +70,8 @@ std::string to_json_line(const Job& job) {
   if (job.covers) object["covers"] = static_cast<int>(*job.covers);
   if (job.wants_build) object["wants_build"] = true;
   if (!job.played.empty()) object["played"] = json::value_from(job.played);
+  if (job.plans) object["plans"] = json::value_from(*job.plans);
+  if (job.wants_needs) object["wants_needs"] = true;
   if (job.wants_lines) object["wants_lines"] = true;
   if (job.wants_events) object["wants_events"] = true;
   if (job.telling) object["telling"] = json::value_from(*job.telling);
@@ -127,6 +130,8 @@ Result<Job> job_from_json(const std::string& line) {
     job.covers = static_cast<scenarios::Reach>(reach->to_number<int>());
   }
   job.wants_build = object.contains("wants_build");
+  if (object.contains("plans")) job.plans = json::value_to<PlanOrder>(object.at("plans"));
+  job.wants_needs = object.contains("wants_needs");
   job.wants_lines = object.contains("wants_lines");
   job.wants_events = object.contains("wants_events");
   if (const json::value* const telling = object.if_contains("telling")) {

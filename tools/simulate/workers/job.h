@@ -27,6 +27,12 @@ struct TellingOrder {
   bool is_summary = false;  // The text says only what the failure needs, and has no events.
 };
 
+// It asks for the parts of a tested command that are to share the seeds.
+struct PlanOrder {
+  bool uses_filters = true;
+  std::string folder_before = {};  // It is the argument of changed_lines().
+};
+
 struct Job {
   ScenarioSpec scenario;
   std::uint64_t seed = 0;
@@ -50,6 +56,8 @@ struct Job {
   bool wants_build = false;  // No seed is run. The outcome only identifies what would be tested.
   // If set, the outcome has the source lines that have run, with this mark.
   std::optional<scenarios::Reach> covers = {};
+  std::optional<PlanOrder> plans = {};  // It goes with `wants_build`.
+  bool wants_needs = false;             // See Search::judge().
 };
 
 // Without an end of line.

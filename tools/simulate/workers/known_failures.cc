@@ -13,6 +13,7 @@
 #include "core/base/check.h"
 #include "core/base/text.h"
 #include "scenarios/stage/fingerprint.h"
+#include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/report.h"
 #include "scenarios/system/accepted_test.h"
 #include "tools/common/files.h"
@@ -22,6 +23,7 @@ namespace keelson::simulate {
 
 namespace {
 
+constexpr const char* kBeforeRate = "; rate: ";
 // Workers inherit these two.
 constexpr const char* kVariableOfList = "KEELSON_KNOWN";
 constexpr const char* kVariableOfTests = "KEELSON_ACCEPT";
@@ -73,28 +75,64 @@ std::string entry_in(std::string line) {
   return with_all_replaced(line, "\\#", "#");
 }
 
-Result<std::vector<std::string>> read_entries(const std::string& path) {
-  TRY(const std::string text, read_list_as_text(path));
+// Removes the mark and the rest of the entry, and returns that rest.
+std::optional<std::string> take_field(std::string& entry, std::string_view mark) {
+  mark.remove_suffix(1);  // An empty field has lost its blank.
+  const std::size_t at = scenarios::in_lower_case(entry).rfind(mark);
+  if (at == entry.npos) return std::nullopt;
+  std::string field(without_margins(std::string_view(entry).substr(at + mark.size())));
+  entry = std::string(without_margins(std::string_view(entry).substr(0, at)));
+  return field;
+}
+
+std::optional<sim::Rate> rate_in(const std::string& text) {
+  constexpr std::uint64_t kMostRuns = std::uint64_t{1} << 40;
+  std::istringstream words(scenarios::in_lower_case(text));
+  sim::Rate rate;
+  std::string of;
+  const bool is_read = words >> rate.failed >> of >> rate.runs && of == "of" && words.eof();
+  if (!is_read || rate.failed > rate.runs || rate.runs == 0 || rate.runs > kMostRuns)
+    return std::nullopt;
+  return rate;
+}
+
+// Returns why the entry is refused, or an empty text.
+std::string add_entry(std::string text, KnownFailures& list) {
+  using scenarios::KnownCause;
+  const std::optional<std::string> rate = take_field(text, kBeforeRate);
+  const std::optional<std::string> need = take_field(text, KnownCause::kBeforeNeed);
+  const std::optional<std::string> cause = take_field(text, KnownCause::kBeforeCause);
+  const KnownCause entry{text, cause.value_or(""), scenarios::in_lower_case(need.value_or(""))};
+  if (text != kTimingAssumption && text.find('/') == std::string::npos)
+    return "is no entry; write 'command/test NAME', another fingerprint, or 'timing assumption'";
+  if (text.starts_with("simulator/"))
+    return "is a limit of the simulator, which cannot be accepted";
+  if (cause && cause->empty()) return "has nothing after 'says:'";
+  if (need && !scenarios::is_need(entry.need))
+    return "has an unknown need; write one such as 'a long delay' or 'aws_late'";
+  if (!entry.is_wide() && !text.starts_with("command/") && !text.starts_with("check/"))
+    return "is no failure of a tested command, so it cannot have 'says:' or 'needs:'";
+  const std::optional<sim::Rate> counts = rate_in(rate.value_or(""));
+  if (rate && !counts) return "has a bad rate; end the entry with one such as 'rate: 3 of 100'";
+  if (counts) list.rates[entry.text()] = *counts;
+  if (entry.is_wide() && std::ranges::count(list.entries, text) == 0) list.entries.push_back(text);
+  if (!entry.is_wide() && std::ranges::count(list.causes, entry) == 0) list.causes.push_back(entry);
+  return "";
+}
+
+Result<void> read_entries(KnownFailures& list) {
+  TRY(const std::string text, read_list_as_text(list.path));
   std::istringstream lines(text);
-  std::vector<std::string> entries;
   std::size_t number = 0;
   for (std::string line; std::getline(lines, line);) {
     ++number;
     const std::string entry = entry_in(line);
-    if (entry.empty() || std::ranges::count(entries, entry) > 0) continue;
-    const auto refuse = [&](const std::string& why) {
-      return Error{ErrorCode::invalid_argument,
-                   fmt::format("{}:{}: '{}' {}", path, number, entry, why)};
-    };
-    if (entry != kTimingAssumption && entry.find('/') == std::string::npos) {
-      return refuse(
-          "is no entry; write 'command/test NAME', another fingerprint, or 'timing assumption'");
-    }
-    if (entry.starts_with("simulator/"))
-      return refuse("is a limit of the simulator, which cannot be accepted");
-    entries.push_back(entry);
+    const std::string refusal = entry.empty() ? "" : add_entry(entry, list);
+    if (refusal.empty()) continue;
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("{}:{}: '{}' {}", list.path, number, entry, refusal)};
   }
-  return entries;
+  return {};
 }
 
 }  // namespace
@@ -103,14 +141,31 @@ bool KnownFailures::accepts_timing_assumptions() const {
   return std::ranges::count(entries, kTimingAssumption) > 0;
 }
 
-std::optional<std::string> KnownFailures::entry_for(const std::string& fingerprint) const {
+std::vector<std::string> KnownFailures::all_entries() const {
+  std::vector<std::string> all = entries;
+  for (const scenarios::KnownCause& each : causes) all.push_back(each.text());
+  return all;
+}
+
+std::string KnownFailures::fingerprint_of(const std::string& entry) const {
+  const auto found = std::ranges::find(causes, entry, &scenarios::KnownCause::text);
+  return found == causes.end() ? entry : found->fingerprint;
+}
+
+std::set<std::string> KnownFailures::entries_for(const std::string& fingerprint,
+                                                 const scenarios::FailureFacts& facts,
+                                                 const std::string& need) const {
+  std::set<std::string> narrow;
+  for (const auto& each : excuses_for(causes, fingerprint, facts.causes, need))
+    narrow.insert(each.text());
+  if (!narrow.empty()) return narrow;
   for (const std::string& entry : entries) {
-    if (scenarios::is_listed_as(entry, fingerprint)) return entry;
+    if (scenarios::is_listed_as(entry, fingerprint)) return {entry};
   }
   for (const std::string& test : tests) {
-    if (programs::is_failure_of_test(fingerprint, test)) return "--accept " + test;
+    if (programs::is_failure_of_test(fingerprint, test)) return {"--accept " + test};
   }
-  return std::nullopt;
+  return {};
 }
 
 Result<std::string> read_list_as_text(const std::string& path) {
@@ -136,9 +191,10 @@ Result<std::string> read_list_as_text(const std::string& path) {
   return text;
 }
 
-std::string as_line_of_list(const std::string& entry) {
+std::string as_line_of_list(const std::string& entry, sim::Rate rate) {
   std::string line = with_all_replaced(entry, "\\#", "\\\\#");
   std::ranges::replace(line, '\t', ' ');
+  if (rate.runs > 0) line += fmt::format("{}{} of {}", kBeforeRate, rate.failed, rate.runs);
   return with_all_replaced(line, " #", " \\#");
 }
 
@@ -155,8 +211,7 @@ Result<void> use_known_failures(std::string path, std::vector<std::string> tests
   list_of_this_process() = {.path = path, .tests = std::move(tests)};
   std::error_code ignored;
   if (path.empty() || (may_be_missing && !std::filesystem::exists(path, ignored))) return {};
-  TRY(list_of_this_process().entries, read_entries(path));
-  return {};
+  return read_entries(list_of_this_process());
 }
 
 const KnownFailures& known_failures() {
@@ -164,15 +219,16 @@ const KnownFailures& known_failures() {
 }
 
 Outcome without_known(Outcome outcome) {
-  for (const std::string& entry : known_failures().entries) {
+  for (const std::string& entry : known_failures().all_entries()) {
     const auto met = outcome.evidence.accepted.extract(entry);
     if (met && met.mapped() > 0) outcome.known[entry] = 1;
   }
   if (!outcome.failure || !can_be_known(outcome.scenario, *outcome.failure)) return outcome;
   // The other failed tests of the run must not go with it.
   if (outcome.findings && !outcome.findings->failures.empty()) return outcome;
-  if (const auto entry = known_failures().entry_for(outcome.failure->fingerprint)) {
-    outcome.known[*entry] = 1;
+  for (const std::string& entry :
+       known_failures().entries_for(outcome.failure->fingerprint, outcome.failure->facts)) {
+    outcome.known[entry] = 1;
     outcome.failure.reset();
     outcome.evidence.promises.clear();  // Their last checks are missing.
   }

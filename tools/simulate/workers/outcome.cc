@@ -6,6 +6,10 @@
 #include "tools/simulate/workers/json_forms.h"
 #include "tools/simulate/workers/verdict_json.h"
 
+namespace keelson::scenarios {
+BOOST_DESCRIBE_STRUCT(SuitePart, (), (first_seed, is_whole, weight, cost, tests, changed_tests))
+}  // namespace keelson::scenarios
+
 namespace keelson::simulate {
 
 namespace json = boost::json;
@@ -97,6 +101,10 @@ std::string to_json_line(const Outcome& outcome) {
   object["known"] = json::value_from(outcome.known);
   add_line_coverage(object, outcome.line_coverage);
   object["build"] = outcome.build;
+  if (!outcome.build.empty()) {
+    object["parts"] = json::value_from(outcome.parts);
+    object["files"] = json::value_from(outcome.files_of_baseline);
+  }
   json::object faults;
   for (const auto& [kind, count] : outcome.faults) {
     faults[kind] = json::array{count.injected, count.effective};
@@ -149,6 +157,10 @@ Result<Outcome> outcome_from_json(const std::string& line) {
   }
   if (const json::value* const all = object.if_contains("all_events"))
     outcome.all_events = to_events(all->as_array());
+  if (const json::value* const parts = object.if_contains("parts")) {
+    outcome.parts = json::value_to<std::vector<scenarios::SuitePart>>(*parts);
+    outcome.files_of_baseline = json::value_to<std::set<std::string>>(object.at("files"));
+  }
   if (const json::value* const known = object.if_contains("known")) {
     outcome.known = json::value_to<Counts>(*known);
     outcome.build = json::value_to<std::string>(object.at("build"));

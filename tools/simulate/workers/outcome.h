@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "scenarios/stage/findings.h"
 #include "scenarios/stage/line_coverage.h"
 #include "scenarios/stage/scripted_run.h"
+#include "scenarios/stage/suite_part.h"
 #include "sim/choices.h"
 #include "tools/show/comparison.h"
 #include "tools/show/needs.h"
@@ -78,6 +80,9 @@ struct Outcome {
   bool is_cut_off = false;  // The time was up (time_limit.h), so nothing is known of the run.
   // It has only the sources in which this worker has seen something new.
   std::optional<scenarios::LineCoverage> line_coverage = {};
+  // These two come with `build`.
+  std::vector<scenarios::SuitePart> parts = {};
+  std::set<std::string> files_of_baseline = {};
 };
 
 // Among fixed choices, the path of value N is the stream "rapidcheck/N". Its positions count from

@@ -4,6 +4,8 @@
 #include <boost/describe.hpp>
 #include <boost/json.hpp>
 
+#include "scenarios/stage/baseline_fields.h"
+
 // These names are members in the output of --json.
 namespace keelson::scenarios {
 BOOST_DESCRIBE_STRUCT(Quote, (), (source, lines))
@@ -11,20 +13,19 @@ BOOST_DESCRIBE_STRUCT(NeededFault, (), (name, machine))
 BOOST_DESCRIBE_ENUM(NeededFaults::Proof, unknown, struck, partial, needed)
 BOOST_DESCRIBE_STRUCT(NeededFaults, (), (proof, faults, script_lines))
 BOOST_DESCRIBE_STRUCT(FailureFacts, (),
-                      (test, machines, program, signal, place, reason, stack, output, needs))
-BOOST_DESCRIBE_STRUCT(Baseline, (),
-                      (date, tests, may_have_passing_tests, processes, tool_processes, vacuities,
-                       warnings, hint_at_variables))
+                      (test, machines, program, signal, place, reason, stack, output, needs,
+                       causes))
 BOOST_DESCRIBE_STRUCT(Coverage, (), (wording, chances, outcomes, seeds_for_all, struck))
 BOOST_DESCRIBE_STRUCT(Diagnosis, (), (text, delay_ns, suspects, fault, is_cut_short, needs))
 BOOST_DESCRIBE_STRUCT(SlowTest, (), (seeds, delay_ns))
-BOOST_DESCRIBE_STRUCT(SeedGroup, (), (seeds, seed, message))
+BOOST_DESCRIBE_STRUCT(SeedGroup, (), (seeds, seed, message, need, effort, fails_anyway, facts))
+BOOST_DESCRIBE_STRUCT(Turns, (), (seeds, cut_short))
 BOOST_DESCRIBE_STRUCT(FailedTest, (),
                       (name, message, fails_anyway, is_unfinished, seeds, seed, is_first, diagnosis,
-                       is_timing_assumption, symptom, groups, facts))
+                       is_timing_assumption, symptom, groups, facts, effort))
 BOOST_DESCRIBE_STRUCT(Findings, (),
                       (baseline, coverage, failures, seeds_failing_anyway, fingerprint_of_command,
-                       slow_tests))
+                       slow_tests, turns, changed_tests, accepted_causes))
 }  // namespace keelson::scenarios
 
 namespace keelson::simulate {

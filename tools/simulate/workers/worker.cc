@@ -38,6 +38,7 @@
 #include "tools/simulate/workers/job.h"
 #include "tools/simulate/workers/known_failures.h"
 #include "tools/simulate/workers/run_telling.h"
+#include "tools/simulate/workers/sources.h"
 #include "tools/simulate/workers/struck_faults.h"
 #include "tools/simulate/workers/world_evidence.h"
 
@@ -311,11 +312,25 @@ Outcome diagnose(const scenarios::Scenario& scenario, const Job& job, const OnEn
   return outcome;
 }
 
+Outcome describe_build(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
+  run_baseline(scenario, job, on_end);
+  Outcome outcome{.scenario = job.scenario, .build = tested_build(job.scenario)};
+  scenarios::Search* const search = search_of(scenario);
+  if (search == nullptr) return outcome;
+  outcome.files_of_baseline = search->files_of_baseline();
+  if (!job.plans) return outcome;
+  std::function<scenarios::ChangedLines()> changes;
+  if (job.plans->uses_filters)
+    changes = [&] { return changed_lines(search->folder(), job.plans->folder_before); };
+  outcome.parts = search->plan(changes, runs_for_search(scenario, job, on_end));
+  return outcome;
+}
+
 }  // namespace
 
 void run_baseline(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
   scenarios::Search* const search = search_of(scenario);
-  if (search != nullptr) search->look_first(runs_for_search(scenario, job, on_end));
+  if (search != nullptr) search->look_first(job.seed, runs_for_search(scenario, job, on_end));
   const auto* const servers = scenario.run.target<scenarios::ControlledRun>();
   if (servers != nullptr && servers->calibrate && (!job.fixed || job.redraw)) {
     servers->calibrate(runs_for_search(scenario, job, on_end));
@@ -334,10 +349,10 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
   scenarios::LineRecord::present = line_record_for(job);
   scenarios::RunResult result = run_guarded(in_progress, choices, std::move(options), times);
   scenarios::LineRecord* const lines = std::exchange(scenarios::LineRecord::present, nullptr);
+  const bool wants_needs =
+      job.wants_needs || (!job.fixed && known_failures().accepts_timing_assumptions());
   if (search != nullptr)
-    search->excuse_slowness(choices, result, runs_for_search(scenario, job, on_end));
-  if (search != nullptr && !job.fixed && known_failures().accepts_timing_assumptions())
-    search->group_failures(choices, runs_for_search(scenario, job, on_end));
+    search->judge(choices, wants_needs, result, runs_for_search(scenario, job, on_end));
   Outcome outcome = to_outcome(scenario, job, result);
   if (lines != nullptr) outcome.line_coverage = lines->take_news();
   outcome.script = with_printable_lines(std::move(script.record));
@@ -366,10 +381,7 @@ void answer_job(const Job& job, int descriptor, StackPool* stacks) {
   scenarios::RunOptions options{.stacks = stacks, .listener = {}, .limits = job.limits};
   answer.listen(options);
   const OnEnd give = [&answer](const Outcome& outcome) { answer.give(outcome); };
-  if (job.wants_build) {
-    run_baseline(*scenario, job, give);
-    return give({.scenario = job.scenario, .build = tested_build(job.scenario)});
-  }
+  if (job.wants_build) return give(describe_build(*scenario, job, give));
   give(job.diagnoses.empty() ? run_seed(*scenario, job, choices, options, give, job.times)
                              : diagnose(*scenario, job, give));
 }

@@ -44,6 +44,18 @@ bool is_suspect(const packaged::ThreadState& thread) {
       [&](const char* word) { return thread.state.find(word) != std::string::npos; });
 }
 
+std::set<std::string> waiting_functions(const std::vector<packaged::ThreadState>& threads) {
+  std::set<std::string> all;
+  std::set<std::string> suspects;
+  for (const packaged::ThreadState& thread : threads) {
+    const auto own =
+        std::ranges::find(thread.stack, packaged::Author::user, &packaged::SourceLine::author);
+    if (own == thread.stack.end() || own->function.empty()) continue;
+    (is_suspect(thread) ? suspects : all).insert(own->function);
+  }
+  return suspects.empty() ? all : suspects;
+}
+
 std::string threads_as_text(std::vector<packaged::ThreadState> threads) {
   std::stable_partition(threads.begin(), threads.end(), is_suspect);
   SourceTexts texts;
@@ -117,6 +129,7 @@ ExplainedHang HangReport::explain() const {
     hang.lines +=
         circle_as_text(own.circle) + title_of_process(process) + ":" + threads_as_text(own.threads);
     hang.tests.insert(hang.tests.end(), own.tests.begin(), own.tests.end());
+    hang.functions.merge(waiting_functions(own.threads));
     hang.has_suspect |= std::ranges::any_of(own.threads, is_suspect);
   }
   for (std::size_t i = 0; i < std::min(bystanders_.size(), 2 * kMaxShownProcesses); ++i) {
@@ -128,7 +141,9 @@ ExplainedHang HangReport::explain() const {
 ExplainedHang explain_panic(const std::string& dump) {
   const RuntimeStacks own = read_runtime_stacks(packaged::Runtime::go, dump);
   if (own.threads.empty()) return {};
-  return {"\n  the goroutines at its end:" + threads_as_text(own.threads), own.tests};
+  return {.lines = "\n  the goroutines at its end:" + threads_as_text(own.threads),
+          .tests = own.tests,
+          .functions = waiting_functions(own.threads)};
 }
 
 std::vector<packaged::SourceLine> telling_frames(std::vector<packaged::SourceLine> stack) {

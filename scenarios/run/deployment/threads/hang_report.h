@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,8 @@ struct ExplainedHang {
   std::string lines = {};               // Each begins with a line end.
   std::vector<std::string> tests = {};  // The stacks show that these are under way.
   bool has_suspect = false;             // A thread waits for a lock, or to hand something over.
+  // The suspects stand in these functions of the user. Without a suspect, all threads count.
+  std::set<std::string> functions = {};
 };
 
 class HangReport {

@@ -1,0 +1,43 @@
+// Divides a list of tests into parts, and shares the time among them.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "scenarios/run/command/suite/test_programs.h"
+#include "scenarios/run/command/suite/test_survey.h"
+
+namespace keelson::programs {
+
+// Running a test alone pays if the suite has this many system calls.
+inline constexpr std::uint64_t kCallsOfLongSuite = 2000;
+inline constexpr std::uint64_t kCallsOfEmptyProgram = 150;
+
+// Returns PartKey::file.
+std::uint64_t key_of_file(const std::string& name);
+
+// In these functions, `program` is null if the list is that of the command itself.
+
+struct TestSelection {
+  std::vector<std::string> names;
+  std::vector<std::string> whole_names;  // They begin with their package.
+  std::vector<std::string> other_files;
+};
+TestSelection select_tests(const TestList& list, const TestProgram* program,
+                           scenarios::PartKey key);
+
+// Each active test is in one part. Tests stay together while they cost less than the runner's
+// start. `with_changes` says which tests reach changed lines, and `file` is the program's key.
+std::vector<scenarios::SuitePart> divide_tests(const TestList& list, const TestList& with_changes,
+                                               const TestProgram* program, std::uint64_t file);
+
+scenarios::SuitePart part_of_program(const TestList& list, const TestProgram& program,
+                                     std::uint64_t file);
+
+// It also adds the command itself, unless its programs have all tests.
+std::vector<scenarios::SuitePart> with_weights(std::vector<scenarios::SuitePart> parts,
+                                               std::uint64_t calls_of_command,
+                                               const TestPrograms& programs);
+
+}  // namespace keelson::programs

@@ -1,0 +1,67 @@
+// Suite: a tested command and its parts (scenarios/stage/suite_part.h). Each part is a command with
+// a baseline of its own, which is made when a seed first needs it.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "scenarios/run/command/suite/kept_results.h"
+
+namespace keelson::programs {
+
+class Suite {
+ public:
+  using Run = scenarios::Search::Run;
+  struct Part {
+    CommandState state;
+    CommandBaseline baseline = {};
+    const TestProgram* program = nullptr;
+    std::vector<std::string> tests = {""};  // They are keys of Findings::turns.
+    bool is_filtered = false;
+  };
+
+  Suite(TestedCommand test, std::shared_ptr<KeptResults> kept);
+
+  Part& whole() const { return *whole_; }
+  // Runs use this part.
+  Part& present() const { return *present_; }
+  const std::string& compiled_program() const { return compiled_; }
+
+  // A part whose tests fail without the others, or are gone, gives way to the next larger one.
+  void turn_to_seed(std::uint64_t seed, const Run& run);
+  // Narrows the present part. Returns false if that does not work.
+  bool turn_to_test(const TestResults::Test& test, const Run& run);
+  // See Search::plan().
+  std::vector<scenarios::SuitePart> plan(const std::function<scenarios::ChangedLines()>& changes,
+                                         const Run& run);
+
+ private:
+  using PartPtr = std::shared_ptr<Part>;
+
+  void make_first_baseline(const Run& run);
+  bool enter(const PartPtr& part);
+  PartPtr unfiltered(const TestProgram* program) const;
+  PartPtr with_baseline(const PartPtr& part, const Run& run);
+  PartPtr make_part(scenarios::PartKey key, const Run& run);
+  PartPtr part_for(scenarios::PartKey key, const Run& run);
+  TestList list_of(const TestProgram* program, const scenarios::ChangedLines& changes,
+                   const Run& run);
+  bool fails_only_as_whole(const AllFailures& failures) const;
+  bool is_worth_listing() const;
+  bool does_filter_work(const std::vector<scenarios::SuitePart>& parts, const Run& run);
+
+  const std::shared_ptr<KeptResults> kept_;
+  const PartPtr whole_;
+  PartPtr present_;
+  bool has_baseline_ = false;
+  std::map<std::uint64_t, const TestProgram*> programs_;  // By PartKey::file.
+  std::map<std::uint64_t, PartPtr> parts_;  // By first seed. One that does not work is null.
+  std::string compiled_;                    // It is the content of the stored file below.
+  std::string compiled_name_;
+};
+
+}  // namespace keelson::programs

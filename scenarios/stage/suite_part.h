@@ -1,0 +1,60 @@
+// SuitePart: some tests of a command, which a seed runs without the others.
+//
+// The seed itself names its part, so it still means one run, whoever has chosen it and why:
+//
+//   bit 52        is set. JSON's numbers end above it
+//   bits 36-51    a hash of the tests' file or program
+//   bits 23-35    0 for a whole program. Otherwise a 1, and the first bits of the names' hashes
+//   bits 0-22     count the seeds of the part
+//
+// Hashes keep a test in its part when other tests come and go. This is a stored format.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace keelson::scenarios {
+
+struct PartKey {
+  static constexpr int kFileBits = 16;
+  static constexpr int kNameBits = 12;
+  static constexpr std::uint64_t kSeeds = 1 << 23;
+  static constexpr std::uint64_t kFirstSeed = std::uint64_t{1} << 52;
+
+  std::uint64_t file = 0;
+  std::uint64_t names = 0;
+
+  static PartKey of_seed(std::uint64_t seed) {
+    const std::uint64_t both = (seed - kFirstSeed) / kSeeds;
+    return {both >> (kNameBits + 1), both % (2 << kNameBits)};
+  }
+  std::uint64_t first_seed() const {
+    return kFirstSeed + ((file << (kNameBits + 1)) + names) * kSeeds;
+  }
+};
+
+inline bool names_part(std::uint64_t seed) {
+  return seed / PartKey::kFirstSeed == 1;
+}
+
+// Returns the seed with this number that runs the same tests as `like`.
+inline std::uint64_t seed_in_part_of(std::uint64_t like, std::uint64_t number) {
+  return names_part(like) ? like - like % PartKey::kSeeds + number % PartKey::kSeeds : number;
+}
+
+struct SuitePart {
+  std::uint64_t first_seed = 0;  // It is 0 for the command as it was given.
+  bool is_whole = true;          // It runs the command or one of its programs without a filter.
+  std::uint64_t weight = 1;      // The parts share the time in this proportion.
+  std::uint64_t cost = 1;        // It counts system calls, so every computer makes the same plan.
+  std::vector<std::string> tests = {};
+  std::uint64_t changed_tests = 0;  // So many of them reach changed lines.
+};
+
+// The paths are relative to the command's folder.
+using ChangedLines = std::map<std::string, std::set<int>>;
+
+}  // namespace keelson::scenarios

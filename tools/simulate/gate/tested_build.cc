@@ -1,0 +1,61 @@
+// Tested by tests/tools/test_campaigns.py and test_before.py.
+#include "tools/simulate/gate/tested_build.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "scenarios/stage/search.h"
+#include "tools/simulate/gate/seed_source.h"
+#include "tools/simulate/specs/catalogue.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+std::string digest_of_builds(const std::map<std::string, Outcome>& builds) {
+  std::uint64_t digest = 0;
+  for (const auto& [name, outcome] : builds) {
+    if (outcome.build.empty()) return "";
+    digest = hash64(outcome.build, digest);
+  }
+  return fmt::format("{:012x}", digest >> 16);
+}
+
+}  // namespace
+
+TestedBuild::TestedBuild(const GateOptions& options, const std::vector<ScenarioSpec>& specs,
+                         WorkerPool& pool) {
+  std::vector<Job> jobs;
+  bool has_built_in = false;
+  for (const ScenarioSpec& spec : specs) {
+    if (!options.before.empty()) earlier.emplace_back(options, spec, pool);
+    // All built-in scenarios are part of this program.
+    if (!spec.is_described() && std::exchange(has_built_in, true)) continue;
+    // Workers share the baseline of a command, but each calibrates servers by itself.
+    const bool has_servers = spec.is_described() && search_of(*find_scenario(spec)) == nullptr;
+    jobs.insert(
+        jobs.end(), has_servers ? pool.size() : 1,
+        {.scenario = spec,
+         .times = options.times,
+         .wants_build = true,
+         .plans = PlanOrder{.folder_before = earlier.empty() ? "" : earlier.back().folder()}});
+  }
+  const std::size_t own_jobs = jobs.size();
+  for (const EarlierBuild& each : earlier) {
+    if (const std::optional<Job> job = each.job_of_baseline()) jobs.push_back(*job);
+  }
+  const std::vector<Outcome> outcomes = run_all(pool, jobs, "");
+  std::map<std::string, Outcome> builds;
+  std::size_t next = 0;
+  for (; next < own_jobs; ++next) builds[jobs[next].scenario.name()] = outcomes[next];
+  for (EarlierBuild& each : earlier) {
+    if (each.job_of_baseline()) each.take_baseline(outcomes[next++]);
+  }
+  digest = digest_of_builds(builds);
+  for (const ScenarioSpec& spec : specs)
+    plans.push_back(plan_of_shard(options, spec, builds[spec.name()].parts));
+}
+
+}  // namespace keelson::simulate

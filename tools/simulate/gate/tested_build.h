@@ -1,0 +1,22 @@
+// TestedBuild: what a gate learns from the baselines, before its first seed.
+#pragma once
+
+#include <deque>
+#include <string>
+#include <vector>
+
+#include "tools/simulate/gate/earlier_build.h"
+#include "tools/simulate/runs/seed_plan.h"
+
+namespace keelson::simulate {
+
+struct TestedBuild {
+  // The options and the pool outlive this object.
+  TestedBuild(const GateOptions& options, const std::vector<ScenarioSpec>& specs, WorkerPool& pool);
+
+  std::string digest;                // It is empty if a baseline did not end.
+  std::vector<SeedPlan> plans;       // These two are by scenario.
+  std::deque<EarlierBuild> earlier;  // It is empty without --before.
+};
+
+}  // namespace keelson::simulate
