@@ -186,3 +186,19 @@ def test_the_action_uses_a_shell_only_for_what_needs_one(tmp_path, line, words):
 def test_the_flags_of_the_action_replace_its_defaults(tmp_path):
     assert arguments_of_action(tmp_path, FLAGS="--aws --env 'A=b *'\n--base=x \\\n  --out o\n") == \
         ["--aws", "--env", "A=b *", "--base=x", "--out", "o", "--time", "5m"]
+
+
+@pytest.mark.parametrize("build, has_before", [("cp source built", True), ("grep -q new source", False)])
+def test_both_recipes_build_the_base_of_a_pull_request(tmp_path, build, has_before):
+    run("git", "init", cwd=tmp_path)
+    for text in "old", "new":
+        (tmp_path / "source").write_text(text)
+        run("git", "add", "source", cwd=tmp_path)
+        run("git", "-c", "user.name=a", "-c", "user.email=a@example.com", "commit", "-m", text, cwd=tmp_path)
+    steps = yaml.safe_load((RECIPES / "gitlab-ci.yml").read_text())["storms"]["script"][-3:]
+    of_gitlab = run("sh", "-ec", "\n".join(steps).replace("keelson-sim", r"printf '%s\n'"), cwd=tmp_path,
+                    env={"PATH": "/usr/bin:/bin", "TMPDIR": str(tmp_path), "BUILD": build,
+                         "CI_MERGE_REQUEST_DIFF_BASE_SHA": "HEAD~"}).stdout.splitlines()
+    for arguments in of_gitlab, arguments_of_action(tmp_path, BUILD=build, BEFORE="HEAD~"):
+        assert ("--before" in arguments) == has_before
+        assert not has_before or (tmp_path / arguments[-1] / "built").read_text() == "old"

@@ -7,8 +7,8 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v5
-      # Build your programs here.
       - uses: OWNER/keelson/tools/ci/action@TAG
         with:
+          build: make  # A pull request's base is built too. Its old failures are not red.
           scenario: scenario.toml  # Or, without a file: command: ./run-tests
           time: 5m
