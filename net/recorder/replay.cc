@@ -20,7 +20,7 @@ Replay::Replay(std::unique_ptr<RecordingFile> file)
                      .log = *this,
                      .marks = marks_,
                      .process = *this}) {
-  end_ = file_->is_full() ? "the file was full" : "the process was killed";
+  if (file_->is_full()) end_ = "the file was full";
   wind_to(file_->entries(), nullptr);
   keep(build_);
   keep(about_);
@@ -37,14 +37,15 @@ Replay::Report Replay::run(const std::function<void(Env& env)>& node,
   while (play_turn()) {
   }
   Report report{.parting = parting_,
-                .end = end_,
+                .end = end_.empty() ? "the process was killed" : end_,
                 .turns = turn_,
                 .calls = calls_,
                 .digest = digest_,
                 .span = clock.now() - start_,
                 .start_ms = start_ms_,
                 .end_ms = clock.wall_ms(),
-                .pauses = std::move(pauses_)};
+                .pauses = std::move(pauses_),
+                .was_killed = end_.empty()};
   end();
   scheduler.kill_all();  // They own what refers to the members.
   return report;

@@ -54,6 +54,7 @@ class Replay final : private PlayedTime, private Tape, private EventLog, private
     std::int64_t start_ms = 0;  // By the wall clock, and so is the end.
     std::int64_t end_ms = 0;
     std::vector<Pause> pauses;
+    bool was_killed = false;  // The recording ends although the node ran, and the file had room.
   };
   // Lines for people: the node's log, and its calls.
   using Trace = std::function<void(const std::string& line)>;
@@ -97,7 +98,7 @@ class Replay final : private PlayedTime, private Tape, private EventLog, private
   Instant start_;
   std::int64_t start_ms_ = 0;
   std::vector<Pause> pauses_;
-  std::string end_;
+  std::string end_;  // It is empty unless the file was full or the node has ended.
 };
 
 }  // namespace keelson::recorder

@@ -74,8 +74,9 @@ Outcome Socket::bind(const sockaddr_in& address) {
   if (listener_ || held_.stream) return -EINVAL;
   auto listener = kernel_.env.network.listen(address_of(address));
   if (!listener) {
-    const bool is_taken = listener.error().message.find("in use") != std::string::npos;
-    return is_taken ? -EADDRINUSE : -EADDRNOTAVAIL;
+    // A machine can listen at any of its own addresses that is free.
+    const bool is_own = address_of(address).starts_with(kernel_.surroundings.host + ":");
+    return is_own ? -EADDRINUSE : -EADDRNOTAVAIL;
   }
   listener_ = *std::move(listener);
   local_ = address_of(listener_->address());

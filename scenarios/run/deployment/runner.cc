@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <cerrno>
-#include <cstring>
 #include <optional>
 #include <utility>
 
@@ -109,8 +107,7 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
   std::string last_line = printed.end();
   constexpr int kNotStarted = 127;
   // Only the storm makes a disk fail. The caller may try again.
-  const bool is_disk_fault = exit.why.ends_with(std::strerror(EIO));
-  if (exit.status == kNotStarted && !exit.why.empty() && !is_disk_fault) {
+  if (exit.status == kNotStarted && !exit.why.empty() && !exit.is_disk_fault) {
     context_.fail(scenarios::promise::kProgram, exit.why,
                   fmt::format("{}: {}", host.name, exit.why),
                   {.machines = {host.name}, .program = program.path, .reason = exit.why});

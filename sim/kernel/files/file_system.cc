@@ -29,6 +29,7 @@ FileSystem::FileSystem(Kernel& kernel, const Program& program)
   Result<void> done = mounts_->mount_volumes(program);
   if (done) done = provide_files(*mounts_, program);
   if (!done) setup_error_ = done.error().message;
+  has_disk_failed_setup_ = !done && done.error().code == ErrorCode::io_error;
   if (program.container) mounts_->protect(*program.container);
 }
 

@@ -32,6 +32,7 @@ class FileSystem {
 
   // Says which file or mount of the program is impossible, and why. It is empty if all are there.
   const std::string& setup_error() const { return setup_error_; }
+  bool has_disk_failed_setup() const { return has_disk_failed_setup_; }
 
   // The owner has Program::files, and may write to the root folder. It is the user of the first
   // program, unless it was set before.
@@ -80,6 +81,7 @@ class FileSystem {
   const std::unique_ptr<Mounts> mounts_;
   const std::unique_ptr<Observer> observer_;  // It is that of the first program.
   std::string setup_error_;
+  bool has_disk_failed_setup_ = false;
   bool has_owner_ = false;
 };
 

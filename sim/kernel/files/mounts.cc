@@ -115,13 +115,13 @@ Result<void> Mounts::mount_volumes(const Program& program) {
 }
 
 Result<void> Mounts::add_partition(const std::string& path) {
-  const auto refusal = [&](std::string_view cause) {
-    return Error{ErrorCode::invalid_argument,
+  const auto refusal = [&](std::string_view cause, Outcome error = -EINVAL) {
+    return Error{code_of_setup_error(error),
                  fmt::format("nothing can be mounted at {}: {}", path, cause)};
   };
   LinkPtr top;
   if (const Outcome outcome = provide_directory(*this, path, top); outcome < 0) {
-    return refusal(std::strerror(static_cast<int>(-outcome)));
+    return refusal(std::strerror(static_cast<int>(-outcome)), outcome);
   }
   if (top->inode->volume.disk() == nullptr) return refusal("it is not on the disk");
   if (top->begins_device()) return {};  // Two paths lead to it.

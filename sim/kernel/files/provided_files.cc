@@ -157,8 +157,8 @@ bool is_on_disk(Mounts& mounts, const std::string& directory) {
   }
 }
 
-Error cannot_create(const std::string& path, std::string_view cause) {
-  return {ErrorCode::invalid_argument, fmt::format("{} cannot be created: {}", path, cause)};
+Error cannot_create(const std::string& path, std::string_view cause, Outcome error = -EINVAL) {
+  return {code_of_setup_error(error), fmt::format("{} cannot be created: {}", path, cause)};
 }
 
 std::string cause_of(Outcome error) {
@@ -200,14 +200,14 @@ Outcome clear_way_to(Mounts& mounts, const std::string& directory) {
 Result<void> provide_files(Mounts& mounts, const Program& program) {
   for (const std::string& path : program.data_directories) {
     const Outcome outcome = clear_way_to(mounts, path);
-    if (outcome < 0) return cannot_create(path, cause_of(outcome));
+    if (outcome < 0) return cannot_create(path, cause_of(outcome), outcome);
   }
   bool& is_configured = mounts.root()->inode->attributes().is_configured;
   std::map<std::string, LinkPtr> written;
   for (const auto& [path, content] : program.files) {
     if (is_configured && is_on_disk(mounts, directory_of_entry(path))) continue;
     const Outcome outcome = put_entry(mounts, program, path, written[path]);
-    if (outcome < 0) return cannot_create(path, cause_of(outcome));
+    if (outcome < 0) return cannot_create(path, cause_of(outcome), outcome);
   }
   TRY(check_none_is_replaced(mounts, program, written));
   is_configured |= !program.files.empty();
@@ -237,8 +237,12 @@ Result<LinkPtr> provide_mount_point(Mounts& mounts, const std::string& path, boo
   if (outcome == 0 && !place.link->parent) outcome = -EBUSY;
   if (outcome == 0 && place.link->inode->is_directory() != is_directory) outcome = -EISDIR;
   if (outcome == 0) return place.link;
-  return Error{ErrorCode::invalid_argument,
+  return Error{code_of_setup_error(outcome),
                fmt::format("nothing can be mounted at {}: {}", path, cause_of(outcome))};
+}
+
+ErrorCode code_of_setup_error(Outcome error) {
+  return error == -EIO ? ErrorCode::io_error : ErrorCode::invalid_argument;
 }
 
 }  // namespace keelson::packaged

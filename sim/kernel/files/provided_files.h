@@ -19,4 +19,7 @@ Outcome provide_directory(Mounts& mounts, const std::string& path, LinkPtr& dire
 // Finds or creates the directory or file that a volume is to cover.
 Result<LinkPtr> provide_mount_point(Mounts& mounts, const std::string& path, bool is_directory);
 
+// A failed disk gives io_error, and may work at the next start. The rest is invalid_argument.
+ErrorCode code_of_setup_error(Outcome error);
+
 }  // namespace keelson::packaged

@@ -102,12 +102,12 @@ std::optional<std::string> add_extra_groups(Kernel& kernel, const Program& progr
 }
 
 // The first step of the first thread, whose real process is still empty.
-void start(Thread& thread, const User& user) {
+void start(Thread& thread, const User& user, int& start_error) {
   Process& process = thread.process;
   const Program& program = process.job.program;
   const auto give_up = [&](const std::string& what, Outcome error) {
-    process.end_here(kNotStarted << 8,
-                     fmt::format("{}: {}", what, std::strerror(static_cast<int>(-error))));
+    start_error = static_cast<int>(-error);
+    process.end_here(kNotStarted << 8, fmt::format("{}: {}", what, std::strerror(start_error)));
   };
   if (const Outcome entered = thread.kernel.files().enter(process, program); entered < 0) {
     give_up(fmt::format("{} cannot be the working directory", program.working_directory), entered);
@@ -174,7 +174,9 @@ std::shared_ptr<Kernel> boot(Env& env, sim::Machine& machine, const Program& set
 posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
   const std::shared_ptr<Kernel> kernel = kernel_for(env, machine, program);
   if (const std::string& error = kernel->files().setup_error(); !error.empty()) {
-    return {.status = kNotStarted, .why = error};
+    return {.status = kNotStarted,
+            .why = error,
+            .is_disk_fault = kernel->files().has_disk_failed_setup()};
   }
   std::optional<User> user = find_user(kernel->files(), program.user);
   if (!user) return {.status = kNotStarted, .why = "there is no user " + program.user};
@@ -188,6 +190,7 @@ posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
     observer->on_limit(tracee.error().message);
     return {.status = kNotStarted, .why = tracee.error().message};
   }
+  int start_error = 0;
   Job job{.program = program, .observer = *observer, .ended = Event(env.scheduler)};
   const JobScope scope(*kernel, job);
   Process& process = kernel->add_process(job);
@@ -201,11 +204,13 @@ posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
   CHECK(process.descriptors.open(input, false) == 0);
   CHECK(process.descriptors.open(output, false) == 1);
   CHECK(process.descriptors.open(errors, false) == 2);
-  process.add_thread(*std::move(tracee), process.id, [&](Thread& thread) { start(thread, *user); });
+  process.add_thread(*std::move(tracee), process.id,
+                     [&](Thread& thread) { start(thread, *user, start_error); });
   wait_for_end(*kernel, job);
   output->end_line();
   errors->end_line();
   kernel->files().write_back();
+  job.exit.is_disk_fault = start_error == EIO;
   return std::move(job.exit);
 }
 

@@ -20,7 +20,7 @@ RecordedProcess recorded_node(std::size_t number, std::map<std::int64_t, KnownLe
 }
 
 RecordedProcess killed_at(std::int64_t ms, RecordedProcess process) {
-  process.report.end = "the process was killed";
+  process.report.was_killed = true;
   process.report.end_ms = ms;
   return process;
 }

@@ -86,7 +86,7 @@ std::vector<RecordedFault> find_faults(const std::vector<RecordedProcess>& proce
     find_cuts(process, processes, faults);
     find_pauses(process, faults);
     const bool comes_back = i + 1 < processes.size() && processes[i + 1].node == process.node;
-    const bool was_killed = process.report.end == "the process was killed";
+    const bool was_killed = process.report.was_killed;
     if (!comes_back && !was_killed) continue;
     const std::int64_t at_ms = process.report.end_ms;
     faults.push_back({.kind = was_killed ? FaultKind::kill : FaultKind::stop,
