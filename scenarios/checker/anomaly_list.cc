@@ -5,14 +5,16 @@
 namespace keelson::checker {
 
 void AnomalyList::add(std::string_view name, const std::function<std::string()>& explain,
-                      std::vector<std::size_t> lines) {
+                      std::vector<std::size_t> lines, std::string missing) {
   for (Counted& kind : kinds_) {
     if (kind.first.name != name) continue;
     ++kind.count;
     return;
   }
-  kinds_.push_back(
-      {.first = {.name = std::string(name), .explanation = explain(), .lines = std::move(lines)}});
+  kinds_.push_back({.first = {.name = std::string(name),
+                              .explanation = explain(),
+                              .lines = std::move(lines),
+                              .missing = std::move(missing)}});
 }
 
 Conclusion AnomalyList::conclusion() const {

@@ -16,7 +16,7 @@ class AnomalyList {
  public:
   // Calls `explain` only for the first anomaly of its name.
   void add(std::string_view name, const std::function<std::string()>& explain,
-           std::vector<std::size_t> lines = {});
+           std::vector<std::size_t> lines = {}, std::string missing = {});
   bool is_empty() const { return kinds_.empty(); }
 
   // Returns a valid or invalid conclusion, with the kinds in the order in which they were found.

@@ -19,7 +19,9 @@ __extension__ using BankSum = __int128;
 class BankChecker : public ModelChecker {
  public:
   explicit BankChecker(const CheckOptions& options)
-      : allows_negative_(options.negative_balances), total_(options.total) {}
+      : names_(options.line_names),
+        allows_negative_(options.negative_balances),
+        total_(options.total) {}
 
   Result<void> invoke(const Event& event) override {
     if (event.op == "read" || event.op == "final-read" || event.op == "transfer") return {};
@@ -59,17 +61,18 @@ class BankChecker : public ModelChecker {
   Result<void> add_balance(std::string_view account, const json::value& balance, const Event& event,
                            BankSum& sum) {
     const auto explain = [&] {
-      return fmt::format("the read in line {} finds {} in account {}", event.line, text_of(balance),
-                         account);
+      return fmt::format("the read {} finds {} in account {}", names_.where(event.line),
+                         text_of(balance), account);
     };
     if (balance.is_null()) {
-      anomalies_.add("missing balance", explain);
+      anomalies_.add("missing balance", explain, {event.line});
       return {};
     }
     if (!balance.is_int64()) {
       return bad_record("a balance should be a 64-bit integer, not " + short_text_of(balance));
     }
-    if (balance.get_int64() < 0 && !allows_negative_) anomalies_.add("negative balance", explain);
+    if (balance.get_int64() < 0 && !allows_negative_)
+      anomalies_.add("negative balance", explain, {event.line});
     sum += balance.get_int64();
     return {};
   }
@@ -78,18 +81,22 @@ class BankChecker : public ModelChecker {
     was_read_ = true;
     if (!total_) {
       total_ = sum;
-      origin_ = fmt::format(" as in line {}", event.line);
+      origin_ = event.line;
     }
     if (sum == *total_) return;
-    anomalies_.add("wrong total", [&] {
-      return fmt::format("the read in line {} finds a total of {}, not {}{}: {}", event.line, sum,
-                         *total_, origin_, short_text_of(event.value));
-    });
+    const auto explain = [&] {
+      return fmt::format("the read {} finds a total of {}, not {}{}: {}", names_.where(event.line),
+                         sum, *total_, origin_ ? " as " + names_.where(*origin_) : "",
+                         short_text_of(event.value));
+    };
+    anomalies_.add("wrong total", explain,
+                   origin_ ? std::vector{*origin_, event.line} : std::vector{event.line});
   }
 
+  const LineNames names_;
   const bool allows_negative_;
   std::optional<BankSum> total_;
-  std::string origin_;  // Says which read the total is from, if it is from one.
+  std::optional<std::size_t> origin_;  // The line of the read that the total is from.
   bool was_read_ = false;
   AnomalyList anomalies_;
 };

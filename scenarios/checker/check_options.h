@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "scenarios/checker/line_names.h"
 #include "scenarios/checker/linearizability/linearizability.h"
 
 namespace keelson::checker {
@@ -27,6 +28,8 @@ struct CheckOptions {
   std::optional<bool> independent = {};
   // For the models that search for a linearization. It applies to each key.
   Budget budget = {};
+  // It applies to the explanations of anomalies.
+  LineNames line_names = {};
 };
 
 std::vector<std::string> model_names();
@@ -42,8 +45,10 @@ Result<void> validate(const CheckOptions& options);
 struct Anomaly {
   std::string name;         // Such as "G-single" or "lost elements". It has no numbers of the run.
   std::string explanation;  // A few lines, without a final newline.
-  // For an anomaly of transactions: the lines of those that the explanation shows.
+  // It has a line of each operation that the explanation shows.
   std::vector<std::size_t> lines = {};
+  // For a set: the element that the later of those two operations, a read, should have returned.
+  std::string missing = {};
 };
 
 struct Conclusion {

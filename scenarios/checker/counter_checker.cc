@@ -71,6 +71,8 @@ class SubsetSums {
 
 class CounterChecker : public ModelChecker {
  public:
+  explicit CounterChecker(const CheckOptions& options) : names_(options.line_names) {}
+
   Result<void> invoke(const Event& event) override {
     if (event.op == "read" || event.op == "final-read") return {};
     if (event.op != "add") return unknown_operation(event, "add, read");
@@ -110,10 +112,11 @@ class CounterChecker : public ModelChecker {
       const CounterSum lowest = must.up + may.down;
       const CounterSum highest = may.up + must.down;
       if (lowest <= read.value && read.value <= highest) continue;
-      anomalies.add(read.value < lowest ? "read too low" : "read too high", [&] {
-        return fmt::format("the read in line {} returns {}, but the adds allow only {} to {}",
-                           read.line, read.value, lowest, highest);
-      });
+      const auto explain = [&] {
+        return fmt::format("the read {} returns {}, but the adds allow only {} to {}",
+                           names_.where(read.line), read.value, lowest, highest);
+      };
+      anomalies.add(read.value < lowest ? "read too low" : "read too high", explain, {read.line});
     }
     // Steps of one reach every number between the bounds.
     const auto is_step = [](const CounterAdd& add) { return -1 <= add.amount && add.amount <= 1; };
@@ -149,12 +152,13 @@ class CounterChecker : public ModelChecker {
       const std::optional<bool> is_sum = is_possible_sum(read, open);
       if (!is_sum) ++unchecked;
       if (is_sum.value_or(true)) continue;
-      anomalies.add("impossible sum", [&] {
+      const auto explain = [&] {
         return fmt::format(
-            "the read in line {} returns {}, but no choice among the adds that were "
+            "the read {} returns {}, but no choice among the adds that were "
             "open gives that sum",
-            read.line, read.value);
-      });
+            names_.where(read.line), read.value);
+      };
+      anomalies.add("impossible sum", explain, {read.line});
     }
     Conclusion conclusion = anomalies.conclusion();
     if (unchecked > 0) {
@@ -191,6 +195,7 @@ class CounterChecker : public ModelChecker {
     return bad_record("\"value\" should be a 64-bit integer, not " + short_text_of(value));
   }
 
+  const LineNames names_;
   RunningSums acknowledged_;
   std::vector<CounterAdd> possible_;  // The adds that did not fail.
   std::vector<CounterRead> reads_;
@@ -199,8 +204,8 @@ class CounterChecker : public ModelChecker {
 
 }  // namespace
 
-std::unique_ptr<ModelChecker> make_counter_checker(const CheckOptions& /*options*/) {
-  return std::make_unique<CounterChecker>();
+std::unique_ptr<ModelChecker> make_counter_checker(const CheckOptions& options) {
+  return std::make_unique<CounterChecker>(options);
 }
 
 }  // namespace keelson::checker

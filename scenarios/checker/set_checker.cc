@@ -20,7 +20,8 @@ class SetChecker : public ModelChecker {
  public:
   explicit SetChecker(const CheckOptions& options)
       : trusts_reads_(options.model != "set"),
-        is_linearizable_(options.model == "linearizable-set") {}
+        is_linearizable_(options.model == "linearizable-set"),
+        names_(options.line_names) {}
 
   Result<void> invoke(const Event& event) override { return history_.invoke(event); }
   Result<void> complete(const Event& event) override { return history_.complete(event); }
@@ -78,15 +79,16 @@ class SetChecker : public ModelChecker {
   void check_duplicates(const SetRead& read) {
     const auto twice = std::ranges::adjacent_find(read.elements);
     if (twice == read.elements.end()) return;
-    anomalies_.add("duplicate element", [&] {
-      return fmt::format("the read in line {} returns {} twice", read.completed.line,
+    const auto explain = [&] {
+      return fmt::format("the read {} returns {} twice", names_.where(read.completed.line),
                          history_.text(*twice));
-    });
+    };
+    anomalies_.add("duplicate element", explain, {read.completed.line});
   }
 
   void check_is_fresh(const SetRead& read) {
     if (const Known* const missing = first_missing(read, read.invoked)) {
-      anomalies_.add("stale read", [&] { return explain_missing(*missing, "the read", read); });
+      report_missing("stale read", *missing, "the read", read);
     }
   }
 
@@ -94,13 +96,15 @@ class SetChecker : public ModelChecker {
     for (std::uint32_t number = 0; number < history_.elements().size(); ++number) {
       const SetElement& element = history_.elements()[number];
       if (!is_unexpected(element)) continue;
-      anomalies_.add("unexpected element", [&] {
-        return fmt::format("the read in line {} returns {}, {}", element.read.line,
-                           history_.text(number),
-                           element.failed_line == 0
-                               ? "which had not been added"
-                               : fmt::format("whose add failed in line {}", element.failed_line));
-      });
+      std::vector<std::size_t> lines = {element.read.line};
+      if (element.failed_line != 0) lines.push_back(element.failed_line);
+      const auto explain = [&] {
+        return fmt::format(
+            "the read {} returns {}, {}", names_.where(element.read.line), history_.text(number),
+            element.failed_line == 0 ? "which had not been added"
+                                     : "whose add failed " + names_.where(element.failed_line));
+      };
+      anomalies_.add("unexpected element", explain, std::move(lines));
     }
   }
 
@@ -109,7 +113,7 @@ class SetChecker : public ModelChecker {
     const SetRead& last = *std::ranges::max_element(reads, {}, &SetRead::invoked);
     for (const Known& known : known_) {
       if (known.since.position > last.invoked || last.has(known.element)) continue;
-      anomalies_.add("lost element", [&] { return explain_missing(known, "the last read", last); });
+      report_missing("lost element", known, "the last read", last);
     }
     std::map<std::string_view, std::size_t> last_of_replica;
     bool has_marks = false;
@@ -135,8 +139,7 @@ class SetChecker : public ModelChecker {
     if (missing == nullptr) return;
     // Jepsen's set-full reads all the time, so its reads after the last add may just be stale.
     if (has_marks || !trusts_reads_) {
-      anomalies_.add("lost element",
-                     [&] { return explain_missing(*missing, "a final read", read); });
+      report_missing("lost element", *missing, "a final read", read);
     } else if (left_open_.empty()) {
       left_open_ = fmt::format(
           "the read in line {} lacks {}, and counts as stale; if its replica should have caught "
@@ -157,13 +160,15 @@ class SetChecker : public ModelChecker {
       const SetRead& smaller = *by_size[i - 1];
       const SetRead& larger = *by_size[i];
       if (std::ranges::includes(larger.elements, smaller.elements)) continue;
-      anomalies_.add("incomparable reads", [&] {
+      const auto explain = [&] {
         return fmt::format(
-            "the read in line {} has {} and the read in line {} has {}, but each "
+            "the read {} has {} and the read {} has {}, but each "
             "lacks the other's; a set that only grows cannot have had both contents",
-            smaller.completed.line, only_in(smaller, larger), larger.completed.line,
-            only_in(larger, smaller));
-      });
+            names_.where(smaller.completed.line), only_in(smaller, larger),
+            names_.where(larger.completed.line), only_in(larger, smaller));
+      };
+      anomalies_.add("incomparable reads", explain,
+                     {smaller.completed.line, larger.completed.line});
     }
   }
 
@@ -180,29 +185,37 @@ class SetChecker : public ModelChecker {
     const std::uint32_t newest = *std::ranges::max_element(read.elements, {}, added);
     const Known* const missing = first_missing(read, added(newest));
     if (missing == nullptr) return;
-    anomalies_.add("skipped element", [&] {
+    const auto explain = [&] {
       return fmt::format(
-          "{}, and the add of {} began later, in line {}; but the read in line {} "
+          "{}, and the add of {} began later, {}; but the read {} "
           "has only the later one",
-          explain_known(*missing), history_.text(newest), history_.elements()[newest].added.line,
-          read.completed.line);
-    });
+          explain_known(*missing), history_.text(newest),
+          names_.where(history_.elements()[newest].added.line), names_.where(read.completed.line));
+    };
+    anomalies_.add(
+        "skipped element", explain,
+        {missing->since.line, history_.elements()[newest].added.line, read.completed.line});
   }
 
   std::string explain_known(const Known& known) const {
-    return fmt::format("{} was {} in line {}", history_.text(known.element),
-                       known.is_by_read ? "read" : "acknowledged", known.since.line);
+    return fmt::format("{} was {} {}", history_.text(known.element),
+                       known.is_by_read ? "read" : "acknowledged", names_.where(known.since.line));
   }
 
-  std::string explain_missing(const Known& known, std::string_view name,
-                              const SetRead& read) const {
-    return fmt::format("{}, but {} (line {}) began later and lacks it", explain_known(known), name,
-                       read.completed.line);
+  void report_missing(std::string_view anomaly, const Known& known, std::string_view which_read,
+                      const SetRead& read) {
+    const auto explain = [&] {
+      return fmt::format("{}, but {} ({}) began later and lacks it", explain_known(known),
+                         which_read, names_.name(read.completed.line));
+    };
+    anomalies_.add(anomaly, explain, {known.since.line, read.completed.line},
+                   history_.text(known.element));
   }
 
   // An element that was read once must stay, even if its add was never acknowledged.
   const bool trusts_reads_;
   const bool is_linearizable_;
+  const LineNames names_;
   SetHistory history_;
   std::vector<Known> known_;  // Sorted by their moments.
   AnomalyList anomalies_;

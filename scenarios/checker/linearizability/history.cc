@@ -23,7 +23,7 @@ std::string words_of(const Operation& operation) {
 
 }  // namespace
 
-std::string describe(const Operation& operation) {
+std::string describe(const Operation& operation, const LineNames& names) {
   std::string text = fmt::format("process {} {}", operation.process, words_of(operation));
   if (operation.is_conditional) {
     text += operation.expected ? " if it is " + *operation.expected : " if there is nothing";
@@ -31,8 +31,7 @@ std::string describe(const Operation& operation) {
   const std::string outcome = describe_outcome(operation);
   if (!outcome.empty()) text += ", " + outcome;
   if (operation.called_line == 0) return text;
-  if (operation.returned_line == 0) return text + fmt::format(" (line {})", operation.called_line);
-  return text + fmt::format(" (lines {} and {})", operation.called_line, operation.returned_line);
+  return fmt::format("{} ({})", text, names.span(operation.called_line, operation.returned_line));
 }
 
 std::string describe_outcome(const Operation& operation) {

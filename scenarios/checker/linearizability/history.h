@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "scenarios/checker/line_names.h"
 #include "scenarios/checker/linearizability/linearizability.h"
 
 namespace keelson::checker {
@@ -56,8 +57,8 @@ enum class ModelKind {
   queues,   // First in, first out: enqueue, dequeue.
 };
 
-// "process 3 write 5 (lines 7 to 9)".
-std::string describe(const Operation& operation);
+// "process 3 write 5 (lines 7 and 9)".
+std::string describe(const Operation& operation, const LineNames& names = {});
 // "refused", or what else is to be said of how it ended.
 std::string describe_outcome(const Operation& operation);
 

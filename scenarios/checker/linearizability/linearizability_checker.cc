@@ -67,20 +67,21 @@ Result<void> LinearizabilityChecker::complete(const Event& event) {
 
 Conclusion LinearizabilityChecker::check() {
   const History history = take_history();
+  const LineNames& names = options_.line_names;
   const HistoryResult result =
       check_history(history, kind_of(model_), options_.budget,
-                    [&](std::size_t op) { return describe(history.operations[op]); });
+                    [&](std::size_t op) { return describe(history.operations[op], names); });
   if (result.verdict == Verdict::linearizable) return {};
   if (result.verdict == Verdict::undecided) {
     return {.kind = Conclusion::Kind::unknown, .summary = result.found.message};
   }
-  const std::string report =
-      text_report(smallest_violation(history, kind_of(model_), result, options_.budget.is_spent));
-  // The first line of the report names the file and the model.
-  const std::size_t begin = report.find('\n') + 1;
-  return {.kind = Conclusion::Kind::invalid,
-          .anomalies = {{.name = "not linearizable",
-                         .explanation = report.substr(begin, report.size() - begin - 1)}}};
+  const Violation violation =
+      smallest_violation(history, kind_of(model_), result, options_.budget.is_spent, names);
+  Anomaly anomaly{.name = "not linearizable", .explanation = explanation_of(violation, names)};
+  for (const std::size_t op : violation.part.operations) {
+    anomaly.lines.push_back(violation.object.history.operations[op].called_line);
+  }
+  return {.kind = Conclusion::Kind::invalid, .anomalies = {std::move(anomaly)}};
 }
 
 }  // namespace keelson::checker

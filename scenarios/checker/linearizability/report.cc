@@ -223,27 +223,33 @@ class Timeline {
 }  // namespace
 
 Violation smallest_violation(const History& history, ModelKind model, const HistoryResult& result,
-                             const std::function<bool()>& is_spent) {
+                             const std::function<bool()>& is_spent, const LineNames& names) {
   Violation violation;
   for (ObjectHistory& object : cut_by_key(history)) {
     if (object.key == result.key) violation.object = std::move(object);
   }
   const History& object = violation.object.history;
-  const Describe describe_it = [&](std::size_t op) { return describe(object.operations[op]); };
+  const Describe describe_it = [&](std::size_t op) {
+    return describe(object.operations[op], names);
+  };
   violation.part = smallest_part(object, model, result.found, describe_it, is_spent);
   return violation;
 }
 
-std::string text_report(const Violation& violation) {
-  std::string out = fmt::format("{}: not linearizable ({})\n{}: {}\n", violation.file,
-                                violation.model, extent(violation), violation.part.found.message);
+std::string explanation_of(const Violation& violation, const LineNames& names) {
+  std::string out = fmt::format("{}: {}", extent(violation), violation.part.found.message);
   for (const std::size_t op : violation.part.operations) {
     const bool is_bad = op == violation.part.found.op;
-    out += fmt::format("{} {}\n", is_bad ? "=>" : "  ",
-                       describe(violation.object.history.operations[op]));
+    out += fmt::format("\n{} {}", is_bad ? "=>" : "  ",
+                       describe(violation.object.history.operations[op], names));
   }
-  if (const std::string types = types_that_differ(violation); !types.empty()) out += types + "\n";
+  if (const std::string types = types_that_differ(violation); !types.empty()) out += "\n" + types;
   return out;
+}
+
+std::string text_report(const Violation& violation) {
+  return fmt::format("{}: not linearizable ({})\n{}\n", violation.file, violation.model,
+                     explanation_of(violation, {}));
 }
 
 std::string html_report(const Violation& violation) {

@@ -20,8 +20,10 @@ struct Violation {
 // Reduces the violation that check_history() found, until `is_spent` says to stop; it may be empty.
 // The file and the model are left empty.
 Violation smallest_violation(const History& history, ModelKind model, const HistoryResult& result,
-                             const std::function<bool()>& is_spent);
+                             const std::function<bool()>& is_spent, const LineNames& names = {});
 
+// Returns the text report without its heading and its final newline.
+std::string explanation_of(const Violation& violation, const LineNames& names);
 std::string text_report(const Violation& violation);
 
 // A timeline: a lane for each process, a bar from call to return for each operation of the part, in

@@ -16,7 +16,8 @@ namespace {
 class TransactionChecker : public ModelChecker {
  public:
   explicit TransactionChecker(const CheckOptions& options)
-      : level_(*find_isolation(options.isolation)), transactions_(options.model == "list-append") {}
+      : level_(*find_isolation(options.isolation)),
+        transactions_(options.model == "list-append", options.line_names) {}
 
   Result<void> invoke(const Event& event) override { return transactions_.invoke(event); }
   Result<void> complete(const Event& event) override { return transactions_.complete(event); }
@@ -33,16 +34,28 @@ class TransactionChecker : public ModelChecker {
     }
     graph.add_order(transactions_, level_.order);
     for (const Cycle& cycle : find_cycles(graph, level_.worst, level_.order)) {
-      anomalies.add(cycle.name, [&] { return explain_cycle(cycle.edges); });
+      std::vector<std::uint32_t> members;
+      for (const Edge& edge : cycle.edges) members.push_back(edge.from);
+      const auto explain = [&] { return explain_cycle(cycle.edges); };
+      anomalies.add(cycle.name, explain, shown_lines(members));
     }
     if (!anomalies.is_empty()) return anomalies.conclusion();
     const WriteOrderResult result = check_write_orders(transactions_, level_, std::move(graph));
     if (result.contradiction.empty()) return {.left_open = left_open(result)};
-    anomalies.add(result.cycle.name, [&] { return explain_contradiction(result); });
+    const auto explain = [&] { return explain_contradiction(result); };
+    anomalies.add(result.cycle.name, explain, shown_lines(result.contradiction));
     return anomalies.conclusion();
   }
 
  private:
+  std::vector<std::size_t> shown_lines(std::span<const std::uint32_t> numbers) const {
+    std::vector<std::size_t> lines;
+    for (const std::uint32_t number : numbers.first(std::min(numbers.size(), kShown))) {
+      lines.push_back(transactions_[number].line);
+    }
+    return lines;
+  }
+
   std::string left_open(const WriteOrderResult& result) const {
     std::string text;
     if (!result.is_exact) {

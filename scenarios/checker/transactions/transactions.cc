@@ -194,7 +194,7 @@ std::string Transactions::describe(std::uint32_t transaction) const {
   const char* const outcome = found.outcome == Outcome::ok     ? ""
                               : found.outcome == Outcome::fail ? ", failed"
                                                                : ", outcome unknown";
-  return fmt::format("{} (line {}{}): {}", name(transaction), found.line, outcome,
+  return fmt::format("{} ({}{}): {}", name(transaction), line_names_.name(found.line), outcome,
                      fmt::join(parts, ", "));
 }
 

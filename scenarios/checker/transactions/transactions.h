@@ -56,7 +56,8 @@ struct Version {
 // Transactions are numbered in the order of their invocations.
 class Transactions {
  public:
-  explicit Transactions(bool has_lists) : has_lists_(has_lists) {}
+  explicit Transactions(bool has_lists, LineNames line_names = {})
+      : has_lists_(has_lists), line_names_(std::move(line_names)) {}
 
   Result<void> invoke(const Event& event);
   Result<void> complete(const Event& event);
@@ -109,6 +110,7 @@ class Transactions {
   std::uint32_t add_value(std::uint32_t key, const boost::json::value& value);
 
   const bool has_lists_;
+  const LineNames line_names_;
   std::vector<Transaction> transactions_;
   std::vector<Access> accesses_;
   std::vector<std::uint32_t> values_;

@@ -56,15 +56,14 @@ void RecordedHistory::note_write(const Invocation& invocation) const {
 void RecordedHistory::check(bool is_final) {
   if (!is_final && lines_.size() <= checked_lines_ + checked_lines_ / 4) return;
   checked_lines_ = lines_.size();
-  checker::HistoryChecker history(options_);
+  checker::HistoryChecker history(operations_.telling_times(options_));
   for (const std::string& line : lines_) CHECK(history.add_line(line).has_value());
   const checker::Conclusion conclusion = history.check();
   if (conclusion.kind != checker::Conclusion::Kind::invalid) return;
   const std::string& name = setting_.client.host.name;
   scenarios::fail_with_contradiction(
       setting_.context, scenarios::promise::kHistory, name,
-      fmt::format("the history of {} is {}", name,
-                  operations_.with_times(checker::describe(conclusion))),
+      fmt::format("the history of {} is {}", name, checker::describe(conclusion)),
       conclusion.anomalies.empty() ? scenarios::Contradiction()
                                    : operations_.named_in(conclusion.anomalies.front()));
 }

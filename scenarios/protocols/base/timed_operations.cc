@@ -3,13 +3,10 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <boost/json.hpp>
-#include <optional>
 #include <set>
 #include <utility>
 
-#include "core/base/number.h"
 #include "scenarios/checker/reading/json_values.h"
 
 namespace keelson::programs {
@@ -18,45 +15,6 @@ namespace {
 
 namespace json = boost::json;
 using checker::Outcome;
-using scenarios::say_rounded;
-
-// A place where an explanation says "line 12" or "lines 7 and 9".
-struct Mention {
-  std::size_t begin = 0;
-  std::size_t end = 0;
-  std::size_t first = 0;
-  std::size_t last = 0;
-};
-
-// Reads `words` and a number at `position`, and moves it past them.
-std::optional<std::size_t> number_after(std::string_view words, std::string_view text,
-                                        std::size_t& position) {
-  if (!text.substr(position).starts_with(words)) return std::nullopt;
-  const std::size_t begin = position + words.size();
-  const std::size_t end = std::min(text.find_first_not_of("0123456789", begin), text.size());
-  const auto number = parse_number<std::size_t>(text.substr(begin, end - begin));
-  if (number) position = end;
-  return number;
-}
-
-// Strings are values of the history, which may have any words.
-std::vector<Mention> mentions_in(std::string_view text) {
-  std::vector<Mention> mentions;
-  bool is_in_string = false;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '"' || text[i] == '\n') is_in_string = text[i] == '"' && !is_in_string;
-    if (is_in_string && text[i] == '\\') ++i;
-    if (is_in_string) continue;
-    std::size_t end = i;
-    if (const auto line = number_after("line ", text, end)) {
-      mentions.push_back({i, end, *line, *line});
-    } else if (const auto first = number_after("lines ", text, end)) {
-      const std::size_t last = number_after(" and ", text, end).value_or(*first);
-      mentions.push_back({i, end, *first, last});
-    }
-  }
-  return mentions;
-}
 
 // Keelson's format and Jepsen's have their own names for a field. Jepsen's words may have a colon.
 std::string word_in(const json::object& record, const char* name, const char* jepsens_name = "") {
@@ -72,6 +30,10 @@ std::string word_in(const json::object& record, const char* name, const char* je
 bool returns_value(std::string_view what) {
   const std::string_view op = what.substr(0, what.find(' '));
   return op == "read" || op == "final-read" || op == "get" || op == "dequeue" || op == "txn";
+}
+
+std::string say_request(const std::string& what, const std::string& server) {
+  return fmt::format("`{}`{}{}", what, server.empty() ? "" : " at ", server);
 }
 
 }  // namespace
@@ -129,8 +91,7 @@ void TimedOperations::add_line(std::string_view text, std::size_t line, sim::Tru
 scenarios::ContradictingOperation TimedOperations::describe(std::size_t number) const {
   const Operation& operation = operations_.at(number);
   const std::string& server = operation.server;
-  const std::string request =
-      fmt::format("`{}`{}{}", operation.what, server.empty() ? "" : " at ", server);
+  const std::string request = say_request(operation.what, server);
   std::string label;
   if (operation.outcome != Outcome::ok) {
     label = request + (operation.outcome == Outcome::fail ? " failed" : " had an unknown outcome");
@@ -147,38 +108,27 @@ scenarios::ContradictingOperation TimedOperations::describe(std::size_t number) 
 }
 
 scenarios::Contradiction TimedOperations::named_in(const checker::Anomaly& anomaly) const {
-  std::vector<std::size_t> lines = anomaly.lines;
-  for (const Mention& mention : mentions_in(anomaly.explanation)) lines.push_back(mention.first);
   std::set<std::size_t> numbers;
-  for (const std::size_t line : lines) {
+  for (const std::size_t line : anomaly.lines) {
     const auto found = lines_.find(line);
     if (found != lines_.end()) numbers.insert(found->second.operation);
   }
   scenarios::Contradiction named;
   for (const std::size_t number : numbers) named.push_back(describe(number));
-  // What a long read lacks says more than its beginning: "7 was acknowledged ... and lacks it".
-  const std::string first_line = anomaly.explanation.substr(0, anomaly.explanation.find('\n'));
-  if (named.size() == 2 && first_line.ends_with(" lacks it")) {
-    std::string& label = named.back().label;
-    label = fmt::format("{} lacks {}", label.substr(0, label.find(" returned ")),
-                        first_line.substr(0, first_line.rfind(" was ")));
+  // What a long read lacks says more than its beginning.
+  if (named.size() == 2 && !anomaly.missing.empty()) {
+    const Operation& read = operations_[*numbers.rbegin()];
+    named.back().label =
+        fmt::format("{} lacks {}", say_request(read.what, read.server), anomaly.missing);
   }
   return named;
 }
 
-std::string TimedOperations::with_times(std::string_view explanation) const {
-  std::string text;
-  std::size_t copied = 0;
-  for (const Mention& mention : mentions_in(explanation)) {
-    if (!lines_.contains(mention.first) || !lines_.contains(mention.last)) continue;
-    text += explanation.substr(copied, mention.begin - copied);
-    copied = mention.end;
-    if (text.ends_with(" in ")) text.erase(text.rfind("in "));
-    const std::string first = say_rounded(lines_.at(mention.first).at);
-    const std::string last = say_rounded(lines_.at(mention.last).at);
-    text += first == last ? "at " + first : fmt::format("{} to {}", first, last);
-  }
-  return text.append(explanation.substr(copied));
+checker::CheckOptions TimedOperations::telling_times(checker::CheckOptions options) const {
+  options.line_names.time_of = [this](std::size_t line) {
+    return lines_.contains(line) ? scenarios::say_rounded(lines_.at(line).at) : "";
+  };
+  return options;
 }
 
 }  // namespace keelson::programs

@@ -33,7 +33,9 @@ class TimedOperations {
   scenarios::ContradictingOperation describe(std::size_t operation) const;
   // Returns the operations that the explanation names, in the order of their invocations.
   scenarios::Contradiction named_in(const checker::Anomaly& anomaly) const;
-  // Turns "in line 12" into "at 2.300 s", and "lines 7 and 9" into "2.100 s to 2.300 s".
+  // Returns options with which a checker explains by times. This object outlives them.
+  checker::CheckOptions telling_times(checker::CheckOptions options) const;
+  // This is kept for programs that were written for 0.7.0. It turns "in line 12" into "at 2.300 s".
   std::string with_times(std::string_view explanation) const;
 
  private:

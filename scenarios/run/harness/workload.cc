@@ -51,8 +51,10 @@ class WorkloadRun final : public Extension {
         copies_(workload.copies),
         burst_copies_(workload.burst_copies),
         operations_(workload.machine),
-        early_check_(workload.check) {
-    if (workload.check) checker_.emplace(*workload.check);
+        check_(workload.check ? std::optional(operations_.telling_times(*workload.check))
+                              : std::nullopt),
+        early_check_(check_) {
+    if (check_) checker_.emplace(*check_);
     std::size_t number = 0;
     for (Copy& copy : copies_) copy.number = ++number;
     for (Copy& copy : burst_copies_) copy.number = ++number;
@@ -223,6 +225,8 @@ class WorkloadRun final : public Extension {
     ++lines_;
     context_.world.trace().line(deployment_.machine(workload_.machine).index(), sim::Kind::log,
                                 "history", fmt::format("line {}: {}", lines_, excerpt(line)));
+    // A checker may explain a line as soon as it gets it, and then asks for its time.
+    operations_.add_line(line, lines_, now(), name_of(copy));
     const Result<void> added =
         line.size() > packaged::kMaxMessageBytes
             ? Error{ErrorCode::invalid_argument, "the line is longer than 16 MiB"}
@@ -235,7 +239,6 @@ class WorkloadRun final : public Extension {
       return;
     }
     early_check_.add(name_of(copy), line);
-    operations_.add_line(line, lines_, now(), name_of(copy));
     note_progress(copy, progress_.add(line, name_of(copy), now()));
     if (const auto since = progress_.stored_since()) deployment_.note_stored_value(*since);
   }
@@ -345,7 +348,7 @@ class WorkloadRun final : public Extension {
     const checker::Anomaly first =
         conclusion.anomalies.empty() ? checker::Anomaly() : conclusion.anomalies.front();
     const scenarios::Contradiction named = operations_.named_in(first);
-    std::string text = operations_.with_times(describe_anomalies(*workload_.check, conclusion));
+    std::string text = describe_anomalies(*workload_.check, conclusion);
     // The other anomalies explain themselves in a sentence.
     if (first.name == "not linearizable" && !named.empty() && named.size() <= kMaxOperationsTold) {
       text = fmt::format("{}, so {}", scenarios::say_in_order(named), text);
@@ -365,6 +368,7 @@ class WorkloadRun final : public Extension {
   sim::TrueTime burst_ends_;
   std::optional<std::string> away_;  // It is set from the tour on.
   TimedOperations operations_;
+  const std::optional<checker::CheckOptions> check_;
   std::optional<checker::HistoryChecker> checker_;
   EarlyCheck early_check_;
   HistoryProgress progress_;

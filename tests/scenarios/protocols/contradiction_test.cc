@@ -1,5 +1,7 @@
 #include "scenarios/stage/contradiction.h"
+#include "scenarios/checker/history_checker.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <tuple>
@@ -86,14 +88,59 @@ TEST(ContradictionTest, LinesOfAnExplanationBecomeTimes) {
       {"add 7 (lines 1 and 3)", "add 7 (1.000 s to 3.000 s)"},
       {R"("in \" line 5" is in line 9)", R"("in \" line 5" is in line 9)"}};
   for (const auto& [before, after] : table) EXPECT_EQ(operations.with_times(before), after);
+}
 
-  const checker::Anomaly lost{
-      .name = "lost element",
-      .explanation =
-          "7 was acknowledged in line 3, but the last read (line 5) began later and "
-          "lacks it\n(2 more like it)"};
+struct SerialOperation {
+  const char* op;
+  const char* value;
+  const char* outcome = "ok";
+};
+
+// Operation N begins at 2N - 1 seconds, and ends a second later.
+checker::Anomaly anomaly_among(const std::vector<SerialOperation>& history, const char* model,
+                               TimedOperations& operations) {
+  checker::HistoryChecker checker(operations.telling_times({.model = model}));
+  std::int64_t number = 0;
+  for (const auto& [op, value, outcome] : history) {
+    for (const char* const type : {"invoke", outcome}) {
+      const bool is_open_read = ++number % 2 == 1 && op == std::string_view("read");
+      const std::string line = fmt::format(R"({{"type":"{}","process":1,"f":"{}","value":{}}})",
+                                           type, op, is_open_read ? "null" : value);
+      operations.add_line(line, static_cast<std::size_t>(number), {number * 1'000'000'000}, "w");
+      EXPECT_TRUE(checker.add_line(line)) << line;
+    }
+  }
+  return checker.check().anomalies.at(0);
+}
+
+TEST(ContradictionTest, EachModelTellsTimesAndNamesItsOperationsWithoutWords) {
+  constexpr const char* kAppend = R"([["append",1,2]])";
+  const std::tuple<const char*, std::vector<SerialOperation>, const char*> table[] = {
+      {"set", {{"add", "7"}, {"read", "[]"}}, "at 2.000 s, but the last read (at 4.000 s)"},
+      {"set", {{"add", "7", "fail"}, {"read", "[7]"}}, "whose add failed at 2.000 s"},
+      {"set-full", {{"read", "[7,7]"}}, "the read at 2.000 s returns 7 twice"},
+      {"counter", {{"read", "1"}}, "the read at 2.000 s"},
+      {"bank", {{"read", R"({"a":-1})"}}, "the read at 2.000 s"},
+      {"bank", {{"read", R"({"a":1})"}, {"read", R"({"a":2})"}}, "not 1 as at 2.000 s"},
+      {"register", {{"write", "1"}, {"read", "null"}}, "(1.000 s to 2.000 s)"},
+      {"queue", {{"enqueue", "1"}, {"dequeue", "null"}}, "(3.000 s to 4.000 s)"},
+      {"list-append", {{"txn", kAppend}, {"txn", R"([["r",1,[]]])"}}, "T4 (at 4.000 s)"},
+      {"list-append", {{"txn", kAppend, "fail"}, {"txn", R"([["r",1,[2]]])"}}, "2.000 s, failed"}};
+  for (const auto& [model, history, words] : table) {
+    TimedOperations operations("w");
+    checker::Anomaly anomaly = anomaly_among(history, model, operations);
+    const std::string explanation = std::exchange(anomaly.explanation, "");
+    EXPECT_NE(explanation.find(words), std::string::npos) << explanation;
+    EXPECT_EQ(explanation.find("line"), std::string::npos) << explanation;
+    EXPECT_EQ(operations.named_in(anomaly).size(), history.size()) << explanation;
+  }
+}
+
+TEST(ContradictionTest, AReadOfASetSaysWhatItLacks) {
+  TimedOperations operations("w");
+  const checker::Anomaly lost = anomaly_among({{"add", "7"}, {"read", "[]"}}, "set", operations);
   EXPECT_EQ(scenarios::say_in_order(operations.named_in(lost)),
-            "`add 7` was acknowledged at 3.000 s; at 5.000 s `read` lacks 7");
+            "`add 7` was acknowledged at 2.000 s; at 4.000 s `read` lacks 7");
 }
 
 }  // namespace
