@@ -54,7 +54,7 @@ class StoreWorkload : public GeneratedWorkload {
       write.kind = checker::Kind::write;
       write.key = fmt::format("{}-b{}", setting_.client.host.name, ++burst_writes_ % kKeys);
       write.value = padded_to(std::min(requests.value_bytes, kMostBytes), "0");
-      if (!store->perform(write, Deadline::in(env.clock, kPatience)).empty()) ++failures;
+      if (!store->attempt(write, Deadline::in(env.clock, kPatience)).empty()) ++failures;
     }
   }
 
@@ -63,13 +63,13 @@ class StoreWorkload : public GeneratedWorkload {
     return values_.around(make_store_(env, setting_.client.store, server));
   }
 
-  class StoreSession : public Session {
+  class StoreSession : public TypedSession {
    public:
     StoreSession(StoreHistory& history, Env& env, std::size_t number,
                  std::vector<StoreHistory::Link> links)
         : history_(history), env_(env), number_(number), links_(std::move(links)) {}
 
-    std::string ask() override { return history_.ask(links_, number_, env_); }
+    Trouble attempt() override { return history_.ask(links_, number_, env_); }
     FinalStep finish() override { return history_.finish(links_, number_, env_); }
 
    private:

@@ -21,25 +21,25 @@ std::string padded_to(std::size_t bytes, const std::string& number) {
   return value;
 }
 
-class PaddedValues::PaddedStore : public Store {
+class PaddedValues::PaddedStore : public TypedStore {
  public:
   PaddedStore(PaddedValues& values, std::unique_ptr<Store> store)
       : values_(values), store_(std::move(store)) {}
 
-  std::string perform(checker::Operation& operation, Deadline deadline) override {
+  Trouble attempt(checker::Operation& operation, Deadline deadline) override {
     if (operation.value) {
       values_.choose_size(*operation.value);
       operation.value = values_.on_wire(*operation.value);
     }
-    std::string trouble = store_->perform(operation, deadline);
+    Trouble trouble = store_->attempt(operation, deadline);
     if (operation.value) operation.value = values_.in_history(*operation.value);
     return trouble;
   }
 
-  std::string compare_replicas(const checker::Operation& read, Deadline deadline) override {
+  Trouble attempt_at_replicas(const checker::Operation& read, Deadline deadline) override {
     checker::Operation whole = read;
     if (read.value) whole.value = values_.on_wire(*read.value);
-    return store_->compare_replicas(whole, deadline);
+    return store_->attempt_at_replicas(whole, deadline);
   }
 
   std::string last_server() const override { return store_->last_server(); }

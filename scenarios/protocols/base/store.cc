@@ -29,8 +29,10 @@ std::vector<std::string> servers_of_session(const StoreRequests& requests, std::
   return servers;
 }
 
-std::string as_lag(const std::string& trouble) {
-  return trouble.empty() ? trouble : std::string(kLagMark) + trouble;
+Trouble as_lag(const Trouble& trouble) {
+  Trouble lag = trouble.prefixed(kLagMark);
+  lag.may_be_lag = !lag.empty();
+  return lag;
 }
 
 bool is_lag(std::string_view trouble) {

@@ -11,13 +11,14 @@
 
 #include "core/runtime/env.h"
 #include "scenarios/checker/linearizability/history.h"
+#include "scenarios/protocols/base/trouble.h"
 #include "scenarios/system/system.h"
 
 namespace keelson::programs {
 
 // The result of one step of a session after its final reads.
 struct FinalStep {
-  std::string trouble = {};  // Why it must be repeated. Empty: it has succeeded.
+  Trouble trouble = {};  // Why it must be repeated. Empty: it has succeeded.
   bool is_last = true;
 };
 
@@ -41,6 +42,30 @@ class Store {
 
   // Returns the server that perform() asked last. Empty if it always asks the one it was made for.
   virtual std::string last_server() const { return ""; }
+
+  // Callers use these two, which add the fields of a Trouble to perform() and compare_replicas().
+  virtual Trouble attempt(checker::Operation& operation, Deadline deadline) {
+    return perform(operation, deadline);
+  }
+  virtual Trouble attempt_at_replicas(const checker::Operation& read, Deadline deadline) {
+    return compare_replicas(read, deadline);
+  }
+};
+
+// A new store derives from this class. Store itself is released, and must go on taking sentences.
+class TypedStore : public Store {
+ public:
+  Trouble attempt(checker::Operation& operation, Deadline deadline) override = 0;
+  Trouble attempt_at_replicas(const checker::Operation& /*read*/, Deadline /*deadline*/) override {
+    return {};
+  }
+
+  std::string perform(checker::Operation& operation, Deadline deadline) final {
+    return attempt(operation, deadline);
+  }
+  std::string compare_replicas(const checker::Operation& read, Deadline deadline) final {
+    return attempt_at_replicas(read, deadline);
+  }
 };
 
 // Makes a session with `server`. `env` and `requests` outlive the store.
@@ -61,9 +86,9 @@ const std::string& next_server(const StoreRequests& requests, const std::string&
 // read them all.
 std::vector<std::string> servers_of_session(const StoreRequests& requests, std::size_t session);
 
-// Marks the trouble of a read at a replica, which gets more time than a request: it may only lag.
-// An empty text stays empty.
-std::string as_lag(const std::string& trouble);
+// Marks the trouble of a read at a replica, which may only lag. An empty one stays empty.
+Trouble as_lag(const Trouble& trouble);
+// This is kept for programs that were written for 0.7.0. Read Trouble::may_be_lag instead.
 bool is_lag(std::string_view trouble);
 
 // Returns a sentence if the replica has another value than `read` returned, or else an empty text.

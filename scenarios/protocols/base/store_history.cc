@@ -128,7 +128,7 @@ checker::Operation StoreHistory::draw(std::size_t session) {
   return operation;
 }
 
-std::string StoreHistory::ask(std::span<const Link> links, std::size_t session, Env& env) {
+Trouble StoreHistory::ask(std::span<const Link> links, std::size_t session, Env& env) {
   if (is_last_look_) return look_at_all(links, session, env);
   Store& store = *links.front().store;
   checker::Operation operation = draw(session);
@@ -136,7 +136,7 @@ std::string StoreHistory::ask(std::span<const Link> links, std::size_t session, 
   if (must_read) operation.kind = Kind::read;
   Progress& progress = sessions_[session];
   if (!must_read && !progress.outage_key.empty()) return write_after_outage(store, session, env);
-  std::string trouble = perform(operation, store, session, env);
+  Trouble trouble = perform(operation, store, session, env);
   if (!plan_.writes()) return trouble;
   if (!trouble.empty()) {
     const bool is_outage = client_.store.writes_cold_after_outage && progress.was_answered;
@@ -157,9 +157,9 @@ std::string StoreHistory::ask(std::span<const Link> links, std::size_t session, 
 }
 
 // A new leader's first writes are the likeliest to be lost, and a hot key would soon hide that.
-std::string StoreHistory::write_after_outage(Store& store, std::size_t session, Env& env) {
+Trouble StoreHistory::write_after_outage(Store& store, std::size_t session, Env& env) {
   std::string& name = sessions_[session].outage_key;
-  std::string trouble = write(name, store, session, env);
+  Trouble trouble = write(name, store, session, env);
   if (trouble.empty()) plan_.note_cold_write(std::exchange(name, ""));
   return trouble;
 }
@@ -183,7 +183,7 @@ void StoreHistory::read_all(Store& store, std::size_t session, Env& env,
 FinalStep StoreHistory::finish(std::span<const Link> links, std::size_t session, Env& env) {
   Progress& progress = sessions_[session];
   if (const auto name = plan_.cold_key(session, progress.cold_keys_read)) {
-    std::string trouble = look_at(*name, links, session, env);
+    Trouble trouble = look_at(*name, links, session, env);
     if (trouble.empty()) ++progress.cold_keys_read;
     return {.trouble = std::move(trouble), .is_last = false};
   }
@@ -192,9 +192,9 @@ FinalStep StoreHistory::finish(std::span<const Link> links, std::size_t session,
   if (progress.final_key.empty()) {
     if (!plan_.needs_final_write(session)) return {};
     const std::string name = plan_.fresh_key();
-    if (const std::string trouble = write(name, store, session, env); !trouble.empty()) {
+    if (const Trouble trouble = write(name, store, session, env); !trouble.empty()) {
       ++progress.refused_writes;
-      return {.trouble = "no write succeeds: " + trouble};
+      return {.trouble = trouble.prefixed("no write succeeds: ")};
     }
     plan_.note_final_write(session);
     progress.final_key = name;
@@ -202,35 +202,34 @@ FinalStep StoreHistory::finish(std::span<const Link> links, std::size_t session,
   checker::Operation read;
   read.key = progress.final_key;
   read.kind = model_ == checker::ModelKind::queues ? Kind::dequeue : Kind::read;
-  std::string trouble = perform(read, store, session, env);
+  Trouble trouble = perform(read, store, session, env);
   if (trouble.empty()) context_.report.checked(scenarios::promise::kLinearizable);
   return {.trouble = std::move(trouble)};
 }
 
-std::string StoreHistory::write(const std::string& name, Store& store, std::size_t session,
-                                Env& env) {
+Trouble StoreHistory::write(const std::string& name, Store& store, std::size_t session, Env& env) {
   checker::Operation operation;
   operation.key = name;
   operation.kind = model_ == checker::ModelKind::queues ? Kind::enqueue : Kind::write;
   return perform(operation, store, session, env);
 }
 
-std::string StoreHistory::look_at_all(std::span<const Link> links, std::size_t session, Env& env) {
+Trouble StoreHistory::look_at_all(std::span<const Link> links, std::size_t session, Env& env) {
   for (std::size_t number = 0; number < keys_; ++number) {
-    std::string trouble = look_at(key(number), links, session, env);
+    Trouble trouble = look_at(key(number), links, session, env);
     if (!trouble.empty()) return trouble;
   }
   return "";
 }
 
-std::string StoreHistory::look_at(const std::string& name, std::span<const Link> links,
-                                  std::size_t session, Env& env) {
+Trouble StoreHistory::look_at(const std::string& name, std::span<const Link> links,
+                              std::size_t session, Env& env) {
   const bool is_queue = model_ == checker::ModelKind::queues;
   while (true) {
     checker::Operation look;
     look.key = name;
     look.kind = is_queue ? Kind::dequeue : Kind::read;
-    std::string trouble = perform(look, *links.front().store, session, env);
+    Trouble trouble = perform(look, *links.front().store, session, env);
     if (!trouble.empty()) return trouble;
     // A queue is emptied: no session adds to it now.
     if (is_queue && look.value) continue;
@@ -238,25 +237,25 @@ std::string StoreHistory::look_at(const std::string& name, std::span<const Link>
   }
 }
 
-std::string StoreHistory::compare_replicas(std::span<const Link> links,
-                                           const checker::Operation& read, Env& env) {
+Trouble StoreHistory::compare_replicas(std::span<const Link> links, const checker::Operation& read,
+                                       Env& env) {
   for (const Link& link : links) {
     const Deadline deadline = Deadline::in(env.clock, kPatience);
-    std::string trouble;
+    Trouble trouble;
     if (&link != &links.front()) {
       checker::Operation again = read;
       again.value.reset();
-      trouble = link.store->perform(again, deadline);
+      trouble = link.store->attempt(again, deadline);
       if (trouble.empty()) trouble = difference_at(link.server, read, again.value);
     }
-    if (trouble.empty()) trouble = link.store->compare_replicas(read, deadline);
+    if (trouble.empty()) trouble = link.store->attempt_at_replicas(read, deadline);
     if (!trouble.empty()) return trouble;
   }
   return "";
 }
 
-std::string StoreHistory::perform(checker::Operation& operation, Store& store, std::size_t session,
-                                  Env& env) {
+Trouble StoreHistory::perform(checker::Operation& operation, Store& store, std::size_t session,
+                              Env& env) {
   operation.process = fmt::format("{}.{}", client_.host.name, session + 1);
   const bool is_write = operation.kind == Kind::write || operation.kind == Kind::enqueue;
   if (is_write) operation.value = std::to_string(++values_);
@@ -271,7 +270,7 @@ std::string StoreHistory::perform(checker::Operation& operation, Store& store, s
       machine_, fmt::format("{} {}", words_of(operation), operation.key), servers_.back());
   context_.report.count("operations judged");
   if (operation.kind != Kind::read) plan_.note_writing(session, context_.world.now());
-  std::string trouble = store.perform(operation, Deadline::in(env.clock, kPatience));
+  Trouble trouble = store.attempt(operation, Deadline::in(env.clock, kPatience));
   plan_.note_writing(session, std::nullopt);
   operation.returned_at = context_.world.now().ns;
   history_.operations[position] = operation;

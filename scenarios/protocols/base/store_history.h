@@ -29,7 +29,7 @@ class StoreHistory {
 
   // Draws a request for the session and performs it. Suspends. Returns why it was not answered
   // well; empty: it was. Requests go to the first link, and the others are read after the storm.
-  std::string ask(std::span<const Link> links, std::size_t session, Env& env);
+  Trouble ask(std::span<const Link> links, std::size_t session, Env& env);
   // From now on each call of ask() reads all hot keys: what is missing was lost.
   void begin_last_look() { is_last_look_ = true; }
   // Reads the next cold key, or else writes a key and reads it back. Suspends.
@@ -49,15 +49,14 @@ class StoreHistory {
     std::string outage_key = {};  // A request has failed, and this cold key is to be written next.
   };
 
-  std::string write_after_outage(Store& store, std::size_t session, Env& env);
+  Trouble write_after_outage(Store& store, std::size_t session, Env& env);
   checker::Operation draw(std::size_t session);
-  std::string write(const std::string& name, Store& store, std::size_t session, Env& env);
-  std::string look_at(const std::string& name, std::span<const Link> links, std::size_t session,
-                      Env& env);
-  std::string look_at_all(std::span<const Link> links, std::size_t session, Env& env);
-  std::string compare_replicas(std::span<const Link> links, const checker::Operation& read,
-                               Env& env);
-  std::string perform(checker::Operation& operation, Store& store, std::size_t session, Env& env);
+  Trouble write(const std::string& name, Store& store, std::size_t session, Env& env);
+  Trouble look_at(const std::string& name, std::span<const Link> links, std::size_t session,
+                  Env& env);
+  Trouble look_at_all(std::span<const Link> links, std::size_t session, Env& env);
+  Trouble compare_replicas(std::span<const Link> links, const checker::Operation& read, Env& env);
+  Trouble perform(checker::Operation& operation, Store& store, std::size_t session, Env& env);
   std::string key(std::size_t number) const;
   // Returns the fewest operations that contradict each other.
   scenarios::Contradiction smallest_part_of(const checker::HistoryResult& result) const;

@@ -22,23 +22,20 @@ std::string printable(std::string_view bytes) {
   return bytes.size() > kShown ? text + "..." : text;
 }
 
-constexpr std::string_view kBeforeReply = " answered ";
+namespace {
 
-std::string with_reply(const std::string& server, std::string_view reply) {
-  return fmt::format("{}{}{}", server, kBeforeReply, reply);
+Trouble refusal_by(const std::string& server, const std::string& reply) {
+  return {fmt::format("{} answered {}", server, reply), reply};
 }
 
-std::string reply_in(const std::string& trouble) {
-  const std::size_t mark = trouble.find(kBeforeReply);
-  return mark == std::string::npos ? "" : trouble.substr(mark + kBeforeReply.size());
+}  // namespace
+
+Trouble unexpected_reply(const std::string& server, std::string_view reply) {
+  return refusal_by(server, fmt::format("'{}'", printable(reply)));
 }
 
-std::string unexpected_reply(const std::string& server, std::string_view reply) {
-  return with_reply(server, fmt::format("'{}'", printable(reply)));
-}
-
-std::string unexpected_status(const std::string& server, int status, std::string_view body) {
-  return with_reply(server, fmt::format("with status {}: {}", status, printable(body)));
+Trouble unexpected_status(const std::string& server, int status, std::string_view body) {
+  return refusal_by(server, fmt::format("with status {}: {}", status, printable(body)));
 }
 
 std::string Wire::named(const std::string& why) const {

@@ -6,19 +6,16 @@
 #include <string>
 
 #include "core/runtime/env.h"
+#include "scenarios/protocols/base/trouble.h"
 
 namespace keelson::programs {
 
 // Returns the start of some bytes as one line of text, with escapes for what is not printable.
 std::string printable(std::string_view bytes);
 // "n1:6379 answered '-ERR unknown command'".
-std::string unexpected_reply(const std::string& server, std::string_view reply);
+Trouble unexpected_reply(const std::string& server, std::string_view reply);
 // The same for HTTP: "n1:80 answered with status 500: no space".
-std::string unexpected_status(const std::string& server, int status, std::string_view body);
-// Sessions pass their trouble as a text. These two put a server's reply at its end, and get it
-// back.
-std::string with_reply(const std::string& server, std::string_view reply);
-std::string reply_in(const std::string& trouble);
+Trouble unexpected_status(const std::string& server, int status, std::string_view body);
 
 class Wire {
  public:

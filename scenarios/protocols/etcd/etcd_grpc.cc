@@ -74,11 +74,11 @@ std::optional<Fields> parse(BytesView message) {
 
 }  // namespace pb
 
-class EtcdGrpcStore : public Store {
+class EtcdGrpcStore : public TypedStore {
  public:
   EtcdGrpcStore(Env& env, const std::string& server) : channel_(env, server) {}
 
-  std::string perform(checker::Operation& operation, Deadline deadline) override {
+  Trouble attempt(checker::Operation& operation, Deadline deadline) override {
     const GrpcReply reply = send(operation, deadline);
     operation.outcome = reply.was_sent ? unanswered(operation) : checker::Outcome::fail;
     if (!reply.trouble.empty()) return reply.trouble;

@@ -8,12 +8,13 @@
 #include <vector>
 
 #include "scenarios/checker/revision_rules.h"
+#include "scenarios/protocols/base/trouble.h"
 
 namespace keelson::programs {
 
 // The fields that the workloads need from any reply.
 struct EtcdReply {
-  std::string trouble = {};   // Empty if the request succeeded.
+  Trouble trouble = {};       // Empty if the request succeeded.
   std::int64_t revision = 0;  // This is the store's revision.
   // These are the keys that get() found, or the changes that a watch delivers.
   std::vector<checker::Change> changes = {};

@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "scenarios/protocols/base/wire.h"
 #include "sim/tripwire/tripwire.h"
 
 // It is null before nghttp2 1.67. The library may be newer than its header was.
@@ -67,7 +66,7 @@ class GrpcChannel::Session {
   void cancel_call();
   const Call& call() const { return call_; }
   // Returns an empty text if the call has succeeded. REQUIRES: it has ended.
-  std::string trouble() const;
+  Trouble trouble() const;
   // True if the next call needs a new connection.
   bool is_closing() const { return is_closing_; }
 
@@ -201,14 +200,15 @@ void GrpcChannel::Session::cancel_call() {
   collect_output();
 }
 
-std::string GrpcChannel::Session::trouble() const {
+Trouble GrpcChannel::Session::trouble() const {
   CHECK(call_.has_ended);
   if (call_.reset_code == NGHTTP2_REFUSED_STREAM && is_closing_) return "it is shutting down";
   if (call_.reset_code != NGHTTP2_NO_ERROR) return "it broke the call off";
   const BytesView data = call_.received;
   const bool is_whole = data.size() >= kGrpcPrefixBytes &&
                         data.starts_with(grpc_prefix(data.size() - kGrpcPrefixBytes));
-  return is_whole && call_.has_status_ok ? "" : with_reply("it", "with a gRPC error");
+  if (is_whole && call_.has_status_ok) return {};
+  return {"it answered with a gRPC error", "with a gRPC error"};
 }
 
 // Single bytes let this stop right after a frame. Each frame's answer is then a write of its own,
@@ -252,7 +252,7 @@ GrpcReply GrpcChannel::call(std::string_view method, BytesView request, Deadline
     }
   }
   if (session_->is_closing()) connection_.reset();
-  if (const std::string why = session_->trouble(); !why.empty()) return failure(why);
+  if (const Trouble why = session_->trouble(); !why.empty()) return failure(why);
   return {.message = session_->call().received.substr(kGrpcPrefixBytes)};
 }
 
@@ -294,9 +294,9 @@ GrpcReply GrpcChannel::give_up(const Error& error) {
   return failure(error.message);
 }
 
-GrpcReply GrpcChannel::failure(std::string_view why) const {
+GrpcReply GrpcChannel::failure(const Trouble& why) const {
   const bool is_named = why.find(server_) != std::string_view::npos;
-  return {.trouble = is_named ? std::string(why) : fmt::format("{}: {}", server_, why)};
+  return {.trouble = is_named ? why : why.prefixed(server_ + ": ")};
 }
 
 }  // namespace keelson::programs

@@ -9,11 +9,12 @@
 #include <string_view>
 
 #include "core/runtime/env.h"
+#include "scenarios/protocols/base/trouble.h"
 
 namespace keelson::programs {
 
 struct GrpcReply {
-  std::string trouble = {};  // Empty if the call succeeded.
+  Trouble trouble = {};      // Empty if the call succeeded.
   bool was_sent = true;      // False: the server has surely not seen the call.
   Bytes message = {};
 };
@@ -36,7 +37,7 @@ class GrpcChannel {
   Result<void> flush(Deadline deadline);
   Result<void> receive(Deadline deadline);
   GrpcReply give_up(const Error& error);
-  GrpcReply failure(std::string_view why) const;
+  GrpcReply failure(const Trouble& why) const;
 
   Env& env_;
   const std::string server_;

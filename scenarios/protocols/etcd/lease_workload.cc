@@ -12,7 +12,7 @@ namespace keelson::programs {
 
 namespace {
 
-class LeaseSession : public GeneratedWorkload::Session {
+class LeaseSession : public GeneratedWorkload::TypedSession {
  public:
   LeaseSession(const GeneratedWorkload::Setting& setting, const bool& is_last_look, Env& env,
                std::size_t number)
@@ -21,7 +21,7 @@ class LeaseSession : public GeneratedWorkload::Session {
         number_(number),
         client_(setting, env, setting.server(number)) {}
 
-  std::string ask() override {
+  Trouble attempt() override {
     if (state_ == State::ended) return expect_gone();
     if (is_last_look_) return await_expiry();
     if (state_ == State::none) return acquire();
@@ -47,7 +47,7 @@ class LeaseSession : public GeneratedWorkload::Session {
  private:
   enum class State : std::uint8_t { none, held, abandoned, ended };
 
-  std::string acquire() {
+  Trouble acquire() {
     constexpr std::int64_t kTtlSeconds = 2;
     const sim::TrueTime asked = setting_.context.world.now();
     const EtcdReply granted = client_.grant(kTtlSeconds);
@@ -64,7 +64,7 @@ class LeaseSession : public GeneratedWorkload::Session {
     return "";
   }
 
-  std::string renew() {
+  Trouble renew() {
     const sim::TrueTime asked = setting_.context.world.now();
     const EtcdReply reply = client_.keep_alive(lease_);
     // A lease that has expired is renewed by zero seconds.
@@ -77,14 +77,14 @@ class LeaseSession : public GeneratedWorkload::Session {
     ttl_ = std::chrono::seconds(reply.ttl_seconds);
   }
 
-  std::string revoke() {
+  Trouble revoke() {
     const EtcdReply reply = client_.revoke(lease_);
     // If the outcome is unknown, the key may go at any time.
     state_ = reply.trouble.empty() ? State::ended : State::none;
     return reply.trouble;
   }
 
-  std::string read() {
+  Trouble read() {
     const EtcdReply reply = client_.get(key_);
     if (!reply.trouble.empty() || !reply.changes.empty()) return reply.trouble;
     state_ = State::ended;
@@ -99,7 +99,7 @@ class LeaseSession : public GeneratedWorkload::Session {
     return "";
   }
 
-  std::string expect_gone() {
+  Trouble expect_gone() {
     const EtcdReply reply = client_.get(key_);
     if (!reply.trouble.empty()) return reply.trouble;
     state_ = State::none;
@@ -110,9 +110,9 @@ class LeaseSession : public GeneratedWorkload::Session {
     return "";
   }
 
-  std::string await_expiry() {
+  Trouble await_expiry() {
     if (state_ == State::none) return client_.get(setting_.session_name(number_)).trouble;
-    std::string trouble = read();
+    Trouble trouble = read();
     if (!trouble.empty() || state_ == State::ended) return trouble;
     return fmt::format("{} still exists, but its lease of {} was last renewed at {}", key_,
                        scenarios::say(ttl_), scenarios::say(renewed_));

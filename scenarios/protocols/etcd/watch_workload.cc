@@ -31,7 +31,7 @@ class WatchWorkload : public GeneratedWorkload {
   }
 
  private:
-  class WatchSession : public Session {
+  class WatchSession : public TypedSession {
    public:
     WatchSession(WatchWorkload& workload, Env& env, std::size_t number)
         : workload_(workload),
@@ -46,9 +46,9 @@ class WatchWorkload : public GeneratedWorkload {
     }
 
     // The watch goes on even if the request fails: a member without a leader still serves watches.
-    std::string ask() override {
-      const std::string trouble = workload_.is_last_look_ ? read_all() : request();
-      const std::string watch_trouble = catch_up();
+    Trouble attempt() override {
+      const Trouble trouble = workload_.is_last_look_ ? read_all() : request();
+      const Trouble watch_trouble = catch_up();
       workload_.check();
       return trouble.empty() ? watch_trouble : trouble;
     }
@@ -56,7 +56,7 @@ class WatchWorkload : public GeneratedWorkload {
    private:
     static constexpr std::size_t kKeys = 4;
 
-    std::string request() {
+    Trouble request() {
       enum Action : std::uint8_t { kRead, kPut, kDelete, kCompact, kRewind };
       constexpr std::uint64_t kBackMax = 20;
       sim::ChoiceStream& choices = setting_.next_choices(number_);
@@ -75,17 +75,17 @@ class WatchWorkload : public GeneratedWorkload {
       return "";
     }
 
-    std::string read_all() {
+    Trouble read_all() {
       for (std::size_t server = 0; server < servers_.size(); ++server) {
         for (std::size_t key = 0; key < kKeys; ++key) {
-          std::string trouble = read(server, prefix_ + std::to_string(key));
+          Trouble trouble = read(server, prefix_ + std::to_string(key));
           if (!trouble.empty()) return trouble;
         }
       }
       return put(prefix_ + "0");
     }
 
-    std::string read(std::size_t server, const std::string& key) {
+    Trouble read(std::size_t server, const std::string& key) {
       const std::int64_t known = rules_.newest();
       const EtcdReply reply = clients_[server].get(key);
       if (!reply.trouble.empty()) return reply.trouble;
@@ -94,7 +94,7 @@ class WatchWorkload : public GeneratedWorkload {
       return "";
     }
 
-    std::string put(const std::string& key) {
+    Trouble put(const std::string& key) {
       const std::string value = std::to_string(++workload_.values_);
       rules_.on_attempt(key, value);
       const std::int64_t known = rules_.newest();
@@ -104,7 +104,7 @@ class WatchWorkload : public GeneratedWorkload {
       return "";
     }
 
-    std::string remove(const std::string& key) {
+    Trouble remove(const std::string& key) {
       const std::int64_t known = rules_.newest();
       const EtcdReply reply = clients_.front().remove(key);
       if (!reply.trouble.empty()) return reply.trouble;
@@ -117,7 +117,7 @@ class WatchWorkload : public GeneratedWorkload {
     }
 
     // Reads the watch until it has delivered the newest change that any session knows.
-    std::string catch_up() {
+    Trouble catch_up() {
       const std::int64_t target = rules_.newest_change();
       if (watch_.is_open() && next_ > target) return "";
       const Deadline deadline = Deadline::in(env_.clock, kPatience);
@@ -137,8 +137,7 @@ class WatchWorkload : public GeneratedWorkload {
       scenarios::trace_return(setting_.machine, traced,
                               is_ok ? scenarios::Outcome::ok : scenarios::Outcome::fail,
                               is_ok ? fmt::format("up to revision {}", next_ - 1) : reply.trouble);
-      if (is_ok) return "";
-      return fmt::format("a watch did not deliver revision {}: {}", target, reply.trouble);
+      return reply.trouble.prefixed(fmt::format("a watch did not deliver revision {}: ", target));
     }
 
     std::string name(std::size_t server = 0) const {

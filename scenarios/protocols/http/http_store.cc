@@ -45,7 +45,7 @@ std::optional<Redirect> redirect_in(const scenarios::HttpResponse& response,
 
 }  // namespace
 
-std::string HttpStore::perform(checker::Operation& operation, Deadline deadline) {
+Trouble HttpStore::attempt(checker::Operation& operation, Deadline deadline) {
   const CallResult result = call_with_redirects(request_of(operation), deadline);
   operation.outcome =
       result.end == CallResult::End::never_sent ? checker::Outcome::fail : unanswered(operation);
@@ -63,7 +63,7 @@ std::string HttpStore::perform(checker::Operation& operation, Deadline deadline)
 }
 
 // The server that the session has left may refuse, but it must answer.
-std::string HttpStore::compare_replicas(const checker::Operation& read, Deadline deadline) {
+Trouble HttpStore::attempt_at_replicas(const checker::Operation& read, Deadline deadline) {
   if (next_ == own_) return "";
   const CallResult result = client_of(own_).call(request_of(read), deadline);
   if (result.end != CallResult::End::answered) return own_ + ": " + result.why;

@@ -10,13 +10,13 @@
 
 namespace keelson::programs {
 
-class HttpStore : public Store {
+class HttpStore : public TypedStore {
  public:
   HttpStore(Env& env, const StoreRequests& requests, const std::string& server)
       : env_(env), requests_(requests), own_(server), next_(server) {}
 
-  std::string perform(checker::Operation& operation, Deadline deadline) override;
-  std::string compare_replicas(const checker::Operation& read, Deadline deadline) override;
+  Trouble attempt(checker::Operation& operation, Deadline deadline) override;
+  Trouble attempt_at_replicas(const checker::Operation& read, Deadline deadline) override;
   std::string last_server() const override { return last_; }
 
  protected:

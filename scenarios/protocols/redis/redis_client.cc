@@ -90,8 +90,8 @@ RedisReply RedisClient::write(const std::vector<std::string>& command, Deadline 
   return {.outcome = checker::Outcome::unknown, .trouble = waited.trouble};
 }
 
-std::string RedisClient::read_replicas(const std::vector<std::string>& command,
-                                       const CheckReplica& check, Deadline deadline) {
+Trouble RedisClient::read_replicas(const std::vector<std::string>& command,
+                                   const CheckReplica& check, Deadline deadline) {
   const RedisReply replicas = find_replicas(deadline);
   if (!replicas.trouble.empty()) return replicas.trouble;
   for (const std::string& replica : replicas.values) {
@@ -105,8 +105,8 @@ std::string RedisClient::read_replicas(const std::vector<std::string>& command,
     const bool is_closed = requests_.sentinel.empty() && reply.outcome == checker::Outcome::fail &&
                            last_error_.empty();
     if (is_closed || is_denial(last_error_)) continue;
-    std::string trouble = reply.trouble.empty() ? check(replica, reply.values) : reply.trouble;
-    if (!trouble.empty()) return trouble;
+    if (!reply.trouble.empty()) return reply.trouble;
+    if (Trouble trouble = check(replica, reply.values); !trouble.empty()) return trouble;
   }
   return "";
 }
@@ -162,7 +162,7 @@ const std::string& RedisClient::server_for(const std::string& key) const {
 }
 
 RedisReply RedisClient::route(const std::vector<std::string>& command, Deadline deadline) {
-  if (std::string trouble = find_primary(deadline); !trouble.empty()) return {.trouble = trouble};
+  if (Trouble trouble = find_primary(deadline); !trouble.empty()) return {.trouble = trouble};
   const std::string& key = command[1];
   RedisReply reply = send(server_for(key), command, deadline);
   constexpr int kRedirectionsMax = 5;
@@ -192,7 +192,7 @@ RedisReply RedisClient::route(const std::vector<std::string>& command, Deadline 
 }
 
 // As Sentinel's guidelines for clients say, the server must confirm its role.
-std::string RedisClient::find_primary(Deadline deadline) {
+Trouble RedisClient::find_primary(Deadline deadline) {
   if (requests_.sentinel.empty() || !primary_.empty()) return "";
   const std::string sentinel = std::exchange(server_, next_server(requests_, server_));
   const RedisReply named =

@@ -16,7 +16,7 @@ namespace keelson::programs {
 
 struct RedisReply {
   checker::Outcome outcome = checker::Outcome::fail;
-  std::string trouble = {};  // Empty if the outcome is ok.
+  Trouble trouble = {};  // Empty if the outcome is ok.
   // A string or a number is one value, and nil is none. Nested arrays are flattened.
   std::vector<std::string> values = {};
 };
@@ -36,8 +36,8 @@ class RedisClient {
   using CheckReplica = std::function<std::string(const std::string& replica,
                                                  const std::vector<std::string>& values)>;
   // Sends a read to each replica of the server that answered last. Returns the first trouble.
-  std::string read_replicas(const std::vector<std::string>& command, const CheckReplica& check,
-                            Deadline deadline);
+  Trouble read_replicas(const std::vector<std::string>& command, const CheckReplica& check,
+                        Deadline deadline);
 
   // Works as a LeaderProbe (store.h) for this client's own server.
   std::optional<std::string> ask_for_leader(Deadline deadline);
@@ -52,7 +52,7 @@ class RedisClient {
  private:
   RedisReply route(const std::vector<std::string>& command, Deadline deadline);
   // Returns why there is no primary, or an empty text.
-  std::string find_primary(Deadline deadline);
+  Trouble find_primary(Deadline deadline);
   // The values of the reply are the replicas' addresses.
   RedisReply find_replicas(Deadline deadline);
   RedisReply send(const std::string& server, const std::vector<std::string>& command,

@@ -10,12 +10,12 @@ namespace {
 
 using checker::Kind;
 
-class RedisStore : public Store {
+class RedisStore : public TypedStore {
  public:
   RedisStore(Env& env, const StoreRequests& requests, const std::string& server)
       : client_(env, requests, server) {}
 
-  std::string perform(checker::Operation& operation, Deadline deadline) override {
+  Trouble attempt(checker::Operation& operation, Deadline deadline) override {
     const RedisReply reply = send(operation, deadline);
     operation.outcome = reply.outcome;
     const bool returns_value = operation.kind == Kind::read || operation.kind == Kind::dequeue;
@@ -25,7 +25,7 @@ class RedisStore : public Store {
     return reply.trouble;
   }
 
-  std::string compare_replicas(const checker::Operation& read, Deadline deadline) override {
+  Trouble attempt_at_replicas(const checker::Operation& read, Deadline deadline) override {
     const auto check = [&](const std::string& replica, const std::vector<std::string>& values) {
       return difference_at(replica, read, values.empty() ? std::nullopt : std::optional(values[0]));
     };

@@ -41,7 +41,7 @@ class SetWorkload : public GeneratedWorkload {
   }
 
  private:
-  class SetSession : public Session {
+  class SetSession : public TypedSession {
    public:
     SetSession(SetWorkload& workload, Env& env, std::size_t number)
         : workload_(workload),
@@ -55,17 +55,17 @@ class SetWorkload : public GeneratedWorkload {
         others_.emplace_back(env, requests, server);
     }
 
-    std::string ask() override { return workload_.is_last_look_ ? read() : add(); }
+    Trouble attempt() override { return workload_.is_last_look_ ? read() : add(); }
 
     FinalStep finish() override {
       if (has_added_again_) return {.trouble = read()};
-      const std::string trouble = add();
+      const Trouble trouble = add();
       has_added_again_ = trouble.empty();
-      return {.trouble = trouble.empty() ? "" : "no write succeeds: " + trouble, .is_last = false};
+      return {.trouble = trouble.prefixed("no write succeeds: "), .is_last = false};
     }
 
    private:
-    std::string add() {
+    Trouble add() {
       const std::int64_t element = ++workload_.elements_;
       const auto call =
           workload_.history_.invoke(number_, client_.server_for(key_), "add", element);
@@ -79,7 +79,7 @@ class SetWorkload : public GeneratedWorkload {
       return reply.trouble;
     }
 
-    std::string read() {
+    Trouble read() {
       // A deposed primary would answer with an old set.
       client_.forget_primary();
       const std::vector<std::int64_t> due = workload_.acknowledged_;
@@ -90,19 +90,19 @@ class SetWorkload : public GeneratedWorkload {
       for (const std::string& value : reply.values) elements.push_back(element_of(value));
       workload_.history_.complete(call, reply.outcome, elements, reply.trouble);
       if (!reply.trouble.empty()) return reply.trouble;
-      std::string trouble = what_lacks(client_.server_for(key_), reply.values, due);
+      Trouble trouble = what_lacks(client_.server_for(key_), reply.values, due);
       if (trouble.empty()) trouble = read_replicas(due);
       for (RedisClient& other : others_) {
         if (!trouble.empty()) break;
         const RedisReply more = other.read({"SMEMBERS", key_}, Deadline::in(env_.clock, kPatience));
-        trouble = more.trouble.empty() ? what_lacks(other.server_for(key_), more.values, due)
-                                       : more.trouble;
+        trouble = more.trouble;
+        if (trouble.empty()) trouble = what_lacks(other.server_for(key_), more.values, due);
         other.forget_primary();
       }
       return as_lag(trouble);
     }
 
-    std::string read_replicas(std::span<const std::int64_t> due) {
+    Trouble read_replicas(std::span<const std::int64_t> due) {
       const auto check = [&](const std::string& replica, const std::vector<std::string>& values) {
         return what_lacks(replica, values, due);
       };

@@ -11,14 +11,14 @@ namespace {
 
 using checker::Kind;
 
-class S3Store : public Store {
+class S3Store : public TypedStore {
  public:
   S3Store(Env& env, const StoreRequests& requests, const std::string& server)
       : server_(server),
         client_(env, server, requests.path, requests.keys,
                 scenarios::HttpClient::Replies::any_valid) {}
 
-  std::string perform(checker::Operation& operation, Deadline deadline) override {
+  Trouble attempt(checker::Operation& operation, Deadline deadline) override {
     operation.outcome = checker::Outcome::fail;
     if (!has_bucket_) {
       const scenarios::S3Answer made = client_.create_bucket(deadline);

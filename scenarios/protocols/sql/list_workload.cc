@@ -76,7 +76,7 @@ class ListWorkload : public GeneratedWorkload {
   void check() override { history_.check(is_last_look_); }
 
  private:
-  class ListSession : public Session {
+  class ListSession : public TypedSession {
    public:
     ListSession(ListWorkload& workload, Env& env, std::size_t number)
         : workload_(workload),
@@ -90,9 +90,9 @@ class ListWorkload : public GeneratedWorkload {
       }
     }
 
-    std::string ask() override {
+    Trouble attempt() override {
       if (workload_.is_last_look_) {
-        const std::string trouble = verify_lists();
+        const Trouble trouble = verify_lists();
         return trouble.empty() ? as_lag(read_replicas()) : trouble;
       }
       std::vector<ListStep> steps = workload_.draw(number_);
@@ -102,7 +102,7 @@ class ListWorkload : public GeneratedWorkload {
    private:
     // Most levels allow a stale read, so a lost append breaks none of them. But a transaction that
     // appends to a list works on its latest version, and that must have every committed element.
-    std::string verify_lists() {
+    Trouble verify_lists() {
       const std::set<std::int64_t>& keys = workload_.unverified_;
       do {
         // Sessions choose different keys, because a conflict only costs time.
@@ -113,14 +113,14 @@ class ListWorkload : public GeneratedWorkload {
         const std::vector<std::int64_t> committed = workload_.committed_[key];
         std::vector<ListStep> steps{{.key = key, .appended = ++workload_.last_element_},
                                     {.key = key}};
-        if (std::string trouble = perform(steps); !trouble.empty()) return trouble;
+        if (Trouble trouble = perform(steps); !trouble.empty()) return trouble;
         workload_.verify(key, committed, steps.back().read.get_array(), last_operation_);
       } while (!keys.empty());
       return "";
     }
 
     // A replica may lag, so what it lacks is trouble that may pass, and not yet a loss.
-    std::string read_replicas() {
+    Trouble read_replicas() {
       const auto& all = workload_.due_;
       for (auto next = all.upper_bound(replicated_key_); next != all.end(); ++next) {
         for (SqlClient& replica : replicas_) {
@@ -142,7 +142,7 @@ class ListWorkload : public GeneratedWorkload {
       return fmt::format("{}-{}", workload_.setting_.client.host.name, key);
     }
 
-    std::string perform(std::vector<ListStep>& steps) {
+    Trouble perform(std::vector<ListStep>& steps) {
       const Deadline deadline = Deadline::in(env_.clock, kPatience);
       RecordedHistory& history = workload_.history_;
       const auto call = history.invoke(number_, client_.server(), "txn", steps_as_json(steps));
@@ -167,8 +167,8 @@ class ListWorkload : public GeneratedWorkload {
       return reply.trouble;
     }
 
-    std::string run_steps(std::vector<ListStep>& steps, Deadline deadline) {
-      std::string trouble = client_.connect(deadline);
+    Trouble run_steps(std::vector<ListStep>& steps, Deadline deadline) {
+      Trouble trouble = client_.connect(deadline);
       if (trouble.empty()) trouble = client_.query("BEGIN", deadline).trouble;
       for (ListStep& step : steps) {
         if (!trouble.empty()) break;

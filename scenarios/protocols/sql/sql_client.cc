@@ -18,14 +18,14 @@ SqlClient::SqlClient(Env& env, const StoreRequests& requests, const std::string&
       use_(use),
       wire_(std::make_unique<Wire>(env, server)) {}
 
-std::string SqlClient::connect(Deadline deadline) {
+Trouble SqlClient::connect(Deadline deadline) {
   // After SIGTERM, PostgreSQL refuses new sessions and waits for the old ones to end. So a
   // connection has a limited lifetime, as in a pool.
   constexpr Duration kLifetime = std::chrono::seconds(3);
   if (wire_->is_connected() && env_.clock.now() < connected_at_ + kLifetime) return "";
   wire_->close();
   connected_at_ = env_.clock.now();
-  std::string trouble = wire_->connect(deadline);
+  Trouble trouble = wire_->connect(deadline);
   if (trouble.empty()) trouble = after(dialect_.log_in(*wire_, requests_, deadline)).trouble;
   if (use_ == Use::read_only) return trouble;
   if (trouble.empty()) trouble = query(statement(&SqlDialect::create, ""), deadline).trouble;
@@ -50,7 +50,7 @@ SqlReply SqlClient::query(const std::string& statement, Deadline deadline) {
 }
 
 SqlReply SqlClient::select(const std::string& key, Deadline deadline) {
-  if (std::string trouble = connect(deadline); !trouble.empty()) return {.trouble = trouble};
+  if (Trouble trouble = connect(deadline); !trouble.empty()) return {.trouble = trouble};
   return query(statement(&SqlDialect::select, key), deadline);
 }
 

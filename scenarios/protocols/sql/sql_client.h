@@ -13,7 +13,7 @@
 namespace keelson::programs {
 
 struct SqlReply {
-  std::string trouble = {};  // Empty if the statement succeeded.
+  Trouble trouble = {};  // Empty if the statement succeeded.
   // The server has rolled the transaction back for a conflict or a deadlock.
   bool is_rolled_back = false;
   bool is_read_only = false;
@@ -50,7 +50,7 @@ class SqlClient {
 
   // These suspend. Any trouble ends an open transaction.
   // Connects and creates the table, unless there is a recent connection. Returns the trouble.
-  std::string connect(Deadline deadline);
+  Trouble connect(Deadline deadline);
   // REQUIRES: the last call had no trouble.
   SqlReply query(const std::string& statement, Deadline deadline);
 

@@ -7,15 +7,15 @@ namespace keelson::programs {
 
 namespace {
 
-class SqlStore : public Store {
+class SqlStore : public TypedStore {
  public:
   SqlStore(Env& env, const StoreRequests& requests, const std::string& server)
       : client_(env, requests, server, "pairs"),
         replica_(env, requests, server, "pairs", SqlClient::Use::read_only) {}
 
-  std::string perform(checker::Operation& operation, Deadline deadline) override {
+  Trouble attempt(checker::Operation& operation, Deadline deadline) override {
     operation.outcome = checker::Outcome::fail;
-    if (std::string trouble = client_.connect(deadline); !trouble.empty()) return trouble;
+    if (Trouble trouble = client_.connect(deadline); !trouble.empty()) return trouble;
     const bool is_read = operation.kind == checker::Kind::read;
     const auto pattern = is_read                                  ? &SqlDialect::select
                          : operation.kind == checker::Kind::write ? &SqlDialect::upsert
@@ -27,11 +27,11 @@ class SqlStore : public Store {
     return reply.trouble;
   }
 
-  std::string compare_replicas(const checker::Operation& read, Deadline deadline) override {
+  Trouble attempt_at_replicas(const checker::Operation& read, Deadline deadline) override {
     if (client_.server() == replica_.server()) return "";
     const SqlReply reply = replica_.select(read.key, deadline);
-    return reply.trouble.empty() ? difference_at(replica_.server(), read, reply.value)
-                                 : reply.trouble;
+    if (!reply.trouble.empty()) return reply.trouble;
+    return difference_at(replica_.server(), read, reply.value);
   }
 
   std::string last_server() const override { return client_.server(); }

@@ -67,7 +67,7 @@ void Clients::start_sessions(sim::Machine& machine, const Client& client,
         scenarios::host_of(servers_of_session(client.store, session).front());
     const auto program = [this, session, &dialogue, &workload, &progress](Env& env) {
       const auto opened = workload.open(env, session);
-      converse(env, dialogue, [&] { return opened->ask(); });
+      converse(env, dialogue, [&] { return opened->attempt(); });
       final_steps_.take(env, *opened, progress);
     };
     if (session == 0) {
@@ -111,9 +111,9 @@ void Clients::report_to_group(Env& env, const Dialogue& dialogue, sim::TrueTime 
   pause_between_probes(env, dialogue.client.every, [&] { return promise->is_contested(name); });
 }
 
-std::string Clients::request(RequestClient& requester, Dialogue& dialogue) {
+Trouble Clients::request(RequestClient& requester, Dialogue& dialogue) {
   const sim::TrueTime begin = context_.world.now();
-  std::string trouble = requester.ask();
+  Trouble trouble = requester.ask();
   if (dialogue.client.request.is_strict) context_.report.checked(scenarios::promise::kExpect);
   if (requester.is_reply_wrong()) note_wrong_reply(dialogue, requester.reply());
   if (!trouble.empty() || !dialogue.client.request.must_grow) return trouble;
@@ -165,13 +165,13 @@ scenarios::ContradictingOperation Clients::labelled(const GoodReply& reply,
           .label = fmt::format("{} {}", server, words)};
 }
 
-std::string Clients::command(Env& env, sim::Machine& machine, Dialogue& dialogue) {
+Trouble Clients::command(Env& env, sim::Machine& machine, Dialogue& dialogue) {
   const Client& client = dialogue.client;
   const Runner::End end = runner_.run(env, machine, client.host);
-  dialogue.said = end.exit_code == client.exit_code ? "" : end.last_line;
   if (end.exit_code == client.exit_code) return "";
-  return fmt::format("{} ended with exit code {} and printed last: {}", client.host.program.path,
-                     end.exit_code, end.last_line);
+  return {fmt::format("{} ended with exit code {} and printed last: {}", client.host.program.path,
+                      end.exit_code, end.last_line),
+          end.last_line};
 }
 
 void Clients::begin_last_look() {
@@ -199,7 +199,9 @@ std::optional<Clients::Unanswered> Clients::wait_for_answers(Duration within) {
   const bool are_all = context_.run_until(
       [&] { return std::all_of(dialogues_.begin(), dialogues_.end(), is_done); }, since + within);
   if (are_all || context_.report.failed()) return std::nullopt;
-  const auto may_lag = [&](const Dialogue& each) { return is_done(each) || is_lag(each.trouble); };
+  const auto may_lag = [&](const Dialogue& each) {
+    return is_done(each) || each.trouble.may_be_lag;
+  };
   if (within < kReplicasCatchUp && std::ranges::all_of(dialogues_, may_lag)) {
     within = kReplicasCatchUp;
     (void)context_.run_until([&] { return std::ranges::all_of(dialogues_, is_done); },
@@ -212,7 +214,7 @@ std::optional<Clients::Unanswered> Clients::wait_for_answers(Duration within) {
                     .message = fmt::format("did not answer {} within {}: {}", name,
                                            scenarios::say(within), found->trouble),
                     .server = found->server,
-                    .said = found->server.empty() ? found->said : reply_in(found->trouble)};
+                    .said = found->trouble.reply};
 }
 
 std::optional<Clients::Unanswered> Clients::finish(Duration within) {
@@ -224,7 +226,7 @@ std::optional<Clients::Unanswered> Clients::finish(Duration within) {
                     .message = fmt::format("did not let {} finish within {}: {}", name,
                                            scenarios::say(within), stuck->trouble),
                     .server = stuck->server,
-                    .said = reply_in(stuck->trouble)};
+                    .said = stuck->trouble.reply};
 }
 
 void Clients::begin_burst(const std::string& machine, std::size_t writes) {

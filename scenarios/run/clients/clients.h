@@ -77,19 +77,18 @@ class Clients {
   struct Dialogue {
     const Client& client;
     std::optional<sim::TrueTime> answered = {};  // When the last good answer's request began.
-    std::string trouble = "nothing was asked";   // With the last request.
+    Trouble trouble = "nothing was asked";       // With the last request.
     std::optional<std::int64_t> number = {};     // In the last reply.
     GoodReply numbered = {};                     // That reply.
     bool has_warned = false;
-    std::string server = {};  // These two are as in Unanswered.
-    std::string said = {};
+    std::string server = {};  // It is as in Unanswered.
   };
 
   // Asks once; returns why the answer was not as expected.
-  using Ask = std::function<std::string()>;
+  using Ask = std::function<Trouble()>;
   void converse(Env& env, Dialogue& dialogue, const Ask& ask);
   void start_sessions(sim::Machine& machine, const Client& client, GeneratedWorkload& workload);
-  std::string request(RequestClient& requester, Dialogue& dialogue);
+  Trouble request(RequestClient& requester, Dialogue& dialogue);
   void note_wrong_reply(Dialogue& dialogue, const std::string& reply);
   // Tells the client's group how the request from `begin` has ended, and pauses.
   void report_to_group(Env& env, const Dialogue& dialogue, sim::TrueTime begin);
@@ -97,7 +96,7 @@ class Clients {
   static scenarios::ContradictingOperation labelled(const GoodReply& reply, std::string_view words);
   // Whether the client, or another one in its place, was answered since then.
   bool is_answered(const Dialogue& dialogue, sim::TrueTime since) const;
-  std::string command(Env& env, sim::Machine& machine, Dialogue& dialogue);
+  Trouble command(Env& env, sim::Machine& machine, Dialogue& dialogue);
 
   scenarios::RunContext& context_;
   const System& system_;

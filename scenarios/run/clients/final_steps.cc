@@ -34,7 +34,7 @@ const FinalSteps::Progress* FinalSteps::wait(Duration within, Duration lag) {
   const auto are_done = [this] { return std::ranges::all_of(sessions_, &Progress::is_done); };
   while (!are_done() && !context_.report.failed()) {
     for (const Progress& each : sessions_) {
-      const Duration limit = is_lag(each.trouble) ? std::max(within, lag) : within;
+      const Duration limit = each.trouble.may_be_lag ? std::max(within, lag) : within;
       if (!each.is_done && context_.world.now() > each.at + limit) return &each;
     }
     (void)context_.run_until(are_done, context_.world.now() + kFinalStepRetry);

@@ -14,7 +14,7 @@ class FinalSteps {
   struct Progress {
     const Client& client;
     sim::TrueTime at = {};  // When the session's last step succeeded.
-    std::string trouble = "no reply came";
+    Trouble trouble = "no reply came";
     bool is_done = false;
     std::string server = {};  // The machine that it asks first.
   };

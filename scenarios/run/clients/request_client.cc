@@ -12,15 +12,15 @@ RequestClient::RequestClient(Env& env, const Request& request)
       wire_(env, request.to),
       http_(env.network, env.scheduler, request.to, scenarios::HttpClient::Replies::any_valid) {}
 
-std::string RequestClient::ask() {
+Trouble RequestClient::ask() {
   reply_.clear();
   const Deadline deadline = Deadline::in(env_.clock, kPatience);
-  std::string trouble = request_.get.empty() ? ask_tcp(deadline) : ask_http(deadline);
+  const Trouble trouble = request_.get.empty() ? Trouble(ask_tcp(deadline)) : ask_http(deadline);
   is_reply_wrong_ = trouble.empty() && reply_.find(request_.expect) == std::string::npos;
   return is_reply_wrong_ ? unexpected_reply(request_.to, reply_) : trouble;
 }
 
-std::string RequestClient::ask_http(Deadline deadline) {
+Trouble RequestClient::ask_http(Deadline deadline) {
   const scenarios::CallResult result = http_.call({.target = request_.get}, deadline);
   if (result.end != scenarios::CallResult::End::answered) return request_.to + ": " + result.why;
   reply_ = result.response.body;

@@ -17,7 +17,7 @@ class RequestClient {
 
   // Suspends, for two seconds at most. Returns why there is no such reply as is expected; empty:
   // there is one. The connection is kept for the next request.
-  std::string ask();
+  Trouble ask();
   // The reply to the last request, as far as it came.
   const std::string& reply() const { return reply_; }
   // True if it was whole and had no status of an error, but lacks what is expected.
@@ -26,7 +26,7 @@ class RequestClient {
   const std::vector<scenarios::HttpField>& headers() const { return headers_; }
 
  private:
-  std::string ask_http(Deadline deadline);
+  Trouble ask_http(Deadline deadline);
   std::string ask_tcp(Deadline deadline);
   std::string exchange(Deadline deadline);
 

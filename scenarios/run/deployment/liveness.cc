@@ -22,19 +22,19 @@ constexpr Duration kServersWithin = std::chrono::minutes(1);
 // part of a fingerprint, so they must not change.
 using Check = std::function<std::string(const Supervisor& node, const Status& status)>;
 
-struct Trouble {
+struct ServiceTrouble {
   std::string service;
   std::string what;
   scenarios::FailureFacts facts = {};
 };
 
 // Returns the services that still fail the check after `within`; none if the run has failed.
-std::vector<Trouble> wait_for_all(scenarios::RunContext& context,
-                                  const std::deque<Supervisor>& nodes, Duration within,
-                                  const Check& check) {
+std::vector<ServiceTrouble> wait_for_all(scenarios::RunContext& context,
+                                         const std::deque<Supervisor>& nodes, Duration within,
+                                         const Check& check) {
   const sim::TrueTime deadline = context.world.now() + within;
   do {
-    std::vector<Trouble> troubles;
+    std::vector<ServiceTrouble> troubles;
     const bool is_late = context.world.now() >= deadline;
     for (const Supervisor& node : nodes) {
       for (const Status& status : node.statuses()) {
@@ -57,7 +57,7 @@ void demand_of_all(scenarios::RunContext& context, const std::deque<Supervisor>&
                    Duration within, std::string_view when, const Check& check) {
   // A service that starts just in time still needs the time to show that it stays up.
   within += kStableAfter;
-  for (const Trouble& trouble : wait_for_all(context, nodes, within, check)) {
+  for (const ServiceTrouble& trouble : wait_for_all(context, nodes, within, check)) {
     context.fail(
         scenarios::promise::kAlive,
         fmt::format("{} after the {}: {}", trouble.service, when, trouble.what),
@@ -100,7 +100,7 @@ void wait_for_servers(Deployment& deployment, const std::deque<Supervisor>& node
     return is_awaited && !status.has_completed && status.ports.empty() ? "does not listen" : "";
   };
   scenarios::RunContext& context = deployment.context();
-  for (const Trouble& trouble : wait_for_all(context, nodes, kServersWithin, listens)) {
+  for (const ServiceTrouble& trouble : wait_for_all(context, nodes, kServersWithin, listens)) {
     context.report.warn(fmt::format(
         "{} declares a port, but listened on none that other machines can reach within {}.",
         trouble.service, scenarios::say(kServersWithin)));
