@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "scenarios/stage/controls.h"
+#include "scenarios/stage/promise_table.h"
 #include "sim/stream_table.h"
 #include "tools/common/files.h"
 #include "tools/simulate/runs/scenario_flags.h"
@@ -82,6 +83,8 @@ Outcome run_one(WorkerPool& pool, Job job) {
 
 scenarios::RunLimits limits_beyond(const Outcome& failing) {
   CHECK(failing.failure.has_value());
+  // The scenario has its own limits, and a run that ours cut off would seem to fail alike.
+  if (failing.failure->oracle == scenarios::promise::kLimits) return {};
   // It may fail later than the original, as benign choices can be slower ones: an early failure by
   // several times.
   return {.events = 2 * failing.events + 10'000,
