@@ -81,7 +81,8 @@ target_sources(scenarios_test PRIVATE scenarios/metamorphic_story.cc ${scenarios
 if(KEELSON_LINUX_PROGRAMS)
   target_link_libraries(scenarios_test PRIVATE keelson_protocols)
 else()
-  set_source_files_properties(scenarios/protocols/stale_read_test.cc PROPERTIES HEADER_FILE_ONLY ON)
+  set_source_files_properties(scenarios/protocols/stale_read_test.cc scenarios/protocols/trouble_test.cc
+                              PROPERTIES HEADER_FILE_ONLY ON)
 endif()
 
 # The properties that both worlds promise, and the worlds.
@@ -129,6 +130,9 @@ add_executable(reworded-sim tools/reworded_sentences.cc $<TARGET_OBJECTS:keelson
 get_target_property(libraries_of_sim keelson-sim LINK_LIBRARIES)
 target_link_libraries(reworded-sim PRIVATE ${libraries_of_sim})
 keelson_test_options(reworded-sim)
+add_executable(broken-promises tools/broken_promises.cc)
+target_link_libraries(broken-promises PRIVATE keelson_main)
+keelson_test_options(broken-promises)
 keelson_tests(show_test tools/show keelson_show keelson_scenarios)
 keelson_tests(simulate_test tools/simulate keelson_main keelson_checker boost_json)
 target_sources(simulate_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/simulate/keelson_sim/recorded_faults.cc)

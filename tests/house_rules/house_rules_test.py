@@ -41,6 +41,7 @@ OFFENDERS = [
     ("include_direction", "scenarios/run/a.cc", '#include "scenarios/node/cluster/cluster.h"\n', 1),
     ("engine_layers", "tools/simulate/workers/a.cc", '#include "tools/simulate/reports/summary.h"\n', 1),
     ("engine_layers", "tools/simulate/extra.cc", "int f();\n", 1),
+    ("read_sentence", "scenarios/run/a.cc", "bool f() { return is_lag(a); }\n", 1),
     ("stream_name", "scenarios/run/a.cc", 'auto f() { return g("plan/slot/1"); }\n', 1),
     ("stream_name", "tools/show/a.cc", 'bool f() { return stream.starts_with("net/"); }\n', 1),
     ("scenario_name", "tools/simulate/gate/a.cc", "auto f() { return file_of_scenario(a); }\n", 1),

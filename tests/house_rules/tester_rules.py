@@ -24,6 +24,11 @@ FORM_OF_NAME = re.compile(r'\b(file_of_scenario|selection_in|suffix_of)\(|"\+(fa
 GET_NAMES = [ENGINE + stem for stem in ("specs/scenario_name", "specs/repro_location", "runs/scenario_flags",
                                         "reports/summary", "workers/job")]
 
+# These released functions take our own sentences apart.
+RELEASED_READER = re.compile(r"\b(is_lag|with_times|contradiction_in)\(")
+DEFINE_READERS = ["scenarios/stage/contradiction", "scenarios/protocols/base/store",
+                  "scenarios/protocols/base/timed_operations", "scenarios/protocols/base/released_with_times"]
+
 
 def layer_of(path: str) -> str:
     return re.split(r"[/.]", path.removeprefix(ENGINE))[0]
@@ -55,3 +60,7 @@ def stream_name(tree: Any) -> Breaches:
 def scenario_name(tree: Any) -> Breaches:
     yield from matches(tree, FORM_OF_NAME, KNOW_THE_FORM, "use the fields of ScenarioSpec")
     yield from matches(tree, re.compile(r"\bspec_named\("), GET_NAMES, "pass the ScenarioSpec, and not its name")
+
+
+def read_sentence(tree: Any) -> Breaches:
+    return matches(tree, RELEASED_READER, DEFINE_READERS, "this is kept for released programs; read a field")

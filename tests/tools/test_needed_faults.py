@@ -75,8 +75,20 @@ NEED_NO_FAULT = {
     "answer within": store(at_request='return $verb eq "GET" ? 404 : 500') + CLIENT,
     "check": restarted() + '[test]\ncommand = "true"\ncheck = "false"\n',
 }
-# Only a scenario in C++, or a run that never ends, can break these.
-OF_OTHER_FRONTS = {"assert", "crash", "tripwire", "stuck", "liveness", "limits", "process"}
+# These are about code in the simulator's own process, so broken_promises.cc breaks them. A scenario file or a command
+# can only get stuck: its programs are processes of their own, and it has neither demand() nor RunLimits.
+NEED_THE_KILL_IN_CPP = ["assert", "crash", "tripwire", "stuck", "liveness", "limits", "process"]
+SEED_WITH_PAUSES = "1"
+
+HTTP_REFUSAL = r"HTTP/1.1 500 -\r\nConnection: close\r\nContent-Length: 4\r\n\r\nfull"
+# Each protocol has its models, a refusal in Perl's notation, and the reason that a failure takes from it.
+REFUSALS = {
+    "redis": (["kv", "queue", "set"], r"-ERR full\r\n", "'-ERR full'"),
+    "postgres": (["kv", "list-append"], r"E\0\0\0\x0bMfull\0\0Z\0\0\0\5I", "'full'"),
+    "mariadb": (["kv", "list-append"], r"\x0d\0\0\0\xff\1\4#HY000full", "full'"),
+    "etcd": (["kv", "watch", "lease"], HTTP_REFUSAL, "full"),
+    "http": (["kv"], HTTP_REFUSAL, "with status 500: full"),
+}
 
 CRASHES = r"""#include <fcntl.h>
 #include <stdio.h>
@@ -116,7 +128,7 @@ def broken(sim, promise, *run):
 def test_the_manual_and_these_tests_have_every_promise(sim):
     table = sim("keys", "--promises").stdout
     assert table in next(Path(ROOT, "docs").rglob("verdicts.md")).read_text()
-    assert set(re.findall(r"^\| `(.*?)`", table, re.M)) == {*NEED_THE_KILL, *NEED_NO_FAULT, *OF_OTHER_FRONTS}
+    assert set(re.findall(r"^\| `(.*?)`", table, re.M)) == {*NEED_THE_KILL, *NEED_NO_FAULT, *NEED_THE_KILL_IN_CPP}
 
 
 @pytest.mark.parametrize("promise", NEED_THE_KILL)
@@ -132,6 +144,31 @@ def test_a_report_names_the_needed_fault_and_no_other(sim, promise):
     assert facts["needs"]["proof"] == "struck" and {"name": "pause", "machine": "n1"} in facts["needs"]["faults"]
     assert "n1" in facts["machines"] or promise in ("workload", "command", "revisions", "lease")
     assert ("the replies came from n1" in text) == (promise in ("linearizable", "history"))
+
+
+@pytest.mark.parametrize("promise", NEED_THE_KILL_IN_CPP)
+def test_shrink_names_the_fault_that_a_scenario_in_cpp_needs(sim, promise):
+    sim.program = sim.program.with_name("broken-promises")
+    run = [promise, "--seed", SEED_WITH_PAUSES, "--jobs", "1", *(["--limit", "1s"] if promise == "stuck" else [])]
+    text = sim("run", *run, expect=1).stdout
+    assert f"broke '{promise}'" in text and text.count("\n") <= LINES_OF_SCREEN, text
+    if promise == "process":
+        assert "its choices are unknown" in sim("shrink", *run, expect=2).stderr
+    elif promise != "stuck":  # Each trial of a stuck run takes seconds.
+        shrunk = json.loads(sim("shrink", *run, "--json").stdout)
+        assert shrunk["faults_before"] > shrunk["faults"] == 1
+        assert "kill" in str(shrunk["needs"]) and "pause" not in str(shrunk["needs"])
+
+
+@pytest.mark.parametrize("protocol, model", [(name, model) for name, row in REFUSALS.items() for model in row[0]])
+def test_a_refusal_is_the_reason_of_a_failure(sim, protocol, model):
+    _, refusal, reason = REFUSALS[protocol]
+    server = ("socket(L, PF_INET, SOCK_STREAM, 0); bind(L, sockaddr_in(80, INADDR_ANY)); listen(L, 50);"
+              f'while (accept(my $c, L)) {{ syswrite($c, "{refusal}"); 1 while sysread($c, $_, 999) and '
+              f'syswrite($c, "{refusal}") }}')
+    client = f'[[client]]\nname = "c"\nto = "n1:80"\nprotocol = "{protocol}"\nmodel = "{model}"\nsessions = 1\n'
+    failure = sim.failure(store(at_start=server) + client + 'every = "1s"\n' + PROMISES)
+    assert reason in failure["facts"]["reason"] and "full" in failure["fingerprint"], failure
 
 
 @pytest.mark.parametrize("promise", NEED_NO_FAULT)

@@ -1,0 +1,32 @@
+#include "scenarios/protocols/base/trouble.h"
+
+#include <gtest/gtest.h>
+
+#include "scenarios/protocols/base/store.h"
+#include "scenarios/protocols/base/wire.h"
+
+namespace keelson::programs {
+namespace {
+
+TEST(TroubleTest, MoreWordsKeepTheFields) {
+  const Trouble trouble = as_lag(unexpected_reply("n1:1", "no")).prefixed("n2 answered well; ");
+  EXPECT_EQ(trouble.reply, "'no'");
+  EXPECT_TRUE(trouble.may_be_lag);
+  EXPECT_TRUE(as_lag("").empty());
+  EXPECT_FALSE(as_lag("").may_be_lag);
+}
+
+TEST(TroubleTest, AStoreThatReturnsSentencesStillWorks) {
+  struct ReleasedStore : Store {
+    std::string perform(checker::Operation& /*operation*/, Deadline /*deadline*/) override {
+      return as_lag(unexpected_reply("n1:1", "no") + " again");
+    }
+  };
+  checker::Operation operation;
+  const FinalStep step{.trouble = ReleasedStore().attempt(operation, Deadline::never())};
+  EXPECT_TRUE(step.trouble.ends_with("n1:1 answered 'no' again"));
+  EXPECT_TRUE(is_lag(step.trouble));
+}
+
+}  // namespace
+}  // namespace keelson::programs
