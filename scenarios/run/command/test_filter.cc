@@ -28,10 +28,24 @@ std::string after_last(const std::string& text, std::string_view separator) {
 
 using FilterWords = std::vector<std::string>;
 
+// Many classes may inherit one test.
+std::string keywords_of_pytest(const std::string& name) {
+  const std::size_t last = name.rfind("::");
+  if (last == name.find("::")) return after_last(name, "::");
+  return fmt::format("({} and {})", after_last(name.substr(0, last), "::"), after_last(name, "::"));
+}
+
+// It takes "test_sum (shop.Cart)". Since Python 3.11, the brackets repeat the method.
+std::string pattern_of_unittest(const std::string& name) {
+  const std::string method = "." + name.substr(0, name.find(' '));
+  const std::string inner = after_last(name.substr(0, name.find(')')), "(");
+  return "*" + inner + (inner.ends_with(method) ? "" : method);
+}
+
 std::string as_filter_knows_it(std::string_view format, const std::string& name) {
   if (format == "Go") return name.substr(0, name.find('/'));
-  if (format == "pytest") return after_last(name.substr(0, name.find('[')), "::");
-  if (format == "unittest") return name.substr(0, name.find(' '));
+  if (format == "pytest") return keywords_of_pytest(name.substr(0, name.find('[')));
+  if (format == "unittest") return pattern_of_unittest(name);
   if (format == "Jest") return after_last(name, " › ");
   return format == "Vitest" ? after_last(name, " > ") : name;
 }

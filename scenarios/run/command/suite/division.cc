@@ -51,7 +51,8 @@ struct Division {
       part.tests.push_back(with_package(each, program));
       part.changed_tests += changed.count(each.name);
     }
-    const bool is_small = tests.size() <= kMostTestsInPart && part.cost <= list.calls_of_start;
+    // Delays make the tests about three times as costly, but not the start.
+    const bool is_small = tests.size() <= kMostTestsInPart && 3 * part.cost <= list.calls_of_start;
     if (is_small || tests.size() == 1 || key.names >> PartKey::kNameBits != 0) {
       part.cost += list.calls_of_start + kCallsOfAnyRun;
       return parts.push_back(part);

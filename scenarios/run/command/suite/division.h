@@ -27,7 +27,7 @@ struct TestSelection {
 TestSelection select_tests(const TestList& list, const TestProgram* program,
                            scenarios::PartKey key);
 
-// Each active test is in one part. Tests stay together while they cost less than the runner's
+// Each active test is in one part. Tests stay together while they cost little beside the runner's
 // start. `with_changes` says which tests reach changed lines, and `file` is the program's key.
 std::vector<scenarios::SuitePart> divide_tests(const TestList& list, const TestList& with_changes,
                                                const TestProgram* program, std::uint64_t file);

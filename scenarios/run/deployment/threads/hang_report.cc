@@ -51,6 +51,8 @@ std::set<std::string> waiting_functions(const std::vector<packaged::ThreadState>
     const auto own =
         std::ranges::find(thread.stack, packaged::Author::user, &packaged::SourceLine::author);
     if (own == thread.stack.end() || own->function.empty()) continue;
+    // The first thread of a test program only waits for the test.
+    if (own->function.ends_with("::main") || own->function == "main.main") continue;
     (is_suspect(thread) ? suspects : all).insert(own->function);
   }
   return suspects.empty() ? all : suspects;
