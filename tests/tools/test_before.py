@@ -4,6 +4,7 @@ import pytest
 
 from tests.scenarios.programs.harness_support import NEEDS_X86, command_line  # noqa: F401
 from tests.tools.suite_support import LIST, build_suite, gate_flags, gate_over
+from tests.tools.test_verdicts import CLIENT
 
 pytestmark = NEEDS_X86
 BEFORE = ("--before", "old", "--search", "500ms")
@@ -49,7 +50,7 @@ def test_a_checkout_that_runs_the_new_code_or_none_excuses_nothing(sim):
 
 
 def test_the_failure_of_a_server_is_searched_for_too(sim):
-    scenario = '[[machine]]\nname = "n1"\nprogram = "./serve"\n[promises]\nnever_printed = ["FATAL"]\n'
+    scenario = f'[[machine]]\nname = "n1"\nprogram = "./serve"\n{CLIENT}[promises]\nnever_printed = ["FATAL"]\n'
     for folder, words in (sim.folder, "one"), (sim.folder / "old", "one"), (sim.folder / "other", "two"):
         folder.mkdir(exist_ok=True)
         (folder / "my.toml").write_text(scenario)

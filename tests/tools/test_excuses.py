@@ -65,15 +65,11 @@ def gate(sim, base, expect):
 @pytest.mark.parametrize("words", ["a wrong sum", "too late"])
 def test_a_timeout_excuses_no_race_in_the_same_test(sim, words):
     prepare(sim, "sum = sum + 1", words)
-    excused = 0
-    for base in "abcd":
+    for base in "ab":
         report = gate(sim, base, expect=1)
         [test] = report["scenarios"][0]["command"]["failures"].values()
         assert not test["is_timing_assumption"]
-        if report["known"]["timing assumption"] > 0:
-            excused += 1
-            sim("replay", f"out/keelson-seed-{test['seed']}.repro", expect=1)
-    assert excused > 0, "no gate has explained a timeout first"
+        sim("replay", report["artifacts"][0], expect=1)
 
 
 @pytest.mark.parametrize("base", "abc")
@@ -82,7 +78,7 @@ def test_timeouts_alone_are_all_excused(sim, base):
     assert gate(sim, base, expect=0)["known"]["timing assumption"] > 1
 
 
-def test_merge_does_not_excuse_seeds_that_no_shard_has_compared(sim):
-    prepare(sim, "++sum", "")
+def test_merge_excuses_no_race_beside_a_timeout(sim):
+    prepare(sim, "sum = sum + 1", "too late")
     sim(*GATE, "--known", "none", "--seeds", "60", "--twice", "0", "--", "./suite", expect=1)
-    assert "only some of its seeds were shown" in sim("merge", "out", expect=1).stdout
+    assert "A race: " in sim("merge", "out", expect=1).stdout

@@ -103,3 +103,17 @@ def test_a_choice_means_what_it_meant_in_0_5_0(python, programs, tmp_path, choic
     (tmp_path / "old.repro").write_text(f"keelson-repro 1\nscenario: {scenario}\n\n{choice}\n")
     commands.run(programs / "keelson-sim", "replay", "old.repro", "--trace", "trace", cwd=tmp_path, expect=None)
     assert effect in (tmp_path / "trace").read_text()
+
+
+def test_a_listed_need_excuses_no_other_fault_with_the_same_words(python, tmp_path):
+    suite = CREATE + """
+try:
+    put("a", ConditionExpression="attribute_not_exists(id)")
+    call("dynamodb", "GetItem", TableName="orders", Key={"id": {"S": "a"}}, ConsistentRead=CONSISTENT)["Item"]
+except (Refused, KeyError):
+    raise SystemExit("not ok 1 - orders\\nno order")
+"""
+    (tmp_path / "keelson-known.txt").write_text("command/test orders; says: no order; needs: aws_unconfirmed")
+    flags = ["--faults", "aws_unconfirmed,aws_old_read", "--seeds", "16", "--explain", "0"]
+    assert "known: command/test orders" in python(suite.replace("CONSISTENT", "True"), *flags)
+    python(suite.replace("CONSISTENT", "False"), *flags, expect=1)
