@@ -141,13 +141,23 @@ bool Suite::is_worth_listing() const {
          with_only_tests(whole_->state.test.program, baseline.format, {"any"});
 }
 
-// A script may ignore the filter, and each part would then repeat the whole baseline.
+// A script may ignore the filter, and each part would then repeat the whole baseline. Parts also
+// gain nothing if all tests need seeds, and the runner's start is most of each run.
 bool Suite::does_filter_work(const std::vector<SuitePart>& parts, const Run& run) {
   if (parts.empty()) return false;
   const SuitePart& cheapest = *std::ranges::min_element(parts, {}, &SuitePart::cost);
   const PartPtr part = part_for(PartKey::of_seed(cheapest.first_seed), run);
   const std::uint64_t tests = whole_->baseline.summary.tests;
-  return !part || tests == 0 || part->baseline.summary.tests < tests;
+  if (!part || tests == 0) return true;
+  std::uint64_t in_parts = 0;
+  bool has_change = false;
+  for (const SuitePart& each : parts) {
+    in_parts += each.tests.size();
+    has_change |= each.changed_tests > 0;
+  }
+  const bool pays =
+      has_change || in_parts < tests || 2 * part->baseline.calls < whole_->baseline.calls;
+  return pays && part->baseline.summary.tests < tests;
 }
 
 std::vector<SuitePart> Suite::plan(const std::function<scenarios::ChangedLines()>& changes,
