@@ -6,8 +6,8 @@
 namespace keelson::posix {
 
 struct Exit {
-  int status = 0;        // The status that a shell would show: 134 after abort().
-  std::string why = {};  // Says why it was killed or could not start. Otherwise it is empty.
+  int status = 0;              // The status that a shell would show: 134 after abort().
+  std::string why = {};        // Says why it was killed or could not start. Otherwise it is empty.
   bool is_disk_fault = false;  // It could not start because the disk has failed.
 };
 

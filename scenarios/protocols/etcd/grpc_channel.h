@@ -14,8 +14,8 @@
 namespace keelson::programs {
 
 struct GrpcReply {
-  Trouble trouble = {};      // Empty if the call succeeded.
-  bool was_sent = true;      // False: the server has surely not seen the call.
+  Trouble trouble = {};  // Empty if the call succeeded.
+  bool was_sent = true;  // False: the server has surely not seen the call.
   Bytes message = {};
 };
 

@@ -19,14 +19,14 @@ struct TestResults {
     std::string short_name = {};   // It lacks the file and the groups that other lines gave.
     std::string_view format = {};  // As TestFormat::name.
     bool was_retried = false;
-    bool was_waiting = false;  // See TestOutput::set_waiting().
+    bool was_waiting = false;      // See TestOutput::set_waiting().
     std::string long_output = {};  // It has far more lines than `output`, which is for people.
   };
   std::vector<Test> failed = {};
   std::vector<Test> unfinished = {};
-  std::uint64_t count = 0;       // How many ran, as far as the output says.
-  bool is_count_known = false;   // If it is, 0 means that no test ran.
-  std::string cached_line = {};  // A line that repeats an earlier result.
+  std::uint64_t count = 0;                  // How many ran, as far as the output says.
+  bool is_count_known = false;              // If it is, 0 means that no test ran.
+  std::string cached_line = {};             // A line that repeats an earlier result.
   std::set<std::string_view> formats = {};  // Tests have run in these.
   bool has_stopped_early = false;           // The runner has left out the tests after a failure.
 };

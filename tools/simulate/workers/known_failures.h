@@ -21,9 +21,9 @@ inline constexpr const char* kKnownFailuresFile = "keelson-known.txt";
 inline constexpr const char* kTimingAssumption = "timing assumption";
 
 struct KnownFailures {
-  std::string path = {};  // Empty: there is no list.
+  std::string path = {};                  // Empty: there is no list.
   std::vector<std::string> entries = {};  // They have no cause and no need.
-  std::vector<std::string> tests = {};  // Those of --accept.
+  std::vector<std::string> tests = {};    // Those of --accept.
   std::vector<scenarios::KnownCause> causes = {};
   std::map<std::string, sim::Rate> rates = {};  // By the text of an entry, which lacks its rate.
 
