@@ -1,5 +1,6 @@
 """[tolerates] limits the storm, and the verdict says which faults were left out."""
 
+import json
 import re
 import shlex
 
@@ -11,6 +12,8 @@ from tests.scenarios.programs.small_cluster import faults_of, storm
 
 pytestmark = NEEDS_X86
 THREE = IDLE.replace('"n1"', '"n{{number}}"\ncount = 3') + IDLE_CLIENT
+SMALL_STEPS = """[storm]\nlength = "3s"\nfaults = ["step_wall_clock"]\n[[blind_spot]]\nreason = "idle"
+controls = ["lost_data", "rolled_back_disks", "refused_writes", "dead_server"]\n"""
 
 
 def perl(script):
@@ -57,9 +60,20 @@ def test_a_stop_needs_a_recent_error_of_its_own_disk(sim):
 
 def test_a_long_run_tries_clock_jumps_and_only_warns(sim):
     text = perl("$began = time; while (select($n, $n, $n, 0.1), 1) { kill ABRT, $$ if abs(time - $began) > 3000 }")
-    text += '[storm]\nlength = "3s"\nfaults = ["step_wall_clock"]\n[[blind_spot]]\nreason = "idle"\n'
-    text += 'controls = ["lost_data", "rolled_back_disks", "refused_writes", "dead_server"]\n'
-    done = sim.run(text, "--seeds", "50")
+    done = sim.run(text + SMALL_STEPS, "--seeds", "50")
     assert done.returncode == 0 and "Clock jumps were tried in 3 more runs" in done.stdout
     repeat = re.search(r"warning: .* and needs a clock jump; repeat: (.*)", done.stdout)[1]
     assert "SIGABRT" in sim(*shlex.split(repeat)[1:], expect=1).stdout
+
+
+def test_a_failed_trial_runs_again_as_an_ordinary_seed(sim):
+    def run(spared):
+        text = perl(f'$| = 1; $n = int rand 1e9; sleep 1; print "drew $n\\n" if "{spared}" !~ $n; sleep')
+        done = sim.run(text + SMALL_STEPS + '[promises]\nnever_printed = ["drew"]\n', "--seeds", "50", "--json")
+        assert done.returncode == 1
+        return json.loads(done.stdout)["failures"]
+
+    # The second server fails in every seed but those of the campaign.
+    failures = run(" ".join(re.findall(r"drew (\d+)", str(run("")))))
+    assert len(failures) == 3 and "clock_jump" not in str(failures)
+    assert all(int(each["seed"]) > 50 for each in failures)

@@ -25,6 +25,23 @@ bool leaves_jumps_open(const Summary& summary) {
          !summary.scenario.faults.without.contains(kClockJump);
 }
 
+// An explanation may run out of time before it tries to leave the jumps out. So each failed seed
+// first runs as an ordinary one, which draws the same other faults.
+void add_failures_without_jumps(WorkerPool& pool, const Summary& trials, Summary& summary,
+                                const RunTimes& times) {
+  std::vector<Job> jobs;
+  jobs.reserve(trials.failures.size());
+  for (const Outcome& each : trials.failures)
+    jobs.push_back({.scenario = summary.scenario, .seed = each.seed, .times = times});
+  Summary plain;
+  plain.scenario = summary.scenario;
+  for (const Outcome& each : run_all(pool, jobs, "the same seeds without clock jumps")) {
+    if (!each.is_cut_off) plain.add(each);
+  }
+  diagnose_failures(pool, plain, times, usual_diagnosis_budget(0, true));
+  for (const Outcome& each : plain.failures) summary.add(each);
+}
+
 void judge_clock_trial(const Outcome& failed, Summary& summary) {
   if (!failed.failure) return;
   using enum scenarios::NeededFaults::Proof;
@@ -62,6 +79,8 @@ void try_clock_jumps(WorkerPool& pool, Summary& summary, const RunTimes& times) 
     if (!each.is_cut_off) trials.add(each);
   }
   if (trials.seeds > 0) summary.counts[kClockTrials] += trials.seeds;
+  add_failures_without_jumps(pool, trials, summary, times);
+  if (summary.failure_count > 0) return;
   diagnose_failures(pool, trials, times, usual_diagnosis_budget(0, true));
   for (const Outcome* const each : trials.kinds_of_failures()) judge_clock_trial(*each, summary);
 }
