@@ -52,7 +52,7 @@ CoveredProgram::CoveredProgram(const packaged::MappedCode& code, scenarios::Line
     std::vector<Line>& lines = functions_[function.begin].lines;
     for (const packaged::Statement& each : statements) {
       if (each.line > kLastCoveredLine) continue;
-      lines.push_back({each.address, source_of(each), each.line});
+      lines.push_back({each.address, source_of(each), each.line, each.bytes});
       std::vector<scenarios::Reach>& known = lines.back().source->lines;
       if (std::ssize(known) <= each.line) known.resize(each.line + 1);
       known[each.line] = std::max(known[each.line], scenarios::Reach::never);
@@ -111,9 +111,13 @@ void CoveredProgram::decode(const packaged::CodeFile& file, const packaged::Code
     std::erase_if(function.lines, [&](const Line& line) { return line.offset != bounds.begin; });
     return;
   }
-  for (Line& line : function.lines) {
-    const auto next = std::ranges::upper_bound(blocks, line.offset - bounds.begin);
-    line.offset = bounds.begin + *std::prev(next);
+  for (Line line : std::exchange(function.lines, {})) {
+    const std::uint64_t begin = line.offset - bounds.begin;
+    for (auto block = std::prev(std::ranges::upper_bound(blocks, begin));
+         block != blocks.end() && *block < begin + line.bytes; ++block) {
+      line.offset = bounds.begin + *block;
+      function.lines.push_back(line);
+    }
   }
 }
 

@@ -22,9 +22,10 @@ class CoveredProgram : private EnteredFunctions {
 
  private:
   struct Line {
-    std::uint64_t offset;  // Decoding moves it back to where its block begins.
+    std::uint64_t offset;  // Decoding makes a copy for each block, with the block's beginning.
     scenarios::SourceCoverage* source;
     int number;
+    std::uint32_t bytes;
   };
   struct Function {
     std::vector<Line> lines;

@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 
 import pytest
 
@@ -34,6 +35,22 @@ int main(int count, char** words) {
   return puts("end");  // never
 }
 """
+# A jump enters the line after `if` in its middle, and the method is inlined into a wrapper.
+GO = """package main
+type pair struct{ a, b int }
+func (p pair) sum() int {
+  return p.a + p.b  // always
+}
+//go:noinline
+func (p *pair) set(to int) {
+  if to < p.a {  // always
+    println(to)  // never
+  }
+  p.a = to  // always
+}
+var summed interface{ sum() int } = pair{1, 2}
+func main() { new(pair).set(summed.sum()) }
+"""
 FILE = f"""[[machine]]\nname = "n1"\nprogram = "./server"\n{IDLE_CLIENT}
 [storm]\nlength = "2s"\nfaults = []\nscript = ["at 1s: kill n1 for 100ms"]\n"""
 BUILD = "cc -g server.c -o server"
@@ -46,6 +63,10 @@ def build(project, line=BUILD):
     project.save(FILE)
 
 
+def marked_lines(source):
+    return {number: "never" not in text for number, text in enumerate(source.splitlines(), 1) if " // " in text}
+
+
 def lines_in(project, file="c.info"):
     text = (project.folder / file).read_text()
     return {int(line): ran == "1" for line, ran in re.findall(r"^DA:(\d+),(\d)", text, re.M)}
@@ -55,8 +76,7 @@ def lines_in(project, file="c.info"):
 def test_the_lines_of_a_killed_server_are_right(project, line):
     build(project, line)
     report = project("run", "my.toml", "--coverage", "c.info").stdout
-    wanted = {number: "never" not in text for number, text in enumerate(SERVER.splitlines(), 1) if "//" in text}
-    assert wanted.items() <= lines_in(project).items()
+    assert marked_lines(SERVER).items() <= lines_in(project).items()
     assert ", 1 of them only under faults" in report
     assert re.search(r"never ran: .* about 'snapshot', in .*take_snapshot \(server.c:4\)", report)
 
@@ -66,6 +86,14 @@ def test_a_program_without_its_own_lines_is_named(project, line):
     build(project, line)
     assert "server has no source lines" in project("run", "my.toml", "--coverage", "c.info").stdout
     assert not lines_in(project)
+
+
+@pytest.mark.skipif(not shutil.which("go"), reason="Go is not installed")
+def test_the_lines_of_optimised_go_are_right(project):
+    project.write("pair.go", GO)
+    project.build("go build -o pair pair.go")
+    project("run", "--coverage", "c.info", "--", "./pair")
+    assert marked_lines(GO).items() <= lines_in(project).items()
 
 
 def test_an_interpreter_is_named(project):

@@ -21,6 +21,8 @@ struct Statement {
   std::uint64_t address = 0;
   std::string_view file;  // It is valid as long as the table.
   int line = 0;
+  // Go's table has no new row where a jump enters a line, so it also gives the length.
+  std::uint32_t bytes = 1;
 };
 
 // Each method returns nothing for code that the table does not cover.
