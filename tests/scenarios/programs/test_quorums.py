@@ -54,8 +54,23 @@ def test_the_two_quorums_share_only_what_restarts(sim, count, leader, faults):
 
 
 def test_a_voter_is_cut_off_just_after_the_reply_that_it_has_synced(sim):
-    trace = replay(sim, replicas(3), one_round(2, 0, 0, 1, 1))
+    trace = replay(sim, replicas(3), one_round(2, 0, 1, 1))
     assert [each.name for each in faults_of(trace)] == "isolate pause crash cut_receives isolate crash bridge".split()
+    voted = [line.time for line in trace if line.text == "voted"]
+    assert 0 <= times_of(trace, "just after its vote")[0] - voted[1] < 0.002
+
+
+@pytest.mark.parametrize("draws, faults", [
+    ((1, 0, 0, 1, 2, 1), "isolate n3, slow_disk n2, isolate n1, crash n2, clog n2"),
+    ((2, 0, 1, 2), "isolate n3, crash n1, stuck_disk n3, stuck_disk n2, cut_receives n1, isolate n2, crash n1"),
+    ((2, 0, 2, 2, 0, 0, 1), "isolate n3, kill n1, kill n2, kill n3, stuck_disk n3, stuck_disk n2, cut_receives n1")])
+def test_disks_and_links_hold_a_decision_back(sim, draws, faults):
+    trace = replay(sim, replicas(3), one_round(*draws))
+    assert ", ".join(f"{each.name} {each.machine.rstrip(':')}" for each in faults_of(trace)).startswith(faults)
+
+
+def test_a_reply_without_a_sync_may_count_as_a_vote(sim):
+    trace = replay(sim, replicas(3).replace("F->sync, ", "").replace("== 3", "== 1"), one_round(2, 0, 1, 1, 0, 0, 0, 1))
     voted = [line.time for line in trace if line.text == "voted"]
     assert 0 <= times_of(trace, "just after its vote")[0] - voted[1] < 0.002
 

@@ -19,6 +19,8 @@ namespace {
 
 // A leader that is cut off gets so many writes, and then has a longer log than its successor.
 constexpr std::size_t kWritesForLoser = 16;
+constexpr std::optional<FaultKind> kPivotRestarts[] = {{}, FaultKind::crash, FaultKind::kill};
+constexpr const char* kWhileFewDecide = "while the smallest quorum decides";
 
 // In any protocol, a vote is a reply that follows a sync.
 class DurableReply {
@@ -29,11 +31,11 @@ class DurableReply {
     std::uint64_t replies;
   };
 
-  explicit DurableReply(Counts counts) : last_(counts) {}
+  DurableReply(Counts counts, bool needs_sync) : last_(counts), needs_sync_(needs_sync) {}
 
   bool has_left(Counts now) {
     const Counts before = std::exchange(last_, now);
-    has_synced_ = is_asked_ && (has_synced_ || now.syncs > before.syncs);
+    has_synced_ = is_asked_ && (has_synced_ || !needs_sync_ || now.syncs > before.syncs);
     if (now.replies > before.replies) {
       if (has_synced_) return true;
       is_asked_ = false;
@@ -44,6 +46,7 @@ class DurableReply {
 
  private:
   Counts last_;
+  bool needs_sync_;
   bool is_asked_ = false;
   bool has_synced_ = false;
 };
@@ -62,27 +65,46 @@ QuorumRounds::QuorumRounds(Deployment& deployment, ForcedFailovers::Means means)
 QuorumRounds::Round QuorumRounds::draw_round() {
   sim::ChoiceStream& stream = world_.choices().stream(
       stream_name(sim::StreamKind::failover, fmt::format("quorum/{}", rounds_++)));
-  const auto if_allowed = [this](FaultKind kind, std::uint32_t weight) {
-    return means_.storm.allows(kind) ? weight : 0;
-  };
-  const std::uint32_t crashes = if_allowed(FaultKind::crash, 10);
-  const std::uint32_t kills = if_allowed(FaultKind::kill, 1);
-  Round round{.decision = static_cast<Decision>(
-                  stream.choose_weighted({1, 50, crashes + kills > 0 ? 50U : 0U}))};
-  if (round.decision == Decision::none) return round;
-  const bool is_election = round.decision == Decision::election;
-  // The pivot's restart causes the election.
-  round.leader = static_cast<Part>(stream.choose_weighted({5, 2, 3}));
-  if (is_election) round.leader = Part::pivot;
+  const std::uint32_t elections =
+      std::max(if_allowed(FaultKind::crash, 50), if_allowed(FaultKind::kill, 50));
+  const auto decision = static_cast<Decision>(stream.choose_weighted({1, 50, elections}));
+  if (decision == Decision::none) return {};
+  return decision == Decision::write ? draw_write(stream) : draw_election(stream);
+}
+
+QuorumRounds::Round QuorumRounds::draw_write(sim::ChoiceStream& stream) const {
+  Round round{.decision = Decision::write};
+  round.leader = static_cast<Part>(stream.choose_weighted({9, 3, 8}));
   round.turn = stream.choose(means_.roles.size() - 1);
-  const std::uint64_t restart = stream.choose_weighted({is_election ? 0U : 2U, crashes, kills});
-  if (restart > 0) round.restart = restart == 1 ? FaultKind::crash : FaultKind::kill;
-  const std::uint32_t stalls =
-      is_election ? if_allowed(FaultKind::pause, 4) : if_allowed(FaultKind::stuck_disk, 1);
-  round.stalls = stream.choose_weighted({1, stalls}) != 0;
-  round.linger = failover_ / 8 * static_cast<std::int64_t>(stream.choose(3));
-  round.joins_early = stream.chance(666'666);
+  round.restart = kPivotRestarts[stream.choose_weighted(
+      {1, if_allowed(FaultKind::crash, 10), if_allowed(FaultKind::kill, 1)})];
+  constexpr std::optional<FaultKind> kStalls[] = {{}, FaultKind::stuck_disk, FaultKind::slow_disk};
+  round.stall = kStalls[stream.choose_weighted(
+      {1, if_allowed(FaultKind::stuck_disk, 1), if_allowed(FaultKind::slow_disk, 4)})];
+  // A slow sync soon ends, and the log of a deposed leader is soon no longer the longest.
+  if (round.stall != FaultKind::slow_disk && round.leader != Part::outsider)
+    round.linger = failover_ / 8 * static_cast<std::int64_t>(stream.choose(3));
+  round.slows_second_quorum = stream.chance(500'000);
   return round;
+}
+
+QuorumRounds::Round QuorumRounds::draw_election(sim::ChoiceStream& stream) const {
+  Round round{.decision = Decision::election, .leader = Part::pivot};
+  round.turn = stream.choose(means_.roles.size() - 1);
+  round.restart = kPivotRestarts[stream.choose_weighted(
+      {0, if_allowed(FaultKind::crash, 10), if_allowed(FaultKind::kill, 1)})];
+  constexpr std::optional<FaultKind> kStalls[] = {{}, FaultKind::pause, FaultKind::stuck_disk};
+  round.stall = kStalls[stream.choose_weighted(
+      {1, if_allowed(FaultKind::pause, 3), if_allowed(FaultKind::stuck_disk, 5)})];
+  round.linger = failover_ / 32 * static_cast<std::int64_t>(stream.choose(3));
+  round.joins_early = stream.chance(666'666);
+  round.restarts_candidates = stream.chance(875'000);
+  round.takes_any_reply = stream.chance(200'000);
+  return round;
+}
+
+std::uint32_t QuorumRounds::if_allowed(FaultKind kind, std::uint32_t weight) const {
+  return means_.storm.allows(kind) ? weight : 0;
 }
 
 // Servers whose commands differ much are not known to be replicas. Then all count as such.
@@ -122,68 +144,90 @@ void QuorumRounds::begin_round() {
 void QuorumRounds::shut_outsiders_out() {
   give_parts();
   struck_at_ = world_.now();
-  strike(FaultKind::isolate, outsiders_, "while the smallest quorum decides");
-  if (round_.decision == Decision::election) return await_vote();
+  strike(FaultKind::isolate, outsiders_, kWhileFewDecide);
+  if (round_.decision == Decision::election) return cause_election();
   if (round_.leader != Part::outsider) return await_write_of_few();
   means_.begin_burst(means_.roles.name(outsiders_.back()), kWritesForLoser);
   await_write(time_left(), [this] { await_write_of_few(); });
 }
 
-// With a stuck disk in its quorum, a correct system acknowledges nothing.
+// With a stuck disk in its quorum, a correct system acknowledges nothing. A slow disk lets
+// requests through until one is a write, and a sync that follows its reply is then under way.
 void QuorumRounds::await_write_of_few() {
-  if (round_.stalls) strike(FaultKind::stuck_disk, pivots_, "while the smallest quorum decides");
-  await_write(std::min(failover_ / 2, time_left()), [this] {
-    steps_.after(std::min(round_.linger, time_left()), [this] { change_quorum(); });
-  });
+  if (round_.stall) strike(*round_.stall, pivots_, kWhileFewDecide);
+  await_write(std::min(failover_ / 2, time_left()),
+              [this] { after(round_.linger, [this] { serve_with_outsiders(); }); });
+}
+
+// Over a slow link, clients meet a leader that is elected but has not committed anything yet.
+void QuorumRounds::serve_with_outsiders() {
+  const std::size_t older = ends_.size();
+  take_witnesses_away();
+  if (round_.slows_second_quorum && may_strike(FaultKind::clog)) {
+    ends_.push_back(means_.storm.strike_in_order(FaultKind::clog, {pivots_[0], outsiders_[0]},
+                                                 "until others serve", failover_ / 16));
+  }
+  end_faults(older);
+  await_write(time_left(), [this] { after(failover_ / 4, [this] { release(); }); });
 }
 
 // A paused outsider stays in the old term, and so will stand for the same term as the winner. The
 // pivot stays down long enough that its own timer is not the first to run out.
-void QuorumRounds::await_vote() {
-  if (round_.stalls) strike(FaultKind::pause, outsiders_, "while the smallest quorum decides");
-  if (round_.restart)
-    means_.storm.strike(*round_.restart, pivots_[0], failover_ / 4 + round_.linger);
-  const auto counts = [this] {
-    return DurableReply::Counts{messages(witnesses_, pivots_), means_.storm.syncs_of(pivots_[0]),
-                                messages(pivots_, witnesses_)};
-  };
-  const auto has_voted = [counts, vote = DurableReply(counts())]() mutable {
-    return vote.has_left(counts());
-  };
-  steps_.await(has_voted, time_left(), [this] {
-    // The vote must arrive, but the winner's first entry must not.
-    strike(FaultKind::cut_receives, pivots_, "just after its vote");
-    steps_.after(std::min(failover_ / 64, time_left()), [this] { change_quorum(); });
-  });
-  steps_.watch_closely(100us);
+void QuorumRounds::cause_election() {
+  if (round_.stall == FaultKind::stuck_disk) return hold_candidates();
+  if (round_.stall) strike(*round_.stall, outsiders_, kWhileFewDecide);
+  const Duration down_for = failover_ / 4 + round_.linger;
+  restart({pivots_[0]}, down_for);
+  // A request to the dead pivot, and a sync as it starts, would pass for a vote.
+  after(down_for, [this] { elect_witness(); });
 }
 
-void QuorumRounds::change_quorum() {
-  const std::size_t older = ends_.size();
-  strike(FaultKind::isolate, witnesses_, "until others serve");
-  for (const std::size_t pivot : pivots_) {
-    if (round_.restart) means_.storm.strike(*round_.restart, pivot, 1ms);
+// A candidate stores its term before it asks for votes. So on stuck disks, all stand for the same
+// term, and each asks as soon as its disk works. After a restart, it has no dead connection on
+// which that request would be lost.
+void QuorumRounds::hold_candidates() {
+  restart({pivots_[0]}, failover_ * 7 / 8);
+  if (round_.restarts_candidates) {
+    restart(witnesses_, 1ms);
+    restart(outsiders_, 1ms);
   }
-  if (round_.decision == Decision::write) {
-    end_faults(older);
-    return await_write(time_left(), [this] {
-      steps_.after(std::min(failover_ / 4, time_left()), [this] { release(); });
+  after(failover_ / 8, [this] {
+    strike(FaultKind::stuck_disk, outsiders_, kWhileFewDecide);
+    const std::size_t older = ends_.size();
+    strike(FaultKind::stuck_disk, witnesses_, "until it has a voter");
+    after(failover_ * 7 / 8, [this, older] {
+      for (; ends_.size() > older; ends_.pop_back()) ends_.back()();
+      elect_witness();
     });
-  }
+  });
+}
+
+// The vote must arrive, but the winner's first entry must not.
+void QuorumRounds::elect_witness() {
+  await_vote(witnesses_, [this] {
+    strike(FaultKind::cut_receives, pivots_, "just after its vote");
+    after(failover_ / 64, [this] { elect_outsider(); });
+  });
+}
+
+void QuorumRounds::elect_outsider() {
+  const std::size_t older = ends_.size();
+  take_witnesses_away();
   // The outsiders' first request must find the pivot running.
-  const sim::TrueTime since = world_.now();
-  steps_.after(std::min(failover_ / 32, time_left()), [this, older, since] {
+  after(failover_ / 32, [this, older, since = world_.now()] {
     end_faults(older);
     struck_at_ = since;
     means_.begin_burst(means_.roles.name(witnesses_[0]), kWritesForLoser);
-    await_write(std::min(round_.joins_early ? failover_ / 16 : 2 * failover_, time_left()),
-                [this] { join_through_pivot(); });
+    await_vote(outsiders_, [this] {
+      await_write(std::min(round_.joins_early ? failover_ / 16 : failover_, time_left()),
+                  [this] { join_through_pivot(); });
+    });
   });
 }
 
 // Two winners of one term both reach the pivot, and do not hear of each other.
 void QuorumRounds::join_through_pivot() {
-  if (!means_.storm.allows(FaultKind::bridge) || means_.storm.nemesis().is_held()) return release();
+  if (!may_strike(FaultKind::bridge)) return release();
   Nodes order = witnesses_;
   order.insert(order.begin(), pivots_[0]);
   for (std::size_t node = 0; node < means_.roles.size(); ++node) {
@@ -194,7 +238,7 @@ void QuorumRounds::join_through_pivot() {
   order.insert(order.end(), outsiders_.begin(), outsiders_.end());
   ends_.push_back(means_.storm.strike_in_order(FaultKind::bridge, order, "after two elections"));
   end_faults(ends_.size() - 1);
-  steps_.after(std::min(failover_ * 3 / 4, time_left()), [this] { release(); });
+  after(failover_ / 2, [this] { release(); });
 }
 
 void QuorumRounds::release() {
@@ -202,15 +246,49 @@ void QuorumRounds::release() {
   begin_round();
 }
 
+void QuorumRounds::take_witnesses_away() {
+  strike(FaultKind::isolate, witnesses_, "until others serve");
+  restart(pivots_, 1ms);
+}
+
+void QuorumRounds::restart(const Nodes& nodes, Duration down_for) {
+  for (const std::size_t node : nodes) {
+    if (round_.restart) means_.storm.strike(*round_.restart, node, down_for);
+  }
+}
+
+// The step comes sooner if a fault would last too long.
+void QuorumRounds::after(Duration span, RoundSteps::Step next) {
+  steps_.after(std::min(span, time_left()), std::move(next));
+}
+
+void QuorumRounds::await_vote(const Nodes& candidates, RoundSteps::Step next) {
+  const auto counts = [this, candidates] {
+    return DurableReply::Counts{messages(candidates, pivots_), means_.storm.syncs_of(pivots_[0]),
+                                messages(pivots_, candidates)};
+  };
+  const auto has_voted = [counts,
+                          vote = DurableReply(counts(), !round_.takes_any_reply)]() mutable {
+    return vote.has_left(counts());
+  };
+  steps_.await(has_voted, time_left(), std::move(next));
+  steps_.watch_closely(100us);
+}
+
 void QuorumRounds::await_write(Duration limit, RoundSteps::Step next) {
   steps_.await([this, since = world_.now()] { return means_.watch.has_served(since); }, limit,
                std::move(next));
 }
 
+bool QuorumRounds::may_strike(FaultKind kind) const {
+  return means_.storm.allows(kind) && !means_.storm.nemesis().is_held();
+}
+
 void QuorumRounds::strike(FaultKind kind, const Nodes& nodes, const char* until) {
-  if (!means_.storm.allows(kind) || means_.storm.nemesis().is_held()) return;
+  if (!may_strike(kind)) return;
+  const Duration delay = kind == FaultKind::slow_disk ? failover_ / 256 : Duration();
   for (const std::size_t node : nodes)
-    ends_.push_back(means_.storm.strike_until(kind, node, until));
+    ends_.push_back(means_.storm.strike_in_order(kind, {node}, until, delay));
 }
 
 // Ends the oldest faults.

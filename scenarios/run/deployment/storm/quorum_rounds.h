@@ -31,25 +31,39 @@ class QuorumRounds {
     Part leader = Part::witness;
     std::uint64_t turn = 0;  // It orders the followers.
     std::optional<scenarios::FaultKind> restart = {};
-    // Around a write, the pivot's disk is stuck. Around an election, the outsiders are paused.
-    bool stalls = false;
+    // Around a write, it holds the pivot back, and around an election, the candidates.
+    std::optional<scenarios::FaultKind> stall = {};
     Duration linger = {};
     bool joins_early = false;  // The first winner of an election has not given up yet.
+    bool restarts_candidates = false;
+    bool takes_any_reply = false;  // A vote that is not even synced looks like any other reply.
+    bool slows_second_quorum = false;
   };
 
   Round draw_round();
+  Round draw_write(sim::ChoiceStream& stream) const;
+  Round draw_election(sim::ChoiceStream& stream) const;
+  std::uint32_t if_allowed(scenarios::FaultKind kind, std::uint32_t weight) const;
   void give_parts();
   Nodes replicas_of(std::size_t leader) const;
   // The steps of a round, in their order.
   void begin_round();
   void shut_outsiders_out();
   void await_write_of_few();
-  void await_vote();
-  void change_quorum();
+  void serve_with_outsiders();
+  void cause_election();
+  void hold_candidates();
+  void elect_witness();
+  void elect_outsider();
   void join_through_pivot();
   void release();
 
+  void take_witnesses_away();
+  void restart(const Nodes& nodes, Duration down_for);
+  void after(Duration span, RoundSteps::Step next);
+  void await_vote(const Nodes& candidates, RoundSteps::Step next);
   void await_write(Duration limit, RoundSteps::Step next);
+  bool may_strike(scenarios::FaultKind kind) const;
   void strike(scenarios::FaultKind kind, const Nodes& nodes, const char* until);
   void end_faults(std::size_t count);
   std::uint64_t messages(const Nodes& from, const Nodes& to) const;

@@ -230,9 +230,10 @@ std::function<void()> SystemStorm::strike_until(FaultKind kind, std::size_t node
 }
 
 std::function<void()> SystemStorm::strike_in_order(FaultKind kind, std::vector<std::size_t> nodes,
-                                                   const std::string& until) {
+                                                   const std::string& until, Duration amount) {
   scenarios::FaultAction action = action_on(kind, 0, system_.longest_fault);
   action.targets = std::move(nodes);
+  action.amount = amount;
   if (!nemesis_.may_begin(action)) return [] {};
   const std::size_t line = script().size();
   return [this, line, since = world_.now(), end = nemesis_.strike_until(action, until)] {

@@ -68,9 +68,9 @@ class SystemStorm {
   // As Nemesis::strike_until().
   std::function<void()> strike_until(scenarios::FaultKind kind, std::size_t node,
                                      const std::string& until);
-  // The same for a fault that needs an order of all nodes.
+  // The same for a fault that takes several nodes in an order, and perhaps an amount.
   std::function<void()> strike_in_order(scenarios::FaultKind kind, std::vector<std::size_t> nodes,
-                                        const std::string& until);
+                                        const std::string& until, Duration amount = {});
   std::uint64_t syncs_of(std::size_t node) const { return targets_.syncs(*targets_.nodes[node]); }
 
   // True if a fault has destroyed durable data of the node. It may then need an operator.

@@ -59,13 +59,15 @@ Tactics draw_tactics(sim::Choices& choices, const System& system) {
   }
   tactics.aims_at_calls = !system.occasional_faults.empty() && !system.fit.skips_random_faults &&
                           stream("calls").chance(333'333);
+  // One late or lost vote spoils a whole round around a quorum.
+  const std::uint32_t rarer = tactics.aims_at_quorums ? 4 : 1;
   if (!tactics.aims_at_calls && system.shortest_fault == Duration::zero() &&
       system.has_fault("pause") && std::ranges::count(system.occasional_faults, kAimedPark) > 0) {
-    tactics.parks_briefly = stream("parks").chance(250'000);
+    tactics.parks_briefly = stream("parks").chance(250'000 / rarer);
   }
   if (system.has_fault("reset_connections") &&
       std::ranges::count(system.occasional_faults, kAimedReset) > 0) {
-    tactics.aims_at_requests = stream("requests").chance(500'000);
+    tactics.aims_at_requests = stream("requests").chance(500'000 / rarer);
   }
   if (system.has_fault(kPreemption) && !system.has_named_fault(kPreemption)) {
     tactics.skips_preemption = stream("no_preemption").chance(750'000);
