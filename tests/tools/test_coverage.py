@@ -37,6 +37,7 @@ int main(int count, char** words) {
 """
 # A jump enters the line after `if` in its middle, and the method is inlined into a wrapper.
 GO = """package main
+import _ "net"
 type pair struct{ a, b int }
 func (p pair) sum() int {
   return p.a + p.b  // always
@@ -93,6 +94,8 @@ def test_the_lines_of_optimised_go_are_right(project):
     project.write("pair.go", GO)
     project.build("go build -o pair pair.go")
     project("run", "--coverage", "c.info", "--", "./pair")
+    # genhtml stops at a source that it cannot read, such as those that cgo makes for `net`.
+    assert re.findall(r"^SF:(?:.*/)?(.*)", (project.folder / "c.info").read_text(), re.M) == ["pair.go"]
     assert marked_lines(GO).items() <= lines_in(project).items()
 
 

@@ -17,11 +17,15 @@ namespace keelson::packaged {
 namespace {
 
 // The search for races looks at these sources too, but nobody wants their coverage. Go's -trimpath
-// leaves only a version to mark a dependency.
+// leaves only a version to mark a dependency, and only a name to mark a standard package.
 bool is_foreign_source(const std::string& path) {
-  constexpr const char* kPatterns[] = {"*.pb.*",         "*generated*",         "*@v[0-9]*/*",
-                                       "*/_cgo_*",       "*/sysdeps/*",         "*/golang.org/x/*",
-                                       "golang.org/x/*", "*google.golang.org/*"};
+  constexpr const char* kPatterns[] = {
+      "*.pb.*",         "*generated*",      "*@v[0-9]*/*",       "_cgo_*",
+      "*/sysdeps/*",    "*/golang.org/x/*", "golang.org/x/*",    "*google.golang.org/*",
+      "container/*.go", "context/*.go",     "errors/*.go",       "expvar/*.go",
+      "go/*.go",        "html/*.go",        "mime/*.go",         "path/*.go",
+      "sync/*.go",      "archive/*.go",     "database/sql/*.go", "debug/*.go",
+      "embed/*.go"};
   return std::ranges::any_of(kPatterns, [&](const char* pattern) {
     const bool is_for_name = std::string_view(pattern).find('/') == std::string_view::npos;
     return fnmatch(pattern, path.c_str() + (is_for_name ? path.rfind('/') + 1 : 0), 0) == 0;
