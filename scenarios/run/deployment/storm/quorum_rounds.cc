@@ -69,7 +69,8 @@ QuorumRounds::Round QuorumRounds::draw_round() {
       std::max(if_allowed(FaultKind::crash, 50), if_allowed(FaultKind::kill, 50));
   const auto decision = static_cast<Decision>(stream.choose_weighted({1, 50, elections}));
   if (decision == Decision::none) return {};
-  return decision == Decision::write ? draw_write(stream) : draw_election(stream);
+  if (decision == Decision::write) return draw_write(stream);
+  return draw_election(stream);
 }
 
 QuorumRounds::Round QuorumRounds::draw_write(sim::ChoiceStream& stream) const {
