@@ -110,6 +110,7 @@ OtherSeed explain_by_other_seed(DelayExperiments& experiments) {
 bool fails_alike(const RunRecord& failed, const RunRecord& other, const std::string& fingerprint) {
   if (!other.findings.failures.contains(fingerprint)) return false;
   const auto& causes = failed.findings.failures.at(fingerprint).facts.causes;
+  if (causes.empty()) return true;
   return std::ranges::find_first_of(causes, other.findings.failures.at(fingerprint).facts.causes) !=
          causes.end();
 }
