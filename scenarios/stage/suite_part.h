@@ -1,6 +1,6 @@
 // SuitePart: some tests of a command, which a seed runs without the others.
 //
-// The seed itself names its part, so it still means one run, whoever has chosen it and why:
+// The seed itself names its part, so it means the same run under every plan:
 //
 //   bit 52        is set. JSON's numbers end above it
 //   bits 36-51    a hash of the tests' file or program

@@ -20,7 +20,7 @@ class LocalPorts final : public packaged::PortForwarding {
 
   const std::set<std::uint16_t>& candidates() const { return candidates_; }
 
-  // Nothing is forwarded outside a run. The arguments last until end_run(). `learnt` is
+  // Ports are forwarded only during a run. The arguments last until end_run(). `learnt` is
   // Search::forwarded_ports(), or null without a search.
   void begin_run(const sim::World& world, bool is_baseline, std::map<std::uint16_t, bool>* learnt);
   void end_run() { world_ = nullptr; }

@@ -115,7 +115,7 @@ scenarios::Contradiction TimedOperations::named_in(const checker::Anomaly& anoma
   }
   scenarios::Contradiction named;
   for (const std::size_t number : numbers) named.push_back(describe(number));
-  // What a long read lacks says more than its beginning.
+  // The missing element says more than the beginning of a long read.
   if (named.size() == 2 && !anomaly.missing.empty()) {
     const Operation& read = operations_[*numbers.rbegin()];
     named.back().label =

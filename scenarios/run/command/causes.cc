@@ -163,7 +163,7 @@ std::string CauseReader::statement_at(const std::string& place, const std::strin
   return match_line("if *", line(above)) && path.ends_with(".go") ? line(above) + " " + text : text;
 }
 
-// Of several files with that name, it takes the one whose folder the context names.
+// Several files may have that name. It then takes the one whose folder the context names.
 std::string CauseReader::find_source(const std::string& name, const std::string& context) {
   if (!sources_) sources_ = list_sources_ ? list_sources_(folder_) : Lines();
   Lines found;
