@@ -2,6 +2,7 @@
 // Tested by tests/tools/test_known_list.py.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <map>
 #include <memory>

@@ -7,6 +7,7 @@
 
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/search.h"
+#include "sim/shrinking/shrink.h"
 #include "tools/simulate/failures/failure_search.h"
 #include "tools/simulate/gate/other_checkout.h"
 #include "tools/simulate/reports/turns.h"
