@@ -78,7 +78,8 @@ struct Service {
   // Before the storm, an exit that `restart` answers with a restart does not fail the run.
   bool may_exit_at_start = false;
   std::optional<packaged::Program> upgrade = {};  // The version that the fault `upgrade` installs.
-  std::optional<Duration> restart_delay = {};     // After an exit by itself. Default: 100 ms.
+  // The pause after it exits by itself. Empty: 100 ms, which doubles while it keeps exiting.
+  std::optional<Duration> restart_delay = {};
   // If it still runs this long after its stop signal, it is killed. Empty: it is never killed.
   std::optional<Duration> stop_grace_period = {};
   bool is_server = false;  // Its description names a TCP port, so the storm waits until it listens.
