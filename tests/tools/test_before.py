@@ -1,5 +1,7 @@
 """`gate --before` decides by experiment whether a failure is new."""
 
+import shutil
+
 import pytest
 
 from tests.scenarios.programs.harness_support import NEEDS_X86, command_line  # noqa: F401
@@ -59,6 +61,18 @@ def test_the_failure_of_a_server_is_searched_for_too(sim):
     gate = (*gate_flags(2), "--no-controls", "--search", "200ms", "--scenario", "my.toml", "--before")
     assert "also before this change" in sim(*gate, "old", expect=4).stdout  # No run has checked anything.
     assert "not found before this change" in sim(*gate, "other", expect=1).stdout
+
+
+@pytest.mark.parametrize("earlier, exit_codes, answer", [
+    ("broken-promises", [0, 4], "also before this change: assert/"),  # Few seeds pass, so it may be vacuous.
+    ("keelson-sim", [1], "cannot run the scenario 'assert'"),
+    ("/bin/true", [1], "cannot run the scenario 'assert'")])
+def test_a_scenario_in_cpp_runs_in_the_earlier_program(sim, earlier, exit_codes, answer):
+    shutil.copy(sim.program.parent / earlier, sim.folder / "old")
+    sim.program = sim.program.with_name("broken-promises")
+    done = sim(*gate_flags(20), *BEFORE, "--scenario", "assert", expect=None)
+    assert done.returncode in exit_codes and answer in done.stdout, done.output
+    assert "not found before" not in done.stdout and "CHECK failed" not in done.stderr
 
 
 @pytest.mark.parametrize("path, error", [("gone", "does not exist"), (".", "present build"), ("/bin/sh", "no folder")])

@@ -103,6 +103,14 @@ void EarlierBuild::take_baseline(const Outcome& outcome) {
   if (!checked) scenario_ = checked.error();
 }
 
+void EarlierBuild::check_has_scenario() {
+  if (!scenario_ || present_.is_described()) return;
+  const Outcome outcome = run_one(pool_, {.scenario = present_, .wants_build = true});
+  if (outcome.is_cut_off || !outcome.build.empty()) return;
+  scenario_ = Error{ErrorCode::not_found, fmt::format("{} cannot run the scenario '{}'",
+                                                      options_.before, present_.name())};
+}
+
 Job EarlierBuild::job_of(std::uint64_t seed) const {
   return {.scenario = *scenario_, .seed = seed, .times = options_.times, .wants_needs = true};
 }
@@ -112,7 +120,7 @@ bool EarlierBuild::is_old(const DistinctFailure& failure) const {
   return !excuses_for(found_, failure.fingerprint, group.facts.causes, group.need).empty();
 }
 
-// A program that lacks the scenario ends its process, which shows nothing.
+// A worker can die for many reasons, so its death excuses no other.
 void EarlierBuild::note_failures(const Outcome& outcome) {
   if (outcome.failure && outcome.failure->oracle == scenarios::promise::kProcess) return;
   for (const scenarios::KnownCause& cause : causes_in(outcome)) {
@@ -210,11 +218,12 @@ std::string EarlierBuild::compare_rates(const Summary& summary, const DistinctFa
 }
 
 void EarlierBuild::excuse(Summary& summary) {
+  const std::vector<DistinctFailure> failures = failures_by_cause(summary);
+  if (!failures.empty() || !summary.excuses.too_frequent.empty()) check_has_scenario();
   if (!scenario_) {
     summary.notes.insert("--before excuses nothing: " + scenario_.error().message);
     return;
   }
-  const std::vector<DistinctFailure> failures = failures_by_cause(summary);
   repeat_seeds(failures);
   const std::uint64_t repeated = is_time_up() ? 0 : 1;
   const auto open =

@@ -27,6 +27,7 @@ class EarlierBuild {
   void excuse(Summary& summary);
 
  private:
+  void check_has_scenario();
   bool is_old(const DistinctFailure& failure) const;
   void note_failures(const Outcome& outcome);
   void repeat_seeds(const std::vector<DistinctFailure>& failures);

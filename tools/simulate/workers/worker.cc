@@ -373,7 +373,8 @@ void end_run(const std::optional<Crash>& crash) {
 
 void answer_job(const Job& job, int descriptor, StackPool* stacks) {
   const scenarios::Scenario* const scenario = find_scenario(job.scenario);
-  CHECK(scenario != nullptr);
+  // A later build of this program may ask about a scenario that was added since.
+  CHECK(scenario != nullptr || job.wants_build);
   // A run that crashes this process must not have to read the inputs for its .repro file.
   if (!job.repro_path.empty()) (void)inputs_of(job.scenario);
   sim::Choices choices = choices_of(job);
@@ -381,6 +382,7 @@ void answer_job(const Job& job, int descriptor, StackPool* stacks) {
   scenarios::RunOptions options{.stacks = stacks, .listener = {}, .limits = job.limits};
   answer.listen(options);
   const OnEnd give = [&answer](const Outcome& outcome) { answer.give(outcome); };
+  if (scenario == nullptr) return give({.scenario = job.scenario});
   if (job.wants_build) return give(describe_build(*scenario, job, give));
   give(job.diagnoses.empty() ? run_seed(*scenario, job, choices, options, give, job.times)
                              : diagnose(*scenario, job, give));
