@@ -33,6 +33,14 @@ def test_a_short_window_after_much_work_is_found(sim):
     assert "the power failed after rename" in search(sim, "test -e old", script, "--seed", "1000", seeds=60)
 
 
+@pytest.mark.parametrize("script, check, moment", [
+    (": >v1; : >v2; : >done", "[ ! -e v2 ] || [ -e done ]", "openat v2,"),
+    (": >v1; mv v1 v2; : >done", "[ ! -e v2 ] || [ -e done ]", r"rename\w* v1,"),
+    ("echo >v1; (echo a; echo b; echo c) >v2", "! grep -q b v2 || grep -q c v2", r"write v2 \(call 2\),")])
+def test_the_moment_names_a_file_with_its_digits(sim, script, check, moment):
+    assert re.search("the power failed after " + moment, search(sim, check, script, seeds=60))
+
+
 @pytest.mark.parametrize("script, check, loss, diagnosis", [
     ("echo 1 >new; mv new log", "[ ! -e log ] || [ -s log ]",
      r"log has 0 bytes instead of 2: \w+'s write\(\) wrote it as new, and no fsync",

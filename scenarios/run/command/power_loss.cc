@@ -49,6 +49,18 @@ std::string without_folder(const std::string& site) {
   return site.substr(0, path) + plain_file_name(site.substr(path));
 }
 
+// A site masks the digits of a file's name, so that it stands for all files of a series.
+std::string with_real_name(const packaged::FileCall& call) {
+  const std::string& path = call.old_path.empty() ? call.path : call.old_path;
+  std::string site = without_folder(call.site);
+  if (path.empty() || site.find('#') == std::string::npos) return site;
+  return call.name + " " + plain_file_name(path);
+}
+
+std::string with_number(const std::string& place, std::uint32_t call) {
+  return call == 1 ? place : fmt::format("{} (call {})", place, call);
+}
+
 }  // namespace
 
 PowerLoss::PowerLoss(Deployment& deployment, sim::Machine& machine, scenarios::Chances& chances,
@@ -75,7 +87,8 @@ void PowerLoss::on_file_call(const packaged::FileCall& call, bool is_after,
   const bool is_point = is_after ? call.effect != Effect::other : call.name == "msync";
   const std::string when = is_after ? "after " : "before ";
   const std::string place = when + without_folder(call.site);
-  if (is_point && moment_.empty()) {
+  const bool had_power = moment_.empty();
+  if (is_point && had_power) {
     has_changed_files_ = true;
     lines_since_call_ = 0;
     has_only_changed_caches_ &= is_cache;
@@ -86,6 +99,11 @@ void PowerLoss::on_file_call(const packaged::FileCall& call, bool is_after,
   } else {
     const bool is_blind = chances_.is_blind(ChanceKind::power_loss);
     visit(place, {is_blind ? Decision::Verb::draw_blindly : Decision::Verb::spare});
+  }
+  if (is_planned_ && had_power) {
+    const std::string named = when + with_real_name(call);
+    const std::uint32_t number = ++calls_by_file_[named];
+    if (!moment_.empty()) moment_ = with_number(named, number);
   }
   if (!moment_.empty()) {
     machine_.scheduler().sleep_for(std::chrono::microseconds(1));  // The power fails meanwhile.
@@ -139,7 +157,7 @@ void PowerLoss::visit(const std::string& place, Decision decision) {
   const std::size_t divisor = visits.count * (1 + sites_.size() / kSitesPerHalving);
   const auto if_blind = static_cast<std::uint32_t>(first_visit_per_million_ / divisor);
   if (!visits.stream->chance(decision.rate(if_blind))) return;
-  strike(visits.count == 1 ? place : fmt::format("{} (call {})", place, visits.count), decision);
+  strike(with_number(place, visits.count), decision);
 }
 
 void PowerLoss::strike(std::string moment, Decision decision) {

@@ -66,6 +66,7 @@ class PowerLoss {
   bool is_planned_ = false;
   std::uint32_t first_visit_per_million_ = 0;
   std::map<std::string, Visits> sites_;
+  std::map<std::string, std::uint32_t> calls_by_file_;
   bool has_changed_files_ = false;
   std::uint32_t lines_since_call_ = 0;
   bool has_only_changed_caches_ = true;
