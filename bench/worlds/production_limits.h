@@ -1,6 +1,8 @@
 // What scenarios make small, to meet it, as it is in production: for worlds that are measured.
 #pragma once
 
+#include <algorithm>
+
 #include "core/node/node.h"
 
 namespace keelson::bench {
@@ -9,6 +11,8 @@ inline void use_production_limits(NodeConfig& config) {
   const NodeConfig production;
   config.heartbeat_interval = production.heartbeat_interval;
   config.election_timeout = production.election_timeout;
+  if (config.balance_interval != Duration::zero())
+    config.balance_interval = std::max(config.balance_interval, config.election_timeout);
   config.probe_timeout = production.probe_timeout;
   config.lease = production.lease;
   config.timestamps_ahead = production.timestamps_ahead;

@@ -2,7 +2,8 @@
 // saturated with replicated HTTP writes that every oracle checks ("compacting": with logs of 1 MiB,
 // which are cut all the time). One core, one world.
 //
-//   keelson-world-bench idle|asked|loaded|saturated|compacting [--seconds N [--groups N]]
+//   keelson-world-bench idle|asked|loaded|saturated|compacting
+//                       [--seconds N] [--groups N] [--seed N]
 //
 // Prints one line of JSON. The clock that measures is this program's own; the world has none of it.
 #include <fmt/format.h>
@@ -75,8 +76,9 @@ void idle(int span_seconds, std::size_t groups) {
 }
 
 // A storm without an end: set up, then clients and, if wanted, faults for the span.
-void storm(const std::string& name, int span_seconds, scenarios::StormOptions options) {
-  sim::Choices choices(7);
+void storm(const std::string& name, int span_seconds, std::uint64_t seed,
+           scenarios::StormOptions options) {
+  sim::Choices choices(seed);
   sim::World world(choices);
   scenarios::Report report;
   scenarios::RunContext context{.world = world, .choices = choices, .report = report};
@@ -129,6 +131,7 @@ int main(int argc, char** argv) {
   std::string what;
   int span = 0;
   std::size_t groups = 1;
+  std::uint64_t seed = 7;
   cli::Program app("keelson-world-bench", "Measures the speed of a simulated three-node cluster");
   app.add("load NAME", what, "The load on the cluster")
       .required()
@@ -136,6 +139,7 @@ int main(int argc, char** argv) {
   app.add("--seconds SECONDS", span, "Virtual time to run")
       .by_default("10000 for idle, 300 for asked and loaded, otherwise 2");
   app.add("--groups N", groups, "Number of Raft groups, for idle").range(1, 1024);
+  app.add("--seed N", seed, "The seed of the storm, for all but idle");
   if (const auto exit_code = app.parse({argv + 1, argv + argc})) return *exit_code;
   if (what == "idle") {
     bench::idle(span > 0 ? span : 10'000, groups);
@@ -146,7 +150,7 @@ int main(int argc, char** argv) {
     // 20 object operations and 12 probes a virtual second: as many are asked for, or, "loaded", so
     // many more that as many are answered, while faults hold up the rest.
     const bool all_answered = what == "loaded";
-    bench::storm(what, span > 0 ? span : 300,
+    bench::storm(what, span > 0 ? span : 300, seed,
                  {.profile = profile,
                   .probe_interval = milliseconds(all_answered ? 600 : 1000),
                   .s3_clients = 8,
@@ -155,7 +159,7 @@ int main(int argc, char** argv) {
     scenarios::FaultProfile calm;
     calm.none();
     calm.bad_network_per_thousand = calm.bad_disk_per_thousand = calm.bad_clocks_per_thousand = 0;
-    bench::storm(what, span > 0 ? span : 2,
+    bench::storm(what, span > 0 ? span : 2, seed,
                  {.profile = calm, .probes = false, .s3_clients = 64,
                   .s3_interval = Duration(1),
                   .s3_only_writes = true,
