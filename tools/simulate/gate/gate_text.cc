@@ -125,8 +125,9 @@ std::string say_seeds(const Summary& all, const std::string& outcome) {
   const std::string twice = all.seeds_run_once == 0
                                 ? "each"
                                 : fmt::format("only {} of them", all.seeds - all.seeds_run_once);
-  return fmt::format("{} seeds, {} run twice, in {:.1f} s: {:.1f} a second; {}\n", all.seeds, twice,
-                     wall, wall > 0 ? static_cast<double>(all.seeds) / wall : 0, outcome);
+  return fmt::format("{}, {} run twice, in {:.1f} s: {:.1f} a second; {}\n",
+                     counted(all.seeds, "seed"), twice, wall,
+                     wall > 0 ? static_cast<double>(all.seeds) / wall : 0, outcome);
 }
 
 std::string say_walks_and_seeds(const Summary& all, const GateReport& report, ExitCode code) {
