@@ -15,6 +15,7 @@ import sys
 import tempfile
 import unittest
 
+from tests.package.compiler_settings import ENVIRONMENT, RARE_COLLECTIONS
 from tests.support import releases
 from tests.support.commands import run
 
@@ -24,7 +25,7 @@ TUTORIAL = os.path.join(ROOT, "tools", "simulate", "tutorial")
 
 
 def output_of(*command):
-    return run(*command).stdout
+    return run(*command, env=ENVIRONMENT).stdout
 
 
 class Library(unittest.TestCase):
@@ -49,8 +50,7 @@ class Library(unittest.TestCase):
         return build
 
     def check_syntax(self, source):
-        # GCC would spend a third of its time on collecting garbage.
-        output_of("c++", "-std=c++20", "-fsyntax-only", "--param=ggc-min-heapsize=2097152", "-I", self.headers, source)
+        output_of("c++", "-std=c++20", "-fsyntax-only", RARE_COLLECTIONS, "-I", self.headers, source)
 
     def digest_of_run(self, program, scenario):
         command = [program, "run", scenario, "--seed", "1", "--trace", os.path.join(self.folder, "trace"), "--json"]

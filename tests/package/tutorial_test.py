@@ -16,6 +16,7 @@ import sys
 import tempfile
 import unittest
 
+from tests.package.compiler_settings import ENVIRONMENT
 from tests.pages.page_commands import commands_of, matches
 from tests.support import ROOT
 from tests.support.commands import run
@@ -47,8 +48,9 @@ class Tutorial(unittest.TestCase):
         self.folder = self.home / "tutorial"
 
     def run_command(self, command, expect=None):
-        return run("bash", "-c", command, cwd=self.folder, env={**os.environ, "HOME": str(self.home)},
-                   expect=expect).output
+        # A command that needs many seeds sets their number itself.
+        environment = {**ENVIRONMENT, "HOME": str(self.home), "KEELSON_SEEDS": "20"}
+        return run("bash", "-c", command, cwd=self.folder, env=environment, expect=expect).output
 
     def prepare(self, tutorial):
         run("cmake", "--install", self.build, "--component", "development", "--prefix", self.home / "keelson")

@@ -90,7 +90,7 @@ int main() {
     ("javac Bugs.java", "java -XX:+UseSerialGC Bugs lost_update")])
 def test_a_race_is_found_after_harmless_calls(project, build, command):
     project.build(build)
-    project.search(command, "--env", "WARM_UP=1000", seeds=60)
+    project.search(command, "--env", "WARM_UP=1000", "--explain", "0", seeds=60)
 
 
 @pytest.mark.parametrize("command", ["./seats", "/usr/bin/python3 -S seats.py"])

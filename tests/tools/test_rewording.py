@@ -14,7 +14,8 @@ SYSTEM = """
 name = "n{{number}}"
 count = 3
 program = "/bin/sh"
-arguments = ["-c", "echo >> /srv/starts; sync; echo start $(wc -l < /srv/starts); while sleep 0.1; do sync /srv; done"]
+arguments = ["-c", '''echo >> /srv/starts; sync; echo start $(wc -l < /srv/starts)
+                      for i in 1 2 3; do sleep 0.5; sync /srv; done; exec sleep 1000''']
 [[client]]
 name = "c"
 program = "/bin/true"
@@ -72,5 +73,5 @@ def test_a_failure_is_stored_drawn_and_gated_alike_in_other_words(programs, tmp_
     assert "fault: aimed_kill n1 after fsync /srv\n" in usual["stored"][0] and len(usual["steps"]) == 4
     (tmp_path / "my.toml").write_text(SYSTEM.replace("start 3", "start 9"))
     gate = run(programs / "reworded-sim", "gate", "--scenario", "my.toml", "--seeds", "1", "--regressions", "found",
-               "--search", "1s", "--json", cwd=tmp_path, expect=None)
+               "--search", "1s", "--no-controls", "--json", cwd=tmp_path, expect=None)
     assert [each["verdict"] for each in json.loads(gate.stdout)["regressions"]] == ["held"]
