@@ -29,7 +29,7 @@ Error cannot(std::string_view action, const std::string& path, int error) {
 Result<void> check_access(std::string_view action, const std::string& path, int mode) {
   std::error_code ignored;
   if (std::filesystem::is_directory(path, ignored)) return cannot(action, path, EISDIR);
-  if (access(path.c_str(), mode) != 0) return cannot(action, path, errno);
+  if (::access(path.c_str(), mode) != 0) return cannot(action, path, errno);
   return {};
 }
 

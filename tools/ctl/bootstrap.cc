@@ -50,7 +50,8 @@ class Request {
 // the file is read directly.
 Result<std::optional<storage::Identity>> identity_in(const std::string& directory) {
   const std::string path = directory + "/IDENTITY";
-  if (access(path.c_str(), F_OK) != 0 && errno == ENOENT) return std::optional<storage::Identity>();
+  if (::access(path.c_str(), F_OK) != 0 && errno == ENOENT)
+    return std::optional<storage::Identity>();
   TRY(const std::string text, keelson::files::read(path));
   TRY(storage::Identity identity, storage::decode_identity(text));
   return std::optional(std::move(identity));

@@ -18,7 +18,7 @@ constexpr const char* kSystemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/u
 
 bool is_program(const std::string& path) {
   std::error_code ignored;
-  return fs::is_regular_file(path, ignored) && access(path.c_str(), X_OK) == 0;
+  return fs::is_regular_file(path, ignored) && ::access(path.c_str(), X_OK) == 0;
 }
 
 std::string search_path(const packaged::Program& settings) {

@@ -69,7 +69,7 @@ std::string find_as_shell(const Keys& keys, std::string_view key, const std::str
   const std::filesystem::path folder = settings.working_directory;
   if (name.find('/') != std::string::npos) {
     std::string path = (folder / name).lexically_normal();
-    if (access(path.c_str(), F_OK) == 0) {
+    if (::access(path.c_str(), F_OK) == 0) {
       check_executable(keys, key, path, settings);
       return path;
     }
@@ -80,14 +80,14 @@ std::string find_as_shell(const Keys& keys, std::string_view key, const std::str
     for (std::string each; std::getline(folders, each, ':');) {
       std::string path = (folder / each / name).lexically_normal();
       std::error_code ignored;
-      if (std::filesystem::is_regular_file(path, ignored) && access(path.c_str(), X_OK) == 0) {
+      if (std::filesystem::is_regular_file(path, ignored) && ::access(path.c_str(), X_OK) == 0) {
         return path;
       }
     }
   }
   std::string hint;
   if (name.find(' ') != std::string::npos) hint = "; give each argument as a word of its own";
-  if (!name.empty() && access((folder / name).c_str(), F_OK) == 0) hint = "; write ./" + name;
+  if (!name.empty() && ::access((folder / name).c_str(), F_OK) == 0) hint = "; write ./" + name;
   keys.refuse(key, fmt::format("was not found: {}{}", name, hint));
   return name;
 }

@@ -50,7 +50,7 @@ void move_secrets_to_environment(CommandScenario& scenario) {
 bool names_a_run(const std::string& subcommand, const std::string& word) {
   const ScenarioSpec named = spec_named(word);
   if (named.is_described() || find_scenario(named) != nullptr) return true;
-  const bool is_data = access(word.c_str(), R_OK) == 0 && access(word.c_str(), X_OK) != 0;
+  const bool is_data = ::access(word.c_str(), R_OK) == 0 && ::access(word.c_str(), X_OK) != 0;
   return subcommand != "run" && subcommand != "gate" && subcommand != "init" && is_data;
 }
 

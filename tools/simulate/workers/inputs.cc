@@ -41,7 +41,7 @@ bool is_code(const std::string& relative, const std::string& path) {
   if (("/" + relative).find("/.") != std::string::npos) return false;
   const std::string ending = std::filesystem::path(path).extension();
   return is_source(path) || std::ranges::count(kEndings, ending) > 0 ||
-         access(path.c_str(), X_OK) == 0;
+         ::access(path.c_str(), X_OK) == 0;
 }
 
 std::string digest_of_content(const std::string& path) {
@@ -114,7 +114,7 @@ void warn_of_other_inputs(const std::string& file, const sim::Repro& repro) {
 
 Result<void> use_images(const std::string& folder) {
   if (folder.empty()) return {};
-  if (access(folder.c_str(), R_OK) != 0) {
+  if (::access(folder.c_str(), R_OK) != 0) {
     return Error{ErrorCode::invalid_argument, fmt::format("--images: cannot read '{}'", folder)};
   }
   CHECK(setenv("KEELSON_IMAGES", folder.c_str(), 1) == 0);
