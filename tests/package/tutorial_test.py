@@ -48,9 +48,8 @@ class Tutorial(unittest.TestCase):
         self.folder = self.home / "tutorial"
 
     def run_command(self, command, expect=None):
-        # A command that needs many seeds sets their number itself.
-        environment = {**ENVIRONMENT, "HOME": str(self.home), "KEELSON_SEEDS": "20"}
-        return run("bash", "-c", command, cwd=self.folder, env=environment, expect=expect).output
+        return run("bash", "-c", command, cwd=self.folder, env={**ENVIRONMENT, "HOME": str(self.home)},
+                   expect=expect).output
 
     def prepare(self, tutorial):
         run("cmake", "--install", self.build, "--component", "development", "--prefix", self.home / "keelson")

@@ -22,7 +22,7 @@ def run(*arguments, expect):
 
 @functools.cache
 def adapter_report():
-    return json.loads(run("run", "adapter", "--seeds", "500", "--twice", "--json", expect=None))
+    return json.loads(run("run", "adapter", "--seeds", "2000", "--twice", "--json", expect=None))
 
 
 class Guest(unittest.TestCase):
