@@ -3,7 +3,18 @@
 cmake_minimum_required(VERSION 3.25)
 file(STRINGS core/base/version.h version REGEX "#define KEELSON_VERSION")
 string(REGEX MATCH "[0-9.]+" version "${version}")
+if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
+  include(tools/compile/defaults.cmake)
+endif()
 project(keelson VERSION ${version} LANGUAGES CXX)
+
+# The libraries get the levels of tools/compile/levels.cmake, unless the user's flags name one.
+string(TOUPPER "${CMAKE_BUILD_TYPE}" build_type)
+set(flags_of_type "${CMAKE_CXX_FLAGS_${build_type}}")
+if(NOT PROJECT_IS_TOP_LEVEL AND flags_of_type STREQUAL "-O3 -DNDEBUG")
+  set(flags_of_type "")  # The parent project has kept CMake's default.
+endif()
+string(REGEX MATCH " -O[^ ]*" KEELSON_LEVEL_OF_USER " ${CMAKE_CXX_FLAGS} ${flags_of_type}")
 
 option(KEELSON_TESTS "Build the tests and the benchmarks, too; they need the programs" ${PROJECT_IS_TOP_LEVEL})
 option(KEELSON_INSTALL "Build and install all libraries, and not only build those that are linked" ${PROJECT_IS_TOP_LEVEL})
@@ -12,9 +23,10 @@ set(KEELSON_ALONE "" CACHE STRING "Files that are compiled by themselves all the
 option(KEELSON_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(KEELSON_FUZZ "Build the parsers' fuzzers (tests/fuzz), which wants Clang; see tests/fuzz/run" OFF)
 option(KEELSON_COVERAGE "Count the lines of core that run, which wants GCC; see bench/tester/coverage" OFF)
-# Another compiler has other warnings, and they must not stop a user's build.
+# Another compiler or level has other warnings, and they must not stop a user's build.
 set(is_our_build OFF)
-if(PROJECT_IS_TOP_LEVEL AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 14)\\.")
+if(PROJECT_IS_TOP_LEVEL AND NOT KEELSON_LEVEL_OF_USER
+   AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 14)\\.")
   set(is_our_build ON)
 endif()
 option(KEELSON_WERROR "Treat warnings as errors" ${is_our_build})
@@ -27,9 +39,6 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
   set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
-  # CHECK is on in every build, and so is assert() in the libraries we include.
-  set(CMAKE_CXX_FLAGS_RELEASE "-O1 -g1")  # tools/compile/levels.cmake says which files get more.
-  set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
   set(CMAKE_CXX_ARCHIVE_FINISH "")  # ar writes the index, and ranlib would copy the archive to write it again.
   enable_testing()
 elseif(NOT KEELSON_INSTALL AND NOT KEELSON_TESTS)
@@ -59,20 +68,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # GCC collects its garbage only above 1 GiB. That saves time, and the object code is the same.
   add_compile_options(--param=ggc-min-heapsize=1048576)
 endif()
-find_program(CCACHE ccache)
-if(CCACHE)
-  # Paths below a folder that has both sources and build are made relative, so that checkouts share one cache.
-  set(base ${PROJECT_SOURCE_DIR})
-  cmake_path(IS_PREFIX base ${PROJECT_BINARY_DIR} has_both)
-  while(NOT has_both)
-    cmake_path(GET base PARENT_PATH base)
-    cmake_path(IS_PREFIX base ${PROJECT_BINARY_DIR} has_both)
-  endwhile()
-  # The tunable of glibc gives the compiler huge pages, and so fewer page faults.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${base}
-      CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=--param=ggc-* CCACHE_SLOPPINESS=pch_defines,time_macros
-      CCACHE_PCH_EXTSUM=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${CCACHE})
-endif()
+include(tools/compile/ccache.cmake)
 # Linked by GNU ld: tests/hermetic/unwinding.py says what LLD does to killed fibers.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=${PROJECT_BINARY_DIR}/=)
 
@@ -88,20 +84,19 @@ function(keelson_sort_by_name paths)
   set(${paths} ${sorted} PARENT_SCOPE)
 endfunction()
 
-# keelson_library(NAME DEPENDENCY... [PARTS FOLDER...]): one static library of the .cc files in the calling folder, and
-# in the subfolders that are its parts.
+# keelson_library(NAME DEPENDENCY... [LEVEL hot] [PARTS FOLDER...]): one static library of the .cc files in the calling
+# folder, and in the subfolders that are its parts.
 function(keelson_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 library "" "" PARTS)
+  cmake_parse_arguments(PARSE_ARGV 1 library "" LEVEL PARTS)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
   foreach(part ${library_PARTS})
     file(GLOB part_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/*.cc)
     list(APPEND sources ${part_sources})
   endforeach()
   keelson_sort_by_name(sources)
-  add_library(${name} STATIC)
+  add_library(${name} STATIC ${sources})
   target_link_libraries(${name} PUBLIC ${library_UNPARSED_ARGUMENTS})
-  keelson_sources(${name} ${sources})
-  keelson_options(${name})
+  keelson_options(${name} ${library_LEVEL})
   keelson_install_library(${name})
 endfunction()
 

@@ -9,5 +9,5 @@ foreach(folder base digest runtime storage raft transport kv state coordinator p
 endforeach()
 
 if(KEELSON_COVERAGE)
-  target_compile_options(keelson_kv_hot PRIVATE -Wno-dangling-pointer)  # The counters mislead GCC 12.
+  target_compile_options(keelson_kv PRIVATE -Wno-dangling-pointer)  # The counters mislead GCC 12.
 endif()

@@ -1,3 +1,3 @@
-keelson_library(keelson_net keelson_runtime fmt::fmt uring Threads::Threads)
+keelson_library(keelson_net keelson_runtime fmt::fmt uring Threads::Threads LEVEL hot)
 add_subdirectory(recorder)
 add_subdirectory(tls)

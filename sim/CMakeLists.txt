@@ -1,4 +1,4 @@
-keelson_library(keelson_sim keelson_runtime PARTS disk crashes network shrinking)
+keelson_library(keelson_sim keelson_runtime LEVEL hot PARTS disk crashes network shrinking)
 add_subdirectory(tripwire)
 add_subdirectory(explore)
 if(KEELSON_LINUX_PROGRAMS)

@@ -1,1 +1,1 @@
-keelson_library(keelson_http keelson_runtime boost_json pugixml prometheus-cpp-core)
+keelson_library(keelson_http keelson_runtime boost_json pugixml prometheus-cpp-core LEVEL hot)

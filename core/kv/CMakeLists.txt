@@ -1,3 +1,3 @@
 keelson_proto(keelson_kv_proto kv.proto)
-keelson_library(keelson_kv keelson_raft)
+keelson_library(keelson_kv keelson_raft LEVEL hot)
 keelson_alone(hlc.cc)

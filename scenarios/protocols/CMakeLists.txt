@@ -1,9 +1,7 @@
 # The HTTP and S3 clients, which the node's storms use too.
 set(http_clients http/http_client.cc http/http_response.cc http/tolerant_parser.cc s3/s3_client.cc s3/signature.cc)
-add_library(keelson_http_clients STATIC)
+add_library(keelson_http_clients STATIC ${http_clients})
 target_link_libraries(keelson_http_clients PUBLIC keelson_stage keelson_http keelson_digest)
-list(TRANSFORM http_clients PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ OUTPUT_VARIABLE sources)
-keelson_sources(keelson_http_clients ${sources})
 keelson_options(keelson_http_clients)
 keelson_install_library(keelson_http_clients)
 

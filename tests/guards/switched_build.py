@@ -54,7 +54,7 @@ def compile_unit(command, unit, build):
 
 def compile_library(library, build, folder):
     commands = [each for each in json.loads((build / "compile_commands.json").read_text())
-                if re.search(rf" -o \S*/keelson_{library}(_hot)?\.dir/", each["command"])]
+                if re.search(rf" -o \S*/keelson_{library}\.dir/", each["command"])]
     objects = [compile_unit(each, folder / f"{library}_{number}.cc", build) for number, each in enumerate(commands)]
     (folder / f"lib{library}.a").unlink(missing_ok=True)
     subprocess.run(["ar", "rcs", folder / f"lib{library}.a", *objects], check=True)

@@ -104,7 +104,7 @@ class Library(unittest.TestCase):
             ours = ["-D" + line.strip() for line in file if line.startswith(("KEELSON_WERROR:", "CMAKE_BUILD_TYPE:"))]
         tree = os.path.join(self.folder, "keelson")
         launcher = [f"-DCCACHE={HERE}/ccache_in_build"] if shutil.which("ccache") else []
-        return [*ours, *launcher, "-DCMAKE_CXX_FLAGS_RELEASE=-O1 -g1",
+        return [*ours, *launcher, "-DCMAKE_CXX_FLAGS_RELEASE=-g1",
                 f"-DKEELSON_FOLDERS=SOURCE_DIR;{tree};BINARY_DIR;{tree}/build;PATCH_COMMAND;mkdir;-p;build"]
 
     def test_fetched_sources_compile_in_the_default_folders(self):

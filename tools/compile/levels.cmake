@@ -1,7 +1,7 @@
-# How hard the compiler works on each file. There is one build, so CI tests what ships.
+# How hard the compiler works on each library. There is one build, so CI tests what ships.
 #
 #   usual  Most code sets something up or runs rarely. -O1 compiles it in two thirds of the time of -O2.
-#   hot    The files of hot_files.txt, in which profiles of the real node and of the storms show time.
+#   hot    Every request or simulated event passes through these libraries. They get -O2, and more inlining.
 #   test   Test code is not optimised. tests/functions.cmake defines this level.
 
 set(KEELSON_COMMON_HEADERS <algorithm> <array> <charconv> <chrono> <cstring> <deque> <functional> <map> <memory> <optional>
@@ -42,8 +42,13 @@ function(keelson_use_level name level)
   endif()
 endfunction()
 
-set(usual_options $<$<CONFIG:Release>:-O1>)
-set(hot_options $<$<CONFIG:Release>:-O2>)
+set(usual_options)
+set(hot_options)
+if(NOT KEELSON_LEVEL_OF_USER)
+  string(APPEND CMAKE_CXX_FLAGS_RELEASE " -O1")  # This is for targets without a level, such as generated code.
+  set(usual_options $<$<CONFIG:Release>:-O1>)
+  set(hot_options $<$<CONFIG:Release>:-O2>)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # GCC 12 gives these warnings wrongly for inlined code of the standard library, above all from a precompiled header.
   set(quiet -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds)
@@ -52,7 +57,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   endif()
   list(APPEND usual_options -fno-plt ${quiet})
   list(APPEND hot_options -fno-plt ${quiet})
-  if(NOT KEELSON_SANITIZE)
+  if(NOT KEELSON_SANITIZE AND NOT KEELSON_LEVEL_OF_USER)
     # In a unity file GCC soon uses up its budget for inlining, and then calls even string_view::substr(). These flags
     # save about a tenth of the instructions.
     list(APPEND hot_options --param=early-inlining-insns=24 --param=inline-unit-growth=100
@@ -60,30 +65,4 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   endif()
 endif()
 keelson_level(usual BATCH 64 OPTIONS ${usual_options})
-keelson_level(hot BATCH 16 OPTIONS ${hot_options})
-
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/hot_files.txt)
-file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/hot_files.txt KEELSON_HOT_FILES REGEX "^[^#]")
-list(TRANSFORM KEELSON_HOT_FILES PREPEND ${PROJECT_SOURCE_DIR}/)
-foreach(file ${KEELSON_HOT_FILES})
-  if(NOT EXISTS ${file})
-    message(FATAL_ERROR "tools/compile/hot_files.txt names ${file}, which does not exist")
-  endif()
-endforeach()
-
-# keelson_sources(NAME FILE...): adds files, by their full paths, to a library that already has its dependencies.
-# The hot ones are compiled in the target NAME_hot, because a unity file has one set of options.
-function(keelson_sources name)
-  set(usual ${ARGN})
-  list(REMOVE_ITEM usual ${KEELSON_HOT_FILES})
-  set(hot ${ARGN})
-  list(REMOVE_ITEM hot ${usual})
-  if(hot)
-    add_library(${name}_hot OBJECT ${hot})
-    get_target_property(dependencies ${name} LINK_LIBRARIES)
-    target_link_libraries(${name}_hot PRIVATE ${dependencies})
-    keelson_options(${name}_hot hot)
-    target_sources(${name} PRIVATE $<TARGET_OBJECTS:${name}_hot>)
-  endif()
-  target_sources(${name} PRIVATE ${usual})
-endfunction()
+keelson_level(hot BATCH 32 OPTIONS ${hot_options})
