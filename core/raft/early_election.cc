@@ -24,10 +24,8 @@ constexpr int kTurnsPerHeartbeat = 8;
 
 bool Raft::peer_refused(NodeId peer, bool may_use_leases, Instant now) {
   CHECK(peer != options_.id);
-  if (leader_ != peer || !leader_heard_at_) return false;
-  if (may_use_leases) return false;
+  if (leader_ != peer || !wait_.end_at_refusal(may_use_leases)) return false;
   SOMETIMES(marks_, "raft: the leader's port refused a connection");
-  leader_heard_at_.reset();
   if (is_reluctant_) return true;
   // All followers are refused at about the same time, so they take turns in the order of their ids.
   const Duration turn = options_.heartbeat_interval / kTurnsPerHeartbeat;

@@ -2,7 +2,6 @@
 // leader stickiness (dissertation §6.2, §6.4, §9.6).
 // Tested by tests/core/raft/election_test.cc and tests/golden/raft/election_*.txt.
 #include <algorithm>
-#include <tuple>
 
 #include "core/base/check.h"
 #include "core/raft/quorum.h"
@@ -30,7 +29,7 @@ void Raft::on_request_vote(NodeId from, const RequestVote& request, Instant now)
     if (request.pre_vote) SOMETIMES(marks_, "raft: pre-vote refused, leader alive");
     reply(from, answer);
     if (!request.pre_vote || !is_restarting(now)) return;
-    pre_votes_heard_[from] = request;
+    wait_.note_pre_vote(from, request);
     return stand_if_nobody_leads(now);
   }
   // A pre-vote changes nothing here: its term is one that the candidate has not entered yet.
@@ -74,11 +73,9 @@ bool Raft::log_is_up_to_date(const RequestVote& request) const {
   return request.last_log_index >= log_.last_index();
 }
 
-// The vote refused here is what a leader's lease stands on, so it is refused for any term, and by a
-// node that has just restarted too: it cannot know whom it acknowledged before.
 bool Raft::leader_is_alive(Instant now) const {
   if (role_ == Role::leader) return true;  // Or it would have stepped down for want of a quorum.
-  return leader_heard_at_ && now < *leader_heard_at_ + options_.election_timeout;
+  return wait_.is_waiting(now);
 }
 
 // The leader of this term asks for votes, so it leads no more and holds no lease. This message may
@@ -89,7 +86,7 @@ void Raft::on_leader_gave_up(Instant now) {
   CHECK(role_ == Role::follower);
   SOMETIMES(marks_, "raft: heard that the leader gave up");
   leader_.reset();
-  leader_heard_at_.reset();
+  wait_.release();
   if (is_reluctant_) return;
   const Instant soon = now + (election_timeout_drawn_ - options_.election_timeout);
   election_deadline_ = std::min(election_deadline_, soon);
@@ -113,9 +110,9 @@ void Raft::on_request_vote_reply(NodeId from, const RequestVoteReply& vote, Inst
     is_removed_ = true;
     return become_follower(persistent_.current_term, now);
   }
-  if (leads_first_ && vote.voted_in == persistent_.current_term && vote.voted_in.value > 0) {
-    last_votes_.insert(from);
-    if (role_ == Role::pre_candidate && is_quorum(configuration(), last_votes_)) {
+  if (wait_.leads_first() && vote.voted_in == persistent_.current_term && vote.voted_in.value > 0) {
+    wait_.note_last_vote(from);
+    if (role_ == Role::pre_candidate && wait_.has_won_last_term(configuration())) {
       SOMETIMES(marks_, "raft: the last leader leads again at once");
       return stand(now, true);
     }
@@ -155,10 +152,14 @@ void Raft::ask_for_pre_votes(Instant now) {
 // A pre-vote is also a promise: the sender never again leads in its current term or an earlier one.
 // So that term must be durable first.
 void Raft::send_pre_vote(NodeId to) {
-  reply(to, RequestVote{.term = persistent_.current_term.next(),
-                        .last_log_index = log_.last_index(),
-                        .last_log_term = log_.last_term(),
-                        .pre_vote = true});
+  reply(to, pre_vote());
+}
+
+RequestVote Raft::pre_vote() const {
+  return {.term = persistent_.current_term.next(),
+          .last_log_index = log_.last_index(),
+          .last_log_term = log_.last_term(),
+          .pre_vote = true};
 }
 
 // Figure 2, Candidates: "Increment currentTerm. Vote for self. Reset election timer. Send
@@ -169,7 +170,7 @@ void Raft::become_candidate(Instant now) {
 }
 
 void Raft::stand(Instant now, bool leadership_transfer) {
-  leads_first_ = has_restarted_ = false;
+  wait_.end_restart();
   persistent_ = {.current_term = persistent_.current_term.next(), .voted_for = options_.id};
   role_ = Role::candidate;
   leader_.reset();
@@ -191,10 +192,7 @@ void Raft::stand(Instant now, bool leadership_transfer) {
 //
 //   * The founder of the lowest id, in a group that never had a term.
 //   * A node that has voted for itself in the current term. It may have led until all were stopped.
-//     The others cannot know whether they have acknowledged a leader that still holds a lease, and
-//     refuse their votes (leader_is_alive). But when a quorum says that in this term it has voted
-//     for this very node, nobody else can have won the term, and no lease of an earlier one has
-//     outlived those votes. This node leads no more, so there is no lease at all.
+//     The others refuse their votes, but say whom they voted for (LeaderWait::has_won_last_term).
 //
 // The quorum must be one of the configuration that the votes were given in. A configuration that
 // came in the current term may be another leader's work, so the node waits then.
@@ -214,11 +212,11 @@ bool Raft::may_lead_first() const {
 
 void Raft::peer_connected(NodeId peer, Instant now) {
   if (is_reluctant_ || !may_stand() || !configuration().is_voter(peer)) return;
-  if (leads_first_ && role_ == Role::follower) {
-    last_votes_ = {options_.id};
+  if (wait_.leads_first() && role_ == Role::follower) {
+    wait_.begin_to_count_last_votes();
     election_deadline_ = now;
     become_pre_candidate(now);
-  } else if (leads_first_ || is_restarting(now)) {
+  } else if (wait_.leads_first() || is_restarting(now)) {
     send_pre_vote(peer);
   }
   after_input(now);
@@ -227,7 +225,7 @@ void Raft::peer_connected(NodeId peer, Instant now) {
 // True while this node refuses votes only because of a lease that it may have acknowledged before
 // its restart.
 bool Raft::is_restarting(Instant now) const {
-  return has_restarted_ && leader_is_alive(now) && may_stand() && !is_reluctant_;
+  return wait_.has_restarted() && leader_is_alive(now) && may_stand() && !is_reluctant_;
 }
 
 // When all voters restart together, the last term may have had no winner. Each voter then sends a
@@ -240,14 +238,7 @@ void Raft::stand_if_nobody_leads(Instant now) {
   // If the term had a winner, that node stands (may_lead_first), and leads stay where they were.
   if (log_.last_term() == persistent_.current_term) return;
   if (configuration().index > commit_index_) return;  // A voter that is leaving may still lead.
-  for (const NodeId voter : other_voters()) {
-    const auto heard = pre_votes_heard_.find(voter);
-    if (heard == pre_votes_heard_.end()) return;
-    const RequestVote& other = heard->second;
-    const bool is_better = std::tuple(other.last_log_term, other.last_log_index, options_.id) >
-                           std::tuple(log_.last_term(), log_.last_index(), voter);
-    if (other.term != persistent_.current_term.next() || is_better) return;
-  }
+  if (!wait_.is_first_of_all(other_voters(), pre_vote())) return;
   SOMETIMES(marks_, "raft: all voters restarted, one stands at once");
   stand(now, true);
 }
@@ -268,12 +259,12 @@ std::vector<NodeId> Raft::other_voters() const {
 // (on_leader_gave_up), and this node leads again as soon as a majority answers.
 Instant Raft::quorum_deadline() const {
   CHECK(role_ == Role::leader);
-  if (sent_rounds_.empty()) return Deadline::never().at;
-  return sent_rounds_.front().sent_at + options_.election_timeout;
+  const std::optional<Instant> since = rounds_.unconfirmed_since();
+  return since ? *since + options_.election_timeout : Deadline::never().at;
 }
 
 void Raft::step_down_without_quorum(Instant now) {
-  CHECK(role_ == Role::leader && confirmed_round_ < round_);
+  CHECK(role_ == Role::leader && rounds_.unconfirmed_since());
   SOMETIMES(marks_, "raft: leader stepped down without quorum");
   become_follower(persistent_.current_term, now);
   if (!may_stand() || is_reluctant_) return;

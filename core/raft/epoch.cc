@@ -60,7 +60,7 @@ void Raft::enter_epoch(Epoch epoch, Instant now) {
   if (epoch <= epoch_of(persistent_.current_term)) return;
   SOMETIMES(marks_, "raft: heard of a later epoch");
   become_follower(first_term_of(epoch), now);
-  leader_heard_at_.reset();
+  wait_.release();
   // A removed replica keeps what it has not deleted yet: the recovery may need it.
   is_removed_ = is_removed_ && needs_snapshot_;
   after_input(now);

@@ -60,20 +60,18 @@ void Raft::check_invariants() {
     // A leader that its configuration leaves out sees it committed, and hands over.
     CHECK(is_voter(configuration()) || transfer_ || configuration().index > commit_index_ ||
           !has_committed_in_term());
-    CHECK(!transfer_ || (may_take_over(transfer_->target) && !gathering_ && read_rounds_.empty()));
-    CHECK(confirmed_round_ <= round_);
-    CHECK(sent_rounds_.empty() == (confirmed_round_ == round_));
-    CHECK(read_rounds_.empty() || read_rounds_.front().round > confirmed_round_);
-    CHECK(!gathering_ || !read_rounds_.empty() || !has_committed_in_term());
+    CHECK(!transfer_ || (may_take_over(transfer_->target) && !rounds_.has_reads()));
+    rounds_.check_invariants();
+    CHECK(!rounds_.is_round_wanted() || !has_committed_in_term());
     for (const auto& [peer, progress] : progress_) {
       CHECK(progress.match_index() < progress.next_index());
       CHECK(progress.next_index() <= log_.last_index().next());
       CHECK(configuration().find(peer) != nullptr);
       CHECK(progress.inflight_count() <= options_.inflight_appends_max);
-      CHECK(progress.echoed_round() <= round_);
+      CHECK(progress.echoed_round() <= rounds_.newest());
     }
   } else {
-    CHECK(progress_.empty() && sent_rounds_.empty() && read_rounds_.empty() && !gathering_);
+    CHECK(progress_.empty() && rounds_.newest() == Round() && !rounds_.has_reads());
     CHECK(!appends_due_ && !transfer_);
   }
 

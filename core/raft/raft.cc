@@ -19,7 +19,8 @@ Raft::Raft(const Options& options, Recovered recovered, Random& random, Marks& m
       persistent_(recovered.hard_state),
       handed_out_(recovered.hard_state),
       log_(recovered.start, std::move(recovered.log), std::move(recovered.damaged)),
-      base_configuration_(std::move(recovered.state.configuration)) {
+      base_configuration_(std::move(recovered.state.configuration)),
+      wait_(options.id, options.election_timeout, recovered.hard_state.current_term, now) {
   CHECK(options_.id.value > 0);
   CHECK(options_.heartbeat_interval > Duration::zero());
   CHECK(options_.election_timeout > options_.heartbeat_interval);
@@ -39,20 +40,16 @@ Raft::Raft(const Options& options, Recovered recovered, Random& random, Marks& m
     index = index.next();
     note_configuration(log_.at(index));
   }
-  // Before the restart this node may have acknowledged a leader that holds a lease on the strength
-  // of it. A node that never had a term has not.
-  has_restarted_ = persistent_.current_term.value > 0;
-  if (has_restarted_) leader_heard_at_ = now;
   seen_.persistent = persistent_;
   draw_election_timeout();
   reset_election_timer(now);
   // Who has founded the cluster alone waits for nobody: no other node has ever had a vote.
   const bool is_founding = configuration().index == LogIndex();
-  const bool waits = has_restarted_ && options_.has_other_machines;
+  const bool waits = wait_.has_restarted() && options_.has_other_machines;
   if (may_stand() && is_founding && !waits && is_quorum(configuration(), {options_.id})) {
     election_deadline_ = now;
   }
-  leads_first_ = may_lead_first();
+  if (may_lead_first()) wait_.expect_to_lead_first();
   check_invariants();
 }
 
@@ -249,7 +246,7 @@ void Raft::become_follower(Term term, Instant now) {
   CHECK(term >= persistent_.current_term);
   if (term > persistent_.current_term) {
     persistent_ = {.current_term = term, .voted_for = std::nullopt};
-    leads_first_ = false;
+    wait_.enter_later_term();
     heard_round_ = Round(0);
     early_pre_vote_.reset();
   }
@@ -259,10 +256,8 @@ void Raft::become_follower(Term term, Instant now) {
     is_removed_ = is_removed();  // Only a leader knows that its log is not behind.
     fail_reads();
     progress_.clear();
-    sent_rounds_.clear();
     snapshots_wanted_.clear();
-    round_ = confirmed_round_ = Round(0);
-    round_is_unsent_ = false;
+    rounds_.end_term();
     transfer_.reset();
     sent_timeout_now_ = false;
   }
@@ -276,7 +271,7 @@ void Raft::become_follower(Term term, Instant now) {
 
 void Raft::become_leader(Instant now) {
   CHECK(role_ == Role::candidate && is_quorum(configuration(), votes_));
-  CHECK(!gathering_ && read_rounds_.empty() && progress_.empty() && sent_rounds_.empty());
+  CHECK(!rounds_.has_reads() && rounds_.newest() == Round() && progress_.empty());
   role_ = Role::leader;
   leader_ = options_.id;
   votes_.clear();

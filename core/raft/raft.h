@@ -2,10 +2,10 @@
 // outputs. It does no I/O and reads no clock; raft_node.cc is the loop around it that does. Names
 // are those of Figure 2 in the extended Raft paper, which every "§" cites. The rules are kept in
 // election.cc (§5.2), replication.cc (§5.3, §5.4.2), configuration.cc (§6), snapshot.cc (§7),
-// read_index.cc (§8), transfer.cc (dissertation §3.10) and early_election.cc.
+// read_index.cc (§8), transfer.cc (dissertation §3.10) and early_election.cc. The claim rests
+// on quorum_rounds.h, and leases on leader_wait.h.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -13,9 +13,11 @@
 
 #include "core/base/event_log.h"
 #include "core/raft/epoch.h"
+#include "core/raft/leader_wait.h"
 #include "core/raft/log.h"
 #include "core/raft/messages.h"
 #include "core/raft/progress.h"
+#include "core/raft/quorum_rounds.h"
 #include "core/raft/types.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/random.h"
@@ -53,17 +55,6 @@ struct Recovered {
   // changed it, and empty on a node that has yet to hear of the group.
   StateLabel state;
   std::set<LogIndex> damaged = {};  // The disk has damaged the data of these commands.
-};
-
-// Names a set of linearizable reads that share one quorum round. Grows over this object's life.
-using ReadToken = StrongInt<struct ReadTokenTag>;
-
-struct ReadResult {
-  ReadToken token;
-  // Reads with this token are linearizable once this index is applied; nothing when leadership was
-  // lost before a quorum confirmed it.
-  std::optional<LogIndex> read_index;
-  bool operator==(const ReadResult&) const = default;
 };
 
 struct ReceivedChunk {
@@ -260,17 +251,12 @@ class Raft {
   std::map<NodeId, LogIndex> match_indexes() const;
   // Returns null unless this node leads and the peer is another member.
   const Progress* progress_of(NodeId peer) const;
-  // Reads may still join a round that is unsent, so no follower may echo that one yet.
-  Round sent_round() const { return round_is_unsent_ ? round_.previous() : round_; }
+  Round sent_round() const { return rounds_.newest_sent(); }
   // Appends all that what this core will do depends on, but for its options: cores that append the
   // same behave alike from now on. For a search over schedules. REQUIRES: !has_ready().
   void append_state(Bytes& out, Instant now) const;
 
  private:
-  struct SentRound {
-    Round round;
-    Instant sent_at;
-  };
   struct Transfer {
     NodeId target;
     Instant deadline;
@@ -278,11 +264,6 @@ class Raft {
   struct EarlyPreVote {
     Instant at;
     Duration pause;  // The next one follows after this time.
-  };
-  struct ReadRound {
-    Round round;
-    ReadToken token;
-    LogIndex read_index;
   };
 
   // raft.cc: dispatch, terms, roles.
@@ -311,6 +292,7 @@ class Raft {
   std::vector<NodeId> other_voters() const;
   bool leader_is_alive(Instant now) const;
   bool may_lead_first() const;
+  RequestVote pre_vote() const;
   void send_pre_vote(NodeId to);
   bool is_restarting(Instant now) const;
   void stand_if_nobody_leads(Instant now);
@@ -405,34 +387,18 @@ class Raft {
   bool is_removed_ = false;
   Instant election_deadline_;
   Duration election_timeout_drawn_ = Duration::zero();
-  // When a leader of any term last spoke, as far as this node must honour it. See
-  // leader_is_alive().
-  std::optional<Instant> leader_heard_at_;
+  LeaderWait wait_;
   Round heard_round_;  // The newest of the current term's leader.
   // This is set from a refusal by the leader until it is heard, the term ends or the timeout comes.
   std::optional<EarlyPreVote> early_pre_vote_;
 
   // Volatile state on candidates of either kind.
   std::set<NodeId> votes_;
-  // This node need not wait for an election timeout: no leader was heard since it started, and it
-  // is still in the term that it started with. See peer_connected().
-  bool leads_first_ = false;
-  std::set<NodeId> last_votes_;  // Who has voted for this node in the current term, by then.
-  // True after a start with a term, until this node hears a leader or stands for election.
-  bool has_restarted_ = false;
-  std::map<NodeId, RequestVote> pre_votes_heard_;  // The last from each peer during that time.
 
   // Volatile state on leaders. Empty on others.
   std::map<NodeId, Progress> progress_;  // Of every other member.
   Instant heartbeat_deadline_;
-  Round round_;                          // The newest begun.
-  Round confirmed_round_;                // The newest that a majority has echoed.
-  Instant confirmed_sent_at_;            // When that one was sent. Valid unless it is 0.
-  std::deque<SentRound> sent_rounds_;    // Not confirmed.
-  bool round_is_unsent_ = false;         // No message carries round_ yet.
-  std::deque<ReadRound> read_rounds_;    // Not confirmed.
-  std::optional<ReadToken> gathering_;   // Reads that wait for a round to begin.
-  ReadToken last_token_;                 // Grows across terms.
+  QuorumRounds rounds_;
   std::optional<Transfer> transfer_;
   bool sent_timeout_now_ = false;        // In this term, whatever has become of the transfer.
 

@@ -55,8 +55,7 @@ bool Raft::hear_leader(NodeId from, Term term, Round round, Instant now) {
   // Figure 2, Candidates: "If AppendEntries RPC received from new leader: convert to follower".
   if (!same_term || role_ != Role::follower) become_follower(term, now);
   leader_ = from;
-  leader_heard_at_ = now;
-  leads_first_ = has_restarted_ = false;
+  wait_.hear_leader(now);
   is_removed_ = false;  // Whoever is sent the log belongs to the group.
   heard_round_ = std::max(heard_round_, round);
   reset_election_timer(now);
@@ -150,7 +149,7 @@ void Raft::send_appends() {
                           .prev_log_term = log_.term_at(prev),
                           .entries = {},
                           .leader_commit = commit_index_,
-                          .round = round_};
+                          .round = rounds_.newest()};
     EntryViews entries;
     if (with_entries) {
       entries = log_.view(progress.next_index(), log_.last_index(), options_.append_bytes_max);
@@ -163,14 +162,14 @@ void Raft::send_appends() {
       appends_due_ = true;
     }
   }
-  round_is_unsent_ = false;
+  rounds_.note_sent();
 }
 
 void Raft::on_append_entries_reply(NodeId from, const AppendEntriesReply& answer, Instant now) {
   if (answer.term > persistent_.current_term) return become_follower(answer.term, now);
   if (answer.term < persistent_.current_term || role_ != Role::leader) return;
   // Nobody can have what was never sent.
-  if (answer.round > round_ || answer.match_index > log_.last_index()) return;
+  if (answer.round > rounds_.newest() || answer.match_index > log_.last_index()) return;
 
   const auto found = progress_.find(from);
   if (found == progress_.end()) return;  // No member any more.
@@ -217,7 +216,7 @@ LogIndex Raft::match_of_majority() {
 }
 
 void Raft::note_match(NodeId follower, LogIndex match, Instant now) {
-  if (!progress_.at(follower).accepted(match, round_)) return;
+  if (!progress_.at(follower).accepted(match, rounds_.newest())) return;
   advance_commit_index(now);
   tell_target_if_caught_up();
 }

@@ -111,13 +111,11 @@ void Raft::want_snapshot(NodeId follower, Progress& progress) {
 std::optional<Message> Raft::install_snapshot(const StateLabel& label, std::uint64_t number,
                                               SnapshotChunk chunk) const {
   if (role_ != Role::leader) return std::nullopt;
-  // Reads may still join a round that is unsent, so no follower may echo it yet.
-  const Round round = round_is_unsent_ ? round_.previous() : round_;
   return InstallSnapshot{.term = persistent_.current_term,
                          .id = {.number = number, .index = label.index, .term = label.term},
                          .configuration = label.configuration,
                          .chunk = std::move(chunk),
-                         .round = round};
+                         .round = rounds_.newest_sent()};
 }
 
 void Raft::on_install_snapshot_reply(NodeId from, const InstallSnapshotReply& answer,
@@ -125,7 +123,7 @@ void Raft::on_install_snapshot_reply(NodeId from, const InstallSnapshotReply& an
   if (answer.term > persistent_.current_term) return become_follower(answer.term, now);
   if (answer.term < persistent_.current_term || role_ != Role::leader) return;
   const auto found = progress_.find(from);
-  if (found == progress_.end() || answer.round > round_) return;
+  if (found == progress_.end() || answer.round > rounds_.newest()) return;
   found->second.answered(answer.round);
   if (answer.installed) found->second.note_state(true);
   // It was committed here, hence is durable there.

@@ -55,6 +55,25 @@ void Progress::append_state(Bytes& out) const {
   for (const Inflight& inflight : inflight_) append_packed(out, inflight.last, inflight.bytes);
 }
 
+void QuorumRounds::append_state(Bytes& out, bool has_leases, Instant now) const {
+  append_packed(out, newest_, is_newest_unsent_, confirmed_, id_or_0(gathering_), last_token_,
+                span(has_leases && confirmed_at_ ? now - *confirmed_at_ : Duration(-1)),
+                reads_.size());
+  for (const Begun& each : unconfirmed_) append_packed(out, span(now - each.at));
+  for (const Reads& each : reads_) append_packed(out, each.round, each.token, each.read_index);
+}
+
+void LeaderWait::append_state(Bytes& out, bool is_restarting, Instant now) const {
+  append_packed(out, span(heard_at_ && is_waiting(now) ? now - *heard_at_ : Duration(-1)),
+                leads_first_, is_restarting);
+  if (leads_first_) append_packed(out, last_votes_);
+  if (!is_restarting) return;
+  append_packed(out, pre_votes_.size());
+  for (const auto& [peer, heard] : pre_votes_) {
+    append_packed(out, peer, heard.term, heard.last_log_index, heard.last_log_term);
+  }
+}
+
 void Raft::append_state(Bytes& out, Instant now) const {
   CHECK(!has_ready());
   append_packed(out, persistent_.current_term, id_or_0(persistent_.voted_for));
@@ -64,47 +83,26 @@ void Raft::append_state(Bytes& out, Instant now) const {
     return write <= persisted_write_ ? 0 : last_write_.value - write.value + 1;
   };
   const int flags = (needs_snapshot_ ? 1 : 0) | (is_reluctant_ ? 2 : 0) | (is_removed_ ? 4 : 0) |
-                    (round_is_unsent_ ? 8 : 0) | (sent_timeout_now_ ? 16 : 0) |
-                    (leads_first_ ? 32 : 0) | (is_restarting(now) ? 64 : 0);
+                    (sent_timeout_now_ ? 8 : 0);
   append_packed(out, last_write_.value - persisted_write_.value, distance(hard_state_write_),
                 distance(restart_write_), base_configuration_,
                 configurations_.size(),  // Themselves they are in the log.
                 static_cast<char>(flags), static_cast<char>(role_), id_or_0(leader_), commit_index_,
-                handed_out_index_, span(election_timeout_drawn_), heard_round_, votes_,
-                leads_first_ ? last_votes_ : std::set<NodeId>(), last_token_);
-  if (is_restarting(now)) {
-    append_packed(out, pre_votes_heard_.size());
-    for (const auto& [peer, heard] : pre_votes_heard_) {
-      append_packed(out, peer, heard.term, heard.last_log_index, heard.last_log_term);
-    }
-  }
+                handed_out_index_, span(election_timeout_drawn_), heard_round_, votes_);
+  wait_.append_state(out, is_restarting(now), now);
+  rounds_.append_state(out, options_.lease > Duration::zero(), now);
   role_ == Role::leader ? append_leader_state(out, now) : append_follower_state(out, now);
 }
 
 // A leader's own timer does not run.
 void Raft::append_follower_state(Bytes& out, Instant now) const {
-  const bool honours_leader = leader_heard_at_ && leader_is_alive(now);
-  append_packed(out, span(std::max(election_deadline_ - now, Duration::zero())),
-                span(honours_leader ? now - *leader_heard_at_ : Duration(-1)));
+  append_packed(out, span(std::max(election_deadline_ - now, Duration::zero())));
   if (!early_pre_vote_) return;
   append_packed(out, span(early_pre_vote_->at - now), span(early_pre_vote_->pause));
 }
 
 void Raft::append_leader_state(Bytes& out, Instant now) const {
-  // It steps down to wait anew, but what it heard as a follower counts again then.
-  const bool heard = leader_heard_at_ && now < *leader_heard_at_ + options_.election_timeout;
-  const bool may_hold_lease = options_.lease > Duration::zero() && confirmed_round_.value > 0;
-  append_packed(out, span(heartbeat_deadline_ - now),
-                span(heard ? now - *leader_heard_at_ : Duration(-1)), round_, confirmed_round_,
-                span(may_hold_lease ? now - confirmed_sent_at_ : Duration(-1)),
-                sent_rounds_.size());
-  for (const SentRound& sent : sent_rounds_)
-    append_packed(out, sent.round, span(now - sent.sent_at));
-  append_packed(out, read_rounds_.size());
-  for (const ReadRound& read : read_rounds_) {
-    append_packed(out, read.round, read.token, read.read_index);
-  }
-  append_packed(out, id_or_0(gathering_), transfer_ ? transfer_->target.value : 0);
+  append_packed(out, span(heartbeat_deadline_ - now), transfer_ ? transfer_->target.value : 0);
   if (transfer_) append_packed(out, span(transfer_->deadline - now));
   for (const auto& [peer, progress] : progress_) {
     append_packed(out, peer);

@@ -12,7 +12,8 @@ from tests.guards.trials import TESTS
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 STATE_MACHINE = ["configuration.cc", "early_election.cc", "election.cc", "epoch.cc", "log.cc", "progress.cc",
-                 "quorum.h", "raft.cc", "read_index.cc", "replication.cc", "snapshot.cc", "transfer.cc"]
+                 "quorum.h", "raft.cc", "read_index.cc", "replication.cc", "snapshot.cc", "transfer.cc",
+                 "leader_wait.cc", "leader_wait.h", "quorum_rounds.cc", "quorum_rounds.h"]
 PROGRAMS = ["keelson-gate", "keelson-sim", *TESTS]
 
 
