@@ -65,6 +65,8 @@ NodeStatus NodeControl::node_status() const {
   status.damaged_values = node_.value_repair().unrepaired();
   status.state_damage = node_.state_replacement().problem();
   status.disk_problems = node_.disk_problems();
+  status.rolled_back_ms = node_.rollback().noticed_ms();
+  status.groups_before_rollback = node_.groups_before_rollback();
   const std::pair<const char*, const std::string&> kShown[] = {
       {"admin", node_.admin_keys().tls.certificate},
       {"clients", node_.certificate()},

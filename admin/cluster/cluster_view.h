@@ -87,6 +87,8 @@ struct NodeStatus {
   std::string state_damage = {};                 // See core/node/state_replacement.h.
   std::string key_problem = {};                  // See core/node/key_requirement.h.
   std::vector<std::string> disk_problems = {};   // See core/node/node.h.
+  std::optional<std::int64_t> rolled_back_ms = {};  // See core/node/rollback.h.
+  std::vector<GroupId> groups_before_rollback = {};
 };
 
 class ClusterView {

@@ -46,7 +46,8 @@ void decode_groups(const json::object& groups, NodeReport& report) {
                              .commit_index = raft::LogIndex(number_in(*said, "commit_index")),
                              .applied_index = raft::LogIndex(number_in(*said, "applied_index")),
                              .voters = nodes_of(said->if_contains("voters")),
-                             .is_joint = flag_in(*said, "is_joint")};
+                             .is_joint = flag_in(*said, "is_joint"),
+                             .awaits_admission = flag_in(*said, "awaits_admission")};
   }
 }
 
@@ -83,7 +84,8 @@ std::string NodeReport::encode() const {
                                          {"commit_index", said.commit_index.value},
                                          {"applied_index", said.applied_index.value},
                                          {"voters", std::move(voters)},
-                                         {"is_joint", said.is_joint}};
+                                         {"is_joint", said.is_joint},
+                                         {"awaits_admission", said.awaits_admission}};
   }
   json::object ends;
   for (const auto& [shown_to, end_ms] : certificate_ends) ends[shown_to] = end_ms;
@@ -91,26 +93,27 @@ std::string NodeReport::encode() const {
   for (const auto& [node, cluster] : foreign_peers) foreign[to_string(node)] = cluster;
   json::object urls;
   for (const auto& [name, url] : listeners) urls[name] = url;
-  return json::serialize(
-      json::object{{"id", to_string(id)},
-                   {"version", version},
-                   {"disk_free", disk_free ? json::value(*disk_free) : json::value()},
-                   {"is_disk_low", is_disk_low},
-                   {"is_disk_full", is_disk_full},
-                   {"is_draining", is_draining},
-                   {"wall_ms", wall_ms},
-                   {"disk_size", disk_size ? json::value(*disk_size) : json::value()},
-                   {"certificate_ends", std::move(ends)},
-                   {"foreign_peers", std::move(foreign)},
-                   {"key_problem", key_problem},
-                   {"listeners", std::move(urls)},
-                   {"planner_stalls", json::array(planner_stalls.begin(), planner_stalls.end())},
-                   {"job_stalls", json::array(job_stalls.begin(), job_stalls.end())},
-                   {"damaged_values", json::array(damaged_values.begin(), damaged_values.end())},
-                   {"state_damage", state_damage},
-                   {"disk_problems", json::array(disk_problems.begin(), disk_problems.end())},
-                   {"sees", std::move(reach)},
-                   {"groups", std::move(all)}});
+  return json::serialize(json::object{
+      {"id", to_string(id)},
+      {"version", version},
+      {"disk_free", disk_free ? json::value(*disk_free) : json::value()},
+      {"is_disk_low", is_disk_low},
+      {"is_disk_full", is_disk_full},
+      {"is_draining", is_draining},
+      {"wall_ms", wall_ms},
+      {"rolled_back_ms", rolled_back_ms ? json::value(*rolled_back_ms) : json::value()},
+      {"disk_size", disk_size ? json::value(*disk_size) : json::value()},
+      {"certificate_ends", std::move(ends)},
+      {"foreign_peers", std::move(foreign)},
+      {"key_problem", key_problem},
+      {"listeners", std::move(urls)},
+      {"planner_stalls", json::array(planner_stalls.begin(), planner_stalls.end())},
+      {"job_stalls", json::array(job_stalls.begin(), job_stalls.end())},
+      {"damaged_values", json::array(damaged_values.begin(), damaged_values.end())},
+      {"state_damage", state_damage},
+      {"disk_problems", json::array(disk_problems.begin(), disk_problems.end())},
+      {"sees", std::move(reach)},
+      {"groups", std::move(all)}});
 }
 
 std::optional<NodeReport> NodeReport::decode(std::string_view text) {
@@ -125,6 +128,7 @@ std::optional<NodeReport> NodeReport::decode(std::string_view text) {
     return said.contains(name) && !said.at(name).is_null();
   };
   if (is_told("disk_free")) report.disk_free = number_in(said, "disk_free");
+  if (is_told("rolled_back_ms")) report.rolled_back_ms = number_in(said, "rolled_back_ms");
   if (is_told("disk_size")) report.disk_size = number_in(said, "disk_size");
   if (const json::object* const ends = object_of(said, "certificate_ends")) {
     for (const auto& field : *ends) {

@@ -97,6 +97,10 @@ NodeReport Overview::report(const Caller& caller, Deadline deadline) {
                                      .voters = voters_of(group),
                                      .is_joint = group.is_joint};
   }
+  report.rolled_back_ms = node.rolled_back_ms;
+  for (auto& [id, group] : report.groups) {
+    group.awaits_admission = std::ranges::count(node.groups_before_rollback, id) > 0;
+  }
   return report;
 }
 
@@ -236,6 +240,9 @@ std::string Overview::describe(const Caller& caller, Deadline deadline) {
         report && report->disk_size ? json::value(*report->disk_size) : json::value();
     entry["draining"] = report ? json::value(report->is_draining) : json::value();
     entry["seen_by"] = std::move(seen_by);
+    if (report && report->rolled_back_ms) {
+      entry["rolled_back_at"] = api::iso_date(*report->rolled_back_ms);
+    }
     if (report && !report->listeners.empty()) listeners_[node] = report->listeners;
     if (const auto told = listeners_.find(node); told != listeners_.end()) {
       json::object urls;

@@ -5,7 +5,7 @@
 //
 //   {well, reasons:[{code, text, node?, group?, since}],
 //    nodes:[{id, version, disk_free, disk_size, draining, seen_by:{NODE: ms or null},
-//            listeners?:{"admin", "s3", "dynamodb", "sqs", "shared": URL}}]}
+//            rolled_back_at?, listeners?:{"admin", "s3", "dynamodb", "sqs", "shared": URL}}]}
 //
 // A node that does not answer has null for all that only it can tell, and the listeners that it
 // told of last.
@@ -16,6 +16,7 @@
 //                 has lost its data, or nobody has led it for 10 s (an election is no alarm)
 //   no_writes     the group cannot be written: only with full disks would there be a majority
 //   damage        the node has found no good copy of some values, or its state is damaged
+//   rollback      the node's disk was rolled back, and a group has not admitted it again yet
 //   foreign       the node was refused: its data directory is of another cluster
 //   keys          the node has no access keys, although the cluster or another node requires them
 //   disk_full     the node takes no writes
@@ -51,6 +52,7 @@ struct NodeReport {
     raft::LogIndex applied_index = {};
     std::vector<NodeId> voters = {};  // Empty: an earlier release, which does not tell.
     bool is_joint = false;            // A change of members is under way.
+    bool awaits_admission = false;    // The node has no vote since its disk was rolled back.
   };
 
   NodeId id;
@@ -72,6 +74,7 @@ struct NodeReport {
   std::string state_damage = {};
   std::string key_problem = {};
   std::vector<std::string> disk_problems = {};
+  std::optional<std::int64_t> rolled_back_ms = {};
 
   std::string encode() const;
   static std::optional<NodeReport> decode(std::string_view text);

@@ -153,6 +153,7 @@ std::string why_no_node_can_be_lost(const GroupStatus& group, const std::set<Nod
 bool lacks_replica(const NodeReport& report, GroupId group) {
   const auto said = report.groups.find(group);
   if (said == report.groups.end()) return !report.groups.empty();
+  if (said->second.awaits_admission) return true;
   return said->second.voters.empty() && said->second.commit_index == raft::LogIndex();
 }
 
@@ -188,6 +189,21 @@ std::string list_of(const std::vector<Id>& ids) {
   std::string names;
   for (const Id id : ids) names += (names.empty() ? "" : ", ") + to_string(id);
   return names;
+}
+
+void judge_rollback(const NodeReport& node, std::vector<Reason>& reasons) {
+  std::vector<GroupId> waiting;
+  for (const auto& [id, group] : node.groups) {
+    if (group.awaits_admission) waiting.push_back(id);
+  }
+  if (waiting.empty()) return;
+  reasons.push_back(
+      {.code = "rollback",
+       .text = fmt::format(
+           "The disk of {} was rolled back, so it has no vote in {} until a leader admits it "
+           "again. If all nodes run and none leads, run `keelsonctl recover`.",
+           to_string(node.id), list_of(waiting)),
+       .node = node.id});
 }
 
 }  // namespace
@@ -387,6 +403,7 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
     if (report) judge_planner(*report, reasons);
     if (report) judge_jobs(*report, reasons);
     if (report) judge_damage(*report, reasons);
+    if (report) judge_rollback(*report, reasons);
     if (report) judge_certificates(*report, clock_.wall_ms(), reasons);
     const auto apart = clock_errors_.find(node);
     if (apart == clock_errors_.end() || apart->second < kClockMs) continue;
@@ -397,8 +414,9 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
          .node = node});
   }
   static constexpr std::string_view kWorstFirst[] = {
-      "no_leader",  "no_writes", "damage",    "foreign", "keys",     "disk_full", "unreachable",
-      "redundancy", "lagging",   "placement", "job",     "disk_low", "clock",     "certificate"};
+      "no_leader", "no_writes", "damage",      "rollback",   "foreign",
+      "keys",      "disk_full", "unreachable", "redundancy", "lagging",
+      "placement", "job",       "disk_low",    "clock",      "certificate"};
   const auto rank = [](const Reason& reason) {
     return std::find(std::begin(kWorstFirst), std::end(kWorstFirst), reason.code);
   };

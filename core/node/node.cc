@@ -299,6 +299,7 @@ void Node::connect_peers(Shape stored) {
                                  .other_secrets = config_.other_peer_secrets,
                                  .may_use_leases = config_.lease > Duration::zero()};
   options.peers.erase(config_.node_id);
+  options.marks = marks_.get();
   raft::TransportHandler& handler = *this;
   transport_ = std::make_unique<raft::Transport>(env_, std::move(options), handler);
   founding_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::founding);
@@ -507,6 +508,8 @@ void Node::drain(Deadline deadline, const std::function<void()>& on_drained) {
   coordinator_->stop();
   raft_->stop();
   transport_->stop();
+  rollback_.stop();
+  marks_->stop(deadline);
 }
 
 void Node::on_message(NodeId from, Incarnation incarnation, GroupId group,

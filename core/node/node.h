@@ -26,6 +26,7 @@
 #include "core/node/founding.h"
 #include "core/node/listeners.h"
 #include "core/node/node_config.h"
+#include "core/node/rollback.h"
 #include "core/raft/raft_node.h"
 #include "core/state/state_store.h"
 #include "core/storage/data_directory.h"
@@ -155,6 +156,10 @@ class Node : private raft::TransportHandler {
   std::vector<std::string> job_stalls() const;
   // Returns advice on a damaged log, and on files that cannot be read now.
   std::vector<std::string> disk_problems() const;
+  const Rollback& rollback() const { return rollback_; }
+  // Returns the groups whose members, as far as this node knows, have it as it was before that.
+  std::vector<GroupId> groups_before_rollback() const;
+  const raft::PeerMarks& marks() const { return *marks_; }
   // What is still held, for leak checks after a drain.
   std::size_t connections() const;
 
@@ -169,6 +174,7 @@ class Node : private raft::TransportHandler {
   Incarnation directory_of_member(NodeId id) const override;
   void on_claimed(const raft::Session& caller) override;
   void on_namesake(NodeId witness) override;
+  void on_rolled_back(NodeId witness) override;
   void on_connected(NodeId peer) override;
   void on_refused(NodeId peer, Incarnation incarnation, bool may_use_leases) override;
   Result<void> open_data_directory(Deadline deadline);
@@ -207,8 +213,10 @@ class Node : private raft::TransportHandler {
 
   storage::Identity identity_;
   Exclusion exclusion_{env_};
+  Rollback rollback_{env_};
   std::unique_ptr<placement::GroupFile> group_file_;
   std::unique_ptr<storage::Wal> wal_;
+  std::unique_ptr<raft::PeerMarks> marks_;
   std::unique_ptr<Log> log_;
   std::unique_ptr<kv::StateStore> state_;
   std::unique_ptr<Calls> founding_calls_;

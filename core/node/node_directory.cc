@@ -24,7 +24,10 @@ Result<void> Node::open_data_directory(Deadline deadline) {
   identity_ = *identity;
   group_file_ = std::make_unique<placement::GroupFile>(env_.disk);
   TRY(group_file_->open(deadline));
-  log_ = std::make_unique<Log>(*wal_);
+  rollback_.open(deadline);
+  marks_ = std::make_unique<raft::PeerMarks>(env_, wal_->batches_synced());
+  marks_->start(config_.heartbeat_interval / 2, deadline);
+  log_ = std::make_unique<Log>(*wal_, *marks_);
   if (!identity_.founders.empty()) TRY(copy_small_files(env_.disk, deadline));
   return {};
 }

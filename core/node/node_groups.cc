@@ -28,7 +28,7 @@ void Node::add_group(GroupId group, const std::map<NodeId, Incarnation>& founder
   // A group begins with its founders. Any other node learns its members from a leader.
   raft::Configuration first;
   const auto self = founders.find(config_.node_id);
-  if (self != founders.end() && self->second == identity_.incarnation) {
+  if (self != founders.end() && (self->second == identity_.incarnation || rollback_.noticed_ms())) {
     for (const auto& [id, incarnation] : founders) {
       first.members[id] = {.incarnation = incarnation, .is_voter = true};
     }

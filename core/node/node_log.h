@@ -7,7 +7,7 @@ namespace keelson {
 
 class Node::Log : public raft::Persistence {
  public:
-  explicit Log(storage::Wal& wal) : wal_(wal) {}
+  Log(storage::Wal& wal, raft::PeerMarks& marks) : wal_(wal), marks_(marks) {}
 
   void append(GroupId group, const std::optional<raft::HardState>& hard_state,
               const std::vector<raft::Entry>& entries) override {
@@ -19,7 +19,11 @@ class Node::Log : public raft::Persistence {
   }
   void compact(GroupId group, const raft::LogStart& start) override { wal_.compact(group, start); }
   void restart(GroupId group, const raft::LogStart& start) override { wal_.restart(group, start); }
-  Result<void> write_and_sync(Deadline deadline) override { return wal_.write_and_sync(deadline); }
+  Result<void> write_and_sync(Deadline deadline) override {
+    Result<void> synced = wal_.write_and_sync(deadline);
+    if (synced) marks_.note_synced(wal_.batches_synced());
+    return synced;
+  }
   Result<void> remove_unneeded(Deadline limit) override { return wal_.remove_unneeded(limit); }
   void begin_new_part() override { wal_.begin_new_segment(); }
   std::uint64_t bytes() const override { return wal_.bytes(); }
@@ -27,6 +31,7 @@ class Node::Log : public raft::Persistence {
 
  private:
   storage::Wal& wal_;
+  raft::PeerMarks& marks_;
 };
 
 }  // namespace keelson

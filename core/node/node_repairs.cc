@@ -4,9 +4,11 @@
 #include "core/node/log_repair.h"
 #include "core/node/node.h"
 #include "core/node/node_calls.h"
+#include "core/node/readiness.h"
 #include "core/node/scrub.h"
 #include "core/node/state_replacement.h"
 #include "core/node/value_repair.h"
+#include "core/placement/placement.h"
 #include "core/recovery/self_recovery.h"
 
 namespace keelson {
@@ -40,6 +42,30 @@ void Node::start_recovery() {
   self_recovery_->start();
   log_repair_ = std::make_unique<LogRepair>(env_, config_, *raft_, *state_, *wal_, *recovery_);
   log_repair_->start();
+}
+
+// A part that has not started yet will take the incarnation from `identity_`.
+void Node::on_rolled_back(NodeId witness) {
+  rollback_.renew(witness, identity_, [this](Incarnation incarnation) {
+    identity_.incarnation = incarnation;
+    if (raft_ != nullptr) raft_->renew_incarnation(incarnation);
+    if (readiness_ != nullptr) readiness_->renew_incarnation(incarnation);
+    if (recovery_ != nullptr) recovery_->renew_incarnation(incarnation);
+    if (placement_ != nullptr) placement_->renew_incarnation(incarnation);
+    transport_->renew_incarnation(incarnation);
+  });
+}
+
+std::vector<GroupId> Node::groups_before_rollback() const {
+  if (!rollback_.noticed_ms()) return {};
+  std::vector<GroupId> groups = raft_->groups();
+  std::erase_if(groups, [this](GroupId group) {
+    const raft::Raft& core = raft_->core(group);
+    if (core.is_removed() || core.needs_snapshot()) return true;
+    const raft::Member* const self = core.configuration().find(config_.node_id);
+    return self == nullptr || self->incarnation == identity_.incarnation;
+  });
+  return groups;
 }
 
 std::vector<std::string> Node::disk_problems() const {

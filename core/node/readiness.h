@@ -39,6 +39,7 @@ class Readiness {
 
   void start();
   void stop() { fibers_.stop(); }
+  void renew_incarnation(Incarnation incarnation) { incarnation_ = incarnation; }
 
   // Both are local. A machine is ready if this node is, and no sibling lacks data or a vote.
   bool is_node_ready() const;
@@ -68,7 +69,7 @@ class Readiness {
 
   Env& env_;
   const NodeConfig& config_;
-  const Incarnation incarnation_;
+  Incarnation incarnation_;
   raft::RaftNode& raft_;
   kv::Coordinator& coordinator_;
   const raft::Transport& transport_;

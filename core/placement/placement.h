@@ -29,6 +29,7 @@ class Placement {
 
   void start();
   void stop() { fibers_.stop(); }
+  void renew_incarnation(Incarnation incarnation) { options_.incarnation = incarnation; }
 
   // Errors: unavailable.
   Result<Status> status(Deadline deadline);
@@ -62,7 +63,7 @@ class Placement {
   Result<Survey> carry_out(const Request& request);
 
   Env& env_;
-  const Options options_;
+  Options options_;
   raft::RaftNode& raft_;
   kv::Coordinator& coordinator_;
   kv::PeerCaller& peers_;

@@ -1,12 +1,22 @@
 // A node that comes back without its disk (§6; dissertation §4.2.1): under its old name, and with a
 // new data directory, it is another server. The leader takes the old one out of the voters and the
 // new one in as a learner, in one change; when the learner has caught up, it is given its vote.
+// A node whose disk was rolled back takes the same way (core/node/rollback.h).
 // Tested by tests/core/node/snapshot_test.cc and the scenario wiped_disk.
 #include <fmt/format.h>
 
 #include "core/raft/raft_node_state.h"
 
 namespace keelson::raft {
+
+void RaftNode::renew_incarnation(Incarnation incarnation) {
+  for (const auto& [id, group] : groups_) {
+    group->options.incarnation = incarnation;
+    group->core.renew_incarnation(incarnation, env_.clock.now());
+    observe(*group);
+    wake(*group);
+  }
+}
 
 // Asked of replies alone: they are what majorities are made of. A request is judged by its term,
 // and by nothing else: to a node that is catching up, today's leader may be a member it has not

@@ -66,6 +66,14 @@ void Raft::note_removal(LogIndex committed, Instant now) {
   after_input(now);
 }
 
+void Raft::renew_incarnation(Incarnation incarnation, Instant now) {
+  CHECK(incarnation != options_.incarnation);
+  become_follower(persistent_.current_term, now);
+  wait_.end_restart();
+  options_.incarnation = incarnation;
+  after_input(now);
+}
+
 // The log alone is no reason to delete anything: it may end before this node's admission.
 //
 // Entries after the commit index stay. The group may have committed them with this node's help, and

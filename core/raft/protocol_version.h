@@ -14,6 +14,7 @@
 //   8   a body that is too large for one frame travels in parts (core/transport/parts.h).
 //   9   a shard that moves may have rows whose values are lost (core/kv/lost_value.h).
 //   10  each change of a bucket's policy rewrites its record (core/s3/access/rule_guard.h).
+//   11  nodes tell each other how far their logs have come (core/transport/peer_marks.h).
 //
 // A node is only ever sent what belongs to the version agreed with it (MessageSender::version_of),
 // so a rolling upgrade mixes two versions in any order of nodes.
@@ -24,7 +25,7 @@
 namespace keelson::raft {
 
 constexpr std::uint32_t kProtocolVersionMin = 1;
-constexpr std::uint32_t kProtocolVersionMax = 10;
+constexpr std::uint32_t kProtocolVersionMax = 11;
 
 // The first that knows FrameKind::heartbeats.
 constexpr std::uint32_t kVersionOfHeartbeatFrames = 2;
@@ -48,5 +49,7 @@ constexpr std::uint32_t kVersionOfParts = 8;
 constexpr std::uint32_t kVersionOfLostValues = 9;
 // The first version that gives a bucket's record a new version with each change of its policy.
 constexpr std::uint32_t kVersionOfCachedRules = 10;
+// The first version that knows FrameKind::recall, and whose pings have a body.
+constexpr std::uint32_t kVersionOfMarks = 11;
 
 }  // namespace keelson::raft

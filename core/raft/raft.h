@@ -109,6 +109,10 @@ class Raft {
   // as its leader. REQUIRES: `may_use_leases` is false only if the peer has said so itself.
   bool peer_refused(NodeId peer, bool may_use_leases, Instant now);
 
+  // This node has forgotten promises, and is another member from now on. It keeps its log, but
+  // neither leads nor stands until a configuration has the new incarnation as a voter.
+  void renew_incarnation(Incarnation incarnation, Instant now);
+
   // Takes the passing of time; before next_deadline() that changes nothing.
   void tick(Instant now);
   Instant next_deadline() const;
@@ -220,6 +224,7 @@ class Raft {
   void reuse(std::vector<Outgoing>&& sent);
 
   Role role() const { return role_; }
+  const HardState& hard_state() const { return persistent_; }
   Term current_term() const { return persistent_.current_term; }
   std::optional<NodeId> leader() const { return leader_; }  // Of the current term, if known here.
   LogIndex commit_index() const { return commit_index_; }
@@ -359,7 +364,7 @@ class Raft {
   // invariants.cc
   void check_invariants();
 
-  const Options options_;
+  Options options_;
   Random& random_;
   Marks& marks_;
 

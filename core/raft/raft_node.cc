@@ -36,17 +36,13 @@ void RaftNode::add_group(GroupId group, const Options& options, Recovered recove
                          const Configuration& founders) {
   if (observer_ != nullptr && !founders.members.empty()) observer_->on_founded(group, founders);
   if (recovered.state.configuration.members.empty()) recovered.state.configuration = founders;
-  const HardState hard_state = recovered.hard_state;
   const bool is_new = groups_
                           .emplace(group, std::make_unique<Group>(env_, group, options,
                                                                   std::move(recovered), founders))
                           .second;
   CHECK(is_new);
   const Raft& core = find(group).core;
-  if (auto* const source = dynamic_cast<ReplicaObserverSource*>(observer_)) {
-    Group& added = find(group);
-    added.observer = source->observe({group, added.options, core, env_.clock, hard_state});
-  }
+  observe(find(group));
   if (core.needs_snapshot()) {
     SOMETIMES(env_.marks, "raft: state lost, asks for a snapshot");
     env_.log.event("raft",
@@ -61,6 +57,13 @@ void RaftNode::add_group(GroupId group, const Options& options, Recovered recove
     to_apply_changed_.notify_one();
   }
   if (fibers_.size() > 0) start_group(find(group));
+}
+
+void RaftNode::observe(Group& group) {
+  auto* const source = dynamic_cast<ReplicaObserverSource*>(observer_);
+  if (source == nullptr) return;
+  group.observer =
+      source->observe({group.id, group.options, group.core, env_.clock, group.core.hard_state()});
 }
 
 void RaftNode::start_group(Group& group) {

@@ -151,6 +151,8 @@ class RaftNode {
   void peer_connected(NodeId peer);
   // See Raft::peer_refused(). The peer's last session was with this data directory.
   void peer_refused(NodeId peer, Incarnation incarnation, bool may_use_leases);
+  // See Raft::renew_incarnation(). It applies to all groups.
+  void renew_incarnation(Incarnation incarnation);
 
   // Appends a command to the group's log and waits until it is applied here; returns what
   // StateMachine::apply gave. Errors: not_leader (nothing happened, and nothing will), unavailable
@@ -299,6 +301,7 @@ class RaftNode {
   };
 
   // raft_node.cc
+  void observe(Group& group);
   void start_group(Group& group);
   void run();
   void write_loop();

@@ -70,7 +70,7 @@ struct RaftNode::Group {
         leader_changed(env.scheduler), configuration_changed(env.scheduler) {}
 
   const GroupId id;
-  const Options options;
+  Options options;
   const Configuration founders;  // In force until an entry says otherwise.
   const std::unique_ptr<Random> random;
   LogIndex last_applied;

@@ -20,7 +20,8 @@ using GroupId = StrongInt<struct GroupIdTag>;
 
 // Tells apart the data directories that one node has had: drawn when a directory is claimed, never
 // 0. A node whose disk was lost comes back with another one, and has no say until the cluster has
-// admitted it anew, for it does not know what it had promised.
+// admitted it anew, for it does not know what it had promised. So does one whose disk was rolled
+// back.
 using Incarnation = StrongInt<struct IncarnationTag>;
 
 // A machine with several cores runs a node on each: "n1", "n1.1", "n1.2". They are siblings. The

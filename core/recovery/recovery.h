@@ -58,6 +58,7 @@ class Recovery {
   Epochs& epochs() { return epochs_; }
   const Clock& clock() const { return env_.clock; }
   Repairs& repairs() { return repairs_; }
+  void renew_incarnation(Incarnation incarnation) { options_.incarnation = incarnation; }
 
   // Asks all nodes, and waits at most an election timeout for one that hangs.
   // With `examines`, damaged nodes also find out which rows they cannot read.
@@ -121,7 +122,7 @@ class Recovery {
   Replica describe(GroupId group) const;
 
   Env& env_;
-  const Options options_;
+  Options options_;
   raft::RaftNode& raft_;
   kv::StateStore& state_;
   kv::Coordinator& coordinator_;

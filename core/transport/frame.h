@@ -11,7 +11,8 @@
 //             | heartbeats: see heartbeats.h
 //             | request:    request_id:u64 bytes        (a call)
 //             | reply:      request_id:u64 bytes
-//             | ping:       nothing
+//             | ping:       nothing, or synced:u64      (peer_marks.h)
+//             | recall:     run:u64 synced:u64          (the reader's own mark)
 //             | part:       see parts.h
 //             | namesake:   nothing: the reader is refused, as another node with its id is running
 //             | refusal:    request_id:u64              (the call was not carried out)
@@ -39,6 +40,7 @@ enum class FrameKind : std::uint8_t {
   proof = 6,
   heartbeats = 7,
   part = 8,
+  recall = 9,
   namesake = 129,
   refusal = 130,
   retired = 131,

@@ -91,6 +91,7 @@ void note_peer(Session& session, const Hello& theirs) {
   session.calls_member = theirs.calls_member;
   session.key_use = theirs.key_use;
   session.may_use_leases = theirs.may_use_leases;
+  session.run = theirs.run;
 }
 
 Result<void> check_cluster_name(const Hello& ours, const Hello& theirs) {
@@ -138,7 +139,7 @@ Result<void> exchange_proofs(Session& session, const std::vector<Bytes>& secrets
 
 Bytes encode(const Hello& hello) {
   return packed(members_of(hello), hello.cluster, hello.bootstrapped_ms, hello.calls_member,
-                hello.key_use, hello.may_use_leases);
+                hello.key_use, hello.may_use_leases, hello.run);
 }
 
 Result<Hello> decode_hello(BytesView body) {
@@ -149,7 +150,7 @@ Result<Hello> decode_hello(BytesView body) {
   }
   (void)(take_packed(body, hello.cluster) && take_packed(body, hello.bootstrapped_ms) &&
          take_packed(body, hello.calls_member) && take_packed(body, hello.key_use) &&
-         take_packed(body, hello.may_use_leases));
+         take_packed(body, hello.may_use_leases) && take_packed(body, hello.run));
   return hello;
 }
 
@@ -210,6 +211,17 @@ Result<Session> accept_with_secrets(std::unique_ptr<Connection> connection, cons
   TRY(session.version, come_to_terms(ours, theirs.hello));
   TRY(exchange_proofs(session, secrets, {theirs.body, our_body}, /*has_dialled=*/false, deadline));
   return session;
+}
+
+Result<LogMark> exchange_marks(Session& session, const LogMark& of_peer, Deadline deadline) {
+  TRY(write_frame(*session.connection, FrameKind::recall, packed(of_peer.run, of_peer.synced),
+                  session.sending.get(), deadline));
+  TRY(const Bytes payload,
+      read_payload(*session.connection, session.received, session.receiving.get(), deadline));
+  BytesView body = BytesView(payload).substr(1);
+  LogMark own;
+  if (is_kind(payload, FrameKind::recall) && take_packed(body, own.run, own.synced)) return own;
+  return Error{ErrorCode::corrupt, "the handshake lacks this node's mark"};
 }
 
 }  // namespace keelson::raft

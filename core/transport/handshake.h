@@ -7,10 +7,11 @@
 //      neither a proof nor any frame after it fits another session, another direction, another pair
 //      of nodes, or hellos that somebody has changed. What is sent is authentic, not hidden.
 //      A node may know several secrets. It seals with its first, and accepts a proof by any.
+//   3. If both hellos name a run, each side recalls the mark of the other (peer_marks.h).
 //
 //   hello := version_min:u32 version_max:u32 node_id:u64 incarnation:u64
 //            has_secret:u8 nonce:16 cluster_size:u32 cluster_id:bytes cluster:u64
-//            bootstrapped_ms:u64 calls_member:u8 key_use:u8 may_use_leases:u8
+//            bootstrapped_ms:u64 calls_member:u8 key_use:u8 may_use_leases:u8 run:u64
 //            what later versions append is passed over; earlier ones end at or before `cluster`
 #pragma once
 
@@ -23,6 +24,7 @@
 #include "core/raft/types.h"
 #include "core/runtime/network.h"
 #include "core/transport/frame.h"
+#include "core/transport/peer_marks.h"
 
 namespace keelson::raft {
 
@@ -51,6 +53,7 @@ struct Hello {
   bool calls_member = true;
   KeyUse key_use = KeyUse::untold;
   bool may_use_leases = true;  // An earlier release does not say.
+  RunId run = {};  // 0: the node takes no part in step 3.
 };
 
 Bytes encode(const Hello& hello);
@@ -71,10 +74,11 @@ struct Session {
   std::unique_ptr<FrameSeal> sending;
   std::unique_ptr<FrameSeal> receiving;
   Bytes received;  // Behind the handshake, and not looked at yet.
-  std::uint64_t bootstrapped_ms = 0;  // These four are from the peer's hello.
+  std::uint64_t bootstrapped_ms = 0;  // These five are from the peer's hello.
   bool calls_member = false;
   KeyUse key_use = KeyUse::untold;
   bool may_use_leases = true;
+  RunId run = {};
 };
 
 // Whether a node may be spoken to on this connection. Errors: invalid_argument, saying why not.
@@ -97,5 +101,8 @@ Result<Session> dial_with_secrets(std::unique_ptr<Connection> connection, const 
 Result<Session> accept_with_secrets(std::unique_ptr<Connection> connection, const Hello& ours,
                                     const std::vector<Bytes>& secrets, const HelloCheck& check,
                                     Deadline deadline);
+
+// Step 3. Sends the peer's mark, and returns this node's, as the peer recalls it. Errors: as above.
+Result<LogMark> exchange_marks(Session& session, const LogMark& of_peer, Deadline deadline);
 
 }  // namespace keelson::raft

@@ -31,6 +31,10 @@ class Outbox {
   // If entries of the group wait, this returns a heartbeat that asks only for what precedes them.
   std::optional<AppendEntries> before_waiting(GroupId group, const AppendEntries& heartbeat) const;
 
+  // Votes and acknowledgements are among these frames.
+  bool has_control() const {
+    return !beats_.empty() || !lanes_[static_cast<std::size_t>(Lane::control)].empty();
+  }
   bool empty() const { return bytes_ == 0; }
   std::size_t bytes() const { return bytes_; }
   void clear();

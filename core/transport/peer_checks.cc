@@ -19,6 +19,8 @@ Result<void> check_certificate(const TlsConnection* secured, NodeId id) {
 }  // namespace
 
 Hello Transport::make_hello(std::optional<NodeId> dialled) {
+  const bool has_marks =
+      options_.marks != nullptr && options_.version_max >= kVersionOfMarks && cluster_.value != 0;
   return {.version_max = options_.version_max,
           .id = options_.self,
           .incarnation = options_.incarnation,
@@ -29,7 +31,8 @@ Hello Transport::make_hello(std::optional<NodeId> dialled) {
           .bootstrapped_ms = bootstrapped_ms_,
           .calls_member = dialled && handler_.directory_of_member(*dialled).value != 0,
           .key_use = key_use_,
-          .may_use_leases = options_.may_use_leases};
+          .may_use_leases = options_.may_use_leases,
+          .run = has_marks ? options_.marks->own().run : RunId()};
 }
 
 // A namesake gets through the handshake, so that it can be told why it is refused.
@@ -106,6 +109,35 @@ Result<void> Transport::check_no_renewal_since(std::uint64_t renewals) const {
   return Error{ErrorCode::unavailable, "this node's secrets were replaced during the handshake"};
 }
 
+// The node that has forgotten refuses the session itself, before it reads or writes any message.
+Result<void> Transport::compare_marks(Session& session, const Hello& ours, Deadline deadline) {
+  TRY(check_is_current(ours));
+  if (ours.run == RunId()) session.run = {};
+  if (session.run == RunId()) return {};
+  TRY(const LogMark recalled,
+      exchange_marks(session, options_.marks->recall(session.incarnation), deadline));
+  TRY(check_is_current(ours));
+  if (!options_.marks->has_forgotten(recalled)) return {};
+  is_rolled_back_ = true;
+  ++renewals_;  // Other handshakes must not end in a session either.
+  for (const auto& [id, peer] : peers_) {
+    if (peer->connection != nullptr) peer->connection->reset();
+  }
+  handler_.on_rolled_back(session.peer);
+  return check_is_current(ours);
+}
+
+Result<void> Transport::check_is_current(const Hello& ours) const {
+  if (!is_rolled_back_ && ours.incarnation == options_.incarnation) return {};
+  return Error{ErrorCode::unavailable, "this node's disk was rolled back"};
+}
+
+void Transport::renew_incarnation(Incarnation incarnation) {
+  CHECK(is_rolled_back_ && incarnation != options_.incarnation);
+  options_.incarnation = incarnation;
+  is_rolled_back_ = false;
+}
+
 Result<Session> Transport::begin_accepted(std::unique_ptr<Connection> connection,
                                           Deadline deadline) {
   const std::uint64_t renewals = renewals_;
@@ -122,6 +154,7 @@ Result<Session> Transport::begin_accepted(std::unique_ptr<Connection> connection
   };
   const Hello ours = make_hello();
   TRY(Session session, accept_with_secrets(std::move(connection), ours, secrets, check, deadline));
+  TRY(compare_marks(session, ours, deadline));
   TRY(check_no_namesake(session, deadline));
   TRY(check_no_renewal_since(renewals));
   TRY(check_cluster(session, ours.cluster));
@@ -158,6 +191,7 @@ Result<Session> Transport::begin_dialled(const Address& address, std::optional<N
   };
   const Hello ours = make_hello(expected);
   TRY(Session session, dial_with_secrets(std::move(connection), ours, secrets, check, deadline));
+  TRY(compare_marks(session, ours, deadline));
   TRY(check_no_renewal_since(renewals));
   session.calls_member = false;  // The peer has not called, whatever an earlier release leaves out.
   if (session.peer == options_.self) {

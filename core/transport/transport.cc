@@ -420,28 +420,11 @@ void Transport::run_session(Peer& peer, Session session) {
   env_.log.event("transport", fmt::format("disconnected from {}", to_string(peer.id)));
 }
 
-void Transport::write_loop(Peer& peer, Session& session) {
-  Bytes sending;
-  while (true) {
-    if (peer.outgoing.empty()) {
-      const auto ping_at = Deadline::in(env_.clock, options_.ping_interval);
-      if (!peer.outgoing_changed.wait(ping_at) && peer.outgoing.empty()) {
-        peer.outgoing.put(Outbox::Lane::control, FrameKind::ping, {});
-      }
-      continue;
-    }
-    sending.clear();
-    peer.outgoing.take(sending, session.sending.get());
-    if (!session.connection->write(sending, Deadline::in(env_.clock, options_.idle_timeout))) {
-      session.connection->reset();  // Wakes the reader, which ends the session.
-      return;
-    }
-  }
-}
-
 void Transport::read_loop(Peer& peer, Session& session) {
   PartReader parts(options_.body_bytes_max);
   const auto take = [&](const Frame& frame) -> Result<void> {
+    // A newer session may be with another run, so `peer` cannot say whose mark this is.
+    if (frame.kind == FrameKind::ping) on_ping(session, frame.body);
     if (frame.kind != FrameKind::part || peer.version < kVersionOfParts) {
       return dispatch(peer, frame);
     }
@@ -501,6 +484,7 @@ Result<void> Transport::dispatch(Peer& peer, const Frame& frame) {
     case FrameKind::part:
     case FrameKind::hello:
     case FrameKind::proof:
+    case FrameKind::recall:
       break;
   }
   const auto kind = static_cast<std::uint8_t>(frame.kind);

@@ -3,7 +3,7 @@
 // Of two nodes the one with the smaller id dials, or the other if it does not in time. Peers are
 // those named at start and those that configurations name while it runs (set_peer). A session
 // begins with a handshake (handshake.h) and is given up when nothing was heard for `idle_timeout`;
-// each side pings when it has nothing else to say. Raft messages are sent if they can be and
+// each side pings at least once in each interval. Raft messages are sent if they can be and
 // dropped if they cannot: Raft repeats what matters. What waits to be written waits in lanes
 // (outbox.h), so that a large message does not hold up a small one, whichever of them was there
 // before. What is too large for one frame travels in parts (parts.h).
@@ -55,6 +55,7 @@ struct TransportOptions {
   std::uint64_t bootstrapped_ms = 0;          // Goes with `cluster`; see Hello.
   std::vector<Bytes> other_secrets = {};      // A peer may prove one of these instead of `secret`.
   bool may_use_leases = true;                 // Peers are told (core/raft/early_election.cc).
+  PeerMarks* marks = nullptr;  // Outlives the transport; null: pings are empty.
 };
 
 // Handlers for messages that arrive. All are called on the transport's fibers.
@@ -82,6 +83,9 @@ class TransportHandler {
   virtual void on_claimed(const Session&) {}
   // The witness has shown that another node with this node's id is running. Must not suspend.
   virtual void on_namesake(NodeId /*witness*/) {}
+  // The witness has shown that this node's disk was rolled back. The node has no sessions until
+  // Transport::renew_incarnation(). Must not suspend.
+  virtual void on_rolled_back(NodeId /*witness*/) {}
 };
 
 class Transport : public MessageSender {
@@ -110,6 +114,8 @@ class Transport : public MessageSender {
   void renew_secrets(std::vector<Bytes> secrets);
   // Makes every peer prove itself in a new session. Calls that are under way get time to finish.
   void renew_sessions();
+  // REQUIRES: the handler has heard of a rollback, and the new incarnation is durable.
+  void renew_incarnation(Incarnation incarnation);
 
   // Sets what this node's hellos say from now on.
   void tell_key_use(KeyUse use) { key_use_ = use; }
@@ -162,6 +168,7 @@ class Transport : public MessageSender {
   void read_loop(Peer& peer, Session& session);
   void write_loop(Peer& peer, Session& session);
   Result<void> dispatch(Peer& peer, const Frame& frame);
+  void on_ping(const Session& session, BytesView body);
   Result<void> on_heartbeats(Peer& peer, BytesView body);
   void on_request(Peer& peer, BytesView body);
   void serve_waiting_calls();
@@ -178,6 +185,8 @@ class Transport : public MessageSender {
   Result<void> check_no_namesake(Session& session, Deadline deadline);
   Result<void> check_cluster(const Session& session, ClusterIdentity ours);
   Result<void> check_no_renewal_since(std::uint64_t renewals) const;
+  Result<void> compare_marks(Session& session, const Hello& ours, Deadline deadline);
+  Result<void> check_is_current(const Hello& ours) const;
   void begin_retiring(Peer& peer);
   void end_when_idle(Peer& peer, std::uint64_t session);
   bool has_calls_to(NodeId peer) const;
@@ -192,11 +201,12 @@ class Transport : public MessageSender {
   Peer& find_or_add(NodeId id);
 
   Env& env_;
-  const TransportOptions options_;
+  TransportOptions options_;
   TransportHandler& handler_;
   ClusterIdentity cluster_;
   std::vector<Bytes> secrets_;
-  std::uint64_t renewals_ = 0;  // Counts the calls of renew_sessions().
+  std::uint64_t renewals_ = 0;  // Counts the calls of renew_sessions(), and rollbacks.
+  bool is_rolled_back_ = false;
   KeyUse key_use_ = KeyUse::untold;
   std::uint64_t bootstrapped_ms_ = options_.bootstrapped_ms;
   std::map<NodeId, ClusterIdentity> clusters_heard_;

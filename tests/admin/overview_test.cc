@@ -290,6 +290,16 @@ TEST_F(OverviewTest, AStalledJobIsNotWell) {
             "leader");
 }
 
+TEST_F(OverviewTest, ARollbackIsAReasonUntilTheNodeIsAdmittedAndKeepsItsDate) {
+  other.rolled_back_ms = 1000;
+  other.groups.begin()->second.awaits_admission = true;
+  EXPECT_TRUE(reasons(look()).ends_with("rollback n1"));
+  other.groups.begin()->second.awaits_admission = false;
+  const Json overview = look();
+  EXPECT_EQ(reasons(overview), "");
+  EXPECT_EQ(overview.at("nodes").at(0).at("rolled_back_at"), "1970-01-01T00:00:01.000Z");
+}
+
 TEST_F(OverviewTest, AClockThatIsOffIsNamed) {
   clock_error = 400;
   EXPECT_EQ(reasons(look()), "");

@@ -63,6 +63,7 @@ TEST(StormPartsTest, EachRareEpisodeTakesItsPath) {
       {"joining_machine", "all protocols: a machine joined"},
       {"new_peer_secret", "secrets: a node gave up the peers' old secret"},
       {"lost_keys", "secrets: a node without its keys refused"},
+      {"restored_image", "rollback: a restored machine rejoined"},
       {"drain", "operator: a node was drained"},
       {"full_listener", "probe: it met a full listener"},
       {"wrong_row", "scrub: found damage"},

@@ -131,6 +131,8 @@ int Operator::tell_overview(const std::string& body, const std::string& why_not)
     rows.push_back({node.id, none_as_dash(node.version),
                     node.disk_free ? fmt::format("{} MB", *node.disk_free / 1'000'000) : "-",
                     node.is_draining ? "drains" : ""});
+    if (node.rolled_back_at.empty() || node.is_draining) continue;
+    rows.back().back() = "disk rolled back, noticed " + node.rolled_back_at;
   }
   fmt::print("{}", table(rows));
   return code;

@@ -98,7 +98,8 @@ Result<OverviewView> parse_overview(const std::string& body) {
                           .disk_free = free == nullptr || free->is_null()
                                            ? std::nullopt
                                            : std::optional(number_at(node, "disk_free")),
-                          .is_draining = node.contains("draining") && node.at("draining") == true});
+                          .is_draining = node.contains("draining") && node.at("draining") == true,
+                          .rolled_back_at = text_at(node, "rolled_back_at")});
   }
   return view;
 }

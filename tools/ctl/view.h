@@ -69,6 +69,7 @@ struct OverviewView {
     std::string version;
     std::optional<std::uint64_t> disk_free;
     bool is_draining = false;
+    std::string rolled_back_at = {};
   };
 
   bool is_well = false;

@@ -51,6 +51,8 @@ void ClusterNarrator::hear_frame(std::uint32_t from, std::uint32_t to, const raf
       return say(MessageKind::session, "hello");
     case raft::FrameKind::proof:
       return say(MessageKind::session, "proof");
+    case raft::FrameKind::recall:
+      return say(MessageKind::session, "recalls the peer's mark");
     case raft::FrameKind::ping:
       return say(MessageKind::session, "ping");
     case raft::FrameKind::part:

@@ -138,6 +138,14 @@ void ExploredNode::lose_state_and_restart() {
   crash_and_restart();
 }
 
+void ExploredNode::restart_as_image(Incarnation renewed) {
+  crash_and_restart();
+  observed_.incarnation = renewed;
+  effects_.has_new_durable_log = true;
+  core_->renew_incarnation(renewed, now());
+  after_input();
+}
+
 bool ExploredNode::damage_command(std::uint64_t nth) {
   for (auto entry = durable_log_.rbegin(); entry != durable_log_.rend(); ++entry) {
     if (entry->kind != raft::EntryKind::command || nth-- > 0) continue;

@@ -85,6 +85,8 @@ class ExploredNode {
   void send_chunks(bool are_last);
   bool sends_snapshots() const { return !snapshots_.empty(); }
   void lose_state_and_restart();
+  // This copy of a node starts as the image of its disk, and learns of that from its first peer.
+  void restart_as_image(Incarnation renewed);
   // Damages the nth newest command on the disk, which every later start finds. Returns false if
   // there is none.
   bool damage_command(std::uint64_t nth);

@@ -1,6 +1,7 @@
 #include "scenarios/node/model/model_check.h"
 
 #include <map>
+#include <set>
 #include <utility>
 
 #include "core/storage/data_directory.h"
@@ -10,6 +11,33 @@
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {
+
+namespace {
+
+// In the model this replica is wiped. So it must hear nothing that it could answer.
+class RolledBackReplica final : public raft::ReplicaObserver {
+ public:
+  RolledBackReplica(model::GroupModel& group, const raft::Options& options)
+      : group_(group), self_(group.replica_of(options.id, options.incarnation)) {}
+
+  void on_received(NodeId from, Incarnation, const raft::Message&) override {
+    group_.fail(
+        self_, "greet.has_forgotten_nothing",
+        "its disk was rolled back, and it listens to " + to_string(from) + " as the same member");
+  }
+  void on_sent(NodeId, const raft::Message&) override {}
+  void on_write(const raft::Ready&) override {}
+  void on_synced(raft::WriteId) override {}
+  std::uint64_t on_read_asked() override { return 0; }
+  void on_read_confirmed(std::uint64_t, raft::LogIndex) override {}
+  void on_read_under_lease(raft::LogIndex) override {}
+
+ private:
+  model::GroupModel& group_;
+  const model::Replica self_;
+};
+
+}  // namespace
 
 // The same machines may hold one cluster after another, for instance after a restore.
 class ModelCheck::Groups {
@@ -33,6 +61,7 @@ class ModelCheck::Groups {
   model::GroupModel& default_group() { return groups_.at({newest_, GroupId(0)}); }
 
   model::Shared shared;
+  std::set<Incarnation> rolled_back;
 
  private:
   std::map<Incarnation, ClusterIdentity> clusters_;
@@ -42,9 +71,15 @@ class ModelCheck::Groups {
 
 ModelCheck::ModelCheck(RunContext& context, Cluster& cluster)
     : groups_(std::make_unique<Groups>(context)) {
-  cluster.observe_replicas([this](sim::Machine& machine, const raft::StartedReplica& replica) {
-    return std::make_unique<model::ReplicaSteps>(groups_->group_of(machine, replica), replica);
-  });
+  cluster.observe_replicas(
+      [this](sim::Machine& machine,
+             const raft::StartedReplica& replica) -> std::unique_ptr<raft::ReplicaObserver> {
+        model::GroupModel& group = groups_->group_of(machine, replica);
+        if (groups_->rolled_back.contains(replica.options.incarnation)) {
+          return std::make_unique<RolledBackReplica>(group, replica.options);
+        }
+        return std::make_unique<model::ReplicaSteps>(group, replica);
+      });
 }
 
 ModelCheck::~ModelCheck() {
@@ -55,6 +90,10 @@ ModelCheck::~ModelCheck() {
 
 std::uint64_t ModelCheck::begin_probe() {
   return ++groups_->shared.probes;
+}
+
+void ModelCheck::on_rolled_back(Incarnation directory) {
+  groups_->rolled_back.insert(directory);
 }
 
 // Any sibling may have confirmed the probe, and its disk may have been wiped since.

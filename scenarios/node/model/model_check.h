@@ -23,6 +23,8 @@ class ModelCheck {
   std::uint64_t begin_probe();
   // A node of this machine has answered that probe with 200.
   void on_probe_passed(NodeId machine, std::uint64_t probe);
+  // This directory has gone back to an image, and every peer has seen a later state of it.
+  void on_rolled_back(Incarnation directory);
 
  private:
   class Groups;

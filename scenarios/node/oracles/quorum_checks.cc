@@ -109,6 +109,15 @@ void QuorumChecks::on_wiped(NodeId node) {
   }
 }
 
+std::function<void()> QuorumChecks::take_image(NodeId node) {
+  return [this, node, then = members_] {
+    on_wiped(node);
+    for (const auto& [key, member] : then) {
+      if (key.first == node) members_[key] = member;
+    }
+  };
+}
+
 void QuorumChecks::on_leader(NodeId node, GroupId id, raft::Term term, sim::TrueTime now) {
   Election& election = groups_[id].elections[term];
   if (!election.leader) election.leader = node;

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -40,6 +41,8 @@ class QuorumChecks {
   void on_durable_entry(NodeId node, GroupId group, const raft::Entry& entry, sim::TrueTime now);
   void on_durable_start(NodeId node, GroupId group, const raft::LogStart& start, bool is_restart);
   void on_wiped(NodeId node);
+  // Returns a function that takes what is known of the node's disk back to this moment.
+  std::function<void()> take_image(NodeId node);
 
   // --- what was heard and said ---
 

@@ -384,6 +384,16 @@ void RaftChecks::on_wiped(NodeId node) {
   }
 }
 
+std::function<void()> RaftChecks::take_image(NodeId node) {
+  return [this, node, then = members_, restore_quorums = quorums_.take_image(node)] {
+    on_wiped(node);
+    restore_quorums();
+    for (const auto& [key, member] : then) {
+      if (key.first == node) members_[key] = member;
+    }
+  };
+}
+
 bool RaftChecks::quorum_has_held(GroupId id, raft::Term term) const {
   const auto group = groups_.find(id);
   if (group == groups_.end()) return false;

@@ -96,6 +96,8 @@ class RaftChecks {
   void on_restart(NodeId node);
   // The node's disk is gone: what comes back under its name has promised nothing.
   void on_wiped(NodeId node);
+  // Returns a function that takes what is known of the node's disk back to this moment.
+  std::function<void()> take_image(NodeId node);
 
   // For reports, and for the proof that the checks still look.
   struct Seen {

@@ -290,6 +290,21 @@ void Storm::end_epoch() {
   if (lease_checks_) lease_checks_->set_groups(0);
 }
 
+std::function<void()> Storm::take_image(std::size_t node, Incarnation directory) {
+  sim::Machine& machine = cluster_->machine(node + 1);
+  return [this, node, directory, &machine, image = machine.disk().visible_content(),
+          tap = *log_taps_[node], restore = raft_checks_.take_image(cluster_->id_of(node + 1))] {
+    CHECK(!machine.is_running());
+    machine.disk().fill(image);
+    log_taps_[node] = std::make_unique<LogTap>(tap);
+    log_taps_[node]->on_power_loss(machine);  // What was not synced then is durable now.
+    machine.disk().set_tap(log_taps_[node].get());
+    restore();
+    if (model_) model_->on_rolled_back(directory);
+    rolled_back_.insert(node);
+  };
+}
+
 std::optional<std::size_t> Storm::latest_leader() const {
   if (!is_first_epoch_) {
     const auto number = cluster_->leader_of(GroupId(0));

@@ -137,6 +137,9 @@ class Storm : public ApplyObserver {
   void end_epoch();
   // This node's disk is damaged beyond the fault budget. It may end, and keeps its disk.
   void excuse_ends_of(std::size_t node) { damaged_.insert(node); }
+  // Returns a function that puts the node's disk back to this moment, and tells the oracles.
+  // REQUIRES: the node is down at that call, and every peer has seen a later state of `directory`.
+  std::function<void()> take_image(std::size_t node, Incarnation directory);
   // The healing leaves no node dead.
   void keep_all_nodes() { keeps_all_nodes_ = true; }
 
@@ -219,6 +222,7 @@ class Storm : public ApplyObserver {
   bool is_admitted(std::size_t node);
   void demand_undisturbed_leader();
   void compare_contents();
+  void check_no_false_rollback();
   bool core_serves(Env& env);
   void watch_for_leaders();
   void stop_clock_of_leader(std::size_t leader);
@@ -258,6 +262,7 @@ class Storm : public ApplyObserver {
   sim::TrueTime rage_ends_;
   std::vector<std::size_t> core_;     // Positions of the nodes that are healed.
   std::set<std::size_t> damaged_;
+  std::set<std::size_t> rolled_back_;
   bool keeps_all_nodes_ = false;
   bool has_begun_ = false;
   bool is_first_epoch_ = true;

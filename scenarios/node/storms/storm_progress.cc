@@ -255,7 +255,17 @@ void Storm::stop_orderly() {
   }
 }
 
+void Storm::check_no_false_rollback() {
+  for (std::size_t node = 0; node < cluster_->size(); ++node) {
+    const bool is_accused = cluster_->machine(node + 1).disk().visible_file(Rollback::kPath);
+    if (!is_accused || rolled_back_.contains(node)) continue;
+    context_.fail("rollback", "false alarm",
+                  fmt::format("n{} gave up its votes, but its disk had not gone back", node + 1));
+  }
+}
+
 void Storm::check() {
+  check_no_false_rollback();
   if (is_first_epoch_) raft_checks_.finish();
   if (context_.report.failed()) return;
   if (options_.keeps_writes) s3_->check();

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <map>
 
 #include "scenarios/node/walk/walk_operator.h"
 
@@ -111,6 +112,7 @@ class Walk {
     if (attend != 0 && !draws_.chance(laziness_)) cluster_.work(attend, Mishap::none);
     strike_if_exposed(id);
     if (refusal_odds_ > 0 && refusals_.chance(refusal_odds_)) refuse_some(id);
+    if (image_odds_ > 0 && imaging_.chance(image_odds_)) take_or_restore_image(id);
     if (is_damaged(id) && damage_.chance(50'000)) {
       cluster_.fetch_entries(id, NodeId(1 + damage_.choose(size())));
     }
@@ -191,6 +193,9 @@ class Walk {
 
   std::uint64_t size() const { return cluster_.nodes().size(); }
   bool is_damaged(NodeId id) { return !cluster_.node(id).core().log().damaged().empty(); }
+  bool has_last_disk(NodeId id) {
+    return cluster_.node(id).observed().incarnation.value + 1 == OrderChecks::kDisksOfANode;
+  }
   NodeId any_node() { return NodeId(1 + draws_.choose(size())); }
 
   // Returns any node if none takes itself for a leader.
@@ -244,14 +249,22 @@ class Walk {
   }
 
   void restart(NodeId id, Loss loss) {
-    const std::uint64_t disks = cluster_.node(id).observed().incarnation.value + 1;
-    if (loss == Loss::disk && disks == OrderChecks::kDisksOfANode) return;
+    if (loss == Loss::disk && has_last_disk(id)) return;
     has_lost_data_ = has_lost_data_ || loss != Loss::memory;
     if (rot_ > 0 && damage_.chance(rot_)) {
       cluster_.damage_command(id, damage_.choose(4));
     }
     cluster_.restart(id, loss);
     if (!draws_.chance(200'000)) connect(id);
+  }
+
+  void take_or_restore_image(NodeId id) {
+    const auto [image, is_new] = images_.try_emplace(id, cluster_.node(id));
+    if (is_new || has_last_disk(id)) return;
+    has_lost_data_ = true;
+    cluster_.restore(image->second);
+    if (imaging_.chance(700'000)) images_.erase(image);
+    connect(id);
   }
 
   // The loser of an election must not take itself for the last leader.
@@ -401,6 +414,9 @@ class Walk {
   const std::uint32_t rot_ = sim::pick(damage_, {0U, 0U, 0U, 400'000U});  // It strikes at restarts.
   sim::ChoiceStream& refusals_ = context_.choices.stream("walk/refusals");
   const std::uint32_t refusal_odds_ = sim::pick(refusals_, {0U, 0U, 5'000U, 30'000U});
+  sim::ChoiceStream& imaging_ = context_.choices.stream("walk/images");
+  const std::uint32_t image_odds_ = sim::pick(imaging_, {0U, 0U, 0U, 0U, 0U, 2'000U});
+  std::map<NodeId, ExploredNode> images_;
   std::pair<raft::Term, raft::LogIndex> last_news_;
   bool has_lost_data_ = false;
 };

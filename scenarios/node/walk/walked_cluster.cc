@@ -127,6 +127,17 @@ void WalkedCluster::restart(NodeId id, Loss loss) {
   look_at(id);
 }
 
+void WalkedCluster::restore(const ExploredNode& image) {
+  const NodeId id = image.observed().node;
+  record(id, sim::Kind::end, [] { return "goes back to an image of its disk"; });
+  count_fault("walk.restored_image");
+  const Incarnation next = node(id).observed().incarnation.next();
+  nodes_[id.value - 1] = std::make_unique<ExploredNode>(image);
+  node(id).restart_as_image(next);
+  record(id, sim::Kind::start, [] { return "starts"; });
+  look_at(id);
+}
+
 void WalkedCluster::damage_command(NodeId id, std::uint64_t nth) {
   if (!node(id).damage_command(nth)) return;
   record(id, sim::Kind::log, [] { return "has a damaged entry on its disk"; });

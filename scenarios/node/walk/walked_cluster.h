@@ -56,6 +56,8 @@ class WalkedCluster : private Narrator, private Random {
   void refuse(NodeId id, NodeId peer);
   enum class Loss { memory, state, disk };
   void restart(NodeId id, Loss loss);
+  // Puts an earlier copy of a node in its place.
+  void restore(const ExploredNode& image);
   // See ExploredNode::damage_command().
   void damage_command(NodeId id, std::uint64_t nth);
   // Offers the node what a peer's log has at the indexes of its damaged entries, in any term.

@@ -394,7 +394,7 @@ TEST_F(StrangerTest, AnotherClusterOrNameIsRefused) {
 TEST_F(StrangerTest, AHelloOfAnEarlierReleaseEndsBeforeTheClustersIdentity) {
   restart(1, in_cluster(0xa));
   const Bytes whole = encode(hello_of_n2());
-  for (const std::size_t left_out : {18, 10, 1}) {  // Later releases end after it.
+  for (const std::size_t left_out : {26, 18, 9, 8}) {  // Later releases end after it.
     Bytes octets;
     append_frame(octets, FrameKind::hello, {}, BytesView(whole).substr(0, whole.size() - left_out));
     answer_with(octets);

@@ -61,6 +61,9 @@ void add_disaster(StormDraft& draft);
 // damage.cc
 void add_damage(StormDraft& draft);
 
+// restored_image.cc
+void add_restored_image(StormDraft& draft);
+
 // stored_rows_check.cc
 void add_stored_rows(StormDraft& draft);
 

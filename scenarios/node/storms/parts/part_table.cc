@@ -60,6 +60,8 @@ std::vector<StormPart> episode_rows() {
     {"damage", add_damage, 0, kStableReplicas | kJobs | kLargeChunks,
      kFaultBudget | kReadableValues,
      {{"one_voter", 200}}},
+    {"restored_image", add_restored_image, 120,
+     kFaultBudget | kThreeVoters | kFixedMembers | kNewVersions, kFaultBudget},
   };
 }
 

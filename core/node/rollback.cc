@@ -1,0 +1,50 @@
+// Tested by tests/core/node/rollback_test.cc and the storm's part restored_image.
+#include "core/node/rollback.h"
+
+#include <string>
+#include <utility>
+
+#include "core/base/number.h"
+#include "core/node/small_files.h"
+#include "core/placement/checked_file.h"
+
+namespace keelson {
+
+namespace {
+
+placement::CheckedFile rollback_file() {
+  return {Rollback::kPath, "keelson rollback 1\n"};
+}
+
+}  // namespace
+
+void Rollback::open(Deadline deadline) {
+  const auto stored = rollback_file().read(env_.disk, deadline);
+  if (stored && *stored) noticed_ms_ = parse_number<std::int64_t>(**stored);
+}
+
+void Rollback::renew(NodeId witness, storage::Identity identity,
+                     std::function<void(Incarnation)> on_renewed) {
+  SOMETIMES(env_.marks, "node: learned that its disk was rolled back");
+  env_.log.event(
+      "node", "its disk was rolled back: " + to_string(witness) +
+                  " has seen a longer log here. This node has no vote until it is admitted again");
+  const std::int64_t now_ms = env_.clock.wall_ms();
+  noticed_ms_ = now_ms;
+  identity.incarnation = storage::draw_incarnation(env_);
+  fiber_.spawn("new incarnation", [this, now_ms, identity, done = std::move(on_renewed)] {
+    for (auto stored = store(identity, now_ms); !stored; stored = store(identity, now_ms)) {
+      env_.log.event("node", "cannot store its new incarnation: " + stored.error().message);
+      env_.scheduler.sleep_for(std::chrono::seconds(1));
+    }
+    done(identity.incarnation);
+  });
+}
+
+Result<void> Rollback::store(const storage::Identity& identity, std::int64_t now_ms) {
+  TRY(rollback_file().write(env_.disk, std::to_string(now_ms), Deadline::never()));
+  TRY(storage::write_identity(env_.disk, identity, Deadline::never()));
+  return copy_small_file(env_.disk, "IDENTITY", Deadline::never());
+}
+
+}  // namespace keelson

@@ -1,0 +1,146 @@
+// Machines that start from older images of their disks.
+#include <gtest/gtest.h>
+
+#include <array>
+
+#include "core/recovery/recovery.h"
+#include "sim/disk/sim_disk.h"
+#include "tests/core/node/world_of_nodes.h"
+#include "tests/core/storage/one_machine.h"
+
+namespace keelson {
+namespace {
+
+using namespace std::chrono_literals;
+
+// n1 leads at first.
+class ImagedCluster : public WorldOfNodes {
+ public:
+  ImagedCluster() { CHECK(elect() == 1); }
+
+  sim::Machine& machine(std::size_t number) { return cluster().machine(number); }
+  Node& node(std::size_t number) { return *cluster().node(number); }
+  sim::DiskContent image_of(std::size_t number) { return machine(number).disk().visible_content(); }
+  void start_from(std::size_t number, const sim::DiskContent& image) {
+    machine(number).kill();
+    machine(number).disk().fill(image);
+    machine(number).restart();
+  }
+  bool write(std::size_t number) {
+    return on(number, [&](Node& at) {
+      const Deadline deadline = Deadline::in(machine(number).clock(), 3s);
+      return at.coordinator().execute({.mutations = {{"key", "value"}}}, deadline).has_value();
+    });
+  }
+  void expect_three_voters() {
+    run_for(3s);
+    EXPECT_EQ(node(elect()).raft().core(GroupId(0)).configuration().voters_count(), 3U);
+    for (const std::size_t each : {1, 2, 3})
+      EXPECT_TRUE(node(each).groups_before_rollback().empty());
+  }
+};
+
+TEST(RollbackTest, OnePeerKeepsARestoredNodeFromCountingUntilAMajorityAdmitsIt) {
+  using End = void (sim::Machine::*)();
+  for (const auto [victim, witness, third] : {std::array{3, 1, 2}, {3, 2, 1}, {1, 2, 3}}) {
+    for (const End end : {End(), End(&sim::Machine::kill), End(&sim::Machine::crash)}) {
+      SCOPED_TRACE(testing::Message() << "n" << witness << " remembers n" << victim);
+      ImagedCluster nodes;
+      const sim::DiskContent image = nodes.image_of(victim);
+      ASSERT_TRUE(nodes.write(1));
+      nodes.run_for(600ms);
+      nodes.machine(third).kill();
+      if (end != nullptr) {
+        (nodes.machine(witness).*end)();
+        nodes.machine(witness).restart();
+      }
+      nodes.start_from(victim, image);
+      nodes.run_for(1s);
+      EXPECT_FALSE(nodes.write(witness));
+      EXPECT_EQ(nodes.leader(), 0U);
+      nodes.cluster().start();
+      nodes.expect_three_voters();
+      EXPECT_TRUE(nodes.node(victim).rollback().noticed_ms());
+      EXPECT_FALSE(nodes.node(witness).rollback().noticed_ms());
+    }
+  }
+}
+
+TEST(RollbackTest, OneLostAcknowledgementIsNoticedAndTheNodeRemembersThat) {
+  ImagedCluster nodes;
+  nodes.run_for(200ms);
+  nodes.machine(2).kill();
+  const sim::DiskContent image = nodes.image_of(3);
+  ASSERT_TRUE(nodes.write(1));
+  nodes.start_from(3, image);
+  nodes.run_for(1s);
+  nodes.machine(1).kill();
+  nodes.machine(3).crash();
+  for (const std::size_t each : {2, 3}) nodes.machine(each).restart();
+  nodes.run_for(2s);
+  EXPECT_EQ(nodes.leader(), 0U);
+  EXPECT_TRUE(nodes.node(3).rollback().noticed_ms());
+}
+
+TEST(RollbackTest, TheSameImageIsNoticedEachTime) {
+  ImagedCluster nodes;
+  const sim::DiskContent image = nodes.image_of(3);
+  ASSERT_TRUE(nodes.write(1));
+  nodes.run_for(600ms);
+  for (int time = 0; time < 2; ++time) {
+    nodes.start_from(3, image);
+    nodes.expect_three_voters();
+    EXPECT_TRUE(nodes.node(3).rollback().noticed_ms());
+  }
+}
+
+TEST(RollbackTest, ImagesOfThreeAgesServeAfterOneRecovery) {
+  ImagedCluster nodes;
+  std::vector<sim::DiskContent> images;
+  for (const std::size_t each : {1, 2, 3}) {
+    ASSERT_TRUE(nodes.write(1));
+    nodes.run_for(600ms);
+    images.push_back(nodes.image_of(each));
+  }
+  for (const std::size_t each : {1, 2, 3}) nodes.start_from(each, images[each - 1]);
+  nodes.run_for(2s);
+  EXPECT_EQ(nodes.node(2).groups_before_rollback(), std::vector{GroupId(0)});
+  const auto recovered = nodes.on(
+      1, [](Node& node) { return node.recovery().recover({GroupId(0)}, {}, Deadline::never()); });
+  ASSERT_TRUE(recovered);
+  EXPECT_EQ(recovered->at(0).node, NodeId(3));
+  nodes.expect_three_voters();
+  EXPECT_TRUE(nodes.write(1));
+}
+
+TEST(PeerMarksTest, AMarkIsComparedWithTheLogOfItsRun) {
+  OneMachine().run([](Env& env) {
+    raft::PeerMarks marks(env, 10);
+    marks.note_synced(20);
+    const raft::RunId earlier(2);
+    EXPECT_FALSE(marks.has_forgotten({earlier, 10}));
+    EXPECT_TRUE(marks.has_forgotten({earlier, 11}));
+    EXPECT_FALSE(marks.has_forgotten({marks.own().run, 20}));
+    EXPECT_TRUE(marks.has_forgotten({marks.own().run, 21}));
+  });
+}
+
+TEST(PeerMarksTest, NeitherALateMarkNorDamageChangesAStoredOne) {
+  OneMachine machine;
+  machine.run([](Env& env) {
+    raft::PeerMarks marks(env, 0);
+    marks.start(1s, Deadline::never());
+    for (const std::uint64_t synced : {7, 5}) marks.note_peer(Incarnation(1), {{}, synced});
+    marks.stop(Deadline::never());
+  });
+  const Bytes file = machine.disk().read_visible(raft::PeerMarks::kPath).value_or("");
+  EXPECT_EQ(raft::PeerMarks::decode(file)[Incarnation(1)].synced, 7U);
+  for (std::size_t at = 0; at < file.size(); ++at) {
+    Bytes damaged = file;
+    damaged[at] ^= 8;
+    EXPECT_TRUE(raft::PeerMarks::decode(damaged).empty()) << at;
+  }
+}
+
+}  // namespace
+}  // namespace keelson
