@@ -42,7 +42,8 @@ AdminApi::AdminApi(const AdminGround& ground, AdminSettings settings)
       leaders_(ground.clock, ground.view, ground.control, authenticator_, audit_),
       operators_(ground.clock, ground.view, ground.control, leaders_),
       peers_(ground.clock, ground.scheduler, ground.control, authenticator_),
-      overview_(ground.clock, ground.view, ground.control, peers_),
+      overview_(ground.machine_clock != nullptr ? *ground.machine_clock : ground.clock, ground.view,
+                ground.control, peers_),
       audit_api_(audit_, ground.view, peers_),
       forwarding_(
           {.clock = ground.clock,

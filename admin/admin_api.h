@@ -59,6 +59,7 @@ struct AdminGround {
   const KeyHeat* heat = nullptr;
   placement::Placement* placement = nullptr;  // Without it there is no endpoint "growth".
   recovery::Recovery* recovery = nullptr;     // Without it there is no endpoint "recovery".
+  const Clock* machine_clock = nullptr;       // Is set if `clock` is that of a majority.
 };
 
 struct AdminSettings {

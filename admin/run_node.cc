@@ -79,7 +79,7 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
 
   control = std::make_unique<admin::NodeControl>(env, node, hooks.disk_size);
   listener = std::make_unique<admin::AdminListener>(
-      admin::AdminGround{.clock = env.clock,
+      admin::AdminGround{.clock = node.clock(),
                          .scheduler = env.scheduler,
                          .random = env.random,
                          .log = env.log,
@@ -91,7 +91,8 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
                          .queues = &node.queues(),
                          .heat = &node.heat(),
                          .placement = &node.placement(),
-                         .recovery = &node.recovery()},
+                         .recovery = &node.recovery(),
+                         .machine_clock = &env.clock},
       admin_settings(node));
   node.serve_admin_calls([&listener, &control](NodeId from, Bytes request) {
     if (auto reply = control->serve_backup_part(request)) return *std::move(reply);

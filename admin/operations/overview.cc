@@ -143,7 +143,7 @@ void Overview::ask(const std::vector<NodeId>& nodes, const std::string& about, c
     if (!known) known = NodeReport{.id = node, .wall_ms = asked_ms};
     // The node read its clock between the question and its own reply, however late others were.
     const std::int64_t ahead = known->wall_ms - (asked_ms + in_ms(reply.took));
-    clock_errors_[node] = std::max({ahead, asked_ms - known->wall_ms, std::int64_t{0}});
+    clock_errors_[node] = std::clamp<std::int64_t>(0, ahead, known->wall_ms - asked_ms);
   }
 }
 

@@ -29,7 +29,7 @@
 //   placement     the planner is stalled (core/placement/stalls.h)
 //   job           a background job has failed for a minute (core/aws/job_health.h)
 //   disk_low      the disk will be full soon
-//   clock         the node's clock and this one's are more than half a second apart
+//   clock         the node's clock is more than half a second off the median of all clocks
 //   certificate   a TLS certificate that the node shows ends within 14 days, or has ended
 #pragma once
 
@@ -142,6 +142,7 @@ class Overview {
   void judge_redundancy(const NodeReports& reports, std::vector<Reason>& reasons) const;
   void remember_commits(const NodeReports& reports);
   void judge_foreign(const NodeReports& reports, std::vector<Reason>& reasons) const;
+  void judge_clocks(std::vector<Reason>& reasons) const;
   static void judge_reach(const NodeReports& reports, std::vector<Reason>& reasons);
   void remember(const std::vector<Reason>& reasons);
 
@@ -156,7 +157,7 @@ class Overview {
   std::vector<Commits> commits_;
   GroupIndexes caught_up_to_;  // Every node was given time to apply these in this look.
   std::map<std::string, std::int64_t> since_;    // By code, node and group: since when it is so.
-  std::map<NodeId, std::int64_t> clock_errors_;  // In milliseconds, beyond what the answer took.
+  std::map<NodeId, std::int64_t> clock_errors_;  // In ms ahead of this node, beyond any doubt.
   std::map<NodeId, std::map<std::string, std::string>> listeners_;  // What each node told last.
 };
 

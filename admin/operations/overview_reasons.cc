@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <set>
 #include <tuple>
 
@@ -387,6 +388,25 @@ void Overview::judge_redundancy(const NodeReports& reports, std::vector<Reason>&
   }
 }
 
+// The wrong clock may be this node's own. Of two medians, the one nearer to it counts.
+void Overview::judge_clocks(std::vector<Reason>& reasons) const {
+  std::map<NodeId, std::int64_t> machines{{machine_of(view_.status().node_id), 0}};
+  for (const auto& [node, ahead] : clock_errors_) machines.emplace(machine_of(node), ahead);
+  std::vector<std::int64_t> all;
+  all.reserve(machines.size());
+  for (const auto& [machine, ahead] : machines) all.push_back(ahead);
+  std::sort(all.begin(), all.end());
+  const auto median = std::clamp<std::int64_t>(0, all[(all.size() - 1) / 2], all[all.size() / 2]);
+  const std::string others = all.size() > 2 ? "the majority" : to_string(view_.status().node_id);
+  for (const auto& [machine, ahead] : machines) {
+    if (std::abs(ahead - median) < kClockMs) continue;
+    reasons.push_back({.code = "clock",
+                       .text = fmt::format("The clock of {} is {} ms off that of {}.",
+                                           to_string(machine), std::abs(ahead - median), others),
+                       .node = machine});
+  }
+}
+
 std::vector<Reason> Overview::judge(const NodeReports& reports) {
   std::vector<Reason> reasons;
   judge_leaders(reports, reasons);
@@ -395,6 +415,7 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
   judge_reach(reports, reasons);
   judge_redundancy(reports, reasons);
   judge_lag(reports, reasons);
+  judge_clocks(reasons);
   for (const auto& [node, report] : reports) {
     if (report) judge_disk(*report, reasons);
     if (report && !report->key_problem.empty()) {
@@ -405,13 +426,6 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
     if (report) judge_damage(*report, reasons);
     if (report) judge_rollback(*report, reasons);
     if (report) judge_certificates(*report, clock_.wall_ms(), reasons);
-    const auto apart = clock_errors_.find(node);
-    if (apart == clock_errors_.end() || apart->second < kClockMs) continue;
-    reasons.push_back(
-        {.code = "clock",
-         .text = fmt::format("The clock of {} is {} ms off that of {}.", to_string(node),
-                             apart->second, to_string(view_.status().node_id)),
-         .node = node});
   }
   static constexpr std::string_view kWorstFirst[] = {
       "no_leader", "no_writes", "damage",      "rollback",   "foreign",

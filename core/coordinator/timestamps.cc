@@ -10,8 +10,8 @@ namespace keelson::kv {
 
 Timestamps::Timestamps(Env& env, const TimestampsOptions& options, const raft::RaftNode& raft,
                        CeilingSource& source)
-    : env_(env), options_(options), raft_(raft), source_(source), clock_(env.clock, options.ahead),
-      raised_at_(env.clock.now()), renewed_(env.scheduler) {}
+    : env_(env), options_(options), raft_(raft), source_(source), pace_(env.clock, options.ahead),
+      clock_(pace_, options.ahead), raised_at_(env.clock.now()), renewed_(env.scheduler) {}
 
 void Timestamps::continue_log(GroupId group, const GroupClock& log) {
   if (log.ceiling == Timestamp()) return;
@@ -20,6 +20,7 @@ void Timestamps::continue_log(GroupId group, const GroupClock& log) {
 }
 
 void Timestamps::raise_ceiling(Timestamp ceiling) {
+  if (ceiling > agreed_) pace_.note_ceiling(ceiling);
   agreed_ = std::max(agreed_, ceiling);
   if (ceiling > clock_.ceiling()) raised_at_ = env_.clock.now();
   clock_.raise_ceiling(ceiling);
@@ -126,13 +127,13 @@ void Timestamps::renew_if_leading(Deadline deadline) {
 
 RaiseCeiling Timestamps::proposal(Timestamp at_least) const {
   const Duration step = options_.ahead / 8;
-  return {.at_least = std::max(timestamp_of(env_.clock.wall_ms()) + options_.ahead,
+  return {.at_least = std::max(timestamp_of(pace_.wall_ms()) + options_.ahead,
                                at_least + step),
           .step = step};
 }
 
 bool Timestamps::is_high_enough(Timestamp ceiling, Timestamp at_least) const {
-  const Timestamp wall = timestamp_of(env_.clock.wall_ms());
+  const Timestamp wall = timestamp_of(pace_.wall_ms());
   return ceiling >= wall + options_.ahead / 2 && ceiling >= at_least + options_.ahead / 8;
 }
 

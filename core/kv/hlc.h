@@ -14,8 +14,8 @@
 // A wall clock that steps back, or that was fast and is put right, does not stop time: as long as
 // timestamps are ahead of the wall clock they go on at half the rate of the monotonic clock, so
 // that spans measured in them end, and the wall clock catches up. A wall clock that is fast is
-// followed to a quarter of `ahead` below the ceiling, and so drags nobody along; that of the
-// default group's leader decides for all.
+// followed to a quarter of `ahead` below the ceiling, and so drags nobody along. In a node, the
+// wall clock here is core/coordinator/log_pace.h, which goes by a majority of the machines.
 #pragma once
 
 #include <cstdint>

@@ -85,10 +85,10 @@ class Node::Adapters : public api::s3::BlobSharing {
            const raft::Transport& transport, kv::StateStore& state, kv::Store& store,
            kv::Coordinator& coordinator, recovery::Repairs& repairs, api::Metrics& to_show,
            api::RequestMemory& memory, const api::Credentials* credentials,
-           const KeyRequirement& keys)
+           const KeyRequirement& keys, const Clock& machine)
       : peer_versions(raft, transport, config.node_id),
         s3(env.clock, env.scheduler, env.random, store, credentials,
-           options_of_listener(config, env.workers, memory)),
+           options_of_listener(config, env.workers, memory, machine)),
         collectors(env, store, repairs),
         s3_collector(collectors.gate(s3.context()), coordinator,
                      {.interval = config.s3_collect_interval,
@@ -153,11 +153,12 @@ class Node::Adapters : public api::s3::BlobSharing {
   }
 
   api::s3::Options options_of_listener(const NodeConfig& config, Workers& workers,
-                                       api::RequestMemory& memory) const {
+                                       api::RequestMemory& memory, const Clock& machine) const {
     api::s3::Options options = s3_options(config, workers);
     options.domains = config.s3_domains;
     options.sharing = this;
     options.memory = &memory;
+    options.machine_clock = &machine;
     return options;
   }
 
@@ -213,7 +214,10 @@ class Node::Adapters : public api::s3::BlobSharing {
 };
 
 Node::Node(Env& env, NodeConfig config, raft::RaftObserver* observer)
-    : env_(env),
+    : clock_(env.clock, config.node_id, 2 * config.election_timeout,
+             [this] { return cluster_for_clock(); }),
+      env_{clock_,      env.network, env.disk,           env.random, env.scheduler,
+           env.workers, env.process, env.stop_requested, env.log,    env.marks},
       config_(std::move(config)),
       admin_keys_(config_.admin_keys),
       listener_tls_(config_.tls),
@@ -300,6 +304,7 @@ void Node::connect_peers(Shape stored) {
                                  .may_use_leases = config_.lease > Duration::zero()};
   options.peers.erase(config_.node_id);
   options.marks = marks_.get();
+  options.clock = &clock_;
   raft::TransportHandler& handler = *this;
   transport_ = std::make_unique<raft::Transport>(env_, std::move(options), handler);
   founding_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::founding);
@@ -375,10 +380,10 @@ void Node::start_placement() {
 
 Result<void> Node::open_listeners() {
   heat_ = std::make_unique<KeyHeat>(env_.clock, *coordinator_);
-  adapters_ =
-      std::make_unique<Adapters>(env_, config_, *raft_, *transport_, *state_, *heat_, *coordinator_,
-                                 recovery_->repairs(), metrics_, *request_memory_,
-                                 credentials_.empty() ? nullptr : &credentials_, *key_requirement_);
+  adapters_ = std::make_unique<Adapters>(
+      env_, config_, *raft_, *transport_, *state_, *heat_, *coordinator_, recovery_->repairs(),
+      metrics_, *request_memory_, credentials_.empty() ? nullptr : &credentials_, *key_requirement_,
+      clock_.machine());
   listeners_ = std::make_unique<Listeners>(
       env_,
       ListenerLimits{.connections_max = config_.connections_max,

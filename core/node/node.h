@@ -124,6 +124,7 @@ class Node : private raft::TransportHandler {
   std::string_view scheme(const std::string& listener_name) const;
 
   const NodeConfig& config() const { return config_; }
+  const Clock& clock() const { return clock_; }
   kv::Coordinator& coordinator() { return *coordinator_; }
   const Readiness& readiness() const { return *readiness_; }
   const KeyRequirement& key_requirement() const { return *key_requirement_; }
@@ -190,6 +191,7 @@ class Node : private raft::TransportHandler {
   Result<void> count_groups(const Shape& stored);
   Result<bool> found();
   void adopt_shape();
+  raft::MajorityClock::Cluster cluster_for_clock() const;
   void build_groups();
   void add_group(GroupId group, const std::map<NodeId, Incarnation>& founders);
   Result<void> adopt_group(const placement::NewGroup& group, Deadline deadline);
@@ -199,7 +201,8 @@ class Node : private raft::TransportHandler {
   Result<void> open_listeners();
   void hand_leadership_over(Deadline deadline);
 
-  Env& env_;
+  raft::MajorityClock clock_;
+  Env env_;            // It has that clock in the place of the machine's.
   NodeConfig config_;  // start() corrects its groups and peers; it does not change afterwards.
   api::Credentials credentials_;
   std::vector<Bytes> admin_tokens_;

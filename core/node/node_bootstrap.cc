@@ -37,6 +37,13 @@ void Node::adopt_shape() {
                                      config_.group_count, config_.peers.size()));
 }
 
+raft::MajorityClock::Cluster Node::cluster_for_clock() const {
+  const GroupId first(0);
+  if (raft_ == nullptr || !raft_->has_group(first)) return {};
+  return {.voters = raft_->core(first).configuration().voters_count(),
+          .stored_ms = kv::ms_of(state_->memory(first).clock.ceiling - config_.timestamps_ahead)};
+}
+
 // False when the node was asked to stop while it waited.
 Result<bool> Node::found() {
   if (!identity_.founders.empty()) return true;

@@ -14,7 +14,8 @@
 //   8   a body that is too large for one frame travels in parts (core/transport/parts.h).
 //   9   a shard that moves may have rows whose values are lost (core/kv/lost_value.h).
 //   10  each change of a bucket's policy rewrites its record (core/s3/access/rule_guard.h).
-//   11  nodes tell each other how far their logs have come (core/transport/peer_marks.h).
+//   11  nodes tell each other how far their logs have come (core/transport/peer_marks.h), and
+//       what their clocks say (core/transport/majority_clock.h).
 //
 // A node is only ever sent what belongs to the version agreed with it (MessageSender::version_of),
 // so a rolling upgrade mixes two versions in any order of nodes.

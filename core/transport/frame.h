@@ -11,7 +11,7 @@
 //             | heartbeats: see heartbeats.h
 //             | request:    request_id:u64 bytes        (a call)
 //             | reply:      request_id:u64 bytes
-//             | ping:       nothing, or synced:u64      (peer_marks.h)
+//             | ping:       nothing, or synced:u64 wall_ms:u64   (peer_marks.h, majority_clock.h)
 //             | recall:     run:u64 synced:u64          (the reader's own mark)
 //             | part:       see parts.h
 //             | namesake:   nothing: the reader is refused, as another node with its id is running

@@ -21,7 +21,7 @@ void Transport::write_loop(Peer& peer, Session& session) {
     sending.clear();
     const std::uint64_t synced = tells ? options_.marks->own().synced : 0;
     if (is_due || (synced != told && peer.outgoing.has_control())) {
-      const FixedInts body(synced);
+      const FixedInts body(synced, tells ? options_.clock->machine().wall_ms() : 0);
       append_frame(sending, FrameKind::ping, {}, tells ? body.view() : BytesView(),
                    session.sending.get());
       told = synced;
@@ -37,8 +37,10 @@ void Transport::write_loop(Peer& peer, Session& session) {
 
 void Transport::on_ping(const Session& session, BytesView body) {
   LogMark mark{.run = session.run};
-  if (options_.marks == nullptr || !take_packed(body, mark.synced)) return;
+  std::int64_t wall_ms = 0;
+  if (options_.marks == nullptr || !take_packed(body, mark.synced, wall_ms)) return;
   options_.marks->note_peer(session.incarnation, mark);
+  options_.clock->note_reading(session.peer, wall_ms);
 }
 
 }  // namespace keelson::raft

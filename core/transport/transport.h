@@ -23,6 +23,7 @@
 #include "core/runtime/task_group.h"
 #include "core/transport/handshake.h"
 #include "core/transport/heartbeats.h"
+#include "core/transport/majority_clock.h"
 #include "core/transport/outbox.h"
 #include "core/transport/peer_tls.h"
 #include "core/transport/refusal_log.h"
@@ -55,7 +56,9 @@ struct TransportOptions {
   std::uint64_t bootstrapped_ms = 0;          // Goes with `cluster`; see Hello.
   std::vector<Bytes> other_secrets = {};      // A peer may prove one of these instead of `secret`.
   bool may_use_leases = true;                 // Peers are told (core/raft/early_election.cc).
-  PeerMarks* marks = nullptr;  // Outlives the transport; null: pings are empty.
+  // Pings have a body only with these two, which outlive the transport. Both or none are null.
+  PeerMarks* marks = nullptr;
+  MajorityClock* clock = nullptr;
 };
 
 // Handlers for messages that arrive. All are called on the transport's fibers.

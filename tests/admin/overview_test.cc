@@ -31,7 +31,7 @@ class OverviewTest : public ListenerTest {
       const NodeId to = control.calls.back().first;
       const NodeReport healthy{.id = to,
                                .version = "0.1",
-                               .wall_ms = clock.wall_ms(),
+                               .wall_ms = clock.wall_ms() + clock_error_of_n3,
                                .sees = {{NodeId(1), 1}, {NodeId(2), 1}}};
       const NodeReport& asked = to == NodeId(1) ? other : healthy;
       return boost::json::serialize(
@@ -73,6 +73,7 @@ class OverviewTest : public ListenerTest {
   bool answers = true;  // n1.
   bool nobody_answers = false;
   std::int64_t clock_error = 0;
+  std::int64_t clock_error_of_n3 = 0;
 };
 
 TEST_F(OverviewTest, AHealthyClusterIsWellAndEveryNodeIsThere) {
@@ -307,6 +308,8 @@ TEST_F(OverviewTest, AClockThatIsOffIsNamed) {
   EXPECT_EQ(reasons(look()), "clock n1");
   clock_error = 2000;
   EXPECT_EQ(reasons(look()), "clock n1");
+  clock_error_of_n3 = 2000;
+  EXPECT_EQ(reasons(look()), "clock n2") << "this node itself is outvoted";
 }
 
 TEST_F(OverviewTest, ACertificateIsNamedTwoWeeksBeforeItsEnd) {

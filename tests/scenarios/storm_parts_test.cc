@@ -64,6 +64,7 @@ TEST(StormPartsTest, EachRareEpisodeTakesItsPath) {
       {"new_peer_secret", "secrets: a node gave up the peers' old secret"},
       {"lost_keys", "secrets: a node without its keys refused"},
       {"restored_image", "rollback: a restored machine rejoined"},
+      {"wrong_clocks", "clocks: the leader's was far ahead"},
       {"drain", "operator: a node was drained"},
       {"full_listener", "probe: it met a full listener"},
       {"wrong_row", "scrub: found damage"},

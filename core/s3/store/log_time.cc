@@ -25,13 +25,20 @@ Bytes clock_key(std::uint64_t node) {
   return kv::spread("s3") + Bytes("s3/clock-") + std::to_string(node);
 }
 
+// If all clocks leap, as after a suspension, this machine's knows that before the majority's does.
+std::int64_t later_clock_ms(const Context& context) {
+  const Clock* const machine = context.options.machine_clock;
+  return std::max(context.clock.wall_ms(), machine == nullptr ? 0 : machine->wall_ms());
+}
+
 }  // namespace
 
 Outcome<std::int64_t> log_time(const Context& context, Deadline deadline) {
   const Instant give_up = context.clock.now() + kPatience;
   while (true) {
     // Before the row: what is read later may only hold longer.
-    const std::int64_t now_ms = kv::ms_of(context.store.log_now());
+    const std::int64_t now_ms =
+        std::min(kv::ms_of(context.store.log_now()), context.clock.wall_ms());
     TRY(const auto found, context.store.get({MajorityTime::key()}, deadline));
     const MajorityTime majority = MajorityTime::of(found[0]);
     if (majority.ms > 0) return majority.correct(now_ms);
@@ -50,13 +57,13 @@ Outcome<std::int64_t> log_time(const Context& context, Deadline deadline) {
 
 Outcome<std::int64_t> date_of_write(const Context& context, Deadline deadline) {
   TRY(const auto found, context.store.get({MajorityTime::key()}, deadline));
-  return std::max(context.clock.wall_ms(), MajorityTime::of(found[0]).ms);
+  return std::max(later_clock_ms(context), MajorityTime::of(found[0]).ms);
 }
 
 Outcome<std::int64_t> date_in_bucket(const Context& context, Deadline deadline,
                                      std::string_view bucket) {
   const WriteSettings& settings = context.store.known_settings(bucket);
-  const std::int64_t own_ms = context.clock.wall_ms();
+  const std::int64_t own_ms = later_clock_ms(context);
   // A node that has just started may not know the log's time, but a row's version is such a time.
   const kv::Timestamp log = std::max(context.store.log_now(), kv::Timestamp(settings.version));
   const bool seems_slow = own_ms + MajorityTime::kAheadMsMax < kv::ms_of(log);

@@ -1,8 +1,9 @@
 // The time that locks and rules go by: that of the log (core/kv/hlc.h), checked against a majority
 // of the clocks.
 //
-// The log follows the wall clock of one node, its leader. If that clock were a year ahead, all
-// locks would end. So every node writes down its own clock, and the time a majority has reached:
+// A node's clock is that of a majority already (core/transport/majority_clock.h), but not if it has
+// just started, or has peers of release 0.8.0 or earlier. A lock must hold even then. So every node
+// also writes down its clock, and the time that a majority has reached:
 //
 //   "s3/clock-" node     a clock, in milliseconds since 1970
 //   "s3/time"            the majority's time (core/access/majority_time.h)

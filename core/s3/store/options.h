@@ -56,7 +56,8 @@ struct Options {
   const BlobSharing* sharing = nullptr;  // Null: all nodes are of this release.
   // The operator declares that all disks are encrypted, so SSE-S3 may be confirmed to clients.
   bool is_encrypted_at_rest = false;
-  RequestMemory* memory = nullptr;  // It bounds the bodies that arrive. Null: nothing does.
+  RequestMemory* memory = nullptr;       // It bounds the bodies that arrive. Null: nothing does.
+  const Clock* machine_clock = nullptr;  // Is set if the context's clock is that of a majority.
 };
 
 // How long a blob that was condemned stays for its readers. They say that they are still there

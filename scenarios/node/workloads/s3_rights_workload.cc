@@ -192,9 +192,8 @@ S3Told S3RightsWorkload::ask_as(Client& client, const Caller& caller, HttpReques
   const std::string node = fmt::format("n{}", client.protocol.node);
   request.headers.push_back({"Host", node});
   if (!caller.token.empty()) request.headers.push_back({"X-Amz-Security-Token", caller.token});
-  // SDKs adopt the clock of a server that complains about theirs.
   add_signature(request, caller.keys, request.method == "POST" ? "sts" : "s3",
-                world_.machine(node).clock().wall_ms());
+                client.env.clock.wall_ms());
   return ask(client, request);
 }
 

@@ -61,6 +61,9 @@ void add_disaster(StormDraft& draft);
 // damage.cc
 void add_damage(StormDraft& draft);
 
+// wrong_clocks.cc
+void add_wrong_clocks(StormDraft& draft);
+
 // restored_image.cc
 void add_restored_image(StormDraft& draft);
 

@@ -22,7 +22,7 @@ enum Guarantee : std::uint32_t {
   kNewVersions = 1 << 5,   // All nodes have all features.
   kOpenServices = 1 << 6,  // A request succeeds without a key of the workload's own.
   kOpenAdmin = 1 << 7,     // The admin API asks for no token.
-  kTrueDate = 1 << 8,      // Wall clocks are wrong by minutes at most.
+  kTrueDate = 1 << 8,      // Most wall clocks are wrong by minutes at most.
   kRunningClocks = 1 << 9,
   kLargeChunks = 1 << 10,     // An object of some kilobytes is one value.
   kFreeListeners = 1 << 11,   // No listener reaches its limit of connections.
@@ -30,6 +30,7 @@ enum Guarantee : std::uint32_t {
   kReadableValues = 1 << 13,  // Every row has a good copy.
   kOneEpoch = 1 << 14,        // No recovery begins a new log.
   kKeptWrites = 1 << 15,      // No operator gives up an acknowledged write.
+  kCloseClocks = 1 << 16,     // A node knows the date even before it has heard a peer.
 };
 
 // This says how likely a part is. With kAlways, the part is required.

@@ -62,6 +62,9 @@ std::vector<StormPart> episode_rows() {
      {{"one_voter", 200}}},
     {"restored_image", add_restored_image, 120,
      kFaultBudget | kThreeVoters | kFixedMembers | kNewVersions, kFaultBudget},
+    {"wrong_clocks", add_wrong_clocks, 120,
+     kTrueDate | kThreeVoters | kFixedMembers | kNewVersions | kOneEpoch, kCloseClocks,
+     {{"dynamodb_expiry", 300}, {"sqs_standard", 200}, {"sqs_fifo", 150}}},
   };
 }
 
@@ -90,9 +93,10 @@ std::vector<StormPart> workload_rows() {
   const std::vector<Odds> chunks = {{"small_chunks"}};
   const std::vector<Odds> jobs = {{"small_chunks", 700}, {"stored_rows", 800}};
   return {
-    {"tours", add_tours, 200, kWholeLogs | kOpenServices | kOpenAdmin | kTrueDate | kFreeListeners,
+    {"tours", add_tours, 200,
+     kCloseClocks | kWholeLogs | kOpenServices | kOpenAdmin | kTrueDate | kFreeListeners,
      kOpenAdmin, {{"keys", 500}, {"small_chunks", 500}}},
-    {"keys", add_keys, 200, kOpenServices | kTrueDate},
+    {"keys", add_keys, 200, kOpenServices | kTrueDate | kCloseClocks},
     {"s3_permissions", add_s3_permissions, 30, kCalendar | kOpenAdmin | kRunningClocks,
      kTrueDate | kOpenServices, chunks},
     {"s3_locks", add_s3_locks, 30, kCalendar, kTrueDate, chunks},
@@ -112,7 +116,8 @@ std::vector<StormPart> workload_rows() {
     {"sqs_standard", add_sqs_standard, 50, kWholeLogs | kOpenServices | kTrueDate | kFixedShards},
     {"sqs_fifo", add_sqs_fifo, 50, kWholeLogs | kOpenServices | kTrueDate | kFixedShards},
     {"topics", add_topics, 40, kWholeLogs | kJobs},
-    {"admin", add_admin, 40, kWholeLogs | kOpenAdmin | kTrueDate | kFixedMembers | kFreeListeners,
+    {"admin", add_admin, 40,
+     kCloseClocks | kWholeLogs | kOpenAdmin | kTrueDate | kFixedMembers | kFreeListeners,
      kOpenAdmin},
     {"object_jobs", add_object_jobs, 40, kJobs, 0, jobs},
     {"expiry_jobs", add_expiry_jobs, 30, kJobs, 0, jobs},

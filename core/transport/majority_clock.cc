@@ -1,0 +1,68 @@
+// Tested by tests/core/node/wrong_clock_test.cc and the storm's part wrong_clocks.
+#include "core/transport/majority_clock.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+#include <vector>
+
+#include "core/raft/quorum.h"
+
+namespace keelson::raft {
+
+namespace {
+
+std::int64_t offset_at(Instant instant, std::int64_t date_ms) {
+  return date_ms - instant.ns / 1'000'000;
+}
+
+bool has_stepped(std::int64_t offset_before, std::int64_t offset) {
+  return std::abs(offset - offset_before) > MajorityClock::kToleranceMs / 10;
+}
+
+}  // namespace
+
+MajorityClock::MajorityClock(const Clock& machine, NodeId self, Duration lifetime,
+                             std::function<Cluster()> cluster)
+    : machine_(machine), self_(self), lifetime_(lifetime), cluster_(std::move(cluster)) {}
+
+std::int64_t MajorityClock::wall_ms() const {
+  const Instant at = now();
+  const std::int64_t own_ms = machine_.wall_ms();
+  const std::int64_t own = offset_at(at, own_ms);
+  if (!own_when_settled_ || has_stepped(own_when_settled_->offset, own) ||
+      at >= own_when_settled_->at + lifetime_ / 4) {
+    settle();
+  }
+  return std::abs(offset_ - own) <= kToleranceMs ? own_ms : own_ms + (offset_ - own);
+}
+
+void MajorityClock::note_reading(NodeId peer, std::int64_t its_wall_ms) {
+  if (share_machine(peer, self_)) return;
+  const Reading reading{offset_at(now(), its_wall_ms), now()};
+  const Reading before = std::exchange(readings_[machine_of(peer)], reading);
+  if (!has_heard_majority_ || has_stepped(before.offset, reading.offset) ||
+      reading.at >= before.at + lifetime_) {
+    settle();
+  }
+}
+
+void MajorityClock::settle() const {
+  const Instant at = now();
+  own_when_settled_ = Reading{offset_at(at, machine_.wall_ms()), at};
+  std::vector<std::int64_t> offsets{own_when_settled_->offset};
+  for (const auto& [peer, reading] : readings_) {
+    if (at < reading.at + lifetime_) offsets.push_back(reading.offset);
+  }
+  std::sort(offsets.begin(), offsets.end());
+  const Cluster cluster = cluster_();
+  const std::size_t majority = majority_of(std::max(cluster.voters, offsets.size()));
+  const bool hears_majority = cluster.voters > 0 && offsets.size() >= majority;
+  if (has_heard_majority_ && !hears_majority) return;
+  if (!has_heard_majority_) offset_ = offset_at(at, cluster.stored_ms);
+  has_heard_majority_ = hears_majority;
+  const std::size_t counted = std::min(majority, offsets.size());
+  offset_ = std::clamp(offset_, offsets[offsets.size() - counted], offsets[counted - 1]);
+}
+
+}  // namespace keelson::raft

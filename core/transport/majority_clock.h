@@ -1,0 +1,63 @@
+// MajorityClock: the date by a majority of the machines. All parts of a node get this clock, so no
+// expiry goes by one machine's clock.
+//
+// Each ping carries its sender's wall clock. If only a minority is wrong, the true time lies
+// between the time that a majority has reached and the time that a majority has not passed. With
+// three readings both are the median. With two, they are the two readings. The date goes on at the
+// rate of the monotonic clock, and moves only as far as it must to stay between these bounds. So
+// the step of one clock changes nothing, even while another machine is down.
+//
+// A reading is late by the time of its way, which can only delay an expiry.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+
+#include "core/raft/types.h"
+#include "core/runtime/clock.h"
+
+namespace keelson::raft {
+
+class MajorityClock final : public Clock {
+ public:
+  // The machine's own clock is more exact than any reading, so it counts while it is this close.
+  static constexpr std::int64_t kToleranceMs = 1000;
+
+  struct Cluster {
+    std::size_t voters = 0;      // Is 0 while the node does not know them.
+    std::int64_t stored_ms = 0;  // The date begins here, if the first readings disagree.
+  };
+
+  // `machine` outlives this object. A reading counts for `lifetime`.
+  MajorityClock(const Clock& machine, NodeId self, Duration lifetime,
+                std::function<Cluster()> cluster);
+
+  Instant now() const override { return machine_.now(); }
+  std::int64_t wall_ms() const override;
+
+  const Clock& machine() const { return machine_; }
+  void note_reading(NodeId peer, std::int64_t its_wall_ms);
+
+ private:
+  // All dates are kept as offsets from the monotonic clock, in milliseconds.
+  struct Reading {
+    std::int64_t offset = 0;
+    Instant at;
+  };
+
+  void settle() const;
+
+  const Clock& machine_;
+  const NodeId self_;
+  const Duration lifetime_;
+  const std::function<Cluster()> cluster_;
+  std::map<NodeId, Reading> readings_;  // By machine.
+  // Only a look at the machine's clock shows that it has stepped.
+  mutable std::optional<Reading> own_when_settled_;
+  mutable std::int64_t offset_ = 0;
+  mutable bool has_heard_majority_ = false;
+};
+
+}  // namespace keelson::raft

@@ -1,0 +1,89 @@
+// The date of nodes and the time of their log, while machines' clocks are wrong.
+#include <gtest/gtest.h>
+
+#include "core/sqs/store/call.h"
+#include "tests/core/node/world_of_nodes.h"
+#include "tests/core/runtime/manual_clock.h"
+
+namespace keelson {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::int64_t kWrongByMs = std::int64_t{400} * 86'400'000;
+
+std::int64_t log_ms_of(WorldOfNodes& nodes, std::size_t number) {
+  return nodes.on(number, [](Node& node) { return kv::ms_of(node.coordinator().now()); });
+}
+
+TEST(WrongClockTest, OneClockMovesNeitherTheDateNorTheLog) {
+  const struct {
+    bool is_third_down, do_restart;
+  } rows[] = {{false, false}, {true, false}, {false, true}, {true, true}};
+  for (const auto& row : rows) {
+    for (const std::int64_t step : {kWrongByMs, -kWrongByMs}) {
+      SCOPED_TRACE(testing::Message() << "row " << &row - rows << ", step " << step);
+      NodeConfig config = scenarios::scenario_config(3, 1);
+      config.state_unsaved_bytes_limit = 0;
+      WorldOfNodes nodes(config);
+      scenarios::Cluster& cluster = nodes.cluster();
+      ASSERT_EQ(nodes.elect(), 1U);
+      nodes.run_for(1s);
+      if (row.is_third_down) cluster.machine(3).kill();
+      cluster.machine(1).clock().step_wall(step);
+      for (std::size_t each = 1; row.do_restart && each <= 2; ++each) {
+        cluster.machine(each).kill();
+        cluster.machine(each).restart();
+      }
+      nodes.run_for(10s);
+      const std::int64_t true_ms = cluster.machine(2).clock().wall_ms();
+      for (const std::size_t each : {1, 2}) {
+        EXPECT_NEAR(cluster.node(each)->queues().clock.wall_ms(), true_ms, 2000);
+        EXPECT_NEAR(log_ms_of(nodes, each), true_ms, 2000);
+      }
+    }
+  }
+}
+
+TEST(WrongClockTest, ALogThatIsFarAheadGoesOnAtTheTrueRate) {
+  for (const std::size_t size : {1, 3}) {
+    WorldOfNodes nodes(size);
+    nodes.elect();
+    for (const std::int64_t step : {kWrongByMs, -kWrongByMs}) {
+      for (sim::Machine* const each : nodes.cluster().machines()) each->clock().step_wall(step);
+      nodes.run_for(2s);
+    }
+    for (int start = 0; start < 2; ++start) {
+      const std::int64_t before = log_ms_of(nodes, size);
+      EXPECT_GT(before, nodes.cluster().machine(1).clock().wall_ms() + kWrongByMs / 2);
+      nodes.run_for(10s);
+      EXPECT_NEAR(log_ms_of(nodes, size) - before, 10'000, 300);
+      for (sim::Machine* const each : nodes.cluster().machines()) each->kill();
+      nodes.cluster().start();
+      nodes.run_for(5s);
+    }
+  }
+}
+
+TEST(WrongClockTest, OnlyAMajorityOfMachinesMovesTheDate) {
+  const NodeId n2(2), n3(3), n4(4);
+  const struct {
+    std::size_t voters;
+    std::vector<NodeId> ahead;
+    bool is_moved;
+  } rows[] = {{2, {n2}, false},
+              {3, {n2, node_on_core(n2, 1)}, false},
+              {3, {n2, n3}, true},
+              {5, {n2, n3}, false},
+              {5, {n2, n3, n4}, true}};
+  for (const auto& row : rows) {
+    const ManualClock machine{};
+    raft::MajorityClock clock(machine, NodeId(1), 4s,
+                              [&] { return raft::MajorityClock::Cluster{row.voters}; });
+    for (const NodeId peer : row.ahead) clock.note_reading(peer, kWrongByMs);
+    EXPECT_EQ(clock.wall_ms(), row.is_moved ? kWrongByMs : 0) << &row - rows;
+  }
+}
+
+}  // namespace
+}  // namespace keelson
