@@ -16,10 +16,10 @@ using Fault = ExpressionReader::Fault;
 
 // The names of types in messages about ADD and DELETE.
 std::string_view long_name_of(AttributeType type) {
-  constexpr std::string_view kNames[kAttributeTypes] = {
+  constexpr std::string_view kWords[kAttributeTypes] = {
       "STRING", "NUMBER", "BINARY",     "BOOLEAN",    "NULL",
       "MAP",    "LIST",   "STRING_SET", "NUMBER_SET", "BINARY_SET"};
-  return kNames[static_cast<std::size_t>(type)];
+  return kWords[static_cast<std::size_t>(type)];
 }
 
 class UpdateParser {

@@ -41,7 +41,7 @@ Outcome<Bytes> parse_octets(AttributeType type, const json::value& value) {
   return *std::move(octets);
 }
 
-Outcome<Decimal> parse_number(AttributeType type, const json::value& value) {
+Outcome<Decimal> parse_decimal(AttributeType type, const json::value& value) {
   if (!value.is_string())
     return malformed(type, "a string");  // A JSON number may have lost digits.
   const json::string& text = value.get_string();
@@ -108,7 +108,7 @@ Outcome<AttributeValue> parse_typed(AttributeType type, const json::value& value
       return AttributeValue{type, std::move(octets)};
     }
     case AttributeType::number: {
-      TRY(Decimal number, parse_number(type, value));
+      TRY(Decimal number, parse_decimal(type, value));
       return AttributeValue::number(std::move(number));
     }
     case AttributeType::boolean:
@@ -123,7 +123,7 @@ Outcome<AttributeValue> parse_typed(AttributeType type, const json::value& value
     case AttributeType::binary_set:
       return parse_set(type, value, AttributeValue::OctetSet(), parse_octets);
     case AttributeType::number_set:
-      return parse_set(type, value, AttributeValue::NumberSet(), parse_number);
+      return parse_set(type, value, AttributeValue::NumberSet(), parse_decimal);
     case AttributeType::map:
     case AttributeType::list:
       return parse_document(type, value, level);
