@@ -66,9 +66,9 @@ Result<void> StateWriter::in_transaction(const Work& work) {
   const std::vector<std::uint64_t> garbage_before = garbage_;
   uncommitted_.clear();
   auto done = run_whole([&]() -> Result<void> {
-    TRY(database_->execute("BEGIN IMMEDIATE"));
+    TRY(database_->execute_prepared("BEGIN IMMEDIATE"));
     TRY(work());
-    return database_->execute("COMMIT");
+    return database_->execute_prepared("COMMIT");
   });
   if (done) {
     for (auto& [id, row] : uncommitted_) committed_[id] = std::move(row);

@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <climits>
+#include <cstring>
 #include <string_view>
 #include <utility>
 
@@ -93,6 +95,7 @@ Result<void> SqliteDatabase::open_connection(const Options& options) {
 SqliteDatabase::~SqliteDatabase() {
   CHECK(!is_in_call_);
   vfs_.enter();
+  for (sqlite3_stmt* const statement : idle_) (void)sqlite3_finalize(statement);
   CHECK(sqlite3_close(connection_) == SQLITE_OK);  // Fails when statements are left.
 }
 
@@ -122,9 +125,34 @@ Result<void> SqliteDatabase::execute(const char* sql) {
   return {};
 }
 
+Result<void> SqliteDatabase::execute_prepared(const char* sql) {
+  TRY(const SqliteStatement prepared, prepare(sql));
+  const Call call(*this);
+  (void)sqlite3_step(prepared.statement_);
+  const int code = call.ended(sqlite3_reset(prepared.statement_));  // It has the step's error.
+  if (code != SQLITE_OK) return error_of(code, sql);
+  return {};
+}
+
+void SqliteDatabase::keep(sqlite3_stmt* statement) {
+  constexpr std::size_t kIdleMost = 64;
+  if (idle_.size() == kIdleMost) return (void)sqlite3_finalize(statement);
+  (void)sqlite3_reset(statement);
+  (void)sqlite3_clear_bindings(statement);
+  idle_.push_back(statement);
+}
+
 Result<SqliteStatement> SqliteDatabase::prepare(const char* sql) {
   const Call call(*this);
+  const auto kept = std::find_if(idle_.rbegin(), idle_.rend(), [sql](sqlite3_stmt* each) {
+    return std::strcmp(sqlite3_sql(each), sql) == 0;
+  });
   sqlite3_stmt* statement = nullptr;
+  if (kept != idle_.rend()) {
+    statement = std::exchange(*kept, idle_.back());
+    idle_.pop_back();
+    return SqliteStatement(*this, statement);
+  }
   const int code = call.ended(sqlite3_prepare_v3(connection_, sql, -1, SQLITE_PREPARE_PERSISTENT,
                                                  &statement, nullptr));
   if (code != SQLITE_OK) return error_of(code, sql);
@@ -157,7 +185,9 @@ Result<SqliteDatabase::Checkpoint> SqliteDatabase::checkpoint() {
 
 // --- statements ---
 
-SqliteStatement::~SqliteStatement() { (void)sqlite3_finalize(statement_); }
+SqliteStatement::~SqliteStatement() {
+  if (statement_ != nullptr) database_->keep(statement_);
+}
 
 SqliteStatement::SqliteStatement(SqliteStatement&& other) noexcept
     : database_(other.database_), statement_(std::exchange(other.statement_, nullptr)) {}

@@ -15,6 +15,7 @@
 #include <string>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
@@ -53,7 +54,9 @@ class SqliteDatabase {
 
   // One or more statements that give no rows.
   Result<void> execute(const char* sql);
-  // One statement, for many uses.
+  // Does the same for one frequent statement, which is compiled only once.
+  Result<void> execute_prepared(const char* sql);
+  // One statement, for many uses. The connection keeps it afterwards, for the next with this text.
   Result<SqliteStatement> prepare(const char* sql);
   // After an error inside a transaction: undoes it. Nothing happens if SQLite has done that itself.
   // If this fails, the next transaction will, too.
@@ -76,11 +79,13 @@ class SqliteDatabase {
   explicit SqliteDatabase(SqliteFiles& files) : files_(files), vfs_(files) {}
   Result<void> open_connection(const Options& options);
   Error error_of(int code, const char* what);
+  void keep(sqlite3_stmt* statement);
 
   SqliteFiles& files_;
   SqliteVfs vfs_;
   sqlite3* connection_ = nullptr;
   bool is_in_call_ = false;
+  std::vector<sqlite3_stmt*> idle_;  // They are reset, and have no parameters bound.
 };
 
 // Used in turns of: bind all, step until there are no rows or as far as wanted, reset.

@@ -129,6 +129,14 @@ BytesView Outline::header() const {
   return records_.contains(0) ? record_at(0).substr(kOutlineHeadBytes) : BytesView();
 }
 
+// The skeleton begins with the batch's header, whose checksum covers the whole batch.
+bool Outline::describes(std::uint64_t position, BytesView batch) const {
+  constexpr std::size_t kSkeletonAt = kOutlineHeadBytes + sizeof(FletcherSums);
+  const BytesView record = record_at(position);
+  return record.size() > kSkeletonAt &&
+         record.substr(kSkeletonAt).starts_with(batch.substr(0, wal_format::kBatchHeaderBytes));
+}
+
 RestoredBatch Outline::restore(std::uint64_t position, BytesView segment) const {
   struct Data {
     std::size_t at, size;

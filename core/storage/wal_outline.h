@@ -43,6 +43,8 @@ class Outline {
   // Both return nothing if the outline lacks it.
   BytesView record_at(std::uint64_t position) const;
   BytesView header() const;
+  // True if the record at the position is that of this batch. REQUIRES: the batch is whole.
+  bool describes(std::uint64_t position, BytesView batch) const;
 
   // Puts a batch together from its record and the damaged segment. REQUIRES: it has a record.
   RestoredBatch restore(std::uint64_t position, BytesView segment) const;

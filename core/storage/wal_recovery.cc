@@ -209,6 +209,7 @@ class LogReader {
   // where that is.
   Result<void> read_batches(const StoredSegment& stored, const Outline& outline) {
     Bytes whole_outline;
+    whole_outline.reserve(stored.outline.size());
     append_to_outline(whole_outline, 0, last_written_);
     last_position_ = 0;
     log_.position = kSegmentHeaderBytes;
@@ -223,7 +224,11 @@ class LogReader {
         }
         TRY(replay(batch->payload, {}));
         last = stored.content.substr(at, log_.position - at);
-        if (options_.keeps_outlines) append_to_outline(whole_outline, at, last, options_.summarize);
+        if (outline.describes(at, last)) {
+          whole_outline += outline.record_at(at);
+        } else if (options_.keeps_outlines) {
+          append_to_outline(whole_outline, at, last, options_.summarize);
+        }
       } else if (!outline.record_at(at).empty()) {
         TRY(replay_restored(outline.restore(at, stored.content), stored.file.get()));
         last = {};
