@@ -12,11 +12,11 @@ namespace keelson::sim {
 
 namespace {
 
-__extension__ using Wide = unsigned __int128;
+__extension__ using Product = unsigned __int128;
 
 // Uniform in [0, bound), but for a bias below bound / 2^64; the same on every compiler.
 std::uint64_t scaled(std::uint64_t raw, std::uint64_t bound) {
-  return static_cast<std::uint64_t>(static_cast<Wide>(raw) * bound >> 64);
+  return static_cast<std::uint64_t>(static_cast<Product>(raw) * bound >> 64);
 }
 
 constexpr std::uint64_t kMillion = 1'000'000;
