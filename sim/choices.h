@@ -130,6 +130,10 @@ class Choices {
   }
 
   TrueTime now() const { return now_; }
+  // A replayed run has none. So whatever the seed decides must also be drawn from a stream.
+  std::optional<std::uint64_t> seed() const {
+    return replaying_ || first_redraw_ ? std::nullopt : std::optional(seed_);
+  }
 
   // What was drawn other than 0, by stream. REQUIRES: recording or replaying.
   ChoicesByStream recorded() const;

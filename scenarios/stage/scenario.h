@@ -20,6 +20,7 @@
 namespace keelson::scenarios {
 
 class ConditionTrial;
+struct Deck;
 struct ScriptedRun;
 
 // Where a run is cut off, whatever becomes of it: choices that were changed may make it go on for
@@ -105,6 +106,8 @@ struct Scenario {
   std::function<void(RunContext& context)> run;
   // The canary: a share of its seeds breaks the promise, and a gate that does not see it is blind.
   bool fails_by_design = false;
+  // If its runs combine parts, this returns them, and a gate deals them out (dealer.h).
+  std::function<const Deck&()> deck = {};
 };
 
 // Kills the machine's process for the scenario's own reasons. It does not count as a fault.

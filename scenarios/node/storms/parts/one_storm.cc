@@ -55,15 +55,16 @@ Scenario all_protocols() {
 }  // namespace
 
 Scenario one_storm() {
-  return {.name = "storm",
-          .promise =
-              "Whichever shape, workloads, faults, damage and operator a seed draws, the node "
-              "keeps every promise that those do not weaken.",
-          .must_reach = {"stale leader: it was replaced unawares", "outage: it began at any time",
-                         "outage: a group was away during shared work"},
-          .run = [](RunContext& context) {
-            StormDraft(context, small_storm(), {.draws_others = true}).run();
-          }};
+  return {
+      .name = "storm",
+      .promise =
+          "Whichever shape, workloads, faults, damage and operator a seed draws, the node "
+          "keeps every promise that those do not weaken.",
+      .must_reach = {"stale leader: it was replaced unawares", "outage: it began at any time",
+                     "outage: a group was away during shared work"},
+      .run =
+          [](RunContext& context) { StormDraft(context, small_storm(), wishes_of_storm()).run(); },
+      .deck = storm_deck};
 }
 
 std::vector<Scenario> small_presets() {

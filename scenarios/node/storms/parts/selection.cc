@@ -14,9 +14,10 @@ namespace keelson::scenarios {
 namespace {
 
 Result<const StormPart*> find_part(std::string_view name) {
+  const std::string lower = api::to_lower(name);
   std::vector<std::string_view> names;
   for (const StormPart& part : storm_parts()) {
-    if (part.name == api::to_lower(name)) return &part;
+    if (part.name == lower) return &part;
     names.push_back(part.name);
   }
   return Error{ErrorCode::invalid_argument,
@@ -53,6 +54,46 @@ struct Selection {
   std::vector<const StormPart*> parts = {};
 };
 
+bool fits(const Selection& selection, const StormPart& part) {
+  return selection.parts.empty() || Selection{.parts = selection.parts}.add(part).has_value();
+}
+
+// Returns the parts that the seed names, and those that they cannot do without.
+Selection dealt_by(std::uint64_t seed) {
+  Selection dealt;
+  const std::optional<PartPair> named = dealt_parts(seed);
+  if (!named) return dealt;
+  const std::vector<StormPart>& table = storm_parts();
+  for (const std::size_t position : {named->first, named->second}) {
+    if (position < table.size() && fits(dealt, table[position]))
+      CHECK(dealt.add(table[position]).has_value());
+  }
+  return dealt;
+}
+
+std::vector<std::size_t> positions_of_parts(std::uint64_t seed) {
+  sim::Choices choices(seed);
+  const std::vector<const StormPart*> parts = *select_parts(choices, wishes_of_storm());
+  std::vector<std::size_t> positions;
+  positions.reserve(parts.size());
+  for (const StormPart* const part : parts) positions.push_back(part - storm_parts().data());
+  return positions;
+}
+
+Deck make_deck() {
+  const std::vector<StormPart>& table = storm_parts();
+  Deck deck{.parts = {}, .pairs = {}, .parts_of_seed = positions_of_parts};
+  for (std::size_t one = 0; one < table.size(); ++one) {
+    deck.parts.emplace_back(table[one].name);
+    Selection alone;
+    CHECK(alone.add(table[one]).has_value());
+    for (std::size_t other = one + 1; other < table.size(); ++other) {
+      if (fits(alone, table[other])) deck.pairs.emplace_back(one, other);
+    }
+  }
+  return deck;
+}
+
 }  // namespace
 
 Result<std::vector<const StormPart*>> select_parts(sim::Choices& choices,
@@ -66,16 +107,30 @@ Result<std::vector<const StormPart*>> select_parts(sim::Choices& choices,
     if (odds.per_thousand == Odds::kAlways) TRY(selection.add(**find_part(odds.part)));
   }
   selection.needs = wishes.needs;
+  const Selection dealt = dealt_by(wishes.is_dealt ? choices.seed().value_or(0) : 0);
   for (const StormPart& part : storm_parts()) {
-    std::uint32_t odds = std::max(part.per_thousand, selection.raised[part.name]);
+    std::uint32_t odds = part.per_thousand;
+    if (selection.raised.contains(part.name)) odds = std::max(odds, selection.raised.at(part.name));
     if (!wishes.draws_others) odds = 0;
     if (selection.wished.contains(part.name)) odds = selection.wished.at(part.name);
-    if (odds == 0 || selection.has(part)) continue;
+    // A dealt part is drawn like the others, so that a replay has it, and shrinking can remove it.
+    if (dealt.has(part)) odds = Odds::kAlways;
+    if (wishes.is_dealt && !choices.seed()) odds = std::max(odds, 1U);
+    if (odds == 0 || selection.has(part) || !fits(dealt, part)) continue;
     if (!choices.stream(fmt::format("storm/part/{}", part.name)).chance(odds * 1000)) continue;
     if (Selection larger = selection; larger.add(part)) selection = std::move(larger);
   }
   std::ranges::sort(selection.parts);  // They point into one vector.
   return selection.parts;
+}
+
+PartWishes wishes_of_storm() {
+  return {.draws_others = true, .is_dealt = true};
+}
+
+const Deck& storm_deck() {
+  static const Deck deck = make_deck();
+  return deck;
 }
 
 }  // namespace keelson::scenarios
