@@ -13,11 +13,11 @@ std::uint64_t trace_call(sim::Machine& client, std::string_view what, std::strin
 }
 
 void trace_return(sim::Machine& client, std::uint64_t call, Outcome outcome,
-                  std::string_view answer) {
+                  std::string_view answer, std::string_view highlight) {
   client.world().trace().record(
       client.index(), sim::Kind::respond,
       hash64(answer, call * 4 + static_cast<std::uint64_t>(outcome)),
-      [&] { return ReturnEvent{call, outcome, answer}; });
+      [&] { return ReturnEvent{call, outcome, answer, highlight}; });
 }
 
 void trace_return(sim::Machine& client, std::uint64_t call, const Error* failed) {

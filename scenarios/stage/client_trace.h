@@ -14,9 +14,10 @@ namespace keelson::scenarios {
 
 // An operation begins: what is asked, of which node ("n3"). Returns the event's number.
 std::uint64_t trace_call(sim::Machine& client, std::string_view what, std::string_view node);
-// It ends: `answer` is for people.
+// It ends: `answer` is for people. A page points out an operation that has a `highlight`, which is
+// a short clause with a subject. The digest does not depend on it.
 void trace_return(sim::Machine& client, std::uint64_t call, Outcome outcome,
-                  std::string_view answer);
+                  std::string_view answer, std::string_view highlight = {});
 // What an operator has asked for ends: it was done (nullptr), or not, or nobody knows.
 void trace_return(sim::Machine& client, std::uint64_t call, const Error* failed);
 
@@ -29,6 +30,7 @@ struct ReturnEvent {
   std::uint64_t call = 0;
   Outcome outcome;
   std::string_view answer;
+  std::string_view highlight = {};
 };
 std::string sentence_of(const CallEvent& call);
 std::string sentence_of(const ReturnEvent& returned);

@@ -95,6 +95,9 @@ class Narrator {
   // Whether the story of a failure in words has every message and every line that nodes log. A
   // system that says much is better told by who leads.
   virtual bool tells_everything() const { return true; }
+
+  // These sentences tell the reader of a page what its rows are.
+  virtual std::string describe_rows() const { return {}; }
 };
 
 // The first line if it is text that a person can read, else "12 bytes".

@@ -72,8 +72,8 @@ json::array rows(const std::vector<Event>& events) {
 json::array rows(const std::vector<Operation>& operations) {
   json::array rows;
   for (const Operation& o : operations) {
-    rows.push_back(
-        json::array{o.called, o.returned, o.client, o.node, o.what, o.outcome, o.answer, o.label});
+    rows.push_back(json::array{o.called, o.returned, o.client, o.node, o.what, o.outcome, o.answer,
+                               o.label, o.highlight});
   }
   return rows;
 }
@@ -213,6 +213,7 @@ std::string to_json(const Timeline& timeline, const std::vector<CausePoint>& cau
                          {"eventKinds", names_of_events()},
                          {"roles", names_of_roles()},
                          {"machines", std::move(machines)},
+                         {"aboutRows", timeline.about_rows},
                          {"texts", std::move(texts)},
                          {"messages", rows(timeline.messages)},
                          {"states", rows(timeline.states)},

@@ -115,6 +115,7 @@ struct Operation {
   std::uint32_t outcome = 0;  // "ok", "fail", "unknown", "pending".
   std::uint32_t answer = 0;
   std::uint32_t label = 0;  // Only operations that contradict each other have this text.
+  std::uint32_t highlight = 0;  // This text says why the operation is worth a look.
 };
 
 // A direction between two machines that was cut, or slower by some time.
@@ -148,6 +149,7 @@ struct Timeline {
   std::optional<Violation> violation;
 
   std::vector<Machine> machines;  // By index; 0 is the world.
+  std::string about_rows;         // See Narrator::describe_rows().
   bool is_told_in_full = false;   // Its story has all messages, and all that nodes log.
   std::int32_t groups = 0;        // g0, g1, ...
   Texts texts;

@@ -305,6 +305,7 @@ void TimelineBuilder::on_respond(const sim::TraceEvent& event) {
   operation.returned = event.at.ns;
   operation.outcome = timeline_.texts.add(name_of(returned->outcome));
   operation.answer = timeline_.texts.add(returned->answer);
+  if (!returned->highlight.empty()) operation.highlight = timeline_.texts.add(returned->highlight);
 }
 
 // What is under way to this end, and what it has written, will not arrive.
@@ -335,6 +336,7 @@ void TimelineBuilder::on_narrator(Narrator* narrator) {
   // Which machines are clients is known as long as somebody can tell.
   note_clients();
   given_narrator_ = narrator;
+  if (narrator != nullptr) timeline_.about_rows = narrator->describe_rows();
   if (narrator != nullptr && !narrator->tells_everything()) timeline_.is_told_in_full = false;
 }
 

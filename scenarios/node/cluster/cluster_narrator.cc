@@ -14,6 +14,12 @@ std::size_t ClusterNarrator::number_of(const sim::Machine& machine) const {
   return machine.index() < first ? 0 : machine.index() - first + 1;
 }
 
+std::string ClusterNarrator::describe_rows() const {
+  return "Rows n1, n2, ... are Keelson's nodes. Their bars show the role in a Raft group and the "
+         "term (t1, t2, ...), which each election raises. Row p1 probes n1 as a load balancer "
+         "does, p2 probes n2, and so on. The other rows are clients and operators.";
+}
+
 bool ClusterNarrator::is_node(const sim::Machine& machine) const {
   return number_of(machine) >= 1 && number_of(machine) <= cluster_.size();
 }

@@ -27,6 +27,7 @@ class ClusterNarrator : public Narrator {
   void look_at(const sim::Machine& node,
                const std::function<void(const NodeState&)>& tell) override;
   bool tells_everything() const override { return false; }
+  std::string describe_rows() const override;
 
  private:
   using Tell = std::function<void(const HeardMessage&)>;

@@ -43,18 +43,20 @@ void StaleProbes::note_arrival(const sim::Machine& writer, BytesView bytes) {
   }
 }
 
-void StaleProbes::on_end(std::uint64_t call, const ProbeObservation& probe) {
+bool StaleProbes::on_end(std::uint64_t call, const ProbeObservation& probe) {
   const auto sent = under_way_.extract(call);
-  if (!sent) return;
+  if (!sent) return false;
   // A node that was elected again meanwhile may rightly answer 200.
   const auto is_new_reign = [&](const Reign& reign) {
     return reign.node == probe.node && reign.since >= probe.start;
   };
-  if (std::ranges::any_of(claim_.reigns(), is_new_reign)) return;
-  if (!sent.mapped().has_arrived && probe.status != 200) return;
+  if (std::ranges::any_of(claim_.reigns(), is_new_reign)) return false;
+  if (!sent.mapped().has_arrived && probe.status != 200) return false;
   report_.count(kStaleProbes);
   for (const char* const situation : sent.mapped().situations) report_.count(situation);
   if (probe.status == 200) report_.count(kStaleProbesWith200);
+  if (probe.status == 503) report_.count(kStaleProbesWith503);
+  return probe.status == 503;
 }
 
 bool StaleProbes::is_stale_leader(NodeId node) const {

@@ -22,6 +22,7 @@ class Cluster;
 // The names of the report's counts.
 inline constexpr const char* kStaleProbes = "probes that reached a stale leader";
 inline constexpr const char* kStaleProbesWith200 = "probes that a stale leader answered with 200";
+inline constexpr const char* kStaleProbesWith503 = "probes that a stale leader answered with 503";
 // These count the same probes again, by their situation.
 inline constexpr const char* kStaleProbesInChange = "stale probes during a change of members";
 inline constexpr const char* kStaleProbesInTransfer = "stale probes during a transfer";
@@ -39,7 +40,8 @@ class StaleProbes {
   void on_read(const sim::Machine& writer, BytesView bytes) {
     if (!under_way_.empty()) note_arrival(writer, bytes);
   }
-  void on_end(std::uint64_t call, const ProbeObservation& probe);
+  // Returns true if a stale leader has refused the probe.
+  bool on_end(std::uint64_t call, const ProbeObservation& probe);
 
  private:
   struct Probe {

@@ -183,9 +183,10 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
                            seen.end = world_.now();
                          });
   if (seen.status == 0) seen.end = world_.now();
+  const bool is_refused_as_stale = stale != nullptr && stale->on_end(traced, seen);
   trace_return(machine, traced, outcome_of(seen, result),
-               seen.status != 0 ? std::to_string(seen.status) : result.why);
-  if (stale != nullptr) stale->on_end(traced, seen);
+               seen.status != 0 ? std::to_string(seen.status) : result.why,
+               is_refused_as_stale ? "a stale leader refuses the probe with 503" : "");
   if (number != 0 && seen.status == 200 && is_leader_probe(call)) {
     options_.model->on_probe_passed(seen.node, number);
   }

@@ -56,7 +56,7 @@ class Diagram {
     document.body.append(probe);
     this.colour = {};
     for (const name of ["paper", "panel", "ink", "faint", "rule", "bad", "cut", "warn", "good", "hit",
-      "message", "reply", "beat", "vote", "snapshot", "call"]) {
+      "message", "reply", "beat", "vote", "snapshot", "call", "highlight"]) {
       probe.style.color = `var(--${name})`;
       this.colour[name] = getComputedStyle(probe).color;
     }
@@ -187,6 +187,7 @@ class Diagram {
     for (const lane of this.lanes.values()) this.#troubles(lane);
     this.#events();
     this.#selection();
+    this.#highlights();
     this.#violation();
     drawSteps(this);
     this.labels.write();
@@ -522,6 +523,7 @@ class Diagram {
 
   operationColour(operation) {
     if (operation.isCulprit) return this.colour.bad;
+    if (operation.highlight) return this.colour.highlight;
     if (operation.outcome === "unknown" || operation.outcome === "pending") return this.colour.warn;
     if (operation.outcome === "fail") return this.colour.faint;
     if (/^[3-5]\d\d$/.test(operation.answer)) return this.isDark ? "#566172" : "#a9b4c2";
@@ -737,12 +739,32 @@ class Diagram {
     this.#flag(`✖ ${operation.answer.slice(0, 24)} from ${this.model.nameOf(operation.node)}`, x, y - 4);
   }
 
-  #flag(text, x, y) {
+  // Each gets a dot on the node that answers it, and a line down to its client.
+  #highlights() {
+    const c = this.context;
+    c.font = `600 ${FONT}`;
+    c.lineWidth = 1;
+    for (const operation of this.model.highlights) {
+      const client = this.clientLanes.get(operation.client);
+      const node = this.lanes.get(operation.node);
+      const x = this.x(operation.returned);
+      if (!client || !node || x < MARGIN_LEFT || x > this.width) continue;
+      c.strokeStyle = c.fillStyle = this.colour.highlight;
+      line(c, x, node.y + node.height, x, client.y + operation.row * OPERATION_ROW);
+      c.beginPath();
+      c.arc(x, node.y + node.height, 4, 0, 7);
+      c.fill();
+      this.#flag(operation.highlight, x, node.y - 22, this.colour.highlight);
+    }
+    c.font = FONT;
+  }
+
+  #flag(text, x, y, plate = this.colour.bad) {
     const c = this.context;
     const width = c.measureText(text).width + 6;
     const left = x + width > this.width ? x - width : x;
     c.fillStyle = this.isDark ? "#20080c" : "#fff";
-    this.labels.add(text, left + 3, y + 9.5, {rank: 2, plate: this.colour.bad});
+    this.labels.add(text, left + 3, y + 9.5, {rank: 2, plate});
   }
 
   #selection() {

@@ -57,7 +57,7 @@ class Model {
       scenario: run.scenario, seed: run.seed, repeat: run.repeat, digest: run.digest,
       end: Math.max(run.end, 1), groups: run.groups,
       violation: run.violation && {...run.violation, message: withoutFilling(run.violation.message)},
-      needs: run.needs, faults: run.faults, comparison: run.comparison,
+      needs: run.needs, faults: run.faults, comparison: run.comparison, aboutRows: run.aboutRows ?? "",
       messageKinds: run.messageKinds, eventKinds: run.eventKinds,
     });
     const text = (number) => run.texts[number];
@@ -75,11 +75,13 @@ class Model {
     }));
     this.programs = programsByMachine(this.events);
     this.operations = run.operations.map(
-      ([called, returned, client, node, what, outcome, answer, label]) => ({
+      ([called, returned, client, node, what, outcome, answer, label, highlight]) => ({
         type: "operation", called, returned, client, node,
         what: withoutFilling(text(what)), outcome: text(outcome),
         answer: withoutFilling(text(answer)), label: text(label ?? 0),
+        highlight: run.violation ? "" : text(highlight ?? 0),  // Nothing may distract from a failure.
       }));
+    this.highlights = this.operations.filter((operation) => operation.highlight);
     this.steps = run.steps.shown.map((step) => ({...step, operation: this.operations[step.operation]}));
     this.faultsLeftOut = run.steps.faultsLeftOut;
     // A checker may notice long after the last of the operations that it objects to.
@@ -302,7 +304,8 @@ function describe(model, item) {
       if (item.label) return `${model.nameOf(item.client)}: ${item.label}`;
       const answer = item.returned === NEVER ? "no answer in this run"
         : item.outcome === "ok" ? item.answer : `${item.outcome}: ${item.answer}`;
-      return `${model.nameOf(item.client)} asks ${model.nameOf(item.node)}: ${item.what} → ${answer}`;
+      return `${model.nameOf(item.client)} asks ${model.nameOf(item.node)}: ${item.what} → ${answer}` +
+        (item.highlight ? ` (${item.highlight})` : "");
     }
     case "trouble":
       return `${model.nameOf(item.node)} ${sayTrouble(item)} for ${saySpan(item.end - item.begin)}`;

@@ -29,7 +29,9 @@ class Page {
     document.body.classList.toggle("without-raft", model.groups === 0);
     listFaults(this);
     listSteps(this);
+    this.#explainRows();
     this.toFailure();
+    if (model.highlights.length > 0) this.toHighlight();
     // For tests, and for whoever looks at a run from the console.
     window.keelson = this;
   }
@@ -40,7 +42,7 @@ class Page {
     const {oracle, message} = this.model.violation ?? {oracle: "", message: ""};
     const named = message.match(/\bg(\d+)\b/);
     if (named && Number(named[1]) < this.model.groups) return named[1];
-    if (oracle.startsWith("probe")) return "0";
+    if (oracle.startsWith("probe") || this.model.highlights.length > 0) return "0";
     return this.model.groups <= 3 ? "all" : "0";
   }
 
@@ -59,13 +61,36 @@ class Page {
         ` at ${sayTime(violation.at - violation.at % 1e6, 1e9)}: ${violation.message}`);
       verdict.className = "broken";
     } else {
-      verdict.textContent = `held: no oracle fired in ${sayTime(end)}`;
+      verdict.textContent = `held: no promise was broken in ${sayTime(end)}`;
+      this.#sayHighlights(verdict);
     }
     byId("repeat").firstElementChild.textContent = this.model.repeat;
     byId("to-failure").disabled = !violation;
   }
 
+  #sayHighlights(verdict) {
+    const {highlights} = this.model;
+    if (highlights.length === 0) return;
+    const button = element("button", {type: "button", textContent: highlights[0].highlight});
+    button.addEventListener("click", () => this.toHighlight());
+    verdict.append(`. Marked ${highlights.length === 1 ? "once" : `${highlights.length} times`}: `, button);
+  }
+
+  // The first screen of a failure belongs to its steps, so there the words stay below the diagram.
+  #explainRows() {
+    byId("rows").append(this.model.aboutRows);
+    if (this.model.highlights.length > 0) byId("tools").before(byId("rows"));
+  }
+
   // --- the window ---
+
+  // Shows the first highlighted operation, and the election before it.
+  toHighlight() {
+    const [first] = this.model.highlights;
+    const election = this.model.elections[0]?.findLast(({at}) => at <= first.called);
+    this.diagram.cursor = first.called;
+    this.setWindow(Math.min(election?.at ?? Infinity, first.called - 2e8), first.returned, 0.7, 0.6);
+  }
 
   // Shows these times, with these shares of their span before and after them.
   setWindow(begin, end, before = 0, after = 0) {
