@@ -1,7 +1,8 @@
 """The model of one Raft group: elections, rounds, probes and leases. It has no log and no clock.
 
-A replica is one data directory of one node. A node whose disk is wiped returns as another replica. Whatever was sent
-stays available for ever, so messages may be lost, delayed, repeated or overtaken.
+A replica is one data directory of one node. A node whose disk is wiped returns as another replica, and so does one
+whose disk was rolled back (rollback_model.py). Whatever was sent stays available for ever, so messages may be lost,
+delayed, repeated or overtaken.
 
 Each step returns its guards and the next state. Any step may happen whenever its guards hold. The parameters are:
 

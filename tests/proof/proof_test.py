@@ -7,7 +7,7 @@ If z3 gives up, the test ends with an error.
 
 import unittest
 
-from tests.proof import invariants, planted_bugs
+from tests.proof import invariants, planted_bugs, rollback_model
 from tests.proof.invariants import FIXED
 from tests.proof.logic import And, Implies, State, follows, parameters, unknown
 from tests.proof.model import CONSTANTS, STEPS, VARIABLES, is_assumed
@@ -76,6 +76,27 @@ class Proof(unittest.TestCase):
         must_meet = Implies(And(2 * old > voters, 2 * new > voters + added), old + new > voters + added)
         self.assertTrue(follows(must_meet, 0 <= added, added <= 1))
         self.assertFalse(follows(must_meet, added == 2))
+
+
+class Rollbacks(unittest.TestCase):
+    def failures_of(self, step, without=None):
+        before = State.arbitrary(rollback_model.VARIABLES)
+        guards, after = step(before, *map(unknown, parameters(step)[1:]))
+        guards.pop(without, None)
+        premises = [*rollback_model.invariants(before).values(), *guards.values()]
+        return [name for name, goal in rollback_model.invariants(after).items() if not follows(goal, *premises)]
+
+    def test_a_node_that_has_forgotten_gets_no_session_and_no_other_is_retired(self):
+        self.assertTrue(follows(And(*rollback_model.invariants(State.first(rollback_model.VARIABLES)).values())))
+        for step in rollback_model.STEPS:
+            self.assertEqual(self.failures_of(step), [], step.__name__)
+
+    def test_the_assumption_is_needed(self):
+        self.assertIn("has_forgotten_nothing", self.failures_of(rollback_model.greet, "assumed_peer_has_seen_more"))
+
+    def test_the_first_model_allows_a_new_replica_with_any_term_and_vote(self):
+        case, guards = rollback_model.renew(BEFORE, *map(unknown, "nktm"))
+        self.assertTrue(follows(And(*guards.values()), case))
 
 
 class PlantedBugs(unittest.TestCase):
