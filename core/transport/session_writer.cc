@@ -21,7 +21,8 @@ void Transport::write_loop(Peer& peer, Session& session) {
     sending.clear();
     const std::uint64_t synced = tells ? options_.marks->own().synced : 0;
     if (is_due || (synced != told && peer.outgoing.has_control())) {
-      const FixedInts body(synced, tells ? options_.clock->machine().wall_ms() : 0);
+      const std::int64_t wall_ms = tells ? options_.clock->machine().wall_ms() : 0;
+      const FixedInts body(synced, static_cast<std::uint64_t>(wall_ms));
       append_frame(sending, FrameKind::ping, {}, tells ? body.view() : BytesView(),
                    session.sending.get());
       told = synced;
