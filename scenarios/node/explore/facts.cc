@@ -209,7 +209,10 @@ void Facts::on_commit(const Observed& node, raft::LogIndex before, const VoterSe
                                          to_string(node.node), before.value,
                                          node.commit_index.value));
   }
-  if (node.commit_index <= before || !has_led(node.node, node.term)) return;
+  const auto is_this_disk = [&](const Leader& leader) {
+    return leader.disk == node.disk() && leader.term == node.term;
+  };
+  if (node.commit_index <= before || std::ranges::none_of(leaders_, is_this_disk)) return;
   const std::size_t length = length_at(node.commit_index);
   if (node.terms.at(length - 1) != node.term) {
     if (length <= applied_[node.epoch()].size()) return;  // A follower may have told it.
