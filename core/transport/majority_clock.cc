@@ -49,20 +49,30 @@ void MajorityClock::note_reading(NodeId peer, std::int64_t its_wall_ms) {
 
 void MajorityClock::settle() const {
   const Instant at = now();
-  own_when_settled_ = Reading{offset_at(at, machine_.wall_ms()), at};
-  std::vector<std::int64_t> offsets{own_when_settled_->offset};
+  const std::int64_t own = offset_at(at, machine_.wall_ms());
+  own_when_settled_ = Reading{own, at};
+  std::vector<std::int64_t> offsets{own};
   for (const auto& [peer, reading] : readings_) {
-    if (at < reading.at + lifetime_) offsets.push_back(reading.offset);
+    // Until a majority has agreed, an old reading is better than this machine's clock alone.
+    if (!has_heard_majority_ || at < reading.at + lifetime_) offsets.push_back(reading.offset);
   }
   std::sort(offsets.begin(), offsets.end());
   const Cluster cluster = cluster_();
   const std::size_t majority = majority_of(std::max(cluster.voters, offsets.size()));
   const bool hears_majority = cluster.voters > 0 && offsets.size() >= majority;
-  if (has_heard_majority_ && !hears_majority) return;
-  if (!has_heard_majority_) offset_ = offset_at(at, cluster.stored_ms);
-  has_heard_majority_ = hears_majority;
   const std::size_t counted = std::min(majority, offsets.size());
-  offset_ = std::clamp(offset_, offsets[offsets.size() - counted], offsets[counted - 1]);
+  const std::int64_t earliest = offsets[offsets.size() - counted];
+  const std::int64_t latest = offsets[counted - 1];
+  if (has_heard_majority_) {
+    if (hears_majority) offset_ = std::clamp(offset_, earliest, latest);
+    return;
+  }
+  // There is no date to go on from. The earliest deletes nothing too soon, but a peer's slow clock
+  // must not overrule one that the log confirms.
+  const std::int64_t stored = offset_at(at, cluster.stored_ms);
+  const bool is_own_nearer = std::abs(own - stored) < std::abs(earliest - stored);
+  offset_ = is_own_nearer ? std::clamp(own, earliest, latest) : earliest;
+  has_heard_majority_ = hears_majority && latest - earliest <= kToleranceMs;
 }
 
 }  // namespace keelson::raft

@@ -26,9 +26,13 @@ Bytes clock_key(std::uint64_t node) {
 }
 
 // If all clocks leap, as after a suspension, this machine's knows that before the majority's does.
+// Its lead is limited, because nothing can shorten a lock that a wrong clock has dated.
 std::int64_t later_clock_ms(const Context& context) {
+  constexpr std::int64_t kLeadMsMax = std::int64_t{30} * 86'400'000;
   const Clock* const machine = context.options.machine_clock;
-  return std::max(context.clock.wall_ms(), machine == nullptr ? 0 : machine->wall_ms());
+  const std::int64_t date_ms = context.clock.wall_ms();
+  if (machine == nullptr) return date_ms;
+  return std::clamp(machine->wall_ms(), date_ms, date_ms + kLeadMsMax);
 }
 
 }  // namespace
