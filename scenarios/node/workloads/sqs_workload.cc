@@ -78,9 +78,10 @@ bool SqsWorkload::create(Client& client, const std::string& queue, const std::st
   return told.is_done();
 }
 
-// A message that names the queue shows in whose log it is.
+// A message that names the queue shows in whose log it is. The name comes first, because it may be
+// the beginning of another queue's.
 bool SqsWorkload::find_group_of(Client& client, const std::string& queue) {
-  const std::string mark = fmt::format("mark {} of {}", next_name_++, queue);
+  const std::string mark = fmt::format("{} is mark {}", queue, next_name_++);
   clock_.look_for(queue, mark);
   if (!send_to(client, queue, {{.value = mark, .group = "marks"}})) return false;
   if (clock_.has_found(queue)) began_ms_ = clock_.now_ms(queue);
