@@ -21,6 +21,8 @@ class RolledBackReplica final : public raft::ReplicaObserver {
       : group_(group), self_(group.replica_of(options.id, options.incarnation)) {}
 
   void on_received(NodeId from, Incarnation, const raft::Message&) override {
+    // A sibling was restored with it, and cannot tell. Two siblings never vote in one group.
+    if (share_machine(from, group_.directory(self_).node)) return;
     group_.fail(
         self_, "greet.has_forgotten_nothing",
         "its disk was rolled back, and it listens to " + to_string(from) + " as the same member");
