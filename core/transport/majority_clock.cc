@@ -41,7 +41,7 @@ void MajorityClock::note_reading(NodeId peer, std::int64_t its_wall_ms) {
   if (share_machine(peer, self_)) return;
   const Reading reading{offset_at(now(), its_wall_ms), now()};
   const Reading before = std::exchange(readings_[machine_of(peer)], reading);
-  if (!has_heard_majority_ || has_stepped(before.offset, reading.offset) ||
+  if (!has_majority_agreed_ || has_stepped(before.offset, reading.offset) ||
       reading.at >= before.at + lifetime_) {
     settle();
   }
@@ -54,7 +54,7 @@ void MajorityClock::settle() const {
   std::vector<std::int64_t> offsets{own};
   for (const auto& [peer, reading] : readings_) {
     // Until a majority has agreed, an old reading is better than this machine's clock alone.
-    if (!has_heard_majority_ || at < reading.at + lifetime_) offsets.push_back(reading.offset);
+    if (!has_majority_agreed_ || at < reading.at + lifetime_) offsets.push_back(reading.offset);
   }
   std::sort(offsets.begin(), offsets.end());
   const Cluster cluster = cluster_();
@@ -63,7 +63,7 @@ void MajorityClock::settle() const {
   const std::size_t counted = std::min(majority, offsets.size());
   const std::int64_t earliest = offsets[offsets.size() - counted];
   const std::int64_t latest = offsets[counted - 1];
-  if (has_heard_majority_) {
+  if (has_majority_agreed_) {
     if (hears_majority) offset_ = std::clamp(offset_, earliest, latest);
     return;
   }
@@ -72,7 +72,7 @@ void MajorityClock::settle() const {
   const std::int64_t stored = offset_at(at, cluster.stored_ms);
   const bool is_own_nearer = std::abs(own - stored) < std::abs(earliest - stored);
   offset_ = is_own_nearer ? std::clamp(own, earliest, latest) : earliest;
-  has_heard_majority_ = hears_majority && latest - earliest <= kToleranceMs;
+  has_majority_agreed_ = hears_majority && latest - earliest <= kToleranceMs;
 }
 
 }  // namespace keelson::raft

@@ -27,7 +27,7 @@ class MajorityClock final : public Clock {
 
   struct Cluster {
     std::size_t voters = 0;      // Is 0 while the node does not know them.
-    std::int64_t stored_ms = 0;  // The date begins here, if the first readings disagree.
+    std::int64_t stored_ms = 0;  // The time of the log, for when the first readings disagree.
   };
 
   // `machine` outlives this object. A reading counts for `lifetime`.
@@ -57,7 +57,7 @@ class MajorityClock final : public Clock {
   // Only a look at the machine's clock shows that it has stepped.
   mutable std::optional<Reading> own_when_settled_;
   mutable std::int64_t offset_ = 0;
-  mutable bool has_heard_majority_ = false;
+  mutable bool has_majority_agreed_ = false;
 };
 
 }  // namespace keelson::raft
