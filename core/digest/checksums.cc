@@ -3,7 +3,6 @@
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <openssl/md5.h>
 #include <zlib.h>
 
 #include <algorithm>
@@ -11,6 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/xxhash.h"
 #include "core/digest/crc.h"
+#include "core/digest/plain_hash.h"
 
 namespace keelson::api {
 
@@ -74,28 +74,19 @@ class EvpDigest : public RunningDigest {
   bool is_taken_ = false;
 };
 
-// Each object needs an MD5 for its ETag. OpenSSL 3 deprecates these calls, but making and freeing
-// an EVP context takes longer than the digest of a small object.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-class Md5Digest : public RunningDigest {
+template <typename Hash>
+class PlainDigest : public RunningDigest {
  public:
-  Md5Digest() { CHECK(MD5_Init(&context_) == 1); }
-
-  void put(BytesView octets) override {
-    CHECK(MD5_Update(&context_, octets.data(), octets.size()) == 1);
-  }
+  void put(BytesView bytes) override { hash_.put(bytes); }
   Bytes take() override {
-    Bytes value(MD5_DIGEST_LENGTH, '\0');
-    CHECK(MD5_Final(reinterpret_cast<unsigned char*>(value.data()), &context_) == 1);
-    CHECK(MD5_Init(&context_) == 1);
-    return value;
+    const auto value = hash_.finish();
+    hash_ = Hash();
+    return Bytes(value.data(), value.size());
   }
 
  private:
-  MD5_CTX context_;
+  Hash hash_;
 };
-#pragma GCC diagnostic pop
 
 template <std::uint64_t (*extend)(std::uint64_t, BytesView), std::size_t bits>
 class CrcDigest : public RunningDigest {
@@ -136,7 +127,6 @@ std::uint64_t extend_crc64nvme(std::uint64_t before, BytesView more) {
 }
 
 constexpr char kSha1[] = "SHA1";
-constexpr char kSha256[] = "SHA256";
 constexpr char kSha512[] = "SHA512";
 
 template <typename Digest>
@@ -150,9 +140,9 @@ struct KnownDigest {
   std::unique_ptr<RunningDigest> (*begin)();
 };
 constexpr KnownDigest kDigests[] = {
-    {DigestKind::md5, 16, begin<Md5Digest>},
+    {DigestKind::md5, 16, begin<PlainDigest<Md5>>},
     {DigestKind::sha1, 20, begin<EvpDigest<kSha1>>},
-    {DigestKind::sha256, 32, begin<EvpDigest<kSha256>>},
+    {DigestKind::sha256, 32, begin<PlainDigest<Sha256>>},
     {DigestKind::sha512, 64, begin<EvpDigest<kSha512>>},
     {DigestKind::crc32, 4, begin<CrcDigest<extend_crc32, 32>>},
     {DigestKind::crc32c, 4, begin<CrcDigest<extend_crc32c, 32>>},

@@ -1,14 +1,14 @@
 // Tested by tests/core/digest/digest_test.cc and tests/core/aws/sigv4_test.cc.
 #include "core/digest/digest.h"
 
-#include <openssl/core.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
+#include <openssl/sha.h>
 
 #include <climits>
 
 #include "core/base/check.h"
+#include "core/digest/plain_hash.h"
 
 namespace keelson {
 
@@ -20,25 +20,10 @@ void use_openssl_without_configuration() {
   CHECK(OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr) == 1);
 }
 
-// EVP_sha256() names an algorithm that OpenSSL 3 then looks up at each use, which takes longer than
-// digesting a small request. Looked up once, it stays for the life of the process.
-const EVP_MD* fetched_sha256() {
-  use_openssl_without_configuration();
-  static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
-  CHECK(algorithm != nullptr);
-  return algorithm;
-}
-
+// OpenSSL 3 would look the algorithm up at each use. This one stays for the life of the process.
 const EVP_CIPHER* fetched_gcm() {
   use_openssl_without_configuration();
   static const EVP_CIPHER* const algorithm = EVP_CIPHER_fetch(nullptr, "AES-256-GCM", nullptr);
-  CHECK(algorithm != nullptr);
-  return algorithm;
-}
-
-EVP_MAC* fetched_hmac() {
-  use_openssl_without_configuration();
-  static EVP_MAC* const algorithm = EVP_MAC_fetch(nullptr, "HMAC", nullptr);
   CHECK(algorithm != nullptr);
   return algorithm;
 }
@@ -49,52 +34,57 @@ const unsigned char* octets(BytesView bytes) {
 
 }  // namespace
 
+// RFC 2104. Both hashes have taken their block of the key, and each message uses copies of them.
+// OpenSSL's own HMAC allocates for that, and before 3.0.3 it cannot restart without its key.
+class KeyedHashes {
+ public:
+  explicit KeyedHashes(BytesView key) {
+    Bytes block = key.size() > SHA256_CBLOCK ? sha256(key) : Bytes(key);
+    block.resize(SHA256_CBLOCK);
+    for (char& byte : block) byte ^= 0x36;
+    inner_.put(block);
+    for (char& byte : block) byte ^= 0x36 ^ 0x5c;
+    outer_.put(block);
+  }
+
+  Sha256::Value of(std::initializer_list<BytesView> parts) const {
+    Sha256 inner = inner_, outer = outer_;
+    for (const BytesView part : parts) inner.put(part);
+    const Sha256::Value first = inner.finish();
+    outer.put({first.data(), first.size()});
+    return outer.finish();
+  }
+
+ private:
+  Sha256 inner_, outer_;
+};
+
 Bytes sha256(BytesView bytes) {
-  unsigned char out[EVP_MAX_MD_SIZE];
-  unsigned int size = 0;
-  CHECK(EVP_Digest(bytes.data(), bytes.size(), out, &size, fetched_sha256(), nullptr) == 1);
-  return Bytes(reinterpret_cast<const char*>(out), size);
+  Sha256 hash;
+  hash.put(bytes);
+  const Sha256::Value value = hash.finish();
+  return Bytes(value.data(), value.size());
 }
 
 Bytes hmac_sha256(BytesView key, BytesView bytes) {
-  unsigned char out[EVP_MAX_MD_SIZE];
-  unsigned int size = 0;
-  CHECK(HMAC(fetched_sha256(), key.data(), static_cast<int>(key.size()), octets(bytes),
-             bytes.size(), out, &size) != nullptr);
-  return Bytes(reinterpret_cast<const char*>(out), size);
+  const Sha256::Value value = KeyedHashes(key).of({bytes});
+  return Bytes(value.data(), value.size());
 }
 
 bool equal_in_constant_time(BytesView a, BytesView b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }
 
-struct HmacSha256::Context {
-  EVP_MAC_CTX* const context = EVP_MAC_CTX_new(fetched_hmac());
-  ~Context() { EVP_MAC_CTX_free(context); }
+struct HmacSha256::Context : KeyedHashes {
+  using KeyedHashes::KeyedHashes;
 };
 
-HmacSha256::HmacSha256(BytesView key) : context_(std::make_unique<Context>()) {
-  CHECK(context_->context != nullptr);
-  char name[] = "SHA256";
-  const OSSL_PARAM parameters[] = {
-      {"digest", OSSL_PARAM_UTF8_STRING, name, sizeof name - 1, OSSL_PARAM_UNMODIFIED},
-      {nullptr, 0, nullptr, 0, 0}};
-  CHECK(EVP_MAC_init(context_->context, octets(key), key.size(), parameters) == 1);
-}
+HmacSha256::HmacSha256(BytesView key) : context_(std::make_unique<Context>(key)) {}
 
 HmacSha256::~HmacSha256() = default;
 
 std::array<char, 32> HmacSha256::of(std::initializer_list<BytesView> parts) {
-  CHECK(EVP_MAC_init(context_->context, nullptr, 0, nullptr) == 1);  // With the same key.
-  for (const BytesView part : parts) {
-    CHECK(EVP_MAC_update(context_->context, octets(part), part.size()) == 1);
-  }
-  std::array<char, 32> out;
-  std::size_t size = 0;
-  CHECK(EVP_MAC_final(context_->context, reinterpret_cast<unsigned char*>(out.data()), &size,
-                      out.size()) == 1);
-  CHECK(size == out.size());
-  return out;
+  return context_->of(parts);
 }
 
 struct Gmac::Context {
