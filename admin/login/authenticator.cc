@@ -40,10 +40,15 @@ api::HttpResponse unauthenticated(std::string_view message) {
   return response;
 }
 
-api::HttpResponse refuse_other_page() {
-  return api::json_error(403, "forbidden",
-                         "only the console's own page may use the admin API; --allow-origin does "
-                         "not open it to others");
+api::HttpResponse refuse_other_page(const api::HttpRequest& request) {
+  std::string why = "only the console's own page may use the admin API";
+  const std::string origin(request.headers.get("Origin"));
+  const auto with_origin = api::TrustedPages::parse({origin});
+  if (with_origin && with_origin->is_same_origin(request)) {
+    why += "; if this is the console behind a proxy, start the node with " +
+           api::flag_to_allow(origin);
+  }
+  return api::json_error(403, "forbidden", why);
 }
 
 }  // namespace
@@ -77,9 +82,12 @@ Result<Caller, api::HttpResponse> Authenticator::admit_without_secret(
     return forbidden("without a token, Host must be this machine itself");
   }
   if (access_.pages.has_foreign_host(request)) {
-    return forbidden("without a token, a browser may use this host name only with --allow-origin");
+    const std::string host(request.headers.get("Host"));
+    const std::string flag = api::flag_to_allow(request.scheme() + host);
+    return forbidden("a browser may use this host name only with " +
+                     (flag.empty() ? "--admin-token-file" : flag));
   }
-  if (api::is_cross_origin(request)) return refuse_other_page();
+  if (!access_.pages.is_same_origin(request)) return refuse_other_page(request);
   return Caller{.name = "loopback", .role = AdminRole::full};
 }
 
@@ -94,7 +102,7 @@ Result<Caller, api::HttpResponse> Authenticator::admit(const api::HttpRequest& r
   // A cookie comes along by itself: who says in so many words who they are is judged by that.
   if (authorization.empty() && Sessions::has_cookie(request)) {
     // Browsers send cookies from the pages of all ports of a host, and S3's are among them.
-    if (request.headers.get("Sec-Fetch-Site") == "same-site") return refuse_other_page();
+    if (request.headers.get("Sec-Fetch-Site") == "same-site") return refuse_other_page(request);
     return sessions_.admit(request, deadline);
   }
   return unauthenticated(has_token() ? "send the admin token: Authorization: Bearer ..."

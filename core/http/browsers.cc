@@ -44,12 +44,36 @@ bool is_numeric_host(std::string_view host) {
   return host.starts_with('[') || consists_of(host, "0123456789.");
 }
 
-// Sec-Fetch-Mode and Referer prove nothing, since Node.js and Go send them too.
+bool is_to_loopback(const HttpRequest& request) {
+  return is_local_host(host_of_authority(request.headers.get("Host")));
+}
+
+// Sec-Fetch-Mode and Referer alone prove nothing, since Node.js and Go send them too.
 bool is_from_browser(const HttpRequest& request) {
-  const HttpHeaders& headers = request.headers;
-  if (headers.find("Origin") != nullptr || headers.find("Sec-Fetch-Site") != nullptr) return true;
-  const std::string_view agent = headers.get("User-Agent");
-  return agent.starts_with("Mozilla/") && agent.find("PowerShell/") == agent.npos;
+  const auto has = [&](std::string_view name) { return request.headers.find(name) != nullptr; };
+  if (has("Sec-Fetch-Site")) return true;
+  const std::string_view agent = request.headers.get("User-Agent");
+  if (!agent.starts_with("Mozilla/")) return has("Origin");
+  const auto is_named = [&](std::string_view name) { return agent.find(name) != agent.npos; };
+  const bool imitates_browser = is_named(" jsdom/") || is_named(" HappyDOM/");
+  // Firefox lets a page choose such a name, but it sends Sec-Fetch-Site to loopback.
+  if (has("Origin")) return !(imitates_browser && is_to_loopback(request));
+  if (!request.is("GET") && !request.is("HEAD")) return false;
+  if (imitates_browser || is_named("PowerShell/")) return false;
+  // Many programs call themselves Mozilla. Every browser also claims Gecko, and names a language.
+  return is_named("Gecko") || has("Accept-Language") || has("Referer");
+}
+
+// A browser sends such a request to another origin only if a preflight has allowed it.
+bool needs_preflight(const HttpRequest& request) {
+  return !(request.is("GET") || request.is("HEAD") || request.is("POST")) ||
+         request.headers.find("Idempotency-Key") != nullptr ||
+         request.headers.get("Content-Type") == "application/json";
+}
+
+bool embeds_media(const HttpRequest& request) {
+  const std::string_view kind = request.headers.get("Sec-Fetch-Dest");
+  return request.is("GET") && (kind == "image" || kind == "video" || kind == "audio");
 }
 
 bool is_own_site(std::string_view fetch_site) {
@@ -83,10 +107,21 @@ Result<std::string> parse_allowed_origin(std::string_view given) {
 
 // A browser runs no script of these in the host's origin, and its viewers may fail in a sandbox.
 bool is_passive_type(std::string_view content_type) {
-  const std::string type = to_lower(content_type);
-  if (type == "application/pdf") return true;
+  const std::string type = to_lower(trim(content_type.substr(0, content_type.find(';'))));
+  if (type == "application/pdf" || type == "application/ogg") return true;
   return (type.starts_with("video/") || type.starts_with("audio/")) &&
-         consists_of(type.substr(type.find('/') + 1), "abcdefghijklmnopqrstuvwxyz0123456789-");
+         consists_of(type.substr(type.find('/') + 1), "abcdefghijklmnopqrstuvwxyz0123456789-._");
+}
+
+// A browser takes the last type of a list, and skips an item without a slash, such as the second
+// of "video/webm;codecs=vp8,opus". Quotes are ignored, which can only find more types.
+bool has_only_passive_types(std::string_view list) {
+  for (std::size_t comma = list.rfind(','); comma != list.npos; comma = list.rfind(',')) {
+    const std::string_view item = list.substr(comma + 1);
+    if (item.find('/') != item.npos && !is_passive_type(item)) return false;
+    list = list.substr(0, comma);
+  }
+  return is_passive_type(list);
 }
 
 }  // namespace
@@ -119,13 +154,17 @@ RequestSource TrustedPages::source_of(const HttpRequest& request) const {
   const std::string_view site = headers.get("Sec-Fetch-Site");
   if (is_own_site(site)) return {};
   // To loopback a browser always says that a request crosses sites.
-  const bool is_local = is_local_host(host_of_authority(headers.get("Host")));
-  if (is_local && site != "cross-site" && referrer == kHiddenOrigin) return {};
-  return {opens_tab(request) ? Kind::foreign_link : Kind::foreign_page, referrer};
+  const bool may_be_local_page = is_to_loopback(request) && referrer == kHiddenOrigin;
+  if (may_be_local_page && site != "cross-site") return {};
+  // For a browser, localhost and 127.0.0.1 are two sites.
+  const bool is_only_shown = opens_tab(request) || (may_be_local_page && embeds_media(request));
+  return {is_only_shown ? Kind::foreign_link : Kind::foreign_page, referrer};
 }
 
 bool TrustedPages::has_foreign_host(const HttpRequest& request) const {
   if (trusts_all_ || !is_from_browser(request)) return false;
+  const HttpHeaders& headers = request.headers;
+  if (names(headers.get("Origin")) || names(origin_of_url(headers.get("Referer")))) return false;
   const std::string host = host_of_authority(request.headers.get("Host"));
   const auto has_host = [&host](const std::string& origin) {
     return host_of_authority(authority_of_url(origin)) == host;
@@ -133,9 +172,25 @@ bool TrustedPages::has_foreign_host(const HttpRequest& request) const {
   return !is_local_host(host) && !is_numeric_host(host) && std::ranges::none_of(origins_, has_host);
 }
 
+// Over plain HTTP, the preflight is all that tells the page behind a proxy from another one.
+bool TrustedPages::is_same_origin(const HttpRequest& request) const {
+  if (!is_cross_origin(request)) return true;
+  return request.headers.find("Sec-Fetch-Site") == nullptr &&
+         names(request.headers.get("Origin")) && needs_preflight(request);
+}
+
+bool TrustedPages::names(std::string_view origin) const {
+  return std::ranges::count(origins_, to_lower(origin)) > 0;
+}
+
 bool TrustedPages::trusts(std::string_view origin) const {
-  return is_local_host(host_of_authority(authority_of_url(origin))) ||
-         std::ranges::count(origins_, to_lower(origin)) > 0;
+  return is_local_host(host_of_authority(authority_of_url(origin))) || names(origin);
+}
+
+std::string flag_to_allow(std::string_view origin) {
+  constexpr std::size_t kOriginBytesMax = 300;
+  const auto parsed = parse_allowed_origin(origin);
+  return parsed && origin.size() <= kOriginBytesMax ? "--allow-origin " + *parsed : "";
 }
 
 bool is_cross_origin(const HttpRequest& request) {
@@ -149,7 +204,9 @@ void sandbox(HttpResponse& response) {
   constexpr std::string_view kPolicy = "Content-Security-Policy";
   HttpHeaders& headers = response.headers;
   if (headers.find(kPolicy) != nullptr) return;
-  if (headers.count("Content-Type") == 1 && is_passive_type(headers.get("Content-Type"))) return;
+  if (headers.count("Content-Type") == 1 && has_only_passive_types(headers.get("Content-Type"))) {
+    return;
+  }
   headers.add(kPolicy,
               "sandbox allow-scripts allow-forms allow-popups allow-modals allow-downloads");
 }

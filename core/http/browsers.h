@@ -20,7 +20,7 @@ namespace keelson::api {
 struct RequestSource {
   enum class Kind {
     trusted,       // A program, a trusted page, or an address that a person has typed.
-    foreign_link,  // Another page has opened the URL in a tab, and cannot read the response.
+    foreign_link,  // Another page shows the URL in a tab or as media, and cannot read it.
     foreign_page,
     foreign_host,  // Any site may own the name under which the browser has come.
   };
@@ -38,8 +38,12 @@ class TrustedPages {
   RequestSource source_of(const HttpRequest& request) const;
   // Returns true for a browser's request under a name that is not known to be this node's.
   bool has_foreign_host(const HttpRequest& request) const;
+  // Returns true if the page has the origin that it asks, also behind a proxy that rewrites Host.
+  // REQUIRES: the resource never grants a CORS preflight.
+  bool is_same_origin(const HttpRequest& request) const;
 
  private:
+  bool names(std::string_view origin) const;
   bool trusts(std::string_view origin) const;
 
   std::vector<std::string> origins_;  // In the form that browsers send.
@@ -48,6 +52,9 @@ class TrustedPages {
 
 // Returns true if a page of any other origin has caused the request, even one from loopback.
 bool is_cross_origin(const HttpRequest& request);
+
+// Returns "--allow-origin" with this origin, or an empty text if the flag cannot name it alone.
+std::string flag_to_allow(std::string_view origin);
 
 // Makes a browser show the response in an origin of its own, which has no cookies and no rights at
 // this host. A response that has a Content-Security-Policy keeps it.

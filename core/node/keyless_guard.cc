@@ -17,7 +17,7 @@ api::HttpResponse KeylessGuard::handle(const api::HttpRequest& request, Deadline
   // With 503 a client tries again, and its balancer may then choose a node that has the keys.
   if (keys_.use() == raft::KeyUse::lacks) return refusal(request, 503, keys_.problem());
   const api::RequestSource source = pages_.source_of(request);
-  if (!admits(request, source, deadline)) return refuse_page(request, source);
+  if (!admits(request, source, deadline)) return refuse_page(request, source, deadline);
   return service_.handle(request, deadline);
 }
 
@@ -33,14 +33,21 @@ bool KeylessGuard::admits(const api::HttpRequest& request, const api::RequestSou
 
 // A browser hides the refusal from the page, so its developer needs the log.
 api::HttpResponse KeylessGuard::refuse_page(const api::HttpRequest& request,
-                                            const api::RequestSource& source) {
-  constexpr std::size_t kShownMax = 300;
-  const std::string origin = source.origin.substr(0, kShownMax);
-  const bool can_be_named = api::TrustedPages::parse({origin}).has_value();
+                                            api::RequestSource source, Deadline deadline) {
+  const auto with_host = api::TrustedPages::parse({source.origin});
+  if (source.kind == api::RequestSource::Kind::foreign_host && with_host) {
+    // Naming the host would not help if the page were refused next.
+    const api::RequestSource page = with_host->source_of(request);
+    if (!admits(request, page, deadline)) source = page;
+  }
+  const std::string flag = api::flag_to_allow(source.origin);
   const std::string why = fmt::format(
       "A browser's request from {} is refused: without --credentials, this node serves only "
-      "programs and pages from loopback. To allow it, start the node with --allow-origin {}",
-      can_be_named ? origin : "a hidden origin", can_be_named ? origin : "'*'");
+      "programs and pages from loopback. To allow it, {}",
+      flag.empty() ? "a hidden origin" : source.origin,
+      flag.empty() ? "serve the page over HTTP and let it send its referrer, or start the node "
+                     "with --credentials"
+                   : "start the node with " + flag);
   refusals_.refused(why);
   return refusal(request, 403, why);
 }

@@ -34,7 +34,8 @@ class KeylessGuard : public api::HttpHandler {
 
  private:
   bool admits(const api::HttpRequest& request, const api::RequestSource& source, Deadline deadline);
-  api::HttpResponse refuse_page(const api::HttpRequest& request, const api::RequestSource& source);
+  api::HttpResponse refuse_page(const api::HttpRequest& request, api::RequestSource source,
+                                Deadline deadline);
 
   const api::TrustedPages pages_;
   const KeyRequirement& keys_;
