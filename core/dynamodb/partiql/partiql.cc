@@ -25,6 +25,7 @@ namespace json = boost::json;
 // it.
 std::string code_in_batch(ErrorType type) {
   if (type == ErrorType::validation) return "ValidationError";
+  if (type == ErrorType::throttling) return "ThrottlingError";
   std::string name = wire_name_of(type);
   name.erase(0, name.find('#') + 1);
   if (name.ends_with("Exception")) name.erase(name.size() - 9);

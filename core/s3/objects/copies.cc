@@ -13,6 +13,7 @@
 #include "core/s3/objects/locks.h"
 #include "core/s3/objects/multipart.h"
 #include "core/s3/objects/objects.h"
+#include "core/s3/objects/part_source.h"
 #include "core/s3/store/object_checksum.h"
 #include "core/s3/wire/xml.h"
 
@@ -55,12 +56,6 @@ class CopiedBody : public CheckedSource {
     digests_.add(kind);
   }
 
-  // For its digests alone.
-  Outcome<void> read_all(const Call& call) {
-    while (!has_ended_) TRY(next(call.deadline()));
-    return {};
-  }
-
   Bytes md5() const override { return md5_; }
   Fields checksums() const override { return checksums_; }
 
@@ -80,6 +75,13 @@ class CopiedBody : public CheckedSource {
   Bytes md5_;
   Fields checksums_;
 };
+
+Outcome<void> read_for_digests(OctetSource& source, const Call& call) {
+  while (true) {
+    TRY(const Bytes piece, source.next(call.deadline()));
+    if (piece.empty()) return {};
+  }
+}
 
 // The object to copy, if the conditions on it hold.
 Outcome<FoundVersion> find_source(const Context& context, const Call& call,
@@ -125,11 +127,9 @@ struct SaidOfOctets {
 };
 
 // Of all octets of the source, as its record says it; nothing if that has no such digests.
-std::optional<SaidOfOctets> known_of(const ObjectRecord& source,
-                                     std::optional<DigestKind> checksum) {
+std::optional<SaidOfOctets> known_of(const ObjectRecord& source, DigestKind checksum) {
   if (!source.upload.empty()) return std::nullopt;  // Its ETag is one of digests.
-  if (!checksum) return SaidOfOctets{source.head.etag, {}};
-  const bool is_known = source.head.checksum_algorithm == checksum_algorithm(*checksum) &&
+  const bool is_known = source.head.checksum_algorithm == checksum_algorithm(checksum) &&
                         source.head.checksum_type == checksum_type(ChecksumType::full_object);
   if (!is_known) return std::nullopt;
   return SaidOfOctets{source.head.etag, source.checksums};
@@ -216,7 +216,7 @@ Outcome<bool> Copies::share(const Call& call, const BlobOwner& owner, const Obje
 
 // Puts the record, of which all is said but of its octets, in the place of the object.
 Outcome<void> Copies::put_copy(const Call& call, const WriteCondition& condition,
-                               const ObjectOctets& source, std::optional<DigestKind> checksum,
+                               const ObjectOctets& source, DigestKind checksum,
                                ObjectRecord& record) {
   const BlobOwner owner{.bucket = call.request.bucket, .key = call.request.key};
   const auto describe = [&](SaidOfOctets said) {
@@ -232,8 +232,8 @@ Outcome<void> Copies::put_copy(const Call& call, const WriteCondition& condition
     std::optional<SaidOfOctets> said = known_of(source.object, checksum);
     if (!said) {
       CopiedBody octets(context_, source);
-      if (checksum) octets.expect(*checksum);
-      TRY(octets.read_all(call));
+      octets.expect(checksum);
+      TRY(read_for_digests(octets, call));
       said = said_by(octets);
     }
     describe(*std::move(said));
@@ -246,7 +246,7 @@ Outcome<void> Copies::put_copy(const Call& call, const WriteCondition& condition
     if (is_done) return {};
   }
   CopiedBody octets(context_, source);
-  if (checksum) octets.expect(*checksum);
+  octets.expect(checksum);
   TRY(StoredBody body, store_body(context_, call, owner, octets));
   describe(said_by(octets));
   TRY(const bool is_lost, commit_body(context_, call, condition, record, std::move(body)));
@@ -288,8 +288,8 @@ Answer Copies::copy_object(const Call& call) {
   if (!has_new_metadata) record.headers = of_source(source.record.headers, record.headers);
   TRY(record.tags, tags_of_copy(headers, source.record.tags));
   // Of the same kind as the source's, unless another one is asked for; always of all octets.
-  const auto checksum =
-      algorithm ? algorithm : checksum_of_algorithm(source.record.head.checksum_algorithm);
+  const DigestKind checksum = algorithm.value_or(
+      checksum_of_algorithm(source.record.head.checksum_algorithm).value_or(kDefaultChecksum.kind));
   TRY(put_copy(call, condition, {name.bucket, source.record, {0, size}}, checksum, record));
   XmlWriter xml("CopyObjectResult", kS3Namespace);
   add_result(xml, record.head.etag, record.head.modified_ms);
@@ -308,12 +308,9 @@ Outcome<PartRecord> Copies::put_copied_part(const Call& call, const FoundUpload&
   if (may_share(context_, source) && lie_in(source, call.request.bucket)) {
     CopiedBody octets(context_, source);
     if (const auto checksum = checksum_of(upload.record)) octets.expect(checksum->kind);
-    TRY(octets.read_all(call));
-    PartRecord part{.modified_ms = context_.clock.wall_ms(),
-                    .size = source.range.count,
-                    .md5 = octets.md5(),
-                    .checksums = octets.checksums(),
-                    .piece = {}};
+    PartSource read(octets, upload.record);
+    TRY(read_for_digests(read, call));
+    PartRecord part = read.take_record(context_.clock.wall_ms(), source.range.count);
     TRY(const std::uint32_t number, part_number_of(call.request));
     const BlobOwner owner{.bucket = call.request.bucket,
                           .key = call.request.key,

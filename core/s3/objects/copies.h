@@ -32,8 +32,7 @@ class Copies {
   Outcome<bool> share(const Call& call, const BlobOwner& owner, const ObjectOctets& octets,
                       const Commit& commit);
   Outcome<void> put_copy(const Call& call, const WriteCondition& condition,
-                         const ObjectOctets& source, std::optional<DigestKind> checksum,
-                         ObjectRecord& record);
+                         const ObjectOctets& source, DigestKind checksum, ObjectRecord& record);
   Outcome<PartRecord> put_copied_part(const Call& call, const FoundUpload& upload,
                                       const ObjectOctets& source);
 

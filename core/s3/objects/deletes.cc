@@ -1,6 +1,7 @@
 // Tested by tests/core/s3/deletes_test.cc.
 #include "core/s3/objects/deletes.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "core/runtime/task_group.h"
 #include "core/s3/access/judge.h"
 #include "core/s3/objects/locks.h"
+#include "core/s3/objects/objects.h"
 #include "core/s3/store/versions.h"
 #include "core/s3/wire/checksum.h"
 #include "core/s3/wire/xml.h"
@@ -26,6 +28,28 @@ struct Item {
   std::optional<VersionId> id;     // The same.
   std::optional<Refusal> refusal;  // Why it is not deleted.
   Removed removed = {};
+  std::optional<std::string> etag = {};
+};
+
+// An item with an ETag is judged and carried out as a DeleteObject with If-Match.
+class ConditionalDelete {
+ public:
+  ConditionalDelete(const Call& whole, const Item& item)
+      : whole_(whole),
+        http_(whole.http),
+        request_{whole.request.bucket, item.key, Operation::delete_object, {}} {
+    http_.headers.set("If-Match", *item.etag);
+    if (item.id) request_.parameters.push_back({"versionId", item.version, true});
+  }
+
+  Call call() const {
+    return {http_, request_, whole_.id, whole_.clock, whole_.first_deadline, {}, whole_.who};
+  }
+
+ private:
+  const Call& whole_;
+  HttpRequest http_;
+  Request request_;
 };
 
 struct Deletion {
@@ -35,20 +59,19 @@ struct Deletion {
 
 // So much is at stake that a damaged list is not believed.
 Outcome<void> check_has_digest(const HttpHeaders& headers) {
-  bool has_digest = headers.find("Content-MD5") != nullptr ||
-                    checksum_of_header(headers.get("x-amz-trailer")).has_value();
-  for (const auto& field : headers) {
-    has_digest = has_digest || checksum_of_header(field.name).has_value();
-  }
-  if (has_digest) return {};
+  if (headers.find("Content-MD5") != nullptr || brings_checksum(headers)) return {};
   return Refusal{error::invalid_request, "Missing required header for this request: Content-MD5"};
 }
 
 Outcome<Item> parse_object(const XmlElement& object) {
   Item asked{std::string(object.get("Key")), std::string(object.get("VersionId")), {}, {}};
   if (asked.key.empty()) return Refusal{error::malformed_xml};
-  // Any other element, such as ETag, is a condition. To ignore it would delete too much.
-  TRY(check_children(object, {"Key", "VersionId"}));
+  // Any other element, such as Size, is a condition too. To ignore it would delete too much.
+  TRY(check_children(object, {"Key", "VersionId", "ETag"}));
+  if (object.find("ETag") != nullptr) {
+    asked.etag = trim(object.get("ETag"));
+    if (asked.etag->empty()) asked.refusal = {error::precondition_failed};
+  }
   if (const auto valid = check_key(asked.key); !valid) asked.refusal = valid.error();
   if (!asked.version.empty()) {
     asked.id = VersionId::parse(asked.version);
@@ -74,6 +97,23 @@ Outcome<Deletion> parse_deletion(const Call& call) {
   return deletion;
 }
 
+Outcome<void> check_rights(const BucketRules& rules, const Call& call, const Item& asked) {
+  if (asked.etag) {
+    const ConditionalDelete conditional(call, asked);
+    const Call single = conditional.call();
+    for (const Right& right : rights_of(single.http, single.request)) {
+      TRY(rules.check(*call.who, single, right));
+    }
+    return {};
+  }
+  const bool names_version = asked.id.has_value();
+  for (Right& right : rights_to_delete(call.http, call.request.bucket, asked.key, names_version)) {
+    if (names_version) right.version = asked.id->text();
+    TRY(rules.check(*call.who, call, right));
+  }
+  return {};
+}
+
 // Each key needs a right of its own.
 Outcome<void> refuse_without_right(const Context& context, const Call& call, Deletion& deletion) {
   if (call.who == nullptr) return {};
@@ -88,12 +128,8 @@ Outcome<void> refuse_without_right(const Context& context, const Call& call, Del
     if (depends_on_tags) {
       TRY(with_tags, BucketRules::read(context, call.deadline(), {bucket, asked.key, asked.id}));
     }
-    const bool names_version = asked.id.has_value();
-    for (Right& right : rights_to_delete(call.http, bucket, asked.key, names_version)) {
-      if (names_version) right.version = asked.id->text();
-      const auto allowed = (depends_on_tags ? with_tags : rules).check(*call.who, call, right);
-      if (!allowed) asked.refusal = allowed.error();
-    }
+    const auto allowed = check_rights(depends_on_tags ? with_tags : rules, call, asked);
+    if (!allowed) asked.refusal = allowed.error();
   }
   return {};
 }
@@ -119,7 +155,8 @@ HttpResponse result_of(const Deletion& deletion) {
   return xml_answer(xml);
 }
 
-// Deletes all in one step. False, and nothing is deleted, if the bucket has versions or rules.
+// Deletes all in one step. False, and nothing is deleted, if the bucket has versions or rules,
+// or an item has a condition.
 Outcome<bool> delete_at_once(const Context& context, const Call& call, const Deletion& deletion) {
   const std::string& bucket = call.request.bucket;
   std::set<Bytes> rows;  // A key may have been asked for twice.
@@ -127,9 +164,11 @@ Outcome<bool> delete_at_once(const Context& context, const Call& call, const Del
     const bool is_there = !asked.id || asked.id->write.empty();
     if (!asked.refusal && is_there) rows.insert(object_record_key(bucket, asked.key));
   }
-  if (rows.empty()) {
+  const bool has_condition = std::ranges::any_of(
+      deletion.objects, [](const Item& asked) { return asked.etag.has_value(); });
+  if (rows.empty() || has_condition) {
     TRY(const FoundBucket found, context.store.find_bucket(bucket, call.deadline()));
-    return !found.record.has_versions;
+    return !found.record.has_versions && !has_condition;
   }
   kv::Batch batch;
   batch.conditions.push_back(bucket_exists(bucket));
@@ -140,6 +179,18 @@ Outcome<bool> delete_at_once(const Context& context, const Call& call, const Del
   return outcome.applied;
 }
 
+Outcome<Removed> delete_item(const Context& context, const Call& call, const Item& asked) {
+  if (!asked.etag) {
+    return remove_object(
+        context, call.deadline(), call.request.bucket, asked.key, asked.id,
+        {.bypasses_governance = bypasses_governance(call.http.headers), .call = &call});
+  }
+  const ConditionalDelete conditional(call, asked);
+  auto removed = delete_object(context, conditional.call());
+  if (removed || call.rules == nullptr) return removed;
+  return call.rules->redact(*call.who, conditional.call(), removed.error()).error();
+}
+
 // Each version is a step of its own. Some keys at a time; those of one key in the order that was
 // asked for.
 void delete_each(const Context& context, const Call& call, Deletion& deletion) {
@@ -147,14 +198,11 @@ void delete_each(const Context& context, const Call& call, Deletion& deletion) {
   for (Item& asked : deletion.objects) {
     if (!asked.refusal) keys[asked.key].push_back(&asked);
   }
-  const RemovalOptions options{.bypasses_governance = bypasses_governance(call.http.headers),
-                               .call = &call};
   const auto delete_next = [&] {
     while (!keys.empty()) {
       const auto next = keys.extract(keys.begin());
       for (Item* const asked : next.mapped()) {
-        auto removed = remove_object(context, call.deadline(), call.request.bucket, asked->key,
-                                     asked->id, options);
+        auto removed = delete_item(context, call, *asked);
         if (removed) {
           asked->removed = *std::move(removed);
         } else {

@@ -6,8 +6,9 @@
 namespace keelson::api::s3 {
 
 // May suspend, on the store only. A key that no object may have is an <Error> of the answer; the
-// others are deleted all the same, in one batch. Errors of the store apart: InvalidRequest (no
-// digest of the body), MalformedXML, NoSuchBucket, InvalidBucketName, NotImplemented.
+// others are deleted all the same, in one batch unless one has an ETag as its condition. Errors of
+// the store apart: InvalidRequest (no digest of the body), MalformedXML, NoSuchBucket,
+// InvalidBucketName, NotImplemented.
 Answer delete_objects(const Context& context, const Call& call);
 
 }  // namespace keelson::api::s3

@@ -10,6 +10,7 @@
 #include "core/s3/buckets/lifecycle.h"
 #include "core/s3/buckets/tags.h"
 #include "core/s3/objects/locks.h"
+#include "core/s3/objects/part_source.h"
 #include "core/s3/store/log_time.h"
 #include "core/s3/store/object_checksum.h"
 #include "core/s3/wire/xml.h"
@@ -35,6 +36,16 @@ std::string etag_of(const std::vector<PartRecord>& parts) {
   Bytes all;
   for (const PartRecord& part : parts) all += part.md5;
   return to_hex(md5(all)) + '-' + std::to_string(parts.size());
+}
+
+// There is none if a node of an earlier release has stored one of the parts.
+Fields default_checksum_of(const std::vector<PartRecord>& parts) {
+  std::vector<Bytes> values;
+  for (const PartRecord& part : parts) {
+    if (part.default_checksum.size() != digest_bytes(kDefaultChecksum.kind)) return {};
+    values.push_back(part.default_checksum);
+  }
+  return combined_checksum(kDefaultChecksum, values, parts);
 }
 
 // Of an upload whose id is none of ours: that there is no bucket comes first.
@@ -110,14 +121,11 @@ Outcome<PartRecord> store_part(const Context& context, const Call& call, const F
   const auto& [bucket, key, operation, parameters] = call.request;
   TRY(const std::uint32_t number, part_number_of(call.request));
   if (const auto checksum = checksum_of(upload.record)) TRY(source.expect_checksum(*checksum));
+  PartSource part(source, upload.record);
   TRY(StoredBody body,
       store_body(context, call, {.bucket = bucket, .key = key, .upload = upload.id, .part = number},
-                 source));
-  PartRecord record{.modified_ms = context.clock.wall_ms(),
-                    .size = body.size,
-                    .md5 = source.md5(),
-                    .checksums = source.checksums(),
-                    .piece = {}};
+                 part));
+  PartRecord record = part.take_record(context.clock.wall_ms(), body.size);
   TRY(const bool is_lost, commit_part(context, call, upload, record, std::move(body)));
   if (is_lost) return was_collected();
   return record;
@@ -278,8 +286,10 @@ Outcome<ObjectRecord> Multipart::make_object(const Call& call, FoundUpload uploa
   if (choice) {
     TRY(record.part_checksums, checksums_of_parts(*choice, parts));
     checksums = combined_checksum(*choice, record.part_checksums, parts);
+  } else {
+    checksums = default_checksum_of(parts);
   }
-  TRY(check_claims(call.http.headers, choice, checksums));
+  TRY(check_claims(call.http.headers, checksum_of(checksums), checksums));
   set_checksums(record, std::move(checksums));
   return record;
 }

@@ -314,6 +314,7 @@ Answer Objects::put(const Call& call, CheckedSource& source) {
     TRY(context_.store.find_bucket(bucket, call.deadline()));
     TRY(check_lock_early(context_, call, record.lock));
   }
+  if (!brings_checksum(call.http.headers)) TRY(source.expect_checksum(kDefaultChecksum));
   TRY(StoredBody&& body, store_body(context_, call, {.bucket = bucket, .key = key}, source));
   record.head.size = body.size;
   record.head.etag = to_hex(source.md5());
@@ -360,16 +361,21 @@ Answer Objects::get(const Call& call) {
   return response;
 }
 
-Answer Objects::remove(const Call& call) {
+Outcome<Removed> delete_object(const Context& context, const Call& call) {
   const auto& [bucket, key, operation, parameters] = call.request;
   if (!is_valid_bucket_name(bucket)) return Refusal{error::invalid_bucket_name};
   TRY(const auto id, asked_version(call.request));
-  TRY(const WriteCondition condition, write_condition(context_, call));
+  TRY(const WriteCondition condition, write_condition(context, call));
   RemovalOptions options{.bypasses_governance = bypasses_governance(call.http.headers),
                          .call = &call};
   if (condition.condition) options.conditions.push_back(*condition.condition);
-  TRY(const Removed removed, remove_object(context_, call.deadline(), bucket, key, id, options));
+  TRY(Removed removed, remove_object(context, call.deadline(), bucket, key, id, options));
   if (!removed.condition_held) return not_held(condition);
+  return removed;
+}
+
+Answer Objects::remove(const Call& call) {
+  TRY(const Removed removed, delete_object(context_, call));
   HttpResponse response{.status = 204};
   if (removed.is_marker) response.headers.set("x-amz-delete-marker", "true");
   if (removed.version) response.headers.set("x-amz-version-id", removed.version->text());

@@ -14,7 +14,7 @@ namespace keelson::api::s3 {
 // A body of a request on its way into the store.
 class CheckedSource : public OctetSource {
  public:
-  // Says that it is a part of an upload that has checksums. Errors: InvalidRequest, if it comes
+  // Says which checksum the object or the upload is to have. Errors: InvalidRequest, if it comes
   // with another one, or without one that only the client can vouch for. REQUIRES: nothing has
   // been read.
   virtual Outcome<void> expect_checksum(const ChecksumChoice& choice) = 0;
@@ -40,7 +40,10 @@ class Objects {
   Context context_;
 };
 
-// --- for multipart.cc and s3_copy.cc ---
+// --- for the other operations on objects ---
+
+// Carries out a DeleteObject. Errors: those of write_condition() and remove_object().
+Outcome<Removed> delete_object(const Context& context, const Call& call);
 
 // What If-Match and If-None-Match on a write come to, in the log.
 struct WriteCondition {

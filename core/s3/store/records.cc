@@ -164,7 +164,7 @@ constexpr auto wire_form(Of<CompletedRecord>) {
 constexpr auto wire_form(Of<PartRecord>) {
   return std::tuple(field(1, &PartRecord::modified_ms), field(2, &PartRecord::size),
                     field(3, &PartRecord::md5), field(4, &PartRecord::checksums),
-                    field(5, &PartRecord::piece));
+                    field(5, &PartRecord::piece), field(6, &PartRecord::default_checksum));
 }
 
 // --- records ---

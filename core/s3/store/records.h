@@ -259,6 +259,8 @@ struct PartRecord {
   Bytes md5;
   Fields checksums = {};
   Piece piece;
+  // Its CRC64NVME, if the upload has no algorithm. Releases up to 0.8.0 leave it empty.
+  Bytes default_checksum = {};
 
   Bytes encode() const;
   static Result<PartRecord> decode(BytesView bytes);

@@ -1,6 +1,7 @@
 // Tested by tests/core/s3/body_test.cc.
 #include "core/s3/wire/checksum.h"
 
+#include <algorithm>
 #include <array>
 
 #include "core/base/check.h"
@@ -49,6 +50,14 @@ std::optional<DigestKind> checksum_of_header(std::string_view name) {
     if (equal_without_case(one.header, name)) return one.kind;
   }
   return std::nullopt;
+}
+
+bool brings_checksum(const HttpHeaders& headers) {
+  const auto is_checksum = [](const auto& field) {
+    return checksum_of_header(field.name).has_value();
+  };
+  return checksum_of_header(headers.get("x-amz-trailer")) ||
+         std::ranges::any_of(headers, is_checksum);
 }
 
 std::optional<DigestKind> checksum_of_algorithm(std::string_view name) {

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "core/digest/checksums.h"
+#include "core/http/http.h"
 
 namespace keelson::api::s3 {
 
@@ -17,6 +18,9 @@ struct Checksum {
 std::string_view checksum_header(DigestKind kind);
 // Nothing if there is no such checksum; without regard to case.
 std::optional<DigestKind> checksum_of_header(std::string_view name);
+
+// Returns true if a request has a checksum in a header, or announces one in its trailer.
+bool brings_checksum(const HttpHeaders& headers);
 
 // "CRC32C". REQUIRES: kind is not md5.
 std::string_view checksum_algorithm(DigestKind kind);
@@ -37,6 +41,9 @@ struct ChecksumChoice {
   DigestKind kind = DigestKind::crc32;  // Any but md5.
   ChecksumType type = ChecksumType::full_object;
 };
+
+// As at AWS, an object gets this checksum if its client has chosen none.
+inline constexpr ChecksumChoice kDefaultChecksum{DigestKind::crc64nvme, ChecksumType::full_object};
 
 // From base64, if it has the size that it must have.
 std::optional<Bytes> parse_digest(DigestKind kind, std::string_view text);
