@@ -9,6 +9,7 @@
 #include "admin/backup/partial_backup.h"
 #include "core/base/version.h"
 #include "core/node/key_requirement.h"
+#include "core/node/secret_watch.h"
 #include "core/node/state_replacement.h"
 #include "core/node/value_repair.h"
 #include "core/placement/placement.h"
@@ -60,6 +61,7 @@ NodeStatus NodeControl::node_status() const {
   }
   status.listeners = listeners();
   status.key_problem = node_.key_requirement().problem();
+  status.secret_problems = node_.secret_watch().problems();
   status.planner_stalls = node_.placement().stalls();
   status.job_stalls = node_.job_stalls();
   status.damaged_values = node_.value_repair().unrepaired();

@@ -87,6 +87,8 @@ struct NodeStatus {
   std::string state_damage = {};                 // See core/node/state_replacement.h.
   std::string key_problem = {};                  // See core/node/key_requirement.h.
   std::vector<std::string> disk_problems = {};   // See core/node/node.h.
+  // These are about the peers, too. See core/node/secret_watch.h.
+  std::multimap<NodeId, std::string> secret_problems = {};
 };
 
 class ClusterView {

@@ -18,6 +18,7 @@
 //   damage        the node has found no good copy of some values, or its state is damaged
 //   foreign       the node was refused: its data directory is of another cluster
 //   keys          the node has no access keys, although the cluster or another node requires them
+//   secrets       the node's last reload has failed, or it accepts other secrets than its peers
 //   disk_full     the node takes no writes
 //   unreachable   the node does not answer, or two nodes do not reach each other
 //   redundancy    the group would stop if one more node were lost: it has too few voters, a node is

@@ -379,6 +379,9 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
   judge_reach(reports, reasons);
   judge_redundancy(reports, reasons);
   judge_lag(reports, reasons);
+  for (const auto& [node, text] : view_.node_status().secret_problems) {
+    if (reports.contains(node)) reasons.push_back({.code = "secrets", .text = text, .node = node});
+  }
   for (const auto& [node, report] : reports) {
     if (report) judge_disk(*report, reasons);
     if (report && !report->key_problem.empty()) {
@@ -397,8 +400,9 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
          .node = node});
   }
   static constexpr std::string_view kWorstFirst[] = {
-      "no_leader",  "no_writes", "damage",    "foreign", "keys",     "disk_full", "unreachable",
-      "redundancy", "lagging",   "placement", "job",     "disk_low", "clock",     "certificate"};
+      "no_leader", "no_writes", "damage",      "foreign",    "keys",
+      "secrets",   "disk_full", "unreachable", "redundancy", "lagging",
+      "placement", "job",       "disk_low",    "clock",      "certificate"};
   const auto rank = [](const Reason& reason) {
     return std::find(std::begin(kWorstFirst), std::end(kWorstFirst), reason.code);
   };

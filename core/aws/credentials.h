@@ -24,6 +24,8 @@ class Credentials {
 
   // The secret, or nullptr if the key is unknown. Valid until the next change.
   const std::string* find_secret(std::string_view access_key) const;
+  // The key is the access key.
+  const std::map<std::string, std::string, std::less<>>& secrets() const { return secrets_; }
   bool empty() const { return secrets_.empty(); }
   std::size_t size() const { return secrets_.size(); }
 

@@ -28,6 +28,7 @@
 #include "core/node/peer_versions.h"
 #include "core/node/readiness.h"
 #include "core/node/scrub.h"
+#include "core/node/secret_watch.h"
 #include "core/node/shared_handler.h"
 #include "core/node/siblings.h"
 #include "core/node/state_replacement.h"
@@ -227,6 +228,7 @@ Node::Node(Env& env, NodeConfig config, raft::RaftObserver* observer)
     if (!raft_) return;
     refresh_metrics(metrics_, {*raft_, *coordinator_, *wal_, *state_, env_.disk, config_.node_id});
     value_repair_->refresh(metrics_);
+    secret_watch_->refresh(metrics_);
     metrics_.gauge("keelson_state_damaged", "1 while a damaged state waits for its replacement")
         .set(state_replacement_->problem().empty() ? 0 : 1);
     metrics_.gauge("keelson_disk_problems", "Damage to the log, and files that cannot be read now")
@@ -246,6 +248,7 @@ Result<bool> Node::start() {
   TRY(open_state(deadline));
   TRY(open_secrets());
   connect_peers(std::move(stored));
+  watch_secrets();
   TRY(open_key_requirement(deadline));
   const auto listening = wait_to_listen(env_, config_.listen_patience, [this]() -> Result<void> {
     const Address of_core = address_of_core(config_.raft_listen, core_of(config_.node_id));
@@ -274,6 +277,7 @@ Result<bool> Node::start() {
   joining_->seek_admission(coordinator_->client());
   readiness_->start();
   enforce_key_requirement();
+  secret_watch_->start();
   start_placement();
   scrub_->start();
   const auto serving = open_listeners();
@@ -502,6 +506,7 @@ void Node::drain(Deadline deadline, const std::function<void()>& on_drained) {
   recovery_->epochs().stop();
   readiness_->stop();
   key_requirement_->stop();
+  secret_watch_->stop();
   joining_->stop();
   shape_->stop();
   coordinator_->stop();
@@ -520,6 +525,7 @@ void Node::on_connected(NodeId peer) {
   if (recovery_ != nullptr) recovery_->epochs().on_connected(peer);
   shape_->on_connected(peer);
   key_requirement_->on_connected(peer);
+  secret_watch_->on_connected(peer);
   if (adapters_ != nullptr) adapters_->peer_versions.note(peer);
 }
 
@@ -567,6 +573,8 @@ Bytes Node::on_call(NodeId from, Bytes request) {
     case Calls::Kind::wakeup:
       if (wakeups_ == nullptr) return {};
       return wakeups_->serve(BytesView(request).substr(1));
+    case Calls::Kind::secrets:
+      return secret_watch_->serve(from, BytesView(request).substr(1));
     case Calls::Kind::admin:
       if (!serve_admin_call_) return {};
       return serve_admin_call_(from, request.substr(1));

@@ -56,6 +56,7 @@ class KeyRequirement;
 class LogRepair;
 class Readiness;
 class Scrub;
+class SecretWatch;
 struct Shape;
 class Siblings;
 class StateReplacement;
@@ -126,6 +127,7 @@ class Node : private raft::TransportHandler {
   kv::Coordinator& coordinator() { return *coordinator_; }
   const Readiness& readiness() const { return *readiness_; }
   const KeyRequirement& key_requirement() const { return *key_requirement_; }
+  SecretWatch& secret_watch() { return *secret_watch_; }
   Siblings& siblings() { return *siblings_; }
   placement::Placement& placement() { return *placement_; }
   recovery::Recovery& recovery() { return *recovery_; }
@@ -176,6 +178,7 @@ class Node : private raft::TransportHandler {
   Result<void> open_secrets();
   Result<void> open_key_requirement(Deadline deadline);
   void enforce_key_requirement();
+  void watch_secrets();
   Result<void> renew_credentials(const api::Credentials& credentials);
   Result<void> renew_admin_tokens(std::vector<Bytes> tokens);
   Result<void> renew_peer_secrets(std::vector<Bytes> secrets);
@@ -241,6 +244,8 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<Joining> joining_;
   std::unique_ptr<Readiness> readiness_;
   std::unique_ptr<KeyRequirement> key_requirement_;
+  std::unique_ptr<Calls> secret_calls_;
+  std::unique_ptr<SecretWatch> secret_watch_;
   std::unique_ptr<KeyHeat> heat_;  // Between the adapters and the coordinator.
   std::unique_ptr<Adapters> adapters_;
   std::unique_ptr<Calls> wakeup_calls_;

@@ -23,6 +23,7 @@ class Node::Calls : public kv::PeerCaller {
     readiness = 21,
     admission = 22,
     wakeup = 30,
+    secrets = 40,
   };
 
   Calls(const std::unique_ptr<raft::Transport>& transport, Kind kind)

@@ -1,9 +1,13 @@
 // A node checks its secrets and certificates at the start, and replaces them at a reload.
 // Tested by tests/real/access/https_test.py and tests/real/access/test_secrets.py.
+#include <set>
 #include <utility>
 
+#include "core/digest/digest.h"
 #include "core/node/key_requirement.h"
 #include "core/node/node.h"
+#include "core/node/node_calls.h"
+#include "core/node/secret_watch.h"
 #include "core/node/siblings.h"
 
 namespace keelson {
@@ -35,6 +39,41 @@ Error cannot_switch(std::string_view flag) {
                "the node");
 }
 
+void note_credentials(SecretWatch& watch, const api::Credentials& credentials) {
+  std::set<Bytes> keys;
+  for (const auto& [id, secret] : credentials.secrets()) keys.insert(sha256(id) + secret);
+  watch.note_accepted("--credentials", keys);
+}
+
+void note_tokens(SecretWatch& watch, const std::vector<Bytes>& tokens) {
+  watch.note_accepted("--admin-token-file", {tokens.begin(), tokens.end()});
+}
+
+void note_peer_secrets(SecretWatch& watch, const std::vector<Bytes>& secrets) {
+  watch.note_accepted("--peer-secret-file", {secrets.begin(), secrets.end()});
+}
+
+void note_admin_keys(SecretWatch& watch, const AdminKeys& keys) {
+  std::set<Bytes> operators, session_keys;
+  for (const auto& [id, entry] : keys.operators) {
+    operators.insert(sha256(id) + static_cast<char>(entry.role) + entry.secret_key);
+  }
+  if (!operators.empty()) session_keys = {keys.session_key, keys.previous_session_key};
+  session_keys.erase(Bytes());
+  watch.note_accepted("--admin-credentials", operators);
+  watch.note_accepted("--admin-session-key-file", session_keys);
+}
+
+// Files with the same certificates may differ in their order, comments and line ends.
+void note_authorities(SecretWatch& watch, std::string pem) {
+  std::erase_if(pem, [](char c) { return c == '\r' || c == '\n' || c == ' '; });
+  std::set<Bytes> certificates;
+  for (auto at = pem.find("-----BEGIN"); at != pem.npos; at = pem.find("-----BEGIN", at + 1)) {
+    certificates.insert(pem.substr(at, pem.find("-----END", at) - at));
+  }
+  watch.note_accepted("--peer-ca", certificates);
+}
+
 }  // namespace
 
 Result<void> Node::open_secrets() {
@@ -64,6 +103,16 @@ void Node::enforce_key_requirement() {
   });
 }
 
+void Node::watch_secrets() {
+  secret_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::secrets);
+  secret_watch_ = std::make_unique<SecretWatch>(env_, config_, *transport_, *secret_calls_);
+  note_credentials(*secret_watch_, credentials_);
+  note_tokens(*secret_watch_, admin_tokens_);
+  note_peer_secrets(*secret_watch_, all_secrets(config_.peer_secret, config_.other_peer_secrets));
+  note_admin_keys(*secret_watch_, admin_keys_);
+  note_authorities(*secret_watch_, peer_authorities_);
+}
+
 std::vector<Error> Node::reload(const NodeConfig& renewed) {
   std::vector<Error> errors;
   const auto note = [&errors](const std::string& what, const Result<void>& taken) {
@@ -77,6 +126,7 @@ std::vector<Error> Node::reload(const NodeConfig& renewed) {
   note("certificate", renew_peer_tls(renewed.peer_tls));
   note("certificate", renew_admin(renewed.admin_keys));
   note("certificate", renew_tls(renewed.tls));
+  secret_watch_->note_reload(!errors.empty());
   return errors;
 }
 
@@ -89,17 +139,20 @@ Result<void> Node::renew(const api::Credentials& credentials, const raft::TlsMat
 Result<void> Node::renew_credentials(const api::Credentials& credentials) {
   if (credentials.empty() != credentials_.empty()) return cannot_switch("credentials");
   credentials_ = credentials;
+  if (secret_watch_) note_credentials(*secret_watch_, credentials_);
   return {};
 }
 
 Result<void> Node::renew_admin_tokens(std::vector<Bytes> tokens) {
   if (tokens.empty() != admin_tokens_.empty()) return cannot_switch("admin-token-file");
   admin_tokens_ = std::move(tokens);
+  note_tokens(*secret_watch_, admin_tokens_);
   return {};
 }
 
 Result<void> Node::renew_peer_secrets(std::vector<Bytes> secrets) {
   if (secrets.empty() != config_.peer_secret.empty()) return cannot_switch("peer-secret-file");
+  note_peer_secrets(*secret_watch_, secrets);
   transport_->renew_secrets(std::move(secrets));
   return {};
 }
@@ -116,6 +169,7 @@ Result<void> Node::renew_peer_tls(const raft::TlsMaterial& peer_tls) {
   peer_certificate_ = peer_tls.certificate;
   if (peer_authorities_ != peer_tls.authorities) transport_->renew_sessions();
   peer_authorities_ = peer_tls.authorities;
+  note_authorities(*secret_watch_, peer_authorities_);
   return {};
 }
 
@@ -129,6 +183,7 @@ Result<void> Node::renew_admin(AdminKeys keys) {
   Result<void> taken = check_renewal(admin_keys_.tls, keys.tls, "admin-tls-", env_.clock);
   if (!taken) keys.tls = admin_keys_.tls;
   admin_keys_ = std::move(keys);
+  if (secret_watch_) note_admin_keys(*secret_watch_, admin_keys_);
   return taken;
 }
 

@@ -9,6 +9,7 @@
 #include <deque>
 #include <utility>
 
+#include "core/node/secret_watch.h"
 #include "core/runtime/address.h"
 #include "core/transport/certificate_end.h"
 
@@ -78,8 +79,15 @@ Result<Bytes> describe_launch(const ServeOptions& options, std::size_t connectio
   return launch;
 }
 
+Bytes describe_failed_launch(const Error& error) {
+  Bytes launch;
+  append_text(launch, error.message);
+  return launch;
+}
+
 Result<NodeConfig> config_of_launch(BytesView launch) {
   TRY(auto texts, texts_of(launch));
+  if (texts.size() == 1) return Error{ErrorCode::invalid_argument, texts.front()};
   const auto next = [&texts] {
     std::string text = texts.empty() ? "0" : std::move(texts.front());
     if (!texts.empty()) texts.pop_front();
@@ -134,6 +142,7 @@ void warn_of_open_listeners(const NodeConfig& config, EventLog& log) {
 bool renew(Node& node, EventLog& log, const Result<NodeConfig>& renewed) {
   if (!renewed) {
     log.event("node", "reload failed; keeping the old settings: " + renewed.error().message);
+    node.secret_watch().note_reload(/*has_failed=*/true);
     return false;
   }
   const std::vector<Error> errors = node.reload(*renewed);

@@ -11,6 +11,9 @@ namespace keelson::server {
 // be read.
 Result<Bytes> describe_launch(const ServeOptions& options, std::size_t connections_max);
 
+// Returns a launch for which config_of_launch() gives this error, so that a replay fails alike.
+Bytes describe_failed_launch(const Error& error);
+
 // Errors: invalid_argument.
 Result<NodeConfig> config_of_launch(BytesView launch);
 

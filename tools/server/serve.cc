@@ -99,7 +99,7 @@ Result<bool> serve_once(const ServeOptions& options, const NodeConfig& config, b
     if (!nodes.is_recorded(0)) return renew(*serving.front(), log, to_config(options));
     auto launch = describe_launch(options, nodes.config(0).connections_max);
     if (!launch) {
-      log.event("node", "reload failed; keeping the old settings: " + launch.error().message);
+      nodes.tell(0, describe_failed_launch(launch.error()));
       return false;
     }
     // The node hears of it a moment later: whether it uses the files is seen by the next call.

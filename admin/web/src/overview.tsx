@@ -81,6 +81,11 @@ function Nodes(props: { overview: Answer; cluster: Cluster | undefined; reload: 
       .filter((each) => each.code === "unreachable" && each.text.endsWith("does not answer."))
       .map((each) => each.node),
   );
+  const refusing = new Set(
+    overview.reasons
+      .filter((each) => each.code === "keys" && each.text.includes("refuses all clients"))
+      .map((each) => each.node),
+  );
   const ledBy = (id: string): string[] =>
     cluster?.groups.filter((group) => group.leader_id === id).map((group) => group.group_id) ?? [];
   return (
@@ -91,7 +96,7 @@ function Nodes(props: { overview: Answer; cluster: Cluster | undefined; reload: 
           const reach = reachOf(node);
           const led = silent.has(node.id) ? [] : ledBy(node.id);
           return (
-            <article key={node.id} class={`card node ${silent.has(node.id) ? "silent" : ""}`}>
+            <article key={node.id} class={`card node ${silent.has(node.id) || refusing.has(node.id) ? "silent" : ""}`}>
               <h3>
                 {node.id}
                 {led.length === 0 ? null : (
@@ -99,6 +104,7 @@ function Nodes(props: { overview: Answer; cluster: Cluster | undefined; reload: 
                 )}
                 {node.draining ? <span class="badge">draining</span> : null}
               </h3>
+              {refusing.has(node.id) ? <p class="bad">Refuses all clients: it has no access keys</p> : null}
               <p class={reach.isGood ? "" : "bad"}>{reach.text}</p>
               <Disk node={node} isBad={full.has(node.id)} />
               <p class="foot">

@@ -1,6 +1,7 @@
 // The parts in which the secrets of a running cluster change.
 #include <fmt/format.h>
 
+#include "core/node/secret_watch.h"
 #include "scenarios/node/storms/parts/drawn_episode.h"
 
 namespace keelson::scenarios {
@@ -39,6 +40,9 @@ class NewPeerSecret : public DrawnEpisode {
       set_secrets(renewed);
       for (const Error& error : node.reload(renewed))
         context_.fail("secrets", "reload", error.message);
+      if (!node.secret_watch().problems().empty()) {
+        context_.report.reached("secrets: a node saw that a peer has others");
+      }
       if (step_ == 3) context_.report.reached("secrets: a node gave up the peers' old secret");
     });
     if (!serves) restart(position);
