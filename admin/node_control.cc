@@ -258,10 +258,10 @@ Result<std::unique_ptr<api::BodySource>> NodeControl::gather_backup(kv::Timestam
 Result<std::unique_ptr<api::BodySource>> NodeControl::backup_without_lost_groups(
     bool may_be_partial, Deadline deadline) {
   if (parts_ == nullptr) return Error{ErrorCode::unavailable, "this node is starting"};
-  return open_backup_without_lost_groups({env_, node_.raft(), node_.coordinator().client(),
-                                          node_.recovery(), *parts_, node_.config().cluster_id,
-                                          node_.cluster()},
-                                         may_be_partial, deadline);
+  return open_backup_without_lost_groups(
+      {env_, node_.raft(), node_.coordinator().client(), node_.recovery(), *parts_,
+       node_.config().cluster_id, node_.cluster(), node_.key_requirement().is_required()},
+      may_be_partial, deadline);
 }
 
 std::unique_ptr<api::BodySource> NodeControl::backup_of(std::unique_ptr<kv::StateMoment> moment,
@@ -273,7 +273,8 @@ std::unique_ptr<api::BodySource> NodeControl::backup_of(std::unique_ptr<kv::Stat
       backup::Header{.wall_ms = env_.clock.wall_ms(),
                      .groups = static_cast<std::uint32_t>(groups.size()),
                      .cluster_id = node_.config().cluster_id,
-                     .cluster = node_.cluster()});
+                     .cluster = node_.cluster(),
+                     .requires_keys = node_.key_requirement().is_required()});
 }
 
 }  // namespace keelson::admin

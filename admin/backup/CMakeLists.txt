@@ -1,1 +1,1 @@
-keelson_library(keelson_backup keelson_placement keelson_recovery keelson_http)
+keelson_library(keelson_backup keelson_placement keelson_recovery keelson_access)

@@ -66,6 +66,7 @@ struct Header {
   std::optional<Gaps> gaps = {};
   // Only for writing. The file has it in each group's snapshot (kv::SnapshotOrigin).
   ClusterIdentity cluster = {};
+  bool requires_keys = false;  // The file has it there, too.
 
   std::vector<GroupId> absent() const { return gaps ? gaps->absent : std::vector<GroupId>(); }
 };

@@ -58,7 +58,7 @@ Result<void> BackupSource::begin_group(Bytes& out) {
   writer_.group({groups_[group_], label.index, label.term}, out);
   next_chunk_ = 0;
   snapshot_bytes_ = 0;
-  cut_.emplace(at_, header_.absent(), header_.cluster);
+  cut_.emplace(at_, header_.absent(), header_.cluster, header_.requires_keys);
   content_ = kv::SnapshotContent();
   return {};
 }

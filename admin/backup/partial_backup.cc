@@ -66,7 +66,8 @@ Result<Source> try_to_open(const BackupGround& ground, const recovery::Survey& s
                               .groups = static_cast<std::uint32_t>(survey.groups().size()),
                               .cluster_id = ground.cluster_id,
                               .gaps = std::move(gaps),
-                              .cluster = ground.cluster};
+                              .cluster = ground.cluster,
+                              .requires_keys = ground.requires_keys};
   return Source(
       std::make_unique<BackupSource>(ground.raft, std::move(moment), at, present, header));
 }

@@ -21,6 +21,7 @@ struct BackupGround {
   BackupParts& parts;
   const std::string& cluster_id;
   ClusterIdentity cluster = {};
+  bool requires_keys = false;
 };
 
 // Returns null if every group has its majority. Suspends. Errors: not_found (a group with keys is

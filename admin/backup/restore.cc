@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "admin/backup/restore_layout.h"
+#include "core/node/key_requirement_file.h"
 #include "core/placement/messages.h"
 #include "core/raft/messages.h"
 #include "core/recovery/repairs.h"
@@ -54,6 +55,7 @@ Result<void> Restore::on_group(const backup::Group& group) {
 }
 
 Result<void> Restore::on_data(BytesView bytes) {
+  TRY(access_.add(bytes, env_.clock.wall_ms()));
   if (group_.index.value == 0 || !holds(group_.group)) return {};
   if (piece_) TRY(stage(false));
   piece_ = Bytes(bytes);
@@ -78,6 +80,9 @@ Result<backup::Summary> Restore::finish() {
   TRY(const backup::Summary summary, reader_.finish());
   for (const auto& content : summary.groups) {
     if (holds(content.group.group)) TRY(compare(content));
+  }
+  if (summary.header.requires_keys) {
+    TRY(key_requirement_file().write(env_.disk, {}, Deadline::never()));
   }
   TRY(begin_log(summary));
   return summary;

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "admin/backup/backup_format.h"
+#include "admin/backup/restored_access.h"
 #include "core/runtime/env.h"
 #include "core/state/state_store.h"
 #include "core/storage/data_directory.h"
@@ -32,6 +33,9 @@ class Restore : private backup::Visitor {
   // as above; corrupt (what was written is not what is read).
   Result<backup::Summary> finish();
 
+  // This covers all groups of the backup, also those that the directory does not get.
+  const RestoredAccess& restored_access() const { return access_; }
+
  private:
   Result<void> on_header(const backup::Header& header) override;
   Result<void> on_group(const backup::Group& group) override;
@@ -47,6 +51,7 @@ class Restore : private backup::Visitor {
   storage::Identity identity_;
   const std::optional<std::size_t> replicas_;
   backup::Reader reader_;
+  RestoredAccess access_;
   std::unique_ptr<kv::StateStore> state_;
 
   // Of the group that is being read; index 0: nothing was ever applied, and there is nothing to do.

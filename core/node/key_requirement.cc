@@ -6,24 +6,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/placement/checked_file.h"
+#include "core/node/key_requirement_file.h"
 
 namespace keelson {
 
-namespace {
-
 using raft::KeyUse;
-
-// Only the file's presence counts, so that damage to it cannot open the node.
-placement::CheckedFile requirement_file() {
-  return {"KEYS_REQUIRED", "keelson keys required 1\n"};
-}
-
-}  // namespace
 
 Result<void> KeyRequirement::open(Deadline deadline) {
   TRY(const auto names, env_.disk.list("", deadline));
-  const bool is_stored = std::ranges::count(names, requirement_file().path) > 0;
+  const bool is_stored = std::ranges::count(names, key_requirement_file().path) > 0;
   if (!config_.credentials.empty()) {
     set_use(KeyUse::checks);
     if (!is_stored) store();
@@ -32,7 +23,7 @@ Result<void> KeyRequirement::open(Deadline deadline) {
   set_use(is_stored && !config_.allows_unsigned ? KeyUse::lacks : KeyUse::open);
   if (!is_stored || !config_.allows_unsigned) return {};
   env_.log.event("node", "no longer requires access keys, as --allow-unsigned is given");
-  TRY(env_.disk.remove(requirement_file().path, deadline));
+  TRY(env_.disk.remove(key_requirement_file().path, deadline));
   return env_.disk.sync_directory("", deadline);
 }
 
@@ -78,7 +69,7 @@ void KeyRequirement::set_use(KeyUse use) {
 // A node with a full disk must still start. Its peers know the fact, too.
 void KeyRequirement::store() {
   const Deadline deadline = Deadline::in(env_.clock, config_.request_timeout);
-  const auto stored = requirement_file().write(env_.disk, {}, deadline);
+  const auto stored = key_requirement_file().write(env_.disk, {}, deadline);
   if (stored) return;
   env_.log.event("node", "cannot store that keys are required: " + stored.error().message);
 }

@@ -35,6 +35,8 @@ class KeyRequirement {
   void on_connected(NodeId peer);
 
   raft::KeyUse use() const { return use_; }
+  // Returns true if this node or a connected peer requires keys.
+  bool is_required() const { return use_ != raft::KeyUse::open || !peers_with_keys().empty(); }
   // Says why this node refuses clients, or that it is more open than a peer. It is empty otherwise.
   std::string problem() const;
 

@@ -1,4 +1,4 @@
-// The bytes of a snapshot of one group, cut anywhere into chunks. For the state store alone.
+// The bytes of a snapshot of one group, cut anywhere into chunks.
 //
 //   stream  = header (key | lost)* token* end
 //   record  = size:u32 body[size]                       (little-endian; size counts the body)

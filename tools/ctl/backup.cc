@@ -2,6 +2,7 @@
 #include "tools/ctl/backup.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -88,6 +89,34 @@ void print_summary(const admin::backup::Summary& summary, const std::string& pat
              admin::backup::names_of(missing));
 }
 
+struct Restored {
+  admin::backup::Summary summary;
+  admin::RestoredAccess access;
+};
+
+void warn_of_access(const Restored& restored) {
+  const auto& [users, sessions] = restored.access;
+  fmt::print(stderr,
+             "Access is again as at the time of the backup, with its policies and ACLs. Repeat "
+             "every later change.\n");
+  if (!users.empty() || sessions > 0) {
+    fmt::print(stderr, "These credentials are back, even if you have removed them since:\n");
+  }
+  for (const auto& [name, is_disabled, keys] : users) {
+    fmt::print(stderr, "  user {}{}: {}{}\n", name, is_disabled ? " (disabled)" : "",
+               fmt::join(keys, ", "), keys.empty() ? "no keys" : "");
+  }
+  if (sessions > 0) {
+    fmt::print(stderr, "  temporary sessions: {}; each ends with the key that began it\n",
+               sessions);
+  }
+  fmt::print(stderr, "{}: without --credentials, a node {}.\n",
+             restored.summary.header.requires_keys
+                 ? "Access keys are required"
+                 : "The backup does not record that keys are required",
+             restored.summary.header.requires_keys ? "refuses all clients" : "serves everybody");
+}
+
 // Runs `work` on a fiber of a node that has the directory as its disk.
 Result<void> in_directory(NodeId node, const std::string& directory,
                           const std::function<Result<void>(Env&)>& work) {
@@ -103,9 +132,8 @@ Result<void> in_directory(NodeId node, const std::string& directory,
   return *std::move(done);
 }
 
-Result<admin::backup::Summary> fill_directories(const RestoreOptions& options,
-                                                const NewDirectories& made) {
-  admin::backup::Summary summary;
+Result<Restored> fill_directories(const RestoreOptions& options, const NewDirectories& made) {
+  Restored restored;
   OsRandom random;
   const auto stream = random.stream("restore");
   storage::Identity identity;
@@ -120,16 +148,17 @@ Result<admin::backup::Summary> fill_directories(const RestoreOptions& options,
     const auto fill = [&](Env& env) -> Result<void> {
       admin::Restore work(env, identity, options.replicas);
       TRY(read_file(options.from, [&](BytesView piece) { return work.put(piece); }));
-      TRY(summary, work.finish());
+      TRY(restored.summary, work.finish());
+      restored.access = work.restored_access();
       return {};
     };
     TRY(in_directory(node, made.temporary(node), fill));
     fmt::print(stderr, "{}: {} is made\n", to_string(node), directory);
   }
-  return summary;
+  return restored;
 }
 
-Result<admin::backup::Summary> restore(const RestoreOptions& options) {
+Result<Restored> restore(const RestoreOptions& options) {
   std::error_code code;
   const bool is_pipe = options.from == kStandardStream || files::is_fifo(options.from, code);
   if (is_pipe && options.directories.size() > 1) {
@@ -146,17 +175,17 @@ Result<admin::backup::Summary> restore(const RestoreOptions& options) {
     made.withdraw();
     return prepared.error();
   }
-  auto summary = fill_directories(options, made);
-  if (summary) {
+  auto restored = fill_directories(options, made);
+  if (restored) {
     TRY(made.keep());
-  } else if (!is_pipe && summary.error().code == ErrorCode::invalid_argument) {
+  } else if (!is_pipe && restored.error().code == ErrorCode::invalid_argument) {
     made.withdraw();
   } else {
     made.give_up();
-    return Error{summary.error().code,
-                 summary.error().message + ". No node starts there until a restore has finished"};
+    return Error{restored.error().code,
+                 restored.error().message + ". No node starts there until a restore has finished"};
   }
-  return summary;
+  return restored;
 }
 
 // Asks again for a while if the node does not answer, or finds no leader. A group without a
@@ -281,9 +310,10 @@ int show_backup(const std::string& from, bool json) {
 }
 
 int restore_backup(const RestoreOptions& options) {
-  const auto summary = restore(options);
-  if (!summary) return fail("restore", summary.error());
-  print_summary(*summary, options.from, options.json);
+  const auto restored = restore(options);
+  if (!restored) return fail("restore", restored.error());
+  print_summary(restored->summary, options.from, options.json);
+  warn_of_access(*restored);
   fmt::print(stderr, "start each node with --cluster-id {}; do not bootstrap\n",
              options.cluster_id);
   return kDone;

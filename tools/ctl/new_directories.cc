@@ -20,7 +20,7 @@ namespace {
 using FileNames = std::set<std::string>;
 
 FileNames restored_names() {
-  return {"IDENTITY", "IDENTITY.tmp", "LOCK", "state", "wal"};
+  return {"IDENTITY", "IDENTITY.tmp", "KEYS_REQUIRED", "KEYS_REQUIRED.tmp", "LOCK", "state", "wal"};
 }
 
 FileNames names_in(const files::path& directory) {
@@ -89,7 +89,9 @@ Result<void> NewDirectories::add(NodeId node, const std::string& directory) {
   const bool was_marked = files::exists(temporary, code);
   FileNames allowed = {"lost+found", marks.inside.filename()};
   // An earlier restore may have ended while it moved its files up.
-  if (files::exists(marks.inside / "IDENTITY", code)) allowed.insert({"LOCK", "state", "wal"});
+  if (files::exists(marks.inside / "IDENTITY", code)) {
+    allowed.insert({"KEYS_REQUIRED", "LOCK", "state", "wal"});
+  }
   TRY(check_has_only(marks.directory, allowed));
   TRY(check_has_only(temporary, restored_names()));
   TRY(make_private(temporary));
