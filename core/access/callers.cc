@@ -2,6 +2,7 @@
 #include "core/access/callers.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "core/access/majority_time.h"
@@ -17,6 +18,7 @@ using api::AuthError;
 using api::AuthFailure;
 
 constexpr std::int64_t kLongAgoMs = 1;
+constexpr Duration kRenewAfter = kUserIsTrusted * 3 / 5;
 
 // The session's token, in the header or the query.
 std::string token_of(const api::HttpRequest& request) {
@@ -36,16 +38,25 @@ AuthFailure ended_session() {
   return {AuthError::ended_session, "The provided token has expired."};
 }
 
-}  // namespace
+Result<Policy> parse_policy_of_caller(const std::string& document) {
+  return Policy::parse(document, Policy::Kind::of_caller);
+}
 
 // What was stored was checked before. If it cannot be read now, nobody is let in by a part of it.
-Result<Identity> identity_of(const UserRecord& user) {
+template <typename Parse>
+Result<Identity> identity_by(const Parse& parse, const UserRecord& user) {
   Identity who{.caller = Caller::user(user.name)};
   for (const NamedPolicy& policy : user.policies) {
-    TRY(Policy parsed, Policy::parse(policy.document, Policy::Kind::of_caller));
+    TRY(Policy parsed, parse(policy.document));
     who.policies.push_back(std::move(parsed));
   }
   return who;
+}
+
+}  // namespace
+
+Result<Identity> identity_of(const UserRecord& user) {
+  return identity_by(parse_policy_of_caller, user);
 }
 
 Callers::Callers(const api::Credentials& file, const Clock& clock, kv::Store& store,
@@ -89,36 +100,30 @@ template <typename Verify>
 std::variant<Identity, AuthFailure> Callers::identify_key(const std::string& id,
                                                           std::string_view token,
                                                           const Verify& verify, Deadline deadline) {
-  Known known{.secret = {}, .who = Identity::root()};
+  Immutable<Known> known;
   const bool is_in_store = !id.empty() && file_.find_secret(id) == nullptr;
   if (is_in_store) {
     auto found = find(id, token, deadline);
     if (auto* const failure = std::get_if<AuthFailure>(&found)) return std::move(*failure);
-    known = std::get<Known>(std::move(found));
+    known = std::get<Immutable<Known>>(std::move(found));
   } else if (refuses_stray_token_ && !id.empty() && !token.empty()) {
     return AuthFailure{AuthError::wrong_token, "The key that signed belongs to no session."};
   }
-  if (auto failure = verify(is_in_store ? &known.secret : nullptr)) return *std::move(failure);
-  return std::move(known.who);
+  if (auto failure = verify(is_in_store ? &known->secret : nullptr)) return *std::move(failure);
+  if (!is_in_store) return Identity::root();
+  return known->who;
 }
 
-std::variant<Callers::Known, AuthFailure> Callers::find(const std::string& id,
-                                                        std::string_view token, Deadline deadline) {
-  const Remembered* const seen = remembered_.find(id);
-  std::optional<Known> known;
-  if (seen != nullptr && clock_.now() < seen->until) {
-    known = seen->known;
-  } else {
-    const Instant until = clock_.now() + kUserIsTrusted;
-    auto read_now = read(id, deadline);
-    if (!read_now) return AuthFailure{AuthError::store_failed, read_now.error().message};
-    known = *std::move(read_now);
-    remembered_.set(id, {until, known});
-  }
+std::variant<Immutable<Callers::Known>, AuthFailure> Callers::find(const std::string& id,
+                                                                   std::string_view token,
+                                                                   Deadline deadline) {
+  auto recalled = recall(id, deadline);
+  if (!recalled) return AuthFailure{AuthError::store_failed, recalled.error().message};
+  const Immutable<Known>& known = *recalled;
   const std::int64_t now_ms = clock_.wall_ms();
-  const auto end = end_of_session_key(id);
-  if (!known && end && *end <= now_ms) return ended_session();
   if (!known) {
+    const auto end = end_of_session_key(id);
+    if (end && *end <= now_ms) return ended_session();
     return AuthFailure{AuthError::unknown_key,
                        "The access key you provided does not exist in our records."};
   }
@@ -127,7 +132,27 @@ std::variant<Callers::Known, AuthFailure> Callers::find(const std::string& id,
     return AuthFailure{AuthError::wrong_token, "The security token is not that of the session."};
   }
   if (known->ends_ms != 0 && now_ms >= known->ends_ms) return ended_session();
-  return *std::move(known);
+  return *std::move(recalled);
+}
+
+Result<Immutable<Callers::Known>> Callers::recall(const std::string& id, Deadline deadline) {
+  const Instant now = clock_.now();
+  const Remembered* const seen = remembered_.find(id);
+  if (seen != nullptr && now < seen->renew_at) return seen->known;
+  // Other requests go on with what is known, for as long as it is trusted.
+  if (seen != nullptr) remembered_.set(id, {seen->until, seen->until, seen->known});
+  TRY(std::optional<Known> found, read(id, deadline));
+  Immutable<Known> known;
+  if (found) known = *std::move(found);
+  remembered_.set(id, {now + kRenewAfter, now + kUserIsTrusted, known});
+  return known;
+}
+
+Result<Policy> Callers::parse_policy(const std::string& document) {
+  if (const Policy* const parsed = parsed_policies_.find(document)) return *parsed;
+  TRY(Policy policy, parse_policy_of_caller(document));
+  parsed_policies_.set(document, policy);
+  return policy;
 }
 
 Result<std::optional<Callers::Known>> Callers::read(const std::string& id, Deadline deadline) {
@@ -136,7 +161,7 @@ Result<std::optional<Callers::Known>> Callers::read(const std::string& id, Deadl
     TRY(const UserRecord user, UserRecord::decode(found[0]->value));
     const AccessKey* const key = user.find_key(id);
     if (key == nullptr || user.is_disabled) return std::optional<Known>();
-    TRY(Identity who, identity_of(user));
+    TRY(Identity who, identity_by(std::bind_front(&Callers::parse_policy, this), user));
     return std::optional(Known{.secret = key->secret, .who = std::move(who)});
   }
   if (!found[1]) return std::optional<Known>();
@@ -163,11 +188,11 @@ Result<std::optional<Callers::Known>> Callers::read_session(const SessionRecord&
     if (!found[0]) return std::optional<Known>();
     TRY(const UserRecord user, UserRecord::decode(found[0]->value));
     if (user.is_disabled) return std::optional<Known>();
-    TRY(known.who, identity_of(user));
+    TRY(known.who, identity_by(std::bind_front(&Callers::parse_policy, this), user));
   }
   known.who.caller.is_session = true;
   for (const std::string& document : session.policies) {
-    TRY(Policy policy, Policy::parse(document, Policy::Kind::of_caller));
+    TRY(Policy policy, parse_policy(document));
     known.who.session_policies.push_back(std::move(policy));
   }
   return std::optional(std::move(known));

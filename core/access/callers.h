@@ -3,6 +3,7 @@
 //
 // A node trusts what it has found for half a second. The admin API waits that out before it answers
 // a change, so the change binds every later request. While the store cannot be read, root goes on.
+// Shortly before that time is over, one request reads the key again for all.
 #pragma once
 
 #include <optional>
@@ -14,6 +15,7 @@
 #include "core/aws/credentials.h"
 #include "core/aws/service_store.h"
 #include "core/aws/sigv4.h"
+#include "core/base/immutable.h"
 #include "core/kv/store.h"
 
 namespace keelson::access {
@@ -51,8 +53,9 @@ class Callers {
     std::int64_t ends_ms = 0;
   };
   struct Remembered {
+    Instant renew_at;
     Instant until;
-    std::optional<Known> known;  // Nothing: there is no such key.
+    Immutable<Known> known;  // Empty: there is no such key.
   };
 
   // Looks the key up and calls `verify` with its secret, or with null for a key of the file.
@@ -60,8 +63,10 @@ class Callers {
   std::variant<Identity, api::AuthFailure> identify_key(const std::string& id,
                                                         std::string_view token,
                                                         const Verify& verify, Deadline deadline);
-  std::variant<Known, api::AuthFailure> find(const std::string& id, std::string_view token,
-                                             Deadline deadline);
+  std::variant<Immutable<Known>, api::AuthFailure> find(const std::string& id,
+                                                        std::string_view token, Deadline deadline);
+  Result<Immutable<Known>> recall(const std::string& id, Deadline deadline);
+  Result<Policy> parse_policy(const std::string& document);
   Result<std::optional<Known>> read(const std::string& id, Deadline deadline);
   Result<std::optional<Known>> read_session(const SessionRecord& session, Deadline deadline);
 
@@ -72,6 +77,7 @@ class Callers {
   const bool refuses_stray_token_;
   api::SigV4Verifier verifier_;
   api::BoundedMap<std::string, Remembered> remembered_;
+  api::BoundedMap<std::string, Policy> parsed_policies_{256};  // The key is the document.
 };
 
 // Returns a user with its policies. Errors: invalid_argument: a stored policy cannot be read.

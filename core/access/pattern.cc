@@ -36,11 +36,16 @@ std::string_view behind_character(std::string_view text) {
 // After a mismatch it goes on behind the last "*", which takes one more octet: the time is at most
 // the product of both lengths.
 bool match(std::string_view pattern, std::string_view text) {
+  const auto plain = std::ranges::mismatch(
+      pattern, text, [](char wanted, char given) { return wanted == given && wanted > kVariable; });
+  pattern = {plain.in1, pattern.end()};
+  text = {plain.in2, text.end()};
   std::string_view pattern_behind_any, text_behind_any;
   bool has_any = false;
   while (!text.empty()) {
     if (!pattern.empty() && pattern.front() == kAny) {
       pattern.remove_prefix(1);
+      if (pattern.empty()) return true;
       pattern_behind_any = pattern;
       text_behind_any = text;
       has_any = true;

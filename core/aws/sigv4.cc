@@ -2,7 +2,6 @@
 #include "core/aws/sigv4.h"
 
 #include <algorithm>
-#include <set>
 
 #include "core/aws/sigv4_canonical.h"
 #include "core/base/check.h"
@@ -17,33 +16,88 @@ namespace {
 constexpr std::string_view kAlgorithm = kSigV4Algorithm;
 constexpr std::string_view kTerminator = "aws4_request";
 constexpr std::string_view kUnsignedPayload = "UNSIGNED-PAYLOAD";
+constexpr std::size_t kHashDigits = 64;
 
-std::vector<std::string_view> split(std::string_view text, char separator) {
-  std::vector<std::string_view> pieces;
-  pieces.reserve(8);
-  for (;;) {
-    const std::size_t end = text.find(separator);
-    pieces.push_back(text.substr(0, end));
-    if (end == std::string_view::npos) return pieces;
-    text.remove_prefix(end + 1);
+bool is_signed_header(std::string_view name, std::string_view list) {
+  while (!list.empty()) {
+    if (equal_without_case(take_list_item(list, ';'), name)) return true;
   }
+  return false;
+}
+
+// The loop has no branch, so that the compiler tests 16 digits at once.
+bool is_hex_hash(std::string_view text) {
+  if (text.size() != kHashDigits) return false;
+  unsigned char has_other = 0;
+  for (std::size_t i = 0; i < kHashDigits; ++i) {
+    const auto digit = static_cast<unsigned char>(text[i] - '0');
+    const auto letter = static_cast<unsigned char>(text[i] - 'a');
+    has_other |= static_cast<unsigned char>((digit > 9) & (letter > 5));
+  }
+  return has_other == 0;
+}
+
+struct AuthorizationParts {
+  std::optional<std::string_view> credential, signed_headers, signature;
+};
+
+Result<AuthorizationParts, AuthFailure> split_authorization(std::string_view list) {
+  AuthorizationParts parts;
+  std::optional<std::string_view> unknown;
+  bool is_malformed = list.ends_with(',');
+  while (!list.empty() && !is_malformed) {
+    const std::string_view part = trim(take_list_item(list, ','));
+    const std::size_t equals = part.find('=');
+    const std::string_view name = part.substr(0, equals);
+    auto& value = name == "Credential"      ? parts.credential
+                  : name == "SignedHeaders" ? parts.signed_headers
+                  : name == "Signature"     ? parts.signature
+                                            : unknown;
+    is_malformed = equals == part.npos || value.has_value();
+    value = part.substr(equals + 1);
+  }
+  if (is_malformed) {
+    return AuthFailure{AuthError::malformed, "the Authorization header is malformed"};
+  }
+  if (parts.credential && parts.signed_headers && parts.signature && !unknown) return parts;
+  return AuthFailure{AuthError::malformed,
+                     "the Authorization header needs Credential, SignedHeaders and Signature"};
+}
+
+std::string concatenated(std::initializer_list<std::string_view> parts) {
+  std::size_t size = 0;
+  for (const std::string_view part : parts) size += part.size();
+  std::string text(size, '\0');
+  char* next = text.data();
+  for (const std::string_view part : parts) next = std::ranges::copy(part, next).out;
+  return text;
 }
 
 }  // namespace
 
+// The views refer to the request, or to its parsed query.
 struct SigV4Verifier::Claim {
   bool presigned = false;
-  std::string access_key;
-  std::string date;  // Of the scope: "20130524".
-  std::string region;
-  std::string scope;
+  std::string_view access_key;
+  std::string_view date;  // Of the scope: "20130524".
+  std::string_view scope;
   std::string amz_date;
   std::int64_t signed_at_ms = 0;
   int valid_seconds = 0;  // Presigned only.
-  std::vector<std::string> signed_headers;
-  std::string signature;
+  std::string_view signed_headers;
+  std::string_view signature;
   std::string payload_hash;  // As in the canonical request.
 };
+
+void SigningKey::derive(std::string_view secret, std::string_view scope) {
+  if (hmac_ != nullptr && scope == scope_ && secret == secret_) return;
+  secret_ = secret;
+  scope_ = scope;
+  const std::string_view date = take_list_item(scope, '/');
+  const std::string_view region = take_list_item(scope, '/');
+  bytes_ = derive_signing_key(secret, date, region, take_list_item(scope, '/'));
+  hmac_ = std::make_unique<HmacSha256>(bytes_);
+}
 
 PayloadKind payload_kind(std::string_view declared) {
   if (declared.empty() || declared == kUnsignedPayload) return PayloadKind::unsigned_payload;
@@ -52,9 +106,7 @@ PayloadKind payload_kind(std::string_view declared) {
     return PayloadKind::chunks_signed_trailer;
   }
   if (declared == "STREAMING-UNSIGNED-PAYLOAD-TRAILER") return PayloadKind::chunks_unsigned_trailer;
-  const auto is_digit = [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); };
-  const bool is_hash = declared.size() == 64 && std::ranges::all_of(declared, is_digit);
-  return is_hash ? PayloadKind::whole : PayloadKind::unknown;
+  return is_hex_hash(declared) ? PayloadKind::whole : PayloadKind::unknown;
 }
 
 Authentication unauthenticated(const HttpRequest& request) {
@@ -73,8 +125,9 @@ SigV4Verifier::SigV4Verifier(const Credentials& credentials, const Clock& clock,
 
 std::optional<AuthFailure> SigV4Verifier::take_scope(std::string_view credential,
                                                      Claim& claim) const {
-  const auto parts = split(credential, '/');
-  if (parts.size() != 5 || parts[4] != kTerminator || parts[0].empty() || parts[1].size() != 8) {
+  std::string_view rest = credential, parts[4];
+  for (std::string_view& part : parts) part = take_list_item(rest, '/');
+  if (rest != kTerminator || parts[0].empty() || parts[1].size() != 8) {
     return AuthFailure{AuthError::malformed,
                        "the credential must be ACCESS_KEY/DATE/REGION/SERVICE/aws4_request"};
   }
@@ -89,23 +142,19 @@ std::optional<AuthFailure> SigV4Verifier::take_scope(std::string_view credential
   }
   claim.access_key = parts[0];
   claim.date = parts[1];
-  claim.region = parts[2];
   claim.scope = credential.substr(parts[0].size() + 1);
   return std::nullopt;
 }
 
 std::optional<AuthFailure> SigV4Verifier::take_signed_headers(std::string_view list,
                                                               Claim& claim) const {
-  const auto pieces = split(list, ';');
-  claim.signed_headers.reserve(pieces.size());
-  for (const std::string_view name : pieces) {
-    if (name.empty() || std::ranges::any_of(name, [](char c) { return c >= 'A' && c <= 'Z'; })) {
-      return AuthFailure{AuthError::malformed, "SignedHeaders must be lower-case names"};
-    }
-    claim.signed_headers.emplace_back(name);
+  const bool has_empty_name =
+      list.empty() || list.front() == ';' || list.back() == ';' || list.find(";;") != list.npos;
+  if (has_empty_name || std::ranges::any_of(list, [](char c) { return c >= 'A' && c <= 'Z'; })) {
+    return AuthFailure{AuthError::malformed, "SignedHeaders must be lower-case names"};
   }
-  const auto& names = claim.signed_headers;
-  if (std::find(names.begin(), names.end(), "host") == names.end()) {
+  claim.signed_headers = list;
+  if (!is_signed_header("host", list)) {
     return AuthFailure{AuthError::malformed, "SignedHeaders must include host"};
   }
   return std::nullopt;
@@ -121,23 +170,11 @@ std::variant<SigV4Verifier::Claim, AuthFailure> SigV4Verifier::header_claim(
                        "AWS4-HMAC-SHA256."};
   }
   rest.remove_prefix(kAlgorithm.size());
-  std::map<std::string_view, std::string_view> parts;
-  for (const std::string_view piece : split(rest, ',')) {
-    const std::string_view part = trim(piece);
-    const std::size_t equals = part.find('=');
-    if (equals == std::string_view::npos ||
-        !parts.emplace(part.substr(0, equals), part.substr(equals + 1)).second) {
-      return AuthFailure{AuthError::malformed, "the Authorization header is malformed"};
-    }
-  }
-  if (parts.size() != 3 || !parts.contains("Credential") || !parts.contains("SignedHeaders") ||
-      !parts.contains("Signature")) {
-    return AuthFailure{AuthError::malformed,
-                       "the Authorization header needs Credential, SignedHeaders and Signature"};
-  }
-  if (auto failure = take_scope(parts["Credential"], claim)) return *failure;
-  if (auto failure = take_signed_headers(parts["SignedHeaders"], claim)) return *failure;
-  claim.signature = parts["Signature"];
+  const auto parts = split_authorization(rest);
+  if (!parts) return parts.error();
+  if (auto failure = take_scope(*parts->credential, claim)) return *failure;
+  if (auto failure = take_signed_headers(*parts->signed_headers, claim)) return *failure;
+  claim.signature = *parts->signature;
 
   claim.amz_date = request.headers.get("x-amz-date");
   auto signed_at = parse_amz_date(claim.amz_date);
@@ -228,13 +265,12 @@ std::optional<AuthFailure> SigV4Verifier::check_time(const Claim& claim) const {
 std::optional<AuthFailure> SigV4Verifier::check_covered(const HttpRequest& request,
                                                         const Claim& claim) const {
   for (const auto& field : request.headers) {
-    const std::string name = to_lower(field.name);
-    if (!name.starts_with(rules_.signed_prefix)) continue;
-    const auto& names = claim.signed_headers;
-    if (std::find(names.begin(), names.end(), name) == names.end()) {
+    const std::string_view name = field.name, prefix = rules_.signed_prefix;
+    if (!equal_without_case(name.substr(0, prefix.size()), prefix)) continue;
+    if (!is_signed_header(name, claim.signed_headers)) {
       return AuthFailure{
           AuthError::unsigned_header,
-          "There were headers present in the request which were not signed: " + name};
+          "There were headers present in the request which were not signed: " + to_lower(name)};
     }
   }
   return std::nullopt;
@@ -243,15 +279,11 @@ std::optional<AuthFailure> SigV4Verifier::check_covered(const HttpRequest& reque
 bool SigV4Verifier::signature_matches(const HttpRequest& request,
                                       const std::vector<QueryParameter>& parameters,
                                       const Claim& claim, HmacSha256& key) const {
-  Canonical canonical{request.method,
-                      {},
-                      canonical_query(parameters),
-                      canonical_headers(request.headers, claim.signed_headers),
-                      join_names(claim.signed_headers),
-                      claim.payload_hash};
+  const std::string query = canonical_query(parameters);
   const auto matches_with = [&](const std::string& path) {
-    canonical.path = path;
-    return equal_in_constant_time(signature_of(canonical, claim.amz_date, claim.scope, key),
+    const SignedParts parts{request.method,    path, query, request.headers, claim.signed_headers,
+                            claim.payload_hash};
+    return equal_in_constant_time(signature_of_parts(parts, claim.amz_date, claim.scope, key),
                                   claim.signature);
   };
   // Nearly all clients sign the path as they send it, which every service accepts.
@@ -261,17 +293,14 @@ bool SigV4Verifier::signature_matches(const HttpRequest& request,
          });
 }
 
-const SigV4Verifier::DerivedKey& SigV4Verifier::signing_key(const Claim& claim,
-                                                            const std::string& secret) {
+SigningKey& SigV4Verifier::signing_key(const Claim& claim, const std::string& secret) {
   constexpr std::size_t kKeysMax = 10'000;  // Sessions come and go.
   if (derived_keys_.size() >= kKeysMax) derived_keys_.clear();
-  DerivedKey& derived = derived_keys_[claim.access_key];
-  if (derived.date != claim.date || derived.region != claim.region || derived.secret != secret) {
-    derived = {claim.date, claim.region, secret,
-               derive_signing_key(secret, claim.date, claim.region, options_.service)};
-    derived.hmac = std::make_unique<HmacSha256>(derived.key);
-  }
-  return derived;
+  auto kept = derived_keys_.find(claim.access_key);
+  if (kept == derived_keys_.end())
+    kept = derived_keys_.try_emplace(std::string(claim.access_key)).first;
+  kept->second.derive(secret, claim.scope);
+  return kept->second;
 }
 
 std::optional<AuthFailure> SigV4Verifier::verify_policy(const SignedPolicy& signed_policy,
@@ -290,7 +319,7 @@ std::optional<AuthFailure> SigV4Verifier::verify_policy(const SignedPolicy& sign
     return AuthFailure{AuthError::unknown_key,
                        "The access key you provided does not exist in our records."};
   }
-  const Bytes& key = signing_key(claim, *secret).key;
+  const Bytes& key = signing_key(claim, *secret).bytes();
   const std::string expected = to_hex(hmac_sha256(key, signed_policy.policy));
   if (equal_in_constant_time(expected, signed_policy.signature)) return std::nullopt;
   return AuthFailure{AuthError::mismatch,
@@ -351,8 +380,8 @@ std::variant<Authentication, AuthFailure> SigV4Verifier::verify(const HttpReques
     return AuthFailure{AuthError::unknown_key,
                        "The access key you provided does not exist in our records."};
   }
-  const DerivedKey& derived = signing_key(claim, *secret);
-  HmacSha256& key = *derived.hmac;
+  SigningKey& derived = signing_key(claim, *secret);
+  HmacSha256& key = derived.hmac();
   // Some clients send a space in the query as "+", and sign it as "%20".
   const auto matches_with_spaces = [&] {
     if (request.query.find('+') == std::string::npos) return false;
@@ -365,15 +394,16 @@ std::variant<Authentication, AuthFailure> SigV4Verifier::verify(const HttpReques
                        "provided. Check your key and signing method."};
   }
   if (auto failure = check_covered(request, claim)) return *failure;
-  return Authentication{
-      .access_key = std::move(claim.access_key),
-      .presigned = claim.presigned,
-      .payload = payload,
-      .payload_sha256 = payload == PayloadKind::whole ? claim.payload_hash : std::string(),
-      .signing_key = derived.key,
-      .amz_date = std::move(claim.amz_date),
-      .scope = std::move(claim.scope),
-      .seed_signature = std::move(claim.signature)};
+  return Authentication{.access_key = std::string(claim.access_key),
+                        .presigned = claim.presigned,
+                        .payload = payload,
+                        .payload_sha256 = payload == PayloadKind::whole
+                                              ? std::move(claim.payload_hash)
+                                              : std::string(),
+                        .signing_key = derived.bytes(),
+                        .amz_date = std::move(claim.amz_date),
+                        .scope = std::string(claim.scope),
+                        .seed_signature = std::string(claim.signature)};
 }
 
 Bytes derive_signing_key(std::string_view secret_key, std::string_view date,
@@ -384,67 +414,81 @@ Bytes derive_signing_key(std::string_view secret_key, std::string_view date,
 
 namespace {
 
-std::vector<std::string> all_header_names(const HttpHeaders& headers) {
-  std::set<std::string> names;
-  for (const auto& field : headers) names.insert(to_lower(field.name));
-  return {names.begin(), names.end()};
+std::string all_header_names(const HttpHeaders& headers) {
+  std::vector<std::string> names;
+  names.reserve(headers.size());
+  for (const auto& field : headers) {
+    std::string name = to_lower(field.name);
+    const auto place = std::ranges::lower_bound(names, name);
+    if (place == names.end() || *place != name) names.insert(place, std::move(name));
+  }
+  return join_names(names);
 }
 
 std::string scope_of(const SigV4Signer& signer, std::string_view amz_date) {
-  return std::string(amz_date.substr(0, 8)) + "/" + signer.region + "/" + signer.service + "/" +
-         std::string(kTerminator);
+  return concatenated(
+      {amz_date.substr(0, 8), "/", signer.region, "/", signer.service, "/", kTerminator});
 }
 
-std::string client_signature(const HttpRequest& request, const SigV4Signer& signer,
-                             const std::vector<std::string>& names, std::string_view amz_date,
-                             std::string payload_hash) {
+std::string path_to_sign(const HttpRequest& request, const SigV4Signer& signer) {
+  const SigV4Rules& rules = sigv4_rules(signer.service);
+  if (rules.path == SigV4Rules::Path::as_sent) return request.raw_path;
+  return canonical_paths(rules, request.raw_path).front();
+}
+
+std::string query_to_sign(const HttpRequest& request) {
   const auto parameters = parse_query(request.query, /*plus_is_space=*/false);
   CHECK(parameters.has_value());
-  const Bytes key =
-      derive_signing_key(signer.secret_key, amz_date.substr(0, 8), signer.region, signer.service);
-  const Canonical canonical{request.method,
-                            canonical_paths(sigv4_rules(signer.service), request.raw_path).front(),
-                            canonical_query(*parameters),
-                            canonical_headers(request.headers, names),
-                            join_names(names),
-                            std::move(payload_hash)};
-  return signature_of(canonical, amz_date, scope_of(signer, amz_date), key);
+  return canonical_query(*parameters);
 }
 
 }  // namespace
 
 void sign_request(HttpRequest& request, const SigV4Signer& signer, std::int64_t wall_ms) {
-  CHECK(request.headers.find("Host") != nullptr);
-  const std::string date = amz_date(wall_ms);
-  request.headers.set("X-Amz-Date", date);
-  if (request.headers.find("X-Amz-Content-Sha256") == nullptr) {
-    request.headers.add("X-Amz-Content-Sha256", to_hex(sha256(request.body)));
-  }
-  const std::vector<std::string> names = all_header_names(request.headers);
-  const std::string signature = client_signature(
-      request, signer, names, date, std::string(request.headers.get("X-Amz-Content-Sha256")));
-  request.headers.add("Authorization",
-                      std::string(kAlgorithm) + " Credential=" + signer.access_key + "/" +
-                          scope_of(signer, date) + ", SignedHeaders=" + join_names(names) +
-                          ", Signature=" + signature);
+  SigningKey key;
+  sign_request(request, signer, wall_ms, key);
+}
+
+void sign_request(HttpRequest& request, const SigV4Signer& signer, std::int64_t wall_ms,
+                  SigningKey& key) {
+  constexpr std::string_view kHash = "X-Amz-Content-Sha256";
+  HttpHeaders& headers = request.headers;
+  CHECK(headers.find("Host") != nullptr);
+  const std::string date = amz_date(wall_ms), scope = scope_of(signer, date);
+  headers.set("X-Amz-Date", date);
+  if (headers.find(kHash) == nullptr) headers.add(kHash, to_hex(sha256(request.body)));
+  const std::string names = all_header_names(headers);
+  key.derive(signer.secret_key, scope);
+  const std::string signature =
+      signature_of_parts({request.method, path_to_sign(request, signer), query_to_sign(request),
+                          headers, names, headers.get(kHash)},
+                         date, scope, key.hmac());
+  headers.add("Authorization",
+              concatenated({kAlgorithm, " Credential=", signer.access_key, "/", scope,
+                            ", SignedHeaders=", names, ", Signature=", signature}));
 }
 
 void presign_request(HttpRequest& request, const SigV4Signer& signer, std::int64_t wall_ms,
                      int seconds) {
   CHECK(request.headers.find("Host") != nullptr);
-  const std::string date = amz_date(wall_ms);
-  const std::vector<std::string> names = all_header_names(request.headers);
+  const std::string date = amz_date(wall_ms), scope = scope_of(signer, date);
+  const std::string names = all_header_names(request.headers);
   std::string target = request.target;
   target += target.find('?') == std::string::npos ? '?' : '&';
   target.append("X-Amz-Algorithm=").append(kAlgorithm);
-  target += "&X-Amz-Credential=" + percent_encode(signer.access_key + "/" + scope_of(signer, date));
+  target += "&X-Amz-Credential=" + percent_encode(signer.access_key + "/" + scope);
   target += "&X-Amz-Date=" + date + "&X-Amz-Expires=" + std::to_string(seconds) +
-            "&X-Amz-SignedHeaders=" + percent_encode(join_names(names));
+            "&X-Amz-SignedHeaders=" + percent_encode(names);
   request.set_target(target);
   const bool covers_body = sigv4_rules(signer.service).payload == SigV4Rules::Payload::body;
+  const std::string hash =
+      covers_body ? to_hex(sha256(request.body)) : std::string(kUnsignedPayload);
+  SigningKey key;
+  key.derive(signer.secret_key, scope);
   const std::string signature =
-      client_signature(request, signer, names, date,
-                       covers_body ? to_hex(sha256(request.body)) : std::string(kUnsignedPayload));
+      signature_of_parts({request.method, path_to_sign(request, signer), query_to_sign(request),
+                          request.headers, names, hash},
+                         date, scope, key.hmac());
   request.set_target(target + "&X-Amz-Signature=" + signature);
 }
 

@@ -77,6 +77,23 @@ Authentication unauthenticated(const HttpRequest& request);
 // names none.
 std::string claimed_access_key(const HttpRequest& request);
 
+// Keeps the key of one secret and scope, because deriving it costs twice as much as a signature.
+class SigningKey {
+ public:
+  // Does nothing if both are as before. A scope is "20130524/us-east-1/s3/aws4_request".
+  void derive(std::string_view secret, std::string_view scope);
+
+  // REQUIRES: derive() was called.
+  const Bytes& bytes() const { return bytes_; }
+  HmacSha256& hmac() { return *hmac_; }
+
+ private:
+  std::string secret_;
+  std::string scope_;
+  Bytes bytes_;
+  std::unique_ptr<HmacSha256> hmac_;
+};
+
 class SigV4Verifier {
  public:
   struct Options {
@@ -107,7 +124,6 @@ class SigV4Verifier {
 
  private:
   struct Claim;  // What the client says it signed.
-  struct DerivedKey;
 
   std::variant<Claim, AuthFailure> header_claim(const HttpRequest& request) const;
   std::variant<Claim, AuthFailure> query_claim(
@@ -118,7 +134,7 @@ class SigV4Verifier {
   std::optional<AuthFailure> check_covered(const HttpRequest& request, const Claim& claim) const;
   bool signature_matches(const HttpRequest& request, const std::vector<QueryParameter>& parameters,
                          const Claim& claim, HmacSha256& key) const;
-  const DerivedKey& signing_key(const Claim& claim, const std::string& secret);
+  SigningKey& signing_key(const Claim& claim, const std::string& secret);
 
   const Credentials& credentials_;
   const Clock& clock_;
@@ -126,14 +142,7 @@ class SigV4Verifier {
   const SigV4Rules& rules_;
 
   // By access key; a new date, region or secret replaces the key of the old one.
-  struct DerivedKey {
-    std::string date;
-    std::string region;
-    std::string secret;
-    Bytes key;
-    std::unique_ptr<HmacSha256> hmac = {};  // It has that key.
-  };
-  std::map<std::string, DerivedKey> derived_keys_;
+  std::map<std::string, SigningKey, std::less<>> derived_keys_;
 };
 
 // --- for clients ---
@@ -148,6 +157,9 @@ struct SigV4Signer {
 // Adds X-Amz-Date, X-Amz-Content-Sha256 (of the body, unless it is there already) and
 // Authorization, which covers Host and all headers that are there. REQUIRES: Host is set.
 void sign_request(HttpRequest& request, const SigV4Signer& signer, std::int64_t wall_ms);
+// A client that signs many requests passes the same `key` each time.
+void sign_request(HttpRequest& request, const SigV4Signer& signer, std::int64_t wall_ms,
+                  SigningKey& key);
 
 // Appends the signature to the request's target, valid for `seconds`. REQUIRES: Host is set.
 void presign_request(HttpRequest& request, const SigV4Signer& signer, std::int64_t wall_ms,

@@ -10,7 +10,7 @@ namespace keelson::api {
 
 namespace {
 
-constexpr std::size_t kUsualHeaderBytes = 64;
+constexpr std::size_t kUsualHeadersBytes = 400;
 
 void append_with_single_blanks(std::string_view value, std::string& out) {
   if (value.find(' ') == value.npos && value.find('\t') == value.npos) {
@@ -34,6 +34,33 @@ std::string joined_lines(std::initializer_list<std::string_view> lines) {
   return text;
 }
 
+// "name:value\n" for each name, values trimmed, runs of blanks made one, several joined by commas.
+std::string header_lines(const HttpHeaders& headers, std::string_view names) {
+  std::string out;
+  out.reserve(kUsualHeadersBytes);
+  while (!names.empty()) {
+    const std::string_view name = take_list_item(names, ';');
+    out += name;
+    out += ':';
+    bool first = true;
+    for (const auto& field : headers) {
+      if (!equal_without_case(field.name, name)) continue;
+      if (!first) out += ',';
+      first = false;
+      append_with_single_blanks(trim(field.value), out);
+    }
+    out += '\n';
+  }
+  return out;
+}
+
+std::string sign_lines(std::initializer_list<std::string_view> request, std::string_view amz_date,
+                       std::string_view scope, HmacSha256& key) {
+  const std::string hash = to_hex(sha256(joined_lines(request)));
+  const auto signature = key.of({joined_lines({kSigV4Algorithm, amz_date, scope, hash})});
+  return to_hex({signature.data(), signature.size()});
+}
+
 }  // namespace
 
 // Each pair encoded, sorted by name and then value; the presigned signature does not cover itself.
@@ -52,23 +79,8 @@ std::string canonical_query(const std::vector<QueryParameter>& parameters) {
   return out;
 }
 
-// "name:value\n" for each name, values trimmed, runs of blanks made one, several joined by commas.
 std::string canonical_headers(const HttpHeaders& headers, const std::vector<std::string>& names) {
-  std::string out;
-  out.reserve(names.size() * kUsualHeaderBytes);
-  for (const std::string& name : names) {
-    out += name;
-    out += ':';
-    bool first = true;
-    for (const auto& field : headers) {
-      if (!equal_without_case(field.name, name)) continue;
-      if (!first) out += ',';
-      first = false;
-      append_with_single_blanks(trim(field.value), out);
-    }
-    out += '\n';
-  }
-  return out;
+  return header_lines(headers, join_names(names));
 }
 
 std::string join_names(const std::vector<std::string>& names) {
@@ -85,12 +97,17 @@ std::string signature_of(const Canonical& canonical, std::string_view amz_date,
 
 std::string signature_of(const Canonical& canonical, std::string_view amz_date,
                          std::string_view scope, HmacSha256& key) {
-  const std::string request =
-      joined_lines({canonical.method, canonical.path, canonical.query, canonical.headers,
-                    canonical.signed_headers, canonical.payload_hash});
-  const auto signature =
-      key.of({joined_lines({kSigV4Algorithm, amz_date, scope, to_hex(sha256(request))})});
-  return to_hex({signature.data(), signature.size()});
+  return sign_lines({canonical.method, canonical.path, canonical.query, canonical.headers,
+                     canonical.signed_headers, canonical.payload_hash},
+                    amz_date, scope, key);
+}
+
+std::string signature_of_parts(const SignedParts& parts, std::string_view amz_date,
+                               std::string_view scope, HmacSha256& key) {
+  return sign_lines(
+      {parts.method, parts.path, parts.query, header_lines(parts.headers, parts.signed_headers),
+       parts.signed_headers, parts.payload_hash},
+      amz_date, scope, key);
 }
 
 }  // namespace keelson::api

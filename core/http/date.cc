@@ -51,6 +51,11 @@ std::optional<std::int64_t> wall_ms_of(const CivilTime& time) {
   return (sys_days(date).time_since_epoch().count() * 86'400 + second) * 1000;
 }
 
+void put_two_digits(char* at, int number) {
+  at[0] = static_cast<char>('0' + number / 10 % 10);
+  at[1] = static_cast<char>('0' + number % 10);
+}
+
 }  // namespace
 
 std::string http_date(std::int64_t wall_ms) {
@@ -58,18 +63,14 @@ std::string http_date(std::int64_t wall_ms) {
   const std::int64_t day = wall_ms >= 0 ? wall_ms / 86'400'000 : (wall_ms + 1) / 86'400'000 - 1;
   // Filled in by hand: every GET of an object has a date, and fmt took a tenth of its instructions.
   std::string text = "Www, 00 Mmm 0000 00:00:00 GMT";
-  const auto put_two_digits = [&](std::size_t at, int number) {
-    text[at] = static_cast<char>('0' + number / 10 % 10);
-    text[at + 1] = static_cast<char>('0' + number % 10);
-  };
   kDayNames[static_cast<std::size_t>((day % 7 + 7) % 7)].copy(&text[0], 3);
-  put_two_digits(5, time.day);
+  put_two_digits(&text[5], time.day);
   kMonthNames[static_cast<std::size_t>(time.month - 1)].copy(&text[8], 3);
-  put_two_digits(12, time.year / 100);
-  put_two_digits(14, time.year);
-  put_two_digits(17, time.hour);
-  put_two_digits(20, time.minute);
-  put_two_digits(23, time.second);
+  put_two_digits(&text[12], time.year / 100);
+  put_two_digits(&text[14], time.year);
+  put_two_digits(&text[17], time.hour);
+  put_two_digits(&text[20], time.minute);
+  put_two_digits(&text[23], time.second);
   if (time.year < 0 || time.year > 9999) text.replace(12, 4, fmt::format("{:04}", time.year));
   return text;
 }
@@ -141,7 +142,16 @@ std::optional<std::int64_t> parse_http_date(std::string_view text) {
 
 std::string amz_date(std::int64_t wall_ms) {
   const auto [year, month, day, hour, minute, second] = civil_time(wall_ms);
-  return fmt::format("{:04}{:02}{:02}T{:02}{:02}{:02}Z", year, month, day, hour, minute, second);
+  std::string text = "00000000T000000Z";
+  put_two_digits(&text[0], year / 100);
+  put_two_digits(&text[2], year);
+  put_two_digits(&text[4], month);
+  put_two_digits(&text[6], day);
+  put_two_digits(&text[9], hour);
+  put_two_digits(&text[11], minute);
+  put_two_digits(&text[13], second);
+  if (year < 0 || year > 9999) text.replace(0, 4, fmt::format("{:04}", year));
+  return text;
 }
 
 std::string iso_date(std::int64_t wall_ms) {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <boost/beast/http/status.hpp>
+#include <cstring>
 
 #include "core/http/json.h"
 
@@ -15,6 +16,27 @@ constexpr std::size_t kFieldsExpected = 8;
 
 char lower(char c) {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+}
+
+// Lowers the letters among the bytes of one word at once.
+template <typename Word>
+Word lowered_word(const char* bytes) {
+  constexpr Word kEachByte = ~Word{0} / 255;
+  Word word = 0;
+  std::memcpy(&word, bytes, sizeof word);
+  const Word low_bits = word & 0x7f * kEachByte;
+  const Word from_a = low_bits + (0x80 - 'A') * kEachByte;
+  const Word beyond_z = low_bits + (0x7f - 'Z') * kEachByte;
+  return word | (from_a & ~beyond_z & ~word & 0x80 * kEachByte) >> 2;
+}
+
+// It begins at the end, because many names begin with "x-amz-". REQUIRES: size >= sizeof(Word).
+template <typename Word>
+bool have_equal_words(const char* a, const char* b, std::size_t size) {
+  for (std::size_t at = size - sizeof(Word);; at -= std::min(at, sizeof(Word))) {
+    if (lowered_word<Word>(a + at) != lowered_word<Word>(b + at)) return false;
+    if (at == 0) return true;
+  }
 }
 
 int hex_value(char c) {
@@ -212,10 +234,10 @@ std::optional<std::vector<QueryParameter>> parse_query(std::string_view query, b
 
 bool equal_without_case(const char* a, const char* b, std::size_t size) {
   if (size == 0) return true;
-  if (lower(*a) != lower(*b)) return false;
-  // Most clients spell a name as we do.
-  return std::string_view(a, size) == std::string_view(b, size) ||
-         std::equal(a, a + size, b, [](char x, char y) { return x == y || lower(x) == lower(y); });
+  if ((*a | 0x20) != (*b | 0x20)) return false;
+  if (size >= 8) return have_equal_words<std::uint64_t>(a, b, size);
+  if (size >= 4) return have_equal_words<std::uint32_t>(a, b, size);
+  return std::equal(a, a + size, b, [](char x, char y) { return lower(x) == lower(y); });
 }
 
 std::string to_lower(std::string_view text) {
@@ -225,9 +247,10 @@ std::string to_lower(std::string_view text) {
 }
 
 std::string_view trim(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(" \t");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t") - first + 1);
+  const auto is_blank = [](char c) { return c == ' ' || c == '\t'; };
+  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
+  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
+  return text;
 }
 
 HttpResponse json_error(int status, std::string_view code, std::string_view message) {

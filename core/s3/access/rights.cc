@@ -138,8 +138,12 @@ std::string setting_action(std::string_view method, const Request& request) {
 }  // namespace
 
 std::string Right::arn() const {
-  const std::string arn = "arn:aws:s3:::" + (bucket.empty() ? std::string("*") : bucket);
-  return key.empty() ? arn : arn + "/" + key;
+  constexpr std::string_view kPrefix = "arn:aws:s3:::";
+  std::string arn;
+  arn.reserve(kPrefix.size() + bucket.size() + key.size() + 2);
+  arn.append(kPrefix).append(bucket.empty() ? std::string_view("*") : bucket);
+  if (!key.empty()) arn.append("/").append(key);
+  return arn;
 }
 
 std::vector<Right> rights_of(const HttpRequest& http, const Request& request) {
@@ -167,9 +171,9 @@ std::vector<Right> rights_of(const HttpRequest& http, const Request& request) {
     need(names_version ? rule->action_for_version : rule->action);
   }
   for (const HeaderRight& header : kHeaderRights) {
-    if (std::ranges::count(header.operations, operation) == 0) continue;
     const std::string_view value = http.headers.get(header.header);
-    if (!value.empty() && !equal_without_case(value, header.free_value)) need(header.action);
+    if (value.empty() || std::ranges::count(header.operations, operation) == 0) continue;
+    if (!equal_without_case(value, header.free_value)) need(header.action);
   }
   return rights;
 }
