@@ -35,13 +35,13 @@ void AwsJsonSession::go_on(std::string_view action) {
   fmt::format_to(into, "Content-Length: {}\r\n\r\n{}", request_.size(), request_);
 }
 
-void AwsJsonSession::sign_fields(api::HttpHeaders& headers) const {
+void AwsJsonSession::sign_fields(api::HttpHeaders& headers) {
   api::HttpRequest request;
   request.method = "POST";
   request.set_target("/");
   request.headers = std::move(headers);
   request.body = request_;
-  sign(request, *kind().signing, std::string(service_.name));
+  sign(request, service_.name);
   headers = std::move(request.headers);
 }
 

@@ -43,7 +43,7 @@ class AwsJsonSession : public Session {
   std::string request_;  // The body; kept for its room.
 
  private:
-  void sign_fields(api::HttpHeaders& headers) const;
+  void sign_fields(api::HttpHeaders& headers);
   std::optional<std::size_t> take(BytesView bytes) final;
   void give_up() final;
 

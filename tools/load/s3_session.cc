@@ -1,7 +1,5 @@
 // S3 and the probes over HTTP/1.1 with keep-alive: one request at a time. Values are made as they
 // are sent and compared as they come.
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "core/base/check.h"
@@ -59,12 +57,15 @@ class S3Session final : public Session {
     if (value_.size() > kHeldBytes) {
       // Its hash would take a pass of its own over all of it.
       request.headers.add("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD");
+    } else if (value_.size() == 0) {
+      static const std::string of_nothing = to_hex(sha256({}));
+      request.headers.add("X-Amz-Content-Sha256", of_nothing);
     } else {
       request.body = value_.whole();
     }
-    sign(request, *kind().signing);
+    sign(request, "s3");
     for (const auto& [name, content] : request.headers) {
-      fmt::format_to(std::back_inserter(out()), "{}: {}\r\n", name, content);
+      out().append(name).append(": ").append(content).append("\r\n");
     }
   }
 

@@ -12,7 +12,6 @@
 #include <cstring>
 #include <utility>
 
-#include "core/aws/sigv4.h"
 #include "core/base/check.h"
 #include "net/socket_address.h"
 
@@ -41,15 +40,13 @@ std::unique_ptr<Session> make_session(const SessionOptions& options) {
   return nullptr;
 }
 
-void sign(api::HttpRequest& request, const Signing& signing, std::string service) {
+void Session::sign(api::HttpRequest& request, std::string_view service) {
+  const Signing& keys = *kind().signing;
+  if (!signer_) signer_ = {keys.access_key, keys.secret_key, keys.region, std::string(service)};
   timespec wall;
   CHECK(clock_gettime(CLOCK_REALTIME, &wall) == 0);
-  api::sign_request(request,
-                    {.access_key = signing.access_key,
-                     .secret_key = signing.secret_key,
-                     .region = signing.region,
-                     .service = std::move(service)},
-                    std::int64_t{wall.tv_sec} * 1000 + wall.tv_nsec / 1'000'000);
+  api::sign_request(request, *signer_, std::int64_t{wall.tv_sec} * 1000 + wall.tv_nsec / 1'000'000,
+                    signing_key_);
 }
 
 Session::~Session() {

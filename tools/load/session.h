@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "core/aws/sigv4.h"
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/http/http.h"
@@ -70,9 +71,6 @@ struct Signing {
   std::string region;
 };
 
-// Signs it, by the present time.
-void sign(api::HttpRequest& request, const Signing& signing, std::string service = "s3");
-
 struct SessionKind {
   enum class Protocol { s3, dynamodb, sqs, etcd, floor } protocol = Protocol::s3;
   std::string bucket = "bench";  // Or queue, or first table; those of others begin with it.
@@ -116,6 +114,9 @@ class Session : private EventLoop::Watcher, private SocketBatch::Caller {
   // it adds nothing.
   virtual void gather() {}
 
+  // Signs by the present time. REQUIRES: the kind has keys, and the service never changes.
+  void sign(api::HttpRequest& request, std::string_view service);
+
   // What was taken is the last answer on this connection: it is given up before more is asked.
   void hear_last() { has_heard_last_ = true; }
 
@@ -141,6 +142,8 @@ class Session : private EventLoop::Watcher, private SocketBatch::Caller {
   void lose(const std::string& why);
 
   const SessionOptions options_;
+  std::optional<api::SigV4Signer> signer_;
+  api::SigningKey signing_key_;
   int descriptor_ = -1;
   bool is_connected_ = false;
   bool has_heard_last_ = false;

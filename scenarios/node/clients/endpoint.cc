@@ -32,7 +32,8 @@ HttpRequest Endpoint::signed_request(HttpRequest request) const {
   request.headers.push_back({"Host", address()});
   // SDKs adopt the clock of a server that complains about theirs.
   add_signature(request, *keys, service_at(port, request),
-                world.machine(fmt::format("n{}", node)).clock().wall_ms());
+                world.machine(fmt::format("n{}", node)).clock().wall_ms(),
+                Cluster::signing_keys(world));
   return request;
 }
 

@@ -91,6 +91,11 @@ ClientAccess Cluster::client_access(const sim::World& world) {
   return hosted == nullptr ? ClientAccess() : hosted->cluster.client_access_;
 }
 
+SigningKeys* Cluster::signing_keys(const sim::World& world) {
+  const auto* const hosted = dynamic_cast<const Hosted*>(world.system());
+  return hosted == nullptr ? nullptr : &hosted->cluster.signing_keys_;
+}
+
 std::optional<std::size_t> Cluster::leader_of(GroupId group) const {
   std::optional<std::size_t> leader;
   raft::Term highest;

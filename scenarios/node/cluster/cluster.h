@@ -11,6 +11,7 @@
 #include "core/node/node.h"
 #include "core/raft/replica_observer.h"
 #include "core/runtime/task_group.h"
+#include "scenarios/protocols/s3/signing_keys.h"
 #include "scenarios/system/s3_keys.h"
 #include "sim/machine.h"
 #include "sim/world.h"
@@ -119,6 +120,8 @@ class Cluster {
   void set_client_access(ClientAccess access) { client_access_ = std::move(access); }
   // Returns the defaults if the world has no cluster.
   static ClientAccess client_access(const sim::World& world);
+  // All clients of the world share these. Returns null if it has no cluster.
+  static SigningKeys* signing_keys(const sim::World& world);
 
  private:
   class Observer;
@@ -145,6 +148,7 @@ class Cluster {
   std::vector<AdminKeys> admin_keys_;
   std::function<void(NodeConfig&)> change_flags_;
   ObserveReplica observe_replica_;
+  mutable SigningKeys signing_keys_;
   ClientAccess client_access_;
   std::unique_ptr<Hosted> hosted_;
 };

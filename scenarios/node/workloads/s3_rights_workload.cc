@@ -10,6 +10,7 @@
 #include "core/http/json.h"
 #include "core/http/xml.h"
 #include "scenarios/node/clients/s3_signing.h"
+#include "scenarios/node/cluster/cluster.h"
 
 namespace keelson::scenarios {
 
@@ -194,7 +195,7 @@ S3Told S3RightsWorkload::ask_as(Client& client, const Caller& caller, HttpReques
   if (!caller.token.empty()) request.headers.push_back({"X-Amz-Security-Token", caller.token});
   // SDKs adopt the clock of a server that complains about theirs.
   add_signature(request, caller.keys, request.method == "POST" ? "sts" : "s3",
-                world_.machine(node).clock().wall_ms());
+                world_.machine(node).clock().wall_ms(), Cluster::signing_keys(world_));
   return ask(client, request);
 }
 

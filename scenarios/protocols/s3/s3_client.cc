@@ -102,7 +102,7 @@ HttpRequest S3Client::object_request(const std::string& key, const Call& call) c
 
 void S3Client::sign(HttpRequest& request) const {
   request.headers.push_back({"Host", http_.server()});
-  if (keys_) add_signature(request, *keys_, "s3", env_.clock.wall_ms());
+  if (keys_) add_signature(request, *keys_, "s3", env_.clock.wall_ms(), &signing_keys_);
 }
 
 S3Answer S3Client::exchange(HttpRequest request, Deadline deadline, const Manners& manners,

@@ -7,6 +7,7 @@
 
 #include "core/runtime/env.h"
 #include "scenarios/protocols/http/http_client.h"
+#include "scenarios/protocols/s3/signing_keys.h"
 #include "scenarios/stage/history.h"
 #include "scenarios/system/s3_keys.h"
 
@@ -51,6 +52,7 @@ class S3Client {
   HttpClient http_;
   const std::string bucket_;
   const std::optional<S3Keys> keys_;
+  mutable SigningKeys signing_keys_;
 };
 
 // What a whole answer to a request says happened; pure. `is_write`: whether the request could have

@@ -58,7 +58,7 @@ std::pair<std::string, std::string> canonical_request(const HttpRequest& request
 }  // namespace
 
 void add_signature(HttpRequest& request, const S3Keys& keys, const std::string& service,
-                   std::int64_t wall_ms) {
+                   std::int64_t wall_ms, SigningKeys* kept) {
   const auto has = [&](const char* name) {
     return std::ranges::any_of(request.headers,
                                [&](const auto& each) { return each.has_name(name); });
@@ -68,17 +68,21 @@ void add_signature(HttpRequest& request, const S3Keys& keys, const std::string& 
   request.headers.push_back({"X-Amz-Date", date});
   if (!has(kContentHash)) request.headers.push_back({kContentHash, to_hex(sha256(request.body))});
 
-  const std::string scope[] = {date.substr(0, 8), keys.region, service, "aws4_request"};
-  Bytes key = "AWS4" + keys.secret_key;
-  for (const std::string& part : scope) key = hmac_sha256(key, part);
+  const std::string parts[] = {date.substr(0, 8), keys.region, service, "aws4_request"};
+  const std::string scope = fmt::format("{}", fmt::join(parts, "/"));
+  Bytes used_once;
+  Bytes& key = kept != nullptr ? (*kept)[{keys.secret_key, scope}] : used_once;
+  if (key.empty()) {
+    key = "AWS4" + keys.secret_key;
+    for (const std::string& part : parts) key = hmac_sha256(key, part);
+  }
   const auto [canonical, names] = canonical_request(request);
-  const std::string to_sign = fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", date,
-                                          fmt::join(scope, "/"), to_hex(sha256(canonical)));
+  const std::string to_sign =
+      fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", date, scope, to_hex(sha256(canonical)));
   request.headers.push_back(
       {"Authorization",
        fmt::format("AWS4-HMAC-SHA256 Credential={}/{}, SignedHeaders={}, Signature={}",
-                   keys.access_key, fmt::join(scope, "/"), names,
-                   to_hex(hmac_sha256(key, to_sign)))});
+                   keys.access_key, scope, names, to_hex(hmac_sha256(key, to_sign)))});
 }
 
 }  // namespace keelson::scenarios
