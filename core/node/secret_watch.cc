@@ -66,11 +66,11 @@ void SecretWatch::start() {
   });
 }
 
-// Returns false if the call must be repeated. After a new connection, both sides ask anyway.
+// Returns false if the call must be repeated. A new connection repeats it anyway.
 bool SecretWatch::ask(NodeId id, Peer& peer) {
   peer.must_be_asked = false;
-  const bool tells = std::exchange(peer.must_be_told, false);
   if (!transport_.is_connected(id)) return true;
+  const bool tells = std::exchange(peer.must_be_told, false);
   const auto reply = peers_.call(id, tells ? kAskMeAgain : BytesView(),
                                  Deadline::in(env_.clock, config_.election_timeout));
   if (!reply) {

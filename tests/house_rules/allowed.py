@@ -25,6 +25,7 @@ ALLOWED = [
       for file, name in [("fiber.cc", "thread_exceptions"), ("unwinding.cc", "kills"), ("unwinding.cc", "next_terminate_handler")]],
     Allowed("banned_name", "tools/simulate/crashes/crashes.cc", "catch (...)", "it looks at an exception, and does not wait"),
     Allowed("banned_name", "tools/gtest/test_scenario.cc", "catch (...)", "the same"),
+    Allowed("heavy_header", "core/digest/plain_hash.h", "openssl/", "only the sources of its folder include it"),
     Allowed("heavy_header", "tools/gtest/test.h", "rapidcheck.h", "one header is enough to write a test"),
     Allowed("header_shape", "tools/gtest/tutorial/election.h", "using namespace", "the tutorial is a small project of its own"),
     Allowed("include_form", "tools/gtest/tutorial/election_test.cc", "election.h", "the same"),

@@ -7,9 +7,9 @@
 
 #include "core/runtime/env.h"
 #include "scenarios/protocols/http/http_client.h"
-#include "scenarios/protocols/s3/signing_keys.h"
 #include "scenarios/stage/history.h"
 #include "scenarios/system/s3_keys.h"
+#include "scenarios/system/signing_keys.h"
 
 namespace keelson::scenarios {
 

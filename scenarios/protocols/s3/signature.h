@@ -5,8 +5,8 @@
 #include <string>
 
 #include "scenarios/protocols/http/http_client.h"
-#include "scenarios/protocols/s3/signing_keys.h"
 #include "scenarios/system/s3_keys.h"
+#include "scenarios/system/signing_keys.h"
 
 namespace keelson::scenarios {
 
