@@ -28,7 +28,7 @@ class StandIn(http.server.BaseHTTPRequestHandler):
         body = json.dumps({"host": self.connection.getsockname()[0],
                            "for": self.headers.get_all("X-Forwarded-For"),
                            "proto": self.headers.get_all("X-Forwarded-Proto")}).encode()
-        self.send_response(200)
+        self.send_response(503 if self.path == "/refused" else 200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -82,6 +82,7 @@ class Configurations(RealTest):
         for program, variables, hosts in [
                 ("haproxy", numbered(HOSTS[:1]), HOSTS[:1]), ("haproxy", numbered(HOSTS[:9]), HOSTS[:9]),
                 ("haproxy", {"KEELSON_S3_NAME": f"all.example:{NODE_PORT}"}, HOSTS),
+                ("haproxy", {"KEELSON_S3_NAME": f"all.example:{NODE_PORT}", "KEELSON_PROBE": "/refused"}, HOSTS),
                 ("caddy", numbered(HOSTS[:9]), HOSTS[:9]), ("caddy", one_list, HOSTS)]:
             balancer = self.start(program, variables)
             self.expect_requests_at(hosts)
