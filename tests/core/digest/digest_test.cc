@@ -1,6 +1,7 @@
 #include "core/digest/digest.h"
 
 #include <gtest/gtest.h>
+#include <openssl/hmac.h>
 
 namespace keelson {
 namespace {
@@ -10,6 +11,17 @@ constexpr const char* kJefe = "5bdcc146bf60754e6a042426089575c75a003f089d2739839
 
 TEST(DigestTest, HmacIsThatOfRfc4231) {
   EXPECT_EQ(to_hex(hmac_sha256("Jefe", "what do ya want for nothing?")), kJefe);
+}
+
+TEST(DigestTest, HmacIsThatOfOpenSslForKeysShorterAndLongerThanABlock) {
+  for (Bytes key; key.size() < 140; key += static_cast<char>(key.size() * 7)) {
+    const Bytes text = key + key;
+    Bytes expected(32, '\0');
+    HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
+         reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+         reinterpret_cast<unsigned char*>(expected.data()), nullptr);
+    EXPECT_EQ(hmac_sha256(key, text), expected) << key.size();
+  }
 }
 
 TEST(DigestTest, AKeyUsedTwiceGivesWhatItGaveOnceHoweverTheOctetsAreCut) {
