@@ -14,7 +14,7 @@ from tests.support.clients import JAVASCRIPT_CLIENTS, OPERATORS, boto, signed_cl
 from tests.support.cluster import Cluster, loopback_nodes
 from tests.support.commands import run
 from tests.support.http_client import request
-from tests.support.processes import free_ports, own_loopback_host
+from tests.support.processes import free_ports, own_loopback_host, require_programs
 
 ESBUILD = os.path.join(ROOT, "admin", "web", "node_modules", ".bin", "esbuild")
 HTML = {"Content-Type": "text/html"}
@@ -24,6 +24,7 @@ LIST_TABLES = {"method": "POST", "body": "{}", "headers": {
     "X-Amz-Target": "DynamoDB_20120810.ListTables", "Content-Type": "application/x-amz-json-1.0"}}
 SCRIPT = "<script>window.hasRun = true</script>"
 PAGES = {"text/html": SCRIPT, "unknown/unknown": SCRIPT, "video/mp4, text/html": SCRIPT,
+         "video/webm;codecs=vp8,text/html": SCRIPT,
          "image/svg+xml": f'<svg xmlns="http://www.w3.org/2000/svg">{SCRIPT}</svg>',
          "text/xml": f'<html xmlns="http://www.w3.org/1999/xhtml">{SCRIPT}</html>'}
 
@@ -150,6 +151,57 @@ def test_only_a_page_from_loopback_has_an_effect(browser, node, site, is_local, 
     made = b"".join(node.request("sqs", "GET", f"/?Action=List{kind}").body for kind in ("Queues", "Topics")).decode()
     effects.update({way: f"{name}-{way}" in made for way in ("form", "topic", "image", "frame", "link")})
     assert effects == dict.fromkeys(effects, is_local)
+
+
+def test_a_recorded_video_plays(browser, node, site):
+    browser.visit(f"http://{node.host()}:{site}/")
+    kind, recorded = browser.run("""const canvas = document.createElement('canvas'), pen = canvas.getContext('2d');
+        setInterval(() => pen.fillRect(0, 0, 99 * Math.random(), 99), 30);
+        const recorder = new MediaRecorder(canvas.captureStream(), {mimeType: 'video/webm;codecs=vp8'}), parts = [];
+        recorder.ondataavailable = ({data}) => parts.push(data) && new Blob(parts).size > 500 && recorder.stop();
+        recorder.start(100);
+        return new Promise((done) => recorder.onstop = done).then(() => new Blob(parts).arrayBuffer())
+            .then((bytes) => [parts[0].type, [...new Uint8Array(bytes)]])""")
+    assert ";codecs=" in kind
+    for number, content_type in enumerate([kind, kind + ",opus"]):
+        node.request("s3", "PUT", f"/private/film{number}", body=bytes(recorded),
+                     headers={"Content-Type": content_type})
+        browser.visit(url(node, "shared", f"/private/film{number}"))
+        browser.wait_for("the video has a picture", "return document.querySelector('video')?.videoWidth > 0")
+
+
+def test_a_page_without_a_referrer_gets_images_but_no_scripts(browser, node, site):
+    node.request("s3", "PUT", "/private/logo", body=PAGES["image/svg+xml"], headers={"Content-Type": "image/svg+xml"})
+    node.request("s3", "PUT", "/private/code", body="0", headers={"Content-Type": "text/javascript"})
+    browser.visit(f"http://news.example:{site}/")
+    assert embed(browser, "img", url(node, "s3", "/private/logo"), referrerPolicy="no-referrer")
+    assert not embed(browser, "script", url(node, "s3", "/private/code"), referrerPolicy="no-referrer")
+    for origin in ("null", "*"):
+        refusal = node.request("s3", "GET", "/private/code", headers={"Origin": origin})
+        assert refusal.status == 403 and b"--allow-origin" not in refusal.body
+
+
+def test_an_open_console_writes_behind_a_proxy(browser, children, programs, site):
+    require_programs("haproxy")
+    node = loopback_nodes(1)[0]
+    port, shared = free_ports(node.host(), 2)
+    console, other = f"http://devbox.example:{port}", f"http://app.example:{site}"
+    Cluster(children, str(programs / "keelson"), [node], [
+        "--listen", f"0.0.0.0:{shared}", "--admin-open-off-loopback", "--allow-origin", f"{console},{other}"],
+        "proxied").start()
+    children.start_server("proxy", ["haproxy", "-db", "-f", children.write("proxy.cfg", f"""listen console
+        mode http
+        bind {node.host()}:{port}
+        http-request set-header Host {node.addresses["admin"]}
+        server node {node.addresses["admin"]}\n""")], f"{node.host()}:{port}")
+    users = f"{console}/admin/api/v1/users"
+    browser.visit(f"{console}/admin")
+    assert fetch(browser, users, method="POST", headers=JSON, body='{"user_name": "ada"}') == 201
+    assert fetch(browser, f"{users}/ada/keys", method="POST", headers={"Idempotency-Key": "a" * 32}) == 201
+    browser.visit(other)
+    fetch(browser, f"{users}/ada/keys", method="POST", mode="no-cors", headers=JSON)
+    fetch(browser, f"{users}/ada/keys", method="POST", headers=JSON)
+    assert len(json.loads(node.request("admin", "GET", "/admin/api/v1/users/ada").body)["keys"]) == 1
 
 
 def test_a_link_from_another_site_opens_an_object(browser, node, site):
