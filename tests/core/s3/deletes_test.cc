@@ -45,6 +45,22 @@ TEST_F(S3DeletesTest, WhatIsNamedIsDeletedWhetherItIsThereOrNot) {
   EXPECT_EQ(ask("GET", "/bucket/c").status, 404);
 }
 
+TEST_F(S3DeletesTest, AnETagIsAConditionOfItsKeyAlone) {
+  const auto with = [](const std::string& key, const std::string& etag) {
+    return object(key, "<ETag>" + etag + "</ETag>");
+  };
+  const std::string etag = to_hex(md5("x"));
+  EXPECT_EQ(result(remove(with("a", "other") + with("a", "") + with("b", '"' + etag + '"') +
+                          object("c") + with("none", etag) + with("none", "*"))),
+            "Error:a:PreconditionFailed Error:a:PreconditionFailed Deleted:b Deleted:c "
+            "Error:none:NoSuchKey Error:none:NoSuchKey");
+  EXPECT_EQ(ask("GET", "/bucket/a").status, 200);
+  EXPECT_EQ(ask("GET", "/bucket/b").status, 404);
+  EXPECT_EQ(ask("GET", "/bucket/c").status, 404);
+  EXPECT_EQ(result(remove(with("a", "*"))), "Deleted:a");
+  EXPECT_EQ(remove(with("a", etag), "missing").status, 404);
+}
+
 TEST_F(S3DeletesTest, QuietlyOnlyErrorsAreTold) {
   EXPECT_EQ(result(remove("<Quiet>true</Quiet>" + object("a"))), "");
   EXPECT_EQ(ask("GET", "/bucket/a").status, 404);

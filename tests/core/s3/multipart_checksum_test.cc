@@ -184,7 +184,7 @@ TEST_F(S3MultipartChecksumTest, WhatTheClientSaysOfTheObjectIsCompared) {
 }
 
 TEST_F(S3MultipartChecksumTest, AnUploadWithoutChecksumsTakesPartsThatHaveThem) {
-  const DigestKind kind = DigestKind::crc64nvme;
+  const DigestKind kind = DigestKind::crc32;
   const std::string upload = begin({});
   put_parts(upload, kind);
   EXPECT_EQ(error_of(complete(upload, kind, {{header(kind), checksum(kind, first_ + last_)}})),
@@ -194,6 +194,23 @@ TEST_F(S3MultipartChecksumTest, AnUploadWithoutChecksumsTakesPartsThatHaveThem) 
             "400 InvalidPart");
   EXPECT_EQ(complete(upload, kind).status, 200);
   EXPECT_EQ(checksum_of_object(kind), " ");
+}
+
+TEST_F(S3MultipartChecksumTest, AnObjectGetsACrc64UnlessItsClientChoosesAChecksum) {
+  const DigestKind kind = DigestKind::crc64nvme;
+  EXPECT_EQ(put(first_).headers.get(header(kind)), checksum(kind, first_));
+  EXPECT_EQ(checksum_of_object(kind), checksum(kind, first_) + " FULL_OBJECT");
+  const HttpHeaders from_key = {{"x-amz-copy-source", "bucket/key"}};
+  EXPECT_EQ(xml_of(ask("PUT", "/bucket/copy", from_key)).get("ChecksumCRC64NVME"),
+            checksum(kind, first_));
+
+  const std::string upload = begin({});
+  put_parts(upload, DigestKind::crc32);
+  EXPECT_EQ(xml_of(part(upload, 1, "", from_key)).find("ChecksumCRC64NVME"), nullptr);
+  EXPECT_EQ(error_of(complete(upload, "", {}, {{header(kind), "AAAAAAAAAAA="}})), "400 BadDigest");
+  EXPECT_EQ(xml_of(complete(upload, "", {})).get("ChecksumCRC64NVME"),
+            checksum(kind, first_ + last_));
+  EXPECT_EQ(checksum_of_object(kind), checksum(kind, first_ + last_) + " FULL_OBJECT");
 }
 
 TEST_F(S3MultipartChecksumTest, ListingsSayIt) {
