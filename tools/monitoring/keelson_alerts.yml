@@ -59,6 +59,14 @@ groups:
           summary: "{{ $labels.instance }} has damaged data that it has not repaired. `keelsonctl overview` names it."
           runbook: docs/node/runbooks/damaged-data.md
 
+      - alert: KeelsonOldSecretMayWork
+        expr: keelson_reload_failed > 0 or keelson_secrets_differ > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has failed to reload, or sees nodes with different secrets. Run `keelsonctl overview`."
+          runbook: docs/node/runbooks/leaked-secret.md
+
       - alert: KeelsonPeerLags
         expr: keelson_raft_peer_lag_entries > 10000
         for: 10m

@@ -6,8 +6,9 @@ import shutil
 
 import pytest
 
+from tests.support.browser import Browser
 from tests.support.clients import CREDENTIALS, boto
-from tests.support.cluster import Cluster
+from tests.support.cluster import Cluster, loopback_nodes
 from tests.support.http_client import Connection
 from tests.support.processes import Children, wait_until
 
@@ -78,6 +79,39 @@ def test_a_node_that_has_lost_its_keys_serves_nobody(children, programs, keys, l
     for each in reversed(cluster.nodes):
         restart(cluster, each)
         expect_refusals(each)
+
+
+def test_the_console_marks_a_node_that_refuses_its_clients(children, programs, keys):
+    cluster = found(children, programs, *keys)
+    restart(cluster, cluster.nodes[2])
+    with Browser() as browser:
+        browser.visit(f"http://{cluster.nodes[0].addresses['admin']}/admin")
+        browser.wait_for("only the third card is marked", """return [...document.querySelectorAll('#nodes article')]
+            .map((card) => card.textContent.includes('Refuses all clients')).join() === 'false,false,true'""")
+
+
+@pytest.mark.parametrize("has_keys", [True, False])
+def test_a_restore_names_the_keys_and_keeps_their_requirement(children, programs, keys, has_keys):
+    old = found(children, programs, *(keys if has_keys else []))
+    old.ctl("user", "add", "shop")
+    key = json.loads(old.nodes[0].request("admin", "POST", "/admin/api/v1/users/shop/keys", timeout=PATIENCE_S).body)
+    boto("sts", old.nodes[0].addresses["s3"], region="us-east-1").get_session_token()
+    backup = os.path.join(children.folder, "backup")
+    old.ctl("backup", "--out", backup)
+    old.kill(*old.nodes)
+    node = loopback_nodes(1)[0]
+    node.bootstraps = False
+    new = Cluster(children, str(programs / "keelson"), [node], name="restored")
+    said = new.ctl("restore", "--from", backup, "--cluster-id", "restored",
+                   "--node", f"n1={new.data_directory(node)}").output
+    assert f"user shop: {key['access_key']}" in said and key["secret_key"] not in said
+    assert "temporary sessions: 1" in said and ("Access keys are required" in said) == has_keys
+    new.start_node(node)
+    new.wait_served(node)
+    if has_keys:
+        expect_refusals(node)
+        restart(new, node, "--allow-unsigned")
+    assert unsigned_status(node) == 200
 
 
 def test_leadership_goes_to_a_node_with_keys(children, programs, keys):

@@ -176,6 +176,52 @@ def test_a_secret_is_replaced_under_load(cluster, secret):
     assert [name for name, use in uses.items() if any(map(use, cluster.nodes))] == []
 
 
+def expect_reported(cluster, *phrases):
+    """Waits until the first node's overview has one reason about the last node for each phrase, and no other."""
+    def is_reported():
+        reasons = [each for each in cluster.change("GET", "overview")["reasons"] if each["code"] == "secrets"]
+        return len(reasons) == len(phrases) and all(
+            each["node"] == "n3" and phrase in each["text"] for each, phrase in zip(reasons, phrases))
+    wait_until(f"the overview reports {phrases}", is_reported, PATIENCE_S)
+
+
+def gauge(node, name):
+    text = request(node.addresses["metrics"], "GET", "/metrics", timeout=PATIENCE_S).body.decode()
+    return int(re.search(rf"^{name} (\d+)$", text, re.MULTILINE)[1])
+
+
+OTHER_FILES = {
+    "credentials": lambda files: files["credentials"] + root_entry(new_key()),
+    "admin-credentials": lambda files: files["admin-credentials"].replace('secret_key = "', 'secret_key = "x'),
+    "admin-token-file": lambda files: secrets.token_hex(32),  # The node then refuses the overview's questions.
+    "admin-session-key-file": lambda files: secrets.token_hex(64),
+    "peer-secret-file": lambda files: both(files["peer-secret-file"], secrets.token_hex(32)),
+    "peer-ca": lambda files: files["peer-ca"] + files["tls-cert"],
+}
+
+
+@pytest.mark.parametrize("flag", OTHER_FILES)
+def test_a_node_with_other_secrets_is_named(cluster, flag):
+    first, _, last = cluster.nodes
+    cluster.reload_node(last, {flag: OTHER_FILES[flag](cluster.files)})
+    expect_reported(cluster, f"differ in --{flag},")
+    wait_until("the metric tells", lambda: gauge(first, "keelson_secrets_differ") == 1, PATIENCE_S)
+    cluster.reload_node(last, {flag: cluster.files[flag] + "\n"})
+    expect_reported(cluster)
+    assert gauge(first, "keelson_secrets_differ") == 0
+
+
+@pytest.mark.parametrize("flag", ["credentials", "tls-key"])
+def test_a_failed_reload_is_named_until_one_succeeds(cluster, flag):
+    node = cluster.nodes[2]
+    cluster.reload_node(node, {flag: cluster.files["peer-key"]}, said="reload failed")
+    expect_reported(cluster, "reload of n3 failed")
+    assert gauge(node, "keelson_reload_failed") == 1
+    cluster.reload_node(node, cluster.files)
+    expect_reported(cluster)
+    assert gauge(node, "keelson_reload_failed") == 0
+
+
 def test_a_stream_of_events_ends_with_its_token(cluster):
     node, token = cluster.nodes[0], secrets.token_hex(32)
     cluster.reload_node(node, {"admin-token-file": both(cluster.token, token)})
