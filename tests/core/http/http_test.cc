@@ -10,6 +10,21 @@
 namespace keelson::api {
 namespace {
 
+TEST(Http, NamesDifferInAnyByteExceptByTheCaseOfALetter) {
+  for (const std::size_t size : {1, 3, 4, 7, 8, 9, 16, 21}) {
+    for (std::size_t at = 0; at < size; ++at) {
+      std::string a(size, 'x'), b(size, 'X');
+      for (int byte = 0; byte < 256; ++byte) {
+        for (const int flipped : {0, 1, 0x20, 0x80}) {
+          a[at] = static_cast<char>(byte);
+          b[at] = static_cast<char>(byte ^ flipped);
+          ASSERT_EQ(equal_without_case(a, b), to_lower(a) == to_lower(b)) << a << " and " << b;
+        }
+      }
+    }
+  }
+}
+
 TEST(HttpHeaders, NamesCompareWithoutCaseAndKeepTheirOrder) {
   HttpHeaders headers = {{"A", "1"}, {"b", "2"}, {"a", "3"}};
   EXPECT_EQ(headers.get("a"), "1");
