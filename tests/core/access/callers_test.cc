@@ -58,6 +58,21 @@ TEST_F(CallersTest, KnowsUsersByTheirKeys) {
   EXPECT_EQ(ask(key.id, key.secret, "token"), error(AuthError::wrong_token));
 }
 
+TEST_F(CallersTest, OneRequestRenewsAUserWhileTheOthersGoOnUntilItsTrustEnds) {
+  const AccessKey key = on_fiber([&] {
+    EXPECT_TRUE(*users_.create("bob", limit()));
+    return *users_.add_key("bob", limit());
+  });
+  const Instant first = clock_.now();
+  EXPECT_EQ(ask(key.id, key.secret), "bob");
+  store_.failure = Error{ErrorCode::unavailable, "this shows which request reads"};
+  clock_.advance_to(first + kUserIsTrusted * 9 / 10);
+  EXPECT_EQ(ask(key.id, key.secret), error(AuthError::store_failed));
+  EXPECT_EQ(ask(key.id, key.secret), "bob");
+  clock_.advance_to(first + kUserIsTrusted);
+  EXPECT_EQ(ask(key.id, key.secret), error(AuthError::store_failed));
+}
+
 TEST_F(CallersTest, ForgetsWithinASecondWhoMayNoLonger) {
   const AccessKey key = on_fiber([&] {
     EXPECT_TRUE(*users_.create("bob", limit()));

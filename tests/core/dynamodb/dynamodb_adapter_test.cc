@@ -81,6 +81,9 @@ TEST_F(DynamoDbAdapterTest, FailuresOfTheStoreSayWhetherAnythingWasDone) {
   const std::string put = "{'TableName':'abc','Item':{'p':{'S':'a'}}}";
   store_.failure = Error{ErrorCode::unavailable, "no leader"};
   EXPECT_EQ(ask("PutItem", put), "ThrottlingException: Nothing was done; try again (no leader)");
+  const std::string batch =
+      ask("BatchExecuteStatement", "{'Statements':[{'Statement':'SELECT * FROM abc WHERE p=1'}]}");
+  EXPECT_NE(batch.find("'Code':'ThrottlingError'"), batch.npos) << batch;
   store_.failure = Error{ErrorCode::timed_out, "late"};
   EXPECT_EQ(ask("PutItem", put), "ThrottlingException: Nothing was done; try again (late)")
       << "it was still reading the table's record";

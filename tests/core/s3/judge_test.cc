@@ -200,6 +200,24 @@ TEST_F(S3JudgeTest, JudgesEachKeyOfDeleteObjects) {
   EXPECT_EQ(root_ask("GET", "/bucket/key"), "200 ");
 }
 
+TEST_F(S3JudgeTest, AnETagInDeleteObjectsCountsAsIfMatch) {
+  const auto error_with = [&](const std::string& etag) {
+    const Bytes body = "<Delete><Object><Key>key</Key>" + etag + "</Object></Delete>";
+    const XmlElement result =
+        xml_of(ask("POST", "/bucket?delete", {{"Content-MD5", base64_encode(md5(body))}}, body));
+    return std::string(result.children.at(0).get("Code"));
+  };
+  const std::string denial = "'Effect':'Deny','Principal':'*','Resource':'arn:aws:s3:::bucket/*',";
+  EXPECT_EQ(
+      set_policy(denial + "'Action':'s3:DeleteObject','Condition':{'Null':{'s3:if-match':'true'}}"),
+      "204 ");
+  EXPECT_EQ(error_with(""), "AccessDenied");
+  EXPECT_EQ(error_with("<ETag>other</ETag>"), "PreconditionFailed");
+  EXPECT_EQ(set_policy(denial + "'Action':'s3:GetObject'"), "204 ");
+  EXPECT_EQ(error_with("<ETag>other</ETag>"), "AccessDenied");
+  EXPECT_EQ(error_with("<ETag>*</ETag>"), "");
+}
+
 TEST_F(S3JudgeTest, HeedsThePublicAccessBlock) {
   const auto block = [&](const std::string& flag) {
     return root_ask("PUT", "/bucket?publicAccessBlock", {},

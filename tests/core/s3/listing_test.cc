@@ -71,7 +71,9 @@ TEST_F(S3ListingTest, AnObjectIsDescribedAsV2Does) {
             "xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\"><Name>bucket</Name><Prefix></Prefix>"
             "<MaxKeys>1000</MaxKeys><IsTruncated>false</IsTruncated><KeyCount>1</KeyCount>"
             "<Contents><Key>key</Key><LastModified>2023-11-14T22:13:20.000Z</LastModified>"
-            "<ETag>\"5d41402abc4b2a76b9719d911017c592\"</ETag><Size>5</Size>"
+            "<ETag>\"5d41402abc4b2a76b9719d911017c592\"</ETag>"
+            "<ChecksumAlgorithm>CRC64NVME</ChecksumAlgorithm>"
+            "<ChecksumType>FULL_OBJECT</ChecksumType><Size>5</Size>"
             "<StorageClass>STANDARD</StorageClass></Contents></ListBucketResult>");
   const XmlElement owned = list("list-type=2&fetch-owner=true");
   EXPECT_EQ((*(*owned.find("Contents")).find("Owner")).get("ID"), "keelson");

@@ -184,11 +184,9 @@ def test_a_page_without_a_referrer_gets_images_but_no_scripts(browser, node, sit
 def test_an_open_console_writes_behind_a_proxy(browser, children, programs, site):
     require_programs("haproxy")
     node = loopback_nodes(1)[0]
-    port, shared = free_ports(node.host(), 2)
+    port = free_ports(node.host(), 1)[0]
     console, other = f"http://devbox.example:{port}", f"http://app.example:{site}"
-    Cluster(children, str(programs / "keelson"), [node], [
-        "--listen", f"0.0.0.0:{shared}", "--admin-open-off-loopback", "--allow-origin", f"{console},{other}"],
-        "proxied").start()
+    Cluster(children, str(programs / "keelson"), [node], ["--allow-origin", f"{console},{other}"], "proxied").start()
     children.start_server("proxy", ["haproxy", "-db", "-f", children.write("proxy.cfg", f"""listen console
         mode http
         bind {node.host()}:{port}

@@ -24,7 +24,22 @@ class NewPeerSecret : public DrawnEpisode {
     }
   }
 
+  void at_rest() override {
+    context_.demand("secrets", "a node still reports that the peer secrets differ",
+                    std::chrono::seconds(30), [this] { return !is_difference_reported(); });
+  }
+
  private:
+  bool is_difference_reported() const {
+    for (std::size_t number = 1; number <= cluster_.size(); ++number) {
+      if (cluster_.node(number) == nullptr) continue;
+      for (const auto& [node, text] : cluster_.node(number)->secret_watch().problems()) {
+        if (text.find("--peer-secret-file") != text.npos) return true;
+      }
+    }
+    return false;
+  }
+
   void set_secrets(NodeConfig& config) const {
     constexpr const char* kOld = "the old secret of a storm";
     constexpr const char* kNew = "the new secret of a storm";
@@ -40,7 +55,7 @@ class NewPeerSecret : public DrawnEpisode {
       set_secrets(renewed);
       for (const Error& error : node.reload(renewed))
         context_.fail("secrets", "reload", error.message);
-      if (!node.secret_watch().problems().empty()) {
+      if (is_difference_reported()) {
         context_.report.reached("secrets: a node saw that a peer has others");
       }
       if (step_ == 3) context_.report.reached("secrets: a node gave up the peers' old secret");
