@@ -23,6 +23,8 @@ PORTS = itertools.count(9100)
 
 class StandIn(http.server.BaseHTTPRequestHandler):
     """Answers every request with its own address and the proxy headers that it got."""
+    protocol_version = "HTTP/1.1"  # A thread for each probe would be too slow on a busy machine.
+    disable_nagle_algorithm = True
 
     def do_GET(self):
         body = json.dumps({"host": self.connection.getsockname()[0],
