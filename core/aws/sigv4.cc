@@ -87,6 +87,21 @@ struct SigV4Verifier::Claim {
   std::string_view signed_headers;
   std::string_view signature;
   std::string payload_hash;  // As in the canonical request.
+
+  Authentication authentication(PayloadKind payload, const SigningKey& derived) && {
+    Authentication by;
+    by.access_key = access_key;
+    by.presigned = presigned;
+    by.payload = payload;
+    if (payload == PayloadKind::whole) by.payload_sha256 = std::move(payload_hash);
+    // Only signed chunks need the rest, and a request keeps it for as long as it waits.
+    if (payload == PayloadKind::whole || payload == PayloadKind::unsigned_payload) return by;
+    by.signing_key = derived.bytes();
+    by.amz_date = std::move(amz_date);
+    by.scope = scope;
+    by.seed_signature = signature;
+    return by;
+  }
 };
 
 void SigningKey::derive(std::string_view secret, std::string_view scope) {
@@ -394,16 +409,7 @@ std::variant<Authentication, AuthFailure> SigV4Verifier::verify(const HttpReques
                        "provided. Check your key and signing method."};
   }
   if (auto failure = check_covered(request, claim)) return *failure;
-  return Authentication{.access_key = std::string(claim.access_key),
-                        .presigned = claim.presigned,
-                        .payload = payload,
-                        .payload_sha256 = payload == PayloadKind::whole
-                                              ? std::move(claim.payload_hash)
-                                              : std::string(),
-                        .signing_key = derived.bytes(),
-                        .amz_date = std::move(claim.amz_date),
-                        .scope = std::string(claim.scope),
-                        .seed_signature = std::string(claim.signature)};
+  return std::move(claim).authentication(payload, derived);
 }
 
 Bytes derive_signing_key(std::string_view secret_key, std::string_view date,

@@ -18,25 +18,28 @@ char lower(char c) {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
 }
 
-// Lowers the letters among the bytes of one word at once.
+// Compares the bytes of one word at once.
 template <typename Word>
-Word lowered_word(const char* bytes) {
+bool is_equal_word(const char* a, const char* b) {
   constexpr Word kEachByte = ~Word{0} / 255;
-  Word word = 0;
-  std::memcpy(&word, bytes, sizeof word);
-  const Word low_bits = word & 0x7f * kEachByte;
-  const Word from_a = low_bits + (0x80 - 'A') * kEachByte;
-  const Word beyond_z = low_bits + (0x7f - 'Z') * kEachByte;
-  return word | (from_a & ~beyond_z & ~word & 0x80 * kEachByte) >> 2;
+  Word ours = 0, theirs = 0;
+  std::memcpy(&ours, a, sizeof ours);
+  std::memcpy(&theirs, b, sizeof theirs);
+  if (ours == theirs) return true;
+  const Word lowered = (ours | 0x20 * kEachByte) & 0x7f * kEachByte;
+  const Word from_a = lowered + (0x80 - 'a') * kEachByte;
+  const Word beyond_z = lowered + (0x7f - 'z') * kEachByte;
+  const Word case_bits = (from_a & ~beyond_z & ~ours & 0x80 * kEachByte) >> 2;
+  return ((ours ^ theirs) & ~case_bits) == 0;
 }
 
 // It begins at the end, because many names begin with "x-amz-". REQUIRES: size >= sizeof(Word).
 template <typename Word>
 bool have_equal_words(const char* a, const char* b, std::size_t size) {
-  for (std::size_t at = size - sizeof(Word);; at -= std::min(at, sizeof(Word))) {
-    if (lowered_word<Word>(a + at) != lowered_word<Word>(b + at)) return false;
-    if (at == 0) return true;
+  for (; size > sizeof(Word); size -= sizeof(Word)) {
+    if (!is_equal_word<Word>(a + size - sizeof(Word), b + size - sizeof(Word))) return false;
   }
+  return is_equal_word<Word>(a, b);
 }
 
 int hex_value(char c) {
@@ -66,6 +69,7 @@ void HttpHeaders::add(std::string_view name, std::string value) {
 }
 
 void HttpHeaders::set(std::string_view name, std::string value) {
+  if (find(name) == nullptr) return add(name, std::move(value));
   const std::string kept(name);  // `name` may be that of a field that is removed.
   std::erase_if(fields_, [&](const Field& field) { return equal_without_case(field.name, kept); });
   add(kept, std::move(value));
@@ -234,7 +238,7 @@ std::optional<std::vector<QueryParameter>> parse_query(std::string_view query, b
 
 bool equal_without_case(const char* a, const char* b, std::size_t size) {
   if (size == 0) return true;
-  if ((*a | 0x20) != (*b | 0x20)) return false;
+  if ((a[size - 1] | 0x20) != (b[size - 1] | 0x20)) return false;
   if (size >= 8) return have_equal_words<std::uint64_t>(a, b, size);
   if (size >= 4) return have_equal_words<std::uint32_t>(a, b, size);
   return std::equal(a, a + size, b, [](char x, char y) { return lower(x) == lower(y); });

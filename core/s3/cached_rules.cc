@@ -17,7 +17,7 @@ bool reads_object(Operation operation) {
 }
 
 // Returns false unless the cached rules of a copy's source allow it, whatever the object is.
-bool guard_source(const RuleCache& cache, const Call& call, RuleGuard& guard) {
+[[gnu::noinline]] bool guard_source(const RuleCache& cache, const Call& call, RuleGuard& guard) {
   const auto source = source_of_copy(call.http.headers);
   const BucketRules* const rules = source ? cache.find(source->bucket) : nullptr;
   if (rules == nullptr || rules->ask_for_tags(*call.who)) return false;
@@ -25,8 +25,8 @@ bool guard_source(const RuleCache& cache, const Call& call, RuleGuard& guard) {
   return rules->check_source(*call.who, call, *source).has_value();
 }
 
-Outcome<void> check_with_object(const Context& context, const Call& call, const RuleGuard& guard,
-                                BucketRules& rules) {
+[[gnu::noinline]] Outcome<void> check_with_object(const Context& context, const Call& call,
+                                                  const RuleGuard& guard, BucketRules& rules) {
   TRY(const auto version, asked_version(call.request));
   TRY(rules.add_object(guard.kept_rows(), version));
   return rules.check_call(context, *call.who, call);

@@ -475,8 +475,7 @@ Answer S3Adapter::Operations::carry_out(const Call& call) {
 Outcome<void> S3Adapter::authenticate(const HttpRequest& http, const Request& request,
                                       Deadline deadline, access::SignedRequest& signer) {
   const std::string_view payload = http.headers.get("x-amz-content-sha256");
-  const PayloadKind kind = payload_kind(payload);
-  if (kind == PayloadKind::unknown && payload.starts_with("STREAMING-")) {
+  if (payload.starts_with("STREAMING-") && payload_kind(payload) == PayloadKind::unknown) {
     return Refusal{error::not_implemented, "This x-amz-content-sha256 is not implemented."};
   }
   if (callers_) {
@@ -487,7 +486,7 @@ Outcome<void> S3Adapter::authenticate(const HttpRequest& http, const Request& re
     signer.who.caller.kind = access::Caller::Kind::root;
   }
   // Whoever did not sign: damaged bodies are still kept out.
-  if (kind == PayloadKind::unknown) {
+  if (payload_kind(payload) == PayloadKind::unknown) {
     return Refusal{error::invalid_argument, "x-amz-content-sha256 is not understood."};
   }
   if (!payload.empty()) signer.authentication = unauthenticated(http);

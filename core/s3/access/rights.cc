@@ -170,6 +170,7 @@ std::vector<Right> rights_of(const HttpRequest& http, const Request& request) {
     }
     need(names_version ? rule->action_for_version : rule->action);
   }
+  if (!is_write(operation)) return rights;
   for (const HeaderRight& header : kHeaderRights) {
     const std::string_view value = http.headers.get(header.header);
     if (value.empty() || std::ranges::count(header.operations, operation) == 0) continue;

@@ -174,7 +174,7 @@ bool is_large(const Call& call) {
 }
 
 // The log has found that the object's own condition does not hold.
-Refusal not_held(const WriteCondition& condition) {
+[[gnu::noinline]] Refusal not_held(const WriteCondition& condition) {
   // Another write came between our look at the ETag and the log.
   if (condition.was_read_first) return Refusal{error::conditional_conflict};
   const bool is_missing = condition.condition->kind == kv::Condition::Kind::exists;
@@ -182,8 +182,8 @@ Refusal not_held(const WriteCondition& condition) {
 }
 
 // Adds the object to a batch for a bucket without versions, locks and rules.
-Outcome<void> plan_plain_put(const Context& context, const Call& call, ObjectRecord& record,
-                             kv::Batch& batch) {
+[[gnu::noinline]] Outcome<void> plan_plain_put(const Context& context, const Call& call,
+                                               ObjectRecord& record, kv::Batch& batch) {
   const auto& [bucket, key, operation, parameters] = call.request;
   record.head.place = 0;
   TRY(record.head.modified_ms, date_in_bucket(context, call.deadline(), bucket));
@@ -301,38 +301,41 @@ Outcome<bool> commit_body(const Context& context, const Call& call, const WriteC
   return failed->has_value();
 }
 
-Answer Objects::put(const Call& call, CheckedSource& source) {
-  const auto& [bucket, key, operation, parameters] = call.request;
+// The steps before and after the wait for the store are not inlined, so that their variables share
+// the stack with that wait. The stacks of many clients do not fit into the processor's cache.
+namespace {
+
+[[gnu::noinline]] Outcome<WriteCondition> begin_put(const Context& context, const Call& call,
+                                                    CheckedSource& source, ObjectRecord& record) {
+  const std::string& bucket = call.request.bucket;
   if (!is_valid_bucket_name(bucket)) return Refusal{error::invalid_bucket_name};
-  ObjectRecord record;
   TRY(record.headers, kept_headers(call.http.headers));
   TRY(record.tags, tags_of_header(call.http.headers));
   TRY(record.lock, asked_lock_of_put(call.http.headers));
-  TRY(record.acl, acl_of_upload(context_, call));
-  TRY(const WriteCondition& condition, write_condition(context_, call));
+  TRY(record.acl, acl_of_upload(context, call));
+  TRY(WriteCondition condition, write_condition(context, call));
   if (is_large(call)) {
-    TRY(context_.store.find_bucket(bucket, call.deadline()));
-    TRY(check_lock_early(context_, call, record.lock));
+    TRY(context.store.find_bucket(bucket, call.deadline()));
+    TRY(check_lock_early(context, call, record.lock));
   }
   if (!brings_checksum(call.http.headers)) TRY(source.expect_checksum(kDefaultChecksum));
-  TRY(StoredBody&& body, store_body(context_, call, {.bucket = bucket, .key = key}, source));
-  record.head.size = body.size;
-  record.head.etag = to_hex(source.md5());
-  set_checksums(record, source.checksums());
-  TRY(const bool is_lost, commit_body(context_, call, condition, record, std::move(body)));
-  if (is_lost) return was_collected();
+  return condition;
+}
+
+[[gnu::noinline]] Answer answer_put(const Context& context, const Call& call,
+                                    const ObjectRecord& record) {
+  const auto& [bucket, key, operation, parameters] = call.request;
   HttpResponse response;
   response.headers.add("ETag", record.head.quoted_etag());
   add_checksums(record.checksums, response.headers);
   add_new_version(record.head, response.headers);
-  if (context_.store.known_settings(bucket).record.has_rules) {
-    add_expiration(context_, call.deadline(), bucket, key, record, response.headers);
+  if (context.store.known_settings(bucket).record.has_rules) {
+    add_expiration(context, call.deadline(), bucket, key, record, response.headers);
   }
   return response;
 }
 
-Answer Objects::get(const Call& call) {
-  TRY(FoundVersion&& found, find_version(context_, call));
+[[gnu::noinline]] Answer answer_get(const Context& context, const Call& call, FoundVersion& found) {
   ObjectRecord& record = found.record;
   std::string etag = record.head.quoted_etag();
   HttpResponse response{
@@ -343,7 +346,7 @@ Answer Objects::get(const Call& call) {
   add_version(found, response.headers);
   add_lock(record.lock, response.headers);
   if (found.bucket_has_rules && !call.request.parameter("versionId")) {
-    add_expiration(context_, call.deadline(), call.request.bucket, call.request.key, record,
+    add_expiration(context, call.deadline(), call.request.bucket, call.request.key, record,
                    response.headers);
   }
   response.headers.add("Last-Modified", http_date(record.head.modified_ms));
@@ -355,10 +358,30 @@ Answer Objects::get(const Call& call) {
     response.body =
         count == record.body.size() ? std::move(record.body) : record.body.substr(first, count);
   } else {
-    response.source = std::make_unique<BlobSource>(context_, call.request.bucket,
+    response.source = std::make_unique<BlobSource>(context, call.request.bucket,
                                                    std::move(record.pieces), selection.range);
   }
   return response;
+}
+
+}  // namespace
+
+Answer Objects::put(const Call& call, CheckedSource& source) {
+  const auto& [bucket, key, operation, parameters] = call.request;
+  ObjectRecord record;
+  TRY(const WriteCondition& condition, begin_put(context_, call, source, record));
+  TRY(StoredBody && body, store_body(context_, call, {.bucket = bucket, .key = key}, source));
+  record.head.size = body.size;
+  record.head.etag = to_hex(source.md5());
+  set_checksums(record, source.checksums());
+  TRY(const bool is_lost, commit_body(context_, call, condition, record, std::move(body)));
+  if (is_lost) return was_collected();
+  return answer_put(context_, call, record);
+}
+
+Answer Objects::get(const Call& call) {
+  TRY(FoundVersion && found, find_version(context_, call));
+  return answer_get(context_, call, found);
 }
 
 Outcome<Removed> delete_object(const Context& context, const Call& call) {

@@ -87,6 +87,15 @@ Refusal is_a_marker(const ObjectHead& head) {
            {"x-amz-version-id", VersionId::of(head).text()}}};
 }
 
+// Returns false if an object came to be there meanwhile. Not inlined, to keep a read's stack small.
+[[gnu::noinline]] Outcome<bool> explain_absence(const Context& context, Deadline deadline,
+                                                const std::string& bucket, const std::string& key) {
+  TRY(const auto newest, first_place(context, deadline, places_of(bucket, key)));
+  if (!newest) return Refusal{error::no_such_key};
+  if (newest->is_marker) return is_below_a_marker(*newest);
+  return false;
+}
+
 // Fills `version` in place, as a record is costly to move. Returns false if an object came to be
 // there meanwhile.
 Outcome<bool> find_once(const Context& context, Deadline deadline, const std::string& bucket,
@@ -116,10 +125,7 @@ Outcome<bool> find_once(const Context& context, Deadline deadline, const std::st
   const bool is_plain = !version.bucket_has_versions && (!id || id->write.empty());
   if (id && !is_plain) return Refusal{error::no_such_version};
   if (is_plain) return Refusal{error::no_such_key};
-  TRY(const auto newest, first_place(context, deadline, places_of(bucket, key)));
-  if (!newest) return Refusal{error::no_such_key};
-  if (newest->is_marker) return is_below_a_marker(*newest);
-  return false;
+  return explain_absence(context, deadline, bucket, key);
 }
 
 Outcome<void> find_into(const Context& context, Deadline deadline, const std::string& bucket,

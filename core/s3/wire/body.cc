@@ -178,6 +178,7 @@ Outcome<void> Body::read(Bytes& bytes) {
     if (!is_end) continue;
     TRY(compare());
     has_ended_ = true;
+    digests_ = Digests{};  // The next request reuses their memory while it is in the cache.
     return {};
   }
 }
@@ -254,8 +255,11 @@ Bytes Body::md5() const {
 
 Fields Body::checksums() const {
   CHECK(has_ended_);
-  if (!checksum_) return {};
-  return {{std::string(checksum_header(checksum_->kind)), base64_encode(checksum_->value)}};
+  Fields fields;
+  if (!checksum_) return fields;
+  fields.push_back(
+      {std::string(checksum_header(checksum_->kind)), base64_encode(checksum_->value)});
+  return fields;
 }
 
 }  // namespace keelson::api::s3

@@ -88,10 +88,15 @@ bool has_meaning(std::string_view sent_name, std::string_view value) {
 
 Outcome<void> check_header(std::string_view sent_name, std::string_view value,
                            const OperationRow& row) {
+  // The signature's check has read these, which are most headers of a usual request.
+  constexpr std::string_view kOfSignature[] = {"Host", "Authorization", "X-Amz-Date",
+                                               "X-Amz-Content-Sha256"};
+  const auto is_sent = [&](std::string_view name) { return equal_without_case(sent_name, name); };
+  if (std::ranges::any_of(kOfSignature, is_sent)) return {};
   const Operation operation = *row.operation;
   const HeaderRow* const known = find_header_row(sent_name);
   if (known == nullptr) {
-    if (!has_meaning(sent_name, value) || !is_write(operation)) return {};
+    if (!is_write(operation) || !has_meaning(sent_name, value)) return {};
     return not_supported("header", to_lower(sent_name));
   }
   const std::string_view name = known->name;
