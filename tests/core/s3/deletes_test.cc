@@ -110,7 +110,7 @@ TEST_F(S3DeletesTest, AListThatIsNoneDeletesNothing) {
         std::string("<Quiet>true</Quiet>"), std::string("<Object>")}) {
     EXPECT_EQ(error_of(remove(content)), "400 MalformedXML") << content;
   }
-  EXPECT_EQ(error_of(remove(object("a", "<ETag>x</ETag>"))), "501 NotImplemented");
+  EXPECT_EQ(error_of(remove(object("a", "<Size>1</Size>"))), "501 NotImplemented");
   std::string many;
   for (int i = 0; i < 1001; ++i) many += object("k");
   EXPECT_EQ(error_of(remove(many)), "400 MalformedXML");

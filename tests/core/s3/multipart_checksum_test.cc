@@ -193,7 +193,7 @@ TEST_F(S3MultipartChecksumTest, AnUploadWithoutChecksumsTakesPartsThatHaveThem) 
   EXPECT_EQ(error_of(complete(upload, "ChecksumCRC64NVME", {"AAAAAAAAAAA=", "AAAAAAAAAAA="})),
             "400 InvalidPart");
   EXPECT_EQ(complete(upload, kind).status, 200);
-  EXPECT_EQ(checksum_of_object(kind), " ");
+  EXPECT_EQ(checksum_of_object(kind), " FULL_OBJECT") << "it has the default checksum";
 }
 
 TEST_F(S3MultipartChecksumTest, AnObjectGetsACrc64UnlessItsClientChoosesAChecksum) {
