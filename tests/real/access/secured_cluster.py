@@ -14,7 +14,7 @@ from tests.support.clients import REGION, boto, signature_of
 from tests.support.cluster import Cluster, Node, loopback_nodes
 from tests.support.commands import run
 from tests.support.http_client import Connection
-from tests.support.processes import wait_until
+from tests.support.processes import free_ports, wait_until
 
 PATIENCE_S = 60
 EMPTY_SHA256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
@@ -82,7 +82,8 @@ class SecuredCluster(Cluster):
         return [f"--{flag}={self.children.write(f'{node}-{flag}', text)}" for flag, text in files.items()]
 
     def start_with(self, node, files):
-        self.arguments = ["--region", REGION, *self.write_files(node, files)]
+        metrics = node.addresses.setdefault("metrics", f"{node.host()}:{free_ports(node.host(), 1)[0]}")
+        self.arguments = ["--region", REGION, "--metrics-listen", metrics, *self.write_files(node, files)]
         self.start_node(node)
 
     def start_outsider(self, name, files):

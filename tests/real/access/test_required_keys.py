@@ -101,7 +101,7 @@ def test_a_restore_names_the_keys_and_keeps_their_requirement(children, programs
     old.kill(*old.nodes)
     node = loopback_nodes(1)[0]
     node.bootstraps = False
-    new = Cluster(children, str(programs / "keelson"), [node], name="restored")
+    new = Cluster(children, str(programs / "keelson"), [node], name="restored", cluster_id="restored")
     said = new.ctl("restore", "--from", backup, "--cluster-id", "restored",
                    "--node", f"n1={new.data_directory(node)}").output
     assert f"user shop: {key['access_key']}" in said and key["secret_key"] not in said
