@@ -213,6 +213,7 @@ Result<void> Reader::take_group(BytesView body) {
 
 Result<void> Reader::take_data(BytesView body) {
   if (!open_) return wrong("data of no group");
+  if (body.empty()) summary_.header.requires_keys = true;
   open_->snapshot_bytes += body.size();
   renewed_.clear();
   const auto taken = content_.put(body, visitor_ != nullptr ? &renewed_ : nullptr);
@@ -226,7 +227,6 @@ Result<void> Reader::take_group_end(BytesView body) {
   if (!content_.is_complete()) return wrong("the group's snapshot is not whole");
   open_->content_digest = content_.digest();
   open_->origin = content_.origin();
-  if (open_->origin.requires_keys) summary_.header.requires_keys = true;
   summary_.lost_values.insert(content_.lost().begin(), content_.lost().end());
   if (read_u64(body) != open_->snapshot_bytes ||
       read_u64(body.substr(8)) != open_->content_digest) {

@@ -9,6 +9,9 @@
 //   group_end (kind 4) = snapshot_bytes:u64 content_digest:u64     core/state/snapshot_content.h
 //   end       (kind 5) = frames:u64                            how many came before
 //
+// An empty data frame says that the cluster requires access keys. Releases up to 0.8.0 write none,
+// and skip it.
+//
 // The checksum of a frame is XXH3 over its size, kind and body, seeded with the checksum of the
 // frame before it (0 for the first): each says that its frame is whole and in its place, and the
 // last one says so of the file.
@@ -66,7 +69,7 @@ struct Header {
   std::optional<Gaps> gaps = {};
   // Only for writing. The file has it in each group's snapshot (kv::SnapshotOrigin).
   ClusterIdentity cluster = {};
-  bool requires_keys = false;  // The file has it there, too.
+  bool requires_keys = false;  // An empty data frame says so.
 
   std::vector<GroupId> absent() const { return gaps ? gaps->absent : std::vector<GroupId>(); }
 };

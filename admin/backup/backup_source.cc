@@ -56,9 +56,10 @@ Result<void> BackupSource::begin_group(Bytes& out) {
   TRY(snapshot_, moment_->open(groups_[group_]));
   const raft::StateLabel& label = snapshot_->label();
   writer_.group({groups_[group_], label.index, label.term}, out);
+  if (header_.requires_keys) writer_.data({}, out);
   next_chunk_ = 0;
   snapshot_bytes_ = 0;
-  cut_.emplace(at_, header_.absent(), header_.cluster, header_.requires_keys);
+  cut_.emplace(at_, header_.absent(), header_.cluster);
   content_ = kv::SnapshotContent();
   return {};
 }

@@ -37,7 +37,6 @@ void add_content(snapshot::Record record, std::uint64_t& digest, Bytes& scratch,
 }
 
 constexpr BytesView kOriginTag = "of cluster ";
-constexpr BytesView kKeysTag = " with keys";
 
 void note_origin(const snapshot::Record& record, SnapshotOrigin& origin) {
   if (const auto* const token = std::get_if<snapshot::Token>(&record)) {
@@ -45,18 +44,16 @@ void note_origin(const snapshot::Record& record, SnapshotOrigin& origin) {
     origin.tokens.push_back(hash64(token->token));
   } else if (const auto* const header = std::get_if<snapshot::Header>(&record)) {
     const BytesView text = header->configuration;
-    if (!text.starts_with(kOriginTag) || text.size() < kOriginTag.size() + 8) return;
+    if (!text.starts_with(kOriginTag) || text.size() != kOriginTag.size() + 8) return;
     origin.cluster = ClusterIdentity(read_u64(text.substr(kOriginTag.size())));
-    origin.requires_keys = text.substr(kOriginTag.size() + 8).starts_with(kKeysTag);
   }
 }
 
 }  // namespace
 
-Bytes SnapshotOrigin::encode(ClusterIdentity cluster, bool requires_keys) {
+Bytes SnapshotOrigin::encode(ClusterIdentity cluster) {
   Bytes text(kOriginTag);
   append_u64(text, cluster.value);
-  if (requires_keys) text += kKeysTag;
   return text;
 }
 

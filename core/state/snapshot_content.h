@@ -16,13 +16,12 @@ namespace keelson::kv {
 // The evidence of which history a snapshot in a backup belongs to.
 struct SnapshotOrigin {
   // A backup has this in place of the group's configuration, which no release reads there.
-  static Bytes encode(ClusterIdentity cluster, bool requires_keys = false);
+  static Bytes encode(ClusterIdentity cluster);
 
   ClusterIdentity cluster = {};  // It is 0 in the backups of earlier releases.
   // The hashes of the latest writes' random tokens, by their numbers in the group's history.
   std::uint64_t first_token = 0;
   std::vector<std::uint64_t> tokens = {};
-  bool requires_keys = false;  // Releases up to 0.8.0 do not record it.
 };
 
 class SnapshotContent {

@@ -48,7 +48,7 @@ Result<void> SnapshotCut::put(BytesView bytes, Bytes& out) {
 Result<void> SnapshotCut::take(const snapshot::Record& record, Bytes& out) {
   if (const auto* const key = std::get_if<snapshot::Key>(&record)) return take_key(*key, out);
   if (const auto* const header = std::get_if<snapshot::Header>(&record)) {
-    const Bytes origin = SnapshotOrigin::encode(cluster_, requires_keys_);
+    const Bytes origin = SnapshotOrigin::encode(cluster_);
     snapshot::Header named = *header;
     if (cluster_.value != 0) named.configuration = origin;
     snapshot::append(out, named, cut_checksum_);

@@ -30,9 +30,8 @@ class SnapshotCut {
   // lock of a transaction that writes and was prepared up to then is left, and the safe point is
   // not after it. A transaction whose primary is among the `absent` groups may be left: it counts
   // as rolled back. The header names `cluster`, unless that is 0 (see SnapshotOrigin).
-  explicit SnapshotCut(Timestamp at, std::vector<GroupId> absent = {}, ClusterIdentity cluster = {},
-                       bool requires_keys = false)
-      : at_(at), absent_(std::move(absent)), cluster_(cluster), requires_keys_(requires_keys) {}
+  explicit SnapshotCut(Timestamp at, std::vector<GroupId> absent = {}, ClusterIdentity cluster = {})
+      : at_(at), absent_(std::move(absent)), cluster_(cluster) {}
 
   // Takes the next bytes of the stream, cut anywhere, and appends the records to `out` that stay of
   // those that are whole by now. Errors: invalid_argument (no such stream, or one that breaks the
@@ -49,7 +48,6 @@ class SnapshotCut {
   const Timestamp at_;
   const std::vector<GroupId> absent_;
   const ClusterIdentity cluster_;
-  const bool requires_keys_;
   Bytes rest_;  // Of a record whose end has not come.
   std::uint64_t checksum_ = 0;
   std::uint64_t cut_checksum_ = 0;
