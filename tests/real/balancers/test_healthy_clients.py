@@ -41,7 +41,7 @@ SERVED = {
     "a slow admin request": Row((), SLOW, "GET /admin/api/v1/overview"),
 }
 WRITES = ["GET /?Action=SendMessage", "GET /?%41ction=SendMessage", "GET /?MessageBody=a;b&Action=SendMessage",
-          "POST /?Action=Publish", "PUT /bucket/key", "DELETE /bucket/key"]
+          "GET /?Action=SendMessage&MessageBody=100%", "POST /?Action=Publish", "PUT /bucket/key", "DELETE /bucket/key"]
 
 
 def body_of(pieces):
