@@ -127,8 +127,11 @@ struct SaidOfOctets {
 };
 
 // Of all octets of the source, as its record says it; nothing if that has no such digests.
-std::optional<SaidOfOctets> known_of(const ObjectRecord& source, DigestKind checksum) {
+std::optional<SaidOfOctets> known_of(const ObjectRecord& source, DigestKind checksum,
+                                     bool is_asked_for) {
   if (!source.upload.empty()) return std::nullopt;  // Its ETag is one of digests.
+  // The default checksum is not worth reading an object whose bytes the copy shares.
+  if (source.checksums.empty() && !is_asked_for) return SaidOfOctets{source.head.etag, {}};
   const bool is_known = source.head.checksum_algorithm == checksum_algorithm(checksum) &&
                         source.head.checksum_type == checksum_type(ChecksumType::full_object);
   if (!is_known) return std::nullopt;
@@ -229,7 +232,8 @@ Outcome<void> Copies::put_copy(const Call& call, const WriteCondition& condition
     return SaidOfOctets{to_hex(octets.md5()), octets.checksums()};
   };
   if (may_share(context_, source) && lie_in(source, call.request.bucket)) {
-    std::optional<SaidOfOctets> said = known_of(source.object, checksum);
+    TRY(const auto asked, asked_algorithm(call.http.headers));
+    std::optional<SaidOfOctets> said = known_of(source.object, checksum, asked.has_value());
     if (!said) {
       CopiedBody octets(context_, source);
       octets.expect(checksum);
