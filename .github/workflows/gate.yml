@@ -1,10 +1,32 @@
 # Every push to Keelson itself is gated by fresh seeds that its commit decides.
 name: gate
 on: [push, pull_request]
+env:
+  CCACHE_DIR: /var/cache/ccache
+  CCACHE_MAXSIZE: 1G
 jobs:
+  build:
+    runs-on: ubuntu-latest
+    container: debian:12
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/cache@v5
+        with:
+          path: ${{ env.CCACHE_DIR }}
+          key: ccache-${{ github.sha }}
+          restore-keys: ccache-
+      - name: build
+        run: |
+          tools/setup
+          tools/build keelson-sim
+      - uses: actions/upload-artifact@v6
+        with:
+          name: program
+          path: build/bin/keelson-sim
   shard:
     runs-on: ubuntu-latest
     container: debian:12
+    needs: build
     strategy:
       fail-fast: false
       matrix:
@@ -15,11 +37,14 @@ jobs:
       COMMIT: ${{ github.sha }}
     steps:
       - uses: actions/checkout@v5
-      - name: build
+      - uses: actions/download-artifact@v7
+        with:
+          name: program
+          path: build/bin
+      - name: install
         run: |
           tools/setup
-          cmake --preset release
-          cmake --build --preset release --target keelson-sim
+          chmod +x build/bin/keelson-sim
       - uses: actions/cache@v5
         with:
           path: out/shares.json
@@ -28,7 +53,7 @@ jobs:
       - name: gate
         run: |
           mkdir -p out
-          build/bin/keelson-sim gate --time 5m --base "$COMMIT" --shard "$SHARD/$SHARDS" \
+          build/bin/keelson-sim gate --time 5m --twice 100 --base "$COMMIT" --shard "$SHARD/$SHARDS" \
             --shares out/shares.json --out "out/shard-$SHARD" --json > "out/shard-$SHARD.json"
       - uses: actions/upload-artifact@v6
         if: always()
@@ -37,12 +62,18 @@ jobs:
           path: |
             out/shard-*.json
             out/shard-*/
-            build/bin/keelson-sim
   planted:
     runs-on: ubuntu-latest
     container: debian:12
+    needs: build
     steps:
+      - name: git  # Without it, the checkout is no repository, and tools/mutants cannot list its files.
+        run: apt-get update && apt-get install -y git
       - uses: actions/checkout@v5
+      - uses: actions/cache/restore@v5
+        with:
+          path: ${{ env.CCACHE_DIR }}
+          key: ccache-${{ github.sha }}
       - name: planted bugs
         run: |
           tools/setup
@@ -58,6 +89,12 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/download-artifact@v7
         with:
+          name: program
+          path: build/bin
+      - uses: actions/download-artifact@v7
+        with:
+          pattern: shard-*
+          path: out
           merge-multiple: true
       - name: merge
         run: |

@@ -45,7 +45,8 @@ class Shipped(unittest.TestCase):
     def test_the_steps_of_the_workflow_end_in_one_verdict(self):
         jobs = load("../../.github/workflows/gate.yml")["jobs"]
         steps = {step["name"]: step["run"] for job in jobs.values() for step in job["steps"] if "run" in step}
-        self.assertIn("--target keelson-sim", steps["build"])
+        self.assertIn("tools/build keelson-sim", steps["build"])
+        self.assertEqual([name for name, job in jobs.items() if "needs" not in job], ["build"])
         gate = steps["gate"]
         self.assertIn("--time 5m", gate)
         shards = jobs["shard"]["strategy"]["matrix"]["shard"]
@@ -88,6 +89,7 @@ class Shipped(unittest.TestCase):
         spec = load("kubernetes-job.yaml")["spec"]
         self.assertEqual(spec["completionMode"], "Indexed")
         container = spec["template"]["spec"]["containers"][0]
+        self.assertEqual(container["resources"]["limits"]["cpu"], container["resources"]["requests"]["cpu"])
         environment = {each["name"]: each["value"] for each in container["env"]}
         self.assertEqual(int(environment["SHARDS"]), spec["completions"])
         script = container["args"][0].replace("--time 10m", "--seeds 4").replace("/reports", self.folder)

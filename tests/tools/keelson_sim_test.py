@@ -109,9 +109,9 @@ class KeelsonSim(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             junit = os.path.join(folder, "junit.xml")
             done = run("gate", "--seeds", "24", "--scenario", "pause", "--scenario",
-                       "one_way_partition", "--json", "--junit", junit, "--out", folder)
+                       "one_way_partition", "--twice", "100", "--json", "--junit", junit, "--out", folder)
             summary = json.loads(done.stdout)
-            self.assertEqual(summary["seeds"], 24)
+            self.assertEqual((summary["seeds"], summary["seeds_run_once"]), (24, 0))
             self.assertEqual(summary["divergences"], [])
             self.assertEqual(summary["failures"], [])
             with open(junit, encoding="utf-8") as file:

@@ -76,7 +76,7 @@ class ReleaseCheck(unittest.TestCase):
 
     def test_a_gate_prints_what_is_counted(self):
         printed = subprocess.run([PROGRAM, "gate", "--seeds", "6", "--scenario", "pause", "--shard", "1/3", "--json",
-                                  "--base", "c0ffee", "--regressions", self.store, "--out", self.store],
+                                  "--twice", "100", "--base", "c0ffee", "--regressions", self.store, "--out", self.store],
                                  capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL, timeout=500)
         self.keep("gate", json.loads(printed.stdout))
         code, text = self.check("--least", "6")

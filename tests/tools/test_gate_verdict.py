@@ -2,12 +2,16 @@
 
 import json
 import re
+import shlex
+import shutil
 
 import pytest
 
+from tests.support import ROOT
 from tests.support.commands import run
 
 STALE = "probes that reached a stale leader"
+FIRST = ["replaced_leader", "late_replies", "raft_walk", "storm"]
 CLAIM = r"(\d+) probes reached a node that believed itself leader after another was elected; 0 of them got 200\n"
 
 
@@ -30,16 +34,76 @@ def test_the_verdict_is_short_and_counts_the_probes_of_stale_leaders(programs, t
     assert "net.cut_one_way" in verdict(programs, tmp_path, report, "--verbose")
 
 
+@pytest.fixture(scope="module")
+def short_gate(programs, tmp_path_factory):
+    """The folder, the text and the report of a gate of all scenarios."""
+    folder = tmp_path_factory.mktemp("short")
+    text = run(programs / "keelson-gate", "gate", "--seeds", "12", "--regressions", f"{ROOT}/tests/regressions",
+               cwd=folder).stdout
+    return folder, text, (folder / "out/gate/keelson-seed-report-0.json").read_text()
+
+
+def test_a_short_gate_begins_with_the_claim_and_the_storm_and_names_the_rest(programs, tmp_path, short_gate):
+    _, text, report = short_gate
+    ran = {each["scenario"]: each for each in json.loads(report)["scenarios"]}
+    assert all(ran[name]["seeds"] > ran[name]["seeds_run_once"] for name in FIRST)
+    missed = json.loads(report)["without_turn"]
+    assert "pause" in [*ran, *missed["scenarios"]] and ran.keys().isdisjoint(missed["scenarios"])
+    assert missed["parts"] and ran["storm"]["parts"].keys().isdisjoint(missed["parts"])
+    assert f"got no turn: {len(missed['scenarios'])} scenarios ({missed['scenarios'][0]}, " in text
+    assert "every failure and 10 % of other runs are repeated" in text and text.count("\n") <= 11
+    line = re.search("got no turn: .*", verdict(programs, tmp_path, report, "--verbose"))[0]
+    assert {*missed["scenarios"], *missed["parts"]} <= set(re.findall(r"\w+", line))
+
+
+def test_a_pass_names_a_page_that_marks_the_refusals_of_a_stale_leader(short_gate):
+    folder, text, _ = short_gate
+    page = (folder / re.search(r"open (\S+\.html)\n", text)[1]).read_text()
+    shown = json.loads(re.search(r'id="run">(.*?)</script>', page)[1])
+    answers = [shown["texts"][row[6]] for row in shown["operations"] if row[8]]
+    alone = json.loads(run(*shlex.split(shown["repeat"]), "--json").stdout)
+    assert answers == ["503"] * alone["counts"]["probes that a stale leader answered with 503"]
+    assert alone["digest"] == shown["digest"] and "Row p1 probes n1" in shown["aboutRows"]
+
+
+@pytest.mark.parametrize("name", FIRST)
+def test_a_gate_of_all_scenarios_is_vacuous_without_the_claim_or_the_storm(programs, tmp_path, short_gate, name):
+    changed = json.loads(short_gate[2])
+    changed["scenarios"] = [each for each in changed["scenarios"] if each["scenario"] != name]
+    assert f"VACUOUS: {name}: no seed was run" in verdict(programs, tmp_path, json.dumps(changed), expect=4)
+
+
 @pytest.mark.parametrize("named, probes, code", [([], 1, 0), ([], 0, 4), (["replaced_leader"], 0, 0)])
-def test_a_gate_of_all_scenarios_is_vacuous_without_such_a_probe(programs, tmp_path, report, named, probes, code):
-    changed = json.loads(report)
+def test_a_gate_of_all_scenarios_is_vacuous_without_such_a_probe(programs, tmp_path, short_gate, named, probes, code):
+    changed = json.loads(short_gate[2])
     changed["seeds_of"]["scenarios"] = named
-    changed["scenarios"][0]["counts"][STALE] = probes
+    for each in changed["scenarios"]:
+        each["counts"][STALE] = probes
     text = verdict(programs, tmp_path, json.dumps(changed), expect=code)
     assert ("VACUOUS: no probes reached a node" in text) == (code == 4)
+
+
+def test_shards_share_out_the_dealt_seeds(programs, tmp_path):
+    def storm_of(*arguments):
+        storm = json.loads(run(programs / "keelson-gate", *arguments, "--json", cwd=tmp_path).stdout)["scenarios"][0]
+        return storm["digest"], storm["parts"], storm["pairs"]
+
+    gate = ("gate", "--scenario", "storm", "--twice", "0")
+    for shard in "01":
+        storm_of(*gate, "--seeds", "2", "--shard", f"{shard}/2", "--out", "shards")
+    assert storm_of("merge", "shards") == storm_of(*gate, "--seeds", "4")
+
+
+@pytest.mark.parametrize("flags, is_searched", [((), False), (("--search", "1ms"), True)])
+def test_a_slow_stored_run_without_a_rate_is_searched_for_only_on_request(programs, tmp_path, flags, is_searched):
+    shutil.copy(f"{ROOT}/tests/regressions/received_by_nobody.repro", tmp_path)
+    done = run(programs / "keelson-gate", "gate", "--scenario", "sqs_standard", "--seeds", "1", "--regressions", ".",
+               "--json", *flags, cwd=tmp_path, expect=None)
+    stored, = json.loads(done.stdout)["regressions"]
+    assert (stored["verdict"], stored["searched_runs"] > 0) == ("held", is_searched)
 
 
 def test_walks_do_not_count_toward_the_rate_of_whole_runs(programs, tmp_path):
     text = run(programs / "keelson-sim", "gate", "--scenario", "late_replies", "--scenario", "raft_walk",
                "--seeds", "12", cwd=tmp_path).stdout
-    assert "walks: 6 seeds of raft_walk" in text and re.search(r"(?m)^6 seeds, .*\(3/6\)$", text), text
+    assert "not counted below: 6 runs of Raft alone" in text and re.search(r"(?m)^6 seeds, .*\(3/6\)$", text), text

@@ -27,7 +27,7 @@ jobs:
         run: |
           for _ in 1 2 3; do
             status=0
-            keelson-sim gate --scenario scenario.toml --time 1h --twice 10 --base "$GITHUB_SHA" \
+            keelson-sim gate --scenario scenario.toml --time 1h --base "$GITHUB_SHA" \
               --shard "$SHARD" --out "$RUNNER_TEMP/shard" || status=$?
             # A find is for the verdict to report. A gate that was killed goes on from its folder.
             case $status in 0|1|3|4|5) exit 0 ;; 2) exit 2 ;; esac

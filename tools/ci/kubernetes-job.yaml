@@ -40,8 +40,9 @@ spec:
               exec keelson-sim gate --time 10m --base "$COMMIT" --shard "$JOB_COMPLETION_INDEX/$SHARDS"
               --scenario scenario.toml --out "/reports/shard-$JOB_COMPLETION_INDEX"
               --json > "/reports/shard-$JOB_COMPLETION_INDEX.json"
-          resources:
+          resources:  # A shard starts one worker for each processor of its limit.
             requests: {cpu: "2", memory: 2Gi}
+            limits: {cpu: "2"}
           volumeMounts:
             - {name: reports, mountPath: /reports}
       volumes:

@@ -62,7 +62,7 @@ Result<Settings> read_settings() {
       .replay = variable("KEELSON_REPLAY"),
       .out = out.empty() ? "keelson-failures" : out,
       .trace = variable("KEELSON_TRACE"),
-      .jobs = std::clamp<std::size_t>(jobs.value_or(simulate::usable_processors()), 1, kJobsMax)};
+      .jobs = std::clamp<std::size_t>(jobs.value_or(simulate::default_workers()), 1, kJobsMax)};
 }
 
 }  // namespace keelson::gtest

@@ -162,15 +162,18 @@ void add_scenario_argument(cli::Command& command, const std::string& declaration
   add_scenario_flags(command);
 }
 
+cli::Option add_jobs_flag(cli::Command& command, std::size_t& workers) {
+  workers = default_workers();
+  return command.add("--jobs N", workers, "Number of worker processes")
+      .by_default("one per core, as far as memory allows");
+}
+
 void add_study_flags(cli::Command& command, StudyOptions& options) {
   add_scenario_argument(command, "run RUN", options.what,
                         "A .repro file, or a scenario with --seed");
   command.add("--seed N", options.seed, "Seed with which the scenario fails").by_default("none");
   add_time(command, "--budget", options.budget, "Processor time for each worker");
-  options.workers = std::min(options.workers, usable_processors());
-  command.add("--jobs N", options.workers, "Number of worker processes")
-      .range(1, 64)
-      .by_default("2, or 1 on one core");
+  add_jobs_flag(command, options.workers).range(1, kWorkersMost);
   command.add("--program FILE", options.program, "Build of this program that executes the runs")
       .by_default("this one");
 }

@@ -83,6 +83,9 @@ cli::Option add_time(cli::Command& command, const std::string& flag,
 void add_limit(cli::Command& command, std::chrono::milliseconds& limit);
 RunTimes times_within(std::chrono::milliseconds limit);
 
+// Declares --jobs, and sets its default.
+cli::Option add_jobs_flag(cli::Command& command, std::size_t& workers);
+inline constexpr int kWorkersMost = 1024;
 // Declares --explain. `ms` stays empty unless the flag is given.
 void add_explain_flag(cli::Command& command, std::optional<std::int64_t>& ms);
 void add_coverage_flag(cli::Command& command, std::string& file);
@@ -99,7 +102,7 @@ struct StudyOptions {
   std::string what;
   std::optional<std::uint64_t> seed = {};
   std::chrono::milliseconds budget{60'000};
-  std::size_t workers = 2;
+  std::size_t workers = 1;
   std::string program = kThisProgram;
   bool json = false;
 };

@@ -28,7 +28,6 @@
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/inputs.h"
 #include "tools/simulate/workers/known_failures.h"
-#include "tools/simulate/workers/processors.h"
 #include "tools/simulate/workers/time_limit.h"
 #include "tools/simulate/workers/worker.h"
 
@@ -48,7 +47,7 @@ struct RunCommand {
   std::optional<std::uint64_t> seeds;
   std::chrono::milliseconds time{0};
   std::optional<std::int64_t> explain_ms;
-  std::size_t jobs = usable_processors();
+  std::size_t jobs = 1;
   bool json = false;
   bool verbose = false;
   bool until_failure = false;
@@ -244,7 +243,7 @@ void add_run_flags(cli::Command& command, RunCommand& options) {
   add_time(command, "--time", options.time, "End within this much real time")
       .by_default("no limit");
   add_explain_flag(command, options.explain_ms);
-  command.add("--jobs N", options.jobs, "Number of worker processes").by_default("one per core");
+  add_jobs_flag(command, options.jobs);
   command.add_switch("--json", options.json, "Print the result as one JSON object");
   command.add_switch("--verbose", options.verbose, "Print all details and counters");
   command.add_switch("--until-failure", options.until_failure, "Stop at the first failure");

@@ -2,6 +2,7 @@
 // else begins and stay as they are.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -20,7 +21,7 @@ using InputDigests = std::map<std::string, std::string>;
 // The promise that a program exists to test. A gate of all scenarios must put it to the test.
 struct Claim {
   std::string sentence;
-  std::vector<std::string> scenarios;  // They get half as much of such a gate as all others.
+  std::vector<std::string> scenarios;  // They attack it.
   // The names of two counts: the chances to break the claim, and those that broke it.
   std::string trials;
   std::string violations;
@@ -29,10 +30,23 @@ struct Claim {
   std::string words_for_violations;
   // These counts say in which situations the trials were made, each by its name and its words.
   std::vector<std::pair<std::string, std::string>> situations = {};
-  // This scenario draws from what the others do. It gets as much of a gate as they do together.
+  // This scenario draws from what the others do.
   std::string broadest_scenario = {};
   // This scenario runs only the core of the system. Its many cheap seeds are counted apart.
   std::string walk = {};
+  std::string words_for_walk = {};
+  // A run that has this count shows how the claim is kept. The words describe its page.
+  std::string examples = {};
+  std::string words_for_example = {};
+  // If the other scenarios together get 100 units of such a gate, `scenarios` together get the
+  // first number, and the broadest one gets the second.
+  std::uint64_t percent = 50;
+  std::uint64_t broadest_percent = 100;
+
+  // A gate of all scenarios begins with these, and is vacuous without one of them.
+  bool needs(const std::string& scenario) const {
+    return scenario == broadest_scenario || std::ranges::count(scenarios, scenario) > 0;
+  }
 };
 
 struct Job;

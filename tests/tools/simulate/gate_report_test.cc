@@ -196,6 +196,21 @@ TEST(GateReportTest, AStoredFailureWhoseChoicesNoLongerMatchIsNotPassedInSilence
   EXPECT_THAT(to_junit(report), HasSubstr("STALE"));
 }
 
+TEST(GateReportTest, AStoredFailureThatCannotBeReplayedIsNeverCalledFixed) {
+  std::vector<Regression> table(4, regression(9, false));
+  table[0].was_run = false;
+  table[1].matched = table[2].matched = 4;
+  table[2].is_out_of_time = table[3].is_out_of_time = true;
+  table[3].missed_faults = {"crash n1"};
+  for (const Regression& each : table) {
+    GateReport report = report_of({outcome(1, false)});
+    report.regressions = {each};
+    EXPECT_NE(verdict(each), "held");
+    EXPECT_THAT(to_text(report, false),
+                HasSubstr("0 of 1 stored runs that once failed now pass; 1 could not be replayed"));
+  }
+}
+
 // Returns the exit code of `merge` for reports of these shards.
 ExitCode merged_exit_code(const std::vector<Shard>& shards) {
   GateReport merged;

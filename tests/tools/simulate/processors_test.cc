@@ -13,15 +13,17 @@ namespace keelson::simulate {
 namespace {
 
 std::optional<std::size_t> quota_with(const std::string& groups,
-                                      const std::map<std::string, std::string>& files) {
+                                      const std::map<std::string, std::string>& files,
+                                      decltype(&processor_quota) read = processor_quota) {
   const std::filesystem::path root = testing::TempDir() + "cgroups-" + std::to_string(getpid());
   const auto write = [&](const std::string& path, const std::string& text) {
     std::filesystem::create_directories((root / path).parent_path());
     std::ofstream(root / path) << text << '\n';
   };
   write("proc/self/cgroup", groups);
+  write("proc/meminfo", "MemTotal: 9 kB\nMemAvailable:   4 kB");
   for (const auto& [path, text] : files) write("sys/fs/cgroup/" + path, text);
-  const auto quota = processor_quota(root);
+  const auto quota = read(root);
   std::filesystem::remove_all(root);
   return quota;
 }
@@ -44,6 +46,13 @@ TEST(ProcessorsTest, AnUnlimitedOrUnreadableCgroupHasNoQuota) {
   EXPECT_FALSE(quota_with("", {}));
 }
 
+TEST(ProcessorsTest, MemoryIsTheLeastOfTheMachineAndItsCgroups) {
+  EXPECT_EQ(quota_with("0::/", {{"memory.max", "max"}}, usable_memory), 4096u);
+  EXPECT_EQ(quota_with("0::/", {{"memory.max", "9000"}}, usable_memory), 4096u);
+  EXPECT_EQ(quota_with("0::/a/b", {{"a/memory.max", "1000"}}, usable_memory), 1000u);
+  EXPECT_EQ(quota_with("4:memory:/c", {{"memory/memory.limit_in_bytes", "7"}}, usable_memory), 7u);
+}
+
 TEST(ProcessorsTest, OnlyTheAllowedCoresCount) {
   cpu_set_t before;
   cpu_set_t one = {};
@@ -51,6 +60,7 @@ TEST(ProcessorsTest, OnlyTheAllowedCoresCount) {
   CPU_SET(sched_getcpu(), &one);
   ASSERT_EQ(sched_setaffinity(0, sizeof one, &one), 0);
   EXPECT_EQ(usable_processors(), 1u);
+  EXPECT_EQ(default_workers(), 1u);
   ASSERT_EQ(sched_setaffinity(0, sizeof before, &before), 0);
 }
 

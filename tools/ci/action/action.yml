@@ -16,7 +16,7 @@ inputs:
     description: How long the gate may take.
     default: 5m
   flags:
-    description: Any other flags of `keelson-sim gate`, such as "--aws --twice 10". Quotes keep words together.
+    description: Any other flags of `keelson-sim gate`, such as "--aws --twice 100". Quotes keep words together.
   images:
     description: A folder with the saved images of a Compose file.
   version:

@@ -30,6 +30,7 @@
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/event_trace.h"
 #include "tools/simulate/workers/moment.h"
+#include "tools/simulate/workers/processors.h"
 #include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {
@@ -150,7 +151,8 @@ std::string say_likeness(const ReplayCommand& command, const sim::Repro& recorde
 }
 
 int search_again(const ReplayCommand& command) {
-  const auto result = run_regression(command.what, {.budget_ms = command.search.count()});
+  const auto result = run_regression(
+      command.what, {.budget_ms = command.search.count(), .workers = default_workers()});
   if (!result) return usage(result.error().message);
   if (!is_well(*result) || result->answer.empty()) fmt::print("{}\n", verdict(*result));
   if (!result->answer.empty()) fmt::print("{}\n", result->answer);

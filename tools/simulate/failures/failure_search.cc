@@ -187,6 +187,11 @@ SearchResult search_for_failure(OrderedRuns& runs, sim::Repro repro, const Outco
   return FailureSearch(repro, replayed, first_seed, is_it).run(runs);
 }
 
+std::uint64_t fewest_useful_runs(const sim::Repro& repro) {
+  const auto* const best = best_rate_of(repro);
+  return best == nullptr ? kManyRuns : best->second.runs / best->second.failed;
+}
+
 const std::pair<const std::string, sim::Rate>* best_rate_of(const sim::Repro& repro) {
   const auto best = std::ranges::max_element(
       repro.rates, {}, [](const auto& each) { return each.second.percent(); });

@@ -30,6 +30,9 @@ using Recognize = std::function<bool(const Outcome&)>;
 SearchResult search_for_failure(OrderedRuns& runs, sim::Repro repro, const Outcome& replayed,
                                 std::uint64_t first_seed, const Recognize& is_it = {});
 
+// A search with fewer runs than this would probably miss a failure that is still there.
+std::uint64_t fewest_useful_runs(const sim::Repro& repro);
+
 // Returns the kind of runs in which the failure came most often, or null if it never came again.
 const std::pair<const std::string, sim::Rate>* best_rate_of(const sim::Repro& repro);
 

@@ -14,6 +14,7 @@
 #include "tools/common/files.h"
 #include "tools/simulate/failures/failure_search.h"
 #include "tools/simulate/reports/wording.h"
+#include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
@@ -27,7 +28,7 @@ namespace keelson::simulate {
 namespace {
 
 constexpr std::int64_t kSearchMs = 120'000;
-// Without a rate no search is conclusive, and every gate of the node has a dozen such files.
+// Without a rate, a search can find a failure, but cannot show that it is gone.
 constexpr std::int64_t kSearchMsOfBuiltInWithoutRate = 1'000;
 
 Result<std::vector<std::string>> repro_files_in(const std::string& folder) {
@@ -116,28 +117,46 @@ Result<void> store_anew(OrderedRuns& runs, const SearchResult& result, const sim
   return files::write(regression.new_file, sim::to_text(found));
 }
 
+struct Replay {
+  std::string file;
+  sim::Repro repro;
+  Job job;
+  Outcome outcome = {};
+  bool is_deterministic = true;
+};
+
 class RegressionRuns {
  public:
   explicit RegressionRuns(const SearchSettings& settings)
       : settings_(settings), pool_(settings.workers) {}
 
+  Result<std::vector<Replay>> replay(const std::vector<std::string>& files) {
+    std::vector<Replay> replays;
+    std::vector<Job> jobs;
+    for (const std::string& file : files) {
+      TRY(sim::Repro repro, read_repro(file));
+      TRY(Job job, find_run(file, std::nullopt));
+      job.wants_faults = true;
+      replays.push_back({file, std::move(repro), job});
+      jobs.emplace_back(std::move(job)).may_print = true;
+    }
+    std::vector<Outcome> outcomes = run_all(pool_, jobs, "");
+    for (std::size_t i = 0; i < replays.size(); ++i) replays[i].outcome = std::move(outcomes[i]);
+    repeat_in_other_processes(replays);
+    return replays;
+  }
+
   // The search leaves `reserve_ms` of the time limit.
-  Result<Regression> run(const std::string& file, std::int64_t reserve_ms = 0) {
+  Result<Regression> judge(const Replay& replay, std::int64_t reserve_ms = 0) {
     reserve_ms_ = reserve_ms;
-    TRY(const sim::Repro repro, read_repro(file));
-    TRY(Job job, find_run(file, std::nullopt));
-    job.wants_faults = true;
-    job.may_print = true;
-    const Outcome outcome = run_one(pool_, job);
-    job.may_print = false;
+    const auto& [file, repro, job, outcome, is_deterministic] = replay;
     if (outcome.is_cut_off)
       return Regression{.file = file, .scenario = job.scenario.name(), .was_run = false};
-    const Outcome again = run_one(other_, job);
     Regression regression{.file = file,
                           .scenario = job.scenario.name(),
                           .matched = outcome.matched,
                           .failure = outcome.failure,
-                          .is_deterministic = again.is_cut_off || outcome.digest == again.digest};
+                          .is_deterministic = is_deterministic};
     for (const auto& [stream, choices] : repro.choices) {
       if (!stream.starts_with(kValueStreams)) regression.listed += choices.size();
     }
@@ -158,10 +177,39 @@ class RegressionRuns {
   }
 
  private:
+  void repeat_in_other_processes(std::vector<Replay>& replays) const {
+    std::vector<Replay*> chosen;
+    std::vector<Job> jobs;
+    for (Replay& each : replays) {
+      const bool is_due = is_run_twice(settings_.base + each.file, settings_.percent_run_twice);
+      if (each.outcome.is_cut_off || !(each.outcome.failure || is_due)) continue;
+      chosen.push_back(&each);
+      jobs.push_back(each.job);
+    }
+    WorkerPool others(settings_.workers);
+    const std::vector<Outcome> again = run_all(others, jobs, "");
+    for (std::size_t i = 0; i < chosen.size(); ++i) {
+      chosen[i]->is_deterministic =
+          again[i].is_cut_off || again[i].digest == chosen[i]->outcome.digest;
+    }
+  }
+
+  // The replay of a built-in scenario tells what each run of its search would cost. That of a
+  // scenario file does not, since it includes the baseline.
+  bool is_search_in_vain(const sim::Repro& repro, const Outcome& replayed) const {
+    const std::int64_t budget_ms = search_budget_of(repro, settings_);
+    if (settings_.budget_ms || replayed.scenario.is_described() || this_program().forks)
+      return budget_ms == 0;
+    const std::int64_t real_ms = std::min(budget_ms, time_left_ms() - reserve_ms_);
+    const std::int64_t ms = std::min(budget_ms, real_ms * static_cast<std::int64_t>(pool_.size()));
+    return ms * 1'000'000 <=
+           static_cast<std::int64_t>(fewest_useful_runs(repro)) * replayed.processor_ns;
+  }
+
   Result<void> search(const sim::Repro& repro, const Outcome& replayed, Regression& regression) {
+    if (is_search_in_vain(repro, replayed)) return {};
     OrderedRuns runs(pool_);
     runs.set_budget(search_budget_of(repro, settings_));
-    if (search_budget_of(repro, settings_) == 0) return {};
     runs.leave_time(reserve_ms_);
     runs.set_activity("searching for " + regression.file);
     const std::string name = std::filesystem::path(regression.file).filename();
@@ -175,7 +223,9 @@ class RegressionRuns {
         result.has_struck || (result.is_conclusive && !repro.faults.empty());
     if (result.has_struck) regression.missed_faults.clear();
     regression.is_undecided = !result.is_conclusive;
-    regression.is_out_of_time = regression.is_undecided && runs.is_out_of_time();
+    // More time could not help a file that lists no faults which a search might meet.
+    const bool is_lost = repro.faults.empty() && !regression.was_replayed();
+    regression.is_out_of_time = regression.is_undecided && runs.is_out_of_time() && !is_lost;
     // The accepted failure may be the stored one, which no run would then report.
     if (!regression.is_accepted) regression.answer = say_not_found(regression, repro);
     return {};
@@ -183,7 +233,6 @@ class RegressionRuns {
 
   const SearchSettings& settings_;
   WorkerPool pool_;
-  WorkerPool other_{1};
   std::int64_t reserve_ms_ = 0;
 };
 
@@ -208,6 +257,8 @@ std::string verdict(const Regression& regression) {
   if (!regression.was_run) return "NOT RUN: the time was up";
   if (!regression.is_deterministic) return "NOT DETERMINISTIC";
   if (regression.is_stale()) return "STALE: " + regression.staleness();
+  if (!regression.was_replayed() && !regression.has_struck_in_search)
+    return "UNDECIDED: it could not be replayed, and no time was left to search for it";
   return regression.is_accepted ? "met an accepted failure" : "held";
 }
 
@@ -217,21 +268,25 @@ bool is_well(const Regression& regression) {
 }
 
 Result<Regression> run_regression(const std::string& file, const SearchSettings& settings) {
-  return RegressionRuns(settings).run(file);
+  RegressionRuns runs(settings);
+  TRY(const std::vector<Replay> replays, runs.replay({file}));
+  return runs.judge(replays.front());
 }
 
 Result<std::vector<Regression>> run_regressions(const std::string& folder,
                                                 const SearchSettings& settings) {
   TRY(const std::vector<std::string> files, repro_files_in(folder));
-  std::vector<Regression> all;
-  if (files.empty()) return all;
+  std::vector<std::string> own;
+  for (std::uint64_t i = settings.shard; i < files.size(); i += settings.shards)
+    own.push_back(files[i]);
   RegressionRuns runs(settings);
-  const std::int64_t time_ms = time_left_ms();
-  for (std::uint64_t i = settings.shard; i < files.size(); i += settings.shards) {
-    const auto done = static_cast<std::int64_t>(
-        std::min<std::uint64_t>(i - settings.shard + settings.shards, files.size()));
-    TRY(Regression regression,
-        runs.run(files[i], time_ms - time_ms / 3 / std::ssize(files) * done));
+  const std::int64_t reserve_ms = time_left_ms() / 3 * 2;
+  TRY(const std::vector<Replay> replays, runs.replay(own));
+  std::vector<Regression> all;
+  for (const Replay& replay : replays) {
+    const std::int64_t share_ms =
+        (time_left_ms() - reserve_ms) / (std::ssize(replays) - std::ssize(all));
+    TRY(Regression regression, runs.judge(replay, time_left_ms() - share_ms));
     all.push_back(std::move(regression));
   }
   return all;

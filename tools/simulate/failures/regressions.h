@@ -29,6 +29,8 @@ struct Regression {
   bool was_run = true;        // The time limit may come before the replay,
   bool is_out_of_time = false;  // or end the search early.
 
+  // False if the run was not made, or no longer has the stored faults and most of the choices.
+  bool was_replayed() const { return was_run && missed_faults.empty() && 2 * matched >= listed; }
   // Returns why the run no longer tests what it was stored for, or an empty string.
   std::string staleness() const;
   bool is_stale() const { return !staleness().empty(); }
@@ -43,20 +45,21 @@ struct SearchSettings {
   // Each file gets this much processor time. Without it, the defaults of regressions.cc apply.
   std::optional<std::int64_t> budget_ms = {};
   std::string base = {};  // The seeds derive from it.
-  std::size_t workers = 2;
+  std::size_t workers = 1;
   std::string out_directory = ".";
   // If it is not empty, the files of other built-in scenarios are only replayed.
   std::vector<ScenarioSpec> scenarios = {};
   std::uint64_t shard = 0;  // Of a folder, shard I of N takes every Nth file.
   std::uint64_t shards = 1;
+  std::uint64_t percent_run_twice = 100;  // This applies only to the replays that pass.
 };
 
-// Replays the file in two processes, and searches for its failure if that run passes.
+// Replays the file, and searches for its failure if that run passes.
 // Errors: invalid_argument: the file cannot be read.
 Result<Regression> run_regression(const std::string& file, const SearchSettings& settings);
 
-// Runs every .repro file in the folder and below it, in the order of their names. The searches
-// share a third of the time limit.
+// Replays every .repro file in the folder and below it. The searches follow in the order of the
+// names, and share what is left of a third of the time limit.
 // Errors: invalid_argument: the folder or a file cannot be read.
 Result<std::vector<Regression>> run_regressions(const std::string& folder,
                                                 const SearchSettings& settings);

@@ -20,7 +20,7 @@
 
 namespace keelson::simulate {
 
-BOOST_DESCRIBE_STRUCT(SeedProgress, (), (given, open, plan))
+BOOST_DESCRIBE_STRUCT(SeedProgress, (), (given, open, plan, ended, spent_us))
 BOOST_DESCRIBE_STRUCT(Summary::ReproFile, (), (seed, path))
 
 namespace {
@@ -84,7 +84,9 @@ std::optional<Checkpoint> checkpoint_to_resume(const GateOptions& options, const
     fmt::print(stderr, "{}: warning: {} is damaged, so the shard starts anew\n", program_name(),
                path_of_checkpoint(options));
   }
-  if (!found) return std::nullopt;
+  // The verdict could not say that as many seeds were repeated as were asked for.
+  if (!found || found->report.shards.front().percent_run_twice < options.percent_run_twice)
+    return std::nullopt;
   std::uint64_t given = 0;
   for (const SeedProgress& each : found->progress) given += each.given;
   // A gate with --seeds that has ended is run again, since it would otherwise test nothing.

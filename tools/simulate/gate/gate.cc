@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <set>
+#include <utility>
 
 #include "core/base/bytes.h"
 #include "tools/common/files.h"
@@ -16,6 +17,7 @@
 #include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/gate/checkpoint.h"
 #include "tools/simulate/gate/earlier_build.h"
+#include "tools/simulate/gate/example_page.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
 #include "tools/simulate/gate/shares.h"
@@ -116,7 +118,8 @@ Result<std::vector<Regression>> run_stored_failures(const GateOptions& options) 
                               .out_directory = options.out_directory,
                               .scenarios = options.scenarios,
                               .shard = options.shard,
-                              .shards = options.shards};
+                              .shards = options.shards,
+                              .percent_run_twice = options.percent_run_twice};
   TRY(auto regressions, run_regressions(options.regressions, search));
   if (regressions.empty() && options.shard == 0 && options.are_regressions_named) {
     fmt::print(stderr, "{}: warning: '{}' has no .repro file\n", program_name(),
@@ -150,6 +153,9 @@ class ShardRun {
       if (!each.new_file.empty()) report_.artifacts.push_back(each.new_file);
     }
     report_.shards.front().is_unfinished = was_told_to_stop();
+    // Among the pages of failures, that of a pass would mislead.
+    if (exit_code(report_) != ExitCode::held)
+      std::remove(std::exchange(report_.example_page, {}).c_str());
     save();
     return report_;
   }
@@ -165,7 +171,8 @@ class ShardRun {
                       .count = options_.shards,
                       .scenarios = names,
                       .build = build_.digest,
-                      .is_unfinished = true};
+                      .is_unfinished = true,
+                      .percent_run_twice = options_.percent_run_twice};
     Checkpoint earlier = checkpoint_to_resume(options_, shard, pool_).value_or(Checkpoint());
     const auto lacks_lines = [&](const Summary& each) {
       return !options_.coverage_file.empty() && each.scenario.is_described() && !each.line_coverage;
@@ -197,7 +204,10 @@ class ShardRun {
                              .leaves_time_to_shrink = options_.shrink_ms > 0,
                              .pool = &pool_,
                              .earlier = report_.scenarios,
-                             .covers_lines = !options_.coverage_file.empty()};
+                             .covers_lines = !options_.coverage_file.empty(),
+                             .seeds_run_twice = source_.first_seeds()};
+    if (const auto& claim = this_program().claim; claim && specs_.size() > 1)
+      campaign.uncounted = built_in(claim->walk);
     // The stored failures are shared out from the first shard on, and the controls from the last.
     for (std::uint64_t i = options_.shards - 1 - options_.shard;
          i < specs_.size() && !options_.skips_controls; i += options_.shards) {
@@ -213,6 +223,9 @@ class ShardRun {
     const auto take = [this](const Outcome& outcome) {
       source_.on_outcome(outcome);
       if (outcome.failure) announce(fmt::format("seed {}", outcome.seed), *outcome.failure);
+      // The seeds use up all time, so the page cannot wait for the verdict.
+      if (is_example_of_claim(options_, outcome) && std::exchange(wants_example_, false))
+        report_.example_page = write_example_page(options_, outcome);
     };
     const std::uint64_t expected = options_.seeds == 0 ? 0 : options_.seeds - seeds();
     report_.scenarios = run_campaign(
@@ -252,17 +265,14 @@ class ShardRun {
   SeedSource source_;
   std::set<std::string> announced_;
   WallClock::time_point next_save_;
+  bool wants_example_ = options_.shards == 1;  // One of several shards gives no verdict.
 };
 
 }  // namespace
 
 int run_gate(const GateOptions& options) {
-  std::vector<ScenarioSpec> specs = options.scenarios;
-  if (specs.empty()) {
-    for (const auto& scenario : this_program().scenarios) {
-      if (!scenario.fails_by_design) specs.push_back(built_in(std::string(scenario.name)));
-    }
-  }
+  std::vector<ScenarioSpec> specs =
+      options.scenarios.empty() ? default_scenarios() : options.scenarios;
   std::erase(specs, built_in(kCanary));
   for (auto spec = specs.begin(); spec != specs.end(); ++spec) {
     if (std::find(specs.begin(), spec, *spec) == spec) continue;

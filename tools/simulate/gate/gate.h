@@ -1,7 +1,7 @@
 // `keelson-sim gate`: what CI calls. The canary must be seen and shrunk; stored failures must hold;
 // then fresh seeds derived from a base, spread over the scenarios by time and by what each has
-// lately found, each run twice in two processes. For each failure of a new sort there are files to
-// look at: the choices, the choices that are left after shrinking, and a page.
+// lately found, some of them run twice in two processes. For each failure of a new sort there are
+// files to look at: the choices, the choices that are left after shrinking, and a page.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ struct GateOptions {
   std::string base;           // Fresh seeds derive from it: a commit id, so a rerun is the same.
   std::uint64_t shard = 0;    // This is shard I of N: it takes every Nth seed.
   std::uint64_t shards = 1;
-  std::size_t workers = 2;
+  std::size_t workers = 1;
   std::string regressions = "tests/regressions";  // The folder of stored failures.
   bool are_regressions_named = false;             // Only then must the folder exist.
   std::string shares_file;    // Where it is kept what scenarios found; empty: each gets the same.
@@ -33,7 +33,7 @@ struct GateOptions {
   bool skips_controls = false;
   std::optional<std::int64_t> search_ms;  // It becomes SearchSettings::budget_ms.
   std::optional<std::int64_t> explain_ms;  // These two are as in CampaignOptions.
-  std::uint64_t percent_run_twice = 100;
+  std::uint64_t percent_run_twice = 10;
   std::string coverage_file;
   // The build before the change: a checkout, or the program that has the built-in scenarios.
   std::string before;

@@ -18,7 +18,6 @@
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/processors.h"
 #include "tools/simulate/workers/time_limit.h"
 
 namespace keelson::simulate {
@@ -143,10 +142,7 @@ void add_gate(cli::Command& app, Command& chosen) {
       .by_default("none");
   command.add("--shard I/N", flags->shard, "Run every Nth seed, starting at index I")
       .by_default("0/1");
-  options.workers = std::min(options.workers, usable_processors());
-  command.add("--jobs N", options.workers, "Number of worker processes")
-      .range(1, 64)
-      .by_default("2, or 1 on one core");
+  add_jobs_flag(command, options.workers).range(1, kWorkersMost);
   command.add("--regressions DIR", options.regressions, "Directory of stored failures")
       .by_default(options.regressions + ", if it exists");
   command
@@ -157,7 +153,7 @@ void add_gate(cli::Command& app, Command& chosen) {
            "Processor time of each worker for shrinking a failure, or 0 not to shrink", 0);
   add_time(command, "--search", flags->search,
            "Processor time to search for each stored failure that passes, or 0 not to search", 0)
-      .by_default("2m, or 1s for a built-in scenario's file without a rate");
+      .by_default("2m, or at most 1s for a built-in scenario's file without a rate");
   add_explain_flag(command, options.explain_ms);
   command
       .add("--twice PERCENT", options.percent_run_twice,

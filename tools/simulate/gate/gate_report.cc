@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "scenarios/stage/printed_text.h"
+#include "tools/simulate/gate/missed_turns.h"
 #include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/known_text.h"
@@ -102,7 +103,8 @@ Regression regression_from(const json::object& object) {
 json::object to_object(const Shard& shard) {
   return {{"base", shard.base},    {"shard", shard.index},
           {"shards", shard.count}, {"scenarios", json::value_from(shard.scenarios)},
-          {"build", shard.build},  {"unfinished", shard.is_unfinished}};
+          {"build", shard.build},  {"unfinished", shard.is_unfinished},
+          {"twice", shard.percent_run_twice}};
 }
 
 Shard shard_from(const json::object& object) {
@@ -116,6 +118,8 @@ Shard shard_from(const json::object& object) {
     shard.build = build->as_string();
     shard.is_unfinished = object.at("unfinished").as_bool();
   }
+  if (const json::value* const twice = object.if_contains("twice"))
+    shard.percent_run_twice = twice->to_number<std::uint64_t>();
   return shard;
 }
 
@@ -251,13 +255,20 @@ void add_missing_work(const GateReport& report, std::vector<std::string>& vacuit
 
 void add_untested_claim(const GateReport& report, Summary& all) {
   const std::optional<Claim>& claim = this_program().claim;
-  const auto has_all_scenarios = [](const Shard& shard) { return shard.scenarios.empty(); };
-  if (!claim || std::ranges::none_of(report.shards, has_all_scenarios)) return;
+  if (!claim || !report.is_of_all_scenarios()) return;
+  for (const std::string& name : missed_turns(report).scenarios) {
+    if (claim->needs(name))
+      all.vacuities.push_back(name + ": no seed was run; raise --seeds or --time");
+  }
   if (all.counts[claim->trials] > 0) return;
   all.vacuities.push_back("no " + claim->words_for_trials + "; raise --seeds or --time");
 }
 
 }  // namespace
+
+bool GateReport::is_of_all_scenarios() const {
+  return std::ranges::any_of(shards, [](const Shard& shard) { return shard.scenarios.empty(); });
+}
 
 Summary judge(const GateReport& report) {
   Summary all;
@@ -308,6 +319,10 @@ std::string to_json(const GateReport& report) {
   object["regressions"] = std::move(regressions);
   object["artifacts"] = json::value_from(report.artifacts);
   object["canary"] = report.canary;
+  const MissedTurns missed = missed_turns(report);
+  object["without_turn"] = json::object{{"scenarios", json::value_from(missed.scenarios)},
+                                        {"parts", json::value_from(missed.parts)}};
+  if (!report.example_page.empty()) object["example_page"] = report.example_page;
   json::array shards;
   for (const Shard& each : report.shards) shards.push_back(to_object(each));
   if (!shards.empty() && report.is_merged) object["merged"] = shards;
@@ -376,6 +391,8 @@ Result<void> merge_into(GateReport& report, const GateReport& shard) {
       add(*known, each);
       known->add_lines(each.line_coverage);
       known->add_findings(each.findings);
+      for (const auto& [part, runs] : each.parts) known->parts[part] += runs;
+      known->pairs.insert(each.pairs.begin(), each.pairs.end());
       if (known->controls.empty()) known->controls = each.controls;
     }
   }

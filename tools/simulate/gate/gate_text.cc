@@ -7,6 +7,7 @@
 #include <functional>
 #include <set>
 
+#include "tools/simulate/gate/missed_turns.h"
 #include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/coverage_report.h"
 #include "tools/simulate/reports/evidence_report.h"
@@ -23,7 +24,7 @@ namespace keelson::simulate {
 
 namespace {
 
-// With these limits the short text has at most 28 lines.
+// With these limits the short text has at most 29 lines.
 constexpr std::size_t kLinesOfProblems = 17;
 constexpr std::size_t kLinesOfAMessage = 4;
 constexpr std::size_t kExamplesShown = 3;
@@ -92,17 +93,26 @@ std::vector<std::string> labelled(const char* label, std::vector<std::string> te
   return texts;
 }
 
-std::string say_faults(const Summary& all) {
+struct FaultTotals {
   FaultCount sum;
   std::size_t kinds = 0;
-  std::string idle;
+  std::string idle;  // It has the kinds without an effect, each after a blank.
+};
+
+FaultTotals totals_of_faults(const Summary& all) {
+  FaultTotals totals;
   for (const auto& [kind, count] : all.faults) {
     if (kind == "clock.origin") continue;  // Every clock has one, also without a storm.
-    ++kinds;
-    sum.injected += count.injected;
-    sum.effective += count.effective;
-    if (count.injected > 0 && count.effective == 0) idle += " " + kind;
+    ++totals.kinds;
+    totals.sum.injected += count.injected;
+    totals.sum.effective += count.effective;
+    if (count.injected > 0 && count.effective == 0) totals.idle += " " + kind;
   }
+  return totals;
+}
+
+std::string say_faults(const Summary& all) {
+  const auto [sum, kinds, idle] = totals_of_faults(all);
   return fmt::format("faults: {} injected, of {} kinds, with {} effects; kinds without any:{}\n",
                      sum.injected, kinds, sum.effective, idle.empty() ? " none" : idle);
 }
@@ -135,11 +145,11 @@ std::string say_walks_and_seeds(const Summary& all, const GateReport& report, Ex
   std::string seeds = say_seeds(whole, bound(whole, report, code));
   const Summary* const walk = walk_of(report);
   if (walk == nullptr) return seeds;
-  return fmt::format("walks: {} of {} ran without whole nodes, and are not counted below\n{}",
-                     counted(walk->seeds, "seed"), walk->scenario.name(), seeds);
+  return fmt::format("not counted below: {} of {}\n{}", counted(walk->seeds, "run"),
+                     this_program().claim.value_or(Claim()).words_for_walk, seeds);
 }
 
-std::string say_claim(const Summary& all) {
+std::string say_claim(const GateReport& report, const Summary& all, bool is_verbose) {
   const std::optional<Claim>& claim = this_program().claim;
   if (!claim || !all.counts.contains(claim->trials)) return "";
   const auto say_count = [&](const std::string& name, const std::string& words) {
@@ -149,9 +159,12 @@ std::string say_claim(const Summary& all) {
   for (const auto& [name, words] : claim->situations) {
     situations += (situations.empty() ? "\n  among them: " : ", ") + say_count(name, words);
   }
+  std::string more = is_verbose ? situations : "";
+  if (!report.example_page.empty())
+    more += fmt::format("\n  {} {}", claim->words_for_example, report.example_page);
   return fmt::format("claim: {}\n  {}; {}{}\n", claim->sentence,
                      say_count(claim->trials, claim->words_for_trials),
-                     say_count(claim->violations, claim->words_for_violations), situations);
+                     say_count(claim->violations, claim->words_for_violations), more);
 }
 
 std::string say_answer(const Regression& regression) {
@@ -159,11 +172,16 @@ std::string say_answer(const Regression& regression) {
 }
 
 std::string say_stored_failures(const std::vector<Regression>& all) {
-  std::string text = fmt::format("stored failures: {} of {} no longer fail",
-                                 std::ranges::count_if(all, is_well), all.size());
+  const auto passes = [](const Regression& each) {
+    return is_well(each) && each.was_replayed() && !each.is_accepted;
+  };
+  std::string text = fmt::format("old bugs: {} of {} stored runs that once failed now pass",
+                                 std::ranges::count_if(all, passes), all.size());
   std::uint64_t runs = 0;
   for (const Regression& each : all) runs += is_well(each) ? each.searched_runs : 0;
-  if (runs > 0) text += fmt::format(", and were not found in {} like them", counted(runs, "run"));
+  if (runs > 0) text += fmt::format(", as do {} like them", counted(runs, "run"));
+  if (const auto lost = std::ranges::count(all, false, &Regression::was_replayed))
+    text += fmt::format("; {} could not be replayed", lost);
   const auto undecided = std::ranges::count(all, true, &Regression::is_undecided);
   if (undecided > 0)
     text += fmt::format("; for {}, that search may have been too short", undecided);
@@ -237,7 +255,8 @@ std::string full_text(const GateReport& report, const Summary& all, ExitCode cod
   text += at_most(examples, labelled("written", report.artifacts));
   // What follows is still to be seen when all that is above has scrolled away.
   if (with_counters) text += "\n" + say_faults(all) + say_paths(all);
-  text += say_claim(all) + say_walks_and_seeds(all, report, code);
+  text += missed_turns_as_text(report, is_verbose);
+  text += say_claim(report, all, is_verbose) + say_walks_and_seeds(all, report, code);
   text += at_most(is_verbose ? SIZE_MAX : kLinesOfProblems, labelled("VACUOUS", all.vacuities));
   return is_verbose ? text + failures : text;
 }
@@ -281,20 +300,36 @@ std::string say_problems(const std::vector<std::string>& problems) {
   return text;
 }
 
+std::string say_self_checks(const GateReport& report, const Summary& all) {
+  std::uint64_t percent = 100;
+  for (const Shard& each : report.shards) percent = std::min(percent, each.percent_run_twice);
+  // Reports up to 0.8.0 do not have their share.
+  const std::string share = percent == 100 ? "some" : fmt::format("{} %", percent);
+  return fmt::format(
+      "self-checks: a bug planted on purpose was {}; {} repeated, and must come out the same\n",
+      report.canary.empty() ? "NOT found" : "found",
+      all.seeds_run_once == 0 ? "every run is"
+                              : "every failure and " + share + " of other runs are");
+}
+
+// After a pass it has at most 11 lines, which a newcomer understands without the manual.
 std::string short_text(const GateReport& report, const Summary& all, ExitCode code) {
   const auto was_taken = [](const auto& path) { return path.second > 0; };
   const Summary whole = without_walk(all, report);
-  std::string text =
-      fmt::format("storms: {}, {:.0f} virtual seconds\n",
-                  counted(report.scenarios.size(), "scenario"), seconds_number(whole.virtual_ns));
-  text += say_faults(whole);
-  text += fmt::format("paths: {} of {} taken\n", std::ranges::count_if(all.reached, was_taken),
-                      all.reached.size());
+  const FaultTotals faults = totals_of_faults(whole);
+  std::string text = fmt::format(
+      "simulated: {:.0f} seconds in {}, with {} of {}; each run has its own random seed{}\n",
+      seconds_number(whole.virtual_ns), counted(report.scenarios.size(), "scenario"),
+      counted(faults.sum.injected, "fault"), counted(faults.kinds, "kind"),
+      faults.idle.empty() ? "" : "; faults without any effect:" + faults.idle);
+  text += missed_turns_as_text(report, false);
+  text += fmt::format("reached: {} of {} situations that the code marks as worth testing\n",
+                      std::ranges::count_if(all.reached, was_taken), all.reached.size());
   if (!report.regressions.empty()) text += say_stored_failures(report.regressions);
-  if (!report.canary.empty()) text += "canary: this planted bug " + report.canary + "\n";
+  text += say_self_checks(report, all);
   if (!all.known.empty()) text += news_as_text(all) + say_known(report, all);
   text += excuses_as_text(all);
-  return text + say_claim(all) + say_walks_and_seeds(all, report, code) +
+  return text + say_claim(report, all, false) + say_walks_and_seeds(all, report, code) +
          say_problems(problems_of(report, all));
 }
 

@@ -4,16 +4,17 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <numeric>
 
 #include "core/base/bytes.h"
 #include "scenarios/stage/search.h"
 #include "tools/simulate/specs/catalogue.h"
-#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
 namespace {
+
+// A seed is expected to take this long, until one of its scenario has ended.
+constexpr std::uint64_t kUsualSeedUs = 250'000;
 
 std::uint64_t seed_of_base(const GateOptions& options, const ScenarioSpec& scenario,
                            std::uint64_t number) {
@@ -36,23 +37,50 @@ SeedSource::SeedSource(const GateOptions& options, std::vector<ScenarioSpec> spe
       specs_(std::move(specs)),
       plans_(plans),
       progress_(std::move(earlier)),
-      spent_ns_(specs_.size()) {
+      shares_(specs_.size()) {
   progress_.resize(specs_.size());
   for (std::size_t i = 0; i < specs_.size(); ++i) {
-    weights_.push_back(shares.weight(specs_[i].name()));
+    shares_[i].weight = shares.weight(specs_[i].name());
+    if (const scenarios::Deck* const deck = deck_of(specs_[i])) {
+      shares_[i].dealer.emplace(*deck, [&options, spec = specs_[i]](std::uint64_t number) {
+        return seed_of_base(options, spec, number);
+      });
+    }
     progress_[i].plan = plans[i].digest();
     total_given_ += progress_[i].given;
     for (const std::uint64_t nth : progress_[i].open)
       left_open_.insert(left_open_.begin(), job(i, nth));
   }
   const std::optional<Claim>& claim = this_program().claim;
-  if (!claim || !options.scenarios.empty()) return;
-  const std::uint64_t all = std::accumulate(weights_.begin(), weights_.end(), std::uint64_t{0});
-  for (std::size_t i = 0; i < specs_.size(); ++i) {
-    if (specs_[i].source == claim->broadest_scenario) weights_[i] = all;
-    if (std::ranges::count(claim->scenarios, specs_[i].source) == 0) continue;
-    weights_[i] = std::max(weights_[i], all / 2 / claim->scenarios.size());
+  if (claim && options.scenarios.empty()) favour(*claim);
+}
+
+// The other scenarios join one by one. Each base and shard begins with another of them, so that
+// many short gates reach them all.
+void SeedSource::favour(const Claim& claim) {
+  const std::uint64_t count = specs_.size();
+  const std::uint64_t first =
+      hash64(options_.base) % count + options_.shard * count / options_.shards;
+  std::uint64_t all = 0;
+  for (const Share& each : shares_) all += each.weight;
+  for (std::size_t i = 0; i < count; ++i) {
+    Share& share = shares_[i];
+    if (specs_[i].source == claim.broadest_scenario) {
+      share.weight = all * claim.broadest_percent / 100;
+    } else if (claim.needs(specs_[i].source)) {
+      share.weight = std::max(share.weight, all * claim.percent / 100 / claim.scenarios.size());
+    } else {
+      share.wait_us = ((first + i) % count + 1) * kUsualSeedUs / 2 / count;
+    }
   }
+}
+
+std::set<std::uint64_t> SeedSource::first_seeds() {
+  std::set<std::uint64_t> seeds;
+  for (std::size_t i = 0; i < specs_.size(); ++i) {
+    if (shares_[i].wait_us == 0) seeds.insert(job(i, 0).seed);
+  }
+  return seeds;
 }
 
 std::optional<Job> SeedSource::next() {
@@ -76,28 +104,32 @@ std::optional<Job> SeedSource::next() {
 void SeedSource::on_outcome(const Outcome& outcome) {
   const auto scenario =
       static_cast<std::size_t>(std::ranges::find(specs_, outcome.scenario) - specs_.begin());
-  spent_ns_[scenario] += outcome.wall_ns;
+  ++progress_[scenario].ended;
+  progress_[scenario].spent_us += 1 + outcome.wall_ns / 1000;
   plans_[scenario].on_outcome(outcome);
   std::erase_if(progress_[scenario].open,
                 [&](std::uint64_t nth) { return job(scenario, nth).seed == outcome.seed; });
 }
 
-// It is the time spent, and before that is known, the seeds given. A gate with --seeds must be the
-// same on every computer, so there only the seeds count.
+// A gate with --seeds must be the same on every computer, so there every seed costs the same.
 std::uint64_t SeedSource::cost(std::size_t scenario) const {
-  constexpr std::uint64_t kUnit = 1'000'000;
-  const std::uint64_t given = progress_[scenario].given;
-  if (options_.seeds > 0) return given * kUnit / weights_[scenario];
-  return (static_cast<std::uint64_t>(spent_ns_[scenario]) + given) * Shares::kLeast /
-         weights_[scenario];
+  const SeedProgress& so_far = progress_[scenario];
+  const std::uint64_t used_us =
+      options_.seeds > 0 || so_far.ended == 0
+          ? so_far.given * kUsualSeedUs
+          : so_far.spent_us + so_far.open.size() * (so_far.spent_us / so_far.ended);
+  return (shares_[scenario].wait_us + used_us) * Shares::kLeast / shares_[scenario].weight;
 }
 
-Job SeedSource::job(std::size_t scenario, std::uint64_t nth) const {
+Job SeedSource::job(std::size_t scenario, std::uint64_t nth) {
   const ScenarioSpec& spec = specs_[scenario];
   const bool is_command = search_of(*find_scenario(spec)) != nullptr;
+  std::optional<scenarios::Dealer>& dealer = shares_[scenario].dealer;
+  const std::uint64_t number = nth * options_.shards + options_.shard;
   return {.scenario = spec,
           .seed = is_command ? plans_[scenario].seed_at(nth)
-                             : seed_of_base(options_, spec, nth * options_.shards + options_.shard),
+                  : dealer   ? dealer->seed_at(number)
+                             : seed_of_base(options_, spec, number),
           .times = options_.times,
           .wants_needs = is_command};
 }

@@ -1,5 +1,5 @@
 // SeedSource: hands out the seeds of one shard. The next one goes to the scenario that has had the
-// least of its share.
+// least of its share. A seed counts from the moment it is given, at its expected cost.
 #pragma once
 
 #include <cstdint>
@@ -9,9 +9,11 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/stage/dealer.h"
 #include "tools/simulate/gate/gate.h"
 #include "tools/simulate/gate/shares.h"
 #include "tools/simulate/runs/seed_plan.h"
+#include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/job.h"
 
 namespace keelson::simulate {
@@ -21,6 +23,8 @@ struct SeedProgress {
   std::uint64_t given = 0;
   std::set<std::uint64_t> open = {};  // These were given, but have no result.
   std::uint64_t plan = 0;             // The numbers hold for the SeedPlan with this digest.
+  std::uint64_t ended = 0;
+  std::uint64_t spent_us = 0;  // The ended ones took this long.
 };
 
 SeedPlan plan_of_shard(const GateOptions& options, const ScenarioSpec& scenario,
@@ -36,17 +40,25 @@ class SeedSource {
   std::optional<Job> next();
   void on_outcome(const Outcome& outcome);
   const std::vector<SeedProgress>& progress() const { return progress_; }
+  // Returns the first seed of each scenario that the gate begins with.
+  std::set<std::uint64_t> first_seeds();
 
  private:
+  struct Share {
+    std::uint64_t weight = 1;
+    std::uint64_t wait_us = 0;  // It delays the first seed, as if it had been spent.
+    std::optional<scenarios::Dealer> dealer = {};
+  };
+
+  void favour(const Claim& claim);
   std::uint64_t cost(std::size_t scenario) const;
-  Job job(std::size_t scenario, std::uint64_t nth) const;
+  Job job(std::size_t scenario, std::uint64_t nth);
 
   const GateOptions& options_;
   const std::vector<ScenarioSpec> specs_;
-  std::vector<SeedPlan>& plans_;  // These four are by scenario.
+  std::vector<SeedPlan>& plans_;  // These three are by scenario.
   std::vector<SeedProgress> progress_;
-  std::vector<std::uint64_t> weights_;
-  std::vector<std::int64_t> spent_ns_;
+  std::vector<Share> shares_;
   std::vector<Job> left_open_;  // By an earlier start.
   std::uint64_t total_given_ = 0;
 };

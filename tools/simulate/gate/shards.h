@@ -17,6 +17,7 @@ struct Shard {
   std::vector<std::string> scenarios = {};  // Those of --scenario. Empty: all.
   std::string build = {};                   // A digest of what it has tested. Empty: unknown.
   bool is_unfinished = false;               // It was stopped, or is still running.
+  std::uint64_t percent_run_twice = 100;
 };
 
 // True if they have run the same scenario on different code.

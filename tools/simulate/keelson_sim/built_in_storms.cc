@@ -28,7 +28,12 @@ ProgramParts built_in_storms() {
                                 {scenarios::kStaleProbesWithSiblings, "beside siblings"},
                                 {scenarios::kStaleProbesAtSharedPort, "at the shared port"}},
                  .broadest_scenario = "storm",
-                 .walk = "raft_walk"};
+                 .walk = "raft_walk",
+                 .words_for_walk = "Raft alone, without the rest of a node",
+                 .examples = scenarios::kStaleProbesWith503,
+                 .words_for_example = "to see such a node refuse its probes, open",
+                 .percent = 90,
+                 .broadest_percent = 200};
   return parts;
 }
 

@@ -10,12 +10,14 @@
 #include <string_view>
 
 #include "core/base/bytes.h"
+#include "scenarios/stage/dealer.h"
 #include "scenarios/stage/report.h"
 #include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/scenario_name.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/coverage_json.h"
@@ -145,6 +147,18 @@ bool Summary::has_only_known_endings() const {
   return !evidence.is_counted && ended > 0 && ended >= seeds;
 }
 
+void Summary::add_parts_of(std::uint64_t seed) {
+  const scenarios::Deck* const deck = deck_of(scenario);
+  if (deck == nullptr) return;
+  const std::vector<std::size_t> hand = deck->parts_of_seed(seed);
+  for (const std::size_t one : hand) {
+    ++parts[deck->parts[one]];
+    for (const std::size_t other : hand) {
+      if (one < other) pairs.insert(deck->parts[one] + "+" + deck->parts[other]);
+    }
+  }
+}
+
 void Summary::add_lines(const std::optional<scenarios::LineCoverage>& more) {
   if (more) (line_coverage ? *line_coverage : line_coverage.emplace()).add(*more);
 }
@@ -250,6 +264,10 @@ std::string to_json(const Summary& summary) {
                       {"seeds_run_once", summary.seeds_run_once},
                       {"notes", json::value_from(summary.notes)}};
   object["excuses"] = json::value_from(summary.excuses);
+  if (!summary.parts.empty()) {
+    object["parts"] = json::value_from(summary.parts);
+    object["pairs"] = json::value_from(summary.pairs);
+  }
   add_line_coverage(object, summary.line_coverage);
   return printable_json(object);
 }
@@ -307,6 +325,10 @@ Result<Summary> summary_from_json(const std::string& text) {
   if (object->contains("excuses")) summary.excuses = json::value_to<Excuses>(object->at("excuses"));
   summary.seeds_run_once = number(object->at("seeds_run_once"));
   summary.notes = json::value_to<std::set<std::string>>(object->at("notes"));
+  if (object->contains("parts")) {
+    summary.parts = json::value_to<Counts>(object->at("parts"));
+    summary.pairs = json::value_to<std::set<std::string>>(object->at("pairs"));
+  }
   return summary;
 }
 

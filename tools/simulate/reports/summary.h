@@ -79,6 +79,9 @@ struct Summary {
   std::uint64_t seeds_run_once = 0;  // Only a campaign that runs seeds twice counts them.
   std::set<std::string> notes;       // Each says what the campaign had to leave undone.
   std::optional<scenarios::LineCoverage> line_coverage;
+  // For a scenario with a Deck: the number of runs with each part, and the pairs that have met.
+  std::map<std::string, std::uint64_t> parts;
+  std::set<std::string> pairs;  // Each is like "outage+keys".
 
   struct ReproFile {
     std::uint64_t seed = 0;
@@ -91,6 +94,7 @@ struct Summary {
   void add(const Outcome& outcome);
   // Adds to `failures` without counting.
   void keep(const Outcome& failed);
+  void add_parts_of(std::uint64_t seed);
   void add_lines(const std::optional<scenarios::LineCoverage>& more);
   void add_findings(const std::optional<scenarios::Findings>& more);
   // Finds faults without effect, of those that the scenarios draw, and, if `judge_reached`, paths

@@ -85,6 +85,7 @@ class Campaign {
       run_seeds();
       for (Summary& summary : summaries_) settle(summary);
     } while (resume_seeds());
+    if (last_shown_ns_ > 0) show_progress(true);  // The last line has the count of the verdict.
     for (Summary& summary : summaries_) {
       add_controls(summary);
       if (unfinished_.contains(summary.scenario.name()))
@@ -307,11 +308,14 @@ class Campaign {
 
   bool needs_second_run(const Outcome& first, std::uint64_t number) const {
     if (options_.runs == Runs::once || number >= options_.jobs_run_twice) return false;
-    return first.failure || hash64(std::to_string(first.seed)) % 100 < options_.percent_run_twice;
+    if (options_.percent_run_twice > 0 && options_.seeds_run_twice.contains(first.seed))
+      return true;
+    return first.failure || is_run_twice(std::to_string(first.seed), options_.percent_run_twice);
   }
 
   void count(const Outcome& outcome) {
     summary_of(outcome.scenario).add(outcome);
+    summary_of(outcome.scenario).add_parts_of(outcome.seed);
     ++jobs_done_;
     if (outcome.failure && outcome.findings)
       cheapest_failure_ns_ = std::min(cheapest_failure_ns_.value_or(INT64_MAX), outcome.wall_ns);
@@ -366,20 +370,30 @@ class Campaign {
 
   bool is_terminal() const { return options_.progress && isatty(STDERR_FILENO) == 1; }
 
+  std::uint64_t counted_seeds(const std::vector<Summary>& summaries) const {
+    std::uint64_t seeds = 0;
+    for (const Summary& each : summaries)
+      seeds += each.scenario == options_.uncounted ? 0 : each.seeds;
+    return seeds;
+  }
+
   // A terminal has one line that is rewritten. A log gets a new line every two minutes, or six of
   // them in a short campaign.
-  void show_progress() {
+  void show_progress(bool is_last = false) {
     if (!options_.progress) return;
     const std::int64_t elapsed_ns = since_ns(start_);
     const bool rewrites = is_terminal();
     const std::int64_t time_ms = time_ms_ == kNoTimeLimit ? 0 : time_ms_;
     const std::int64_t log_ms =
         time_ms == 0 ? 120'000 : std::clamp<std::int64_t>(time_ms / 6, 10'000, 120'000);
-    if ((elapsed_ns - last_shown_ns_) / 1'000'000 < (rewrites ? 200 : log_ms)) return;
+    if (!is_last && (elapsed_ns - last_shown_ns_) / 1'000'000 < (rewrites ? 200 : log_ms)) return;
     last_shown_ns_ = elapsed_ns;
     const double per_second =
         static_cast<double>(jobs_done_) * 1e9 / static_cast<double>(elapsed_ns);
-    std::string line = fmt::format("{} seeds, {:.1f} a second", jobs_done_, per_second);
+    const std::uint64_t seeds = counted_seeds(summaries_);
+    const auto added = static_cast<double>(seeds - counted_seeds(options_.earlier));
+    std::string line = fmt::format("{} seeds, {:.1f} a second", seeds,
+                                   added * 1e9 / static_cast<double>(elapsed_ns));
     if (jobs_expected_ > 0 && per_second > 0) {
       const std::uint64_t filled = 30 * jobs_done_ / jobs_expected_;
       line += fmt::format(" [{:<30}] {} s left", std::string(filled, '#'),
@@ -426,6 +440,10 @@ class Campaign {
 };
 
 }  // namespace
+
+bool is_run_twice(const std::string& name, std::uint64_t percent) {
+  return hash64(name) % 100 < percent;
+}
 
 std::vector<Summary> run_campaign(const CampaignOptions& options, const JobSource& next_job,
                                   std::uint64_t jobs_expected,

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,7 +14,7 @@
 namespace keelson::simulate {
 
 struct CampaignOptions {
-  std::size_t workers = 2;
+  std::size_t workers = 1;
   // A seed that runs twice must give the same digest. In two processes addresses differ; in one,
   // what the first run has left behind is there for the second.
   enum class Runs { once, twice_in_two_processes, twice_in_one_process };
@@ -37,7 +38,12 @@ struct CampaignOptions {
   bool covers_lines = false;
   // It may withdraw failures before they are explained, and may be empty. No worker is busy then.
   std::function<void(Summary&)> excuse = {};
+  std::set<std::uint64_t> seeds_run_twice = {};  // These count as part of any share above 0 %.
+  std::optional<ScenarioSpec> uncounted = {};    // The line of progress leaves its seeds out.
 };
+
+// True if the run with this name is among the share of passing runs that are repeated.
+bool is_run_twice(const std::string& name, std::uint64_t percent);
 
 // Hands out what to run next, until it returns nothing.
 using JobSource = std::function<std::optional<Job>()>;

@@ -31,6 +31,19 @@ const scenarios::Scenario* find_scenario(const ScenarioSpec& spec) {
   return scenario ? *scenario : nullptr;
 }
 
+std::vector<ScenarioSpec> default_scenarios() {
+  std::vector<ScenarioSpec> specs;
+  for (const scenarios::Scenario& scenario : this_program().scenarios) {
+    if (!scenario.fails_by_design) specs.push_back(built_in(std::string(scenario.name)));
+  }
+  return specs;
+}
+
+const scenarios::Deck* deck_of(const ScenarioSpec& spec) {
+  const scenarios::Scenario* const scenario = spec.is_described() ? nullptr : find_scenario(spec);
+  return scenario != nullptr && scenario->deck ? &scenario->deck() : nullptr;
+}
+
 std::string file_stem(const ScenarioSpec& spec, std::uint64_t seed) {
   // The simulator does not list files with such names, so they do not change the command's runs.
   if (spec.is_command()) return fmt::format("keelson-seed-{}", seed);

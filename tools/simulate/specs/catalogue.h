@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "core/base/result.h"
 #include "scenarios/stage/scenario.h"
@@ -18,5 +19,10 @@ const scenarios::Scenario* find_scenario(const ScenarioSpec& spec);
 // Returns the name of files about this run, without an ending: "redis-3" for seed 3 of
 // a/redis.toml.
 std::string file_stem(const ScenarioSpec& spec, std::uint64_t seed);
+
+// A gate without --scenario runs these.
+std::vector<ScenarioSpec> default_scenarios();
+// Returns null unless this is a built-in scenario that combines parts.
+const scenarios::Deck* deck_of(const ScenarioSpec& spec);
 
 }  // namespace keelson::simulate

@@ -1,0 +1,66 @@
+// Tested by tests/tools/test_gate_verdict.py.
+#include "tools/simulate/gate/missed_turns.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <cstddef>
+
+#include "scenarios/stage/dealer.h"
+#include "tools/simulate/reports/wording.h"
+#include "tools/simulate/specs/catalogue.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+constexpr std::size_t kMissedNamesShown = 10;
+
+std::string say_names(std::vector<std::string> names, const char* noun, bool is_verbose) {
+  const std::size_t count = names.size();
+  if (!is_verbose && count > kMissedNamesShown) {
+    names.resize(kMissedNamesShown);
+    names.emplace_back("others that --verbose names");
+  }
+  return fmt::format("{} ({})", counted(count, noun), listed(names));
+}
+
+}  // namespace
+
+MissedTurns missed_turns(const GateReport& report) {
+  MissedTurns missed;
+  if (report.is_shard()) return missed;
+  if (report.is_of_all_scenarios()) {
+    for (const ScenarioSpec& spec : default_scenarios()) missed.scenarios.push_back(spec.name());
+  }
+  for (const Summary& each : report.scenarios) {
+    if (each.seeds > 0) std::erase(missed.scenarios, each.scenario.name());
+    const scenarios::Deck* const deck = deck_of(each.scenario);
+    if (deck == nullptr || each.parts.empty()) continue;  // Reports up to 0.8.0 have no parts.
+    for (const std::string& part : deck->parts) {
+      if (!each.parts.contains(part)) missed.parts.push_back(part);
+    }
+  }
+  return missed;
+}
+
+std::string missed_turns_as_text(const GateReport& report, bool is_verbose) {
+  std::string text;
+  for (const Summary& each : report.scenarios) {
+    const scenarios::Deck* const deck = deck_of(each.scenario);
+    if (deck == nullptr || each.parts.empty()) continue;
+    text += fmt::format(
+        "mixed: {} of '{}' had {} of its {} parts (workloads, faults, cluster shapes), in {} of {} "
+        "possible pairs\n",
+        counted(each.seeds, "run"), each.scenario.name(), each.parts.size(), deck->parts.size(),
+        each.pairs.size(), deck->pairs.size());
+  }
+  const MissedTurns missed = missed_turns(report);
+  std::vector<std::string> lists;
+  if (!missed.scenarios.empty())
+    lists.push_back(say_names(missed.scenarios, "scenario", is_verbose));
+  if (!missed.parts.empty()) lists.push_back(say_names(missed.parts, "part", is_verbose));
+  return lists.empty() ? text : fmt::format("{}got no turn: {}\n", text, fmt::join(lists, "; "));
+}
+
+}  // namespace keelson::simulate
