@@ -78,10 +78,12 @@ def test_a_failed_build_shows_the_compilers_message(host):
     assert host.run("build", expect=1) == "a.cc:1: error\n"
 
 
-@pytest.mark.parametrize("done, seconds, ending", [(0, 99, "steps"), (5, 10, "steps"), (25, 120, "6 minutes left"),
-                                                   (99, 400, "less than a minute left")])
-def test_the_build_estimates_the_time_that_is_left(done, seconds, ending):
-    assert runpy.run_path(f"{ROOT}/tools/build")["progress"](done, 100, seconds).endswith(ending)
+@pytest.mark.parametrize("took, jobs, elapsed, words", [
+    ({}, 1, 99, ""), ({"small": 10}, 1, 10, ""), ({"small": 60}, 1, 60, ", about 20 minutes left"),
+    ({"large": 60}, 1, 60, ", about a minute left"), ({"small": 60}, 2, 150, ", about 8 minutes left")])
+def test_the_build_weighs_its_estimate_by_the_size_of_the_steps(took, jobs, elapsed, words):
+    weights = {"small": 1, "large": 10, "other": 10}
+    assert runpy.run_path(f"{ROOT}/tools/build")["time_left"](weights, took, jobs, elapsed) == words
 
 
 def test_keelson_gate_has_the_storms_of_keelson_sim(programs):
