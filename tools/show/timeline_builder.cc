@@ -336,7 +336,6 @@ void TimelineBuilder::on_narrator(Narrator* narrator) {
   // Which machines are clients is known as long as somebody can tell.
   note_clients();
   given_narrator_ = narrator;
-  if (narrator != nullptr) timeline_.about_rows = narrator->describe_rows();
   if (narrator != nullptr && !narrator->tells_everything()) timeline_.is_told_in_full = false;
 }
 
@@ -350,6 +349,7 @@ void TimelineBuilder::note_clients() {
   const Narrator* const present = narrator();
   if (present == nullptr) return;
   timeline_.is_told_in_full = timeline_.is_told_in_full && present->tells_everything();
+  if (timeline_.about_rows.empty()) timeline_.about_rows = present->describe_rows();
   for (const auto& machine : world_->machines()) {
     if (!present->is_node(*machine)) clients_.insert(machine->index());
   }

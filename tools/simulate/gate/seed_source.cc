@@ -70,7 +70,7 @@ void SeedSource::favour(const Claim& claim) {
     } else if (claim.needs(specs_[i].source)) {
       share.weight = std::max(share.weight, all * claim.percent / 100 / claim.scenarios.size());
     } else {
-      share.wait_us = ((first + i) % count + 1) * kUsualSeedUs / 2 / count;
+      share.wait_us = ((first + i) % count + 1) * kUsualSeedUs / count;
     }
   }
 }
