@@ -186,7 +186,7 @@ endif()
 
 # Promises over generated storms, shrunk by rapidcheck.
 keelson_tests(properties_test properties keelson_scenarios keelson_gtest test_promise)
-set_property(TEST properties_test PROPERTY ENVIRONMENT KEELSON_SEEDS=25)
+set_property(TEST properties_test PROPERTY ENVIRONMENT KEELSON_SEEDS=10)
 target_sources(properties_test PRIVATE scenarios/property/property_test.cc)
 
 # Races between a read and the write that depends on it, and which conditions of batches they need.

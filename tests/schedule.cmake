@@ -54,7 +54,10 @@ file(CONFIGURE OUTPUT ${CTEST_RESOURCE_SPEC_FILE} CONTENT [[{"version": {"major"
   "foreground": [{"id": "0", "slots": ${foreground_slots}}], "background": [{"id": "0", "slots": ${cores}}]}]}
 ]])
 
-# keelson_add_test(NAME COMMAND...): registers a test in its lane.
+find_program(GNU_TIME time)
+
+# keelson_add_test(NAME COMMAND...): registers a test in its lane. Each run appends its user, system and real seconds
+# to test_times.tsv in the build folder.
 function(keelson_add_test name)
   set(schedule background 1 1)
   if(DEFINED schedule_of_${name})
@@ -69,12 +72,16 @@ function(keelson_add_test name)
   if(lane STREQUAL background)
     list(PREPEND ARGN nice -n 10)
   endif()
+  if(GNU_TIME)
+    list(PREPEND ARGN ${GNU_TIME} --quiet --append --output=${PROJECT_BINARY_DIR}/test_times.tsv
+                      "--format=${name}\t%U\t%S\t%e")
+  endif()
   add_test(NAME ${name} COMMAND ${ARGN})
   set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS ${lane}:${slots} COST ${seconds})
   if(name MATCHES "^(real|package)_")
     set_tests_properties(${name} PROPERTIES LABELS ${CMAKE_MATCH_1})
   endif()
-  if(name IN_LIST KEELSON_BASIC_SCRIPTS OR NOT (Python3_EXECUTABLE IN_LIST ARGN OR name IN_LIST KEELSON_FURTHER_PROGRAMS))
+  if(name IN_LIST KEELSON_BASIC_PROGRAMS OR name IN_LIST KEELSON_BASIC_SCRIPTS)
     set_property(TEST ${name} APPEND PROPERTY LABELS basic)
   endif()
   if(name MATCHES "^real_")

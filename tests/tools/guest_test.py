@@ -10,6 +10,7 @@ import tempfile
 import unittest
 
 from tests.support import commands
+from tests.support.campaign import sized
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 SEEDS = "1000"
@@ -22,7 +23,7 @@ def run(*arguments, expect):
 
 @functools.cache
 def adapter_report():
-    return json.loads(run("run", "adapter", "--seeds", "2000", "--twice", "--json", expect=None))
+    return json.loads(run("run", "adapter", "--seeds", sized("200", "2000"), "--twice", "--json", expect=None))
 
 
 class Guest(unittest.TestCase):

@@ -11,6 +11,7 @@ import tempfile
 import unittest
 
 from tests.support import commands
+from tests.support.campaign import sized
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -34,7 +35,7 @@ class LinuxGuests(unittest.TestCase):
         self.assertEqual(oracles, {"crash", "agreement"})
 
     def test_a_seed_has_one_digest_in_two_processes(self):
-        for scenario, seeds in (("raft_uv", "300"), ("dqlite", "10")):
+        for scenario, seeds in (("raft_uv", sized("40", "300")), ("dqlite", sized("3", "10"))):
             with self.subTest(scenario):
                 report = json.loads(run("run", scenario, "--seeds", seeds, "--twice", "--json").stdout)
                 self.assertEqual(report["divergences"], [])

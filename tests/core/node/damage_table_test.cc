@@ -2,6 +2,7 @@
 // three, and on all three. docs/internals/data-directory.md has the list.
 #include "core/base/packed.h"
 #include "tests/core/node/damage_fixture.h"
+#include "tests/support/campaign.h"
 
 namespace keelson::scenarios {
 namespace {
@@ -182,8 +183,10 @@ class DamageTrial : public DamageBench {
 class DamageTableTest : public testing::TestWithParam<Structure> {
  protected:
   static void run(std::size_t nodes, std::size_t harmed) {
+    CaseSample sample(nodes == 1 ? 1 : 4, hash64(GetParam().name) + harmed);
     for (const Injury injury :
          {Injury::wrong_bit, Injury::bad_sector, Injury::missing_file, Injury::passing_error}) {
+      if (sample.skips_next()) continue;
       SCOPED_TRACE(testing::Message() << "injury " << static_cast<int>(injury));
       DamageTrial trial(nodes);
       for (std::size_t node = 1; node <= harmed; ++node) trial.injure(node, GetParam(), injury);

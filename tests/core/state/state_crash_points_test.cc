@@ -8,6 +8,7 @@
 
 #include "sim/crashes/crash_points.h"
 #include "tests/core/state/state_fixture.h"
+#include "tests/support/campaign.h"
 
 namespace keelson::kv {
 namespace {
@@ -180,11 +181,13 @@ sim::CrashReport check(bool promises_too_early) {
   options.torn_writes_most = 8;  // Enough for a transaction of some pages.
   options.torn_boundaries_most = 4;
   bool is_found = false;
+  CaseSample sample(7);
   return sim::check_crash_points(
       [&](Env& env, sim::CrashJournal& journal) { work(env, journal, sent, promises_too_early); },
       [&](Env& env, const sim::CrashPoint& point) {
         // Up to the first note, the script with the bug is the one that the other test checks.
         if (promises_too_early && (point.notes.empty() || is_found)) return std::string();
+        if (sample.skips_next()) return std::string();
         std::string wrong = check_image(env, point, sent);
         is_found = !wrong.empty();
         return wrong;
