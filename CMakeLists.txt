@@ -11,8 +11,8 @@ project(keelson VERSION ${version} LANGUAGES CXX)
 # The libraries get the levels of tools/compile/levels.cmake, unless the user's flags name one.
 string(TOUPPER "${CMAKE_BUILD_TYPE}" build_type)
 set(flags_of_type "${CMAKE_CXX_FLAGS_${build_type}}")
-if(NOT PROJECT_IS_TOP_LEVEL AND flags_of_type STREQUAL "-O3 -DNDEBUG")
-  set(flags_of_type "")  # The parent project has kept CMake's default.
+if(NOT PROJECT_IS_TOP_LEVEL AND flags_of_type MATCHES "^(-O3 -DNDEBUG|-O1 -g1)$")
+  set(flags_of_type "")  # The parent project has kept the default of CMake, or that of our tutorial.
 endif()
 string(REGEX MATCH " -O[^ ]*" KEELSON_LEVEL_OF_USER " ${CMAKE_CXX_FLAGS} ${flags_of_type}")
 

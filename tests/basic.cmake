@@ -13,7 +13,10 @@ set(KEELSON_BASIC_SCRIPTS
   tools_command scenarios_programs_hosts scenarios_programs_one_leader scenarios_compose_networks
   real_probe_table real_kill real_startup real_stored_data real_topics real_dynamodb_access)
 
-# tools/test builds only this target. The scripts run the programs in the second line.
+# tools/test builds only this target. The scripts run the further programs.
 add_custom_target(basic-tests)
 add_dependencies(basic-tests ${KEELSON_BASIC_PROGRAMS}
   keelson keelson-man keelsonctl keelson-sim keelson-gate keelson-check gtest-specimens)
+if(NOT CMAKE_CROSSCOMPILING)
+  add_dependencies(basic-tests sanitized-specimen)
+endif()

@@ -100,7 +100,7 @@ def test_a_slow_stored_run_without_a_rate_is_searched_for_only_on_request(progra
     done = run(programs / "keelson-gate", "gate", "--scenario", "sqs_standard", "--seeds", "1", "--regressions", ".",
                "--json", *flags, cwd=tmp_path, expect=None)
     stored, = json.loads(done.stdout)["regressions"]
-    assert (stored["verdict"], stored["searched_runs"] > 0) == ("held", is_searched)
+    assert (stored["verdict"], stored["searched_runs"] > 0, stored["undecided"]) == ("held", is_searched, True)
 
 
 def test_walks_do_not_count_toward_the_rate_of_whole_runs(programs, tmp_path):

@@ -4,8 +4,7 @@ project(election LANGUAGES CXX)
 # Seeds take twice as long without optimisation. These flags keep assert() on.
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
-  set(CMAKE_CXX_FLAGS_RELEASE -g1)
-  add_compile_options(-O1)
+  set(CMAKE_CXX_FLAGS_RELEASE "-O1 -g1")
 endif()
 
 if(KEELSON_URL)

@@ -199,7 +199,7 @@ class RegressionRuns {
   bool is_search_in_vain(const sim::Repro& repro, const Outcome& replayed) const {
     const std::int64_t budget_ms = search_budget_of(repro, settings_);
     if (settings_.budget_ms || replayed.scenario.is_described() || this_program().forks)
-      return budget_ms == 0;
+      return false;
     const std::int64_t real_ms = std::min(budget_ms, time_left_ms() - reserve_ms_);
     const std::int64_t ms = std::min(budget_ms, real_ms * static_cast<std::int64_t>(pool_.size()));
     return ms * 1'000'000 <=
@@ -207,7 +207,12 @@ class RegressionRuns {
   }
 
   Result<void> search(const sim::Repro& repro, const Outcome& replayed, Regression& regression) {
-    if (is_search_in_vain(repro, replayed)) return {};
+    if (search_budget_of(repro, settings_) == 0) return {};
+    if (regression.was_replayed() && is_search_in_vain(repro, replayed)) {
+      regression.is_undecided = true;
+      regression.answer = "only replayed, as a search would need more --search or --time";
+      return {};
+    }
     OrderedRuns runs(pool_);
     runs.set_budget(search_budget_of(repro, settings_));
     runs.leave_time(reserve_ms_);

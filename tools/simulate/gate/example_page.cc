@@ -1,8 +1,10 @@
 // Tested by tests/tools/test_gate_verdict.py.
 #include "tools/simulate/gate/example_page.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <optional>
+#include <cstdio>
 
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/runs/run_source.h"
@@ -12,6 +14,8 @@
 
 namespace keelson::simulate {
 
+namespace {
+
 // A gate of all scenarios waits for one of the claim's own, whose few faults are easy to follow.
 bool is_example_of_claim(const GateOptions& options, const Outcome& outcome) {
   const std::optional<Claim>& claim = this_program().claim;
@@ -20,16 +24,34 @@ bool is_example_of_claim(const GateOptions& options, const Outcome& outcome) {
   return outcome.counts.contains(claim->examples) && (is_own || !options.scenarios.empty());
 }
 
-std::string write_example_page(const GateOptions& options, const Outcome& outcome) {
-  const TellingOrder order{.repeat = repeat_line(outcome),
-                           .page = options.out_directory + "/claim.html",
-                           .is_summary = true};
+}  // namespace
+
+void ExamplePage::offer(const Outcome& outcome) {
+  if (again_ || options_.shard != 0 || !is_example_of_claim(options_, outcome)) return;
+  const TellingOrder order{.repeat = repeat_line(outcome), .page = path_, .is_summary = true};
   WorkerPool pool(1);
-  const Outcome again = run_one(pool, {.scenario = outcome.scenario,
-                                       .seed = outcome.seed,
-                                       .times = options.times,
-                                       .telling = order});
-  return is_example_of_claim(options, again) && again.telling.error.empty() ? order.page : "";
+  first_ = outcome;
+  again_ = run_one(pool, {.scenario = outcome.scenario,
+                          .seed = outcome.seed,
+                          .times = options_.times,
+                          .telling = order});
+}
+
+void ExamplePage::add_to(GateReport& report) const {
+  if (options_.shard != 0 || !this_program().claim) return;
+  // A worker that was killed has no events.
+  if (again_ && !again_->is_cut_off && again_->events > 0) {
+    if (again_->telling.error.empty()) report.example_page = path_;
+    for (Summary& each : report.scenarios) {
+      if (each.scenario != first_.scenario || again_->digest == first_.digest) continue;
+      each.divergences.push_back(fmt::format("{} --seed {} gave {:016x}, and {:016x} for its page",
+                                             each.scenario.name(), first_.seed, first_.digest,
+                                             again_->digest));
+    }
+  }
+  if (exit_code(report) == ExitCode::held) return;
+  report.example_page.clear();
+  std::remove(path_.c_str());
 }
 
 }  // namespace keelson::simulate

@@ -8,7 +8,6 @@
 #include <cstdio>
 #include <filesystem>
 #include <set>
-#include <utility>
 
 #include "core/base/bytes.h"
 #include "tools/common/files.h"
@@ -153,9 +152,7 @@ class ShardRun {
       if (!each.new_file.empty()) report_.artifacts.push_back(each.new_file);
     }
     report_.shards.front().is_unfinished = was_told_to_stop();
-    // Among the pages of failures, that of a pass would mislead.
-    if (exit_code(report_) != ExitCode::held)
-      std::remove(std::exchange(report_.example_page, {}).c_str());
+    example_.add_to(report_);
     save();
     return report_;
   }
@@ -223,9 +220,7 @@ class ShardRun {
     const auto take = [this](const Outcome& outcome) {
       source_.on_outcome(outcome);
       if (outcome.failure) announce(fmt::format("seed {}", outcome.seed), *outcome.failure);
-      // The seeds use up all time, so the page cannot wait for the verdict.
-      if (is_example_of_claim(options_, outcome) && std::exchange(wants_example_, false))
-        report_.example_page = write_example_page(options_, outcome);
+      example_.offer(outcome);
     };
     const std::uint64_t expected = options_.seeds == 0 ? 0 : options_.seeds - seeds();
     report_.scenarios = run_campaign(
@@ -265,7 +260,7 @@ class ShardRun {
   SeedSource source_;
   std::set<std::string> announced_;
   WallClock::time_point next_save_;
-  bool wants_example_ = options_.shards == 1;  // One of several shards gives no verdict.
+  ExamplePage example_{options_};
 };
 
 }  // namespace

@@ -135,6 +135,8 @@ Result<GateReport> report_from(const json::object& object) {
   }
   report.artifacts = json::value_to<std::vector<std::string>>(object.at("artifacts"));
   report.canary = std::string(object.at("canary").as_string());
+  if (const json::value* const page = object.if_contains("example_page"))
+    report.example_page = page->as_string();
   if (const json::value* const own = object.if_contains("seeds_of")) {
     report.shards.push_back(shard_from(own->as_object()));
   } else if (const json::value* const merged = object.if_contains("merged")) {
@@ -406,6 +408,7 @@ Result<void> merge_into(GateReport& report, const GateReport& shard) {
     }
   }
   if (report.canary.empty()) report.canary = shard.canary;
+  if (report.example_page.empty()) report.example_page = shard.example_page;
   report.artifacts.insert(report.artifacts.end(), shard.artifacts.begin(), shard.artifacts.end());
   return {};
 }

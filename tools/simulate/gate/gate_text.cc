@@ -132,8 +132,9 @@ std::string say_paths(const Summary& all) {
 
 std::string say_seeds(const Summary& all, const std::string& outcome) {
   const double wall = seconds_number(all.wall_ns);
-  const std::string twice = all.seeds_run_once == 0
-                                ? "each"
+  const std::string twice = all.seeds_run_once == 0 ? "each"
+                            : all.seeds_run_once == all.seeds
+                                ? "none"
                                 : fmt::format("only {} of them", all.seeds - all.seeds_run_once);
   return fmt::format("{}, {} run twice, in {:.1f} s: {:.1f} a second; {}\n",
                      counted(all.seeds, "seed"), twice, wall,
@@ -184,7 +185,7 @@ std::string say_stored_failures(const std::vector<Regression>& all) {
     text += fmt::format("; {} could not be replayed", lost);
   const auto undecided = std::ranges::count(all, true, &Regression::is_undecided);
   if (undecided > 0)
-    text += fmt::format("; for {}, that search may have been too short", undecided);
+    text += fmt::format("; for {}, too few similar runs were tried to rule the bug out", undecided);
   return text + "\n";
 }
 

@@ -59,7 +59,8 @@ std::string missed_turns_as_text(const GateReport& report, bool is_verbose) {
   std::vector<std::string> lists;
   if (!missed.scenarios.empty())
     lists.push_back(say_names(missed.scenarios, "scenario", is_verbose));
-  if (!missed.parts.empty()) lists.push_back(say_names(missed.parts, "part", is_verbose));
+  if (!missed.parts.empty())
+    lists.push_back("in that mix, " + say_names(missed.parts, "part", is_verbose));
   return lists.empty() ? text : fmt::format("{}got no turn: {}\n", text, fmt::join(lists, "; "));
 }
 
