@@ -16,6 +16,7 @@
 #include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/gate/checkpoint.h"
 #include "tools/simulate/gate/earlier_build.h"
+#include "tools/simulate/gate/example_page.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
 #include "tools/simulate/gate/shares.h"
@@ -116,7 +117,8 @@ Result<std::vector<Regression>> run_stored_failures(const GateOptions& options) 
                               .out_directory = options.out_directory,
                               .scenarios = options.scenarios,
                               .shard = options.shard,
-                              .shards = options.shards};
+                              .shards = options.shards,
+                              .percent_run_twice = options.percent_run_twice};
   TRY(auto regressions, run_regressions(options.regressions, search));
   if (regressions.empty() && options.shard == 0 && options.are_regressions_named) {
     fmt::print(stderr, "{}: warning: '{}' has no .repro file\n", program_name(),
@@ -150,6 +152,7 @@ class ShardRun {
       if (!each.new_file.empty()) report_.artifacts.push_back(each.new_file);
     }
     report_.shards.front().is_unfinished = was_told_to_stop();
+    example_.add_to(report_);
     save();
     return report_;
   }
@@ -165,7 +168,8 @@ class ShardRun {
                       .count = options_.shards,
                       .scenarios = names,
                       .build = build_.digest,
-                      .is_unfinished = true};
+                      .is_unfinished = true,
+                      .percent_run_twice = options_.percent_run_twice};
     Checkpoint earlier = checkpoint_to_resume(options_, shard, pool_).value_or(Checkpoint());
     const auto lacks_lines = [&](const Summary& each) {
       return !options_.coverage_file.empty() && each.scenario.is_described() && !each.line_coverage;
@@ -197,7 +201,10 @@ class ShardRun {
                              .leaves_time_to_shrink = options_.shrink_ms > 0,
                              .pool = &pool_,
                              .earlier = report_.scenarios,
-                             .covers_lines = !options_.coverage_file.empty()};
+                             .covers_lines = !options_.coverage_file.empty(),
+                             .seeds_run_twice = source_.first_seeds()};
+    if (const auto& claim = this_program().claim; claim && specs_.size() > 1)
+      campaign.uncounted = built_in(claim->walk);
     // The stored failures are shared out from the first shard on, and the controls from the last.
     for (std::uint64_t i = options_.shards - 1 - options_.shard;
          i < specs_.size() && !options_.skips_controls; i += options_.shards) {
@@ -213,6 +220,7 @@ class ShardRun {
     const auto take = [this](const Outcome& outcome) {
       source_.on_outcome(outcome);
       if (outcome.failure) announce(fmt::format("seed {}", outcome.seed), *outcome.failure);
+      example_.offer(outcome);
     };
     const std::uint64_t expected = options_.seeds == 0 ? 0 : options_.seeds - seeds();
     report_.scenarios = run_campaign(
@@ -252,17 +260,14 @@ class ShardRun {
   SeedSource source_;
   std::set<std::string> announced_;
   WallClock::time_point next_save_;
+  ExamplePage example_{options_};
 };
 
 }  // namespace
 
 int run_gate(const GateOptions& options) {
-  std::vector<ScenarioSpec> specs = options.scenarios;
-  if (specs.empty()) {
-    for (const auto& scenario : this_program().scenarios) {
-      if (!scenario.fails_by_design) specs.push_back(built_in(std::string(scenario.name)));
-    }
-  }
+  std::vector<ScenarioSpec> specs =
+      options.scenarios.empty() ? default_scenarios() : options.scenarios;
   std::erase(specs, built_in(kCanary));
   for (auto spec = specs.begin(); spec != specs.end(); ++spec) {
     if (std::find(specs.begin(), spec, *spec) == spec) continue;
