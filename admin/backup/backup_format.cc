@@ -213,6 +213,7 @@ Result<void> Reader::take_group(BytesView body) {
 
 Result<void> Reader::take_data(BytesView body) {
   if (!open_) return wrong("data of no group");
+  if (body.empty()) summary_.header.requires_keys = true;
   open_->snapshot_bytes += body.size();
   renewed_.clear();
   const auto taken = content_.put(body, visitor_ != nullptr ? &renewed_ : nullptr);

@@ -89,6 +89,8 @@ struct NodeStatus {
   std::vector<std::string> disk_problems = {};   // See core/node/node.h.
   std::optional<std::int64_t> rolled_back_ms = {};  // See core/node/rollback.h.
   std::vector<GroupId> groups_before_rollback = {};
+  // These are about the peers, too. See core/node/secret_watch.h.
+  std::multimap<NodeId, std::string> secret_problems = {};
 };
 
 class ClusterView {

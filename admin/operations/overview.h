@@ -19,6 +19,7 @@
 //   rollback      the node's disk was rolled back, and a group has not admitted it again yet
 //   foreign       the node was refused: its data directory is of another cluster
 //   keys          the node has no access keys, although the cluster or another node requires them
+//   secrets       the node's last reload has failed, or it accepts other secrets than its peers
 //   disk_full     the node takes no writes
 //   unreachable   the node does not answer, or two nodes do not reach each other
 //   redundancy    the group would stop if one more node were lost: it has too few voters, a node is

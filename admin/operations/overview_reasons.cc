@@ -416,6 +416,9 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
   judge_redundancy(reports, reasons);
   judge_lag(reports, reasons);
   judge_clocks(reasons);
+  for (const auto& [node, text] : view_.node_status().secret_problems) {
+    if (reports.contains(node)) reasons.push_back({.code = "secrets", .text = text, .node = node});
+  }
   for (const auto& [node, report] : reports) {
     if (report) judge_disk(*report, reasons);
     if (report && !report->key_problem.empty()) {
@@ -428,9 +431,9 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
     if (report) judge_certificates(*report, clock_.wall_ms(), reasons);
   }
   static constexpr std::string_view kWorstFirst[] = {
-      "no_leader", "no_writes", "damage",      "rollback",   "foreign",
-      "keys",      "disk_full", "unreachable", "redundancy", "lagging",
-      "placement", "job",       "disk_low",    "clock",      "certificate"};
+      "no_leader", "no_writes", "damage",      "rollback",   "foreign", "keys",
+      "secrets",   "disk_full", "unreachable", "redundancy", "lagging", "placement",
+      "job",       "disk_low",  "clock",       "certificate"};
   const auto rank = [](const Reason& reason) {
     return std::find(std::begin(kWorstFirst), std::end(kWorstFirst), reason.code);
   };

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <boost/beast/http/status.hpp>
+#include <cstring>
 
 #include "core/http/json.h"
 
@@ -15,6 +16,30 @@ constexpr std::size_t kFieldsExpected = 8;
 
 char lower(char c) {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+}
+
+// Compares the bytes of one word at once.
+template <typename Word>
+bool is_equal_word(const char* a, const char* b) {
+  constexpr Word kEachByte = ~Word{0} / 255;
+  Word ours = 0, theirs = 0;
+  std::memcpy(&ours, a, sizeof ours);
+  std::memcpy(&theirs, b, sizeof theirs);
+  if (ours == theirs) return true;
+  const Word lowered = (ours | 0x20 * kEachByte) & 0x7f * kEachByte;
+  const Word from_a = lowered + (0x80 - 'a') * kEachByte;
+  const Word beyond_z = lowered + (0x7f - 'z') * kEachByte;
+  const Word case_bits = (from_a & ~beyond_z & ~ours & 0x80 * kEachByte) >> 2;
+  return ((ours ^ theirs) & ~case_bits) == 0;
+}
+
+// It begins at the end, because many names begin with "x-amz-". REQUIRES: size >= sizeof(Word).
+template <typename Word>
+bool have_equal_words(const char* a, const char* b, std::size_t size) {
+  for (; size > sizeof(Word); size -= sizeof(Word)) {
+    if (!is_equal_word<Word>(a + size - sizeof(Word), b + size - sizeof(Word))) return false;
+  }
+  return is_equal_word<Word>(a, b);
 }
 
 int hex_value(char c) {
@@ -44,6 +69,7 @@ void HttpHeaders::add(std::string_view name, std::string value) {
 }
 
 void HttpHeaders::set(std::string_view name, std::string value) {
+  if (find(name) == nullptr) return add(name, std::move(value));
   const std::string kept(name);  // `name` may be that of a field that is removed.
   std::erase_if(fields_, [&](const Field& field) { return equal_without_case(field.name, kept); });
   add(kept, std::move(value));
@@ -212,10 +238,10 @@ std::optional<std::vector<QueryParameter>> parse_query(std::string_view query, b
 
 bool equal_without_case(const char* a, const char* b, std::size_t size) {
   if (size == 0) return true;
-  if (lower(*a) != lower(*b)) return false;
-  // Most clients spell a name as we do.
-  return std::string_view(a, size) == std::string_view(b, size) ||
-         std::equal(a, a + size, b, [](char x, char y) { return x == y || lower(x) == lower(y); });
+  if ((a[size - 1] | 0x20) != (b[size - 1] | 0x20)) return false;
+  if (size >= 8) return have_equal_words<std::uint64_t>(a, b, size);
+  if (size >= 4) return have_equal_words<std::uint32_t>(a, b, size);
+  return std::equal(a, a + size, b, [](char x, char y) { return lower(x) == lower(y); });
 }
 
 std::string to_lower(std::string_view text) {
@@ -225,9 +251,10 @@ std::string to_lower(std::string_view text) {
 }
 
 std::string_view trim(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(" \t");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t") - first + 1);
+  const auto is_blank = [](char c) { return c == ' ' || c == '\t'; };
+  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
+  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
+  return text;
 }
 
 HttpResponse json_error(int status, std::string_view code, std::string_view message) {
