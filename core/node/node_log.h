@@ -21,7 +21,7 @@ class Node::Log : public raft::Persistence {
   void restart(GroupId group, const raft::LogStart& start) override { wal_.restart(group, start); }
   Result<void> write_and_sync(Deadline deadline) override {
     Result<void> synced = wal_.write_and_sync(deadline);
-    if (synced) marks_.note_synced(wal_.batches_synced());
+    if (synced) marks_.note_synced(wal_.batches_before_seal());
     return synced;
   }
   Result<void> remove_unneeded(Deadline limit) override { return wal_.remove_unneeded(limit); }

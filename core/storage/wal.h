@@ -190,6 +190,10 @@ class Wal {
 
   // For metrics and tests.
   std::uint64_t batches_synced() const { return next_sequence_ - 1; }
+  // It leaves out a seal at the end, which the log can lose without notice.
+  std::uint64_t batches_before_seal() const {
+    return needs_seal_ || batches_synced() == 0 ? batches_synced() : batches_synced() - 1;
+  }
   std::uint32_t segment_number() const { return segment_; }
   bool is_sealed() const { return !needs_seal_; }
 
