@@ -1,6 +1,8 @@
 // The node's write-ahead log as RaftNode sees it. Only the node's own sources include this.
 #pragma once
 
+#include <algorithm>
+
 #include "core/node/node.h"
 
 namespace keelson {
@@ -21,7 +23,7 @@ class Node::Log : public raft::Persistence {
   void restart(GroupId group, const raft::LogStart& start) override { wal_.restart(group, start); }
   Result<void> write_and_sync(Deadline deadline) override {
     Result<void> synced = wal_.write_and_sync(deadline);
-    if (synced) marks_.note_synced(wal_.batches_before_seal());
+    if (synced) marks_.note_synced(std::max(marks_.own().synced, wal_.batches_before_seal()));
     return synced;
   }
   Result<void> remove_unneeded(Deadline limit) override { return wal_.remove_unneeded(limit); }
