@@ -8,9 +8,9 @@
 #include "core/aws_faults/fault.h"
 #include "core/base/version.h"
 #include "tools/common/command_line.h"
+#include "tools/common/huge_pages.h"
 #include "tools/server/dev.h"
 #include "tools/server/environment.h"
-#include "tools/server/huge_pages.h"
 #include "tools/server/serve.h"
 #include "tools/server/serve_options.h"
 #include "tools/server/settings.h"
@@ -94,7 +94,7 @@ int run(const std::vector<std::string>& arguments, const std::vector<std::string
 }  // namespace keelson::server
 
 int main(int argc, char** argv) {
-  keelson::server::prefer_huge_pages();
+  keelson::prefer_huge_pages();
   std::vector<std::string> environment;
   for (char** line = environ; *line != nullptr; ++line) environment.emplace_back(*line);
   return keelson::server::run({argv + 1, argv + argc}, environment);

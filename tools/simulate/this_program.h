@@ -38,10 +38,6 @@ struct Claim {
   // A run that has this count shows how the claim is kept. The words describe its page.
   std::string examples = {};
   std::string words_for_example = {};
-  // If the other scenarios together get 100 units of such a gate, `scenarios` together get the
-  // first number, and the broadest one gets the second.
-  std::uint64_t percent = 50;
-  std::uint64_t broadest_percent = 100;
 
   // A gate of all scenarios begins with these, and is vacuous without one of them.
   bool needs(const std::string& scenario) const {

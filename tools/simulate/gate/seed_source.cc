@@ -15,6 +15,10 @@ namespace {
 
 // A seed is expected to take this long, until one of its scenario has ended.
 constexpr std::uint64_t kUsualSeedUs = 250'000;
+// If the other scenarios together get 100 units of a gate, those that a claim needs get these.
+constexpr std::uint64_t kUnitsOfBroadest = 400;
+constexpr std::uint64_t kUnitsOfEachAttack = 52;
+constexpr std::uint64_t kUnitsOfWalk = 12;
 
 std::uint64_t seed_of_base(const GateOptions& options, const ScenarioSpec& scenario,
                            std::uint64_t number) {
@@ -66,11 +70,12 @@ void SeedSource::favour(const Claim& claim) {
   for (std::size_t i = 0; i < count; ++i) {
     Share& share = shares_[i];
     if (specs_[i].source == claim.broadest_scenario) {
-      share.weight = all * claim.broadest_percent / 100;
+      share.weight = all * kUnitsOfBroadest / 100;
     } else if (claim.needs(specs_[i].source)) {
-      share.weight = std::max(share.weight, all * claim.percent / 100 / claim.scenarios.size());
+      share.weight =
+          all * (specs_[i].source == claim.walk ? kUnitsOfWalk : kUnitsOfEachAttack) / 100;
     } else {
-      share.wait_us = ((first + i) % count + 1) * kUsualSeedUs / count;
+      share.wait_us = ((first + i) % count + 1) * kUsualSeedUs * 2 / 3 / count;
     }
   }
 }

@@ -5,6 +5,15 @@ keelson_options(keelson_built_in_storms)
 add_executable(keelson-gate gate_main.cc)
 target_link_libraries(keelson-gate PRIVATE keelson_built_in_storms)
 keelson_program(keelson-gate)
+# Storms are about 7 % faster with the static form of the same SQLite. The programs that ship keep the shared one, which
+# gets the system's updates.
+string(REGEX REPLACE "\\.so$" ".a" static_sqlite ${KEELSON_LIBRARY_sqlite3})
+include(CheckCXXSourceCompiles)
+set(CMAKE_REQUIRED_LIBRARIES -Wl,--whole-archive ${static_sqlite} -Wl,--no-whole-archive)
+check_cxx_source_compiles("int main() {}" KEELSON_STATIC_SQLITE)
+if(KEELSON_STATIC_SQLITE)
+  target_link_libraries(keelson-gate PRIVATE ${CMAKE_REQUIRED_LIBRARIES})
+endif()
 
 add_executable(keelson-sim main.cc explore_command.cc recorded_faults.cc replay_recording.cc resemble_command.cc)
 target_link_libraries(keelson-sim PRIVATE keelson_built_in_storms keelson_explored_cluster keelson_server)

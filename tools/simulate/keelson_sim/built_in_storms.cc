@@ -31,9 +31,7 @@ ProgramParts built_in_storms() {
                  .walk = "raft_walk",
                  .words_for_walk = "Raft alone, without the rest of a node",
                  .examples = scenarios::kStaleProbesWith503,
-                 .words_for_example = "to see such a node refuse its probes, open",
-                 .percent = 90,
-                 .broadest_percent = 200};
+                 .words_for_example = "to see such a node refuse its probes, open"};
   return parts;
 }
 

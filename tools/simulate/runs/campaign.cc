@@ -227,7 +227,7 @@ class Campaign {
       second_runs_.erase(it);
       return;
     }
-    if (second_runs_.size() >= 2 * pool_.size()) return;  // The others must catch up.
+    if (must_wait_for_second_runs()) return;
     if (source_is_empty_) return;
     const bool is_over = (options_.until_failure && failed_) || time_left_ms() <= reserve_ms();
     auto job = is_over ? std::nullopt : next_job_();
@@ -246,6 +246,18 @@ class Campaign {
       }
     }
     start(worker, InFlight{.job = *std::move(job), .first = {}, .number = jobs_given_++});
+  }
+
+  // The other workers must catch up. But while one of them has a slow seed, the second runs of many
+  // quick ones can wait for it.
+  bool must_wait_for_second_runs() const {
+    if (second_runs_.size() < 2 * pool_.size()) return false;
+    std::int64_t waiting_ns = 0;
+    for (const InFlight& each : second_runs_) {
+      if (!each.first || each.first->failure) return true;
+      waiting_ns += each.first->wall_ns;
+    }
+    return waiting_ns >= longest_run_ns_;
   }
 
   // The second run of a seed must not happen in the process of the first. A lone worker waits.

@@ -13,7 +13,8 @@ namespace keelson::simulate {
 
 namespace {
 
-constexpr std::size_t kKeptMost = 24 << 20;
+// This is more than the range of prefer_huge_pages(), whose pages a release would split.
+constexpr std::size_t kKeptMost = 144 << 20;
 
 }  // namespace
 

@@ -26,6 +26,7 @@
 #include "sim/tripwire/system_calls.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/common/files.h"
+#include "tools/common/huge_pages.h"
 #include "tools/show/timeline.h"
 #include "tools/simulate/crashes/crashes.h"
 #include "tools/simulate/specs/catalogue.h"
@@ -399,8 +400,12 @@ int run_worker() {
   dup2(STDERR_FILENO, STDOUT_FILENO);
   StackPool stacks;
   std::clock_t counters_written = 0;
+  bool is_first = true;
   for (std::string line; std::getline(std::cin, line);) {
-    answer_job(*job_from_json(line), answers, &stacks);
+    const Job job = *job_from_json(line);
+    // A worker that runs programs forks often, which huge pages would slow down.
+    if (std::exchange(is_first, false) && !job.scenario.is_described()) prefer_huge_pages();
+    answer_job(job, answers, &stacks);
     give_back_free_memory();
     // A worker is killed when the time is up, so it cannot leave this to its exit.
     if (write_line_counters != nullptr && std::clock() > counters_written + CLOCKS_PER_SEC) {

@@ -1,5 +1,6 @@
 // With hundreds of clients, a request's memory has left the processor's caches when it goes on, and
-// so have the translations of its addresses. Huge pages save the second miss.
+// so have the translations of its addresses. Huge pages save the second miss. The many fibers of a
+// simulated cluster fare alike.
 #pragma once
 
 #include <sys/mman.h>
@@ -7,7 +8,7 @@
 #include <cstddef>
 #include <cstdlib>
 
-namespace keelson::server {
+namespace keelson {
 
 // Asks for huge pages in the first part of the heap, on systems that give them only on request.
 // tcmalloc keeps the freed range for later allocations. It takes no memory until it is used.
@@ -19,4 +20,4 @@ inline void prefer_huge_pages() {
   std::free(range);
 }
 
-}  // namespace keelson::server
+}  // namespace keelson
