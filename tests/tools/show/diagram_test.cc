@@ -61,7 +61,7 @@ TEST(Diagram, TheDataSayWhatTheTimelineHas) {
   EXPECT_EQ(run.at("messageKinds").at(5), "RequestVote");
   EXPECT_EQ(run.at("roles").at(run.at("states").at(1).at(3).to_number<std::size_t>()), "leader");
   EXPECT_EQ(run.at("links"), json::parse("[[250,-1,1,2,0]]"));
-  EXPECT_EQ(run.at("operations"), json::parse("[[1800,1900,3,1,1,2,0,0]]"));
+  EXPECT_EQ(run.at("operations"), json::parse("[[1800,1900,3,1,1,2,0,0,0]]"));
   const Timeline held = [] {
     Timeline timeline = a_failure();
     timeline.violation.reset();
