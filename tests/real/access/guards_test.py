@@ -281,11 +281,10 @@ class Guards(RealTest):
               if (write(file, &what, 1) != 1) abort();
               close(file);
             }
-            int EVP_Digest(const void* a, size_t b, unsigned char* c, unsigned* d, const void* e, void* f) {
-              int (*real)(const void*, size_t, unsigned char*, unsigned*, const void*, void*) =
-                  dlsym(RTLD_NEXT, "EVP_Digest");
+            int SHA256_Final(unsigned char* value, void* state) {
+              int (*real)(unsigned char*, void*) = dlsym(RTLD_NEXT, "SHA256_Final");
               count('d');
-              return real(a, b, c, d, e, f);
+              return real(value, state);
             }
             int CRYPTO_memcmp(const void* a, const void* b, size_t size) {
               int (*real)(const void*, const void*, size_t) = dlsym(RTLD_NEXT, "CRYPTO_memcmp");
