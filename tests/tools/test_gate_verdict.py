@@ -96,8 +96,9 @@ def test_shards_share_out_the_dealt_seeds(programs, tmp_path):
 
 @pytest.mark.parametrize("flags, is_searched", [((), False), (("--search", "1ms"), True)])
 def test_a_slow_stored_run_without_a_rate_is_searched_for_only_on_request(programs, tmp_path, flags, is_searched):
-    shutil.copy(f"{ROOT}/tests/regressions/received_by_nobody.repro", tmp_path)
-    done = run(programs / "keelson-gate", "gate", "--scenario", "sqs_standard", "--seeds", "1", "--regressions", ".",
+    (tmp_path / "old").mkdir()
+    shutil.copy(f"{ROOT}/tests/regressions/received_by_nobody.repro", tmp_path / "old")
+    done = run(programs / "keelson-gate", "gate", "--scenario", "sqs_standard", "--seeds", "1", "--regressions", "old",
                "--json", *flags, cwd=tmp_path, expect=None)
     stored, = json.loads(done.stdout)["regressions"]
     assert (stored["verdict"], stored["searched_runs"] > 0, stored["undecided"]) == ("held", is_searched, True)
