@@ -36,7 +36,7 @@ void PeerMarks::stop(Deadline deadline) {
   if (file_ != nullptr && !peers_.empty() && write(deadline)) (void)file_->sync(deadline);
 }
 
-// What this run has written must not hide what an earlier one has lost. A mark of this very run is
+// New batches must not hide the loss of batches from an earlier run. A mark of this very run is
 // ahead if the machine was restored together with its memory.
 bool PeerMarks::has_forgotten(const LogMark& recalled) const {
   return recalled.synced > (recalled.run == own_.run ? own_.synced : found_at_start_);

@@ -297,7 +297,7 @@ std::function<void()> Storm::take_image(std::size_t node, Incarnation directory)
     CHECK(!machine.is_running());
     machine.disk().fill(image);
     log_taps_[node] = std::make_unique<LogTap>(tap);
-    log_taps_[node]->on_power_loss(machine);  // What was not synced then is durable now.
+    log_taps_[node]->on_power_loss(machine);  // Unsynced writes of that moment are durable now.
     machine.disk().set_tap(log_taps_[node].get());
     restore();
     if (model_) model_->on_rolled_back(directory);
