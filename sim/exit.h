@@ -1,7 +1,10 @@
 // Exit: how a program ended. Both sim/kernel and sim/posix return it.
 #pragma once
 
+#include <optional>
 #include <string>
+
+#include "sim/true_time.h"
 
 namespace keelson::posix {
 
@@ -9,6 +12,8 @@ struct Exit {
   int status = 0;              // The status that a shell would show: 134 after abort().
   std::string why = {};        // Says why it was killed or could not start. Otherwise it is empty.
   bool is_disk_fault = false;  // It could not start because the disk has failed.
+  // One of its processes has last got an error of the disk then. Only sim/kernel sets it.
+  std::optional<sim::TrueTime> disk_error_at = {};
 };
 
 }  // namespace keelson::posix

@@ -3,12 +3,9 @@
 
 #include <string_view>
 
-namespace keelson::programs {
+#include "scenarios/verdict/allowances.h"
 
-// An entry of that flag has this reason. Up to 0.7.0, `init` wrote the test as a `text` with this
-// end.
-inline constexpr const char* kReasonOfFlag = "--accept";
-inline constexpr const char* kAfterNameOfTest = "' failed";
+namespace keelson::programs {
 
 // True if a test whose name ends with `end` has failed. A hang or a crash has another fingerprint.
 inline bool is_failure_of_test(std::string_view fingerprint, std::string_view end) {

@@ -19,10 +19,12 @@
 #include "scenarios/system/aws_settings.h"
 #include "scenarios/system/s3_keys.h"
 #include "scenarios/system/storm_faults.h"
+#include "scenarios/verdict/allowances.h"
 #include "sim/disk/file_system_type.h"
 #include "sim/kernel/program.h"
 
 namespace keelson::scenarios {
+class Recorder;
 class Search;
 }  // namespace keelson::scenarios
 
@@ -177,27 +179,6 @@ struct Client {
   Duration every = std::chrono::milliseconds(100);  // The pause between two requests.
 };
 
-// Processes may crash like this without failing the run.
-struct AllowedCrash {
-  std::string program = "*";  // A pattern for the name of the executable, or for its absolute path.
-  std::string signal = {};    // "SIGABRT". Empty: any.
-};
-
-// A known failure. It is counted, and does not fail the run.
-struct AcceptedFailure {
-  std::string promise;  // As Failure::oracle.
-  std::string text;     // The failure's message contains it.
-  std::string reason;
-  // The failure has each of these facts that is set. The end of a test's name is enough, and so is
-  // the file name of a program.
-  std::string test = {};
-  std::string machine = {};
-  std::string program = {};
-  std::string signal = {};
-  std::string place = {};
-  std::string fingerprint = {};  // It is set for an entry of the list of known failures.
-};
-
 // The scenario is not meant to notice these controls (variants.h).
 struct BlindSpot {
   std::vector<std::string> controls;
@@ -239,6 +220,7 @@ struct StormFit {
 struct Tolerance {
   std::optional<std::size_t> power_losses = {};  // So many machines at a time.
   bool stops_at_disk_error = false;
+  bool rules_out_disk_errors = false;
 };
 
 struct System {
@@ -298,6 +280,7 @@ struct System {
   bool has_own_history = false;   // A workload records its operations.
   StormFit fit = {};
   Tolerance tolerates = {};
+  std::shared_ptr<scenarios::Recorder> recorder = {};  // Without one, a run makes its own.
 
   bool has_fault(std::string_view name) const;
   bool has_named_fault(std::string_view name) const;

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "sim/kernel/source_line.h"
+#include "sim/true_time.h"
 
 namespace keelson::packaged {
 
@@ -19,6 +21,7 @@ struct ProcessCrash {
   // Returns the frames of the thread, the innermost first. That takes time, and works only while
   // the crash is being reported. It may be empty.
   std::function<std::vector<SourceLine>()> unwind = {};
+  std::optional<sim::TrueTime> disk_error_at = {};  // It has last got an error of the disk then.
 };
 
 }  // namespace keelson::packaged

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 
+#include "sim/disk/sim_disk.h"
 #include "sim/kernel/calls/accounting.h"
 #include "sim/kernel/calls/call_text.h"
 #include "sim/kernel/calls/file_effects.h"
@@ -70,6 +71,18 @@ Outcome handle_watched_call(Thread& thread, const Arguments& call) {
   return outcome;
 }
 
+// A short write and an asynchronous one tell of an error without returning it.
+void note_disk_error(Thread& thread, const Arguments& call, Outcome outcome, sim::TrueTime began) {
+  constexpr long kQuietCalls[] = {SYS_write,    SYS_pwrite64, SYS_writev,    SYS_pwritev,
+                                  SYS_pwritev2, SYS_sendfile, SYS_io_submit, SYS_copy_file_range};
+  sim::Machine& machine = thread.kernel.machine;
+  const std::optional<sim::TrueTime> error_at = machine.disk().last_error_at();
+  if (!error_at) return;
+  if (outcome == -EIO || outcome == -ENOSPC ||
+      (*error_at >= began && std::ranges::count(kQuietCalls, call.number) > 0))
+    thread.process.disk_error_at = thread.process.job.disk_error_at = machine.world().now();
+}
+
 void record(Thread& thread, const Arguments& call, Outcome outcome,
             const std::string& text_before) {
   // Registers that are no arguments may hold anything.
@@ -95,7 +108,10 @@ Outcome dispatch_call(Thread& thread, const Arguments& call) {
                              thread.kernel.machine.world().trace().is_told(sim::Kind::call);
   const std::string text_before = is_read_early ? text_of_call(thread.tracee(), call, 0) : "";
   account_before(thread, call);
+  const sim::TrueTime began = thread.kernel.machine.world().now();
+  thread.kernel.disk_error_of_caller = thread.process.job.disk_error_at;
   const Outcome outcome = handle_watched_call(thread, call);
+  note_disk_error(thread, call, outcome, began);
   account_after(thread, call, outcome);
   record(thread, call, outcome, text_before);
   return outcome;

@@ -12,6 +12,7 @@ struct Job {
   Event ended;         // Its first process has ended, as `exit` says.
   int first_process = 0;
   posix::Exit exit = {};
+  std::optional<sim::TrueTime> disk_error_at = {};  // It is the latest of all its processes.
 };
 
 }  // namespace keelson::packaged

@@ -17,6 +17,7 @@
 #include "sim/kernel/resources.h"
 #include "sim/kernel/tracing/one_core.h"
 #include "sim/kernel/tracing/watch.h"
+#include "sim/true_time.h"
 
 namespace keelson::sim {
 class Machine;
@@ -101,6 +102,7 @@ class Kernel {
   Clocks clocks;
   // The observer of the program whose call began last, while it lasts, if it watches changes.
   Observer* change_observer = nullptr;
+  std::optional<sim::TrueTime> disk_error_of_caller;  // See inspection.h.
   const UpperLayers& upper;
   std::list<std::unique_ptr<ThreadHooks>> hooks;  // One may be added while another suspends.
   int running_timers = 0;                         // So many IntervalTimers are going to expire.

@@ -235,7 +235,8 @@ void Process::crash_here(int signal, const std::string& why, Thread& thread,
   CHECK(&thread.process == this);
   const auto unwind = [&] { return kernel.upper.stack_of(thread); };
   if (!is_ending_)
-    job.observer.on_process_crash({executable, name_of_signal(signal), why, instruction, unwind});
+    job.observer.on_process_crash(
+        {executable, name_of_signal(signal), why, instruction, unwind, disk_error_at});
   end_here(signal, why);
 }
 

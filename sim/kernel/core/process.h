@@ -6,6 +6,7 @@
 #include <array>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/runtime/task_group.h"
@@ -15,6 +16,7 @@
 #include "sim/kernel/core/path_context.h"
 #include "sim/kernel/core/signal_timers.h"
 #include "sim/kernel/core/thread.h"
+#include "sim/true_time.h"
 
 namespace keelson::packaged {
 
@@ -110,6 +112,7 @@ class Process {
   Job& job;
   const int id;
   int parent = 1;
+  std::optional<sim::TrueTime> disk_error_at;  // It has last got an error of the disk then.
   int group;
   int session;
   Credentials credentials;

@@ -27,6 +27,11 @@ std::set<std::uint16_t> listening_ports(const sim::Machine& machine, const std::
   return ports;
 }
 
+std::optional<sim::TrueTime> disk_error_of_caller(const sim::Machine& machine) {
+  const Kernel* const kernel = kernel_of(machine);
+  return kernel != nullptr ? kernel->disk_error_of_caller : std::nullopt;
+}
+
 void sync_path(const sim::Machine& machine, const std::string& path) {
   CHECK(path.starts_with('/'));
   Kernel* const kernel = kernel_of(machine);

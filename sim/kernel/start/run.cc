@@ -211,6 +211,7 @@ posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
   errors->end_line();
   kernel->files().write_back();
   job.exit.is_disk_fault = start_error == EIO;
+  job.exit.disk_error_at = job.disk_error_at;
   return std::move(job.exit);
 }
 
