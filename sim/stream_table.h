@@ -41,6 +41,7 @@ enum class StreamKind : std::uint8_t {
   delay_at_call,
   delay_at_place,
   preemption,
+  spurious_wake_up,
   schedule,
   network,
   disk,
@@ -74,6 +75,7 @@ enum class StreamKind : std::uint8_t {
   control,
   no_damage,
   former_rules,
+  rules_of_0_8,
   script_cut,
   skipped_line,
   // Any other name is a scenario's own.

@@ -22,15 +22,6 @@ namespace keelson::programs {
 
 namespace {
 
-void add_compiled_programs(System& system) {
-  for (Host& host : system.machines) {
-    for (auto& [path, content] : system.search->compiled_for(host.name)) {
-      host.program.files[path] = std::move(content);
-      host.program.modes[path] = 0755;
-    }
-  }
-}
-
 // The scenario's function owns this, and with it what the scenario's texts refer to.
 struct Described {
   Described(std::string its_name, System its_system)
@@ -41,6 +32,7 @@ struct Described {
   std::vector<scenarios::Control> controls = {};
   PreparedDisks disks = {};
   Calibrator calibrator{system, disks};
+  scenarios::Deck deck = deck_of_storms(system);
 
   void run(scenarios::RunContext& context) {
     if (calibrator.is_at_work()) return calibrator.take_run(context);
@@ -64,6 +56,8 @@ struct Described {
         !base.script.empty() &&
         given_choice(context.choices, stream_name(sim::StreamKind::script_cut), 2) != 0;
     System variant = is_former ? with_former_rules(base) : base;
+    variant.has_rules_of_0_8 =
+        given_choice(context.choices, stream_name(sim::StreamKind::rules_of_0_8), 2) != 0;
     if (is_cut) variant.script.pop_back();
     if (is_baseline) variant.script.clear();  // Its faults would strike without a choice.
     // Without a control, this choice asks for a run without any fault.
@@ -80,7 +74,6 @@ struct Described {
     if (context.script != nullptr && variant.longest_fault != base.longest_fault) {
       context.script->record.bounds = bounds_of(variant);
     }
-    if (system.search) add_compiled_programs(variant);
     run_system(context, variant, disks);
   }
 };
@@ -122,6 +115,8 @@ Result<scenarios::Scenario> scenario_of(const std::string& name, System system,
   described->controls = controls_for(described->system);
   const auto calibrate = [described](const auto& once) { described->calibrator.calibrate(once); };
   scenario.run = scenarios::ControlledRun{run, described->controls, calibrate};
+  if (!described->deck.parts.empty())
+    scenario.deck = [described]() -> const scenarios::Deck& { return described->deck; };
   return scenario;
 }
 

@@ -32,6 +32,7 @@
 #include "scenarios/stage/scripted_run.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/stream_table.h"
+#include "scenarios/stage/search.h"
 
 namespace keelson::programs {
 
@@ -64,13 +65,14 @@ class SystemRun : public Deployment {
 
   void run() {
     if (boot() && get_ready() && run_storm() && recover() && system_.fit.has_tour) take_tour();
+    threads_.wait_for_loops();
     sabotage_.note_last_exit(supervision_.last_exit_at);
     note_losses_beyond_ext4(context_, system_);
     if (supervision_.phase == Phase::starting) note_output_of_services(context_.report, nodes_);
     runner_.name_unsupported_calls();
     complete_evidence(context_, system_, storm_ ? storm_->tried_faults() : Counts());
     if (storm_) note_states_of_machines();
-    threads_.finish();
+    threads_.finish(std::ranges::any_of(nodes_, has_dead_service));
     if (scenarios::CleanStop::is_wanted(context_)) stop_cleanly();
   }
 
@@ -225,6 +227,7 @@ class SystemRun : public Deployment {
     note_lost_messages(context_.report, storm_->aimed_resets().losses());
     for (const Supervisor& node : nodes_) {
       const std::string& name = node.host().name;
+      note_lost_files(context_.report, node, logs_.at(name));
       if (storm_->has_damaged(node)) note_damaged_disk(context_.report, name);
       if (supervision_.phase == Phase::healed && node.is_told_to_stop()) {
         note_unfinished_stop(context_.report, name);
@@ -354,7 +357,10 @@ class SystemRun : public Deployment {
     if (!content)
       context_.fail(scenarios::promise::kPrepare, host.name, content.error().message,
                     {.machines = {host.name}});
-    if (content && *content != sim::DiskContent{}) target.disk().fill(*content);
+    if (content && *content != sim::DiskContent{}) return target.disk().fill(*content);
+    const sim::DiskContent* const built =
+        system_.search ? system_.search->built_for(host.name, !system_.has_rules_of_0_8) : nullptr;
+    if (built != nullptr) target.disk().fill(*built);
   }
 
   std::vector<Supervisor*> nodes_with_faults() {
@@ -500,7 +506,7 @@ class SystemRun : public Deployment {
   std::deque<Supervisor> nodes_;
   Sabotage sabotage_{context_, system_, nodes_};
   std::vector<sim::Machine*> client_machines_;
-  std::map<std::string, LogFiles> logs_;  // The key is the machine's name.
+  std::map<std::string, LostFiles> logs_;  // The key is the machine's name.
   Clients clients_{context_, system_, runner_};
   std::vector<std::unique_ptr<Extension>> extensions_;
   std::shared_ptr<Roles> roles_;

@@ -32,6 +32,14 @@ std::optional<PartPair> dealt_parts(std::uint64_t seed) {
   return PartPair(both / kPartsOfDeckMost, both % kPartsOfDeckMost);
 }
 
+Deck deck_in_turns(std::vector<std::string> parts, const std::vector<std::size_t>& turns) {
+  CHECK(!turns.empty());
+  const auto of_seed = [turns](std::uint64_t seed) {
+    return std::vector{turns[(seed - 1) % turns.size()]};
+  };
+  return {.parts = std::move(parts), .pairs = {}, .parts_of_seed = of_seed, .turns = turns};
+}
+
 Dealer::Dealer(const Deck& deck, std::function<std::uint64_t(std::uint64_t)> plain_seed)
     : deck_(deck),
       plain_seed_(std::move(plain_seed)),
@@ -40,6 +48,8 @@ Dealer::Dealer(const Deck& deck, std::function<std::uint64_t(std::uint64_t)> pla
 }
 
 std::uint64_t Dealer::seed_at(std::uint64_t position) {
+  if (const std::uint64_t round = deck_.turns.size())
+    return plain_seed_(position) / round * round + 1 + position % round;
   while (seeds_.size() <= position) {
     if (!deal_next()) return plain_seed_(position);
   }

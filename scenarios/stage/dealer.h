@@ -26,7 +26,12 @@ struct Deck {
   std::vector<PartPair> pairs;  // A run may have both. The first position is the lower one.
   // Returns all parts of the seed's run, without running it.
   std::function<std::vector<std::size_t>(std::uint64_t seed)> parts_of_seed;
+  // If the parts exclude each other, consecutive seeds have them in this order, again and again.
+  std::vector<std::size_t> turns = {};
 };
+
+// Returns a deck whose parts take turns from seed 1 on. REQUIRES: `turns` is not empty.
+Deck deck_in_turns(std::vector<std::string> parts, const std::vector<std::size_t>& turns);
 
 // Returns nothing for an ordinary seed. A user's seed may name positions that the deck lacks.
 std::optional<PartPair> dealt_parts(std::uint64_t seed);

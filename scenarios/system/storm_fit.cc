@@ -43,14 +43,37 @@ void scale_storm(System& system) {
   if (!system.has_storm_length) system.storm = std::max(system.storm, 4 * longest);
 }
 
+// These are the positions in the deck.
+enum KindOfStorm : std::uint8_t { random_faults, forced_failovers, rounds_around_quorum };
+
+// A file that says how dense faults are has planned its own storm.
+bool can_force_failovers(const System& system) {
+  return may_fail_over(system) && draws_own_faults(system) && !system.fault_every &&
+         fault_that_removes(system);
+}
+
+// Some faults of these rounds last only for a moment.
+bool can_aim_at_quorums(const System& system) {
+  const auto is_server = [](const Host& host) { return host.has_faults && !host.services.empty(); };
+  return system.has_fault("isolate") && system.shortest_fault == Duration::zero() &&
+         std::ranges::count_if(system.machines, is_server) >= 3;
+}
+
+// The seed decides, but the kind is still drawn, so that a replay has it and shrinking can drop it.
+std::uint32_t rate_of_kinds_from(KindOfStorm first, const System& system,
+                                 const sim::Choices& choices) {
+  const std::optional<std::uint64_t> seed = choices.seed();
+  if (!seed) return 500'000;
+  return deck_of_storms(system).parts_of_seed(*seed).front() >= first ? 1'000'000 : 0;
+}
+
 // Short, dense storms find other bugs than those that let the system recover, so both stay.
 void draw_kind_of_storm(System& system, sim::Choices& choices) {
   StormFit& fit = system.fit;
   if (may_fail_over(system)) {
-    // A file that says how dense faults are has planned its own storm.
-    fit.forces_failovers =
-        !system.fault_every && fault_that_removes(system) &&
-        choices.stream(stream_name(sim::StreamKind::fit, "failovers")).chance(500'000);
+    fit.forces_failovers = can_force_failovers(system) &&
+        choices.stream(stream_name(sim::StreamKind::fit, "failovers"))
+            .chance(rate_of_kinds_from(forced_failovers, system, choices));
     fit.skips_random_faults =
         fit.forces_failovers &&
         choices.stream(stream_name(sim::StreamKind::fit, "alone")).chance(875'000);
@@ -126,6 +149,22 @@ Duration expected_failover(const System& system) {
 Duration allowance_for_recovery(const System& system) {
   const Duration longest = fault_for_pace(system.fit);
   return system.has_answer_limit || longest <= System().longest_fault ? Duration() : 2 * longest;
+}
+
+scenarios::Deck deck_of_storms(const System& system) {
+  if (!can_force_failovers(system)) return {};
+  std::vector<std::string> kinds = {"random faults", "forced failovers"};
+  if (!can_aim_at_quorums(system))
+    return scenarios::deck_in_turns(kinds, {random_faults, forced_failovers});
+  kinds.emplace_back("rounds around the smallest quorum");
+  return scenarios::deck_in_turns(kinds, {random_faults, rounds_around_quorum, forced_failovers,
+                                          random_faults, rounds_around_quorum});
+}
+
+bool draw_aim_at_quorums(const System& system, sim::Choices& choices) {
+  return system.fit.forces_failovers && can_force_failovers(system) && can_aim_at_quorums(system) &&
+         choices.stream(stream_name(sim::StreamKind::tactics, "quorum"))
+             .chance(rate_of_kinds_from(rounds_around_quorum, system, choices));
 }
 
 System fitted(System system, const Calibration& calibration, sim::Choices& choices) {

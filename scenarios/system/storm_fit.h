@@ -11,6 +11,7 @@
 
 #include "scenarios/system/system.h"
 #include "sim/choices.h"
+#include "scenarios/stage/dealer.h"
 
 namespace keelson::programs {
 
@@ -39,6 +40,12 @@ std::optional<scenarios::FaultKind> fault_that_removes(const System& system);
 Duration expected_failover(const System& system);
 // Returns what a slow system gets on top of `answer_within`.
 Duration allowance_for_recovery(const System& system);
+
+// The seeds take turns with the kinds of storm that the system allows. The deck is empty if it
+// allows only random faults.
+scenarios::Deck deck_of_storms(const System& system);
+// Returns true if the run's forced failovers are to aim at the smallest quorum.
+bool draw_aim_at_quorums(const System& system, sim::Choices& choices);
 
 // Call it before the run begins.
 System fitted(System system, const Calibration& calibration, sim::Choices& choices);

@@ -281,6 +281,9 @@ struct System {
   StormFit fit = {};
   Tolerance tolerates = {};
   std::shared_ptr<scenarios::Recorder> recorder = {};  // Without one, a run makes its own.
+  // An older .repro file needs the same process id after each restart, loops at full speed, and a
+  // command without the caches of its baseline.
+  bool has_rules_of_0_8 = false;
 
   bool has_fault(std::string_view name) const;
   bool has_named_fault(std::string_view name) const;

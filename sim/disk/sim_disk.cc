@@ -95,7 +95,8 @@ void SimDisk::power_loss() {
   }
   Losses losses;
   std::optional<PowerLossReport> report;
-  if (world_.trace().is_told(Kind::disk_fault)) report.emplace(tree_.root());
+  const bool tells_tap = tap_ != nullptr && tap_->watches_losses();
+  if (tells_tap || world_.trace().is_told(Kind::disk_fault)) report.emplace(tree_.root());
   draw_power_loss(losses);
   FaultLedger& faults = world_.ledger();
   const auto count = [&](std::string_view kind, std::uint64_t times) {
@@ -117,6 +118,9 @@ void SimDisk::power_loss() {
   world_.trace().record(machine_.index(), Kind::disk_fault, lost, [&] {
     return PowerLossEvent{text, report->fates(tree_.root())};
   });
+  if (tells_tap) {
+    for (const auto& [path, fate] : report->fates(tree_.root())) tap_->on_loss(path, fate);
+  }
   if (tap_ != nullptr) tap_->on_power_loss(machine_);
 }
 

@@ -106,6 +106,10 @@ class DiskTap {
   // A sync of the file has succeeded: what was written before it began is durable now.
   virtual void on_synced(const Machine& machine, const std::string& path) = 0;
   virtual void on_power_loss(const Machine& machine) = 0;
+  // The second is told of each file that a power loss has changed, with words such as "is gone".
+  // Finding those files takes time, so the disk asks first.
+  virtual bool watches_losses() const { return false; }
+  virtual void on_loss(const std::string& /*path*/, const std::string& /*fate*/) {}
 };
 
 class SimDisk : private EventTarget {

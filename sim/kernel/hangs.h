@@ -30,6 +30,22 @@ struct Standstill {
 // A thread that was just woken still seems to wait, so the caller has to see this result twice.
 std::optional<Standstill> find_standstill(const sim::Machine& machine);
 
+// A thread *loops* if it has made very many system calls without waiting, and without moving data
+// to or from a file or the network. Simulated time would hardly pass, so each further call of that
+// thread takes a millisecond.
+class LoopWatcher {
+ public:
+  virtual ~LoopWatcher() = default;
+
+  // `program` is Program::name. Returns how many calls make a loop, or nothing to leave it alone.
+  virtual std::optional<std::uint64_t> calls_of_loop(const sim::Machine& machine,
+                                                     const std::string& program) const = 0;
+  // It is told of each slowed call. Those of this loop have taken `length` so far.
+  virtual void on_loop(const sim::Machine& machine, int thread, sim::Duration length) = 0;
+};
+// REQUIRES: the machine's kernel runs, and the watcher outlives its threads.
+void watch_loops(const sim::Machine& machine, LoopWatcher& watcher);
+
 struct ThreadState {
   std::string name;                    // "thread 101".
   std::string state = {};              // "waits for the mutex till, which thread 102 holds".

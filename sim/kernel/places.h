@@ -90,6 +90,12 @@ class Visit {
   // Holds the thread, and counts the span as its processor time.
   virtual void compute_for(Duration span) = 0;
 
+  // These three take the arguments of C, counted from 0. REQUIRES: a function begins here.
+  virtual std::uint64_t argument(std::size_t position) const = 0;
+  virtual void set_argument(std::size_t position, std::uint64_t value) = 0;
+  // The function returns 0 at once.
+  virtual void skip_function() = 0;
+
   MappedCode code;
   std::uint64_t offset = 0;
 };
@@ -133,6 +139,13 @@ class PlaceWatcher {
   virtual Duration before_exit(const WatchedThread& /*thread*/, bool /*could_another_run*/) {
     return {};
   }
+
+  // `thread.process` has the program that is about to be executed with these arguments.
+  virtual void before_exec(const WatchedThread& /*thread*/,
+                           std::vector<std::string>& /*arguments*/) {}
+  // The second gets what the process writes to its standard output, even if that is a pipe.
+  virtual bool watches_output_of(int /*process*/) const { return false; }
+  virtual void on_output_of(int /*process*/, std::string_view /*bytes*/) {}
 
   // For Java and Node, `thread.process` has the program that is about to be executed.
   virtual bool wants_agent(const WatchedThread& /*thread*/) { return false; }

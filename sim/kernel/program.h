@@ -106,6 +106,9 @@ struct Program {
   // These two are as in Observer.
   std::function<void(const ProcessCrash& crash)> on_process_crash = {};
   std::function<void()> on_host_trouble = {};
+  // It counts the ids of processes and threads across the machine's kernels, so that a restarted
+  // program gets a new id. If it is null, each kernel counts anew, as a container does.
+  std::shared_ptr<int> used_ids = {};
 };
 
 // Returns the observer that the kernel uses: it calls the program's callbacks and its `observer`.

@@ -28,7 +28,7 @@
 
 namespace keelson::sim {
 
-inline constexpr const char* kPresentRules = "2";
+inline constexpr const char* kPresentRules = "3";
 inline constexpr const char* kFullyShrunk = "fully";
 inline constexpr const char* kPartlyShrunk = "partly";
 

@@ -14,6 +14,9 @@ std::string_view turns_of_styles(const RaceOrders& orders, const scenarios::Chan
   const KnownPlaces& known = orders.known;
   using scenarios::ChanceKind;
   const bool has_threads = chances.count(ChanceKind::thread) > 0;
+  // Single steps in a part would mostly go through the start of its runner.
+  if (orders.is_filtered && known.has_agent && known.of_user == 0)
+    return known.count == 0 ? "TAT" : "PTPAP";
   if (known.count == 0) return has_threads ? "WWFATWFWA" : "ATA";
   if (!has_threads) return "PAT";
   if (known.has_shared_arrays) return "WPFWWPFWPAT";
@@ -52,6 +55,7 @@ RaceSearch::RaceSearch(scenarios::RunContext& context, scenarios::Chances& chanc
   if ((chances.is_baseline() || orders.surveys_again) && orders.uses_places) {
     survey_.emplace(scope, orders.known);
   }
+  if (orders.uses_places) wake_ups_.emplace(context, scope, 250'000);
   record.has_places = orders.known.count > 0;
   if (preemptions_.style() == Preemptions::Style::slow_places) {
     make_places_slow(context, scope, orders);
@@ -84,6 +88,7 @@ void RaceSearch::watch(const sim::Machine& machine) {
   if (starts_) packaged::watch_places(machine, *starts_);
   if (places_) places_->watch(machine);
   if (trial_) packaged::watch_places(machine, *trial_);
+  if (wake_ups_) packaged::watch_places(machine, *wake_ups_);
 }
 
 void RaceSearch::after_call(packaged::Caller& caller, const CommandProcesses::Known& process) {
@@ -95,6 +100,7 @@ void RaceSearch::after_call(packaged::Caller& caller, const CommandProcesses::Kn
 
 void RaceSearch::explain_failure() {
   if (places_) record_.races = places_->explain_failure();
+  if (wake_ups_) record_.wake_ups = wake_ups_->places();
 }
 
 }  // namespace keelson::programs

@@ -15,6 +15,7 @@
 #include "scenarios/run/command/preemptions.h"
 #include "scenarios/run/deployment/threads/fresh_starts.h"
 #include "scenarios/run/deployment/threads/slow_places.h"
+#include "scenarios/run/deployment/threads/spurious_wake_ups.h"
 
 namespace keelson::programs {
 
@@ -38,6 +39,7 @@ struct RaceRecord {
   std::uint64_t calls_during_delays = 0;
   std::vector<Passage> passages = {};       // See RaceTrial::window.
   std::vector<scenarios::Race> races = {};  // See SlowPlaces::explain_failure().
+  std::vector<std::string> wake_ups = {};  // A failed run has SpuriousWakeUps::places().
 };
 
 class RaceSearch {
@@ -60,6 +62,7 @@ class RaceSearch {
   const sim::World& world_;
   sim::TrueTime delays_end_at_;
   Preemptions preemptions_;
+  std::optional<SpuriousWakeUps> wake_ups_;
   std::optional<PlaceSurvey> survey_;
   std::optional<SlowPlaces> places_;
   std::optional<FreshStarts> starts_;

@@ -56,8 +56,20 @@ SelfTiming::SelfTiming(scenarios::RunContext& context, PlaceScope::Test is_subje
       is_baseline_(is_baseline) {}
 
 std::uint64_t SelfTiming::round_for(const packaged::WatchedThread& thread) {
+  if (is_baseline_) count_call(thread.process.id);
   const bool is_needed = is_baseline_ ? sites_.are_counted : !sites_.slow.empty();
   return is_needed && is_subject_(thread) ? 1 : 0;
+}
+
+// A process that tunes its work does little else. A test runner that compiles many files also
+// computes between its reads of the clock, and each wrong guess repeats the baseline.
+void SelfTiming::count_call(int process) {
+  constexpr std::uint64_t kCallsOfOtherWork = 1000;
+  if (++calls_[process] % kCallsOfOtherWork != 0) return;
+  computed_[process] = {};
+  for (auto& [site, reads] : reads_) {
+    if (reads.process == process) reads.computed = {};
+  }
 }
 
 bool SelfTiming::watches_file(const std::string& path) const {
@@ -97,7 +109,7 @@ void SelfTiming::on_read(packaged::Visit& visit, const std::string& site) {
   Reads& reads = reads_[site];
   ++reads.count;
   const Duration computed = is_baseline_ ? computed_since_last_read(visit) : Duration();
-  const int process = visit.thread().process.id;
+  const int process = reads.process = visit.thread().process.id;
   computed_[process] = {};
   if (computed > Duration::zero()) last_rounds_[process] = site;
   if (const auto slow = sites_.slow.find(site); slow != sites_.slow.end()) {

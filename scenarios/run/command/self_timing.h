@@ -62,8 +62,10 @@ class SelfTiming final : public packaged::PlaceWatcher {
     std::uint64_t after_computing = 0;
     Duration computed = {};
     std::string where = {};
+    int process = 0;  // It has made the last read.
   };
 
+  void count_call(int process);
   void on_read(packaged::Visit& visit, const std::string& site);
   Duration computed_since_last_read(const packaged::Visit& visit);
   void give_up_try(const packaged::WatchedThread& thread);
@@ -75,6 +77,7 @@ class SelfTiming final : public packaged::PlaceWatcher {
   std::map<std::string, Reads> reads_;       // By site.
   std::map<int, std::string> entered_from_;  // The site of a read that has begun, by thread.
   std::uint64_t all_reads_ = 0;
+  std::map<int, std::uint64_t> calls_;  // By process.
   std::map<int, Duration> computed_;        // By process, since its last counted read.
   std::map<int, std::string> last_rounds_;  // The site that has ended its last round, by process.
   // The real and the simulated time of the last read, by process.

@@ -56,7 +56,23 @@ bool add_quote(scenarios::Failure& failure, const scenarios::Quote& quote) {
   return true;
 }
 
+bool is_dead(const Supervisor::Status& status) {
+  return !status.is_up && !status.has_completed && status.has_exited;
+}
+
 }  // namespace
+
+bool has_dead_service(const Supervisor& node) {
+  return std::ranges::any_of(node.statuses(), is_dead);
+}
+
+void note_lost_files(scenarios::Report& report, const Supervisor& node, const LostFiles& files) {
+  const std::string& name = node.host().name;
+  constexpr unsigned kIsDown = PromiseRow::silence | PromiseRow::of_process;
+  if (has_dead_service(node) ? has_broken(report, kIsDown | PromiseRow::found_by_user)
+                             : has_broken(report, kIsDown) && is_failure_about(report, name))
+    report.add_to_failure(files.as_text(name));
+}
 
 void note_dead_services(scenarios::Report& report, const std::deque<Supervisor>& nodes) {
   if (!has_broken(report, PromiseRow::silence | PromiseRow::found_by_user)) return;
@@ -64,7 +80,7 @@ void note_dead_services(scenarios::Report& report, const std::deque<Supervisor>&
   std::set<std::string> causes;
   for (const Supervisor& node : nodes) {
     for (const Supervisor::Status& status : node.statuses()) {
-      if (status.is_up || status.has_completed || !status.has_exited) continue;
+      if (!is_dead(status)) continue;
       causes.insert(status.last_exit);
       const scenarios::Quote quote = status.output.quote(status.name);
       if (!add_quote(failure, quote)) continue;

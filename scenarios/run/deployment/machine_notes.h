@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "scenarios/stage/report.h"
+#include "scenarios/run/deployment/lost_files.h"
 
 namespace keelson::programs {
 
@@ -30,5 +31,10 @@ void note_lost_messages(scenarios::Report& report, const std::vector<std::string
 // This one also adds to a wrong history. REQUIRES: the report's evidence is complete.
 void note_damaged_disk(scenarios::Report& report, const std::string& machine);
 void note_unfinished_stop(scenarios::Report& report, const std::string& machine);
+
+// True if a service has exited by itself, and is not up again.
+bool has_dead_service(const Supervisor& node);
+// Names the files that the machine has lost, if it may be down because of them.
+void note_lost_files(scenarios::Report& report, const Supervisor& node, const LostFiles& files);
 
 }  // namespace keelson::programs

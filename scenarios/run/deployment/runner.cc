@@ -40,6 +40,7 @@ bool may_draw_processors(const Host& host) {
 
 packaged::Program kernel_settings(const Host& host, const System& system) {
   packaged::Program settings = host.program;
+  if (!settings.container && !system.has_rules_of_0_8) settings.used_ids = std::make_shared<int>();
   if (may_draw_processors(host)) settings.resources.processors = system.fit.processors;
   for (const Service& service : host.services) {
     add_named_paths(service.program, settings);

@@ -22,6 +22,7 @@ bool has_any(std::string_view text, Parts parts) {
 }
 
 // The cryptographic libraries keep tables among their instructions, and some check their own code.
+// The addons of Node in this list compile tests, or find their modules.
 // clang-format off
 constexpr const char* kRuntimeBinaries[] = {
     "*/ld-*.so*", "*/libc.so*", "*/libc-2*", "*/libm.so*", "*/libpthread*", "*/libdl.so*",
@@ -32,7 +33,8 @@ constexpr const char* kRuntimeBinaries[] = {
     "*/lib-dynload/*", "*/bin/node", "*/bin/nodejs", "*/libnode.so*", "*/libicu*", "*/bin/java",
     "*/lib/jvm/*", "*/libjvm.so", "*/libjli.so", "*/libjava.so", "*/libjimage.so", "*/libnio.so",
     "*/libruby*", "*/bin/ruby*", "*/libperl*", "*/bin/perl*", "*/beam.smp", "*/libcoreclr.so",
-    "*/libclrjit.so", "*/bin/sh", "*/bin/dash", "*/bin/bash", "*/bin/busybox"};
+    "*/libclrjit.so", "*/bin/sh", "*/bin/dash", "*/bin/bash", "*/bin/busybox",
+    "*/rollup.*.node", "*/rolldown-*.node", "*/swc.*.node", "*/@unrs/*.node"};
 // clang-format on
 
 }  // namespace

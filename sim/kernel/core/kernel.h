@@ -72,7 +72,7 @@ class Kernel {
   // Removes all processes of the job at once, without telling any other. Never suspends.
   void forget(const Job& job);
   // Numbers processes and threads alike.
-  int next_id() { return next_id_++; }
+  int next_id() { return kFirstId + (*used_ids_)++; }
   // The process has ended, and its threads with it.
   void on_end(Process& process);
   // A signal has become pending.
@@ -108,6 +108,8 @@ class Kernel {
   int running_timers = 0;                         // So many IntervalTimers are going to expire.
 
  private:
+  static constexpr int kFirstId = 100;
+
   void adopt_children_of(const Process& process);
   void tell_parent(Process& process);
 
@@ -115,7 +117,7 @@ class Kernel {
   const WatchTimer watch_timer_;
   const std::unique_ptr<Random> random_;
   bool is_ending_ = false;
-  int next_id_ = 100;
+  const std::shared_ptr<int> used_ids_;
   std::uint64_t last_inode_ = 1000;
   std::set<std::string> unsupported_;
   std::vector<std::weak_ptr<Description>> watchers_;

@@ -18,6 +18,7 @@
 #include "sim/machine.h"
 #include "sim/stream_table.h"
 #include "sim/world.h"
+#include "sim/interruption.h"
 
 namespace keelson::packaged {
 
@@ -78,6 +79,19 @@ void make_call_again(Tracee& tracee) {
   user_regs_struct registers = tracee.registers();
   registers.rip -= kCallInstructionBytes;
   tracee.set_registers(registers);
+}
+
+std::string say_whereabouts(Thread& thread) {
+  constexpr std::size_t kShownFrames = 10;
+  std::string text = fmt::format("{}, whose thread {} calls {}()", thread.process.executable,
+                                 thread.id, thread.kernel.upper.call_name(thread.tracee().call_number()));
+  std::vector<SourceLine> stack = thread.kernel.upper.stack_of(thread);
+  stack.resize(std::min(stack.size(), kShownFrames));
+  for (const SourceLine& frame : stack) {
+    text += fmt::format("\n    {}{}at {}", frame.function, frame.function.empty() ? "" : " ",
+                        frame.brief());
+  }
+  return text;
 }
 
 // Marks a thread as waiting, however its wait ends.
@@ -230,11 +244,13 @@ void Thread::answer_call() {
   process.wait_until_it_may_run();
   present_call_ = call.number;
   ++calls;
+  if (const auto interrupt = sim::Interruption::handler.load()) interrupt(say_whereabouts(*this));
   if (call.number != SYS_sched_yield) yields_in_a_row = 0;
   const Instant began = kernel.clocks.now();
   if (DebugHooks* const debugger = DebugHooks::present()) debugger->on_call(*this);
   const Outcome outcome = kernel.upper.dispatch(*this, call);
   present_call_ = -1;
+  last_outcome = outcome;
   const bool is_interrupted = outcome == kInterrupted || outcome == kEndsWait;
   if (std::exchange(repeats_call_, false) && is_interrupted) {
     make_call_again(*tracee_);

@@ -104,6 +104,7 @@ class Thread {
   sim::TrueTime waits_since;
   bool is_over = false;  // It has called exit(), with this status.
   int exit_status = 0;
+  Outcome last_outcome = 0;  // Its last system call had this result.
   Fiber* fiber = nullptr;  // Null after live() has returned.
 
  private:

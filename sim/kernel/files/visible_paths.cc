@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "sim/kernel/compiled_programs.h"
 #include "sim/kernel/program.h"
 
 namespace keelson::packaged {
@@ -69,9 +68,7 @@ VisiblePaths::VisiblePaths(const Program& program) : data_(program.data_director
     add_paths_in(argument);
   }
   for (const auto& [name, value] : program.environment) add_paths_in(value);
-  for (const auto& [path, content] : program.files) {
-    if (!path.starts_with(kCompiledPrograms)) add_paths_in(content);
-  }
+  for (const auto& [path, content] : program.files) add_paths_in(content);
   add_paths_in(program.input);
 }
 

@@ -105,6 +105,21 @@ void move_to(Tracee& tracee, std::uint64_t address) {
   tracee.set_registers(registers);
 }
 
+constexpr std::array kRegistersOfArguments = {&user_regs_struct::rdi, &user_regs_struct::rsi,
+                                              &user_regs_struct::rdx};
+
+void report_output(const Thread& thread, const Watchers& watchers) {
+  constexpr std::uint64_t kMostReportedBytes = 1 << 16;
+  const Tracee& tracee = thread.tracee();
+  if (tracee.call_number() != SYS_write || tracee.call_arguments()[0] != 1) return;
+  for (PlaceWatcher* const watcher : watchers) {
+    if (!watcher->watches_output_of(thread.process.id)) continue;
+    Bytes bytes(std::min<std::uint64_t>(tracee.call_arguments()[2], kMostReportedBytes), '\0');
+    if (tracee.read(tracee.call_arguments()[1], bytes))
+      watcher->on_output_of(thread.process.id, bytes);
+  }
+}
+
 class ThreadVisit final : public Visit {
  public:
   ThreadVisit(Thread& thread, const Watchers& watchers)
@@ -190,7 +205,20 @@ class ThreadVisit final : public Visit {
     hold([&] { thread_.kernel.env.scheduler.sleep_for(span); });
   }
 
+  std::uint64_t argument(std::size_t position) const override {
+    return thread_.tracee().registers().*kRegistersOfArguments.at(position);
+  }
+
+  void set_argument(std::size_t position, std::uint64_t value) override {
+    user_regs_struct registers = thread_.tracee().registers();
+    registers.*kRegistersOfArguments.at(position) = value;
+    thread_.tracee().set_registers(registers);
+  }
+
+  void skip_function() override { skips_function_ = true; }
+
   void execute() {
+    if (skips_function_ && emulate_return()) return;
     (void)thread_.tracee().write(loaded_from_, loaded_);
     if (!was_held && emulate_call()) return;
     thread_.process.mappings->breakpoints.step_over(thread_.tracee(), was_held);
@@ -201,6 +229,17 @@ class ThreadVisit final : public Visit {
   bool was_held = false;
 
  private:
+  bool emulate_return() {
+    user_regs_struct registers = thread_.tracee().registers();
+    const auto caller = read_value<std::uint64_t>(thread_.tracee(), registers.rsp);
+    if (!caller) return false;
+    registers.rip = *caller;
+    registers.rsp += sizeof *caller;
+    registers.rax = 0;
+    thread_.tracee().set_registers(registers);
+    return true;
+  }
+
   // Most places are direct calls, and a single step costs as much as the trap.
   bool emulate_call() {
     Tracee& tracee = thread_.tracee();
@@ -229,6 +268,7 @@ class ThreadVisit final : public Visit {
   const Watchers& watchers_;
   Bytes loaded_;
   std::uint64_t loaded_from_ = 0;
+  bool skips_function_ = false;
 };
 
 class PlaceHooks final : public ThreadHooks {
@@ -243,6 +283,7 @@ class PlaceHooks final : public ThreadHooks {
     if (!place) {
       const bool exits = thread.tracee().call_number() == SYS_exit_group;
       report_counts(thread, watchers_, exits);
+      report_output(thread, watchers_);
       if (exits && thread.process.threads().size() > 1) wait_before_exit(thread);
       return Taken::no;
     }
@@ -326,13 +367,13 @@ class PlaceHooks final : public ThreadHooks {
 
   void before_exec(Thread& thread, const std::string& executable,
                    std::vector<std::string>& arguments) override {
-    if (!takes_agent_option(executable)) return;
     std::string command_line;
     for (const std::string& each : arguments) command_line.append(each).push_back('\0');
     WatchedThread next = as_watched(thread);
     next.process.executable = executable;
     next.process.command_line = command_line;
-    if (wants_agent(next)) add_agent_option(thread, executable, arguments);
+    for (PlaceWatcher* const watcher : watchers_) watcher->before_exec(next, arguments);
+    if (takes_agent_option(executable) && wants_agent(next)) add_agent_option(thread, executable, arguments);
   }
 
   void on_computing(Thread& thread, Duration used) override {

@@ -64,6 +64,7 @@ Kernel::Kernel(Env& world, sim::Machine& its_machine, const Program& program)
       clocks(world),
       upper(kUpperLayers),
       random_(world.random.stream("posix/getrandom")),
+      used_ids_(program.used_ids ? program.used_ids : std::make_shared<int>()),
       changes_(world.scheduler),
       futexes_(std::make_unique<Futexes>()),
       system_v_(std::make_unique<SystemV>(*this)),

@@ -29,12 +29,12 @@ def test_shrinking_keeps_the_rules_that_the_failure_needs(sim):
     invariant = '[[invariant]]\nname = "date"\ncommand = "[ $(date +%S) -lt 30 ]"\n'
     replay(sim, IDLE + invariant + ONE_KILL.replace("kill n1 for 100ms", "step_wall_clock n1 by 40s"), "")
     sim("shrink", "my.repro", "--jobs", "1")
-    assert "\nrules: 2\n" in (sim.folder / "my.shrunk.repro").read_text()
+    assert "\nrules: 3\n" in (sim.folder / "my.shrunk.repro").read_text()
     assert "the same failure as recorded" in sim("replay", "my.shrunk.repro", expect=1).stdout
     sim("run", "my.toml")
 
 
 def test_unknown_rules_are_refused(sim):
     sim.save(THREE)
-    (sim.folder / "my.repro").write_text("keelson-repro 1\nscenario: my.toml\nrules: 3\n")
+    (sim.folder / "my.repro").write_text("keelson-repro 1\nscenario: my.toml\nrules: 4\n")
     assert "a later release" in sim("replay", "my.repro", expect=2).stderr

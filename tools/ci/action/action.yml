@@ -8,9 +8,9 @@ inputs:
   check:
     description: Shell lines that must succeed after a power loss during `command`.
   build:
-    description: Shell lines that build the programs. They run in the checkout, and in that of `before`.
+    description: Shell lines that build the programs. They run in the checkout of `before`, and then in your own.
   before:
-    description: The commit before the change. Failures that it has too are not red. Empty means none.
+    description: The commit before the change. Failures that it has too are not red. It is used only with `build`.
     default: ${{ github.event.pull_request.base.sha }}
   time:
     description: How long the gate may take.
@@ -57,7 +57,6 @@ runs:
         BUILD: ${{ inputs.build }}
         BEFORE: ${{ inputs.before }}
       run: |
-        bash -eo pipefail -c "$BUILD"
         xargs -r printf '%s\0' <<<"${FLAGS//$'\\\n'/ }" >"$RUNNER_TEMP/keelson-flags"
         mapfile -d '' flags <"$RUNNER_TEMP/keelson-flags"
         by_default() { grep -qzE -e "^$1(=|$)" "$RUNNER_TEMP/keelson-flags" || flags+=("$@"); }
@@ -65,14 +64,17 @@ runs:
         by_default --base "$GITHUB_SHA"
         by_default --out "$RUNNER_TEMP/keelson-failures"
         # The change may be the one that repairs the build, so the gate also runs without the earlier one.
-        if [ -n "$BEFORE" ]; then
+        if [ -n "$BEFORE" ] && [ -n "$BUILD" ]; then
           before=$(mktemp -d "$RUNNER_TEMP/keelson-before.XXXXXX")
           if { git cat-file -e "$BEFORE" || git fetch --depth=1 origin "$BEFORE"; } &&
-            git worktree add --detach "$before" "$BEFORE" && (cd "$before" && bash -eo pipefail -c "$BUILD")
+            git worktree add --detach "$before" "$BEFORE" &&
+            (cd "$before" && git submodule update --init --recursive && bash -eo pipefail -c "$BUILD")
           then by_default --before "$before"
           else echo "::warning::$BEFORE could not be built, so its failures count as new"
           fi >&2
         fi
+        # The change is built last, because a build may install its programs over those of the other.
+        bash -eo pipefail -c "$BUILD"
         if [ -n "$IMAGES" ]; then flags+=(--images "$IMAGES"); fi
         if [ -n "$SCENARIO" ]; then flags+=(--scenario "$SCENARIO"); fi
         if [ -n "$CHECK" ]; then flags+=(--check "set -e; $CHECK"); fi

@@ -14,6 +14,7 @@
 #include <ctime>
 #include <string>
 #include <utility>
+#include <array>
 
 #include "core/base/check.h"
 #include "core/runtime/fiber.h"
@@ -22,6 +23,7 @@
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/crashes/crashes.h"
 #include "tools/simulate/crashes/places.h"
+#include "sim/interruption.h"
 
 namespace keelson::simulate {
 
@@ -41,7 +43,8 @@ struct State {
   std::int64_t worked_us = 0;  // By the processor, up to the last look by the wall clock.
   std::uint64_t event = 0;
   std::int64_t tick_ms = 0;
-  std::uint64_t seed = 0;
+  std::int64_t looks_past_limit = 0;
+  std::array<char, 32> name_of_run = {};
   std::int64_t wall_ms = 0, progress_every_ms = 0;  // 0: no progress is shown.
   bool is_terminal = false;
 };
@@ -104,7 +107,8 @@ void set_timers(std::int64_t ms) {
   CHECK(setitimer(ITIMER_REAL, &timer, nullptr) == 0);
 }
 
-[[noreturn]] void report(sim::World* world, const void* context, std::string_view why) {
+[[noreturn]] void report(sim::World* world, const void* context, std::string_view why,
+ const std::string& program = "") {
   const sim::TripwireLifted lifted;
   set_timers(0);
   const Fiber* const fiber = Fiber::current();
@@ -116,7 +120,22 @@ void set_timers(std::int64_t ms) {
   end_run_by(
       {.oracle = "stuck",
        .kind = who,
-       .message = fmt::format("{} {}: it is in {}", who, why, functions_interrupted(context))});
+       .message = fmt::format("{} {}: it is in {}", who, why, program.empty() ? functions_interrupted(context) : program)});
+}
+
+[[noreturn]] void report_long_run(const void* context, const std::string& program) {
+  report(state.world, context,
+         fmt::format("runs after {} s in which the run has not ended",
+                     state.looks_at_run * state.tick_ms / 1000),
+         program);
+}
+
+// The stack of a tested program says more than ours, so the programs get time for one more call.
+void end_long_run(const void* context) {
+  constexpr int kLooksForACall = 3;
+  const bool has_programs = worked_by_programs_us() > state.of_programs_before_us;
+  if (!has_programs || ++state.looks_past_limit > kLooksForACall) report_long_run(context, "");
+  sim::Interruption::handler = [](const std::string& where) { report_long_run(nullptr, where); };
 }
 
 // Runs in a signal handler, so it does not allocate.
@@ -128,8 +147,8 @@ void show_progress(sim::World& world) {
   }
   char line[120];
   const auto written =
-      fmt::format_to_n(line, sizeof line, "{}seed {} is at {} virtual seconds after {} s\n",
-                       state.is_terminal ? "\r\033[K" : "", state.seed,
+      fmt::format_to_n(line, sizeof line, "{}{} is at {} virtual seconds after {} s\n",
+                       state.is_terminal ? "\r\033[K" : "", state.name_of_run.data(),
                        world.now().ns / 1'000'000'000, state.wall_ms / 1000);
   [[maybe_unused]] const auto ignored = write(STDERR_FILENO, line, written.size);
 }
@@ -143,11 +162,7 @@ void on_look(int signal, siginfo_t*, void* context) {
   if (checker::CheckInProgress::exists()) state.of_processor = 0;
   if (signal == SIGALRM && world != nullptr) show_progress(*world);
   if (signal == SIGPROF) ++state.of_run;
-  if (is_run_too_long()) {
-    report(world, context,
-           fmt::format("runs after {} s in which the run has not ended",
-                       state.looks_at_run * state.tick_ms / 1000));
-  }
+  if (is_run_too_long()) end_long_run(context);
   if (signal == SIGPROF) {
     if (world != nullptr && ++state.of_processor > state.looks_at_event) {
       report(world, context,
@@ -168,7 +183,7 @@ Watchdog::Watchdog(const RunTimes& times) {
   state.tick_ms = times.event_ms / kLooksAtAnEvent;
   state.looks_at_event = kLooksAtAnEvent;
   state.looks_at_run = std::max<std::int64_t>(1, times.run_ms / state.tick_ms);
-  state.of_processor = state.of_wall = state.of_run = 0;
+  state.of_processor = state.of_wall = state.of_run = state.looks_past_limit = 0;
   state.of_programs_before_us = worked_by_programs_us();
   state.wall_ms = state.progress_every_ms = 0;
   void* frame = nullptr;
@@ -189,12 +204,14 @@ Watchdog::~Watchdog() {
   set_timers(0);
   std::signal(SIGPROF, SIG_IGN);  // One may be on its way.
   std::signal(SIGALRM, SIG_DFL);
+  sim::Interruption::handler = nullptr;
   state.world = nullptr;
   state.tick_ms = 0;
 }
 
-void Watchdog::show_progress_of(std::uint64_t seed) {
-  state.seed = seed;
+void Watchdog::show_progress_of(std::string_view run) {
+  state.name_of_run = {};
+  run.copy(state.name_of_run.data(), state.name_of_run.size() - 1);
   state.is_terminal = isatty(STDERR_FILENO) == 1;
   state.progress_every_ms = state.is_terminal ? 10'000 : 30'000;
 }

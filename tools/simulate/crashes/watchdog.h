@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "sim/world.h"
 
@@ -31,7 +32,7 @@ class Watchdog {
   // Which world runs; null: none.
   void watch(sim::World* world);
   // Prints the run's virtual time on standard error every few seconds, once the run is a long one.
-  void show_progress_of(std::uint64_t seed);
+  void show_progress_of(std::string_view run);
 };
 
 }  // namespace keelson::simulate

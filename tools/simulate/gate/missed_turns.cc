@@ -25,6 +25,11 @@ std::string say_names(std::vector<std::string> names, const char* noun, bool is_
   return fmt::format("{} ({})", counted(count, noun), listed(names));
 }
 
+// `merge` may lack the file of a scenario, so say_missed_kinds() needs no deck for those.
+const scenarios::Deck* deck_of_mix(const Summary& summary) {
+  return summary.scenario.is_described() ? nullptr : deck_of(summary.scenario);
+}
+
 }  // namespace
 
 MissedTurns missed_turns(const GateReport& report) {
@@ -35,7 +40,7 @@ MissedTurns missed_turns(const GateReport& report) {
   }
   for (const Summary& each : report.scenarios) {
     if (each.seeds > 0) std::erase(missed.scenarios, each.scenario.name());
-    const scenarios::Deck* const deck = deck_of(each.scenario);
+    const scenarios::Deck* const deck = deck_of_mix(each);
     if (deck == nullptr || each.parts.empty()) continue;  // Reports up to 0.8.0 have no parts.
     for (const std::string& part : deck->parts) {
       if (!each.parts.contains(part)) missed.parts.push_back(part);
@@ -47,7 +52,7 @@ MissedTurns missed_turns(const GateReport& report) {
 std::string missed_turns_as_text(const GateReport& report, bool is_verbose) {
   std::string text;
   for (const Summary& each : report.scenarios) {
-    const scenarios::Deck* const deck = deck_of(each.scenario);
+    const scenarios::Deck* const deck = deck_of_mix(each);
     if (deck == nullptr || each.parts.empty()) continue;
     text += fmt::format(
         "mixed: {} of '{}' had {} of its {} parts (workloads, faults, cluster shapes), in {} of {} "

@@ -25,13 +25,16 @@ Result<sim::Repro> read_repro(const std::string& path) {
   if (const auto scenario = look_up_scenario(located); !scenario) {
     return Error{ErrorCode::invalid_argument, path + ": " + scenario.error().message};
   }
-  if (!repro->rules.empty() && repro->rules != sim::kPresentRules) {
+  const bool is_up_to_0_8 = repro->rules.empty() || repro->rules == "2";
+  if (!is_up_to_0_8 && repro->rules != sim::kPresentRules) {
     return Error{ErrorCode::invalid_argument, path + ": its 'rules' are those of a later release"};
   }
   // As a choice, the former rules reach every worker, and `shrink` drops them if it can.
   if (repro->rules.empty() && located.kind == ScenarioSpec::Kind::file) {
     repro->choices[stream_name(sim::StreamKind::former_rules)] = {{.nth = 0, .value = 1}};
   }
+  if (is_up_to_0_8 && located.is_described())
+    repro->choices[stream_name(sim::StreamKind::rules_of_0_8)] = {{.nth = 0, .value = 1}};
   return repro;
 }
 

@@ -40,7 +40,7 @@ std::vector<ScenarioSpec> default_scenarios() {
 }
 
 const scenarios::Deck* deck_of(const ScenarioSpec& spec) {
-  const scenarios::Scenario* const scenario = spec.is_described() ? nullptr : find_scenario(spec);
+  const scenarios::Scenario* const scenario = find_scenario(spec);
   return scenario != nullptr && scenario->deck ? &scenario->deck() : nullptr;
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "sim/stream_table.h"
+#include "scenarios/system/storm_fit.h"
 
 namespace keelson::programs {
 
@@ -20,13 +21,6 @@ Duration draw_rolling_period(sim::ChoiceStream& stream, const System& system) {
       kPercentOfLongest[stream.rarely(250'000, std::size(kPercentOfLongest))];
   if (percent == 0) return {};
   return std::max(system.shortest_fault, system.longest_fault * percent / 100);
-}
-
-// Some faults of these rounds last only for a moment.
-bool can_aim_at_quorums(const System& system) {
-  const auto is_server = [](const Host& host) { return host.has_faults && !host.services.empty(); };
-  return system.has_fault("isolate") && system.shortest_fault == Duration::zero() &&
-         std::ranges::count_if(system.machines, is_server) >= 3;
 }
 
 }  // namespace
@@ -46,9 +40,7 @@ Tactics draw_tactics(sim::Choices& choices, const System& system) {
     tactics.follow_ups_per_million = sim::pick(stream("follow"), kFollowUps);
     tactics.rolling_period = draw_rolling_period(stream("rolling"), system);
   }
-  if (system.fit.forces_failovers && can_aim_at_quorums(system)) {
-    tactics.aims_at_quorums = stream("quorum").chance(500'000);
-  }
+  tactics.aims_at_quorums = draw_aim_at_quorums(system, choices);
   if (system.has_own_history && (system.fit.forces_failovers || system.fit.has_tour)) {
     tactics.drives_workloads = stream("workloads").chance(1'000'000);
   }

@@ -30,23 +30,61 @@ ServiceThreads::ServiceThreads(Deployment& deployment, const Supervision& superv
   const PlacePlan plan = draw_place_plan(
       choices, choices.stream(stream_name(sim::StreamKind::place_tactics, "way")).choose(1000));
   slow_.emplace(deployment.context(), PlaceScope{is_subject, may_race}, none_known_, plan, false);
+  wake_ups_.emplace(deployment.context(), PlaceScope{is_subject, may_race}, 500'000);
 }
 
 void ServiceThreads::prepare(const sim::Machine& machine) {
   const std::vector<Host>& hosts = deployment_.system().machines;
   const auto host = std::ranges::find(hosts, machine.name(), &Host::name);
-  if (host == hosts.end() || !host->has_faults) return;
+  if (host == hosts.end()) return;
+  if (!host->services.empty() && !deployment_.system().has_rules_of_0_8)
+    packaged::watch_loops(machine, *this);
+  if (!host->has_faults) return;
   if (scripted_.is_needed()) packaged::watch_places(machine, scripted_);
   if (slow_ && !host->services.empty()) slow_->watch(machine);
+  if (wake_ups_ && !host->services.empty()) packaged::watch_places(machine, *wake_ups_);
 }
 
-void ServiceThreads::finish() {
+// So many calls take a few seconds of real time. A first start may have more to do.
+std::optional<std::uint64_t> ServiceThreads::calls_of_loop(const sim::Machine& machine,
+                                                           const std::string& program) const {
+  if (!is_service(machine, program)) return std::nullopt;
+  return supervision_.phase == Phase::starting ? 1'000'000 : 300'000;
+}
+
+// A correct service may spin until a timeout, or for as long as a fault lasts.
+void ServiceThreads::on_loop(const sim::Machine& machine, int thread, Duration length) {
+  scenarios::RunContext& context = deployment_.context();
+  last_loops_[machine.name()] = context.world.now();
+  const Duration longest = std::chrono::seconds(30) + deployment_.system().longest_fault;
+  if (length < longest || context.report.failed()) return;
+  context.fail(scenarios::promise::kStuck, "a service loops",
+               fmt::format("thread {} of {} has looped over system calls for {}, without waiting "
+                           "and without moving data to or from a file or the network",
+                           thread, machine.name(), scenarios::say(longest)));
+}
+
+bool ServiceThreads::is_looping(const std::string& machine) const {
+  return last_loops_.contains(machine) &&
+         deployment_.context().world.now() - last_loops_.at(machine) < std::chrono::seconds(1);
+}
+
+void ServiceThreads::wait_for_loops() {
+  const auto loops = [this](const auto& each) { return is_looping(each.first); };
+  while (std::ranges::any_of(last_loops_, loops)) {
+    if (!deployment_.context().run_for(std::chrono::milliseconds(100))) return;
+  }
+}
+
+void ServiceThreads::finish(bool is_service_down) {
   scenarios::Report& report = deployment_.context().report;
   scripted_.finish(report);
   const std::optional<scenarios::Failure>& failure = report.failure();
   if (!failure) return;
   if (slow_) (void)slow_->explain_failure();
-  if (scenarios::promise_has(failure->oracle, scenarios::PromiseRow::silence)) explain_silence();
+  if (failure->oracle == scenarios::promise::kStuck ||
+      scenarios::promise_has(failure->oracle, scenarios::PromiseRow::silence))
+    show_threads_of(suspect_machines(is_service_down));
 }
 
 bool ServiceThreads::is_service(const sim::Machine& machine, std::string_view program) const {
@@ -55,20 +93,28 @@ bool ServiceThreads::is_service(const sim::Machine& machine, std::string_view pr
 }
 
 // A service that fails to start is mostly misconfigured, and its stacks would only distract.
-void ServiceThreads::explain_silence() {
+std::vector<std::string> ServiceThreads::suspect_machines(bool is_service_down) const {
+  std::vector<std::string> all;
+  std::vector<std::string> stuck;
+  for (const Host& host : deployment_.system().machines) {
+    all.push_back(host.name);
+    const auto standstill = packaged::find_standstill(deployment_.machine(host.name));
+    if (is_looping(host.name) || (standstill && !standstill->circle.empty()))
+      stuck.push_back(host.name);
+  }
+  return !stuck.empty() || is_service_down || supervision_.phase == Phase::starting ? stuck : all;
+}
+
+void ServiceThreads::show_threads_of(const std::vector<std::string>& machines) {
   constexpr std::size_t kMaxShownMachines = 3;
   scenarios::RunContext& context = deployment_.context();
   std::vector<std::pair<std::string, HangReport>> reports;
-  for (const bool needs_circle : {true, false}) {
-    if (!needs_circle && (!reports.empty() || supervision_.phase == Phase::starting)) break;
-    for (const Host& host : deployment_.system().machines) {
-      const sim::Machine& machine = deployment_.machine(host.name);
-      const auto standstill = packaged::find_standstill(machine);
-      if (needs_circle && (!standstill || standstill->circle.empty())) continue;
-      reports.emplace_back(host.name, HangReport(machine, [&](const auto& process) {
-                             return is_service(machine, process.program);
-                           }));
-    }
+  for (const std::string& name : machines) {
+    const sim::Machine& machine = deployment_.machine(name);
+    reports.emplace_back(is_looping(name) ? name + ", of which one loops" : name,
+                         HangReport(machine, [&](const auto& process) {
+                           return is_service(machine, process.program);
+                         }));
   }
   if (reports.empty()) return;
   context.world.trace().note(0, scenarios::HangEvent());
