@@ -4,7 +4,7 @@
 //
 //   bit 52        is set. JSON's numbers end above it
 //   bits 36-51    a hash of the tests' file or program
-//   bits 23-35    0 for a whole program. Otherwise a 1, and the first bits of the names' hashes
+//   bits 23-35    0 for all tests there. Otherwise a 1, and the first bits of the names' hashes
 //   bits 0-22     count the seeds of the part
 //
 // Hashes keep a test in its part when other tests come and go. This is a stored format.
@@ -47,7 +47,7 @@ inline std::uint64_t seed_in_part_of(std::uint64_t like, std::uint64_t number) {
 
 struct SuitePart {
   std::uint64_t first_seed = 0;  // It is 0 for the command as it was given.
-  bool is_whole = true;          // It runs the command or one of its programs without a filter.
+  bool is_whole = true;          // It has all tests that the command would run beside its own.
   std::uint64_t weight = 1;      // The parts share the time in this proportion.
   std::uint64_t cost = 1;        // It counts system calls, so every computer makes the same plan.
   std::vector<std::string> tests = {};

@@ -75,6 +75,12 @@ bool CommandProcesses::only_waits(std::string_view executable,
   return is_tool(executable, command_line) || matches_any(plain_file_name(executable), kShellNames);
 }
 
+bool CommandProcesses::is_started_by_launchers(const packaged::CallingProcess& process) const {
+  const Known* const parent = find(process.parent);
+  return !only_waits(process.executable, process.command_line) &&
+         (parent == nullptr || (parent->only_waits && !parent->has_working_ancestor));
+}
+
 // Package managers keep tools below the project, in node_modules or in hidden folders.
 bool CommandProcesses::is_own(std::string_view path) const {
   if (!path.starts_with(folder_ + "/")) return false;

@@ -38,6 +38,8 @@ class CommandProcesses {
   // These work like the fields of Known, for any program.
   bool is_tool(std::string_view executable, std::string_view command_line) const;
   bool only_waits(std::string_view executable, std::string_view command_line) const;
+  // True if it does the work of the command, and all its ancestors only wait.
+  bool is_started_by_launchers(const packaged::CallingProcess& process) const;
 
   bool has_run(const std::string& name) const { return started_.contains(name); }
   std::uint64_t count() const { return known_.size(); }

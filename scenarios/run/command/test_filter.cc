@@ -130,6 +130,38 @@ std::optional<packaged::Program> with_only_tests(packaged::Program command, std:
   return command;
 }
 
+// The user's own patterns of files would add to ours.
+std::optional<packaged::Program> with_only_files(packaged::Program command, std::string_view format,
+                                                 const std::vector<std::string>& files,
+                                                 const std::vector<std::string>& other_files) {
+  FilterWords words;
+  if (format == "Jest") words.emplace_back("--runTestsByPath");
+  for (const std::string& other : other_files) {
+    std::erase(command.arguments, other);
+    const std::string name = after_last(other, "/");
+    const auto is_alike = [&](const std::string& each) { return after_last(each, "/") == name; };
+    if (format == "Vitest")
+      words.push_back("--exclude=" + (std::ranges::any_of(files, is_alike) ? other : "**/" + name));
+  }
+  words.insert(words.end(), files.begin(), files.end());
+  if (!add_arguments(command, words)) return std::nullopt;
+  return command;
+}
+
+std::vector<std::string> arguments_to_name_tests(std::string_view executable,
+                                                 const std::vector<std::string>& arguments) {
+  if (std::ranges::count(arguments, "--") > 0) return {};
+  if (executable.ends_with(".test")) return {"-test.v=true", "-test.parallel=1"};
+  if (!plain_file_name(executable).starts_with("python")) return {};
+  for (std::size_t i = 1; i < arguments.size(); ++i) {
+    if (i > 1 && arguments[i - 1] != "-m") continue;
+    const std::string name = plain_file_name(arguments[i]);
+    if (name == "pytest" || name == "pytest-3" || name == "py.test") return {"--verbosity=1"};
+    if (name == "unittest") return {"-v"};
+  }
+  return {};
+}
+
 packaged::Program with_each_test_named(packaged::Program command, std::string_view format) {
   if (format == "pytest") command.environment["PYTEST_ADDOPTS"] += " -vvv";  // It outweighs -qq.
   if (format == "cargo") {

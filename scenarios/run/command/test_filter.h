@@ -18,6 +18,16 @@ std::optional<packaged::Program> with_only_tests(packaged::Program command, std:
                                                  std::vector<std::string> names,
                                                  const std::vector<std::string>& other_files = {});
 
+// Does the same for all tests of one file of Jest or Vitest, whose other filter loads every file.
+std::optional<packaged::Program> with_only_files(packaged::Program command, std::string_view format,
+                                                 const std::vector<std::string>& files,
+                                                 const std::vector<std::string>& other_files);
+
+// Returns what to add to a runner that is about to start, if its arguments tell which one it is,
+// and it does not name each test by itself.
+std::vector<std::string> arguments_to_name_tests(std::string_view executable,
+                                                 const std::vector<std::string>& arguments);
+
 // The tests also run one after another, if the runner can be told so.
 packaged::Program with_each_test_named(packaged::Program command, std::string_view format);
 

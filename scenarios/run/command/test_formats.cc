@@ -156,6 +156,12 @@ const std::vector<TestFormat> kTestFormats = {
   {"build tools", {
     {"> Task *:test UP-TO-DATE", cached}, {"> Task *:test FROM-CACHE", cached},
     {"//%~(cached) PASSED*", cached}, {"%:test: cache hit*", cached},
+    {"FAIL~%~[build failed]", does_not_compile}, {"FAIL~%~[setup failed]", does_not_compile},
+    {"error: could not compile *", does_not_compile}, {"%:@: error: *", does_not_compile},
+    {"%:@: fatal error: *", does_not_compile}, {"collect2: error: *", does_not_compile},
+    {"%: error: linker command failed*", does_not_compile}, {"%: error TS@: *", does_not_compile},
+    {"%.go:@:@: *", does_not_compile}, {"*SyntaxError: *", does_not_compile},
+    {"*IndentationError: *", does_not_compile},
     {"{//%}~FLAKY, failed in *", was_retried}}},
 };
 // clang-format on

@@ -37,6 +37,7 @@ enum class LineMeaning : std::uint8_t {
   was_a_suite,  // The last failure only sums up others.
   plans,        // So many tests are to run.
   gives_up,     // The remaining tests will not run.
+  does_not_compile,
   opens_section,
   panics,  // It opens a section, and is also output.
   closes_section,

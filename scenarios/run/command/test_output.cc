@@ -264,6 +264,7 @@ class TestOutput::Reader {
     if (meaning == counts_retries && failed_.empty()) {
       apply_to_test(was_retried, "(unnamed; run pytest with -v)", line);
     }
+    results_.has_error_of_compiler |= meaning == does_not_compile;
     has_counts_ |= meaning == counts;
     has_passes_ |= meaning == passes;
     has_uncounted_tests_ |= meaning == some_passed;
@@ -414,6 +415,7 @@ TestResults TestOutput::finish() {
     all.is_count_known |= more.is_count_known || more.count > 0;
     all.formats.insert(more.formats.begin(), more.formats.end());
     all.has_stopped_early |= more.has_stopped_early;
+    all.has_error_of_compiler |= more.has_error_of_compiler;
     if (all.cached_line.empty()) all.cached_line = more.cached_line;
   };
   for (const Reader& reader : readers_) add_results(reader.results());

@@ -29,6 +29,7 @@ struct TestResults {
   std::string cached_line = {};             // A line that repeats an earlier result.
   std::set<std::string_view> formats = {};  // Tests have run in these.
   bool has_stopped_early = false;           // The runner has left out the tests after a failure.
+  bool has_error_of_compiler = false;
 };
 
 class TestOutput {

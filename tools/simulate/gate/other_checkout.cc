@@ -8,6 +8,9 @@
 #include <cstdlib>
 #include <filesystem>
 #include <sstream>
+#include <map>
+#include <optional>
+#include <fstream>
 
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
@@ -55,6 +58,96 @@ void move_command(CommandScenario& command, const std::string& checkout) {
   replace_folder(command.check, this_checkout(), checkout);
 }
 
+// One checkout may lie inside the other.
+struct Checkouts {
+  std::string one;  // Both end with a slash.
+  std::string other;
+
+  bool is_in_one(const std::string& path) const {
+    return path.starts_with(one) && (one.size() > other.size() || !path.starts_with(other));
+  }
+  bool is_outside(const std::string& path) const {
+    return !path.starts_with(one) && !path.starts_with(other);
+  }
+  // REQUIRES: is_in_one(path).
+  bool differs_in_other(const std::string& path) const {
+    const std::string counterpart = other + path.substr(one.size());
+    std::error_code ignored;
+    return std::filesystem::exists(counterpart, ignored) &&
+           digest_of_content(path) != digest_of_content(counterpart);
+  }
+};
+
+// A scenario file names its programs, and a baseline finds the files of a command.
+std::set<std::string> code_used_by(const ScenarioSpec& scenario, std::set<std::string> files) {
+  files.merge(programs_of(scenario));
+  std::erase_if(files, [](const std::string& path) {
+    return !is_code("", path) && path.find(".so.") == path.npos;
+  });
+  return files;
+}
+
+// Returns the one of `used` that is a copy of a file which only `checkouts.one` has in that form.
+std::optional<std::string> installed_copy_among(const std::set<std::string>& used,
+                                                const Checkouts& checkouts) {
+  namespace fs = std::filesystem;
+  std::multimap<std::string, std::string> by_name;
+  for (const std::string& path : used) {
+    if (!checkouts.is_in_one(path)) by_name.emplace(fs::path(path).filename(), path);
+  }
+  std::error_code error;
+  std::error_code ignored;
+  fs::recursive_directory_iterator entry(checkouts.one, fs::directory_options::skip_permission_denied, error);
+  for (; !error && entry != end(entry); entry.increment(error)) {
+    const std::string original = entry->path();
+    const std::string name = entry->path().filename();
+    if (name.starts_with('.') || name == "node_modules" || name == "site-packages" ||
+        !checkouts.is_in_one(original + "/"))
+      entry.disable_recursion_pending();
+    for (auto [each, last] = by_name.equal_range(name); each != last; ++each) {
+      const std::string& copy = each->second;
+      const bool is_installed = checkouts.is_outside(copy) || copy.find("/site-packages/") != copy.npos;
+      const std::uintmax_t size = entry->file_size(ignored);
+      if (is_installed && size > 0 && size == fs::file_size(copy, ignored) &&
+          digest_of_content(copy) == digest_of_content(original) &&
+          checkouts.differs_in_other(original))
+        return copy;
+    }
+  }
+  return std::nullopt;
+}
+
+// Returns the one of `used` that is code of `checkouts.one`, and differs in the other.
+std::optional<std::string> code_of_one_among(const std::set<std::string>& used,
+                                             const Checkouts& checkouts) {
+  for (const std::string& path : used) {
+    if (checkouts.is_in_one(path) && path.find("/.", checkouts.one.size() - 1) == path.npos &&
+        checkouts.differs_in_other(path))
+      return path;
+  }
+  return installed_copy_among(used, checkouts);
+}
+
+// `go install` and CMake leave no equal file in the checkout. Such a program has a later time than
+// all that the run takes from `checkouts.one`, where a package keeps the time of its release.
+std::optional<std::string> newer_program_among(const std::set<std::string>& used,
+                                               const Checkouts& checkouts) {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  fs::file_time_type built = fs::last_write_time(checkouts.one, ignored);
+  for (const std::string& path : used) {
+    if (checkouts.is_in_one(path)) built = std::max(built, fs::last_write_time(path, ignored));
+  }
+  for (const std::string& path : used) {
+    if (!checkouts.is_outside(path) || path.find("-packages/") != path.npos ||
+        fs::last_write_time(path, ignored) <= built)
+      continue;
+    std::string magic(4, 0);
+    if (std::ifstream(path).read(magic.data(), std::ssize(magic)) && magic == "\177ELF") return path;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 Result<ScenarioSpec> scenario_in_checkout(ScenarioSpec scenario, const std::string& checkout) {
@@ -72,23 +165,30 @@ Result<ScenarioSpec> scenario_in_checkout(ScenarioSpec scenario, const std::stri
 
 Result<void> check_is_other_code(const ScenarioSpec& here, const ScenarioSpec& there,
                                  const std::string& checkout, const std::set<std::string>& files) {
-  const std::string own = this_checkout() + "/";
-  const std::string other = checkout + "/";
-  const auto is_there = [&](const std::string& path) {
-    return path.starts_with(other) && (other.size() > own.size() || !path.starts_with(own));
-  };
-  for (const std::string& path : files) {
-    if (is_there(path) || !path.starts_with(own)) continue;
-    const std::string relative = path.substr(own.size());
-    std::error_code ignored;
-    if (is_code(relative, path) && std::filesystem::exists(other + relative, ignored) &&
-        digest_of_content(path) != digest_of_content(other + relative))
-      return Error{ErrorCode::invalid_argument, "the command there still uses the changed " + path};
+  const Checkouts earlier{checkout + "/", this_checkout() + "/"};
+  const std::set<std::string> used = code_used_by(there, files);
+  if (const auto path = code_of_one_among(used, {earlier.other, earlier.one}))
+    return Error{ErrorCode::invalid_argument, "the command there still uses the changed " + *path};
+  if (const auto path = newer_program_among(used, earlier)) {
+    return Error{ErrorCode::invalid_argument,
+                 "the command there uses " + *path + ", which was installed after its build"};
   }
+  const auto is_there = [&](const std::string& path) { return earlier.is_in_one(path); };
   if (std::ranges::any_of(files, is_there) ||
       (!here.is_command() && inputs_of(here) != inputs_of(there)))
     return {};
   return Error{ErrorCode::invalid_argument, "the scenario takes no program or file from there"};
+}
+
+Result<void> check_is_present_code(const ScenarioSpec& here, const std::string& checkout,
+                                   const std::set<std::string>& files) {
+  const auto path =
+      code_of_one_among(code_used_by(here, files), {checkout + "/", this_checkout() + "/"});
+  if (!path) return {};
+  return Error{ErrorCode::invalid_argument,
+               fmt::format("--before: the gate would test {}, which is code from before the change; "
+                           "build and install the change last, and keep that checkout outside yours",
+                           *path)};
 }
 
 }  // namespace keelson::simulate

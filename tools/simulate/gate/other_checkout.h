@@ -17,4 +17,9 @@ Result<ScenarioSpec> scenario_in_checkout(ScenarioSpec scenario, const std::stri
 Result<void> check_is_other_code(const ScenarioSpec& here, const ScenarioSpec& there,
                                  const std::string& checkout, const std::set<std::string>& files);
 
+// The gate itself may run the code from before the change, if that was installed last. `files` are
+// those that its baseline has used. Errors: invalid_argument.
+Result<void> check_is_present_code(const ScenarioSpec& here, const std::string& checkout,
+                                   const std::set<std::string>& files);
+
 }  // namespace keelson::simulate

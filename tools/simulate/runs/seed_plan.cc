@@ -32,16 +32,26 @@ SeedPlan::SeedPlan(std::vector<scenarios::SuitePart> parts, Settings settings)
   }
 }
 
+// The first seed runs twice, so a plan for a time begins with the cheapest part. Running all tests
+// together may cost more than the share of a short gate, but must happen all the same.
+SeedPlan::Share& SeedPlan::next_share() {
+  const std::size_t latest_turn_of_all = settings_.is_counted ? 9 : 40;
+  if (seeds_.size() == latest_turn_of_all && shares_.back().given == 0) return shares_.back();
+  if (seeds_.empty() && !settings_.is_counted)
+    return *std::ranges::min_element(shares_, {}, [](const Share& each) { return each.part.cost; });
+  const bool is_for_whole = settings_.is_counted && seeds_.size() % kCountedSeedsForOneWhole == 0;
+  return *std::ranges::min_element(shares_, {}, [&](const Share& each) {
+    return std::pair(is_for_whole && !each.part.is_whole, each.due);
+  });
+}
+
 std::uint64_t SeedPlan::seed_at(std::uint64_t nth) {
   const auto number = [&](std::uint64_t position) {
     return settings_.first_seed + position * settings_.shards + settings_.shard;
   };
   if (shares_.empty()) return number(nth);
   while (seeds_.size() <= nth) {
-    const bool is_for_whole = settings_.is_counted && seeds_.size() % kCountedSeedsForOneWhole == 0;
-    Share& next = *std::ranges::min_element(shares_, {}, [&](const Share& each) {
-      return std::pair(is_for_whole && !each.part.is_whole, each.due);
-    });
+    Share& next = next_share();
     next.due += stride_of(next.part);
     seeds_.push_back(scenarios::seed_in_part_of(next.part.first_seed, number(next.given++)));
   }

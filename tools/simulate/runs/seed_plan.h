@@ -18,7 +18,7 @@ class SeedPlan {
     // The seeds are counted, and not their time. Few of them must then still run all tests.
     bool is_counted = false;
   };
-  // Without parts, all seeds run the whole command.
+  // Without parts, all seeds run the whole command. The last part runs all tests together.
   SeedPlan(std::vector<scenarios::SuitePart> parts, Settings settings);
 
   // It depends only on the arguments of the constructor, and so does the digest.
@@ -40,6 +40,7 @@ class SeedPlan {
     std::uint64_t due = 0;  // The part with the lowest is next.
     std::int64_t spent_us = 0;
   };
+  Share& next_share();
   Share& share_of(std::uint64_t seed);
 
   Settings settings_;

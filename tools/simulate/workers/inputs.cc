@@ -69,6 +69,18 @@ InputDigests inputs_of(const ScenarioSpec& scenario) {
   return inputs;
 }
 
+std::set<std::string> programs_of(const ScenarioSpec& scenario) {
+  constexpr std::string_view kKind = "program ";  // The keys are a format of .repro files.
+  std::set<std::string> paths;
+  for (const auto& [key, digest] : inputs_of(scenario)) {
+    if (!key.starts_with(kKind)) continue;
+    std::error_code error;
+    const std::string path = std::filesystem::canonical(key.substr(kKind.size()), error);
+    if (!error) paths.insert(path);
+  }
+  return paths;
+}
+
 std::string tested_build(const ScenarioSpec& scenario) {
   std::set<std::string> parts = {KEELSON_VERSION};
   if (!scenario.is_described()) parts.insert(digest_of_content(kThisProgram));

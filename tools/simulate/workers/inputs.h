@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <set>
 
 #include "sim/shrinking/repro.h"
 #include "tools/simulate/specs/scenario_spec.h"
@@ -25,5 +26,8 @@ void warn_of_other_inputs(const std::string& file, const sim::Repro& repro);
 
 // Hands the folder to the readers of scenario files, in this process and in its workers.
 Result<void> use_images(const std::string& folder);
+
+// Returns the real paths of those inputs that are programs of this computer.
+std::set<std::string> programs_of(const ScenarioSpec& scenario);
 
 }  // namespace keelson::simulate

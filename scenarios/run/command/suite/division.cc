@@ -39,21 +39,21 @@ std::string with_package(const ListedTest& test, const TestProgram* program) {
 struct Division {
   const TestList& list;
   const TestProgram* program;
-  std::set<std::string> changed = {};
+  bool has_changes;
   std::vector<SuitePart> parts = {};
 
   void add(PartKey key, std::vector<ListedTest> tests) {
-    std::erase_if(tests, [&](const ListedTest& each) { return !has_name(key.names, each); });
+    std::erase_if(tests, [&](const ListedTest& each) { return key.names != 0 && !has_name(key.names, each); });
     if (tests.empty()) return;
     SuitePart part{.first_seed = key.first_seed(), .is_whole = false, .cost = 0};
     for (const ListedTest& each : tests) {
       part.cost += each.calls;
       part.tests.push_back(with_package(each, program));
-      part.changed_tests += changed.count(each.name);
+      part.changed_tests += has_changes && each.reaches_change ? 1 : 0;
     }
     // Delays make the tests about three times as costly, but not the start.
     const bool is_small = tests.size() <= kMostTestsInPart && 3 * part.cost <= list.calls_of_start;
-    if (is_small || tests.size() == 1 || key.names >> PartKey::kNameBits != 0) {
+    if (is_small || key.names == 0 || tests.size() == 1 || key.names >> PartKey::kNameBits != 0) {
       part.cost += list.calls_of_start + kCallsOfAnyRun;
       return parts.push_back(part);
     }
@@ -69,6 +69,8 @@ std::uint64_t key_of_file(const std::string& name) {
 }
 
 TestSelection select_tests(const TestList& list, const TestProgram* program, PartKey key) {
+  // The script that starts all programs counts as the whole command.
+  if (program != nullptr && program->format.empty()) return {{}, {""}, {}};
   TestSelection selection;
   std::set<std::string> other_files;
   for (const ListedTest& test : list.tests) {
@@ -83,30 +85,27 @@ TestSelection select_tests(const TestList& list, const TestProgram* program, Par
   return selection;
 }
 
-std::vector<SuitePart> divide_tests(const TestList& list, const TestList& with_changes,
+std::vector<SuitePart> divide_tests(const TestList& list, bool has_changes,
                                     const TestProgram* program, std::uint64_t file) {
-  Division division{list, program};
-  for (const ListedTest& test : with_changes.tests) {
-    if (test.reaches_change) division.changed.insert(test.name);
-  }
+  Division division{list, program, has_changes};
   std::map<std::uint64_t, std::vector<ListedTest>> files;
   for (const ListedTest& test : list.tests) {
     if (test.is_active) files[program != nullptr ? file : key_of_file(test.file)].push_back(test);
   }
-  for (const auto& [key, tests] : files) division.add({key, 1}, tests);
+  for (const auto& [key, tests] : files) division.add({key, list.is_of_files ? 0U : 1U}, tests);
   const bool is_whole_command = program == nullptr && division.parts.size() == 1 &&
                                 division.parts.front().tests.size() == list.tests.size();
   return is_whole_command ? std::vector<SuitePart>() : division.parts;
 }
 
-SuitePart part_of_program(const TestList& list, const TestProgram& program, std::uint64_t file) {
+SuitePart part_of_program(const TestProgram& program, std::uint64_t file) {
   return {.first_seed = PartKey{file, 0}.first_seed(),
-          .cost = list.calls + kCallsOfAnyRun,
-          .tests = select_tests(list, &program, {file, 0}).whole_names};
+          .cost = program.list.calls + kCallsOfAnyRun,
+          .tests = select_tests(program.list, &program, {file, 0}).whole_names};
 }
 
-std::vector<SuitePart> with_weights(std::vector<SuitePart> parts, std::uint64_t calls_of_command,
-                                    const TestPrograms& programs) {
+std::vector<SuitePart> with_weights(std::vector<SuitePart> parts, std::optional<SuitePart> all_at_once,
+                                    std::uint64_t calls_of_command, const TestPrograms& programs) {
   if (parts.empty()) return parts;
   std::uint64_t changed = 0;
   std::uint64_t active = 0;
@@ -119,15 +118,21 @@ std::vector<SuitePart> with_weights(std::vector<SuitePart> parts, std::uint64_t 
   const auto share = [](std::uint64_t weight, std::uint64_t sharers) {
     return 1 + weight / std::max<std::uint64_t>(sharers, 1);
   };
+  const bool do_programs_race = programs.all.size() > 1 && (all_at_once || programs.have_overlapped);
   for (SuitePart& part : parts) {
     part.weight = part.is_whole ? share(kWeightOfWhole * part.cost, cost_of_programs)
                                 : share(kWeightOfActive, active);
     if (part.changed_tests > 0) part.weight += share(kWeightOfChanged, changed);
+    if (do_programs_race) part.is_whole = false;
   }
-  const std::uint64_t weight = programs.all.empty()          ? kWeightOfWhole
-                               : programs.has_other_programs ? kWeightOfActive
-                               : programs.has_doc_tests      ? kWeightOfDocTests
-                                                             : 0;
+  const bool needs_launcher = programs.all.size() != 1 && !all_at_once;
+  const std::uint64_t weight =
+      (programs.has_other_programs && !programs.all.empty()) || (needs_launcher && do_programs_race)
+          ? kWeightOfActive
+      : needs_launcher         ? kWeightOfWhole
+      : programs.has_doc_tests ? kWeightOfDocTests
+                               : 0;
+  if (all_at_once) parts.emplace_back(*all_at_once).weight = kWeightOfActive;
   if (weight > 0)
     parts.push_back({.weight = weight, .cost = calls_of_command + kCallsOfAnyRun, .tests = {""}});
   return parts;

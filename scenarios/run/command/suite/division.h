@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "scenarios/run/command/suite/test_programs.h"
-#include "scenarios/run/command/suite/test_survey.h"
+#include "scenarios/run/command/suite/test_list.h"
 
 namespace keelson::programs {
 
@@ -28,15 +28,16 @@ TestSelection select_tests(const TestList& list, const TestProgram* program,
                            scenarios::PartKey key);
 
 // Each active test is in one part. Tests stay together while they cost little beside the runner's
-// start. `with_changes` says which tests reach changed lines, and `file` is the program's key.
-std::vector<scenarios::SuitePart> divide_tests(const TestList& list, const TestList& with_changes,
+// start. `file` is the program's key. Without `has_changes`, no test counts as changed.
+std::vector<scenarios::SuitePart> divide_tests(const TestList& list, bool has_changes,
                                                const TestProgram* program, std::uint64_t file);
 
-scenarios::SuitePart part_of_program(const TestList& list, const TestProgram& program,
-                                     std::uint64_t file);
+scenarios::SuitePart part_of_program(const TestProgram& program, std::uint64_t file);
 
-// It also adds the command itself, unless its programs have all tests.
+// It also adds the parts that run all tests together, at the end. Those are `all_at_once` if it is
+// given, and the command itself unless other parts do all that it does.
 std::vector<scenarios::SuitePart> with_weights(std::vector<scenarios::SuitePart> parts,
+                                               std::optional<scenarios::SuitePart> all_at_once,
                                                std::uint64_t calls_of_command,
                                                const TestPrograms& programs);
 

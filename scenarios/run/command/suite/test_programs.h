@@ -5,11 +5,13 @@
 #include <map>
 #include <string>
 #include <vector>
+#include <optional>
 
 #include "scenarios/run/command/processes.h"
 #include "scenarios/run/command/tested_command.h"
-#include "scenarios/stage/search_setup.h"
 #include "sim/disk/sim_disk.h"
+#include "scenarios/run/command/suite/built_files.h"
+#include "scenarios/run/command/suite/test_list.h"
 
 namespace keelson::programs {
 
@@ -17,11 +19,14 @@ struct TestProgram {
   std::string format;  // It is TestFormat::name.
   std::string package = {};
   std::string path = {};
-  std::string stored_as = {};  // It is empty if this computer has the file.
   std::vector<std::string> arguments = {};
   std::map<std::string, std::string> added_variables = {};
   std::string working_directory = {};
+  BuiltFiles files = {};
+  TestList list = {};
 
+  // The seeds of its parts have a hash of this.
+  std::string name() const;
   TestedCommand in_place_of(TestedCommand launcher) const;
 };
 
@@ -30,10 +35,16 @@ struct TestPrograms {
   // Only the command itself runs these.
   bool has_doc_tests = false;
   bool has_other_programs = false;
+  bool have_overlapped = false;  // Two of them ran at the same time, or were parallel jobs.
+  int parallel_go = 0;  // This process of `go test` has started all, and would run any two at once.
 
-  void note(const packaged::Execution& execution, const packaged::Program& command,
-            const CommandProcesses& processes, const sim::SimDisk& disk,
-            scenarios::BaselineStore& store);
+  // Returns the program that it has added, or null.
+  TestProgram* note(const packaged::Execution& execution, const packaged::Program& command,
+            const CommandProcesses& processes, const sim::SimDisk& disk);
+  // Takes the other programs from the files of each, since a seed would copy them in vain.
+  void hide_from_each_other();
+  // Returns a script that starts all at once, if it can stand for the launcher.
+  std::optional<TestProgram> all_at_once() const;
 };
 
 }  // namespace keelson::programs

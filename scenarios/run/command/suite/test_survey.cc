@@ -1,137 +1,147 @@
-// Tested by tests/tools/test_suite_parts.py.
+// Tested by tests/tools/test_suite_parts.py and test_built_files.py.
 #include "scenarios/run/command/suite/test_survey.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "core/base/text.h"
-#include "scenarios/run/command/test_formats.h"
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/run/command/test_filter.h"
 #include "sim/kernel/code/code_file.h"
 
 namespace keelson::programs {
 
-struct ListingRule {
-  std::string_view format;
-  std::array<std::string_view, 3> ends;  // The patterns are those of LineRule.
-  std::string_view start = {};           // The tests follow this line, or else the first output.
-  bool is_late = false;                  // The runner names its tests long after their end.
-};
-
 namespace {
-
-// A runner comes before those that it may start.
-// clang-format off
-constexpr ListingRule kListingRules[] = {
-    {"ctest", {"@/@ Test~#@: {*} .%~Passed*", "@/@ Test~#@: {*} .%Failed*"}},
-    {"pytest", {"{%.py::%} <- *", "{%.py::*} PASSED*", "{%.py::*} FAILED*"}, "*collected @ item*"},
-    {"unittest", {"{% (%.%)} ... *", "{% (%.%)}"}},
-    {"Go", {"--- PASS: {%} (*", "--- FAIL: {%} (*"}},
-    {"cargo", {"test {%} *... ok", "test {%} *... FAILED"}},
-    {"GoogleTest", {"*[       OK ] {%} (@ ms)", "[       OK ] {%}", "[  FAILED  ] {%.%} (@ ms)"}},
-    {"Mocha", {"✔ {*} (@ms)", "✔ {*}"}},
-    {"Jest", {"✓ {*} (@ ms)", "✓ {*}"}, "", true},
-    {"Vitest", {"✓ {* > *} @ms", "✓ {* > *}"}, "", true},
-    {"node --test", {"✔ {*} (%ms)"}, "", true},
-    {"TAP", {"ok @ - {*}"}, "", true}};
-// clang-format on
 
 constexpr std::string_view kStartOfGoroutine = "runtime.newproc";
 constexpr std::string_view kStartOfGoTest = "testing.tRunner";
 
+bool holds_code(const std::string& path, const sim::SimDisk& disk) {
+  constexpr const char* kNames[] = {"*.py", "*.js", "*.[cm]js", "*.ts", "*.class",
+                                    "*.jar", "*.rb", "*.sh",    "*.a",  "*.wasm"};
+  const sim::FileBytes* const file = disk.visible_file(path.substr(1));
+  return file != nullptr &&
+         (matches_any(path, kNames) || (file->size() > 4 && file->read(0, 4) == "\177ELF"));
+}
+
 }  // namespace
 
-std::string format_to_list(const std::set<std::string_view>& formats) {
-  for (const ListingRule& rule : kListingRules) {
-    if (formats.contains(rule.format)) return std::string(rule.format);
+TestList Survey::list_of(const std::string& format, bool of_files) const {
+  for (const TestList& list : lists) {
+    if (list.format == format && list.is_of_files == of_files) return list;
   }
-  return "";
+  return {};
 }
 
-TestSurvey::TestSurvey(const SurveyOrder& order, const PlaceScope::Test& is_subject,
-                       bool counts_threads, TestList& list)
+TestSurvey::TestSurvey(const SurveyOrder& order, const packaged::Program& command,
+                       const sim::SimDisk& disk, const PlaceScope::Test& is_subject,
+                       bool counts_threads)
     : ScopedWatcher({is_subject, is_subject}),
       order_(order),
-      rule_(*std::ranges::find(kListingRules, order.format, &ListingRule::format)),
+      command_(command),
+      disk_(disk),
       counts_threads_(counts_threads),
-      list_(list) {}
+      processes_(command.working_directory),
+      survey_{.changes = order.changes} {
+  if (order.store != nullptr) build_.emplace(disk, *order.store);
+  if (order.lists_tests) of_command_ = TestLister::all_of(order.format, counts_threads);
+}
+
+std::optional<std::size_t> TestSurvey::program_of(const packaged::CallingProcess& process) {
+  const auto [known, is_new] = programs_.try_emplace(process.id);
+  if (is_new) known->second = programs_[process.parent];
+  return known->second;
+}
+
+std::span<TestLister> TestSurvey::listers_of(const packaged::CallingProcess& process) {
+  const std::optional<std::size_t> program = program_of(process);
+  return program ? std::span(of_programs_).subspan(*program, 1) : std::span(of_command_);
+}
+
+void TestSurvey::before_exec(const packaged::WatchedThread& thread,
+                             std::vector<std::string>& arguments) {
+  if (!order_.lists_tests || !order_.format.empty() || thread.program != "command" ||
+      !processes_.is_started_by_launchers(thread.process) || processes_.has_run("ctest"))
+    return;
+  const std::vector<std::string> more = arguments_to_name_tests(thread.process.executable, arguments);
+  arguments.insert(arguments.end(), more.begin(), more.end());
+  added_arguments_[thread.process.id] = more.size();
+  survey_.has_added_arguments |= !more.empty();
+}
+
+void TestSurvey::on_execution(const packaged::Execution& execution) {
+  if (!build_ || program_of(execution.process)) return;
+  TestProgram* const program = survey_.programs.note(execution, command_, processes_, disk_);
+  if (program == nullptr) return;
+  const int process = execution.process.id;
+  program->arguments.resize(program->arguments.size() - added_arguments_[process]);
+  program->files = build_->built_for(program->path);
+  first_processes_.insert(process);
+  programs_[process] = of_programs_.size();
+  of_programs_.push_back(TestLister::all_of(program->format, counts_threads_).front());
+}
 
 void TestSurvey::on_output(int descriptor, std::string_view bytes) {
-  constexpr std::size_t kMaxLineBytes = 1000;
-  if (rule_.start.empty()) end_start();
-  std::string& line = partial_lines_.at(descriptor - 1);
-  for (const char each : bytes) {
-    if (each == '\n') {
-      read_line(without_margins(scenarios::printable_text(std::exchange(line, ""))));
-    } else if (line.size() < kMaxLineBytes) {
-      line += each;
-    }
+  for (TestLister& lister : of_command_) round_ += lister.on_output(descriptor, bytes) ? 1 : 0;
+}
+
+bool TestSurvey::watches_output_of(int process) const {
+  return first_processes_.contains(process);
+}
+
+void TestSurvey::on_output_of(int process, std::string_view bytes) {
+  if (const auto program = programs_[process]; program && of_programs_[*program].on_output(1, bytes))
+    ++round_;
+}
+
+void TestSurvey::on_call(const packaged::Caller& caller, std::uint64_t requests_so_far) {
+  const CommandProcesses::Known& process = processes_.meet(caller.process);
+  const std::optional<std::size_t> program = program_of(caller.process);
+  if (program && first_processes_.contains(caller.process.id))
+    survey_.programs.have_overlapped |= process.is_job || *program + 1 < of_programs_.size();
+  const bool has_sent_request = std::exchange(requests_, requests_so_far) != requests_so_far;
+  for (TestLister& lister : listers_of(caller.process)) {
+    lister.on_call(caller.thread_id, process.is_tool, has_sent_request);
+    for (const std::string& path : changes_of_call_) lister.on_change(path);
+  }
+  for (const std::string& path : std::exchange(changes_of_call_, {})) {
+    if (build_) build_->on_change(path, program.has_value());
+    // A test of ctest may be a compiler.
+    if (!process.only_waits || process.has_working_ancestor || processes_.has_run("ctest"))
+      written_by_tests_[path] |= program.has_value();
   }
 }
 
-void TestSurvey::read_line(std::string_view line) {
-  if (line.empty()) return;
-  if (match_line(rule_.start, line)) end_start();
-  for (const std::string_view pattern : rule_.ends) {
-    if (const auto name = match_line(pattern, line)) return end_test(std::string(*name));
+// Rust runs its tests at the same time. That cannot be switched off in a baseline, since the seeds
+// would then not know the places at which those tests race.
+TestList TestSurvey::finished(TestLister& lister) const {
+  TestList list = lister.finish();
+  list.is_usable = order_.lists_tests && (list.format != "cargo" || !order_.format.empty());
+  for (ListedTest& test : list.tests)
+    test.reaches_change |= list.is_of_files && order_.changes.contains(test.file);
+  return list;
+}
+
+Survey TestSurvey::finish() {
+  for (TestLister& lister : of_command_) {
+    if (TestList list = finished(lister); !list.tests.empty()) survey_.lists.push_back(std::move(list));
   }
-}
-
-void TestSurvey::on_call(int thread, bool is_of_tool, std::uint64_t requests_so_far) {
-  ++test_.calls;
-  ++list_.calls;
-  if (!is_of_tool) threads_.insert(thread);
-  test_.is_active |= std::exchange(requests_, requests_so_far) != requests_so_far;
-}
-
-// Runners keep their own logs and caches.
-void TestSurvey::on_change(const std::string& path) {
-  test_.is_active |= path.find("/__pycache__") == path.npos &&
-                     path.find("/.pytest_cache") == path.npos &&
-                     path.find("/Testing/Temporary/") == path.npos;
-}
-
-void TestSurvey::end_start() {
-  if (round_ > 1) return;
-  list_.calls_of_start = list_.calls;
-  begin_test();
-}
-
-// The subtests of Go and the parameters of pytest stay together.
-void TestSurvey::end_test(std::string name) {
-  const bool is_go = rule_.format == "Go";
-  const bool is_pytest = rule_.format == "pytest";
-  if (is_go || is_pytest) name = name.substr(0, name.find(is_go ? '/' : '['));
-  if (list_.tests.empty() || list_.tests.back().name != name)
-    list_.tests.push_back({name, is_pytest ? name.substr(0, name.find("::")) : ""});
-  ListedTest& sum = list_.tests.back();
-  const bool has_threads = is_go ? goroutines_ > 0 : threads_.size() > 1;
-  sum.calls += test_.calls;
-  sum.is_active |= test_.is_active || (counts_threads_ && has_threads);
-  sum.reaches_change |= test_.reaches_change;
-  begin_test();
-}
-
-void TestSurvey::begin_test() {
-  ++round_;
-  test_ = {};
-  threads_.clear();
-  goroutines_ = 0;
-}
-
-void TestSurvey::finish() {
-  if (!rule_.is_late) return;
-  list_.calls_of_start = list_.calls / 4;
-  for (ListedTest& test : list_.tests) {
-    test = {.name = test.name,
-            .calls = (list_.calls - list_.calls_of_start) / list_.tests.size(),
-            .is_active = true};
+  for (std::size_t i = 0; i < of_programs_.size(); ++i)
+    survey_.programs.all[i].list = finished(of_programs_[i]);
+  for (const auto& [path, is_by_program] : written_by_tests_) {
+    if ((is_by_program || of_programs_.empty()) && holds_code(path, disk_))
+      survey_.code_from_tests.insert(path);
   }
+  if (build_) {
+    survey_.caches = build_->caches();
+    survey_.has_mixed_file = build_->has_mixed_file();
+  }
+  survey_.programs.hide_from_each_other();
+  return survey_;
 }
 
 std::uint64_t TestSurvey::round_for(const packaged::WatchedThread& thread) {
-  const bool has_places = rule_.format == "Go" || !order_.changes.empty();
-  return has_places && scope_.is_subject(thread) ? round_ : 0;
+  const bool has_places = order_.format == "Go" || thread.process.executable.ends_with(".test") ||
+                          !order_.changes.empty();
+  return order_.lists_tests && has_places && scope_.is_subject(thread) ? round_ : 0;
 }
 
 bool TestSurvey::watches_file(const std::string& path) const {
@@ -155,31 +165,29 @@ packaged::Offsets TestSurvey::places_in(const packaged::MappedCode& code,
 
 TestSurvey::Next TestSurvey::on_visit(packaged::Visit& visit) {
   const std::string_view function = visit.code.file->function_at(visit.offset)->symbol;
-  if (function != kStartOfGoroutine && function != kStartOfGoTest) {
-    test_.reaches_change = true;
-    return Next::remove;
+  Next next = Next::remove;
+  for (TestLister& lister : listers_of(visit.thread().process)) {
+    if (function != kStartOfGoroutine && function != kStartOfGoTest) {
+      lister.on_changed_line();
+    } else if (lister.count_goroutines(function == kStartOfGoroutine ? 1 : -1)) {
+      next = Next::keep;
+    }
   }
-  if (goroutines_ > 1) return Next::remove;
-  goroutines_ = std::max(0, goroutines_ + (function == kStartOfGoroutine ? 1 : -1));
-  return Next::keep;
+  return next;
 }
 
 bool TestSurvey::wants_agent(const packaged::WatchedThread& thread) {
-  return !order_.changes.empty() && ScopedWatcher::wants_agent(thread);
+  return order_.lists_tests && counts_threads_ && ScopedWatcher::wants_agent(thread);
 }
 
-std::optional<Duration> TestSurvey::on_agent(const packaged::WatchedThread& /*thread*/,
+std::optional<Duration> TestSurvey::on_agent(const packaged::WatchedThread& thread,
                                              const packaged::AgentPlace& place) {
   for (const auto& [file, lines] : order_.changes) {
-    test_.reaches_change |=
-        lines.contains(place.line.number) && packaged::is_same_source(place.line.file, file);
+    if (!lines.contains(place.line.number) || !packaged::is_same_source(place.line.file, file))
+      continue;
+    for (TestLister& lister : listers_of(thread.process)) lister.on_changed_line();
   }
   return std::nullopt;
-}
-
-packaged::AgentOrder TestSurvey::take_order() {
-  return std::exchange(round_of_agent_, round_) == round_ ? packaged::AgentOrder::none
-                                                          : packaged::AgentOrder::start_anew;
 }
 
 }  // namespace keelson::programs

@@ -1,54 +1,60 @@
-// TestSurvey: lists a command's tests, and what each of them does. It watches a run without faults
-// in which the runner names each test at its end, and gives that test all since the last one.
+// TestSurvey: learns from one run without faults how a command can be divided: its test programs,
+// what it builds for them, its tests, and which of those reach changed lines.
+//
+// The changes only decide where it looks, so the run is the same for any of them.
 #pragma once
 
-#include <array>
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "scenarios/run/command/suite/test_programs.h"
 #include "scenarios/run/deployment/threads/place_scope.h"
 #include "scenarios/stage/suite_part.h"
 
 namespace keelson::programs {
 
-struct ListedTest {
-  std::string name = {};
-  std::string file = {};  // It is empty unless the runner can leave files out.
-  std::uint64_t calls = 0;
-  bool is_active = false;  // It uses threads, processes, files or requests.
-  bool reaches_change = false;
-};
-
-struct TestList {
-  std::vector<ListedTest> tests = {};
-  std::uint64_t calls_of_start = 0;
-  std::uint64_t calls = 0;
-  bool is_usable = false;  // The run has come to its last test.
-};
-
 struct SurveyOrder {
-  std::string format;  // It is TestFormat::name.
   scenarios::ChangedLines changes = {};
+  // If it is set, the command already makes the runner of this TestFormat name each test.
+  std::string format = {};
+  scenarios::BaselineStore* store = nullptr;  // Without it, no programs and files are noted.
+  bool lists_tests = true;  // That adds arguments and breakpoints, which a test may notice.
 };
 
-// Returns the one of `formats` whose tests can be listed, or an empty text.
-std::string format_to_list(const std::set<std::string_view>& formats);
+struct Survey {
+  scenarios::ChangedLines changes = {};  // They are those of its order.
+  std::vector<TestList> lists = {};      // They come from the output of the command itself.
+  TestPrograms programs = {};
+  BuiltFiles caches = {};
+  std::set<std::string> code_from_tests = {};  // The tests have written these files.
+  bool has_mixed_file = false;                 // See BuildWatch.
+  bool has_added_arguments = false;
 
-struct ListingRule;
+  // The result is not usable if the output has no such list.
+  TestList list_of(const std::string& format, bool of_files) const;
+};
 
 class TestSurvey final : public ScopedWatcher {
  public:
   // The references outlive this object. Without `counts_threads`, no fault can strike those.
-  TestSurvey(const SurveyOrder& order, const PlaceScope::Test& is_subject, bool counts_threads,
-             TestList& list);
+  TestSurvey(const SurveyOrder& order, const packaged::Program& command, const sim::SimDisk& disk,
+             const PlaceScope::Test& is_subject, bool counts_threads);
 
   void on_output(int descriptor, std::string_view bytes);
-  void on_call(int thread, bool is_of_tool, std::uint64_t requests_so_far);
-  void on_change(const std::string& path);
-  void finish();
+  void on_call(const packaged::Caller& caller, std::uint64_t requests_so_far);
+  void on_change(const std::string& path) { changes_of_call_.push_back(path); }
+  void on_execution(const packaged::Execution& execution);
+  Survey finish();
 
+  void before_exec(const packaged::WatchedThread& thread,
+                   std::vector<std::string>& arguments) override;
+  bool watches_output_of(int process) const override;
+  void on_output_of(int process, std::string_view bytes) override;
   std::uint64_t round_for(const packaged::WatchedThread& thread) override;
   bool watches_file(const std::string& path) const override;
   packaged::Offsets places_in(const packaged::MappedCode& code,
@@ -57,27 +63,29 @@ class TestSurvey final : public ScopedWatcher {
   bool wants_agent(const packaged::WatchedThread& thread) override;
   std::optional<Duration> on_agent(const packaged::WatchedThread& thread,
                                    const packaged::AgentPlace& place) override;
-  packaged::AgentOrder take_order() override;
 
  private:
-  void read_line(std::string_view line);
-  void end_start();
-  void end_test(std::string name);
-  void begin_test();
+  // Returns the position of the test program from which the process descends.
+  std::optional<std::size_t> program_of(const packaged::CallingProcess& process);
+  std::span<TestLister> listers_of(const packaged::CallingProcess& process);
+  TestList finished(TestLister& lister) const;
 
   const SurveyOrder& order_;
-  const ListingRule& rule_;
+  const packaged::Program& command_;
+  const sim::SimDisk& disk_;
   const bool counts_threads_;
-  TestList& list_;
-  std::array<std::string, 2> partial_lines_;
-  std::uint64_t round_ = 1;  // It is 1 while the runner starts, and grows with each test.
-  std::uint64_t round_of_agent_ = 0;
+  CommandProcesses processes_;
+  std::optional<BuildWatch> build_;
+  Survey survey_;
+  std::vector<TestLister> of_command_;
+  std::vector<TestLister> of_programs_;  // They are in the order of TestPrograms::all.
+  std::map<int, std::optional<std::size_t>> programs_;  // These two are by process.
+  std::map<int, std::size_t> added_arguments_;
+  std::set<int> first_processes_;  // Each test program has one.
+  std::vector<std::string> changes_of_call_;
+  std::map<std::string, bool> written_by_tests_;  // It is true if a test program has written it.
+  std::uint64_t round_ = 1;                       // It grows with each test.
   std::uint64_t requests_ = 0;
-
-  // These belong to the test that is under way.
-  ListedTest test_;
-  std::set<int> threads_;
-  int goroutines_ = 0;  // Those of the tests themselves do not count.
 };
 
 }  // namespace keelson::programs
