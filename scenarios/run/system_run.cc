@@ -30,9 +30,9 @@
 #include "scenarios/stage/clean_stop.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/scripted_run.h"
+#include "scenarios/stage/search.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/stream_table.h"
-#include "scenarios/stage/search.h"
 
 namespace keelson::programs {
 

@@ -72,8 +72,8 @@ void draw_kind_of_storm(System& system, sim::Choices& choices) {
   StormFit& fit = system.fit;
   if (may_fail_over(system)) {
     fit.forces_failovers = can_force_failovers(system) &&
-        choices.stream(stream_name(sim::StreamKind::fit, "failovers"))
-            .chance(rate_of_kinds_from(forced_failovers, system, choices));
+                           choices.stream(stream_name(sim::StreamKind::fit, "failovers"))
+                               .chance(rate_of_kinds_from(forced_failovers, system, choices));
     fit.skips_random_faults =
         fit.forces_failovers &&
         choices.stream(stream_name(sim::StreamKind::fit, "alone")).chance(875'000);

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/stage/dealer.h"
 #include "scenarios/system/system.h"
 #include "sim/choices.h"
-#include "scenarios/stage/dealer.h"
 
 namespace keelson::programs {
 

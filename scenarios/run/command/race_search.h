@@ -39,7 +39,7 @@ struct RaceRecord {
   std::uint64_t calls_during_delays = 0;
   std::vector<Passage> passages = {};       // See RaceTrial::window.
   std::vector<scenarios::Race> races = {};  // See SlowPlaces::explain_failure().
-  std::vector<std::string> wake_ups = {};  // A failed run has SpuriousWakeUps::places().
+  std::vector<std::string> wake_ups = {};   // A failed run has SpuriousWakeUps::places().
 };
 
 class RaceSearch {

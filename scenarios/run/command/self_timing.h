@@ -77,7 +77,7 @@ class SelfTiming final : public packaged::PlaceWatcher {
   std::map<std::string, Reads> reads_;       // By site.
   std::map<int, std::string> entered_from_;  // The site of a read that has begun, by thread.
   std::uint64_t all_reads_ = 0;
-  std::map<int, std::uint64_t> calls_;  // By process.
+  std::map<int, std::uint64_t> calls_;      // By process.
   std::map<int, Duration> computed_;        // By process, since its last counted read.
   std::map<int, std::string> last_rounds_;  // The site that has ended its last round, by process.
   // The real and the simulated time of the last read, by process.

@@ -20,7 +20,8 @@ void LostFiles::on_write(const sim::Machine& machine, const std::string& path, s
 std::string LostFiles::as_text(const std::string& machine) const {
   constexpr std::size_t kShownFiles = 8;
   if (losses_.empty()) return "";
-  std::string text = fmt::format("\n  {} lost its power before it had synced these files:", machine);
+  std::string text =
+      fmt::format("\n  {} lost its power before it had synced these files:", machine);
   std::size_t count = 0;
   for (const bool is_rewritten : {false, true}) {
     for (const auto& [path, loss] : losses_) {
@@ -28,7 +29,8 @@ std::string LostFiles::as_text(const std::string& machine) const {
         text += fmt::format("\n    {} {}", path, loss.fate);
     }
   }
-  return count <= kShownFiles ? text : fmt::format("{}\n    and {} more", text, count - kShownFiles);
+  return count <= kShownFiles ? text
+                              : fmt::format("{}\n    and {} more", text, count - kShownFiles);
 }
 
 }  // namespace keelson::programs

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/stage/report.h"
 #include "scenarios/run/deployment/lost_files.h"
+#include "scenarios/stage/report.h"
 
 namespace keelson::programs {
 

@@ -185,7 +185,8 @@ class DwarfLines final : public LineTable {
     for (auto row = std::ranges::lower_bound(unit->rows(), function.begin, {}, &Row::address);
          row != unit->rows().end() && row->address < function.end; ++row) {
       const SourceLine& source = unit->file(row->file);
-      // An optimiser may leave a line's statement on one path, and only its instructions on another.
+      // An optimiser may leave a line's statement on one path, and only its instructions on
+      // another.
       const bool has_code = row + 1 != unit->rows().end() && row[1].address > row->address;
       if (row->line > 0 && (row->is_statement || has_code) && source.author == Author::user) {
         found.push_back({row->address, source.file, row->line});

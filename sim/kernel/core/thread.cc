@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "sim/interruption.h"
 #include "sim/kernel/core/debug_hooks.h"
 #include "sim/kernel/core/description.h"
 #include "sim/kernel/core/injection.h"
@@ -18,7 +19,6 @@
 #include "sim/machine.h"
 #include "sim/stream_table.h"
 #include "sim/world.h"
-#include "sim/interruption.h"
 
 namespace keelson::packaged {
 
@@ -83,8 +83,9 @@ void make_call_again(Tracee& tracee) {
 
 std::string say_whereabouts(Thread& thread) {
   constexpr std::size_t kShownFrames = 10;
-  std::string text = fmt::format("{}, whose thread {} calls {}()", thread.process.executable,
-                                 thread.id, thread.kernel.upper.call_name(thread.tracee().call_number()));
+  std::string text =
+      fmt::format("{}, whose thread {} calls {}()", thread.process.executable, thread.id,
+                  thread.kernel.upper.call_name(thread.tracee().call_number()));
   std::vector<SourceLine> stack = thread.kernel.upper.stack_of(thread);
   stack.resize(std::min(stack.size(), kShownFrames));
   for (const SourceLine& frame : stack) {

@@ -105,7 +105,7 @@ class Thread {
   bool is_over = false;  // It has called exit(), with this status.
   int exit_status = 0;
   Outcome last_outcome = 0;  // Its last system call had this result.
-  Fiber* fiber = nullptr;  // Null after live() has returned.
+  Fiber* fiber = nullptr;    // Null after live() has returned.
 
  private:
   bool wait_for_change(const Sources& sources, Deadline deadline);

@@ -1,4 +1,5 @@
-// Implements watch_loops() of hangs.h. Tested by tests/scenarios/programs/test_causes_in_reports.py.
+// Implements watch_loops() of hangs.h. Tested by
+// tests/scenarios/programs/test_causes_in_reports.py.
 #include <sys/syscall.h>
 
 #include <algorithm>

@@ -373,7 +373,8 @@ class PlaceHooks final : public ThreadHooks {
     next.process.executable = executable;
     next.process.command_line = command_line;
     for (PlaceWatcher* const watcher : watchers_) watcher->before_exec(next, arguments);
-    if (takes_agent_option(executable) && wants_agent(next)) add_agent_option(thread, executable, arguments);
+    if (takes_agent_option(executable) && wants_agent(next))
+      add_agent_option(thread, executable, arguments);
   }
 
   void on_computing(Thread& thread, Duration used) override {

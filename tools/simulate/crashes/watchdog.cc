@@ -9,21 +9,21 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <csignal>
 #include <ctime>
 #include <string>
 #include <utility>
-#include <array>
 
 #include "core/base/check.h"
 #include "core/runtime/fiber.h"
 #include "scenarios/checker/check_in_progress.h"
+#include "sim/interruption.h"
 #include "sim/machine.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/crashes/crashes.h"
 #include "tools/simulate/crashes/places.h"
-#include "sim/interruption.h"
 
 namespace keelson::simulate {
 
@@ -108,7 +108,7 @@ void set_timers(std::int64_t ms) {
 }
 
 [[noreturn]] void report(sim::World* world, const void* context, std::string_view why,
- const std::string& program = "") {
+                         const std::string& program = "") {
   const sim::TripwireLifted lifted;
   set_timers(0);
   const Fiber* const fiber = Fiber::current();
@@ -117,10 +117,10 @@ void set_timers(std::int64_t ms) {
                               ? "the scenario itself"
                               : fmt::format("fiber '{}' of {}", fiber->name(),
                                             machine == nullptr ? "no machine" : machine->name());
-  end_run_by(
-      {.oracle = "stuck",
-       .kind = who,
-       .message = fmt::format("{} {}: it is in {}", who, why, program.empty() ? functions_interrupted(context) : program)});
+  end_run_by({.oracle = "stuck",
+              .kind = who,
+              .message = fmt::format("{} {}: it is in {}", who, why,
+                                     program.empty() ? functions_interrupted(context) : program)});
 }
 
 [[noreturn]] void report_long_run(const void* context, const std::string& program) {

@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
-#include <sstream>
+#include <fstream>
 #include <map>
 #include <optional>
-#include <fstream>
+#include <sstream>
 
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
@@ -97,7 +97,8 @@ std::optional<std::string> installed_copy_among(const std::set<std::string>& use
   }
   std::error_code error;
   std::error_code ignored;
-  fs::recursive_directory_iterator entry(checkouts.one, fs::directory_options::skip_permission_denied, error);
+  fs::recursive_directory_iterator entry(checkouts.one,
+                                         fs::directory_options::skip_permission_denied, error);
   for (; !error && entry != end(entry); entry.increment(error)) {
     const std::string original = entry->path();
     const std::string name = entry->path().filename();
@@ -106,7 +107,8 @@ std::optional<std::string> installed_copy_among(const std::set<std::string>& use
       entry.disable_recursion_pending();
     for (auto [each, last] = by_name.equal_range(name); each != last; ++each) {
       const std::string& copy = each->second;
-      const bool is_installed = checkouts.is_outside(copy) || copy.find("/site-packages/") != copy.npos;
+      const bool is_installed =
+          checkouts.is_outside(copy) || copy.find("/site-packages/") != copy.npos;
       const std::uintmax_t size = entry->file_size(ignored);
       if (is_installed && size > 0 && size == fs::file_size(copy, ignored) &&
           digest_of_content(copy) == digest_of_content(original) &&
@@ -143,7 +145,8 @@ std::optional<std::string> newer_program_among(const std::set<std::string>& used
         fs::last_write_time(path, ignored) <= built)
       continue;
     std::string magic(4, 0);
-    if (std::ifstream(path).read(magic.data(), std::ssize(magic)) && magic == "\177ELF") return path;
+    if (std::ifstream(path).read(magic.data(), std::ssize(magic)) && magic == "\177ELF")
+      return path;
   }
   return std::nullopt;
 }
@@ -185,10 +188,11 @@ Result<void> check_is_present_code(const ScenarioSpec& here, const std::string& 
   const auto path =
       code_of_one_among(code_used_by(here, files), {checkout + "/", this_checkout() + "/"});
   if (!path) return {};
-  return Error{ErrorCode::invalid_argument,
-               fmt::format("--before: the gate would test {}, which is code from before the change; "
-                           "build and install the change last, and keep that checkout outside yours",
-                           *path)};
+  return Error{
+      ErrorCode::invalid_argument,
+      fmt::format("--before: the gate would test {}, which is code from before the change; "
+                  "build and install the change last, and keep that checkout outside yours",
+                  *path)};
 }
 
 }  // namespace keelson::simulate

@@ -1,8 +1,8 @@
 // Besides its choices, a run of a scenario file depends on images, programs and their files.
 #pragma once
 
-#include <string>
 #include <set>
+#include <string>
 
 #include "sim/shrinking/repro.h"
 #include "tools/simulate/specs/scenario_spec.h"

@@ -82,8 +82,8 @@ BuiltFiles BuildWatch::caches() {
   std::optional<sim::DiskContent> content;
   for (const std::string& path : changed_) {
     const std::optional<std::string> source = source_of_bytecode(path);
-    const bool is_cache = source ? !changed_.contains(*source)
-                                 : path.find("/jest-transform-cache-") != path.npos;
+    const bool is_cache =
+        source ? !changed_.contains(*source) : path.find("/jest-transform-cache-") != path.npos;
     if (!is_cache || disk_.visible_file(name_on_disk(path)) == nullptr) continue;
     if (!content) content = disk_.visible_content();
     add(path, *content, files);

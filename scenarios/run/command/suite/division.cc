@@ -43,7 +43,9 @@ struct Division {
   std::vector<SuitePart> parts = {};
 
   void add(PartKey key, std::vector<ListedTest> tests) {
-    std::erase_if(tests, [&](const ListedTest& each) { return key.names != 0 && !has_name(key.names, each); });
+    std::erase_if(tests, [&](const ListedTest& each) {
+      return key.names != 0 && !has_name(key.names, each);
+    });
     if (tests.empty()) return;
     SuitePart part{.first_seed = key.first_seed(), .is_whole = false, .cost = 0};
     for (const ListedTest& each : tests) {
@@ -104,7 +106,8 @@ SuitePart part_of_program(const TestProgram& program, std::uint64_t file) {
           .tests = select_tests(program.list, &program, {file, 0}).whole_names};
 }
 
-std::vector<SuitePart> with_weights(std::vector<SuitePart> parts, std::optional<SuitePart> all_at_once,
+std::vector<SuitePart> with_weights(std::vector<SuitePart> parts,
+                                    std::optional<SuitePart> all_at_once,
                                     std::uint64_t calls_of_command, const TestPrograms& programs) {
   if (parts.empty()) return parts;
   std::uint64_t changed = 0;
@@ -118,7 +121,8 @@ std::vector<SuitePart> with_weights(std::vector<SuitePart> parts, std::optional<
   const auto share = [](std::uint64_t weight, std::uint64_t sharers) {
     return 1 + weight / std::max<std::uint64_t>(sharers, 1);
   };
-  const bool do_programs_race = programs.all.size() > 1 && (all_at_once || programs.have_overlapped);
+  const bool do_programs_race =
+      programs.all.size() > 1 && (all_at_once || programs.have_overlapped);
   for (SuitePart& part : parts) {
     part.weight = part.is_whole ? share(kWeightOfWhole * part.cost, cost_of_programs)
                                 : share(kWeightOfActive, active);

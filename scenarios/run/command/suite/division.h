@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/run/command/suite/test_programs.h"
 #include "scenarios/run/command/suite/test_list.h"
+#include "scenarios/run/command/suite/test_programs.h"
 
 namespace keelson::programs {
 

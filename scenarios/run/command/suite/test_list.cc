@@ -95,8 +95,8 @@ void TestLister::on_call(int thread, bool is_of_tool, bool has_sent_request) {
 // Runners keep their own logs and caches.
 void TestLister::on_change(const std::string& path) {
   test_.is_active = test_.is_active || (path.find("/__pycache__") == path.npos &&
-                     path.find("/.pytest_cache") == path.npos &&
-                     path.find("/Testing/Temporary/") == path.npos);
+                                        path.find("/.pytest_cache") == path.npos &&
+                                        path.find("/Testing/Temporary/") == path.npos);
 }
 
 bool TestLister::count_goroutines(int more) {
@@ -118,7 +118,8 @@ void TestLister::end_test(std::string name) {
   if (is_go || is_pytest) name = name.substr(0, name.find(is_go ? '/' : '['));
   if (rule_->names_files && std::ranges::count(list_.tests, name, &ListedTest::name) > 0) return;
   if (list_.tests.empty() || list_.tests.back().name != name)
-    list_.tests.push_back({name, is_pytest || rule_->names_files ? name.substr(0, name.find("::")) : ""});
+    list_.tests.push_back(
+        {name, is_pytest || rule_->names_files ? name.substr(0, name.find("::")) : ""});
   ListedTest& sum = list_.tests.back();
   sum.calls += test_.calls;
   sum.is_active |= test_.is_active || (counts_threads_ && (is_go ? goroutines_ > 0 : has_threads_));

@@ -47,8 +47,9 @@ bool limits_parallel_packages(std::string_view command_line, std::string_view en
   constexpr const char* kFlags[] = {"-p", "--p", "-p=*", "--p=*"};
   constexpr const char* kVariables[] = {"GOFLAGS=*-p=*", "GOMAXPROCS=1"};
   const auto has = [](std::string_view words, std::span<const char* const> patterns) {
-    return std::ranges::any_of(zero_ended_words(words),
-                               [&](const std::string& each) { return matches_any(each, patterns); });
+    return std::ranges::any_of(zero_ended_words(words), [&](const std::string& each) {
+      return matches_any(each, patterns);
+    });
   };
   return has(command_line, kFlags) || has(environment, kVariables);
 }
@@ -85,8 +86,9 @@ TestedCommand TestProgram::in_place_of(TestedCommand launcher) const {
   return launcher;
 }
 
-TestProgram* TestPrograms::note(const packaged::Execution& execution, const packaged::Program& command,
-                        const CommandProcesses& processes, const sim::SimDisk& disk) {
+TestProgram* TestPrograms::note(const packaged::Execution& execution,
+                                const packaged::Program& command, const CommandProcesses& processes,
+                                const sim::SimDisk& disk) {
   const std::string path(execution.process.executable);
   const CommandProcesses::Known* const parent = processes.find(execution.process.parent);
   if (!processes.is_started_by_launchers(execution.process)) return nullptr;
@@ -126,11 +128,13 @@ void TestPrograms::hide_from_each_other() {
 std::optional<TestProgram> TestPrograms::all_at_once() const {
   constexpr std::size_t kMostBytesOfArgument = 100'000;
   if (parallel_go == 0 || all.size() < 2) return std::nullopt;
-  TestProgram together{.format = "", .path = "/bin/sh", .working_directory = all.front().working_directory};
+  TestProgram together{
+      .format = "", .path = "/bin/sh", .working_directory = all.front().working_directory};
   std::string script = kFunctionThatRunsPackage;
   for (const TestProgram& each : all) {
     std::vector<std::string> words = {"run", each.package, each.working_directory};
-    for (const auto& [name, value] : each.added_variables) words.push_back(fmt::format("{}={}", name, value));
+    for (const auto& [name, value] : each.added_variables)
+      words.push_back(fmt::format("{}={}", name, value));
     words.push_back(each.path);
     words.insert(words.end(), each.arguments.begin(), each.arguments.end());
     for (const std::string& word : words) script += quoted_for_shell(word) + " ";

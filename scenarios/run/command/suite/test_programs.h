@@ -3,15 +3,15 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
-#include <optional>
 
 #include "scenarios/run/command/processes.h"
-#include "scenarios/run/command/tested_command.h"
-#include "sim/disk/sim_disk.h"
 #include "scenarios/run/command/suite/built_files.h"
 #include "scenarios/run/command/suite/test_list.h"
+#include "scenarios/run/command/tested_command.h"
+#include "sim/disk/sim_disk.h"
 
 namespace keelson::programs {
 
@@ -40,7 +40,7 @@ struct TestPrograms {
 
   // Returns the program that it has added, or null.
   TestProgram* note(const packaged::Execution& execution, const packaged::Program& command,
-            const CommandProcesses& processes, const sim::SimDisk& disk);
+                    const CommandProcesses& processes, const sim::SimDisk& disk);
   // Takes the other programs from the files of each, since a seed would copy them in vain.
   void hide_from_each_other();
   // Returns a script that starts all at once, if it can stand for the launcher.

@@ -15,8 +15,8 @@ constexpr std::string_view kStartOfGoroutine = "runtime.newproc";
 constexpr std::string_view kStartOfGoTest = "testing.tRunner";
 
 bool holds_code(const std::string& path, const sim::SimDisk& disk) {
-  constexpr const char* kNames[] = {"*.py", "*.js", "*.[cm]js", "*.ts", "*.class",
-                                    "*.jar", "*.rb", "*.sh",    "*.a",  "*.wasm"};
+  constexpr const char* kNames[] = {"*.py",  "*.js", "*.[cm]js", "*.ts", "*.class",
+                                    "*.jar", "*.rb", "*.sh",     "*.a",  "*.wasm"};
   const sim::FileBytes* const file = disk.visible_file(path.substr(1));
   return file != nullptr &&
          (matches_any(path, kNames) || (file->size() > 4 && file->read(0, 4) == "\177ELF"));
@@ -61,7 +61,8 @@ void TestSurvey::before_exec(const packaged::WatchedThread& thread,
   if (!order_.lists_tests || !order_.format.empty() || thread.program != "command" ||
       !processes_.is_started_by_launchers(thread.process) || processes_.has_run("ctest"))
     return;
-  const std::vector<std::string> more = arguments_to_name_tests(thread.process.executable, arguments);
+  const std::vector<std::string> more =
+      arguments_to_name_tests(thread.process.executable, arguments);
   arguments.insert(arguments.end(), more.begin(), more.end());
   added_arguments_[thread.process.id] = more.size();
   survey_.has_added_arguments |= !more.empty();
@@ -88,7 +89,8 @@ bool TestSurvey::watches_output_of(int process) const {
 }
 
 void TestSurvey::on_output_of(int process, std::string_view bytes) {
-  if (const auto program = programs_[process]; program && of_programs_[*program].on_output(1, bytes))
+  if (const auto program = programs_[process];
+      program && of_programs_[*program].on_output(1, bytes))
     ++round_;
 }
 
@@ -122,7 +124,8 @@ TestList TestSurvey::finished(TestLister& lister) const {
 
 Survey TestSurvey::finish() {
   for (TestLister& lister : of_command_) {
-    if (TestList list = finished(lister); !list.tests.empty()) survey_.lists.push_back(std::move(list));
+    if (TestList list = finished(lister); !list.tests.empty())
+      survey_.lists.push_back(std::move(list));
   }
   for (std::size_t i = 0; i < of_programs_.size(); ++i)
     survey_.programs.all[i].list = finished(of_programs_[i]);

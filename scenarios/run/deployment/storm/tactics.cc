@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <string>
 
-#include "sim/stream_table.h"
 #include "scenarios/system/storm_fit.h"
+#include "sim/stream_table.h"
 
 namespace keelson::programs {
 
