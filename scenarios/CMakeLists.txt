@@ -1,4 +1,4 @@
-foreach(folder checker stage faults property protocols node)
+foreach(folder checker stage verdict faults property protocols node)
   add_subdirectory(${folder})
 endforeach()
 if(KEELSON_LINUX_PROGRAMS)

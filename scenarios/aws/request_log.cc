@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cctype>
 #include <cstdlib>
+#include <utility>
 
 #include "core/aws_faults/replies.h"
 #include "core/base/check.h"
@@ -227,7 +228,7 @@ std::vector<std::string> RequestLog::last_faults() const {
   return lines;
 }
 
-void RequestLog::explain_failure(bool may_need_faults) {
+void RequestLog::explain_failure() {
   std::vector<std::string> lines = last_faults();
   for (const auto& machine : context_.world.machines()) compare_clock(*machine);
   for (const auto& [machine, lead] : clock_leads_ms_) {
@@ -235,8 +236,7 @@ void RequestLog::explain_failure(bool may_need_faults) {
     lines.push_back(fmt::format("AWS: the clock of {} was {} ms {} that of AWS", machine,
                                 std::abs(lead), lead < 0 ? "behind" : "ahead of"));
   }
-  if (!may_need_faults) lines.clear();
-  if (record_ != nullptr) record_->suspects = lines;
+  if (record_ != nullptr) record_->suspects = std::exchange(lines, {});
   if (!further_regions_.empty()) {
     lines.push_back(fmt::format(
         "AWS: each region has its own tables, queues and topics, and requests also went to {}",

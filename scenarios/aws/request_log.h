@@ -38,8 +38,9 @@ class RequestLog : public aws_faults::Journal {
   void on_further_region(const std::string& region) { further_regions_.insert(region); }
 
   bool has_seen_host(const std::string& host) const { return hosts_.contains(host); }
-  // Adds to the failure's message what may have caused it.
-  void explain_failure(bool may_need_faults);
+  // Adds to the failure's message what may have caused it. A search gets the suspected faults
+  // instead, since it will find out which of them are needed.
+  void explain_failure();
 
  private:
   struct Open {

@@ -83,9 +83,7 @@ SimulatedAws::~SimulatedAws() {
   record_last_delay();
   end_process(machine_);
   machine_.set_on_ended({});
-  const bool fails_anyway =
-      options_.search != nullptr && options_.search->findings().seeds_failing_anyway > 0;
-  if (context_.report.failed()) log_.explain_failure(/*may_need_faults=*/!fails_anyway);
+  if (context_.report.failed()) log_.explain_failure();
 }
 
 // Each delay follows a draw, so the total grows by one delay between two of them.

@@ -3,9 +3,6 @@
 
 #include <algorithm>
 
-#include "scenarios/stage/failure.h"
-#include "scenarios/stage/promise_table.h"
-
 namespace keelson::scenarios {
 
 std::span<const FaultFamily> fault_families() {
@@ -34,13 +31,6 @@ const FaultFamily* family_of_fault(std::string_view fault) {
     if (std::ranges::count(family.faults, fault) > 0) return &family;
   }
   return nullptr;
-}
-
-bool may_be_deliberate_stop(const Failure& failure) {
-  const bool complains =
-      failure.oracle == promise::kAssertion || failure.oracle == promise::kNeverPrinted;
-  const bool ends = failure.oracle == promise::kProgram && failure.facts.signal != "SIGSEGV";
-  return (complains || ends) && failure.facts.machines.size() == 1;
 }
 
 }  // namespace keelson::scenarios

@@ -22,8 +22,4 @@ std::span<const FaultFamily> fault_families();
 // Returns null for an operator's action, and for faults that only shape others.
 const FaultFamily* family_of_fault(std::string_view fault);
 
-struct Failure;
-// True if a program may have caused this failure on purpose, to stop at an error.
-bool may_be_deliberate_stop(const Failure& failure);
-
 }  // namespace keelson::scenarios

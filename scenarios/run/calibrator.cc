@@ -10,6 +10,7 @@
 #include "scenarios/run/system_run.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/system/variants.h"
+#include "scenarios/verdict/recorder.h"
 
 namespace keelson::programs {
 
@@ -30,6 +31,16 @@ void Calibrator::calibrate(const Run& run) {
     calibration_ = before;  // The simulator may begin a run again.
     time_system(context, calm, disks_, calibration_);
   });
+  // An outage is a power loss. Only the servers must bear it, since it is too long for clients.
+  const bool is_asked_for = system_.has_fault("crash") && system_.script.empty();
+  std::vector<scenarios::Finding> found = system_.recorder->found();
+  for (scenarios::Finding& each : found) {
+    each.signs.erase(scenarios::Sign::trial);
+    each.note(
+        scenarios::Sign::trial,
+        !is_asked_for || !scenarios::promise_has(each.oracle, scenarios::PromiseRow::of_process));
+  }
+  system_.recorder->keep(std::move(found), scenarios::Origin::calibration);
 }
 
 // The other protocols say what a value may be, and how to find the leader.
@@ -42,9 +53,13 @@ void Calibrator::learn_http_habits(const Run& run) {
     is_size_open = is_size_open || !client.store.largest_value;
   }
   const auto failure_with = [&](std::size_t value_bytes) {
-    return carry_out(run, [this, calm = calm_system(value_bytes)](scenarios::RunContext& context) {
-      run_system(context, calm, disks_);
-    });
+    auto failure =
+        carry_out(run, [this, calm = calm_system(value_bytes)](scenarios::RunContext& context) {
+          run_system(context, calm, disks_);
+        });
+    system_.recorder->keep(system_.recorder->found(), scenarios::Origin::calibration,
+                           {scenarios::Sign::trial});
+    return failure;
   };
   if ((servers < 2 && !is_size_open) || !failure_with(kBytesOfShortText)) return;
   std::optional<scenarios::Failure> failure = failure_with(0);

@@ -15,6 +15,7 @@
 #include "scenarios/system/short_forms.h"
 #include "scenarios/system/toml/system_file.h"
 #include "scenarios/system/variants.h"
+#include "scenarios/verdict/recorder.h"
 #include "sim/kernel/tracing/abilities.h"
 #include "sim/stream_table.h"
 
@@ -111,17 +112,20 @@ Result<scenarios::Scenario> scenario_of(const std::string& name, System system,
     return Error{ErrorCode::unsupported,
                  std::string(without_margins(packaged::missing(abilities)))};
   }
+  if (!system.recorder) system.recorder = std::make_shared<scenarios::Recorder>();
+  const auto recorder = system.recorder;
   const auto described = std::make_shared<Described>(name, std::move(system));
   const auto run = [described](scenarios::RunContext& context) { described->run(context); };
-  scenarios::Scenario scenario{.name = described->name,
-                               .promise = described->system.about,
-                               .must_reach = {},
-                               .run = scenarios::SearchedRun{run, described->system.search}};
+  scenarios::Scenario scenario{
+      .name = described->name,
+      .promise = described->system.about,
+      .must_reach = {},
+      .run = scenarios::SearchedRun{run, described->system.search, recorder}};
   // A tested command has ended when a control would strike.
   if (described->system.search) return scenario;
   described->controls = controls_for(described->system);
   const auto calibrate = [described](const auto& once) { described->calibrator.calibrate(once); };
-  scenario.run = scenarios::ControlledRun{run, described->controls, calibrate};
+  scenario.run = scenarios::ControlledRun{run, described->controls, calibrate, recorder};
   return scenario;
 }
 

@@ -12,12 +12,12 @@
 #include "scenarios/run/clients/clients.h"
 #include "scenarios/run/clients/leader_watch.h"
 #include "scenarios/run/coverage_watcher.h"
-#include "scenarios/run/deployment/accepted_failures.h"
 #include "scenarios/run/deployment/extension.h"
 #include "scenarios/run/deployment/file_system_note.h"
 #include "scenarios/run/deployment/liveness.h"
 #include "scenarios/run/deployment/machine_notes.h"
 #include "scenarios/run/deployment/output/printed.h"
+#include "scenarios/run/deployment/recording.h"
 #include "scenarios/run/deployment/sabotage.h"
 #include "scenarios/run/deployment/setup.h"
 #include "scenarios/run/deployment/storm/forced_failovers.h"
@@ -76,9 +76,7 @@ class SystemRun : public Deployment {
 
   void calibrate(Calibration& calibration) {
     if (!boot() || !get_ready()) return;
-    context_.report.set_excuse([](const scenarios::Failure& failure) {
-      return failure.oracle != scenarios::kSimulatorFault;
-    });
+    system_.recorder->note(scenarios::Sign::trial);
     begin_storm();
     if (storm_) time_outages(running(*storm_), calibration);
   }
@@ -138,6 +136,9 @@ class SystemRun : public Deployment {
     supervision_.shortest_sleep = tactics_.shortest_calm_sleep;
     supervision_.explains_exit = [this](const Supervisor& node) {
       return sabotage_.has_struck() || (storm_ && storm_->explains_exit_on(node));
+    };
+    supervision_.signs_of_actions = [this](const std::string& name) {
+      return storm_ ? storm_->operator_faults().signs_of_actions(name) : scenarios::Signs();
     };
     supervision_.prepare = std::bind_front(&Sabotage::prepare, &sabotage_);
     for (const Host& host : system_.machines) nodes_.emplace_back(supervision_, host, *add(host));
@@ -521,20 +522,21 @@ class SystemRun : public Deployment {
 }  // namespace
 
 void run_system(RunContext& context, const System& system, PreparedDisks& disks) {
-  AcceptedFailures accepted(context, system);
-  SystemRun system_run(context, system, disks);
-  system_run.run();
-  scenarios::stop_machines(context.world);
-  accepted.finish();
-  system_run.note_struck_faults();
+  with_recorder(context, system, [&](const System& recorded) {
+    SystemRun system_run(context, recorded, disks);
+    system_run.run();
+    scenarios::stop_machines(context.world);
+    system_run.note_struck_faults();
+  });
 }
 
 void time_system(RunContext& context, const System& system, PreparedDisks& disks,
                  Calibration& calibration) {
-  const AcceptedFailures accepted(context, system);
-  SystemRun system_run(context, system, disks);
-  system_run.calibrate(calibration);
-  scenarios::stop_machines(context.world);
+  with_recorder(context, system, [&](const System& recorded) {
+    SystemRun system_run(context, recorded, disks);
+    system_run.calibrate(calibration);
+    scenarios::stop_machines(context.world);
+  });
 }
 
 }  // namespace keelson::programs

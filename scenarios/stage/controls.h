@@ -12,6 +12,8 @@
 
 namespace keelson::scenarios {
 
+class Recorder;
+
 // Returns the first choice of a stream that no seed draws. It is 0 unless the caller has fixed it.
 // That of StreamKind::control is the position of the control, counted from 1.
 inline std::uint64_t given_choice(sim::Choices& choices, std::string_view stream,
@@ -47,6 +49,7 @@ struct ControlledRun {
   // Makes the calibration runs, unless that is done. Call it before a run that draws from a seed.
   using Run = std::function<RunResult(sim::Choices& choices)>;
   std::function<void(const Run& run)> calibrate = {};
+  std::shared_ptr<Recorder> recorder = {};
 
   void operator()(RunContext& context) const { run(context); }
 };

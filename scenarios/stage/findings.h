@@ -1,4 +1,5 @@
-// Findings: what the runs of a tested command have shown. They add up over seeds and shards.
+// Findings: what the runs of a tested command have shown besides its failures, which are in the
+// ledger (scenarios/verdict). They add up over seeds and shards.
 #pragma once
 
 #include <cstdint>
@@ -47,60 +48,20 @@ struct Diagnosis {
   NeededFaults needs = {};
 };
 
-// Seeds in which a test has failed in the same way, so that one diagnosis holds for all of them.
-struct SeedGroup {
-  std::uint64_t seeds = 1;
-  std::uint64_t seed = 0;  // It is the easiest to explain. The fields below are from this one.
-  std::string message = {};
-  std::string need = {};  // See known_cause.h. It is empty unless further runs have shown it.
-  std::uint64_t effort = 0;
-  bool fails_anyway = false;
-  FailureFacts facts = {};
-};
-
-struct FailedTest {
-  std::string name = {};  // Empty: the command or the check has failed as a whole.
-  std::string message = {};
-  bool fails_anyway = false;   // The baseline has the same failure.
-  bool is_unfinished = false;  // It hung or crashed.
-  std::uint64_t seeds = 1;     // In how many it failed.
-  std::uint64_t seed = 0;      // The message is from this one.
-  bool is_first = false;       // It is that run's own failure, which `shrink` would keep.
-  Diagnosis diagnosis = {};
-  // The diagnosis has shown that its only cause is an assumption about how long something takes.
-  bool is_timing_assumption = false;
-  std::string symptom = {};  // It identifies the way in which `seed` has failed.
-  // The keys are symptoms. A sum keeps a limited number.
-  std::map<std::string, SeedGroup> groups = {};
-  FailureFacts facts = {};  // They are those of `seed`. The diagnosis has the faults that it needs.
-  std::uint64_t effort = 0;  // The seed with the least is the one to explain.
-};
-
 // Counts the seeds that were to run a test.
 struct Turns {
   std::uint64_t seeds = 0;
   std::uint64_t cut_short = 0;  // A failure has ended them, perhaps before the test began.
 };
 
-// A test that only ran into its time limit, because the simulator made its requests slow.
-struct SlowTest {
-  std::uint64_t seeds = 1;
-  std::int64_t delay_ns = 0;  // The longest delay of a run; of several runs, the least of those.
-};
-
 struct Findings {
   Baseline baseline = {};
-  std::map<std::string, Coverage> coverage = {};    // By kind.
-  std::map<std::string, FailedTest> failures = {};  // By fingerprint.
-  std::uint64_t seeds_failing_anyway = 0;           // They failed only as the baseline does.
+  std::map<std::string, Coverage> coverage = {};  // By kind.
   // Earlier releases read no tests, and stored this fingerprint for the run.
   std::string fingerprint_of_command = {};
-  std::map<std::string, SlowTest> slow_tests = {};  // By name.
   // The keys are the tests of parts (suite_part.h). The empty name is the whole command.
   std::map<std::string, Turns> turns = {};
   std::uint64_t changed_tests = 0;  // So many tests reach changed lines.
-  // The causes of the failures that were accepted by the name of their test, by fingerprint.
-  std::map<std::string, std::set<std::string>> accepted_causes = {};
 
   // The result does not depend on the order.
   void add(const Findings& other);

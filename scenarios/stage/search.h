@@ -21,6 +21,9 @@
 
 namespace keelson::scenarios {
 
+class Recorder;
+struct Finding;
+
 class Search {
  public:
   virtual ~Search() = default;
@@ -41,11 +44,10 @@ class Search {
   virtual void prepare(std::uint64_t seed, const sim::ChoicesByStream* replayed) = 0;
   // Returns those of the last run.
   virtual Findings findings() const = 0;
-  // Call it after each run, which has recorded its `choices`. It withdraws the failures of tests
-  // that were only too slow, or whose cause is known. With `wants_needs`, it learns SeedGroup::need
-  // for the others. Both may take further runs.
-  virtual void judge(const sim::Choices& choices, bool wants_needs, RunResult& result,
-                     const Run& run) = 0;
+  // Call it after each run, which has recorded its `choices`. It answers the open questions of the
+  // run's findings that take only a few runs. With `wants_needs`, it asks each red one's need.
+  virtual void examine(const sim::Choices& choices, bool wants_needs, std::vector<Finding>& found,
+                       const Run& run) = 0;
   // Varies the seed's run until `is_over`, to learn what one of its failures needs. The result may
   // also explain other failures that have the same cause.
   using Diagnoses = std::map<std::string, Diagnosis>;  // By fingerprint.
@@ -72,6 +74,7 @@ class Search {
 struct SearchedRun {
   std::function<void(RunContext& context)> run;
   std::shared_ptr<Search> search;
+  std::shared_ptr<Recorder> recorder = {};
 
   void operator()(RunContext& context) const { run(context); }
 };

@@ -7,8 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/stage/known_cause.h"
-
 namespace keelson::scenarios {
 
 // Keeps the results of baselines for other workers, and for later calls of the tester.
@@ -28,8 +26,6 @@ class BaselineStore {
 };
 
 struct SearchSetup {
-  std::vector<KnownCause> known = {};
-  bool explains_each_timeout = false;         // The list accepts timing assumptions.
   std::shared_ptr<BaselineStore> store = {};  // It may be null.
   // Returns the sorted, relative paths of the source files in a folder. It may be empty.
   std::function<std::vector<std::string>(const std::string& folder)> list_sources = {};

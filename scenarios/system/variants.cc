@@ -44,7 +44,9 @@ std::string excuse_for(const scenarios::Control& control, const System& system) 
         control.machine.empty() || std::ranges::count(spot.machines, control.machine) > 0;
     if (has_machine && std::ranges::count(spot.controls, control.name) > 0) return spot.reason;
   }
-  return "";
+  const bool is_ruled_out =
+      control.name == kRefusedWrites && system.tolerates.rules_out_disk_errors;
+  return is_ruled_out ? "[tolerates] rules out disk errors" : "";
 }
 
 }  // namespace

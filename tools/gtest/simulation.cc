@@ -117,11 +117,11 @@ class TestFront {
  private:
   TestVerdict judge(const simulate::Summary& summary) {
     std::string text;
-    if (summary.failures.empty()) {
+    if (!summary.has_failed()) {
       write_trace({.scenario = simulate::built_in(test_.name), .seed = settings_.first_seed});
     } else {
       // The report must not depend on which worker was faster.
-      const Outcome& first = *std::ranges::min_element(summary.failures, {}, &Outcome::seed);
+      const Outcome first = summary.failures().front();
       if (first.failure) text = shrink_and_explain(first.seed, *first.failure);
     }
     if (!summary.divergences.empty())

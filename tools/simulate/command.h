@@ -18,6 +18,7 @@
 #include "tools/simulate/process_debugger.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/job.h"
 
 namespace keelson::simulate {
 
@@ -25,16 +26,17 @@ namespace keelson::simulate {
 using Command = std::function<int()>;
 
 // Each adds a subcommand that, if it is given, becomes the chosen one. `chosen` outlives the app.
-void add_shrink(cli::Command& app, Command& chosen);
-void add_cause(cli::Command& app, Command& chosen);
-void add_events(cli::Command& app, Command& chosen);
-void add_bisect(cli::Command& app, Command& chosen);
-void add_gate(cli::Command& app, Command& chosen);
-void add_merge(cli::Command& app, Command& chosen);
-cli::Command add_accept(cli::Command& app, Command& chosen);
-void add_show(cli::Command& app, Command& chosen);
-void add_logs(cli::Command& app, Command& chosen);
-void add_files(cli::Command& app, Command& chosen);
+// So does `policy`, which is complete when the subcommand runs.
+void add_shrink(cli::Command& app, Command& chosen, const Policy& policy);
+void add_cause(cli::Command& app, Command& chosen, const Policy& policy);
+void add_events(cli::Command& app, Command& chosen, const Policy& policy);
+void add_bisect(cli::Command& app, Command& chosen, const Policy& policy);
+void add_gate(cli::Command& app, Command& chosen, const Policy& policy);
+void add_merge(cli::Command& app, Command& chosen, const Policy& policy);
+cli::Command add_accept(cli::Command& app, Command& chosen, const Policy& policy);
+void add_show(cli::Command& app, Command& chosen, const Policy& policy);
+void add_logs(cli::Command& app, Command& chosen, const Policy& policy);
+void add_files(cli::Command& app, Command& chosen, const Policy& policy);
 // These are keelson-sim's own.
 void add_explore(cli::Command& app, Command& chosen);
 void add_resemble(cli::Command& app, Command& chosen);

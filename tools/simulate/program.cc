@@ -10,6 +10,7 @@
 
 #include "core/base/version.h"
 #include "scenarios/stage/canary.h"
+#include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/search.h"
 #include "tools/common/command_line.h"
 #include "tools/common/files.h"
@@ -60,6 +61,7 @@ struct RunCommand {
   std::string junit_file;
   std::string coverage_file;
   std::chrono::milliseconds limit{600'000};
+  Policy policy;
 };
 
 int list() {
@@ -94,6 +96,7 @@ int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
   options.listener = sim::print_to(file);
   options.detail = sim::Trace::Detail::all;
   Job job{.scenario = command.scenario, .seed = command.seed, .times = times};
+  job.policy = command.policy;
   if (!command.out_directory.empty()) {
     job.repro_path =
         fmt::format("{}/{}.repro", command.out_directory, file_stem(job.scenario, job.seed));
@@ -160,7 +163,7 @@ SeedPlan plan_of_run(const RunCommand& command, std::uint64_t seeds, const RunTi
 std::vector<Summary> run_seeds(const RunCommand& command, std::uint64_t seeds,
                                const RunTimes& times) {
   CampaignOptions options = options_of_campaign(command, seeds);
-  WorkerPool pool(options.workers);
+  WorkerPool pool(options.workers, command.policy);
   options.pool = &pool;
   SeedPlan plan = plan_of_run(command, seeds, times, pool);
   std::map<std::uint64_t, std::uint64_t> positions;  // They belong to the seeds under way.
@@ -192,7 +195,7 @@ int run_many(const RunCommand& command, const RunTimes& times) {
   summary.scenario = command.scenario;
   if (summary.seeds == 0) summary.vacuities.emplace_back("no seed has ended in time");
   if (summary.has_only_known_endings()) summary.vacuities.emplace_back(kOnlyKnownEndings);
-  const bool has_found = command.until_failure && summary.failure_count > 0;
+  const bool has_found = command.until_failure && summary.has_failed();
   if (was_told_to_stop()) {
     summary.notes.insert("a signal stopped the run after " + counted(summary.seeds, "seed"));
   } else if (summary.seeds < command.seeds && !has_found && command.time.count() > 0) {
@@ -272,13 +275,13 @@ void add_images_flag(cli::Command& program, std::string& folder) {
       .by_default("KEELSON_IMAGES, or `images` beside the file");
 }
 
-void add_known_flags(cli::Command& program, KnownFailures& given) {
-  program.add("--known FILE", given.path, "The list of known failures, or none")
+void add_known_flags(cli::Command& program, Policy& given) {
+  program.add("--known FILE", given.path_of_list, "The list of known failures, or none")
       .by_default("keelson-known.txt, if the repository has one");
   if (this_program().read_scenario == nullptr) return;
   const auto store = [&given](const std::string& test) -> Result<void> {
     if (test.empty()) return Error{ErrorCode::invalid_argument, "the name of the test is empty"};
-    given.tests.push_back(test);
+    given.accepted.push_back({scenarios::promise::kCommand, "", programs::kReasonOfFlag, test});
     return {};
   };
   program.add_parsed("--accept TEST", store, "Treat the failures of this test as known")
@@ -339,8 +342,8 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   app.require_commands(1);
   std::string images;
   if (parts.digest_inputs != nullptr) add_images_flag(app, images);
-  KnownFailures known;
-  add_known_flags(app, known);
+  Policy policy;
+  add_known_flags(app, policy);
   app.share_flags_with_commands();
 
   RunCommand run_command;
@@ -352,16 +355,16 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   cli::Command replay_app = app.add_command("replay", "Replay a .repro file or a node's recording");
   replay_command.add_to(replay_app);
 
-  add_shrink(app, chosen);
-  add_cause(app, chosen);
-  add_events(app, chosen);
-  add_gate(app, chosen);
-  add_show(app, chosen);
-  add_logs(app, chosen);
-  add_files(app, chosen);
-  add_bisect(app, chosen);
-  add_merge(app, chosen);
-  const cli::Command accept_app = add_accept(app, chosen);
+  add_shrink(app, chosen, policy);
+  add_cause(app, chosen, policy);
+  add_events(app, chosen, policy);
+  add_gate(app, chosen, policy);
+  add_show(app, chosen, policy);
+  add_logs(app, chosen, policy);
+  add_files(app, chosen, policy);
+  add_bisect(app, chosen, policy);
+  add_merge(app, chosen, policy);
+  const cli::Command accept_app = add_accept(app, chosen, policy);
   for (const auto& add : parts.more_commands) add(app, chosen);
   const cli::Command list_command =
       app.add_command("list", "List the built-in scenarios and the promises that they check");
@@ -374,13 +377,15 @@ int run_program(int argc, char** argv, ProgramParts parts) {
        {"to find out why two runs differ", {"bisect", "events"}}});
 
   if (const auto exit_code = app.parse(arguments)) return *exit_code;
-  command_of_flags().accepted = known.tests;
+  for (const auto& each : policy.accepted) command_of_flags().accepted.push_back(each.test);
   const auto is_complete = complete_command(/*keeps_secrets=*/arguments.front() == "init");
   if (!is_complete) return usage(is_complete.error().message);
   if (const auto usable = use_images(images); !usable) return usage(usable.error().message);
   remember_call(arguments, worker_app.is_chosen());
-  const auto is_read = use_known_failures(known.path, known.tests, accept_app.is_chosen());
+  if (worker_app.is_chosen()) return run_worker();
+  const auto is_read = read_known_failures(policy, accept_app.is_chosen());
   if (!is_read) return usage(is_read.error().message);
+  run_command.policy = replay_command.policy = policy;
   if (list_command.is_chosen()) return list();
   run_command.is_seed_given = !flag_as_given(arguments, "--seed").empty();
   if (run_app.is_chosen()) return run(run_command);
@@ -390,7 +395,7 @@ int run_program(int argc, char** argv, ProgramParts parts) {
                            : std::nullopt;
     return other ? *other : replay(replay_command);
   }
-  return worker_app.is_chosen() ? run_worker() : chosen();
+  return chosen();
 }
 
 }  // namespace keelson::simulate

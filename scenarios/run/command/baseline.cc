@@ -67,7 +67,7 @@ scenarios::Baseline summarize(const RunRecord& record, const scenarios::Chances&
         "has promised, so flush each line");
   }
   const bool may_lack_variable =
-      !record.findings.failures.empty() || (tests.is_count_known && tests.count == 0);
+      !record.failures.empty() || (tests.is_count_known && tests.count == 0);
   if (may_lack_variable && !test.left_out_variables.empty()) {
     baseline.hint_at_variables =
         scenarios::printable_text(fmt::format("if it works in your shell, pass on what it lacks "
@@ -134,11 +134,16 @@ class BaselineRuns {
 
   // A program may notice breakpoints or an agent, and must not get the blame for that.
   void try_without_places() {
-    const std::size_t failures = record_.findings.failures.size();
+    const std::size_t failures = record_.failures.size();
     if (failures == 0) return;
     const RaceOrders with_places = std::exchange(orders_.threads, {.uses_places = false});
+    const auto watched = record_.failures;
     (void)try_baseline(false);
-    if (record_.findings.failures.size() >= failures) orders_.threads = with_places;
+    if (record_.failures.size() >= failures) orders_.threads = with_places;
+    for (const auto& [fingerprint, each] : watched) {
+      if (!record_.failures.contains(fingerprint))
+        record_.found.emplace_back(each).note(scenarios::Sign::trial);
+    }
   }
 
   // Returns false if the baseline must be repeated.
@@ -152,8 +157,9 @@ class BaselineRuns {
     do {
       sim::Choices no_faults{sim::ChoicesByStream()};
       (void)run_(no_faults);
-    } while (orders_.timed_sites.end_try(!record_.findings.failures.empty()));
+    } while (orders_.timed_sites.end_try(!record_.failures.empty()));
     orders_.is_void = {};
+    record_.found = orders_.earlier.recorder->found();
     state_.test.program = adapted;
     return !is_adapted && !is_baseline_outdated();
   }
@@ -197,8 +203,11 @@ CommandBaseline make_baseline(CommandState& state, CommandDate* date,
   std::ranges::set_difference(
       state.test.program.environment, given,
       std::inserter(baseline.added_variables, baseline.added_variables.end()));
-  for (const auto& [fingerprint, test] : record.findings.failures)
+  for (const auto& [fingerprint, test] : record.failures)
     baseline.failing_anyway.insert(fingerprint);
+  baseline.failures = record.found;
+  for (scenarios::Finding& each : baseline.failures)
+    each.fails_anyway = each.has(scenarios::Sign::tested_command);
   if (date == nullptr) return baseline;
   baseline.summary.date = date->text();
   baseline.may_skip_to_new_year = !date->has_met_certificate();

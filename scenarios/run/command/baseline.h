@@ -28,6 +28,7 @@ struct CommandBaseline {
   ForwardedPorts ports = {};
   std::set<std::string> failing_anyway = {};
   AllFailures all_failures = {};
+  std::vector<scenarios::Finding> failures = {};
   bool has_run_tests = false;  // The command has ended, and does not say that no test ran.
   std::uint64_t calls = 0;
   std::string format = {};  // It is the result of format_to_list().

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstdlib>
 #include <set>
 #include <span>
@@ -13,6 +14,7 @@
 #include "core/base/text.h"
 #include "scenarios/run/command/test_formats.h"
 #include "scenarios/stage/printed_text.h"
+#include "scenarios/verdict/policy.h"
 #include "sim/kernel/code/authors.h"
 
 namespace keelson::programs {
@@ -77,6 +79,44 @@ std::string likeliest_error(const std::vector<std::string>& lines) {
   return last;
 }
 
+// A type is named like an error, or its value is in a list, as in "[Empty(), Overdrawn(3)]".
+// Runners shorten long values, and a name that has lost its start does not count.
+void add_types_of_errors(const std::string& line, std::set<std::string>& types) {
+  for (std::size_t begin = 0, end = 0; begin < line.size(); begin = ++end) {
+    while (end < line.size() && (std::isalnum(line[end] & 0xff) != 0 || line[end] == '_')) ++end;
+    const std::string name = line.substr(begin, end - begin);
+    const std::string_view before = std::string_view(line).substr(0, begin);
+    const bool is_value = line[end] == '(';
+    const bool is_in_list = is_value && (before.ends_with('[') || before.ends_with("), "));
+    const bool is_type =
+        is_in_list || (name.ends_with("Error") && name != "Error") || name.ends_with("Exception");
+    const bool is_the_assertion = name.starts_with("Assertion") && !is_value;
+    if (is_type && !is_the_assertion && std::isupper(name[0] & 0xff) != 0 &&
+        !before.ends_with("...") && !before.ends_with(']'))
+      types.insert(name);
+  }
+}
+
+// A test may collect the errors of its threads, and assert that there are none. Each type is then a
+// cause of its own. The values are in the lines of the assertion and of its difference.
+std::vector<std::string> with_types_of_errors(const std::string& cause,
+                                              const std::vector<std::string>& lines) {
+  constexpr std::string_view kLinesWithValues[] = {"*Assertion*", "E *", "- *", "+ *"};
+  std::set<std::string> types;
+  for (const std::string& line : lines) {
+    // These words begin the next exception of a chain, and only the last one has failed the test.
+    if (line.starts_with("During handling of") || line.starts_with("The above exception"))
+      types.clear();
+    if (is_one_of(line, kLinesWithValues)) add_types_of_errors(line, types);
+  }
+  std::vector<std::string> causes;
+  for (const std::string& type : types) {
+    if (cause.find(type) == cause.npos)
+      causes.push_back(cause + scenarios::kBeforeTypeOfError + type);
+  }
+  return causes.empty() ? std::vector{cause} : causes;
+}
+
 }  // namespace
 
 std::string as_cause(const std::string& words) {
@@ -93,11 +133,12 @@ std::string as_cause(const std::string& words) {
 std::vector<std::string> CauseReader::causes_of(const TestResults::Test& test) {
   const Lines lines = lines_before_logs(test.long_output);
   std::set<std::string> causes;
-  if (const std::string marked = cause_of_pytest(lines); !marked.empty()) return {as_cause(marked)};
+  if (const std::string marked = cause_of_pytest(lines); !marked.empty())
+    return with_types_of_errors(as_cause(marked), lines);
   for (const std::string& each : failed_checks(lines, test.name)) causes.insert(as_cause(each));
   const auto is_panic = [](const std::string& line) { return line.starts_with("panic: "); };
-  if (causes.empty() || std::ranges::any_of(lines, is_panic))
-    causes.insert(as_cause(last_error(lines, test.name)));
+  if (causes.empty()) return with_types_of_errors(as_cause(last_error(lines, test.name)), lines);
+  if (std::ranges::any_of(lines, is_panic)) causes.insert(as_cause(last_error(lines, test.name)));
   return {causes.begin(), causes.end()};
 }
 

@@ -232,7 +232,8 @@ class CommandRun final : public Extension {
     Command command = command_for(test_.program, "command", &CommandRun::command_ended);
     command.program.observer = watch_;
     command.program.preemptions_per_million = preemption_rate_;
-    running_ = start_check(deployment_, test_.machine, std::move(command));
+    started_at_ = context_.world.now();
+    running_ = deployment_.start(test_.machine, std::move(command));
   }
 
   // The check must know what the command had promised when the power failed.
@@ -268,17 +269,20 @@ class CommandRun final : public Extension {
         result.end == CommandResult::End::exited || result.end == CommandResult::End::timed_out;
     if (has_verdict) {
       complete_record();
-      record_.all_failures = take_verdict({.promise = scenarios::promise::kCommand,
-                                           .result = result,
-                                           .last_crash = watch_->last_crash,
-                                           .tests = record_.tests,
-                                           .was_waiting = is_waiting_for_aws(),
-                                           .facts_of_crash = watch_->facts_of_crash});
+      record_.all_failures = take_verdict(
+          {.promise = scenarios::promise::kCommand,
+           .result = result,
+           .last_crash = watch_->last_crash,
+           .tests = record_.tests,
+           .was_waiting = is_waiting_for_aws(),
+           .facts_of_crash = watch_->facts_of_crash,
+           .is_silent_since_reset = is_silent_since_reset(deployment_, test_.machine, started_at_),
+           .has_steps = watch_->processes.has_steps()});
     }
     has_finished_ = result.succeeded();
     if (has_verdict && power_loss_ && !context_.report.failed()) power_loss_->on_exit();
     // Without a check, a command that a fault has ended is tried again.
-    is_over_ = has_verdict || test_.check || result.passed_on_error;
+    is_over_ = has_verdict || test_.check;
     if (is_over_) deployment_.end_storm();
   }
 
@@ -317,8 +321,7 @@ class CommandRun final : public Extension {
 
   AllFailures take_verdict(Ending ending) {
     ending.hang = hang_.value_or(Hang{.threads = explain_panic(panic_stacks_)});
-    AllFailures all = report_ending(context_, test_, ending, orders_.earlier, record_.findings,
-                                    record_.timed_out);
+    AllFailures all = report_ending(context_, test_, ending, orders_.earlier, record_);
     if (races_ && context_.report.failed()) races_->explain_failure();
     return all;
   }
@@ -343,6 +346,7 @@ class CommandRun final : public Extension {
   std::optional<TestSurvey> survey_;
   std::shared_ptr<RunningCommand> running_;  // The last try of the command.
   std::optional<Hang> hang_;                 // It is set if the last command or check has hung.
+  sim::TrueTime started_at_;
   std::string panic_stacks_;
   std::function<std::uint32_t()> preemption_rate_;
   std::shared_ptr<CommandWatch> watch_;  // Null until the command starts.

@@ -40,6 +40,9 @@ struct RunOrders {
 struct RunRecord {
   TestResults tests = {};
   scenarios::Findings findings = {};  // It has no baseline and no coverage yet.
+  // Experiments compare these. They are the red findings of the command, by fingerprint.
+  std::map<std::string, scenarios::Finding> failures = {};
+  std::vector<scenarios::Finding> found = {};  // A baseline keeps all of its findings here.
   std::uint64_t processes = 0;
   std::uint64_t tool_processes = 0;
   bool has_ended = false;
@@ -50,7 +53,6 @@ struct RunRecord {
   RaceRecord threads = {};
   std::vector<FileLoss> losses = {};
   scenarios::RequestRecord requests = {};
-  TimedOutTests timed_out = {};
   std::uint64_t system_calls = 0;
   std::uint64_t calls_of_baseline = 0;
   AllFailures all_failures = {};  // They are those of the command, and not of its check.

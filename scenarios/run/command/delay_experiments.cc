@@ -156,7 +156,7 @@ std::uint64_t most_calls_after(const RunRecord& failed) {
 DelayExperiments::DelayExperiments(const ExperimentResult& failed, const std::string& fingerprint,
                                    const RunExperiment& run)
     : fingerprint_(fingerprint),
-      test_(failed.record.findings.failures.at(fingerprint)),
+      test_(failed.record.failures.at(fingerprint)),
       run_(run),
       spare_runs_(std::min(kSpareRuns, kSpareCalls / (failed.record.threads.calls + 1))),
       most_calls_(most_calls_after(failed.record)) {}
@@ -166,14 +166,14 @@ std::optional<ExperimentResult> DelayExperiments::run(Experiment experiment) {
   // A baseline that fails early does not tell how long a run is that passes.
   if (!test_.fails_anyway) experiment.most_calls = most_calls_;
   ExperimentResult result = run_(experiment);
-  const auto& failures = result.record.findings.failures;
+  const auto& failures = result.record.failures;
   bool has_failed = failures.contains(fingerprint_);
   // A test has not passed if it fails in another way, or if the command never came to it.
   bool has_passed = !has_failed && result.record.has_ended;
   for (const auto& [fingerprint, other] : failures) {
-    const bool is_same_test = other.name == test_.name;
+    const bool is_same_test = other.facts.test == test_.facts.test;
     if (!other.fails_anyway && (is_same_test || test_.fails_anyway)) has_passed = false;
-    has_failed |= counts_hang_ && is_same_test && other.is_unfinished && !other.name.empty();
+    has_failed |= counts_hang_ && is_same_test && other.is_unfinished && !other.facts.test.empty();
   }
   had_opposite_ = test_.fails_anyway ? has_failed : has_passed;
   if (!(test_.fails_anyway ? has_passed : has_failed)) return std::nullopt;

@@ -35,7 +35,7 @@ class DelayExperiments {
   DelayExperiments(const ExperimentResult& failed, const std::string& fingerprint,
                    const RunExperiment& run);
 
-  const scenarios::FailedTest& test() const { return test_; }
+  const scenarios::Finding& test() const { return test_; }
   // Steps that only make the report shorter stop when this is 0.
   std::uint64_t spare_runs() const { return spare_runs_; }
 
@@ -51,7 +51,7 @@ class DelayExperiments {
 
  private:
   const std::string& fingerprint_;
-  const scenarios::FailedTest& test_;
+  const scenarios::Finding& test_;
   const RunExperiment& run_;
   std::uint64_t spare_runs_;
   const std::uint64_t most_calls_;

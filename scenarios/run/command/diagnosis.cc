@@ -89,7 +89,7 @@ class NeededDelay {
 
  private:
   bool fails(const Experiment& experiment) const {
-    return run_(experiment).record.findings.failures.contains(fingerprint_);
+    return run_(experiment).record.failures.contains(fingerprint_);
   }
 
   std::optional<Duration> find_for_requests() const {
@@ -125,12 +125,12 @@ scenarios::NeededFaults drop_needless_faults(ExperimentResult& failed,
                                              const std::string& fingerprint,
                                              const RunExperiment& run,
                                              const std::function<bool()>& is_over) {
-  const std::string symptom = failed.record.findings.failures.at(fingerprint).symptom;
+  const std::string symptom = failed.record.failures.at(fingerprint).symptom;
   const std::uint64_t most_calls = most_calls_after(failed.record);
   const auto rerun =
       [&](const sim::ChoicesByStream& choices) -> std::optional<scenarios::FailingRun> {
     ExperimentResult result = run({.choices = choices, .most_calls = most_calls});
-    const auto& failures = result.record.findings.failures;
+    const auto& failures = result.record.failures;
     if (!failures.contains(fingerprint) || failures.at(fingerprint).symptom != symptom)
       return std::nullopt;
     failed = std::move(result);
@@ -149,16 +149,10 @@ scenarios::Search::Diagnoses diagnose_failure(const ExperimentResult& failed,
   const RunExperiment run = [&](const Experiment& experiment) {
     is_cut_short = is_cut_short || is_over();
     if (is_cut_short) return ExperimentResult();
-    ExperimentResult result = run_one(experiment);
-    // A wrong result must not be traded for a timeout of the same test.
-    if (result.record.has_aws && result.record.timed_out.themselves.contains(fingerprint) &&
-        !failed.record.timed_out.themselves.contains(fingerprint)) {
-      result.record.findings.failures.erase(fingerprint);
-    }
-    return result;
+    return run_one(experiment);
   };
-  const auto found = failed.record.findings.failures.find(fingerprint);
-  if (found == failed.record.findings.failures.end()) return {};
+  const auto found = failed.record.failures.find(fingerprint);
+  if (found == failed.record.failures.end()) return {};
   if (found->second.fails_anyway) {
     const Diagnosis of_threads = diagnose_threads(failed, fingerprint, run);
     return {{fingerprint, is_cut_short ? Diagnosis{.is_cut_short = true} : of_threads}};

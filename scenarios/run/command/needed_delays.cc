@@ -87,7 +87,7 @@ bool needs_order_of_threads(DelayExperiments& experiments, sim::ChoicesByStream 
 
 struct OtherSeed {
   scenarios::Diagnosis diagnosis;
-  scenarios::Findings findings;
+  std::map<std::string, scenarios::Finding> failures;
 };
 
 // Only delays at places lead to lines, and a seed may have had its effect without those.
@@ -100,7 +100,7 @@ OtherSeed explain_by_other_seed(DelayExperiments& experiments) {
     scenarios::Diagnosis found = explain_by_places(experiments, *run);
     if (found.text.empty()) continue;
     found.text += fmt::format("\n      This was shown with seed {}.", run->seed);
-    return {found, run->record.findings};
+    return {found, run->record.failures};
   }
   return {};
 }
@@ -108,10 +108,10 @@ OtherSeed explain_by_other_seed(DelayExperiments& experiments) {
 }  // namespace
 
 bool fails_alike(const RunRecord& failed, const RunRecord& other, const std::string& fingerprint) {
-  if (!other.findings.failures.contains(fingerprint)) return false;
-  const auto& causes = failed.findings.failures.at(fingerprint).facts.causes;
+  if (!other.failures.contains(fingerprint)) return false;
+  const auto& causes = failed.failures.at(fingerprint).facts.causes;
   if (causes.empty()) return true;
-  return std::ranges::find_first_of(causes, other.findings.failures.at(fingerprint).facts.causes) !=
+  return std::ranges::find_first_of(causes, other.failures.at(fingerprint).facts.causes) !=
          causes.end();
 }
 
@@ -131,7 +131,7 @@ std::set<std::string> failures_by_long_delays(const ExperimentResult& failed,
   const RaceRecord& threads = failed.record.threads;
   if (threads.place_delays.empty() && threads.delays.empty()) return {};
   std::set<std::string> found;
-  for (const auto& [fingerprint, test] : failed.record.findings.failures) {
+  for (const auto& [fingerprint, test] : failed.record.failures) {
     if (!test.is_unfinished && !test.fails_anyway) found.insert(fingerprint);
   }
   const auto keep_those_that = [&](bool fail, Experiment experiment) {
@@ -166,7 +166,7 @@ bool fails_with_short_delays(const ExperimentResult& failed, const std::string& 
 
 scenarios::Diagnosis diagnose_threads(const ExperimentResult& failed,
                                       const std::string& fingerprint, const RunExperiment& run) {
-  if (!failed.record.findings.failures.contains(fingerprint)) return {};
+  if (!failed.record.failures.contains(fingerprint)) return {};
   DelayExperiments experiments(failed, fingerprint, run);
   const bool has_places = failed.record.threads.has_places;
   if (experiments.test().fails_anyway) {
@@ -177,11 +177,11 @@ scenarios::Diagnosis diagnose_threads(const ExperimentResult& failed,
   own = PlainDelays(experiments, failed).explain();
   if (!has_places || !failed.record.requests.suspects.empty()) return own;
   if (!needs_order_of_threads(experiments, failed.choices)) return own;
-  const auto [other, findings] = explain_by_other_seed(experiments);
+  const auto [other, failures] = explain_by_other_seed(experiments);
   if (other.text.empty()) return own;
   if (other.delay_ns == 0) return other;
   // The timeout of another seed excuses this one only if the two are alike.
-  const bool is_alike = findings.failures.at(fingerprint).symptom == experiments.test().symptom &&
+  const bool is_alike = failures.at(fingerprint).symptom == experiments.test().symptom &&
                         (own.delay_ns > 0 || !fails_with_short_delays(failed, fingerprint, run));
   return is_alike ? other : own;
 }

@@ -75,7 +75,7 @@ class BoundarySearch {
 
   // A deadlock or a crash is a bug, however long the delay that leads to it.
   bool waits_for_timer() {
-    const scenarios::FailedTest& test = experiments_.test();
+    const scenarios::Finding& test = experiments_.test();
     if (test.is_unfinished || test.fails_anyway || found_.too_short < kShortDelay * 3 / 2) {
       return false;
     }

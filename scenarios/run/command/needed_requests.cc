@@ -56,7 +56,7 @@ class NeededRequests {
 
   bool fails_with(std::span<const RequestDraw> faults) {
     ExperimentResult result = run_with(faults);
-    if (!result.record.findings.failures.contains(fingerprint_)) return false;
+    if (!result.record.failures.contains(fingerprint_)) return false;
     smallest_ = std::move(result);
     return true;
   }
@@ -144,7 +144,7 @@ std::string say_needed_requests(const RunRecord& record, const std::string& fing
   if (effects.size() > kEffectsNamed) {
     effects = {fmt::format("{}, after {} other faults", effects.back(), effects.size() - 1)};
   }
-  const std::string& name = record.findings.failures.at(fingerprint).name;
+  const std::string& name = record.failures.at(fingerprint).facts.test;
   return fmt::format("{} fails when {}.", name.empty() ? "It" : name,
                      fmt::join(effects, ", and then "));
 }
@@ -176,12 +176,11 @@ scenarios::Search::Diagnoses failures_by_same_fault(const RunRecord& needed,
     for (std::uint64_t nth = first; nth < 2 * requests; nth += 2)
       choices[fault.stream].push_back({nth, fault.value});
     const RunRecord record = run({.choices = choices}).record;
-    for (const auto& [fingerprint, test] : record.findings.failures) {
-      if (test.fails_anyway || test.name.empty() ||
-          record.timed_out.themselves.contains(fingerprint))
+    for (const auto& [fingerprint, test] : record.failures) {
+      if (test.fails_anyway || test.facts.test.empty() || test.has(scenarios::Sign::timed_out))
         continue;
       found[fingerprint] = {
-          .text = fmt::format("{} fails when {}.", test.name, fault.effect),
+          .text = fmt::format("{} fails when {}.", test.facts.test, fault.effect),
           .fault = only_fault_in(needed),
           .needs = {scenarios::NeededFaults::Proof::needed, {{only_fault_in(needed)}}}};
     }

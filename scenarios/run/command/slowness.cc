@@ -107,23 +107,9 @@ bool has_run_into_limit(std::string_view output, bool was_waiting) {
   return ends_with_timeout(text, was_waiting);
 }
 
-scenarios::Findings without_slow_tests(const ExperimentResult& failed, const RunExperiment& run) {
-  const TimedOutTests& late = failed.record.timed_out;
-  scenarios::Findings findings = failed.record.findings;
-  const RunRecord quick = run({.choices = without_backoffs(failed),
-                               .longest_request_delay = std::chrono::milliseconds(1)})
-                              .record;
-  if (!quick.has_ended) return findings;
-  for (const std::string& fingerprint : late.themselves) {
-    const auto found = findings.failures.find(fingerprint);
-    if (found == findings.failures.end() || quick.findings.failures.contains(fingerprint)) continue;
-    findings.slow_tests[found->second.name] = {.delay_ns = failed.record.requests.longest_delay_ns};
-    findings.failures.erase(found);
-  }
-  for (const std::string& fingerprint : late.later_failures) {
-    if (!quick.findings.failures.contains(fingerprint)) findings.failures.erase(fingerprint);
-  }
-  return findings;
+Experiment with_fast_requests(const ExperimentResult& failed) {
+  return {.choices = without_backoffs(failed),
+          .longest_request_delay = std::chrono::milliseconds(1)};
 }
 
 }  // namespace keelson::programs

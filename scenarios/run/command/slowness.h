@@ -16,7 +16,7 @@ namespace keelson::programs {
 // evidence, because a program may just then have found a wrong result.
 bool has_run_into_limit(std::string_view output, bool was_waiting);
 
-// Returns the findings of a run without the excused failures. It makes at most one experiment.
-scenarios::Findings without_slow_tests(const ExperimentResult& failed, const RunExperiment& run);
+// Returns the same run, in which the faults of AWS cost no time.
+Experiment with_fast_requests(const ExperimentResult& failed);
 
 }  // namespace keelson::programs

@@ -7,7 +7,7 @@
 #include "scenarios/run/command/diagnosis.h"
 #include "scenarios/run/command/environment.h"
 #include "scenarios/run/command/needed_delays.h"
-#include "scenarios/run/command/seed_verdict.h"
+#include "scenarios/run/command/questions.h"
 #include "scenarios/run/command/stored_preemptions.h"
 #include "scenarios/run/command/struck_chances.h"
 #include "scenarios/run/command/suite/division.h"
@@ -24,10 +24,9 @@ constexpr std::uint64_t kSeedsToFailAlone = 64;
 // Returns nothing if the command has failed as a whole.
 std::optional<TestResults::Test> failed_test_in(const RunRecord& record,
                                                 const std::string& fingerprint) {
-  const auto failure = record.findings.failures.find(fingerprint);
-  if (failure == record.findings.failures.end() || failure->second.name.empty())
-    return std::nullopt;
-  const std::string& name = failure->second.name;
+  const auto failure = record.failures.find(fingerprint);
+  if (failure == record.failures.end() || failure->second.facts.test.empty()) return std::nullopt;
+  const std::string& name = failure->second.facts.test;
   const auto& tests = failure->second.is_unfinished ? record.tests.unfinished : record.tests.failed;
   const auto test = std::ranges::find(tests, name, &TestResults::Test::name);
   if (test != tests.end()) return *test;
@@ -52,26 +51,35 @@ std::optional<ExperimentResult> simple_failure(const std::string& fingerprint,
     calls += record.has_ended ? record.system_calls : calls_of_suite;
     std::size_t delays = record.threads.place_delays.size();
     if (delays == 0 && record.threads.has_places) delays = SIZE_MAX - 1;  // It leads to no lines.
-    if (!record.findings.failures.contains(fingerprint) || delays >= fewest) continue;
+    if (!record.failures.contains(fingerprint) || delays >= fewest) continue;
     fewest = delays;
     simplest = std::move(result);
   }
   return simplest;
 }
 
+// A diagnosis must not trade its failure for a listed one of the same test, or for a slow request.
+bool is_milder(const RunRecord& other, const RunRecord& failed, const std::string& fingerprint) {
+  if (!other.failures.contains(fingerprint)) return false;
+  const scenarios::Finding& found = other.failures.at(fingerprint);
+  return (found.awaits(scenarios::Question::need) && !fails_alike(failed, other, fingerprint)) ||
+         (other.has_aws && found.has(scenarios::Sign::timed_out) &&
+          !failed.failures.at(fingerprint).has(scenarios::Sign::timed_out));
+}
+
 class CommandSearch final : public scenarios::Search {
  public:
-  CommandSearch(TestedCommand test, std::shared_ptr<KeptResults> kept)
-      : kept_(std::move(kept)), suite_(std::move(test), kept_) {
+  CommandSearch(TestedCommand test, std::shared_ptr<KeptResults> kept,
+                std::shared_ptr<scenarios::Recorder> recorder)
+      : recorder_(std::move(recorder)), kept_(std::move(kept)), suite_(std::move(test), kept_) {
     set_up({});
   }
 
   void set_up(scenarios::SearchSetup setup) override {
-    setup_ = std::move(setup);
-    kept_->store = setup_.store;
+    kept_->store = setup.store;
     state().orders.earlier = {
-        .known = setup_.known,
-        .reader = std::make_shared<CauseReader>(folder(), setup_.list_sources)};
+        .recorder = recorder_,
+        .reader = std::make_shared<CauseReader>(folder(), setup.list_sources)};
   }
 
   void look_first(std::uint64_t seed, const Run& run) override { suite_.turn_to_seed(seed, run); }
@@ -105,30 +113,29 @@ class CommandSearch final : public scenarios::Search {
     const bool is_alone = part.is_filtered && part.tests.size() == 1;
     for (const std::string& test : part.tests)
       all.turns[test] = {1, record.all_failures.have_ended_run && !is_alone ? 1U : 0U};
-    for (auto& [fingerprint, test] : all.failures) {
-      test.seed = state().orders.threads.seed;
-      if (!test.fails_anyway) test.diagnosis.suspects = record.requests.suspects;
-    }
     return all;
   }
 
-  void judge(const sim::Choices& choices, bool wants_needs, scenarios::RunResult& result,
-             const Run& run) override {
-    if (state().record.findings.failures.empty()) return;
-    CommandState judged = state();
-    judged.record.findings =
-        judge_seed(judged.orders.threads.seed, {true, judged.record, choices.recorded()},
-                   wants_needs, setup_, result, experiments_with(run));
-    state() = std::move(judged);
+  void examine(const sim::Choices& choices, bool wants_needs,
+               std::vector<scenarios::Finding>& found, const Run& run) override {
+    if (found.empty()) return;
+    CommandState examined = state();
+    const scenarios::Policy policy = recorder_->policy();
+    answer_questions({true, examined.record, choices.recorded(), {}, examined.orders.threads.seed},
+                     wants_needs, policy, found, experiments_with(run));
+    state() = std::move(examined);
   }
 
   Diagnoses diagnose(std::uint64_t seed, const std::string& fingerprint, const Run& run,
                      const std::function<bool()>& is_over) override {
     const ExperimentResult failed = experiments_with(run)({.seed = seed});
-    if (!failed.record.findings.failures.contains(fingerprint)) return {};
+    if (!failed.record.failures.contains(fingerprint)) return {};
     const RunExperiment experiment = [&](Experiment wanted) {
       if (!wanted.choices) wanted.seed = scenarios::seed_in_part_of(seed, wanted.seed);
-      return without_known_cause(experiments_with(run)(wanted), failed.record, fingerprint);
+      ExperimentResult result = experiments_with(run)(wanted);
+      if (is_milder(result.record, failed.record, fingerprint))
+        result.record.failures.erase(fingerprint);
+      return result;
     };
     Diagnoses found;
     std::optional<ExperimentResult> alone;
@@ -138,7 +145,7 @@ class CommandSearch final : public scenarios::Search {
     suite_.turn_to_seed(seed, run);
     // A timeout of the test alone does not excuse a race in the suite.
     const auto symptom_of = [&](const ExperimentResult& each) {
-      return each.record.findings.failures.at(fingerprint).symptom;
+      return each.record.failures.at(fingerprint).symptom;
     };
     const bool is_other_cause = alone && found[fingerprint].delay_ns > 0 &&
                                 (symptom_of(*alone) != symptom_of(failed) ||
@@ -199,18 +206,6 @@ class CommandSearch final : public scenarios::Search {
     };
   }
 
-  // A new failure must not be traded for a known one of the same test.
-  ExperimentResult without_known_cause(ExperimentResult result, const RunRecord& failed,
-                                       const std::string& fingerprint) const {
-    auto& failures = result.record.findings.failures;
-    if (!failures.contains(fingerprint) || fails_alike(failed, result.record, fingerprint))
-      return result;
-    const auto& causes = failures.at(fingerprint).facts.causes;
-    if (!excuses_for(setup_.known, fingerprint, causes, std::nullopt).empty())
-      failures.erase(fingerprint);
-    return result;
-  }
-
   // Returns true if the following runs have only that test, and are much shorter for it. The
   // choices of the whole suite mean nothing there. Under AWS, its runs explain many tests at once.
   bool turn_to_failed_test(const RunRecord& whole, const std::string& fingerprint, const Run& run) {
@@ -222,9 +217,9 @@ class CommandSearch final : public scenarios::Search {
     return baseline.failing_anyway.empty() && 2 * baseline.calls <= whole.system_calls;
   }
 
+  const std::shared_ptr<scenarios::Recorder> recorder_;
   const std::shared_ptr<KeptResults> kept_;
   Suite suite_;
-  scenarios::SearchSetup setup_;
 };
 
 }  // namespace
@@ -233,7 +228,8 @@ void add_tested_command(TestedCommand test, Host host, System& system) {
   if (test.check) stop_buffering(test.program, host.program);
   const auto kept = std::make_shared<KeptResults>();
   host.program.observer = kept;
-  const auto search = std::make_shared<CommandSearch>(std::move(test), kept);
+  system.recorder = std::make_shared<scenarios::Recorder>();
+  const auto search = std::make_shared<CommandSearch>(std::move(test), kept, system.recorder);
   system.machines.push_back(std::move(host));
   system.search = search;
   system.extensions.emplace_back(

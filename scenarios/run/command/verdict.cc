@@ -6,9 +6,12 @@
 #include <algorithm>
 #include <sstream>
 
+#include "scenarios/run/command/command_run.h"
 #include "scenarios/run/command/slowness.h"
 #include "scenarios/run/command/symptom.h"
+#include "scenarios/run/deployment/exits.h"
 #include "scenarios/run/deployment/output/last_lines.h"
+#include "scenarios/run/harness/checks.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/secrets.h"
@@ -17,20 +20,15 @@ namespace keelson::programs {
 
 namespace {
 
+using scenarios::Finding;
+using scenarios::Sign;
+
 constexpr std::size_t kLossesShown = 5;
 constexpr int kExitCodeOfTimeout = 124;  // That of timeout(1).
 constexpr int kExitCodeOfAlarm = 142;    // SIGALRM has ended the command.
 constexpr int kExitCodeOfLateCurl = 28;  // With --silent, curl gives no other sign of its timeout.
 // If more tests were under way, the output does not tell which one is to blame.
 constexpr std::size_t kMaxUnfinishedTests = 3;
-
-struct OneFailure {
-  std::string kind;  // As in Report::fail().
-  scenarios::FailedTest test;
-  bool has_timed_out = false;
-  std::string short_name = {};
-  std::string long_output = {};
-};
 
 bool is_late(const CommandResult& result) {
   return result.end == CommandResult::End::timed_out;
@@ -62,108 +60,6 @@ scenarios::FailureFacts facts_of_whole(const Ending& ending) {
   return facts;
 }
 
-OneFailure failure_of_whole(const Ending& ending, Duration timeout) {
-  const CommandResult& result = ending.result;
-  std::string how =
-      is_late(result) ? "did not finish within " + scenarios::say(timeout) : describe(result);
-  if (const auto& at = ending.hang.deadlocked_at) {
-    how = "has been deadlocked since " + scenarios::say(sim::TrueTime{at->ns / 1000 * 1000});
-  }
-  std::string reason = scenarios::stated_reason(result.output);
-  if (reason.empty() && has_crashed(ending)) reason = ending.last_crash;
-  const scenarios::FailureFacts facts = facts_of_whole(ending);
-  return {is_late(result) ? "timeout" : how + scenarios::reason_suffix(result.output),
-          {.message = fmt::format("{}the {} {}{}{}{}{}{}", ending.prelude, ending.promise, how,
-                                  reason.empty() ? "" : ": ", reason, losses_as_text(ending.losses),
-                                  ending.hang.threads.lines, quote_as_text(facts.output.front())),
-           .is_unfinished = is_late(result) || has_crashed(ending),
-           .symptom = symptom_in(result.output),
-           .facts = facts},
-          result.exit_code == kExitCodeOfTimeout || result.exit_code == kExitCodeOfAlarm ||
-              (result.exit_code == kExitCodeOfLateCurl && ending.was_waiting) ||
-              has_run_into_limit(result.output, ending.was_waiting)};
-}
-
-OneFailure failure_of_test(const TestResults::Test& test, const Ending& ending) {
-  const std::string reason = scenarios::stated_reason(test.output);
-  std::string message = fmt::format("the test '{}' failed{}{}{}", test.name,
-                                    ending.result.succeeded() ? ", and passed only on a retry" : "",
-                                    reason.empty() ? "" : ": ", reason);
-  scenarios::FailureFacts facts = scenarios::facts_in(test.output);
-  if (!test.output.empty()) {
-    scenarios::Quote& quote = facts.output.emplace_back(scenarios::Quote{"the test"});
-    std::istringstream lines(test.output);
-    for (std::string line; std::getline(lines, line);) quote.lines.push_back(line);
-    message += quote_as_text(quote, "output");
-  } else if (ending.tests.failed.size() == 1) {
-    facts.output = facts_of_whole(ending).output;
-    message += quote_as_text(facts.output.front());
-  }
-  return {
-      "test " + test.name,
-      {.name = test.name, .message = message, .symptom = symptom_in(test.output), .facts = facts},
-      has_run_into_limit(test.output, test.was_waiting),
-      test.short_name,
-      test.long_output};
-}
-
-// A hang or a crash comes first, so that no failed assertion hides it.
-std::vector<OneFailure> failures_in(const Ending& ending, const OneFailure& whole) {
-  std::vector<OneFailure> failures;
-  TestResults tests = ending.tests;
-  if (ending.result.succeeded()) {
-    for (const TestResults::Test& test : tests.failed) {
-      if (test.was_retried) failures.push_back(failure_of_test(test, ending));
-    }
-    return failures;
-  }
-  if (tests.unfinished.empty()) {
-    for (const std::string& name : ending.hang.threads.tests) {
-      // A test that panics by itself has been reported as failed.
-      const auto is_it = [&](const auto& each) {
-        return each.name.find(name) != std::string::npos;
-      };
-      if (std::ranges::none_of(tests.failed, is_it)) tests.unfinished.push_back({name});
-    }
-  }
-  if (tests.unfinished.size() <= kMaxUnfinishedTests) {
-    for (const TestResults::Test& test : tests.unfinished) {
-      const std::string message =
-          fmt::format("in the test '{}', {}", test.name, whole.test.message);
-      failures.push_back({"unfinished test " + test.name,
-                          {.name = test.name,
-                           .message = message,
-                           .is_unfinished = true,
-                           .facts = whole.test.facts},
-                          whole.has_timed_out,
-                          test.short_name});
-    }
-  }
-  const bool is_unexplained =
-      tests.failed.empty() || !tests.unfinished.empty() || whole.test.is_unfinished;
-  if (failures.empty() && is_unexplained) failures.push_back(whole);
-  for (const TestResults::Test& test : tests.failed)
-    failures.push_back(failure_of_test(test, ending));
-  return failures;
-}
-
-// Only the report knows what the scenario accepts. It also counts the accepted failure.
-bool is_accepted(scenarios::RunContext& context, const std::string& promise,
-                 const OneFailure& failure) {
-  const auto is_excused = [&](const std::string& message) {
-    context.fail(promise, failure.kind, message, failure.test.facts);
-    const bool has_failed = context.report.failed();
-    context.report.withdraw_failure();
-    return !has_failed;
-  };
-  std::string message = failure.test.message;
-  if (is_excused(message)) return true;
-  // An [[accept]] may quote the message of a release that named tests without their files.
-  const std::size_t at = message.find("'" + failure.test.name + "'");
-  return at != std::string::npos && !failure.short_name.empty() &&
-         is_excused(message.replace(at + 1, failure.test.name.size(), failure.short_name));
-}
-
 std::vector<std::string> causes_of_hang(const Ending& ending) {
   std::vector<std::string> causes;
   for (const std::string& function : ending.hang.threads.functions) {
@@ -173,11 +69,8 @@ std::vector<std::string> causes_of_hang(const Ending& ending) {
   return causes;
 }
 
-std::vector<std::string> causes_of(const OneFailure& failure, const Ending& ending,
-                                   CauseReader& reader) {
-  const scenarios::FailedTest& test = failure.test;
-  if (!test.name.empty() && !test.is_unfinished)
-    return reader.causes_of({.name = test.name, .long_output = failure.long_output});
+std::vector<std::string> causes_of_end(const Finding& test, const Ending& ending,
+                                       CauseReader& reader) {
   // Go ends a test that hangs with a panic, whose stacks may push its reason out of the output.
   const std::string reason = scenarios::stated_reason(ending.result.output);
   const bool is_hang_of_go = !ending.hang.threads.functions.empty() &&
@@ -192,88 +85,179 @@ std::vector<std::string> causes_of(const OneFailure& failure, const Ending& endi
   // The rest of the output may belong to other tests.
   const std::string& output = ending.result.output;
   const std::size_t panic = output.rfind("\npanic: ");
-  return reader.causes_of({.name = test.name,
+  return reader.causes_of({.name = test.facts.test,
                            .long_output = reason.empty()
                                               ? scenarios::last_line_of(output)
                                               : output.substr(panic == output.npos ? 0 : panic)});
 }
 
-// It also counts the accepted failure.
-bool is_known_or_accepted(scenarios::RunContext& context, const std::string& promise,
-                          const OneFailure& failure, const EarlierFailures& earlier,
-                          scenarios::Findings& findings) {
-  const std::string fingerprint = promise + "/" + failure.kind;
-  const std::vector<std::string>& causes = failure.test.facts.causes;
-  const auto excuses = excuses_for(earlier.known, fingerprint, causes, "");
-  for (const auto& entry : excuses) context.report.evidence().accepted[entry.text()] = 1;
-  if (!excuses.empty()) return true;
-  if (!is_accepted(context, promise, failure)) return false;
-  if (!failure.test.name.empty())
-    findings.accepted_causes[fingerprint].insert(causes.begin(), causes.end());
-  return true;
+Finding failure_of_whole(const Ending& ending, const TestedCommand& test) {
+  const CommandResult& result = ending.result;
+  std::string how =
+      is_late(result) ? "did not finish within " + scenarios::say(test.timeout) : describe(result);
+  if (const auto& at = ending.hang.deadlocked_at) {
+    how = "has been deadlocked since " + scenarios::say(sim::TrueTime{at->ns / 1000 * 1000});
+  }
+  std::string reason = scenarios::stated_reason(result.output);
+  if (reason.empty() && has_crashed(ending)) reason = ending.last_crash;
+  const scenarios::FailureFacts facts = facts_of_whole(ending);
+  Finding whole(ending.promise,
+                is_late(result) ? "timeout" : how + scenarios::reason_suffix(result.output),
+                fmt::format("{}the {} {}{}{}{}{}{}", ending.prelude, ending.promise, how,
+                            reason.empty() ? "" : ": ", reason, losses_as_text(ending.losses),
+                            ending.hang.threads.lines, quote_as_text(facts.output.front())),
+                facts);
+  whole.is_unfinished = is_late(result) || has_crashed(ending);
+  whole.symptom = symptom_in(result.output);
+  whole.note(Sign::timed_out, result.exit_code == kExitCodeOfTimeout ||
+                                  result.exit_code == kExitCodeOfAlarm ||
+                                  (result.exit_code == kExitCodeOfLateCurl && ending.was_waiting) ||
+                                  has_run_into_limit(result.output, ending.was_waiting));
+  if (is_late(result) || ending.promise == scenarios::promise::kCheck) return whole;
+  whole.signs.merge(signs_in(result.output, result.exit_code));
+  whole.note(Sign::gave_up, test.check && !whole.is_unfinished);  // The check is the test then.
+  whole.note(Sign::disk_error, result.had_disk_error);
+  const std::optional<bool>& is_silent = ending.is_silent_since_reset;
+  whole.note(Sign::reset, is_silent && (*is_silent || ends_with_network_error(result.output)));
+  return whole;
+}
+
+// A test that has failed before the reset must not share the excuse of a later one.
+bool passes_on_reset(const TestResults::Test& test, const Ending& ending) {
+  if (!ending.is_silent_since_reset) return false;
+  const scenarios::Signs signs = signs_in(test.output);
+  if (signs.contains(Sign::blames_network) && !signs.contains(Sign::admits_bug)) return true;
+  return *ending.is_silent_since_reset && test.name == ending.tests.failed.back().name;
+}
+
+Finding failure_of_test(const TestResults::Test& test, const Ending& ending, CauseReader& reader) {
+  const std::string reason = scenarios::stated_reason(test.output);
+  std::string message = fmt::format(
+      "the test '{}' failed{}{}{}", test.name,
+      ending.result.succeeded() && test.was_retried ? ", and passed only on a retry" : "",
+      reason.empty() ? "" : ": ", reason);
+  scenarios::FailureFacts facts = scenarios::facts_in(test.output);
+  if (!test.output.empty()) {
+    scenarios::Quote& quote = facts.output.emplace_back(scenarios::Quote{"the test"});
+    std::istringstream lines(test.output);
+    for (std::string line; std::getline(lines, line);) quote.lines.push_back(line);
+    message += quote_as_text(quote, "output");
+  } else if (ending.tests.failed.size() == 1) {
+    facts.output = facts_of_whole(ending).output;
+    message += quote_as_text(facts.output.front());
+  }
+  facts.test = test.name;
+  facts.causes = reader.causes_of(test);
+  Finding finding(ending.promise, "test " + test.name, message, facts);
+  finding.short_name = test.short_name;
+  finding.symptom = symptom_in(test.output);
+  finding.note(Sign::timed_out, has_run_into_limit(test.output, test.was_waiting));
+  finding.note(Sign::reset, passes_on_reset(test, ending));
+  finding.note(Sign::inside_command, ending.result.succeeded() && !test.was_retried);
+  return finding;
+}
+
+// Returns the failures of a command that has not succeeded, apart from those that its tests report.
+std::vector<Finding> failures_of_end(const Ending& ending, const Finding& whole,
+                                     CauseReader& reader) {
+  std::vector<Finding> failures;
+  TestResults tests = ending.tests;
+  if (tests.unfinished.empty()) {
+    for (const std::string& name : ending.hang.threads.tests) {
+      // A test that panics by itself has been reported as failed.
+      const auto is_it = [&](const auto& each) {
+        return each.name.find(name) != std::string::npos;
+      };
+      if (std::ranges::none_of(tests.failed, is_it)) tests.unfinished.push_back({name});
+    }
+  }
+  if (tests.unfinished.size() <= kMaxUnfinishedTests) {
+    for (const TestResults::Test& test : tests.unfinished) {
+      Finding& finding = failures.emplace_back(
+          ending.promise, "unfinished test " + test.name,
+          fmt::format("in the test '{}', {}", test.name, whole.message), whole.facts);
+      finding.facts.test = test.name;
+      finding.short_name = test.short_name;
+      finding.is_unfinished = true;
+      finding.note(Sign::timed_out, whole.has(Sign::timed_out));
+    }
+  }
+  const bool is_unexplained =
+      tests.failed.empty() || !tests.unfinished.empty() || whole.is_unfinished;
+  if (failures.empty() && is_unexplained) failures.push_back(whole);
+  for (Finding& each : failures) each.facts.causes = causes_of_end(each, ending, reader);
+  return failures;
+}
+
+// A failure that the baseline has too matters least, and is not the fault of a timeout.
+void compare_with_baseline(std::vector<Finding>& failures,
+                           const std::set<std::string>& of_baseline) {
+  bool is_after_timeout = false;
+  for (Finding& each : failures) {
+    each.fails_anyway = of_baseline.contains(each.fingerprint);
+    if (each.fails_anyway) {
+      add_to_message(each, "\n  It also fails without any fault.");
+      each.facts.needs.proof = scenarios::NeededFaults::Proof::needed;
+    } else if (each.has(Sign::timed_out)) {
+      is_after_timeout |= !each.is_unfinished;  // Such a test is listed first, but ran last.
+    } else {
+      each.note(Sign::after_timeout, is_after_timeout);
+    }
+  }
+  std::stable_partition(failures.begin(), failures.end(), std::not_fn(&Finding::fails_anyway));
 }
 
 }  // namespace
 
 AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& test,
-                          const Ending& ending, const EarlierFailures& earlier,
-                          scenarios::Findings& findings, TimedOutTests& timed_out) {
+                          const Ending& ending, const EarlierFailures& earlier, RunRecord& record) {
   const auto cleaned = [&](std::string_view text) {
     return scenarios::printable_text(
         scenarios::without_secrets(std::string(text), test.program.environment));
   };
   context.report.checked(ending.promise);
   ++context.report.evidence().operations;
-  const bool has_passed =
-      ending.result.succeeded() &&
-      std::ranges::none_of(ending.tests.failed, &TestResults::Test::was_retried);
-  if (has_passed && !ending.tests.failed.empty()) {
-    context.report.warn(
-        cleaned(fmt::format("the command exited with 0, although it says that the test '{}' failed",
-                            ending.tests.failed.front().name)));
-  }
-  if (has_passed || context.report.failed()) return {};
+  const bool has_succeeded = ending.result.succeeded();
+  if ((has_succeeded && ending.tests.failed.empty()) || context.report.failed()) return {};
 
-  const OneFailure whole = failure_of_whole(ending, test.timeout);
-  findings.fingerprint_of_command = ending.promise + "/" + cleaned(whole.kind);
-  const packaged::Program& program =
-      test.check && ending.promise == scenarios::promise::kCheck ? *test.check : test.program;
-  std::vector<OneFailure> failures;
-  AllFailures all{.have_ended_run = ending.tests.has_stopped_early};
-  bool is_after_timeout = false;
-  for (OneFailure each : failures_in(ending, whole)) {
-    for (std::string* const text : {&each.kind, &each.test.name, &each.test.message})
-      *text = cleaned(*text);
-    each.test.facts.test = each.test.name;
-    each.test.facts.machines = {test.machine};
-    if (each.test.facts.program.empty()) each.test.facts.program = program.path;
-    each.test.facts.causes = causes_of(each, ending, *earlier.reader);
-    each.test.facts.clean(cleaned);
-    all.fingerprints.insert(ending.promise + "/" + each.kind);
-    all.have_ended_run |=
-        each.test.is_unfinished || (each.test.name.empty() && ending.tests.count == 0);
-    each.test.fails_anyway = earlier.of_baseline.contains(ending.promise + "/" + each.kind);
-    if (each.test.fails_anyway) {
-      each.test.message += "\n  It also fails without any fault.";
-      each.test.facts.needs.proof = scenarios::NeededFaults::Proof::needed;
-    } else if (each.has_timed_out) {
-      timed_out.themselves.insert(ending.promise + "/" + each.kind);
-      is_after_timeout |= !each.test.is_unfinished;  // Such a test is listed first, but ran last.
-    } else if (is_after_timeout) {
-      timed_out.later_failures.insert(ending.promise + "/" + each.kind);
-    }
-    if (!is_known_or_accepted(context, ending.promise, each, earlier, findings))
-      failures.push_back(std::move(each));
+  // A hang or a crash comes first, so that no failed assertion hides it.
+  const Finding whole = failure_of_whole(ending, test);
+  record.findings.fingerprint_of_command = cleaned(whole.fingerprint);
+  std::vector<Finding> failures;
+  if (!has_succeeded) failures = failures_of_end(ending, whole, *earlier.reader);
+  for (const TestResults::Test& each : ending.tests.failed)
+    failures.push_back(failure_of_test(each, ending, *earlier.reader));
+  const bool is_check = ending.promise == scenarios::promise::kCheck;
+  for (Finding& each : failures) {
+    each.facts.machines = {test.machine};
+    if (each.facts.program.empty())
+      each.facts.program = (test.check && is_check ? *test.check : test.program).path;
+    each.facts.clean(cleaned);
+    for (std::string* const text : {&each.fingerprint, &each.message}) *text = cleaned(*text);
+    each.note(Sign::tested_command);
+    each.note(Sign::ends_run, test.check && !is_check);
+    each.note(Sign::may_end_steps, ending.has_steps && !has_succeeded);
   }
-  if (failures.empty()) return all;
-  std::stable_partition(failures.begin(), failures.end(),
-                        [](const auto& each) { return !each.test.fails_anyway; });
-  OneFailure& first = failures.front();
-  first.test.is_first = true;
-  findings.seeds_failing_anyway = first.test.fails_anyway ? 1 : 0;
-  for (const OneFailure& each : failures)
-    findings.failures.emplace(ending.promise + "/" + each.kind, each.test);
-  context.fail(ending.promise, first.kind, first.test.message, first.test.facts);
+  compare_with_baseline(failures, earlier.of_baseline);
+
+  AllFailures all;
+  for (const Finding& failure : failures) {
+    const Finding each = earlier.recorder->record(failure);
+    if (each.has(Sign::inside_command)) {
+      if (&failure == &failures.front())
+        context.report.warn(
+            fmt::format("the command exited with 0, although it says that the test '{}' failed",
+                        each.facts.test));
+      continue;
+    }
+    if (each.decision.rule == scenarios::Rule::reset) warn_of_reset(context.report, test.machine);
+    if (!each.is_excused()) record.failures.emplace(each.fingerprint, each);
+    all.fingerprints.insert(each.fingerprint);
+    // After an error that it was right to pass on, a command with a check is tested by that.
+    if (each.decision.rule == scenarios::Rule::disk_error) continue;
+    all.have_ended_run |= ending.tests.has_stopped_early || each.is_unfinished ||
+                          (each.facts.test.empty() && ending.tests.count == 0);
+  }
   return all;
 }
 

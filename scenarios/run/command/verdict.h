@@ -1,7 +1,8 @@
-// Turns the end of a tested command, or of its check, into one failure for each failed test.
+// Turns the end of a tested command, or of its check, into one finding for each failed test.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -13,8 +14,8 @@
 #include "scenarios/run/command/tested_command.h"
 #include "scenarios/run/deployment/command.h"
 #include "scenarios/stage/findings.h"
-#include "scenarios/stage/known_cause.h"
 #include "scenarios/stage/scenario.h"
+#include "scenarios/verdict/recorder.h"
 
 namespace keelson::programs {
 
@@ -27,18 +28,14 @@ struct Ending {
   std::vector<FileLoss> losses = {};
   Hang hang = {};            // Its threads may also be those of a Go program that has panicked.
   bool was_waiting = false;  // It ended while the latest request was being delayed.
-  scenarios::FailureFacts facts_of_crash = {};  // They belong to `last_crash`.
-};
-
-// Both are sets of fingerprints. They include accepted failures, but none of the baseline.
-struct TimedOutTests {
-  std::set<std::string> themselves = {};
-  std::set<std::string> later_failures = {};
+  scenarios::FailureFacts facts_of_crash = {};     // They belong to `last_crash`.
+  std::optional<bool> is_silent_since_reset = {};  // See checks.h.
+  bool has_steps = false;                          // See CommandProcesses.
 };
 
 // The verdict compares failures with these.
 struct EarlierFailures {
-  std::vector<scenarios::KnownCause> known = {};
+  std::shared_ptr<scenarios::Recorder> recorder = {};
   std::set<std::string> of_baseline = {};  // These fingerprints lack the accepted failures.
   std::shared_ptr<CauseReader> reader = {};
 };
@@ -49,10 +46,10 @@ struct AllFailures {
   bool have_ended_run = false;  // Some tests may not have begun.
 };
 
-// Adds the failures that the scenario does not accept to `findings`, and fails the run with the
-// one that matters most. An entry with a narrow need accepts nothing yet.
+struct RunRecord;
+
+// Records each failure, the one that matters most first, and notes the red ones in `record`.
 AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& test,
-                          const Ending& ending, const EarlierFailures& earlier,
-                          scenarios::Findings& findings, TimedOutTests& timed_out);
+                          const Ending& ending, const EarlierFailures& earlier, RunRecord& record);
 
 }  // namespace keelson::programs

@@ -42,7 +42,9 @@ class Execution {
       if (result_.output.size() > 2 * kMaxOutputBytes) keep_last_bytes(result_.output);
       if (command.program.on_output) command.program.on_output(descriptor, bytes);
     };
-    result_.exit_code = runner.run(env, machine, host, std::move(program)).exit_code;
+    const Runner::End end = runner.run(env, machine, host, std::move(program));
+    result_.exit_code = end.exit_code;
+    result_.had_disk_error = end.had_disk_error;
     kill_ = nullptr;
     // A machine that shuts down sends SIGTERM to commands, too. That is not their failure.
     if (!env.stop_requested.is_set()) result_.end = killed_as_.value_or(CommandResult::End::exited);

@@ -2,9 +2,6 @@
 #include "scenarios/run/deployment/crash.h"
 
 #include <fmt/format.h>
-#include <fnmatch.h>
-
-#include <algorithm>
 
 #include "scenarios/run/deployment/threads/hang_report.h"
 #include "scenarios/stage/printed_text.h"
@@ -20,16 +17,6 @@ std::string base_name(const std::string& path) {
 }
 
 }  // namespace
-
-bool is_allowed(const packaged::ProcessCrash& crash, const System& system) {
-  const auto covers = [&](const AllowedCrash& allowed) {
-    const bool is_path = allowed.program.starts_with('/');
-    const std::string name = is_path ? crash.executable : base_name(crash.executable);
-    return fnmatch(allowed.program.c_str(), name.c_str(), 0) == 0 &&
-           (allowed.signal.empty() || allowed.signal == crash.signal);
-  };
-  return system.may_crash || std::ranges::any_of(system.allowed_crashes, covers);
-}
 
 std::string reason_for(const packaged::ProcessCrash& crash, const Printed& printed) {
   std::string reason = scenarios::stated_reason(printed.within(1s));

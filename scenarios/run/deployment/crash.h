@@ -1,16 +1,13 @@
-// Decides whether a process may crash, and tells one crash from another.
+// Tells one crash from another.
 #pragma once
 
 #include <string>
 
 #include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/stage/failure.h"
-#include "scenarios/system/system.h"
 #include "sim/kernel/process_crash.h"
 
 namespace keelson::programs {
-
-bool is_allowed(const packaged::ProcessCrash& crash, const System& system);
 
 // Returns what the program said about the crash, such as a failed assertion, or an empty string.
 std::string reason_for(const packaged::ProcessCrash& crash, const Printed& printed);

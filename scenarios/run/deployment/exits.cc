@@ -4,9 +4,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <csignal>
 #include <sstream>
 #include <vector>
 
+#include "scenarios/run/deployment/recording.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
 
@@ -26,6 +28,42 @@ constexpr std::string_view kUncaughtMarks[] = {"\nNode.js v", "Unhandled excepti
 // With these, a program says that it has a bug. No other word of the message can excuse that.
 constexpr std::string_view kBugMarks[] = {"assert", "panic", "check failed", "fatal error",
                                           "trap: "};
+
+// C libraries and runtimes say this when a program has misused memory, which is never on purpose.
+constexpr std::string_view kMemoryMarks[] = {"double free",
+                                             "free(): ",
+                                             "malloc(): ",
+                                             "realloc(): ",
+                                             "munmap_chunk(): ",
+                                             "malloc_consolidate(): ",
+                                             "malloc assertion",
+                                             "sysmalloc",
+                                             "corrupted size",
+                                             "corrupted double-linked",
+                                             "stack smashing",
+                                             "overflow detected",
+                                             "segmentation fault",
+                                             "sigsegv",
+                                             "sanitizer",
+                                             "pure virtual method",
+                                             "runtime error: ",
+                                             "concurrent map",
+                                             "nullpointerexception",
+                                             "nullreferenceexception",
+                                             "index out of bounds",
+                                             "outofboundsexception",
+                                             "stack overflow"};
+
+constexpr std::string_view kDiskMarks[] = {"input/output error",
+                                           "i/o error",
+                                           "no space left",
+                                           "eio",
+                                           "enospc",
+                                           "disk",
+                                           "oserror",
+                                           "ioerror",
+                                           "ioexception",
+                                           "syncfailed"};
 
 // An exception comes from the network if the name of its type has one of these,
 constexpr std::string_view kNetworkTypes[] = {
@@ -129,30 +167,50 @@ bool ends_with_network_error(std::string_view output) {
          is_network_exception(scenarios::last_line_of(output));
 }
 
-void report_exit(scenarios::RunContext& context, const ErrorExit& exit) {
-  const scenarios::StatedReason reason = scenarios::reason_in(exit.last_words);
-  const bool is_uncaught = !reason.text.empty() || has_any(exit.last_words, kUncaughtMarks);
-  const bool has_lost_peer =
-      is_uncaught
-          ? !admits_bug(reason) &&
-                is_network_exception(reason.text.empty() ? exit.last_words : reason.words)
-          : has_any(scenarios::in_lower_case(scenarios::last_line_of(exit.last_words)), kPeerMarks);
+scenarios::Signs signs_in(std::string_view last_words, int exit_code) {
+  using scenarios::in_lower_case, scenarios::Sign;
+  const scenarios::StatedReason reason = scenarios::reason_in(last_words);
+  const bool is_uncaught = !reason.text.empty() || has_any(last_words, kUncaughtMarks);
+  const std::string last_line = scenarios::last_line_of(last_words);
+  const std::string error = !is_uncaught          ? last_line
+                            : reason.text.empty() ? std::string(last_words)
+                                                  : reason.words;
+  const auto is_by = [&](std::initializer_list<int> signals) {
+    return std::ranges::count(signals, exit_code - 128) > 0;
+  };
+  scenarios::Finding read;
+  read.note(Sign::uncaught, is_uncaught);
+  read.note(Sign::admits_bug, admits_bug(reason) || is_by({SIGABRT, SIGILL, SIGTRAP}));
+  read.note(Sign::memory_error, has_any(in_lower_case(error + "\n" + last_line), kMemoryMarks) ||
+                                    is_by({SIGSEGV, SIGBUS, SIGFPE}));
+  read.note(Sign::blames_disk, has_any(in_lower_case(error), kDiskMarks));
+  read.note(Sign::blames_network,
+            is_uncaught ? is_network_exception(error) : has_any(in_lower_case(error), kPeerMarks));
+  read.note(Sign::killed, is_by({SIGHUP, SIGINT, SIGQUIT, SIGKILL, SIGTERM}));
+  return read.signs;
+}
+
+void report_exit(scenarios::RunContext& context, const ErrorExit& exit, const System& system) {
+  using scenarios::Sign;
+  const std::string reason = scenarios::stated_reason(exit.last_words);
   const std::string what =
       fmt::format("{} ended by itself with exit code {}", exit.name, exit.code);
   const std::string gist = scenarios::reason_suffix(exit.last_words);
-  // A service that may retry at its start can still be doing so when the storm begins.
-  const bool has_no_excuse = !exit.follows_fault && !exit.service.may_exit_at_start;
-  if ((is_uncaught && !has_lost_peer) || has_no_excuse) {
-    return context.fail(scenarios::promise::kProgram,
-                        fmt::format("exit code {}{}", exit.code, gist),
-                        fmt::format("{}, which no fault explains{}{}{}", what,
-                                    reason.text.empty() ? "" : ": ", reason.text, exit.last_lines),
-                        exit.facts);
-  }
+  scenarios::Finding finding(scenarios::promise::kProgram,
+                             fmt::format("exit code {}{}", exit.code, gist),
+                             fmt::format("{}, which no fault explains{}{}{}", what,
+                                         reason.empty() ? "" : ": ", reason, exit.last_lines),
+                             exit.facts, exit.signs);
+  finding.signs.merge(signs_in(exit.last_words, exit.code));
+  finding.note(Sign::exit);
+  finding.note(Sign::after_fault, exit.follows_fault);
+  finding.note(Sign::may_retry_start, exit.service.may_exit_at_start);
+  if (record_finding(context, system, finding) != scenarios::Rule::restart) return;
   if (exit.service.restart == Restart::never) {
     context.report.warn(fmt::format(
         "{}{}. It has no restart policy, so it stayed down until the storm ended.", what, gist));
-  } else if (is_uncaught || !has_lost_peer || !exit.follows_fault) {
+  } else if (finding.has(Sign::uncaught) || !finding.has(Sign::blames_network) ||
+             !exit.follows_fault) {
     context.report.warn(fmt::format("{}{}. It was restarted.", what, gist));
   }
 }

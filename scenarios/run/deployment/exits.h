@@ -1,6 +1,5 @@
-// Decides what it means when a service exits with an error after the storm has begun. Most
-// languages crash that way, and not by a signal. But some correct programs exit when they lose a
-// peer, and leave the rest to their supervisor. docs/testing/deployments.md has the rules.
+// Reads the last words of a program that exits with an error. Most languages crash that way, and
+// not by a signal. But some correct programs exit when they lose a peer or their disk fails.
 #pragma once
 
 #include <deque>
@@ -11,6 +10,7 @@
 #include "scenarios/stage/failure.h"
 #include "scenarios/stage/scenario.h"
 #include "scenarios/system/system.h"
+#include "scenarios/verdict/finding.h"
 
 namespace keelson::programs {
 
@@ -33,6 +33,7 @@ struct ErrorExit {
   std::string last_lines;      // For the message of a failure.
   bool follows_fault = false;  // A fault has had an effect somewhere in the system.
   scenarios::FailureFacts facts = {};
+  scenarios::Signs signs = {};  // They say what else has happened to the service.
 };
 
 // Works like reason_suffix(), but has both lines if a program names its error and then says bye.
@@ -41,7 +42,10 @@ std::string cause_suffix(std::string_view last_words);
 // True if the output ends with an error of a connection, and has no failed assertion or panic.
 bool ends_with_network_error(std::string_view output);
 
-// Fails the run, adds a warning, or does nothing if a lost peer explains the exit.
-void report_exit(scenarios::RunContext& context, const ErrorExit& exit);
+// Returns what the words say, and the exit code as a shell has it.
+scenarios::Signs signs_in(std::string_view last_words, int exit_code = 0);
+
+// Records the exit. If it is excused for a restart that no lost peer explains, it adds a warning.
+void report_exit(scenarios::RunContext& context, const ErrorExit& exit, const System& system = {});
 
 }  // namespace keelson::programs

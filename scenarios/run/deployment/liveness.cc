@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "scenarios/run/deployment/recording.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
 
@@ -53,18 +54,26 @@ std::vector<ServiceTrouble> wait_for_all(scenarios::RunContext& context,
   return {};
 }
 
-void demand_of_all(scenarios::RunContext& context, const std::deque<Supervisor>& nodes,
-                   Duration within, std::string_view when, const Check& check) {
+void demand_of_all(Deployment& deployment, const std::deque<Supervisor>& nodes, Duration within,
+                   std::string_view when, const Check& check) {
   // A service that starts just in time still needs the time to show that it stays up.
   within += kStableAfter;
-  for (const ServiceTrouble& trouble : wait_for_all(context, nodes, within, check)) {
-    context.fail(
+  std::vector<scenarios::Finding> found;
+  for (const ServiceTrouble& trouble : wait_for_all(deployment.context(), nodes, within, check)) {
+    found.emplace_back(
         scenarios::promise::kAlive,
         fmt::format("{} after the {}: {}", trouble.service, when, trouble.what),
         fmt::format("{} after the {}, {} {}{}", scenarios::say(within), when, trouble.service,
                     trouble.what, quote_as_text(trouble.facts.output.front())),
         trouble.facts);
   }
+  if (found.empty()) return;
+  // Only one failure ends the run, and an excused one must not take the place of another.
+  const System& system = deployment.system();
+  const scenarios::Policy policy = system.recorder ? system.recorder->policy() : policy_of(system);
+  const scenarios::Finding& worst = *std::ranges::min_element(
+      found, {}, [&](const auto& each) { return decide(each, policy).rule; });
+  deployment.context().fail(worst.oracle, worst.kind(), worst.message, worst.facts);
 }
 
 std::string why_down(const Status& status) {
@@ -108,7 +117,7 @@ void wait_for_servers(Deployment& deployment, const std::deque<Supervisor>& node
 }
 
 void check_alive_before_storm(Deployment& deployment, std::deque<Supervisor>& nodes) {
-  demand_of_all(deployment.context(), nodes, deployment.system().start_within, "start",
+  demand_of_all(deployment, nodes, deployment.system().start_within, "start",
                 [](const Supervisor&, const Status& status) {
                   return status.has_exited ? why_down(status) : "";
                 });
@@ -119,13 +128,24 @@ void check_alive_after_storm(Deployment& deployment, const std::deque<Supervisor
                              const std::function<bool(const Supervisor&)>& is_excused) {
   const System& system = deployment.system();
   deployment.context().report.checked(scenarios::promise::kAlive);
-  demand_of_all(deployment.context(), nodes,
-                std::max(system.start_within, deployment.time_to_recover()), "storm",
-                [&](const Supervisor& node, const Status& status) {
+  demand_of_all(deployment, nodes, std::max(system.start_within, deployment.time_to_recover()),
+                "storm", [&](const Supervisor& node, const Status& status) {
                   if (is_excused(node)) return std::string();
                   const std::string why = why_down(status);
                   return why.empty() ? why_closed(status, nodes) : why;
                 });
+  for (const Supervisor& node : nodes) {
+    for (const Status& status : node.statuses()) {
+      if (!is_excused(node) || !status.has_exited || why_down(status).empty()) continue;
+      const std::string what = fmt::format("{} after the storm: {}", status.name, why_down(status));
+      (void)record_finding(deployment.context(), system,
+                           {scenarios::promise::kAlive,
+                            what,
+                            what,
+                            {.machines = {node.host().name}},
+                            {scenarios::Sign::damaged_disk}});
+    }
+  }
 }
 
 }  // namespace keelson::programs

@@ -7,8 +7,10 @@
 
 #include "scenarios/run/deployment/crash.h"
 #include "scenarios/run/deployment/deployment.h"
+#include "scenarios/run/deployment/exits.h"
 #include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/run/deployment/output/printed.h"
+#include "scenarios/run/deployment/recording.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
 #include "sim/kernel/container.h"
@@ -117,30 +119,39 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
   if (printed.sanitizer_reported_at() > crashed_at) crashed_at = printed.sanitizer_reported_at();
   return {.exit_code = exit.status,
           .last_line = std::move(last_line),
-          .is_excused = crashed_at && now - *crashed_at <= kAftermath && !context_.report.failed()};
+          .is_excused = crashed_at && now - *crashed_at <= kAftermath && !context_.report.failed(),
+          .had_disk_error = exit.is_disk_fault || is_recent(exit.disk_error_at, now, system_)};
 }
 
 void Runner::report_crash(const Host& host, const packaged::ProcessCrash& crash, Printed& printed) {
-  if (is_allowed(crash, system_)) return;
+  using scenarios::Sign;
   const std::string last_line = printed.end();
   // A sanitizer may abort the program after its report, which has said all.
   const std::optional<sim::TrueTime> reported_at = printed.sanitizer_reported_at();
   if (reported_at && context_.world.now() - *reported_at <= kAftermath) return;
   const std::string reason = reason_for(crash, printed);
   const bool says_more = !reason.empty() && reason != scenarios::last_line_of(last_line);
-  unsupported_.on_failed_program(host.name, last_line, context_.world.now());
   scenarios::FailureFacts facts =
       facts_of_command(host.name, host.name, printed.within(Duration::max()));
   facts.reason = reason;
   facts.place = scenarios::reason_in(printed.within(kAftermath)).place;
-  add_facts_of(crash, facts);
-  context_.fail(scenarios::promise::kProgram, kind_of(crash, reason),
-                fmt::format("{}: {}: {}{}; it printed {}", host.name, crash.executable, crash.how,
-                            says_more ? ": " + reason : "",
-                            last_line.empty() ? "nothing" : "last: " + last_line),
-                std::move(facts));
-  // The file accepts this crash. Its words must not make the next crash look like it.
-  if (!context_.report.failed()) printed.forget();
+  packaged::ProcessCrash shown = crash;
+  if (system_.may_crash) shown.unwind = {};  // No report would have the stack, which takes time.
+  add_facts_of(shown, facts);
+  scenarios::Finding finding(scenarios::promise::kProgram, kind_of(crash, reason),
+                             fmt::format("{}: {}: {}{}; it printed {}", host.name, crash.executable,
+                                         crash.how, says_more ? ": " + reason : "",
+                                         last_line.empty() ? "nothing" : "last: " + last_line),
+                             std::move(facts), signs_in(printed.within(kAftermath)));
+  finding.note(Sign::crash);
+  // A program stops itself with one of these three.
+  finding.note(Sign::memory_error,
+               crash.signal != "SIGABRT" && crash.signal != "SIGILL" && crash.signal != "SIGTRAP");
+  finding.note(Sign::disk_error, is_recent(crash.disk_error_at, context_.world.now(), system_));
+  finding.note(Sign::inside_command, system_.may_crash && system_.search && host.services.empty());
+  if (record_finding(context_, system_, std::move(finding)) == scenarios::Rule::none)
+    return unsupported_.on_failed_program(host.name, last_line, context_.world.now());
+  printed.forget();  // Its words must not make the next crash look like this one.
 }
 
 }  // namespace keelson::programs

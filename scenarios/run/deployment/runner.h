@@ -26,8 +26,9 @@ class Runner {
 
   struct End {
     int exit_code = 0;
-    std::string last_line;    // That it printed.
-    bool is_excused = false;  // It ended with a crash that the file allows or accepts.
+    std::string last_line;        // That it printed.
+    bool is_excused = false;      // It ended with a crash that is recorded, and excused.
+    bool had_disk_error = false;  // One of its processes has recently got one.
   };
   // Runs a program on the machine of `host` until it ends. Suspends. A crash of any of its
   // processes fails the run.

@@ -9,6 +9,7 @@
 #include "core/runtime/task_group.h"
 #include "scenarios/run/deployment/command.h"
 #include "scenarios/run/deployment/post_start.h"
+#include "scenarios/run/deployment/recording.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/system/dependencies.h"
@@ -39,10 +40,10 @@ bool sleep_unless_stopped(Env& env, Duration span) {
   return span == Duration::zero() || !env.stop_requested.wait(Deadline::in(env.clock, span));
 }
 
-bool has_fault_had_effect(sim::World& world) {
+bool has_fault_had_effect(sim::World& world, std::string_view except = "") {
   // Every machine's monotonic clock has an origin of its own, also without a storm.
-  return std::ranges::any_of(world.ledger().counts(), [](const auto& each) {
-    return each.second.effective > 0 && each.first != "clock.origin";
+  return std::ranges::any_of(world.ledger().counts(), [&](const auto& each) {
+    return each.second.effective > 0 && each.first != "clock.origin" && each.first != except;
   });
 }
 
@@ -156,7 +157,8 @@ Supervisor::Exit Supervisor::run_service(Env& env, State& state) {
   const Runner::End end = shared_.runner.run(env, machine_, host_, std::move(program));
   if (is_setup) --shared_.running_setups;
   exit.code = end.exit_code;
-  exit.is_excused = end.is_excused || shared_.runner.system().may_crash;
+  exit.is_recorded = end.is_excused;
+  exit.had_disk_error = end.had_disk_error;
   state.runs_in = 0;
   state.is_healthy = false;
   if (service.once) provisions_.adopt_changes();
@@ -237,6 +239,7 @@ bool Supervisor::back_off(Env& env, const State& state) const {
 }
 
 void Supervisor::record_exit(State& state, const Exit& exit, bool has_forked) {
+  using scenarios::Sign;
   const Service& service = state.service;
   scenarios::RunContext& context = shared_.context;
   const std::string name = name_of(state);
@@ -253,21 +256,31 @@ void Supervisor::record_exit(State& state, const Exit& exit, bool has_forked) {
   shared_.facts_of_last_exit = facts;
   shared_.last_exit_at = context.world.now();
   shared_.last_exit = fmt::format("{}{}; it printed last: {}", what, hint, state.output.last());
+  const System& system = shared_.runner.system();
   if (shared_.phase == Phase::starting) {
-    if (service.may_exit_at_start && service.restart != Restart::never && !has_forked) return;
-    return context.fail(scenarios::promise::kProgram,
-                        "ended before any fault" + scenarios::reason_suffix(words),
-                        fmt::format("{} before any fault{}{}", what, hint, last_lines), facts);
+    scenarios::Finding finding(
+        scenarios::promise::kProgram, "ended before any fault" + scenarios::reason_suffix(words),
+        fmt::format("{} before any fault{}{}", what, hint, last_lines), facts, {Sign::early_exit});
+    finding.note(Sign::may_retry_start,
+                 service.may_exit_at_start && service.restart != Restart::never && !has_forked);
+    (void)record_finding(context, system, std::move(finding));
+    return;
   }
-  if (exit.code == 0 || exit.is_excused) return;
-  if (shared_.explains_exit && shared_.explains_exit(*this)) return;
-  report_exit(context, {.service = service,
-                        .name = name,
-                        .code = exit.code,
-                        .last_words = words,
-                        .last_lines = last_lines,
-                        .follows_fault = has_fault_had_effect(context.world),
-                        .facts = facts});
+  if (exit.code == 0 || exit.is_recorded) return;
+  scenarios::Signs signs;
+  if (shared_.signs_of_actions) signs = shared_.signs_of_actions(host_.name);
+  if (exit.had_disk_error) signs.insert(Sign::disk_error);
+  if (shared_.explains_exit && shared_.explains_exit(*this)) signs.insert(Sign::damaged_disk);
+  report_exit(context,
+              {.service = service,
+               .name = name,
+               .code = exit.code,
+               .last_words = words,
+               .last_lines = last_lines,
+               .follows_fault = has_fault_had_effect(context.world, "operator.action"),
+               .facts = facts,
+               .signs = signs},
+              system);
 }
 
 bool Supervisor::is_running(const State& state) const {

@@ -38,13 +38,15 @@ struct Supervision {
   sim::TrueTime last_exit_at = {};
   std::string last_exit = {};
   scenarios::FailureFacts facts_of_last_exit = {};
-  // True if the storm has given the machine's programs a reason to give up. It may be empty.
+  // True if the machine's data were destroyed, so that its programs may give up. It may be empty.
   std::function<bool(const Supervisor&)> explains_exit = {};
   // The number of setup commands, and of jobs that run once, that are under way on all machines.
   int running_setups = 0;
   Duration shortest_sleep = {};  // As Observer::shortest_sleep(), where faults may strike.
   // It may change the program of a service before each start. It may be empty.
   std::function<void(sim::Machine&, packaged::Program&)> prepare = {};
+  // Returns the signs of operators' actions for an exit on the machine. It may be empty.
+  std::function<scenarios::Signs(const std::string& machine)> signs_of_actions = {};
 };
 
 class Supervisor {
@@ -130,7 +132,8 @@ class Supervisor {
   struct Exit {
     int code = 0;
     bool left_processes = false;
-    bool is_excused = false;  // The file allows the crash that ended it.
+    bool is_recorded = false;  // A crash has ended it, which is a finding already.
+    bool had_disk_error = false;
   };
 
   void run_machine(Env& env, Duration delay);

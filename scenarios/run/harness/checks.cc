@@ -8,8 +8,11 @@
 
 #include "core/base/text.h"
 #include "scenarios/run/deployment/exits.h"
+#include "scenarios/run/deployment/output/last_lines.h"
+#include "scenarios/run/deployment/recording.h"
 #include "scenarios/run/deployment/storm/aimed_resets.h"
 #include "scenarios/run/harness/json_lines.h"
+#include "scenarios/stage/printed_text.h"
 
 namespace keelson::programs {
 
@@ -20,54 +23,50 @@ void add_count(Deployment& deployment, std::string name, std::uint64_t times) {
   deployment.context().report.count(kept, times);
 }
 
-std::uint64_t disk_errors_so_far(sim::World& world) {
-  std::uint64_t errors = 0;
-  for (const auto& [kind, count] : world.ledger().counts()) {
-    if (kind.starts_with("disk.eio_") || kind == "disk.no_space") errors += count.effective;
-  }
-  return errors;
-}
-
-// A command that has heard no server since the reset cannot have seen a wrong reply.
-void excuse_honest_error(Deployment& deployment, const std::string& machine, Command& command) {
-  command.on_end = [&deployment, machine, began = deployment.context().world.now(),
-                    on_end = std::move(command.on_end)](CommandResult result) {
-    const AimedResets* const resets = deployment.aimed_resets();
-    const auto victim = resets != nullptr ? resets->last_strike_at(machine) : std::nullopt;
-    const bool has_failed = result.end == CommandResult::End::exited && result.exit_code != 0 &&
-                            result.exit_code != kTryAgain;
-    if (has_failed && victim && victim->reset_at >= began &&
-        (!victim->has_gone_on || ends_with_network_error(result.output))) {
-      deployment.context().report.warn(fmt::format(
-          "a command on {} gave up when 'aimed_reset' broke its connection, which is no failure",
-          machine));
-      result.end = CommandResult::End::cancelled;
-      result.passed_on_error = true;
-    }
-    on_end(result);
-  };
-}
-
 }  // namespace
 
 std::shared_ptr<RunningCommand> start_check(Deployment& deployment, const std::string& machine,
-                                            Command command) {
-  excuse_honest_error(deployment, machine, command);
-  if (!deployment.system().host(machine).has_faults) {
-    return deployment.start(machine, std::move(command));
-  }
-  sim::World& world = deployment.context().world;
-  command.on_end = [&world, machine, before = disk_errors_so_far(world),
+                                            Command command, const char* promise) {
+  using scenarios::Rule, scenarios::Sign;
+  command.on_end = [&deployment, machine, promise,
+                    name = command.program.name.empty() ? machine : command.program.name,
+                    began = deployment.context().world.now(),
                     on_end = std::move(command.on_end)](CommandResult result) {
-    const bool has_failed = result.end == CommandResult::End::exited && result.exit_code != 0;
-    if (has_failed && disk_errors_so_far(world) > before) {
-      world.trace().remark("a command on " + machine +
-                           " failed amid disk errors; it does not count");
+    if (result.end != CommandResult::End::exited || result.exit_code == 0 ||
+        result.exit_code == kTryAgain)
+      return on_end(result);
+    scenarios::Finding finding(
+        promise, name + scenarios::reason_suffix(result.output),
+        fmt::format("{} on {} {}", name, machine, describe_with_output(result)),
+        facts_of_command(name, machine, result.output), signs_in(result.output, result.exit_code));
+    const std::optional<bool> is_silent = is_silent_since_reset(deployment, machine, began);
+    finding.note(Sign::gave_up);
+    finding.note(Sign::disk_error, result.had_disk_error);
+    finding.note(Sign::reset, is_silent && (*is_silent || ends_with_network_error(result.output)));
+    // The caller records every other failure, in the words that users' entries know.
+    if (const Rule rule = decide(finding, {}).rule; rule != Rule::none) {
+      (void)record_finding(deployment.context(), deployment.system(), finding);
       result.end = CommandResult::End::cancelled;
+      result.passed_on_error = rule == Rule::reset;
+      if (result.passed_on_error) warn_of_reset(deployment.context().report, machine);
     }
     on_end(result);
   };
   return deployment.start(machine, std::move(command));
+}
+
+std::optional<bool> is_silent_since_reset(const Deployment& deployment, const std::string& machine,
+                                          sim::TrueTime since) {
+  const AimedResets* const resets = deployment.aimed_resets();
+  const auto victim = resets != nullptr ? resets->last_strike_at(machine) : std::nullopt;
+  if (!victim || victim->reset_at < since) return std::nullopt;
+  return !victim->has_gone_on;
+}
+
+void warn_of_reset(scenarios::Report& report, const std::string& machine) {
+  report.warn(fmt::format(
+      "a command on {} gave up when 'aimed_reset' broke its connection, which is no failure",
+      machine));
 }
 
 void declare(Deployment& deployment, scenarios::AssertionType type, std::string_view message) {

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "scenarios/run/deployment/deployment.h"
 #include "scenarios/stage/assertion_counts.h"
+#include "scenarios/stage/promise_table.h"
 
 namespace keelson::programs {
 
@@ -14,11 +16,17 @@ namespace keelson::programs {
 // EX_TEMPFAIL of <sysexits.h>.
 inline constexpr int kTryAgain = 75;
 
-// Starts a command whose exit code is a verdict. If it fails while the storm makes disks return
-// errors, on a machine that has faults, it is not to blame, and counts as cancelled. The same holds
-// if it only passes on the error that `aimed_reset` gave it.
+// Starts a command whose exit code is a verdict on `promise`. If it only passes on an error that
+// the storm gave it, that is recorded as excused, and the command counts as cancelled.
 std::shared_ptr<RunningCommand> start_check(Deployment& deployment, const std::string& machine,
-                                            Command command);
+                                            Command command,
+                                            const char* promise = scenarios::promise::kTestCommand);
+
+// Returns nothing unless `aimed_reset` has broken a connection of the machine since then. It is
+// true if the machine has heard no server afterwards, and so cannot have seen a wrong reply.
+std::optional<bool> is_silent_since_reset(const Deployment& deployment, const std::string& machine,
+                                          sim::TrueTime since);
+void warn_of_reset(scenarios::Report& report, const std::string& machine);
 
 // Makes the report list the assertion, even if it is never reached.
 void declare(Deployment& deployment, scenarios::AssertionType type, std::string_view message);

@@ -92,11 +92,12 @@ class InvariantRun final : public Extension {
         if (descriptor == 1) keep_output(each, bytes);
       };
     }
-    each.command = start_check(
-        deployment_, each.place.machine,
-        {.program = std::move(program),
-         .timeout = invariant_.within,
-         .on_end = [this, &each](const CommandResult& result) { ended(each, result); }});
+    each.command =
+        start_check(deployment_, each.place.machine,
+                    {.program = std::move(program),
+                     .timeout = invariant_.within,
+                     .on_end = [this, &each](const CommandResult& result) { ended(each, result); }},
+                    scenarios::promise::kInvariant);
   }
 
   void keep_output(Try& each, BytesView bytes) {

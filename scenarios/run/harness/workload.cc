@@ -209,10 +209,11 @@ class WorkloadRun final : public Extension {
     };
     copy.has_ok = false;
     if (checker_ && phase_ == Phase::final) checker_->begin_final_phase(name_of(copy));
-    copy.command = start_check(
-        deployment_, workload_.machine,
-        {.program = std::move(program),
-         .on_end = [this, &copy](const CommandResult& result) { ended(copy, result); }});
+    copy.command =
+        start_check(deployment_, workload_.machine,
+                    {.program = std::move(program),
+                     .on_end = [this, &copy](const CommandResult& result) { ended(copy, result); }},
+                    scenarios::promise::kWorkload);
   }
 
   void record(Copy& copy, const std::string& line) {

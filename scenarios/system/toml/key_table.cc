@@ -397,7 +397,7 @@ const KeyTable& tolerates_table() {
            "So many machines may lose power at a time. A machine counts until it has had "
            "`longest_fault` to catch up, without any other fault."),
     word("disk_errors", {"survive", "stop", "never"}, "`\"survive\"`",
-         "A server may always exit after a disk error. With `stop` it may also abort, fail an "
+         "A server that gets a disk error may exit. With `stop` it may also abort, panic, fail an "
          "assertion or print a forbidden line, but must keep its data."
          " `never` leaves these faults out."),
     flag("network_faults", true, "Links are cut, slow or lossy, and connections are reset."),

@@ -6,7 +6,6 @@
 
 #include "core/base/text.h"
 #include "scenarios/stage/printed_text.h"
-#include "scenarios/system/accepted_test.h"
 #include "scenarios/system/toml/host_keys.h"
 #include "scenarios/system/variants.h"
 

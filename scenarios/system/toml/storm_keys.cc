@@ -119,6 +119,7 @@ void leave_out_fault(const Keys& keys, std::string_view key, std::string_view fa
 void read_tolerance(const Keys& keys, System& system) {
   using scenarios::kDiskErrors, scenarios::kPowerLosses;
   system.tolerates.stops_at_disk_error = keys.word(kDiskErrors) == "stop";
+  system.tolerates.rules_out_disk_errors = keys.word(kDiskErrors) == "never";
   const std::int64_t machines = std::ranges::count_if(system.machines, &Host::has_faults);
   const std::int64_t losses = keys.number(kPowerLosses, machines);
   if (losses < machines) {

@@ -226,7 +226,8 @@ void Process::end_here(int wait_status, std::string why) {
 }
 
 void Process::crash_here(int signal, const std::string& why) {
-  if (!is_ending_) job.observer.on_process_crash({executable, name_of_signal(signal), why});
+  if (!is_ending_)
+    job.observer.on_process_crash({executable, name_of_signal(signal), why, {}, {}, disk_error_at});
   end_here(signal, why);
 }
 

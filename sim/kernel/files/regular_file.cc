@@ -12,6 +12,7 @@
 
 #include "core/base/check.h"
 #include "sim/kernel/core/io_buffer.h"
+#include "sim/kernel/core/job.h"
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/files/inotify.h"
 #include "sim/kernel/files/volume.h"
@@ -113,6 +114,8 @@ Outcome RegularFile::write_bytes(Thread& thread, IoBuffer& buffer,
   if (size < 0) return size;
   const std::uint64_t end = begin + static_cast<std::uint64_t>(size);
   const std::string path = path_on_disk(*link());
+  // Other programs may have begun calls while this one waited for the disk.
+  thread.kernel.disk_error_of_caller = thread.process.job.disk_error_at;
   std::uint64_t at = begin;
   for (Bytes part; at < end && buffer.take(std::min(end - at, kFileTransferStep), part);
        part.clear()) {

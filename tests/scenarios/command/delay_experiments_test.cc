@@ -12,11 +12,11 @@ using namespace std::chrono_literals;
 
 class DelayExperimentsTest : public testing::Test {
  protected:
-  static ExperimentResult ended_with(std::map<std::string, scenarios::FailedTest> failures) {
+  static ExperimentResult ended_with(std::map<std::string, scenarios::Finding> failures) {
     ExperimentResult result;
     result.has_failed = !failures.empty();
     result.record.has_ended = true;
-    result.record.findings.failures = std::move(failures);
+    result.record.failures = std::move(failures);
     return result;
   }
 
@@ -63,7 +63,7 @@ TEST_F(DelayExperimentsTest, AnExperimentMayOutlastTheBaselineButNotByFar) {
 }
 
 TEST_F(DelayExperimentsTest, ABaselineThatFailsSetsNoLimit) {
-  failed_.record.findings.failures.at(fingerprint_).fails_anyway = true;
+  failed_.record.failures.at(fingerprint_).fails_anyway = true;
   EXPECT_TRUE(allows(UINT64_MAX));
 }
 

@@ -27,12 +27,15 @@ struct BisectOptions {
 };
 
 // "FILE.repro" or "SCENARIO:SEED" as arguments of `events`.
-std::vector<std::string> arguments_for(const std::string& run) {
+std::vector<std::string> arguments_for(const std::string& run, const Policy& policy) {
   const std::size_t colon = run.rfind(':');
   const bool has_seed = colon != std::string::npos && colon + 1 < run.size() &&
                         run.find_first_not_of("0123456789", colon + 1) == std::string::npos;
-  if (!has_seed) return {"events", run};
-  return {"events", run.substr(0, colon), "--seed", run.substr(colon + 1)};
+  std::vector<std::string> words = {"events", run};
+  if (has_seed) words = {"events", run.substr(0, colon), "--seed", run.substr(colon + 1)};
+  if (!this_program().known_flag.empty())
+    words.push_back("--known=" + (policy.path_of_list.empty() ? "none" : policy.path_of_list));
+  return words;
 }
 
 void print_events(const std::vector<EventTrace::Event>& events) {
@@ -52,10 +55,10 @@ void print_choices(const char* whose, const std::vector<EventTrace::Drawn>& choi
   }
 }
 
-int bisect(const BisectOptions& options) {
+int bisect(const BisectOptions& options, const Policy& policy) {
   const std::string& other = options.b.empty() ? options.a : options.b;
-  const auto a = output_of(options.program_a, arguments_for(options.a));
-  const auto b = output_of(options.program_b, arguments_for(other));
+  const auto a = output_of(options.program_a, arguments_for(options.a, policy));
+  const auto b = output_of(options.program_b, arguments_for(other, policy));
   if (!a || !b) {
     return usage("cannot run " + (a ? options.program_b + " events " + other
                                     : options.program_a + " events " + options.a));
@@ -79,7 +82,7 @@ int bisect(const BisectOptions& options) {
 
 }  // namespace
 
-void add_bisect(cli::Command& app, Command& chosen) {
+void add_bisect(cli::Command& app, Command& chosen, const Policy& policy) {
   const auto options = std::make_shared<BisectOptions>();
   cli::Command command = app.add_command("bisect", "Find the first event at which two runs differ");
   command.add("A RUN", options->a, "First run: a .repro file, or SCENARIO:SEED").required();
@@ -88,7 +91,8 @@ void add_bisect(cli::Command& app, Command& chosen) {
       .by_default("this one");
   command.add("--program-b FILE", options->program_b, "Build of this program that runs B")
       .by_default("this one");
-  command.on_chosen([&chosen, options] { chosen = [options] { return bisect(*options); }; });
+  command.on_chosen(
+      [&, options] { chosen = [&, options] { return bisect(*options, policy); }; });
 }
 
 }  // namespace keelson::simulate

@@ -68,12 +68,12 @@ void print_rise(const Outcome& failing, const std::vector<CurvePoint>& curve) {
   }
 }
 
-int find_cause(const CauseOptions& options) {
+int find_cause(const CauseOptions& options, const Policy& policy) {
   auto job = find_run(options.what, options.seed);
   if (!job) return usage(job.error().message);
   const auto usable = check_flags({{"--program", files::check_executable(options.program)}});
   if (!usable) return usage(usable.error().message);
-  WorkerPool pool(options.workers, options.program);
+  WorkerPool pool(options.workers, policy, options.program);
   const Outcome failing = run_one(pool, *job);
   if (!failing.failure) return usage("this run holds: name a run that fails");
   if (failing.choices.empty()) return usage("this run fails without any random choice");
@@ -95,7 +95,7 @@ int find_cause(const CauseOptions& options) {
 
 }  // namespace
 
-void add_cause(cli::Command& app, Command& chosen) {
+void add_cause(cli::Command& app, Command& chosen, const Policy& policy) {
   const auto options = std::make_shared<CauseOptions>();
   cli::Command command = app.add_command("cause", "Find when a run's failure became inevitable");
   add_study_flags(command, *options);
@@ -103,7 +103,8 @@ void add_cause(cli::Command& app, Command& chosen) {
       .range(1, 1'000'000);
   command.add_switch("--json", options->json,
                      "Print a JSON array of {virtual_ns, probability, runs}");
-  command.on_chosen([&chosen, options] { chosen = [options] { return find_cause(*options); }; });
+  command.on_chosen(
+      [&, options] { chosen = [&, options] { return find_cause(*options, policy); }; });
 }
 
 }  // namespace keelson::simulate

@@ -72,9 +72,10 @@ Result<std::uint64_t> copy_disk(const sim::DiskContent& disk, const std::string&
 }
 
 // Exits 0 also when the run fails, as `show` does.
-int copy_files(const FilesCommand& command) {
+int copy_files(const FilesCommand& command, const Policy& policy) {
   auto job = find_run(command.what, command.seed);
   if (!job) return usage(job.error().message);
+  job->policy = policy;
   if (command.stops && !job->scenario.is_described()) {
     return usage("--stop needs a scenario file, because only those have programs");
   }
@@ -124,7 +125,7 @@ int copy_files(const FilesCommand& command) {
 
 }  // namespace
 
-void add_files(cli::Command& app, Command& chosen) {
+void add_files(cli::Command& app, Command& chosen, const Policy& policy) {
   const auto options = std::make_shared<FilesCommand>();
   cli::Command command =
       app.add_command("files", "Copy the files that a run wrote, as they were when it ended");
@@ -137,7 +138,8 @@ void add_files(cli::Command& app, Command& chosen) {
   command.add("--below PATH", options->below, "Copy only this file or directory of each machine");
   command.add_switch("--stop", options->stops,
                      "First stop the services with SIGTERM, so that they write coverage data");
-  command.on_chosen([&chosen, options] { chosen = [options] { return copy_files(*options); }; });
+  command.on_chosen(
+      [&, options] { chosen = [&, options] { return copy_files(*options, policy); }; });
 }
 
 }  // namespace keelson::simulate

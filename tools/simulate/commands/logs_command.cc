@@ -34,9 +34,10 @@ void print_log_line(const sim::TraceEvent& event) {
 }
 
 // Exits 0 also when the run fails, as `show` does.
-int print_logs(const LogsCommand& command) {
+int print_logs(const LogsCommand& command, const Policy& policy) {
   auto job = find_run(command.what, command.seed);
   if (!job) return usage(job.error().message);
+  job->policy = policy;
   // A scenario in C++ has no programs. The event logs of its machines are their output.
   const bool only_programs = job->scenario.is_described();
   std::set<std::string> machines;
@@ -60,7 +61,7 @@ int print_logs(const LogsCommand& command) {
 
 }  // namespace
 
-void add_logs(cli::Command& app, Command& chosen) {
+void add_logs(cli::Command& app, Command& chosen, const Policy& policy) {
   const auto options = std::make_shared<LogsCommand>();
   cli::Command command = app.add_command("logs", "Print the output of a run's programs");
   add_scenario_argument(command, "what RUN", options->what,
@@ -68,7 +69,8 @@ void add_logs(cli::Command& app, Command& chosen) {
   command.add("--seed N", options->seed, "Seed of the scenario").by_default("none");
   command.add("--machine NAME", options->machine, "Print only the programs of this machine")
       .by_default("all");
-  command.on_chosen([&chosen, options] { chosen = [options] { return print_logs(*options); }; });
+  command.on_chosen(
+      [&, options] { chosen = [&, options] { return print_logs(*options, policy); }; });
 }
 
 }  // namespace keelson::simulate

@@ -151,8 +151,9 @@ std::string say_likeness(const ReplayCommand& command, const sim::Repro& recorde
 }
 
 int search_again(const ReplayCommand& command) {
-  const auto result = run_regression(
-      command.what, {.budget_ms = command.search.count(), .workers = default_workers()});
+  const auto result = run_regression(command.what, {.budget_ms = command.search.count(),
+                                                    .workers = default_workers(),
+                                                    .policy = command.policy});
   if (!result) return usage(result.error().message);
   if (!is_well(*result) || result->answer.empty()) fmt::print("{}\n", verdict(*result));
   if (!result->answer.empty()) fmt::print("{}\n", result->answer);
@@ -245,6 +246,7 @@ int replay(const ReplayCommand& command) {
   auto job = find_run(command.what, command.seed);
   if (!job) return usage(job.error().message);
   job->wants_choices = false;
+  job->policy = command.policy;
   if (command.stop_at.empty()) return run_again(command, *job, recorded, nullptr);
   // The debugger must not see the processes of the baseline.
   run_baseline(*find_scenario(job->scenario), *job, [&](const Outcome& outcome) {

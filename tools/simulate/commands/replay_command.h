@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "scenarios/verdict/policy.h"
 #include "tools/common/command_line.h"
 
 namespace keelson::simulate {
@@ -20,6 +21,7 @@ struct ReplayCommand {
   bool gdb = false;
   bool verbose = false;
   std::chrono::milliseconds search{0};
+  scenarios::Policy policy = {};
 
   void add_to(cli::Command& command);
 };

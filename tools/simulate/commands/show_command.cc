@@ -41,14 +41,15 @@ TellingOrder order_for(const ShowCommand& command, const Job& job) {
   TellingOrder order{replay_line(program_name(), command.what)};
   const Result<sim::Repro> repro = read_repro(command.what);
   if (!repro || command.format == "perfetto") return order;
-  WorkerPool pool(1);
+  WorkerPool pool(1, job.policy);
   return completed_order(pool, *repro, order);
 }
 
 // Exits 0 also when the run failed: showing it is what was asked for.
-int show(const ShowCommand& command) {
+int show(const ShowCommand& command, const Policy& policy) {
   auto job = find_run(command.what, command.seed);
   if (!job) return usage(job.error().message);
+  job->policy = policy;
   job->wants_choices = false;
   const scenarios::Scenario& scenario = *find_scenario(job->scenario);
   std::vector<show::CausePoint> cause;
@@ -87,7 +88,7 @@ int show(const ShowCommand& command) {
 
 }  // namespace
 
-void add_show(cli::Command& app, Command& chosen) {
+void add_show(cli::Command& app, Command& chosen, const Policy& policy) {
   const auto options = std::make_shared<ShowCommand>();
   cli::Command command = app.add_command("show", "Show a run as a diagram or a text timeline");
   add_scenario_argument(command, "what RUN", options->what,
@@ -99,7 +100,8 @@ void add_show(cli::Command& app, Command& chosen) {
       .one_of_any_case({"html", "text", "perfetto"});
   command.add("--cause FILE", options->cause_file, "Output of `cause --json` to add to the diagram")
       .by_default("none");
-  command.on_chosen([&chosen, options] { chosen = [options] { return show(*options); }; });
+  command.on_chosen(
+      [&, options] { chosen = [&, options] { return show(*options, policy); }; });
 }
 
 }  // namespace keelson::simulate

@@ -160,7 +160,7 @@ Result<void> copy_unshrunk(const std::string& file, const std::string& out_file)
   return {};
 }
 
-int shrink_run(const ShrinkOptions& options) {
+int shrink_run(const ShrinkOptions& options, const Policy& policy) {
   auto job = find_run(options.what, options.seed);
   if (!job) return usage(job.error().message);
   const auto start = std::chrono::steady_clock::now();
@@ -170,7 +170,7 @@ int shrink_run(const ShrinkOptions& options) {
                                    {"--out", files::check_writable(out_file)}});
   if (!usable) return usage(usable.error().message);
   catch_stop_signals();
-  WorkerPool pool(options.workers, options.program);
+  WorkerPool pool(options.workers, policy, options.program);
   ShrinkSettings settings{.budget_ms = options.budget.count()};
   const bool is_summary = !options.verbose && job->scenario.is_described();
   if (!options.json && !is_summary) {
@@ -200,7 +200,7 @@ int shrink_run(const ShrinkOptions& options) {
 
 }  // namespace
 
-void add_shrink(cli::Command& app, Command& chosen) {
+void add_shrink(cli::Command& app, Command& chosen, const Policy& policy) {
   const auto options = std::make_shared<ShrinkOptions>();
   cli::Command command =
       app.add_command("shrink", "Reduce a failing run to as few random choices as possible");
@@ -211,8 +211,8 @@ void add_shrink(cli::Command& app, Command& chosen) {
   command.add_switch(
       "--verbose", options->verbose,
       "For a scenario file or a command, also print the choices and the last events");
-  command.on_chosen([&chosen, options] {
-    chosen = [options] { return exit_code_unless_stopped(shrink_run(*options)); };
+  command.on_chosen([&, options] {
+    chosen = [&, options] { return exit_code_unless_stopped(shrink_run(*options, policy)); };
   });
 }
 

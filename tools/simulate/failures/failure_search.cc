@@ -11,7 +11,6 @@
 #include "scenarios/stage/report.h"
 #include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/known_failures.h"
 #include "tools/simulate/workers/struck_faults.h"
 
 namespace keelson::simulate {

@@ -33,10 +33,11 @@ scenarios::Likeness likeness_to(const sim::Repro& recorded, const Outcome& outco
   const auto compare = is_former ? scenarios::likeness_to_former : scenarios::likeness_of;
   scenarios::Likeness best = compare(recorded.fingerprint, outcome.failure->fingerprint);
   if (!outcome.findings) return best;
-  for (const auto& [fingerprint, test] : outcome.findings->failures) {
-    if (is_short_form_of(recorded.fingerprint, fingerprint, test.name))
+  for (const scenarios::Finding& test : outcome.found) {
+    if (test.is_excused() || test.origin != scenarios::Origin::seed) continue;
+    if (is_short_form_of(recorded.fingerprint, test.fingerprint, test.facts.test))
       return scenarios::Likeness::same;
-    best = std::max(best, compare(recorded.fingerprint, fingerprint));
+    best = std::max(best, compare(recorded.fingerprint, test.fingerprint));
   }
   return std::max(best, compare(recorded.fingerprint, outcome.findings->fingerprint_of_command));
 }

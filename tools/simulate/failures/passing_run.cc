@@ -50,7 +50,7 @@ std::vector<sim::ChoicesByStream> changes_to_try(const Outcome& failing) {
 
 // Other tests of a command may fail with and without any fault.
 bool has_passed(const Outcome& outcome) {
-  return !outcome.failure || (outcome.findings && outcome.findings->seeds_failing_anyway > 0);
+  return !outcome.failure || fails_anyway(outcome);
 }
 
 std::string say_change(const sim::ChoicesByStream& changes) {

@@ -19,7 +19,6 @@
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/known_failures.h"
 #include "tools/simulate/workers/struck_faults.h"
 #include "tools/simulate/workers/worker.h"
 
@@ -100,6 +99,7 @@ Result<void> store_anew(OrderedRuns& runs, const SearchResult& result, const sim
     return {};
   }
   regression.failure = outcome.failure;
+  regression.found = findings_of(outcome);
   regression.is_deterministic = outcome.failure.has_value();
   if (!outcome.failure) return {};
   TRY(files::prepare_directory(folder));
@@ -128,7 +128,7 @@ struct Replay {
 class RegressionRuns {
  public:
   explicit RegressionRuns(const SearchSettings& settings)
-      : settings_(settings), pool_(settings.workers) {}
+      : settings_(settings), pool_(settings.workers, settings.policy) {}
 
   Result<std::vector<Replay>> replay(const std::vector<std::string>& files) {
     std::vector<Replay> replays;
@@ -156,22 +156,20 @@ class RegressionRuns {
                           .scenario = job.scenario.name(),
                           .matched = outcome.matched,
                           .failure = outcome.failure,
-                          .is_deterministic = is_deterministic};
+                          .is_deterministic = is_deterministic,
+                          .found = findings_of(outcome)};
     for (const auto& [stream, choices] : repro.choices) {
       if (!stream.starts_with(kValueStreams)) regression.listed += choices.size();
     }
     if (likeness_to(repro, outcome) != scenarios::Likeness::different) {
       regression.answer = "still there: the stored run fails as it did";
     } else if (may_prove_known(outcome)) {
-      regression.failure.reset();  // As in the search, that is for the gate's seeds to decide.
+      for (auto& each : regression.found) each.note(scenarios::Sign::beside_stored);
     }
+    regression.review(settings_.policy);
     if (regression.failure) return regression;
     regression.missed_faults = repro.faults.empty() ? missed_sites(repro, outcome)
                                                     : missed_faults(repro.faults, outcome.struck);
-    regression.is_accepted = !outcome.known.empty() ||
-                             std::ranges::any_of(outcome.evidence.accepted, [](const auto& entry) {
-                               return entry.second > 0;
-                             });
     if (regression.is_deterministic) TRY(search(repro, outcome, regression));
     return regression;
   }
@@ -186,7 +184,7 @@ class RegressionRuns {
       chosen.push_back(&each);
       jobs.push_back(each.job);
     }
-    WorkerPool others(settings_.workers);
+    WorkerPool others(settings_.workers, settings_.policy);
     const std::vector<Outcome> again = run_all(others, jobs, "");
     for (std::size_t i = 0; i < chosen.size(); ++i) {
       chosen[i]->is_deterministic =
@@ -242,6 +240,13 @@ class RegressionRuns {
 };
 
 }  // namespace
+
+void Regression::review(const Policy& policy) {
+  if (failure && first_red(found) == nullptr) found.emplace_back(*failure).scenario = scenario;
+  failure = review_run(found, policy);
+  for (const scenarios::Finding& each : found)
+    is_accepted |= !failure && accepts_bug(each.decision.rule);
+}
 
 std::string Regression::staleness() const {
   if (failure || has_struck_in_search || is_out_of_time) return "";

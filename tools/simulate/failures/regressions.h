@@ -28,7 +28,10 @@ struct Regression {
   std::string new_file = {};  // It has the run in which the search found `failure`.
   bool was_run = true;        // The time limit may come before the replay,
   bool is_out_of_time = false;  // or end the search early.
+  std::vector<scenarios::Finding> found = {};  // `failure` is the first red one.
 
+  // Decides the red findings again.
+  void review(const Policy& policy);
   // False if the run was not made, or no longer has the stored faults and most of the choices.
   bool was_replayed() const { return was_run && missed_faults.empty() && 2 * matched >= listed; }
   // Returns why the run no longer tests what it was stored for, or an empty string.
@@ -52,6 +55,7 @@ struct SearchSettings {
   std::uint64_t shard = 0;  // Of a folder, shard I of N takes every Nth file.
   std::uint64_t shards = 1;
   std::uint64_t percent_run_twice = 100;  // This applies only to the replays that pass.
+  Policy policy = {};
 };
 
 // Replays the file, and searches for its failure if that run passes.

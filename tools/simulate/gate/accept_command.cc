@@ -11,7 +11,6 @@
 #include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/gate/merging.h"
-#include "tools/simulate/reports/known_in_summary.h"
 #include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/workers/known_failures.h"
@@ -24,23 +23,15 @@ constexpr const char* kHeadOfList =
     "# Known failures, one in each line. They are counted, but do not fail a run or a gate.\n"
     "# Remove a line when its bug is fixed. A comment such as \" # bug 812\" may follow it.\n";
 
-// `run` does not learn the need of each seed, but may have explained one.
-std::string need_to_list(const Summary& summary, const DistinctFailure& failure) {
-  if (!failure.group.need.empty() || failure.symptom.empty() || !summary.findings)
-    return failure.group.need;
-  if (failure.group.fails_anyway) return scenarios::need::kNoFault;
-  const scenarios::FailedTest& test = summary.findings->failures.at(failure.fingerprint);
-  if (test.symptom != failure.symptom) return "";
-  return test.is_timing_assumption ? scenarios::need::kLongDelay : test.diagnosis.fault;
-}
-
 class NewEntries {
  public:
+  explicit NewEntries(const Policy& policy) : policy_(policy) {}
+
   void add(const GateReport& report) {
     for (const Summary& summary : report.scenarios) add(summary);
-    for (const Regression& each : report.regressions) {
-      if (each.failure && exit_code_of(*each.failure) == ExitCode::broken)
-        add(each.failure->fingerprint, {.seeds = 0, .facts = each.failure->facts}, each.scenario);
+    for (Regression each : report.regressions) {
+      each.review(policy_);
+      for (const scenarios::Finding& finding : each.found) add(finding, each.scenario, 0);
     }
     for (const GateReport& other : report.other_builds) add(other);
   }
@@ -66,24 +57,20 @@ class NewEntries {
     Summary& sum = sums_[summary.scenario.name()];
     sum.seeds += summary.seeds;
     sum.add_findings(summary.findings);
-    for (DistinctFailure& each : distinct_failures(summary)) {
-      each.group.need = need_to_list(summary, each);
-      add(each.fingerprint, each.group, summary.scenario.name());
-    }
-    if (!known_.accepts_timing_assumptions() &&
-        std::ranges::any_of(summary.kinds(), &FailureKind::is_timing_assumption))
-      of_list_[kTimingAssumption] = {};
-    for (const auto& [entry, rate] : summary.excuses.too_frequent) {
-      if (!known_.rates.contains(entry) || known_.rates.at(entry) != rate) of_list_[entry] = rate;
+    for (const auto& [key, each] : summary.ledger.book().findings)
+      add(each, summary.scenario.name(), each.origin == scenarios::Origin::seed ? each.seeds : 0);
+    for (const auto& [entry, rate] : summary.ledger.book().too_frequent) {
+      if (!policy_.rates.contains(entry) || policy_.rates.at(entry) != rate) of_list_[entry] = rate;
     }
   }
 
-  void add(const std::string& fingerprint, const scenarios::SeedGroup& group,
-           const std::string& scenario) {
-    for (const auto& entry : scenarios::entries_for(fingerprint, group.facts.causes, group.need)) {
-      if (known_.entries_for(fingerprint, {.causes = {entry.cause}}, entry.need).empty())
-        counts_[entry][scenario] += group.seeds;
-    }
+  void add(const scenarios::Finding& finding, const std::string& scenario, std::uint64_t seeds) {
+    if (finding.is_excused() || !can_be_excused(finding) ||
+        decide(finding, policy_).rule == scenarios::Rule::accept)
+      return;
+    for (const auto& entry : policy_.unlisted(finding)) counts_[entry][scenario] += seeds;
+    if (finding.is_timing_assumption() && !policy_.accepts_timing_assumptions())
+      of_list_[scenarios::kTimingAssumption] = {};
   }
 
   // An entry with a broad need accepts the other seeds of its cause too, so its rate must have
@@ -101,14 +88,14 @@ class NewEntries {
     return merged;
   }
 
-  const KnownFailures& known_ = known_failures();
+  const Policy& policy_;
   std::map<std::string, Summary> sums_;       // By scenario.
   Counts counts_;                             // It has the failed seeds of each scenario.
   std::map<std::string, sim::Rate> of_list_;  // These entries belong to no new failure.
 };
 
-Result<void> accept_failures(const std::vector<std::string>& paths) {
-  NewEntries found;
+Result<void> accept_failures(const std::vector<std::string>& paths, const Policy& policy) {
+  NewEntries found(policy);
   for (const std::string& path : paths) {
     for (const Result<GateReport>& report : reports_at(path, true)) {
       if (!report) return report.error();
@@ -116,8 +103,7 @@ Result<void> accept_failures(const std::vector<std::string>& paths) {
     }
   }
   const std::map<std::string, sim::Rate> entries = found.all();
-  const KnownFailures& known = known_failures();
-  const std::string path = known.path.empty() ? kKnownFailuresFile : known.path;
+  const std::string path = policy.path_of_list.empty() ? kKnownFailuresFile : policy.path_of_list;
   std::string text = kHeadOfList;
   if (std::error_code ignored; std::filesystem::exists(path, ignored)) {
     TRY(text, read_list_as_text(path));
@@ -132,16 +118,16 @@ Result<void> accept_failures(const std::vector<std::string>& paths) {
 
 }  // namespace
 
-cli::Command add_accept(cli::Command& app, Command& chosen) {
+cli::Command add_accept(cli::Command& app, Command& chosen, const Policy& policy) {
   const auto paths = std::make_shared<std::vector<std::string>>();
   cli::Command command =
       app.add_command("accept", "Add the failures of reports to the list of known failures");
   command.add("reports PATH", *paths, "A gate's --out folder, or the --json of run, gate or merge")
       .required();
   command.set_footer("The list is keelson-known.txt, or the file of --known.");
-  command.on_chosen([&chosen, paths] {
-    chosen = [paths] {
-      const Result<void> done = accept_failures(*paths);
+  command.on_chosen([&chosen, &policy, paths] {
+    chosen = [&policy, paths] {
+      const Result<void> done = accept_failures(*paths, policy);
       return done ? 0 : usage(done.error().message);
     };
   });

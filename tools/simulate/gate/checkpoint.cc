@@ -16,7 +16,6 @@
 #include "tools/simulate/runs/ordered_runs.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/known_failures.h"
 
 namespace keelson::simulate {
 
@@ -31,12 +30,10 @@ std::string path_of_checkpoint(const GateOptions& options) {
 
 // It covers all that decides a shard's seeds and their results.
 std::string key_of_checkpoint(const GateOptions& options, const Shard& shard) {
-  const KnownFailures& known = known_failures();
   const std::string text =
-      fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}", shard.base, shard.count, shard.build,
-                  options.times.run_ms, fmt::join(shard.scenarios, "\n"),
-                  fmt::join(known.all_entries(), "\n"), fmt::join(known.tests, "\n"));
-  return fmt::format("1-{:016x}", hash64(text + options.before));
+      fmt::format("{}\n{}\n{}\n{}\n{}\n{}", shard.base, shard.count, shard.build,
+                  options.times.run_ms, fmt::join(shard.scenarios, "\n"), options.policy.text());
+  return fmt::format("2-{:016x}", hash64(text + options.before));
 }
 
 // Boost.JSON throws if a member is missing or has another type.
@@ -62,9 +59,10 @@ bool are_failures_still_there(const GateReport& report, const RunTimes& times, W
   std::vector<Job> jobs;
   for (const Summary& summary : report.scenarios) {
     if (!summary.divergences.empty() && !report.shards.front().is_unfinished) return false;
-    for (const Outcome* const each : summary.kinds_of_failures()) {
+    for (const Outcome& each : summary.kinds_of_failures()) {
+      if (first_red(each.found) == nullptr) return false;  // The baseline has run again anyway.
       if (jobs.size() < kFailuresRepeated)
-        jobs.push_back({.scenario = each->scenario, .seed = each->seed, .times = times});
+        jobs.push_back({.scenario = each.scenario, .seed = each.seed, .times = times});
     }
   }
   return std::ranges::all_of(run_all(pool, jobs, ""),

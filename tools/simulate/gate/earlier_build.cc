@@ -2,19 +2,21 @@
 #include "tools/simulate/gate/earlier_build.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <utility>
 
-#include "scenarios/stage/promise_table.h"
+#include "scenarios/faults/fault_families.h"
+#include "scenarios/stage/fingerprint.h"
 #include "scenarios/stage/search.h"
 #include "sim/shrinking/shrink.h"
 #include "tools/simulate/failures/failure_search.h"
 #include "tools/simulate/gate/other_checkout.h"
 #include "tools/simulate/reports/turns.h"
-#include "tools/simulate/reports/wording.h"
+#include "tools/simulate/runs/diagnoses.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/catalogue.h"
-#include "tools/simulate/workers/known_failures.h"
 #include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {
@@ -24,52 +26,26 @@ namespace {
 constexpr std::int64_t kSearchMsBefore = 120'000;
 // The rest of the time is for explaining what is new.
 constexpr std::int64_t kPercentToSearchBefore = 25;
-constexpr std::uint64_t kFailuresToCompareRates = 10;
+constexpr std::uint64_t kFailuresToCompareRates = 4;
 constexpr std::uint64_t kMostRunsOfRate = 100;
+constexpr std::uint64_t kMostRunsToPass = 20;
 
-std::vector<scenarios::KnownCause> causes_in(const Outcome& outcome) {
-  Summary one;
-  one.scenario = outcome.scenario;
-  one.add(outcome);
-  std::vector<scenarios::KnownCause> causes;
-  for (const DistinctFailure& each : distinct_failures(one)) {
-    std::ranges::copy(
-        scenarios::entries_for(each.fingerprint, each.group.facts.causes, each.group.need),
-        std::back_inserter(causes));
-  }
-  return causes;
+// A fault without a family only shapes the others, or needs no storm.
+std::set<const scenarios::FaultFamily*> families_among(const scenarios::NeededFaults& needs) {
+  std::set<const scenarios::FaultFamily*> families;
+  for (const auto& each : needs.faults) families.insert(scenarios::family_of_fault(each.name));
+  families.erase(nullptr);
+  return families;
 }
 
-// Returns the entry for the first of its causes that the list lacks.
-std::string unlisted_entry(const DistinctFailure& failure) {
-  const scenarios::SeedGroup& group = failure.group;
-  for (const auto& entry :
-       scenarios::entries_for(failure.fingerprint, group.facts.causes, group.need)) {
-    if (known_failures()
-            .entries_for(entry.fingerprint, {.causes = {entry.cause}}, entry.need)
-            .empty())
-      return entry.text();
-  }
-  return failure.fingerprint;
-}
-
-// Joins the groups that only a diagnosis would tell apart.
-std::vector<DistinctFailure> failures_by_cause(const Summary& summary) {
-  std::vector<DistinctFailure> joined;
-  std::vector<DistinctFailure> all = distinct_failures(summary);
-  std::ranges::stable_sort(all, {}, [](const auto& each) { return each.group.effort; });
-  for (const DistinctFailure& each : all) {
-    const auto same = std::ranges::find_if(joined, [&](const DistinctFailure& other) {
-      return other.fingerprint == each.fingerprint && other.group.need == each.group.need &&
-             other.group.facts.causes == each.group.facts.causes;
-    });
-    if (same == joined.end()) {
-      joined.push_back(each);
-    } else {
-      same->group.seeds += each.group.seeds;
-    }
-  }
-  return joined;
+// A search that was cut short has left faults that may be needless.
+bool may_be_same_need(const scenarios::NeededFaults& one, const scenarios::NeededFaults& other) {
+  const auto may_be_none = [](const scenarios::NeededFaults& needs) {
+    return needs.proof != scenarios::NeededFaults::Proof::needed || families_among(needs).empty();
+  };
+  const auto families = families_among(one);
+  return (may_be_none(one) && may_be_none(other)) ||
+         std::ranges::find_first_of(families, families_among(other)) != families.end();
 }
 
 }  // namespace
@@ -80,9 +56,8 @@ EarlierBuild::EarlierBuild(const GateOptions& options, ScenarioSpec scenario, Wo
                                         : Result<ScenarioSpec>(scenario)),
       present_(std::move(scenario)),
       present_pool_(pool),
-      own_pool_(pool.size(), options.before),
-      pool_(present_.is_described() ? pool : own_pool_),
-      found_(known_failures().causes) {}
+      own_pool_(pool.size(), options.policy, options.before),
+      pool_(present_.is_described() ? pool : own_pool_) {}
 
 std::string EarlierBuild::folder() const {
   const scenarios::Search* const search =
@@ -90,58 +65,90 @@ std::string EarlierBuild::folder() const {
   return search != nullptr ? search->folder() : "";
 }
 
-std::optional<Job> EarlierBuild::job_of_baseline() const {
-  if (!scenario_ || !present_.is_described()) return std::nullopt;
-  return Job{.scenario = *scenario_, .times = options_.times, .wants_build = true};
-}
-
-void EarlierBuild::take_baseline(const Outcome& outcome) {
-  const Result<void> checked =
-      outcome.build.empty()
-          ? Result<void>(Error{ErrorCode::timed_out, "its baseline did not end"})
-          : check_is_other_code(present_, *scenario_, options_.before, outcome.files_of_baseline);
+void EarlierBuild::start() {
+  if (!scenario_ || std::exchange(has_started_, true)) return;
+  const Outcome outcome =
+      run_one(pool_, {.scenario = *scenario_, .times = options_.times, .wants_build = true});
+  note_failures(outcome);
+  Result<void> checked;
+  if (outcome.build.empty()) {
+    checked = Error{ErrorCode::not_found,
+                    outcome.is_cut_off        ? "no time was left to run it; raise --time"
+                    : present_.is_described() ? "its baseline did not end"
+                                              : fmt::format("{} cannot run the scenario '{}'",
+                                                            options_.before, present_.name())};
+  } else if (present_.is_described()) {
+    checked = check_is_other_code(present_, *scenario_, options_.before, outcome.files_of_baseline);
+  }
   if (!checked) scenario_ = checked.error();
-}
-
-void EarlierBuild::check_has_scenario() {
-  if (!scenario_ || present_.is_described()) return;
-  const Outcome outcome = run_one(pool_, {.scenario = present_, .wants_build = true});
-  if (outcome.is_cut_off || !outcome.build.empty()) return;
-  scenario_ = Error{ErrorCode::not_found, fmt::format("{} cannot run the scenario '{}'",
-                                                      options_.before, present_.name())};
 }
 
 Job EarlierBuild::job_of(std::uint64_t seed) const {
   return {.scenario = *scenario_, .seed = seed, .times = options_.times, .wants_needs = true};
 }
 
-bool EarlierBuild::is_old(const DistinctFailure& failure) const {
-  const scenarios::SeedGroup& group = failure.group;
-  return !excuses_for(found_, failure.fingerprint, group.facts.causes, group.need).empty();
+bool EarlierBuild::is_old(const Finding& finding) const {
+  return is_among(found_, finding, options_.policy);
 }
 
-// A worker can die for many reasons, so its death excuses no other.
+// An exit that a fault explains there must not excuse one that nothing explains here.
 void EarlierBuild::note_failures(const Outcome& outcome) {
-  if (outcome.failure && outcome.failure->oracle == scenarios::promise::kProcess) return;
-  for (const scenarios::KnownCause& cause : causes_in(outcome)) {
-    if (std::ranges::count(found_, cause) == 0) found_.push_back(cause);
+  for (Finding& each : findings_of(outcome)) {
+    each.key = each.identity();
+    const bool is_bug = !each.is_excused() || accepts_bug(each.decision.rule);
+    if (is_bug && std::ranges::count(found_, each.key, &Finding::key) == 0)
+      found_.push_back(std::move(each));
   }
 }
 
 // A change elsewhere mostly leaves a seed as it was.
-void EarlierBuild::repeat_seeds(const std::vector<DistinctFailure>& failures) {
+void EarlierBuild::repeat_seeds(const std::vector<Finding>& findings) {
   std::vector<Job> jobs;
-  for (const DistinctFailure& each : failures) {
-    if (!is_old(each) && std::ranges::count(jobs, each.group.seed, &Job::seed) == 0)
-      jobs.push_back(job_of(each.group.seed));
+  std::set<std::vector<scenarios::KnownCause>> causes;
+  for (const Finding& each : findings) {
+    if (is_old(each) || !causes.insert(entries_for(each)).second) continue;
+    searched_runs_[each.fingerprint] += is_time_up() ? 0 : 1;
+    if (std::ranges::count(jobs, each.seed, &Job::seed) == 0) jobs.push_back(job_of(each.seed));
   }
-  for (const Outcome& each : run_all(pool_, jobs, "")) note_failures(each);
+  for (const Outcome& each : run_all(pool_, jobs, "")) {
+    note_failures(each);
+    if (each.failure) failing_jobs_.try_emplace(each.failure->fingerprint, job_of(each.seed));
+  }
+}
+
+// A checkout that was not built, or lacks a file, fails in every run. A test that has not failed in
+// the baseline there has passed in it.
+bool EarlierBuild::can_pass(const Finding& finding) {
+  const auto may_always_fail = [&](const Finding& old) {
+    return old.fingerprint == finding.fingerprint &&
+           (old.fails_anyway || !old.has(scenarios::Sign::tested_command));
+  };
+  if (std::ranges::none_of(found_, may_always_fail)) return true;
+  if (can_pass_.contains(finding.fingerprint)) return can_pass_.at(finding.fingerprint);
+  const auto stops_it = [&](const Finding& old) {
+    return old.origin == scenarios::Origin::seed &&
+           (old.fingerprint == finding.fingerprint ||
+            (!old.is_excused() && (old.is_unfinished || old.facts.test.empty() ||
+                                   old.has(scenarios::Sign::may_end_steps))));
+  };
+  bool& has_passed = can_pass_[finding.fingerprint];
+  OrderedRuns runs(pool_);
+  runs.set_budget(kSearchMsBefore);
+  runs.run(
+      [&](std::size_t nth) {
+        return job_of(scenarios::seed_in_part_of(finding.seed, finding.seed + 1 + nth));
+      },
+      [&](std::size_t nth, const Outcome& outcome) {
+        has_passed = std::ranges::none_of(findings_of(outcome), stops_it);
+        return !has_passed && nth + 1 < kMostRunsToPass;
+      });
+  return has_passed;
 }
 
 // Returns the number of its runs.
-std::uint64_t EarlierBuild::search(const DistinctFailure& failure) {
+std::uint64_t EarlierBuild::search(const Finding& finding) {
   Outcome failed = run_one(present_pool_, {.scenario = present_,
-                                           .seed = failure.group.seed,
+                                           .seed = finding.seed,
                                            .times = options_.times,
                                            .wants_choices = true,
                                            .wants_faults = true});
@@ -159,97 +166,132 @@ std::uint64_t EarlierBuild::search(const DistinctFailure& failure) {
   const Outcome replayed = runs.run_alone(again);
   const auto is_it = [&](const Outcome& outcome) {
     note_failures(outcome);
-    return is_old(failure);
+    return is_old(finding);
   };
   if (replayed.is_cut_off) return 0;
-  if (is_it(replayed)) return 1;
-  return 1 + search_for_failure(runs, repro, replayed, repro.seed + 1, is_it).runs;
+  const SearchResult result =
+      is_it(replayed) ? SearchResult{.failing = again}
+                      : search_for_failure(runs, repro, replayed, repro.seed + 1, is_it);
+  if (is_old(finding) && result.failing)
+    failing_jobs_.try_emplace(finding.fingerprint, *result.failing);
+  return 1 + result.runs;
 }
 
-// It stops once so many runs have failed that the rate cannot be far below `now`.
-sim::Rate EarlierBuild::measure(std::uint64_t like, sim::Rate now,
-                                const std::function<bool(const Outcome&)>& has_failure) {
-  sim::Rate then;
+// A test's own need does not cover the faults of a storm. Those take many runs to find, which are
+// spared if the same seed fails there at the same moment.
+bool EarlierBuild::needs_same_faults(const Finding& finding) {
+  const auto old = std::ranges::find_if(found_, [&](const Finding& each) {
+    return each.fingerprint == finding.fingerprint && each.origin == scenarios::Origin::seed;
+  });
+  if (old == found_.end() || finding.origin != scenarios::Origin::seed || !finding.need.empty() ||
+      !failing_jobs_.contains(finding.fingerprint) ||
+      (old->seed == finding.seed && old->at == finding.at))
+    return true;
+  OrderedRuns runs(pool_);
+  runs.set_budget(options_.search_ms.value_or(kSearchMsBefore));
+  const auto needs_of = [&](const Job& job, const Finding& failed) {
+    const bool is_open = failed.facts.needs.proof == scenarios::NeededFaults::Proof::struck;
+    return is_open ? find_needs_of_run(runs, job, failed) : failed.facts.needs;
+  };
+  old->facts.needs = needs_of(failing_jobs_.at(finding.fingerprint), *old);
+  return may_be_same_need(
+      old->facts.needs,
+      needs_of({.scenario = present_, .seed = finding.seed, .times = options_.times}, finding));
+}
+
+// It stops once so many runs have failed that the rate cannot be far below `now`. A later call for
+// the same thing goes on from there.
+sim::Rate EarlierBuild::measure(const std::string& what, std::uint64_t like, sim::Rate now,
+                                const scenarios::Ledger::Filter& is_it) {
+  sim::Rate& then = rates_[what];
+  const std::uint64_t first = like + 1 + then.runs;
   const TimeLimit limit(time_left_ms() / 2);
   OrderedRuns runs(pool_);
   runs.set_budget(options_.search_ms.value_or(kSearchMsBefore));
   const auto job = [&](std::size_t nth) {
-    return job_of(scenarios::seed_in_part_of(like, like + 1 + nth));
+    return job_of(scenarios::seed_in_part_of(like, first + nth));
   };
   const auto goes_on = [&] {
     return then.runs < kMostRunsOfRate &&
-           is_far_more_frequent(now, {then.failed, kMostRunsOfRate}, false);
+           scenarios::is_far_more_frequent(now, {then.failed, kMostRunsOfRate}, false);
   };
   if (!goes_on()) return then;
   runs.run(job, [&](std::size_t, const Outcome& outcome) {
-    then = {then.failed + (has_failure(outcome) ? 1 : 0), then.runs + 1};
+    const bool has_it = std::ranges::any_of(findings_of(outcome), [&](const Finding& each) {
+      return each.origin == scenarios::Origin::seed && is_it(each);
+    });
+    then = {then.failed + (has_it ? 1 : 0), then.runs + 1};
     return goes_on();
   });
   return then;
 }
 
-// The list's rate has already shown a rise, so only as high a rate before excuses it.
-void EarlierBuild::compare_listed_rates(Summary& summary) {
-  Excuses& excuses = summary.excuses;
-  for (const auto& each : std::map(excuses.too_frequent)) {
-    const sim::Rate now = each.second;
-    const sim::Rate then = measure(excuses.seed_of_entry[each.first], now, [&](const Outcome& run) {
-      return run.known.contains(each.first);
-    });
-    if (then.failed < 3 || 5 * then.percent() < 2 * now.percent()) continue;
-    excuses.too_frequent.erase(each.first);
-    excuses.as_frequent_before.insert(each.first);
+void EarlierBuild::compare_listed_rates(scenarios::Ledger& ledger) {
+  for (const auto& entry : std::map(ledger.book().too_frequent)) {
+    const auto is_its = [&](const Finding& each) {
+      return each.decision.entries.contains(entry.first);
+    };
+    ledger.compare_earlier_rate(
+        entry.first, measure(entry.first, ledger.all(is_its).at(0).seed, entry.second, is_its));
   }
 }
 
-// Returns an empty text unless the change has made an old failure far more frequent.
-std::string EarlierBuild::compare_rates(const Summary& summary, const DistinctFailure& failure) {
-  const scenarios::SeedGroup& group = failure.group;
-  if (group.seeds < kFailuresToCompareRates) return "";
-  const sim::Rate now = rate_of_failure(summary, failure.fingerprint, group.seeds);
-  const sim::Rate then = measure(group.seed, now, [&](const Outcome& run) {
-    return !excuses_for(causes_in(run), failure.fingerprint, group.facts.causes, std::nullopt)
-                .empty();
-  });
-  if (!is_far_more_frequent(now, then, is_divided(summary))) return "";
-  return fmt::format(
-      "far more frequent than before this change ({} of {} seeds, and then {} of {})", then.failed,
-      then.runs, now.failed, now.runs);
+// A rate counts all seeds with the same causes, whatever they need.
+void EarlierBuild::compare_rates(const Summary& summary, const Finding& finding,
+                                 const std::vector<Finding>& all,
+                                 scenarios::EarlierResult& result) {
+  const auto is_alike = [&](const Finding& each) {
+    return each.origin == scenarios::Origin::seed && each.facts.causes == finding.facts.causes &&
+           scenarios::is_listed_as(each.fingerprint, finding.fingerprint);
+  };
+  std::uint64_t seeds = 0;
+  for (const Finding& each : all) seeds += is_alike(each) && is_old(each) ? each.seeds : 0;
+  if (seeds < kFailuresToCompareRates) return;
+  result.now = rate_of_failure(summary, finding.fingerprint, seeds);
+  result.then = measure(fmt::format("{} {}", finding.fingerprint, finding.facts.causes),
+                        finding.seed, result.now, is_alike);
+  result.is_divided = is_divided(summary);
 }
 
-void EarlierBuild::excuse(Summary& summary) {
-  const std::vector<DistinctFailure> failures = failures_by_cause(summary);
-  if (!failures.empty() || !summary.excuses.too_frequent.empty()) check_has_scenario();
+// A finding that was old is compared again, because later seeds may have raised its rate.
+void EarlierBuild::examine(Summary& summary) {
+  const std::vector<Finding> findings = summary.ledger.all([](const Finding& each) {
+    return each.is_excused() ? each.decision.rule == scenarios::Rule::before : can_be_excused(each);
+  });
+  if (!findings.empty() || summary.has_too_frequent()) start();
   if (!scenario_) {
     summary.notes.insert("--before excuses nothing: " + scenario_.error().message);
     return;
   }
-  repeat_seeds(failures);
-  const std::uint64_t repeated = is_time_up() ? 0 : 1;
-  const auto open =
-      std::ranges::count_if(failures, [&](const auto& each) { return !is_old(each); });
+  repeat_seeds(findings);
+  std::map<std::vector<scenarios::KnownCause>, Finding> sought;
+  for (const Finding& each : findings) {
+    if (!each.is_excused() && !is_old(each) && !each.fails_anyway && can_pass(each))
+      sought.emplace(entries_for(each), each);
+  }
   const std::int64_t share_ms =
-      time_left_ms() * kPercentToSearchBefore / 100 / std::max<std::int64_t>(open, 1);
-  std::map<std::string, std::uint64_t> runs;  // A run of a test could show any of its causes.
-  for (const DistinctFailure& each : failures) {
+      time_left_ms() * kPercentToSearchBefore / 100 / std::max<std::int64_t>(std::ssize(sought), 1);
+  for (const auto& [causes, each] : sought) {
     const TimeLimit limit(share_ms);
-    if (!is_old(each)) runs[each.fingerprint] += repeated + search(each);
+    if (!is_old(each)) searched_runs_[each.fingerprint] += search(each);
   }
-  std::map<std::string, std::string>& answers = summary.excuses.not_before;
-  answers.clear();
-  for (const DistinctFailure& each : failures) {
-    const std::string entry = unlisted_entry(each);
-    const std::string answer =
-        is_old(each) ? compare_rates(summary, each)
-                     : "not found before this change in " + counted(runs[each.fingerprint], "run");
-    if (!answer.empty()) answers[entry] = answer;
+  for (const Finding& each : findings) {
+    scenarios::EarlierResult result = each.before;
+    if (!each.is_excused()) {
+      // If it ends every run here too, the gate is vacuous.
+      const bool ends_all =
+          each.has(scenarios::Sign::ends_run) && each.is_first && each.seeds == summary.seeds;
+      result = {.can_pass = ends_all || can_pass(each), .runs = searched_runs_[each.fingerprint]};
+      const TimeLimit limit(time_left_ms() * kPercentToSearchBefore / 100);
+      result.is_found = is_old(each) && needs_same_faults(each);
+    }
+    if (result.is_found && result.can_pass) compare_rates(summary, each, findings, result);
+    summary.ledger.learn(each.key, [&](Finding& asked) {
+      asked.before = result;
+      asked.answered.insert(scenarios::Question::earlier_build);
+    });
   }
-  withdraw_failures(summary, [&](const DistinctFailure& each) {
-    if (answers.contains(unlisted_entry(each))) return false;
-    summary.excuses.also_before[unlisted_entry(each)] += each.group.seeds;
-    return true;
-  });
-  compare_listed_rates(summary);
+  compare_listed_rates(summary.ledger);
 }
 
 }  // namespace keelson::simulate

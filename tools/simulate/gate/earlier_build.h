@@ -5,9 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/stage/known_cause.h"
 #include "tools/simulate/gate/gate.h"
-#include "tools/simulate/reports/known_in_summary.h"
+#include "tools/simulate/reports/summary.h"
 #include "tools/simulate/runs/ordered_runs.h"
 
 namespace keelson::simulate {
@@ -19,23 +18,25 @@ class EarlierBuild {
 
   // Returns the folder of its command, or an empty text.
   std::string folder() const;
-  // Its baseline is made before the seeds, so that a late failure needs little time.
-  std::optional<Job> job_of_baseline() const;
-  void take_baseline(const Outcome& outcome);
 
-  // Searches there for each failure, and withdraws those that it finds.
-  void excuse(Summary& summary);
+  // Answers Question::earlier_build for each finding. Nothing runs there before the first failure.
+  void examine(Summary& summary);
 
  private:
-  void check_has_scenario();
-  bool is_old(const DistinctFailure& failure) const;
+  using Finding = scenarios::Finding;
+
+  void start();
+  bool is_old(const Finding& finding) const;
   void note_failures(const Outcome& outcome);
-  void repeat_seeds(const std::vector<DistinctFailure>& failures);
-  std::uint64_t search(const DistinctFailure& failure);
-  sim::Rate measure(std::uint64_t like, sim::Rate now,
-                    const std::function<bool(const Outcome&)>& has_failure);
-  void compare_listed_rates(Summary& summary);
-  std::string compare_rates(const Summary& summary, const DistinctFailure& failure);
+  void repeat_seeds(const std::vector<Finding>& findings);
+  bool can_pass(const Finding& finding);
+  std::uint64_t search(const Finding& finding);
+  bool needs_same_faults(const Finding& finding);
+  sim::Rate measure(const std::string& what, std::uint64_t like, sim::Rate now,
+                    const scenarios::Ledger::Filter& is_it);
+  void compare_rates(const Summary& summary, const Finding& finding,
+                     const std::vector<Finding>& all, scenarios::EarlierResult& result);
+  void compare_listed_rates(scenarios::Ledger& ledger);
   Job job_of(std::uint64_t seed) const;
 
   const GateOptions& options_;
@@ -44,7 +45,13 @@ class EarlierBuild {
   WorkerPool& present_pool_;
   WorkerPool own_pool_;  // Built-in scenarios run in the earlier program.
   WorkerPool& pool_;
-  std::vector<scenarios::KnownCause> found_;
+  bool has_started_ = false;
+  std::vector<Finding> found_;
+  // These three are by fingerprint.
+  std::map<std::string, Job> failing_jobs_;
+  std::map<std::string, bool> can_pass_;
+  std::map<std::string, std::uint64_t> searched_runs_;
+  std::map<std::string, sim::Rate> rates_;  // By entry.
 };
 
 }  // namespace keelson::simulate

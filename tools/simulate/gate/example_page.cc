@@ -19,7 +19,7 @@ namespace {
 // A gate of all scenarios waits for one of the claim's own, whose few faults are easy to follow.
 bool is_example_of_claim(const GateOptions& options, const Outcome& outcome) {
   const std::optional<Claim>& claim = this_program().claim;
-  if (!claim || outcome.failure || !outcome.known.empty()) return false;
+  if (!claim || outcome.failure || !outcome.found.empty()) return false;
   const bool is_own = std::ranges::count(claim->scenarios, outcome.scenario.name()) > 0;
   return outcome.counts.contains(claim->examples) && (is_own || !options.scenarios.empty());
 }

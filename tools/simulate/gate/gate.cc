@@ -55,8 +55,8 @@ std::string watch_canary(const GateOptions& options) {
   };
   const CampaignOptions campaign{.workers = options.workers, .until_failure = true};
   const auto summaries = run_campaign(campaign, next_job, kCanarySeeds);
-  if (summaries.empty() || summaries.front().failures.empty()) return {};
-  const std::uint64_t seed = summaries.front().failures.front().seed;
+  if (summaries.empty() || summaries.front().failures().empty()) return {};
+  const std::uint64_t seed = summaries.front().failures().front().seed;
   WorkerPool pool(options.workers);
   const auto shrunk = shrink_job(
       pool, {.scenario = built_in(kCanary), .seed = seed}, {.budget_ms = kCanaryShrinkMs},
@@ -118,7 +118,8 @@ Result<std::vector<Regression>> run_stored_failures(const GateOptions& options) 
                               .scenarios = options.scenarios,
                               .shard = options.shard,
                               .shards = options.shards,
-                              .percent_run_twice = options.percent_run_twice};
+                              .percent_run_twice = options.percent_run_twice,
+                              .policy = options.policy};
   TRY(auto regressions, run_regressions(options.regressions, search));
   if (regressions.empty() && options.shard == 0 && options.are_regressions_named) {
     fmt::print(stderr, "{}: warning: '{}' has no .repro file\n", program_name(),
@@ -133,7 +134,7 @@ class ShardRun {
   ShardRun(const GateOptions& options, const std::vector<ScenarioSpec>& specs, const Shares& shares)
       : options_(options),
         specs_(specs),
-        pool_(options.workers),
+        pool_(options.workers, options.policy),
         build_(options, specs, pool_),
         source_(options, specs, shares, build_.plans, resume()) {}
 
@@ -215,8 +216,10 @@ class ShardRun {
       report_.scenarios = so_far;
       save();
     };
-    if (!build_.earlier.empty())
-      campaign.excuse = [this](Summary& each) { build_.earlier[position_of(each)].excuse(each); };
+    campaign.start_of_earlier_build_ms = build_.took_ms;
+    campaign.ask_earlier_build = [this](Summary& each) {
+      if (!build_.earlier.empty()) build_.earlier[position_of(each)].examine(each);
+    };
     const auto take = [this](const Outcome& outcome) {
       source_.on_outcome(outcome);
       if (outcome.failure) announce(fmt::format("seed {}", outcome.seed), *outcome.failure);

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/verdict/policy.h"
 #include "tools/simulate/crashes/watchdog.h"
 #include "tools/simulate/specs/scenario_spec.h"
 
@@ -37,6 +38,7 @@ struct GateOptions {
   std::string coverage_file;
   // The build before the change: a checkout, or the program that has the built-in scenarios.
   std::string before;
+  scenarios::Policy policy;
 };
 
 // Returns the exit code.

@@ -58,8 +58,10 @@ Result<void> check_before(GateOptions& options) {
   return refuse("is a folder; built-in scenarios need the earlier build of this program");
 }
 
-int gate(GateFlags flags) {
+int gate(GateFlags flags, const Policy& policy) {
   GateOptions& options = flags.options;
+  options.policy = policy;
+  options.policy.has_earlier_build = !options.before.empty();
   const std::int64_t usual_ms = options.seeds == 0 ? 60'000 : kNoTimeLimit;
   const TimeLimit limit(flags.time.count() > 0 ? flags.time.count() : usual_ms);
   options.shrink_ms = flags.shrink.count();
@@ -103,8 +105,8 @@ struct MergeFlags {
   bool verbose = false;
 };
 
-int merge(const MergeFlags& flags) {
-  const Result<GateReport> merged = merge_reports(flags.files);
+int merge(const MergeFlags& flags, const Policy& policy) {
+  const Result<GateReport> merged = merge_reports(flags.files, policy);
   if (!merged) return usage(merged.error().message);
   const GateReport& whole = *merged;
   const auto has_lines = [](const Summary& each) { return each.line_coverage.has_value(); };
@@ -124,7 +126,7 @@ int merge(const MergeFlags& flags) {
 
 }  // namespace
 
-void add_gate(cli::Command& app, Command& chosen) {
+void add_gate(cli::Command& app, Command& chosen, const Policy& policy) {
   const auto flags = std::make_shared<GateFlags>();
   GateOptions& options = flags->options;
   options.base = "keelson";
@@ -169,15 +171,15 @@ void add_gate(cli::Command& app, Command& chosen) {
   command.add("--out DIR", options.out_directory, "Directory for failures and the report so far");
   command.add_switch("--verbose", options.verbose, kVerboseHelp);
   command.add_switch("--json", options.json, "Print the result as one JSON object");
-  command.on_chosen([&chosen, command, flags] {
+  command.on_chosen([&chosen, &policy, command, flags] {
     for (const cli::Flag& flag : command.flags()) {
       if (flag.name == "--regressions" && flag.value) flags->options.are_regressions_named = true;
     }
-    chosen = [flags] { return gate(*flags); };
+    chosen = [&policy, flags] { return gate(*flags, policy); };
   });
 }
 
-void add_merge(cli::Command& app, Command& chosen) {
+void add_merge(cli::Command& app, Command& chosen, const Policy& policy) {
   const auto flags = std::make_shared<MergeFlags>();
   cli::Command command = app.add_command("merge", "Combine the reports of a gate's shards");
   command.add("files PATH", flags->files, "The shards' --out folders, or their outputs of --json")
@@ -186,7 +188,7 @@ void add_merge(cli::Command& app, Command& chosen) {
   add_coverage_flag(command, flags->coverage_file);
   command.add_switch("--verbose", flags->verbose, kVerboseHelp);
   command.add_switch("--json", flags->json, "Print the result as one JSON object");
-  command.on_chosen([&chosen, flags] { chosen = [flags] { return merge(*flags); }; });
+  command.on_chosen([&, flags] { chosen = [&, flags] { return merge(*flags, policy); }; });
 }
 
 }  // namespace keelson::simulate

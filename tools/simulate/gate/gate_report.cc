@@ -30,11 +30,7 @@ constexpr std::uint64_t kSeedsToJudgeReached = 200;
 
 void add(Summary& sum, const Summary& each) {
   sum.seeds += each.seeds;
-  sum.failure_count += each.failure_count;
-  for (const Outcome& failed : each.failures) sum.keep(failed);
-  for (const auto& [kind, count] : each.seeds_by_kind) sum.seeds_by_kind[kind] += count;
-  for (const auto& [entry, count] : each.known) sum.known[entry] += count;
-  sum.excuses.add(each.excuses);
+  sum.ledger.add(each.ledger);
   sum.seeds_run_once += each.seeds_run_once;
   sum.notes.insert(each.notes.begin(), each.notes.end());
   sum.divergences.insert(sum.divergences.end(), each.divergences.begin(), each.divergences.end());
@@ -67,6 +63,7 @@ json::object to_object(const Regression& regression) {
                       {"new_file", regression.new_file},
                       {"was_run", regression.was_run},
                       {"out_of_time", regression.is_out_of_time},
+                      {"findings", json::value_from(regression.found)},
                       {"verdict", verdict(regression)}};
   if (!regression.failure) return object;
   object["failure"] = failure_as_json(*regression.failure);
@@ -96,6 +93,9 @@ Regression regression_from(const json::object& object) {
   }
   if (const json::value* const failure = object.if_contains("failure")) {
     regression.failure = failure_in(failure->as_object());
+  }
+  if (const json::value* const found = object.if_contains("findings")) {
+    regression.found = json::value_to<decltype(regression.found)>(*found);
   }
   return regression;
 }
@@ -170,18 +170,19 @@ void add_failure(pugi::xml_node test, const std::string& message, const std::str
 void add_cases_of(pugi::xml_node suite, const std::string& group, const Summary& summary) {
   pugi::xml_node test = add_case(suite, group, summary.scenario.name());
   test.append_attribute("time") = fmt::format("{:.3f}", seconds_number(summary.wall_ns)).c_str();
-  const std::string caveats = scenarios::printable_text(
-      caveats_as_text(summary) + notes_as_text(summary) + known_as_text(summary));
+  const std::string excuses = known_as_text(summary) + excuses_as_text(summary);
+  const std::string caveats =
+      scenarios::printable_text(caveats_as_text(summary) + notes_as_text(summary) + excuses);
   if (summary.exit_code() == ExitCode::held) {
     if (!caveats.empty()) test.append_child("system-out").text() = caveats.c_str();
     return;
   }
   const char* const other = has_ignored_damage(summary.controls) ? kIgnoredDamage
-                            : !summary.excuses.too_frequent.empty()
+                            : summary.has_too_frequent()
                                 ? kTooFrequent
                                 : "not deterministic or vacuous";
-  add_failure(test, summary.failures.empty() ? other : summary.failures.front().failure->message,
-              to_text(summary));
+  add_failure(test, summary.has_failed() ? summary.failures().front().failure->message : other,
+              to_text(summary) + excuses);
   const std::string scenario = scenarios::printable_text(summary.scenario.name());
   for (const TestCase& each : failed_test_cases(summary)) {
     add_failure(add_case(suite, scenario, each.name), each.message, each.text);
@@ -304,7 +305,7 @@ ExitCode exit_code(const GateReport& report) {
   if (std::any_of(regressions.begin(), regressions.end(), broken)) return ExitCode::broken;
   if (std::ranges::any_of(report.scenarios, has_ignored_damage, &Summary::controls))
     return ExitCode::broken;
-  if (all.failure_count > 0 || !all.excuses.too_frequent.empty()) return all.exit_code();
+  if (all.has_failed() || all.has_too_frequent()) return all.exit_code();
   if (std::any_of(regressions.begin(), regressions.end(), parted)) {
     return ExitCode::not_deterministic;
   }

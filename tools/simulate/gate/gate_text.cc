@@ -16,6 +16,7 @@
 #include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
+#include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/failure_text.h"
@@ -54,15 +55,19 @@ Summary without_walk(Summary all, const GateReport& report) {
 
 // The seeds of one scenario, or of all, have held only if the whole gate has.
 std::string bound(const Summary& each, const GateReport& report, ExitCode whole) {
-  if (each.failure_count > 0) return "BROKEN in " + counted(each.failure_count, "seed");
-  if (!each.excuses.too_frequent.empty()) return fmt::format("BROKEN: {}", kTooFrequent);
+  if (each.failure_count() > 0) return "BROKEN in " + counted(each.failure_count(), "seed");
+  if (each.has_failed()) return "BROKEN in " + each.ledger.red_kinds().front().where();
+  if (each.has_too_frequent()) return fmt::format("BROKEN: {}", kTooFrequent);
   if (!each.divergences.empty()) return "NOT DETERMINISTIC";
   if (whole == ExitCode::vacuous) return "no failure, but the gate is VACUOUS";
   if (whole != ExitCode::held) return "no failure in these seeds, but the gate has failed";
   if (report.is_shard()) return "no failure in this shard; `merge` gives the verdict";
-  if (const std::uint64_t excused = std::min(each.excuses.seeds, each.seeds)) {
-    return fmt::format("held, apart from accepted failures in {}; {} passed",
-                       counted(excused, "seed"), each.seeds - excused);
+  if (const std::uint64_t excused = std::min(each.ledger.totals().accepted, each.seeds)) {
+    return fmt::format("held, apart from accepted failures in {}; {} passed{}",
+                       counted(excused, "seed"), each.seeds - excused,
+                       std::ranges::any_of(report.scenarios, may_lack_steps)
+                           ? "; any steps behind those had no turn"
+                           : "");
   }
   if (each.seeds <= 3) return "held; too few runs to estimate a failure rate";
   return fmt::format("held; with 95 % confidence fewer than {:.2g} of such runs fail (3/{})",
@@ -73,17 +78,17 @@ std::string bound(const Summary& each, const GateReport& report, ExitCode whole)
 std::vector<std::string> say_failures(const Summary& all, std::size_t lines_of_first,
                                       std::size_t lines_of_others) {
   std::vector<std::string> texts;
-  for (const Outcome* const each : all.kinds_of_failures()) {
+  for (const Outcome& each : all.kinds_of_failures()) {
     const std::size_t lines = texts.empty() ? lines_of_first : lines_of_others;
-    const std::string message = each->failure->message + details_of(*each->failure);
+    const std::string message = each.failure->message + details_of(*each.failure);
     texts.push_back(
         fmt::format(
-            "BROKEN '{}' in {}: {}\n  repeat: {}\n", each->failure->oracle, each->scenario.name(),
+            "BROKEN '{}' in {}: {}\n  repeat: {}\n", each.failure->oracle, each.scenario.name(),
             lines == SIZE_MAX
                 ? message
-                : first_lines(with_short_output(message, each->failure->facts.output), lines),
-            repeat_line(*each)) +
-        needs_as_text(*each));
+                : first_lines(with_short_output(message, each.failure->facts.output), lines),
+            repeat_line(each)) +
+        needs_as_text(each));
   }
   return texts;
 }
@@ -169,7 +174,9 @@ std::string say_claim(const GateReport& report, const Summary& all, bool is_verb
 }
 
 std::string say_answer(const Regression& regression) {
-  return regression.answer.empty() ? "" : "  " + regression.answer + "\n";
+  Summary run;
+  run.ledger.add(regression.found);
+  return (regression.answer.empty() ? "" : "  " + regression.answer + "\n") + rules_as_text(run);
 }
 
 std::string say_stored_failures(const std::vector<Regression>& all) {
@@ -205,10 +212,9 @@ std::string say_scenario(const Summary& each, const GateReport& report, ExitCode
 }
 
 // The seeds of one scenario say nothing about the entries that belong to another.
-std::string say_known(const GateReport& report, Summary all) {
+std::string say_known(const GateReport& report, const Summary& all) {
   if (report.scenarios.size() == 1) return known_as_text(report.scenarios.front());
-  std::erase_if(all.known, [](const auto& entry) { return entry.second == 0; });
-  return known_as_text(all);
+  return known_as_text(all, /*with_unseen=*/false);
 }
 
 // What is wrong comes first.
@@ -233,8 +239,6 @@ std::string full_text(const GateReport& report, const Summary& all, ExitCode cod
   // These belong to a scenario, and are shown below.
   Summary totals = all;
   totals.evidence = {};
-  totals.known.clear();
-  totals.excuses = {};
   totals.notes.clear();
   // The evidence of a scenario file counts its faults by the names that the file uses.
   const bool with_counters =
@@ -328,7 +332,7 @@ std::string short_text(const GateReport& report, const Summary& all, ExitCode co
                       std::ranges::count_if(all.reached, was_taken), all.reached.size());
   if (!report.regressions.empty()) text += say_stored_failures(report.regressions);
   text += say_self_checks(report, all);
-  if (!all.known.empty()) text += news_as_text(all) + say_known(report, all);
+  if (!all.ledger.totals().by_entry.empty()) text += news_as_text(all) + say_known(report, all);
   text += excuses_as_text(all);
   return text + say_claim(report, all, false) + say_walks_and_seeds(all, report, code) +
          say_problems(problems_of(report, all));
@@ -346,7 +350,7 @@ std::string say_other_builds(const GateReport& report, const Summary& all) {
   if (report.other_builds.empty()) return "";
   std::set<std::string> shown;
   for (const Summary& each : report.scenarios) {
-    for (const FailureKind& kind : each.kinds()) shown.insert(kind.failure.fingerprint);
+    for (const scenarios::Finding& kind : each.ledger.red_kinds()) shown.insert(kind.fingerprint);
   }
   std::vector<std::string> builds;
   std::string news;
@@ -355,10 +359,10 @@ std::string say_other_builds(const GateReport& report, const Summary& all) {
     builds.push_back(
         fmt::format("  {}: {}\n", say_build(other, sum), bound(sum, other, exit_code(other))));
     for (const Summary& each : other.scenarios) {
-      for (const FailureKind& kind : each.kinds()) {
-        if (!shown.insert(kind.failure.fingerprint).second) continue;
+      for (const scenarios::Finding& kind : each.ledger.red_kinds()) {
+        if (!shown.insert(kind.fingerprint).second) continue;
         news += fmt::format("  new in build {}: {}, such as seed {}\n", other.shards.front().build,
-                            kind.failure.fingerprint, kind.seed);
+                            kind.fingerprint, kind.seed);
       }
     }
   }

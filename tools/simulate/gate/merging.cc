@@ -8,8 +8,6 @@
 #include "core/base/text.h"
 #include "tools/common/files.h"
 #include "tools/simulate/gate/checkpoint.h"
-#include "tools/simulate/reports/known_in_summary.h"
-#include "tools/simulate/workers/known_failures.h"
 
 namespace keelson::simulate {
 
@@ -54,14 +52,13 @@ Result<void> add_to_its_build(std::vector<GateReport>& builds, const GateReport&
   return {};
 }
 
-void set_all_known_aside(GateReport& report) {
-  for (Summary& each : report.scenarios) set_known_aside(each);
+// The list may have grown since the shards ran.
+void review_report(GateReport& report, const Policy& policy) {
+  for (Summary& each : report.scenarios) each.review(policy);
   for (Regression& each : report.regressions) {
-    if (!each.failure ||
-        known_failures().entries_for(each.failure->fingerprint, each.failure->facts).empty())
-      continue;
-    each.failure.reset();
-    each.is_accepted = each.has_struck_in_search = true;
+    const bool had_failed = each.failure.has_value();
+    each.review(policy);
+    each.has_struck_in_search |= had_failed && !each.failure;
   }
 }
 
@@ -97,7 +94,7 @@ std::vector<Result<GateReport>> reports_at(const std::string& path, bool takes_r
   return reports;
 }
 
-Result<GateReport> merge_reports(const std::vector<std::string>& paths) {
+Result<GateReport> merge_reports(const std::vector<std::string>& paths, const Policy& policy) {
   std::vector<GateReport> builds;
   std::vector<std::string> unreadable;
   for (const std::string& path : paths) {
@@ -110,7 +107,7 @@ Result<GateReport> merge_reports(const std::vector<std::string>& paths) {
     }
   }
   if (builds.empty()) return Error{ErrorCode::invalid_argument, unreadable.at(0)};
-  for (GateReport& each : builds) set_all_known_aside(each);
+  for (GateReport& each : builds) review_report(each, policy);
   const auto worst = std::ranges::min_element(builds, {}, rank_of_build);
   GateReport whole = std::move(*worst);
   builds.erase(worst);

@@ -34,7 +34,7 @@ void Shares::learn(const std::vector<Summary>& scenarios) {
   for (auto& [name, past] : past_) past = {.found = past.found / 2, .reached = past.reached / 2};
   for (const Summary& each : scenarios) {
     Past& past = past_[each.scenario.name()];
-    past.found += kLeast * std::min<std::uint64_t>(each.failure_count, 1000);
+    past.found += kLeast * std::min<std::uint64_t>(each.failure_count(), 1000);
     for (const auto& [path, count] : each.reached) {
       if (count > 0 && reached[path] * kRareIn < seeds) past.reached += kLeast;
     }

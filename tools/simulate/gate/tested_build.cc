@@ -42,17 +42,11 @@ TestedBuild::TestedBuild(const GateOptions& options, const std::vector<ScenarioS
          .wants_build = true,
          .plans = PlanOrder{.folder_before = earlier.empty() ? "" : earlier.back().folder()}});
   }
-  const std::size_t own_jobs = jobs.size();
-  for (const EarlierBuild& each : earlier) {
-    if (const std::optional<Job> job = each.job_of_baseline()) jobs.push_back(*job);
-  }
+  const std::int64_t left_ms = time_left_ms();
   const std::vector<Outcome> outcomes = run_all(pool, jobs, "");
+  took_ms = left_ms - time_left_ms();
   std::map<std::string, Outcome> builds;
-  std::size_t next = 0;
-  for (; next < own_jobs; ++next) builds[jobs[next].scenario.name()] = outcomes[next];
-  for (EarlierBuild& each : earlier) {
-    if (each.job_of_baseline()) each.take_baseline(outcomes[next++]);
-  }
+  for (std::size_t i = 0; i < jobs.size(); ++i) builds[jobs[i].scenario.name()] = outcomes[i];
   digest = digest_of_builds(builds);
   for (const ScenarioSpec& spec : specs)
     plans.push_back(plan_of_shard(options, spec, builds[spec.name()].parts));

@@ -17,6 +17,7 @@ struct TestedBuild {
   std::string digest;                // It is empty if a baseline did not end.
   std::vector<SeedPlan> plans;       // These two are by scenario.
   std::deque<EarlierBuild> earlier;  // It is empty without --before.
+  std::int64_t took_ms = 0;
 };
 
 }  // namespace keelson::simulate

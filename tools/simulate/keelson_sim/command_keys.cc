@@ -7,7 +7,6 @@
 
 #include "core/aws_faults/fault.h"
 #include "scenarios/stage/promise_table.h"
-#include "scenarios/system/accepted_test.h"
 #include "scenarios/system/toml/storm_keys.h"
 #include "scenarios/system/toml/system_file.h"
 

@@ -7,6 +7,7 @@
 
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/system/toml/key_reference.h"
+#include "scenarios/verdict/excuse_table.h"
 #include "tools/simulate/keelson_sim/scenario_files.h"
 #include "tools/simulate/runs/scenario_flags.h"
 
@@ -17,12 +18,14 @@ namespace {
 struct KeysFlags {
   bool as_schema = false;
   bool lists_promises = false;
+  bool lists_excuses = false;
   std::string check;
 };
 
 int run_keys(const KeysFlags& flags) {
-  if (flags.lists_promises) {
-    fmt::print("{}", scenarios::promise_reference());
+  if (flags.lists_promises || flags.lists_excuses) {
+    fmt::print("{}", flags.lists_promises ? scenarios::promise_reference()
+                                          : scenarios::excuse_reference());
     return 0;
   }
   if (flags.check.empty()) {
@@ -49,8 +52,14 @@ void add_keys(cli::Command& app, Command& chosen) {
                                    .add_switch("--promises", flags->lists_promises,
                                                "Print the promises that a run can break instead")
                                    .excludes(schema);
+  const cli::Option excuses = command
+                                  .add_switch("--excuses", flags->lists_excuses,
+                                              "Print the rules that excuse a failure instead")
+                                  .excludes(schema)
+                                  .excludes(promises);
   command.add("--check FILE", flags->check, "Read this file instead, and report its first mistake")
       .by_default("none")
+      .excludes(excuses)
       .excludes(promises)
       .excludes(schema);
   command.on_chosen([&chosen, flags] { chosen = [flags] { return run_keys(*flags); }; });

@@ -12,9 +12,7 @@
 
 #include "scenarios/aws/extension/with_aws.h"
 #include "scenarios/run/scenario_file.h"
-#include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/search.h"
-#include "scenarios/system/accepted_test.h"
 #include "scenarios/system/compose/description.h"
 #include "scenarios/system/compose/project.h"
 #include "scenarios/system/images/real_files.h"
@@ -26,7 +24,6 @@
 #include "tools/simulate/keelson_sim/command_keys.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/workers/inputs.h"
-#include "tools/simulate/workers/known_failures.h"
 #include "tools/simulate/workers/sources.h"
 
 namespace keelson::simulate {
@@ -68,23 +65,6 @@ Result<compose::Description> describe_scenario(const ScenarioSpec& spec) {
   return compose::Description{std::move(system), std::move(digest)};
 }
 
-// They also hold for a stored failure, whose scenario was named before they were known.
-void accept_known_failures(programs::System& system) {
-  for (const std::string& entry : known_failures().entries) {
-    system.accepted.push_back({.promise = entry.substr(0, entry.find('/')),
-                               .text = {},
-                               .reason = {},
-                               .fingerprint = entry});
-  }
-  if (!system.search) return;
-  for (const std::string& test : known_failures().tests) {
-    system.accepted.push_back({.promise = scenarios::promise::kCommand,
-                               .text = {},
-                               .reason = programs::kReasonOfFlag,
-                               .test = test});
-  }
-}
-
 // Workers inherit it.
 std::string id_of_this_call() {
   constexpr const char* kVariable = "KEELSON_CALL";
@@ -101,18 +81,16 @@ std::string context_of_baselines(const ScenarioSpec& spec, const programs::Syste
   const Result<std::string> boot = files::read("/proc/sys/kernel/random/boot_id");
   const bool is_alone =
       spec.is_command() || (system.machines.size() == 1 && system.clients.empty() && !system.aws);
-  return fmt::format(
-      "{} {} {} {} {} {} {} {}", packaged::stamp_of_host_path(tester, false), boot ? *boot : "",
-      missing_abilities(), spec.name(), spec.is_command() ? InputDigests() : inputs_of(spec),
-      known_failures().all_entries(), known_failures().tests, is_alone ? "" : id_of_this_call());
+  return fmt::format("{} {} {} {} {} {}", packaged::stamp_of_host_path(tester, false),
+                     boot ? *boot : "", missing_abilities(), spec.name(),
+                     spec.is_command() ? InputDigests() : inputs_of(spec),
+                     is_alone ? "" : id_of_this_call());
 }
 
 void set_up_search(const ScenarioSpec& spec, const programs::System& system) {
   const auto cache = compose::cache_folder(process_environment());
   system.search->set_up(
-      {.known = known_failures().causes,
-       .explains_each_timeout = known_failures().accepts_timing_assumptions(),
-       .store = open_baseline_folder(cache ? *cache : "", context_of_baselines(spec, system)),
+      {.store = open_baseline_folder(cache ? *cache : "", context_of_baselines(spec, system)),
        .list_sources = list_sources});
 }
 
@@ -156,7 +134,6 @@ Result<scenarios::Scenario> read_scenario_file(const ScenarioSpec& spec) {
   warn_of_tight_limits();
   TRY(compose::Description read, describe_scenario(spec));
   inputs_of_files()[spec.name()] = {std::move(read.digest_inputs)};
-  accept_known_failures(read.system);
   if (read.system.search) set_up_search(spec, read.system);
   auto scenario =
       programs::scenario_of(spec.name(), programs::with_aws(std::move(read.system)), spec.faults);

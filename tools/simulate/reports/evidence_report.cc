@@ -103,7 +103,7 @@ std::string say_struck_faults(const Evidence::Counts& faults) {
 std::vector<std::string> missing_evidence(const Summary& summary) {
   std::vector<std::string> missing;
   const Evidence& evidence = summary.evidence;
-  if (summary.failure_count > 0) return missing;
+  if (summary.has_failed()) return missing;
   if (const auto sentence = say_no_turn(summary)) return {*sentence};
   if (summary.findings && !summary.findings->baseline.vacuities.empty()) {
     return summary.findings->baseline.vacuities;
@@ -121,7 +121,8 @@ std::vector<std::string> missing_evidence(const Summary& summary) {
   }
   if (is_aws_unused(summary)) missing.emplace_back("AWS got no request that a fault could strike");
   if (sum_of(evidence.faults) == 0) missing.push_back(why_no_fault(summary));
-  if (evidence.promises.empty()) {
+  if (evidence.promises.empty() ||
+      (summary.seeds > 0 && summary.ledger.totals().ended >= summary.seeds)) {
     missing.emplace_back(
         "no promise was checked, because an accepted failure ended every run; run more seeds, or "
         "fix that failure");
@@ -146,7 +147,12 @@ std::vector<std::string> warnings_of(const Summary& summary) {
                            ? sentence
                            : fmt::format("{} ({} of {} seeds)", sentence, runs, summary.seeds));
   }
-  if (summary.failure_count > 0) return warnings;
+  if (summary.has_failed()) return warnings;
+  if (may_lack_steps(summary) && !say_no_turn(summary)) {
+    warnings.emplace_back(
+        "the command fails with an accepted test, so any later steps of it had no turn, and did "
+        "not hold; skip that test, or give each step its own gate");
+  }
   std::ranges::move(warnings_about_turns(summary), std::back_inserter(warnings));
   if (evidence.operations == 0 && evidence.health_checks > 0) {
     warnings.push_back(fmt::format(

@@ -16,9 +16,12 @@ namespace {
 
 // Returns the mildest value of the family's key that may rule the failure out.
 std::string value_that_rules_out(const scenarios::FaultFamily& family,
-                                 const scenarios::Failure& failure, bool has_replicas) {
-  if (family.key == scenarios::kDiskErrors && may_be_deliberate_stop(failure)) return "\"stop\"";
-  if (family.key != scenarios::kPowerLosses) return std::string(family.never);
+                                 const scenarios::Finding& failure, bool has_replicas) {
+  if (family.key == scenarios::kDiskErrors &&
+      decide(failure, {.stops_at_disk_error = true}).rule == scenarios::Rule::stop)
+    return "\"stop\"";
+  if (family.key != scenarios::kPowerLosses || failure.has(scenarios::Sign::one_power_loss))
+    return std::string(family.never);
   std::set<std::string> machines;
   for (const scenarios::NeededFault& each : failure.facts.needs.faults) {
     if (each.name == "crash_all" && has_replicas) return "1";
@@ -47,7 +50,8 @@ std::string say_left_out(const Summary& summary) {
 }
 
 std::string tolerance_as_text(const Outcome& failed) {
-  if (!failed.failure || failed.scenario.kind != ScenarioSpec::Kind::file) return "";
+  if (!failed.failure || failed.found.empty() || failed.scenario.kind != ScenarioSpec::Kind::file)
+    return "";
   const scenarios::NeededFaults& needs = failed.failure->facts.needs;
   if (needs.proof != scenarios::NeededFaults::Proof::needed) return "";
   std::set<const scenarios::FaultFamily*> families;
@@ -60,7 +64,7 @@ std::string tolerance_as_text(const Outcome& failed) {
   if (family.key.empty()) return "";
   const bool has_replicas = failed.counts.contains(scenarios::kFailovers);
   return fmt::format("  if the system need not survive that, say so under [tolerates]: {} = {}\n",
-                     family.key, value_that_rules_out(family, *failed.failure, has_replicas));
+                     family.key, value_that_rules_out(family, failed.found.front(), has_replicas));
 }
 
 }  // namespace keelson::simulate

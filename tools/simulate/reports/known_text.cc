@@ -5,39 +5,46 @@
 
 #include <algorithm>
 
-#include "scenarios/stage/fingerprint.h"
 #include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
-#include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/known_failures.h"
 
 namespace keelson::simulate {
 
 namespace {
 
+using scenarios::Finding;
+using scenarios::KnownCause;
+using scenarios::Ledger;
+using scenarios::Rule;
+
 constexpr std::size_t kExcusesShown = 8;
 
-// Returns the seeds in which the entry could have been met, or 0 if they are too few to tell.
-std::uint64_t seeds_without(const Summary& summary, const std::string& entry) {
-  const KnownFailures& list = known_failures();
-  const std::uint64_t seeds = rate_of_failure(summary, list.fingerprint_of(entry), 0).runs;
-  const bool are_enough = list.rates.contains(entry)
-                              ? is_far_more_frequent(list.rates.at(entry), {0, seeds}, false)
-                              : seeds >= kSeedsToMissAnEntry;
-  return are_enough && entry != kTimingAssumption ? seeds : 0;
+std::vector<Finding> excused_by(const Ledger& ledger, Rule rule) {
+  return ledger.all([rule](const Finding& each) { return each.decision.rule == rule; });
 }
 
-std::string narrower_entries(const Summary& summary) {
-  if (!summary.findings) return "";
+std::vector<Finding> excused_by(const Ledger& ledger, const std::string& entry) {
+  return ledger.all([&](const Finding& each) { return each.decision.entries.contains(entry); });
+}
+
+// Returns the seeds in which the entry could have been met, or 0 if they are too few to tell.
+std::uint64_t seeds_without(const Summary& summary, const KnownCause& entry) {
+  const auto& rates = summary.ledger.policy().rates;
+  const std::uint64_t seeds = rate_of_failure(summary, entry.fingerprint, 0).runs;
+  const bool are_enough =
+      rates.contains(entry.text())
+          ? scenarios::is_far_more_frequent(rates.at(entry.text()), {0, seeds}, false)
+          : seeds >= kSeedsToMissAnEntry;
+  return are_enough && entry.fingerprint != scenarios::kTimingAssumption ? seeds : 0;
+}
+
+std::string narrower_entries(const Ledger& ledger) {
   std::vector<std::string> lines;
-  for (const auto& test : summary.findings->accepted_causes) {
-    const auto is_its = [&](const auto& entry) {
-      return scenarios::is_listed_as(entry, test.first);
-    };
-    if (std::ranges::none_of(known_failures().entries, is_its)) continue;
-    for (const std::string& cause : test.second)
-      lines.push_back("    " + as_line_of_list(scenarios::KnownCause{test.first, cause}.text()) +
-                      "\n");
+  for (const auto& [fingerprint, causes] : causes_accepted_by_name(ledger)) {
+    if (excused_by(ledger, fingerprint).empty()) continue;
+    for (const std::string& cause : causes)
+      lines.push_back("    " + as_line_of_list(KnownCause{fingerprint, cause}.text()) + "\n");
   }
   if (lines.empty()) return "";
   return "  An entry without a cause hides each new bug that its test finds. These are "
@@ -45,51 +52,124 @@ std::string narrower_entries(const Summary& summary) {
          at_most(kExcusesShown, lines);
 }
 
-std::string say_too_frequent(const Summary& summary, const std::string& entry, sim::Rate now) {
-  const auto& rates = known_failures().rates;
+std::string say_too_frequent(const Ledger& ledger, const std::string& entry, sim::Rate now) {
+  const auto& rates = ledger.policy().rates;
   const sim::Rate then = rates.contains(entry) ? rates.at(entry) : sim::Rate();
-  const auto& seeds = summary.excuses.seed_of_entry;
+  const std::vector<Finding> met = excused_by(ledger, entry);
+  return fmt::format("  new: far more frequent: {}: {} of {}, but the list has {} of {}\n{}", entry,
+                     now.failed, counted(now.runs, "seed"), then.failed, then.runs,
+                     met.empty() ? ""
+                                 : fmt::format("    To see it, run seed {} with --known none.\n",
+                                               met.front().seed));
+}
+
+std::string unlisted_entry(const Ledger& ledger, const Finding& finding) {
+  const std::vector<KnownCause> entries = ledger.policy().unlisted(finding);
+  return entries.empty() ? finding.fingerprint : entries.front().text();
+}
+
+std::string say_why_new(const scenarios::EarlierResult& before) {
+  if (!before.can_pass)
+    return "never passes before this change, so that checkout may be incomplete";
+  if (!before.is_found) return "not found before this change in " + counted(before.runs, "run");
   return fmt::format(
-      "  new: far more frequent: {}: {} of {}, but the list has {} of {}\n{}", entry, now.failed,
-      counted(now.runs, "seed"), then.failed, then.runs,
-      seeds.contains(entry)
-          ? fmt::format("    To see it, run seed {} with --known none.\n", seeds.at(entry))
-          : "");
+      "far more frequent than before this change ({} of {} seeds, and then {} of {})",
+      before.then.failed, before.then.runs, before.now.failed, before.now.runs);
+}
+
+// A fingerprint has the program's last words.
+std::string say_kinds(const std::vector<Finding>& excused) {
+  Ledger::Counts counts;
+  for (const Finding& each : excused) counts[each.fingerprint] += each.seeds;
+  if (counts.size() == 1) return ": " + counts.begin()->first + "\n";
+  std::vector<std::string> lines;
+  for (const auto& [fingerprint, count] : counts)
+    lines.push_back(fmt::format("    {}: {}\n", counted(count, "time"), fingerprint));
+  return ":\n" + at_most(3, lines);
 }
 
 }  // namespace
 
-std::string known_as_text(const Summary& summary) {
-  std::string seen;
-  std::string unseen;
-  for (const auto& [entry, count] : summary.known) {
-    if (count > 0) {
-      seen += fmt::format("  known: {}: {} in {}\n", entry, counted(count, "time"),
-                          counted(summary.seeds, "seed"));
-    } else if (const std::uint64_t seeds = seeds_without(summary, entry)) {
-      unseen +=
-          fmt::format("  not seen in {}, so perhaps fixed: {}\n", counted(seeds, "seed"), entry);
-    }
+std::string known_as_text(const Summary& summary, bool with_unseen) {
+  std::string text;
+  for (const auto& [entry, count] : summary.ledger.totals().by_entry) {
+    if (count == 0) continue;
+    text += fmt::format("  known: {}: {} in {}\n", entry, counted(count, "time"),
+                        counted(summary.seeds, "seed"));
   }
-  return seen + unseen;
+  for (const KnownCause& entry : summary.ledger.policy().list) {
+    const std::uint64_t seeds = with_unseen ? seeds_without(summary, entry) : 0;
+    if (seeds == 0 || !excused_by(summary.ledger, entry.text()).empty()) continue;
+    text += fmt::format("  not seen in {}, so perhaps fixed: {}\n", counted(seeds, "seed"),
+                        entry.text());
+  }
+  return text;
+}
+
+// The accepted bugs have lines of their own, and a red report is about its failures.
+std::string rules_as_text(const Summary& summary) {
+  std::string text;
+  for (const auto& [rule, count] : summary.ledger.totals().excused) {
+    const std::vector<Finding> excused = excused_by(summary.ledger, rule);
+    text += fmt::format("  the rule '{}' excused {}, as in {}{}", name_of_rule(rule),
+                        counted(count, "failure"), excused.front().where(),
+                        accepts_bug(rule) || summary.has_failed() ? "\n" : say_kinds(excused));
+  }
+  return text;
 }
 
 std::string excuses_as_text(const Summary& summary) {
-  const Excuses& excuses = summary.excuses;
-  std::string text;
-  for (const auto& [entry, rate] : excuses.too_frequent)
-    text += say_too_frequent(summary, entry, rate);
+  const Ledger& ledger = summary.ledger;
+  std::string text = rules_as_text(summary);
+  for (const auto& [entry, rate] : ledger.book().too_frequent)
+    text += say_too_frequent(ledger, entry, rate);
   std::vector<std::string> lines;
-  for (const auto& [entry, answer] : excuses.not_before) {
-    if (summary.failure_count > 0) lines.push_back(fmt::format("  {}: {}\n", answer, entry));
-  }
-  for (const auto& [entry, seeds] : excuses.also_before)
+  for (const auto& [entry, answer] : not_before(ledger))
+    lines.push_back(fmt::format("  {}: {}\n", answer, entry));
+  for (const auto& [entry, seeds] : also_before(ledger))
     lines.push_back(
         fmt::format("  also before this change: {}: {}\n", entry, counted(seeds, "seed")));
-  for (const std::string& entry : excuses.as_frequent_before)
+  for (const std::string& entry : ledger.book().as_frequent_before)
     lines.push_back(
         fmt::format("  more frequent than listed, also before this change: {}\n", entry));
-  return text + at_most(kExcusesShown, lines) + narrower_entries(summary);
+  return text + at_most(kExcusesShown, lines) + narrower_entries(ledger);
+}
+
+Ledger::Counts also_before(const Ledger& ledger) {
+  Ledger::Counts seeds;
+  for (const Finding& each : excused_by(ledger, Rule::before))
+    seeds[unlisted_entry(ledger, each)] += each.origin == scenarios::Origin::seed ? each.seeds : 0;
+  return seeds;
+}
+
+std::map<std::string, std::string> not_before(const Ledger& ledger) {
+  std::map<std::string, std::string> answers;
+  for (const Finding& each : excused_by(ledger, Rule::none)) {
+    if (each.answered.contains(scenarios::Question::earlier_build))
+      answers.emplace(unlisted_entry(ledger, each), say_why_new(each.before));
+  }
+  return answers;
+}
+
+std::map<std::string, std::set<std::string>> causes_accepted_by_name(const Ledger& ledger) {
+  std::map<std::string, std::set<std::string>> causes;
+  for (const auto& [key, each] : ledger.book().findings) {
+    const bool is_by_name =
+        each.decision.rule == Rule::accept || each.decision.entries.contains(each.fingerprint);
+    if (is_by_name && !each.facts.test.empty() && !each.facts.causes.empty())
+      causes[each.fingerprint].insert(each.facts.causes.begin(), each.facts.causes.end());
+  }
+  return causes;
+}
+
+std::map<std::string, Finding> slow_tests(const Ledger& ledger) {
+  std::map<std::string, Finding> tests;
+  for (const Finding& each : excused_by(ledger, Rule::slow_requests)) {
+    if (!each.has(scenarios::Sign::timed_out)) continue;
+    const auto [test, is_new] = tests.try_emplace(each.facts.test, each);
+    if (!is_new) test->second.seeds += each.seeds;
+  }
+  return tests;
 }
 
 }  // namespace keelson::simulate

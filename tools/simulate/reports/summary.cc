@@ -10,28 +10,26 @@
 #include <string_view>
 
 #include "core/base/bytes.h"
+#include "scenarios/stage/controls.h"
 #include "scenarios/stage/dealer.h"
 #include "scenarios/stage/report.h"
 #include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/ledger_json.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
+#include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/scenario_name.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/coverage_json.h"
 #include "tools/simulate/workers/failure_text.h"
-#include "tools/simulate/workers/json_forms.h"
 #include "tools/simulate/workers/verdict_json.h"
 
 namespace keelson::simulate {
 
 namespace json = boost::json;
-
-BOOST_DESCRIBE_STRUCT(Excuses, (),
-                      (seeds, seed_of_entry, too_frequent, also_before, not_before,
-                       as_frequent_before, timeouts))
 
 namespace {
 
@@ -48,16 +46,6 @@ bool comes_unasked(std::string_view kind) {
   return std::find(std::begin(kConditions), std::end(kConditions), kind) != std::end(kConditions);
 }
 
-// A frequent failure must not push a rare one out of the report.
-void drop_last_repetition(std::vector<Outcome>& failures) {
-  std::set<std::pair<std::string, std::string_view>> seen;
-  auto last = failures.end();
-  for (auto each = failures.begin(); each != failures.end(); ++each) {
-    if (!seen.emplace(each->scenario.name(), each->failure->fingerprint).second) last = each;
-  }
-  if (last != failures.end()) failures.erase(last);
-}
-
 }  // namespace
 
 std::string seconds_text(std::int64_t ns) {
@@ -66,34 +54,9 @@ std::string seconds_text(std::int64_t ns) {
 
 double seconds_number(std::int64_t ns) { return static_cast<double>(ns) / 1e9; }
 
-// The highest seed runs the fewest tests.
-void Excuses::add(const Excuses& other) {
-  seeds += other.seeds;
-  for (const auto& [entry, seed] : other.seed_of_entry)
-    seed_of_entry[entry] = std::max(seed_of_entry[entry], seed);
-  too_frequent.insert(other.too_frequent.begin(), other.too_frequent.end());
-  for (const auto& [entry, count] : other.also_before) also_before[entry] += count;
-  not_before.insert(other.not_before.begin(), other.not_before.end());
-  as_frequent_before.insert(other.as_frequent_before.begin(), other.as_frequent_before.end());
-  timeouts.insert(other.timeouts.begin(), other.timeouts.end());
-}
-
 void Summary::add(const Outcome& outcome) {
   ++seeds;
-  if (outcome.failure) {
-    ++failure_count;
-    ++seeds_by_kind[outcome.failure->fingerprint];
-    keep(outcome);
-  }
-  for (const auto& [entry, count] : outcome.known) {
-    known[entry] += count;
-    const bool has_run_all = outcome.findings && outcome.findings->turns.contains("");
-    if (!has_run_all || !scenarios::names_part(outcome.seed))
-      excuses.add({.seed_of_entry = {{entry, outcome.seed}}});
-  }
-  const bool has_accepted = std::ranges::any_of(outcome.evidence.accepted,
-                                                [](const auto& each) { return each.second > 0; });
-  if (!outcome.failure && (has_accepted || !outcome.known.empty())) ++excuses.seeds;
+  ledger.add(findings_of(outcome));
   virtual_ns += outcome.virtual_ns;
   events += outcome.events;
   // A sum of mixed digests: the order in which workers finish does not matter.
@@ -114,37 +77,31 @@ void Summary::add(const Outcome& outcome) {
   add_findings(outcome.findings);
 }
 
-// They are sorted by seed, so the report does not depend on which worker finishes first.
-void Summary::keep(const Outcome& failed) {
-  failures.insert(std::ranges::upper_bound(failures, failed.seed, {}, &Outcome::seed), failed);
-  if (failures.size() > kFailuresKept) drop_last_repetition(failures);
+void Summary::review(const scenarios::Policy& policy) {
+  ledger.review(policy);
+  const scenarios::Ledger::Counts met = ledger.totals().by_entry;
+  for (const scenarios::KnownCause& entry : policy.list) {
+    if (!policy.rates.contains(entry.text())) continue;
+    const sim::Rate now = rate_of_failure(*this, entry.fingerprint, met.at(entry.text()));
+    ledger.compare_rate(entry.text(), now, is_divided(*this));
+  }
 }
 
-std::vector<FailureKind> Summary::kinds() const {
-  std::vector<FailureKind> all;
-  for (const Outcome* const each : kinds_of_failures()) {
-    const std::string& fingerprint = each->failure->fingerprint;
-    if (findings && findings->failures.contains(fingerprint)) continue;
-    const auto count = seeds_by_kind.find(fingerprint);
-    all.push_back({*each->failure, each->seed, count == seeds_by_kind.end() ? 1 : count->second});
+std::vector<Outcome> Summary::failures() const {
+  std::vector<Outcome> runs;
+  for (const scenarios::Finding& each : ledger.red_examples()) {
+    const bool is_own = each.scenario == scenario.name();
+    Outcome& run = runs.emplace_back(Outcome{is_own ? scenario : spec_named(each.scenario)});
+    run.seed = each.seed;
+    run.failure = each.with_suspects();
+    run.found = {each};
+    if (counts.contains(scenarios::kFailovers)) run.counts[scenarios::kFailovers] = 0;
   }
-  if (!findings) return all;
-  for (const auto& [fingerprint, test] : findings->failures) {
-    all.push_back(
-        {{fingerprint.substr(0, fingerprint.find('/')), test.message, fingerprint, {}, test.facts},
-         test.seed,
-         test.seeds,
-         true,
-         test.is_timing_assumption});
-  }
-  return all;
+  return runs;
 }
 
 bool Summary::has_only_known_endings() const {
-  std::uint64_t ended = 0;
-  for (const auto& [entry, count] : known) ended += count;
-  for (const auto& [entry, count] : excuses.also_before) ended += count;
-  return !evidence.is_counted && ended > 0 && ended >= seeds;
+  return !evidence.is_counted && seeds > 0 && ledger.totals().ended >= seeds;
 }
 
 void Summary::add_parts_of(std::uint64_t seed) {
@@ -167,12 +124,12 @@ void Summary::add_findings(const std::optional<scenarios::Findings>& more) {
   if (more) (findings ? *findings : findings.emplace()).add(*more);
 }
 
-std::vector<const Outcome*> Summary::kinds_of_failures() const {
+std::vector<Outcome> Summary::kinds_of_failures() const {
   std::set<std::string> seen;
-  std::vector<const Outcome*> kinds;
-  for (const Outcome& each : failures) {
+  std::vector<Outcome> kinds;
+  for (const Outcome& each : failures()) {
     if (seen.insert(each.scenario.name() + each.failure->fingerprint).second)
-      kinds.push_back(&each);
+      kinds.push_back(each);
   }
   return kinds;
 }
@@ -203,11 +160,11 @@ ExitCode exit_code_of(const scenarios::Failure& failure) {
 
 ExitCode Summary::exit_code() const {
   // A broken promise comes first, even if the run was also vacuous.
-  for (const Outcome& each : failures) {
-    if (exit_code_of(*each.failure) == ExitCode::broken) return ExitCode::broken;
+  for (const auto& [key, each] : ledger.book().findings) {
+    if (!each.is_excused() && exit_code_of(each) == ExitCode::broken) return ExitCode::broken;
   }
-  if (has_ignored_damage(controls) || !excuses.too_frequent.empty()) return ExitCode::broken;
-  if (failure_count > 0) return failures.empty() ? ExitCode::broken : ExitCode::simulator_fault;
+  if (has_ignored_damage(controls) || has_too_frequent()) return ExitCode::broken;
+  if (has_failed()) return ExitCode::simulator_fault;
   if (!divergences.empty()) return ExitCode::not_deterministic;
   if (!vacuities.empty()) return ExitCode::vacuous;
   return ExitCode::held;
@@ -225,11 +182,12 @@ std::string repeat_line(const Outcome& outcome) {
 
 std::string to_json(const Summary& summary) {
   json::array failures;
-  for (const Outcome& outcome : summary.failures) {
+  for (const Outcome& outcome : summary.failures()) {
     json::object entry{{"scenario", outcome.scenario.name()}, {"seed", outcome.seed}};
     for (const auto& member : failure_as_json(*outcome.failure))
       entry[member.key()] = member.value();
     entry["at_seconds"] = seconds_number(outcome.failure->at.ns);
+    entry["finding"] = outcome.found.front().key;
     entry["repeat"] = repeat_line(outcome);
     failures.push_back(std::move(entry));
   }
@@ -241,7 +199,7 @@ std::string to_json(const Summary& summary) {
   std::ranges::copy(notes_of(summary), std::back_inserter(warnings));
   json::object object{{"scenario", summary.scenario.name()},
                       {"seeds", summary.seeds},
-                      {"failure_count", summary.failure_count},
+                      {"failure_count", summary.failure_count()},
                       {"failures", std::move(failures)},
                       {"divergences", json::value_from(summary.divergences)},
                       {"vacuities", json::value_from(summary.vacuities)},
@@ -259,11 +217,9 @@ std::string to_json(const Summary& summary) {
                       {"controls", controls_as_json(summary.controls)},
                       {"missing_evidence", json::value_from(missing_evidence(summary))},
                       {"warnings", json::value_from(warnings)},
-                      {"kinds", json::value_from(summary.seeds_by_kind)},
-                      {"known", json::value_from(summary.known)},
                       {"seeds_run_once", summary.seeds_run_once},
                       {"notes", json::value_from(summary.notes)}};
-  object["excuses"] = json::value_from(summary.excuses);
+  add_ledger(object, summary.ledger);
   if (!summary.parts.empty()) {
     object["parts"] = json::value_from(summary.parts);
     object["pairs"] = json::value_from(summary.pairs);
@@ -291,14 +247,7 @@ Result<Summary> summary_from_json(const std::string& text) {
   Summary summary;
   summary.scenario = spec_named(object->at("scenario").as_string());
   summary.seeds = number(object->at("seeds"));
-  summary.failure_count = number(object->at("failure_count"));
-  for (const json::value& each : object->at("failures").as_array()) {
-    Outcome outcome{.scenario = spec_named(each.at("scenario").as_string()),
-                    .seed = number(each.at("seed"))};
-    outcome.failure = failure_in(each.as_object());
-    outcome.failure->at = {nanoseconds(each.at("at_seconds"))};
-    summary.failures.push_back(std::move(outcome));
-  }
+  TRY(summary.ledger, ledger_of_report(*object));
   summary.divergences = json::value_to<std::vector<std::string>>(object->at("divergences"));
   summary.virtual_ns = nanoseconds(object->at("virtual_seconds"));
   summary.wall_ns = nanoseconds(object->at("wall_seconds"));
@@ -316,13 +265,7 @@ Result<Summary> summary_from_json(const std::string& text) {
   summary.line_coverage = line_coverage_in(*object);
   summary.controls = controls_in(*object);
   summary.last_digest = std::stoull(json::value_to<std::string>(object->at("digest")), nullptr, 16);
-  if (!object->contains("kinds")) {  // It is from 0.6.0 or before.
-    for (const Outcome& each : summary.failures) ++summary.seeds_by_kind[each.failure->fingerprint];
-    return summary;
-  }
-  summary.seeds_by_kind = json::value_to<Counts>(object->at("kinds"));
-  summary.known = json::value_to<Counts>(object->at("known"));
-  if (object->contains("excuses")) summary.excuses = json::value_to<Excuses>(object->at("excuses"));
+  if (!object->contains("kinds")) return summary;  // It is from 0.6.0 or before.
   summary.seeds_run_once = number(object->at("seeds_run_once"));
   summary.notes = json::value_to<std::set<std::string>>(object->at("notes"));
   if (object->contains("parts")) {

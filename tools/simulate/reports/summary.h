@@ -29,37 +29,10 @@ ExitCode exit_code_of(const scenarios::Failure& failure);
 
 inline constexpr const char* kOnlyKnownEndings = "a known failure ended every run";
 
-// All failures with one fingerprint.
-struct FailureKind {
-  scenarios::Failure failure;  // It is that of `seed`.
-  std::uint64_t seed = 0;
-  std::uint64_t seeds = 0;
-  bool is_test = false;  // It is among the findings of a tested command.
-  bool is_timing_assumption = false;
-};
-
-// It says what was excused, and what an excuse no longer covers.
-struct Excuses {
-  std::uint64_t seeds = 0;  // They have failed only in accepted ways.
-  std::map<std::string, std::uint64_t> seed_of_entry = {};
-  std::map<std::string, sim::Rate> too_frequent = {};  // By entry.
-  // These three are for `gate --before`. The keys are entries as `accept` writes them.
-  std::map<std::string, std::uint64_t> also_before = {};  // It counts seeds.
-  std::map<std::string, std::string> not_before = {};     // Each says what the search has shown.
-  std::set<std::string> as_frequent_before = {};
-  // A diagnosis has shown these groups to be timing assumptions. Each is a fingerprint and a
-  // symptom.
-  std::set<std::string> timeouts = {};
-
-  void add(const Excuses& other);
-};
-
 struct Summary {
   ScenarioSpec scenario;  // One, or "gate".
   std::uint64_t seeds = 0;
-  // Has the lowest seed of each fingerprint, and other low ones up to `kFailuresKept`, in order.
-  std::vector<Outcome> failures;
-  std::uint64_t failure_count = 0;
+  scenarios::Ledger ledger;
   std::vector<std::string> divergences;  // One sentence each: a seed with two digests.
   std::int64_t virtual_ns = 0;
   std::int64_t wall_ns = 0;          // Of the campaign, not the sum of the runs.
@@ -73,9 +46,6 @@ struct Summary {
   scenarios::Evidence evidence;
   std::optional<scenarios::Findings> findings;  // Set for a tested command.
   ControlResults controls;
-  std::map<std::string, std::uint64_t> seeds_by_kind;  // By the fingerprint of a run's own failure.
-  std::map<std::string, std::uint64_t> known;          // How often each entry of the list was met.
-  Excuses excuses;
   std::uint64_t seeds_run_once = 0;  // Only a campaign that runs seeds twice counts them.
   std::set<std::string> notes;       // Each says what the campaign had to leave undone.
   std::optional<scenarios::LineCoverage> line_coverage;
@@ -89,21 +59,23 @@ struct Summary {
   };
   std::map<std::string, ReproFile> repro_files;  // Those that were written, by fingerprint.
 
-  static constexpr std::size_t kFailuresKept = 100;
-
   void add(const Outcome& outcome);
-  // Adds to `failures` without counting.
-  void keep(const Outcome& failed);
+  // Decides the red findings again, and compares the listed ones with their rates.
+  void review(const scenarios::Policy& policy);
   void add_parts_of(std::uint64_t seed);
   void add_lines(const std::optional<scenarios::LineCoverage>& more);
   void add_findings(const std::optional<scenarios::Findings>& more);
   // Finds faults without effect, of those that the scenarios draw, and, if `judge_reached`, paths
   // never taken. Call it once, at the end.
   void judge_vacuity(bool judge_reached);
-  // Returns the first of `failures` with each fingerprint.
-  std::vector<const Outcome*> kinds_of_failures() const;
-  // It also has the tests that only failed beside others.
-  std::vector<FailureKind> kinds() const;
+  // A baseline or a calibration may have failed although no seed has.
+  bool has_failed() const { return ledger.totals().red > 0; }
+  std::uint64_t failure_count() const { return ledger.totals().red_seeds; }
+  bool has_too_frequent() const { return !ledger.book().too_frequent.empty(); }
+  // Returns the ledger's red examples. Each run has only its failure, and that one finding.
+  std::vector<Outcome> failures() const;
+  // Returns the first of those with each fingerprint.
+  std::vector<Outcome> kinds_of_failures() const;
   // A scenario in C++ cannot go on after a known failure, so such runs have checked nothing.
   bool has_only_known_endings() const;
   ExitCode exit_code() const;
@@ -121,7 +93,7 @@ std::string verdict_of(const scenarios::Failure& failure);
 // The line to paste that repeats a run.
 std::string repeat_line(const Outcome& outcome);
 
-// The object that --json prints. docs/testing/keelson-sim.md lists its fields.
+// The object that --json prints. docs/reference/formats.md lists its fields.
 std::string to_json(const Summary& summary);
 // Serializes without the bytes that are not UTF-8, which a path on the command line may have.
 std::string printable_json(const boost::json::value& value);

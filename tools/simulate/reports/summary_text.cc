@@ -16,6 +16,7 @@
 #include "tools/simulate/reports/known_text.h"
 #include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/test_report.h"
+#include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/workers/failure_text.h"
 
@@ -24,25 +25,52 @@ namespace keelson::simulate {
 namespace {
 
 std::string say_broken(const Summary& summary) {
-  if (summary.failure_count == 0 && !summary.excuses.too_frequent.empty())
+  if (!summary.has_failed() && summary.has_too_frequent())
     return fmt::format("Broken: {}.", kTooFrequent);
-  if (summary.failure_count == 0) {
+  if (!summary.has_failed()) {
     return fmt::format("Broken: no seed failed, but {}. Any run with --controls repeats that.",
                        kIgnoredDamage);
   }
+  if (summary.failure_count() == 0)
+    return fmt::format("Broken: no seed failed, but {} did.",
+                       summary.ledger.red_kinds().front().where());
   std::set<std::string> promises;
-  for (const Outcome& each : summary.failures) {
+  for (const Outcome& each : summary.failures()) {
     if (exit_code_of(*each.failure) != ExitCode::broken) continue;
     promises.insert("'" + each.failure->oracle + "'");
   }
-  const std::uint64_t anyway = summary.findings ? summary.findings->seeds_failing_anyway : 0;
+  const std::uint64_t anyway = summary.ledger.totals().failing_anyway;
   const std::string blame =
       anyway == 0 ? "" : fmt::format(" In {} of them, no fault is to blame.", anyway);
   const std::size_t kinds = summary.kinds_of_failures().size();
-  return fmt::format("Broken: {} of {} failed{}, and broke {}.{}", summary.failure_count,
+  return fmt::format("Broken: {} of {} failed{}, and broke {}.{}", summary.failure_count(),
                      counted(summary.seeds, "seed"),
                      kinds > 1 ? fmt::format(" in {} different ways", kinds) : "",
                      listed({promises.begin(), promises.end()}), blame);
+}
+
+// A service that may exit has broken no promise, but an excused command has not passed.
+const char* say_exceptions(const Summary& summary) {
+  const char* words = "";
+  for (const auto& [key, each] : summary.ledger.book().findings) {
+    if (accepts_bug(each.decision.rule)) return " apart from accepted failures";
+    if (each.has(scenarios::Sign::tested_command) && each.origin == scenarios::Origin::seed)
+      words = " apart from excused failures";
+  }
+  return words;
+}
+
+bool has_list(const Summary& summary) {
+  return !summary.ledger.totals().by_entry.empty();
+}
+
+bool is_of_preparation(const Outcome& failed) {
+  return !failed.found.empty() && first_red(failed.found) == nullptr;
+}
+
+std::string where_of(const Outcome& failed) {
+  return is_of_preparation(failed) ? failed.found.front().where()
+                                   : fmt::format("seed {}", failed.seed);
 }
 
 std::string say_verdict(const Summary& summary) {
@@ -51,17 +79,13 @@ std::string say_verdict(const Summary& summary) {
   if (code == ExitCode::broken) return say_broken(summary);
   if (code == ExitCode::simulator_fault) {
     return fmt::format("No verdict: a bug or a limit of the simulator ended {} of {}.",
-                       summary.failure_count, seeds);
+                       summary.failure_count(), seeds);
   }
   if (code == ExitCode::not_deterministic) {
     return fmt::format("Not deterministic: {} of {} gave two different runs.",
                        summary.divergences.size(), seeds);
   }
-  const auto was_met = [](const auto& entry) { return entry.second > 0; };
-  const char* const except = std::ranges::any_of(summary.evidence.accepted, was_met) ||
-                                     std::ranges::any_of(summary.known, was_met)
-                                 ? " apart from accepted failures"
-                                 : "";
+  const char* const except = say_exceptions(summary);
   if (code == ExitCode::vacuous || !missing_evidence(summary).empty()) {
     return fmt::format("Vacuous: no promise was broken in {}{}, but too little was tested.", seeds,
                        except);
@@ -78,7 +102,7 @@ std::string say_verdict(const Summary& summary) {
 }  // namespace
 
 std::string failure_as_text(const Outcome& outcome, const std::string& repeat) {
-  return fmt::format("seed {} {}\n  repeat: {}\n", outcome.seed, verdict_of(*outcome.failure),
+  return fmt::format("{} {}\n  repeat: {}\n", where_of(outcome), verdict_of(*outcome.failure),
                      repeat);
 }
 
@@ -91,7 +115,7 @@ std::string needs_as_text(const Outcome& failed) {
   const std::string needs = say_needs(failure->facts.needs);
   return needs.empty()
              ? ""
-             : fmt::format("  seed {} {}\n", failed.seed, needs) + tolerance_as_text(failed);
+             : fmt::format("  {} {}\n", where_of(failed), needs) + tolerance_as_text(failed);
 }
 
 std::string findings_as_text(const Summary& summary, bool is_verbose) {
@@ -101,10 +125,8 @@ std::string findings_as_text(const Summary& summary, bool is_verbose) {
                                  summary.events, summary.digest());
   text += assertions_as_text(summary) + caveats_as_text(summary) + notes_as_text(summary);
   text += line_coverage_as_text(summary);
-  const bool has_list = !summary.known.empty();
-  text += outputs_of_tests(summary, is_verbose) + tests_as_text(summary, has_list, is_verbose);
-  if (has_list) text += news_as_text(summary) + known_as_text(summary);
-  text += excuses_as_text(summary);
+  text +=
+      outputs_of_tests(summary, is_verbose) + tests_as_text(summary, has_list(summary), is_verbose);
   for (const std::string& each : summary.divergences) text += "  not deterministic: " + each + "\n";
   for (const std::string& each : summary.vacuities) text += "  vacuous: " + each + "\n";
   return text;
@@ -130,10 +152,9 @@ std::string notes_as_text(const Summary& summary) {
 
 std::string news_as_text(const Summary& summary) {
   std::string text;
-  for (const FailureKind& kind : summary.kinds()) {
-    if (kind.is_test) continue;
-    text += fmt::format("  new: {}: {} of {}, such as seed {}\n", kind.failure.fingerprint,
-                        kind.seeds, counted(summary.seeds, "seed"), kind.seed);
+  for (const scenarios::Finding& kind : summary.ledger.red_kinds()) {
+    if (!kind.has(scenarios::Sign::tested_command))
+      text += fmt::format("  new: {}: {}\n", kind.fingerprint, say_rate(kind, summary));
   }
   return text;
 }
@@ -156,24 +177,31 @@ std::string counters_as_text(const Summary& summary) {
 
 std::string conclusion_as_text(const Summary& summary, bool with_counters) {
   std::string text;
-  for (const Outcome* const each : summary.kinds_of_failures()) text += needs_as_text(*each);
+  for (const Outcome& each : summary.kinds_of_failures()) {
+    // FailurePrinter has shown those of the seeds, and the table of tests follows.
+    if (is_of_preparation(each) && !each.found.front().has(scenarios::Sign::tested_command))
+      text += failure_as_text(each, repeat_line(each));
+    text += needs_as_text(each);
+  }
   text += findings_as_text(summary, with_counters);
+  if (has_list(summary)) text += news_as_text(summary) + known_as_text(summary);
+  text += excuses_as_text(summary);
   for (const std::string& each : missing_evidence(summary)) text += "  vacuous: " + each + "\n";
   if (with_counters) text += counters_as_text(summary);
   for (const auto& [fingerprint, file] : summary.repro_files) {
     text += fmt::format("  written: {}\n", file.path);
   }
   const std::string coverage = summary.seeds > 1 ? say_coverage(summary) : "";
-  if (summary.failure_count > 0 && !coverage.empty()) text += fmt::format(" {}\n", coverage);
+  if (summary.has_failed() && !coverage.empty()) text += fmt::format(" {}\n", coverage);
   return text + say_next_command(summary) + say_verdict(summary) + "\n";
 }
 
 std::string to_text(const Summary& summary, bool with_counters) {
   std::string text;
-  for (const Outcome& each : summary.failures)
+  for (const Outcome& each : summary.failures())
     text += failure_as_text(each, repeat_line(each)) + needs_as_text(each);
-  if (summary.failure_count > summary.failures.size()) {
-    text += fmt::format("... and {} more\n", summary.failure_count - summary.failures.size());
+  if (summary.failure_count() > summary.failures().size()) {
+    text += fmt::format("... and {} more\n", summary.failure_count() - summary.failures().size());
   }
   return text + findings_as_text(summary) + (with_counters ? counters_as_text(summary) : "");
 }
@@ -182,7 +210,7 @@ void FailurePrinter::take(const Outcome& outcome, std::uint64_t position) {
   waiting_[position] = {.scenario = outcome.scenario,
                         .seed = outcome.seed,
                         .failure = outcome.failure,
-                        .findings = outcome.findings};
+                        .found = findings_of(outcome)};
   while (const auto next = waiting_.extract(next_)) {
     if (next.mapped().failure) print(next.mapped());
     ++next_;
@@ -199,14 +227,15 @@ void FailurePrinter::finish() {
 // command gets none, since a table with the rates follows.
 void FailurePrinter::print(const Outcome& outcome) {
   Outcome shown = outcome;
-  replace_suspects(shown, {});  // The table has those that the failure needs.
-  const bool is_in_table = outcome.findings && !outcome.findings->failures.empty();
+  const scenarios::Finding& own = *first_red(outcome.found);
+  const bool is_in_table = own.has(scenarios::Sign::tested_command);
+  if (is_in_table) shown.failure = own;  // The table has the suspects that it needs.
   // One fault of AWS can fail a whole suite, which the table sums up in a line.
-  const bool is_of_aws = shown.failure->message != outcome.failure->message;
+  const bool is_of_aws = !own.diagnosis.suspects.empty();
   if (!is_verbose_)
     shown.failure->message = with_short_output(shown.failure->message, shown.failure->facts.output);
   if (!fingerprints_.insert(outcome.failure->fingerprint).second) {
-    if (is_in_table || printed_ >= Summary::kFailuresKept) return;
+    if (is_in_table || printed_ >= scenarios::Ledger::kExamples) return;
     shown.failure->facts = {};
     shown.failure->message =
         outcome.failure->message.substr(0, outcome.failure->message.find('\n'));

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "scenarios/stage/request_record.h"
+#include "tools/simulate/reports/known_text.h"
 #include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
@@ -18,42 +18,38 @@ namespace keelson::simulate {
 
 namespace {
 
-using scenarios::FailedTest;
+using scenarios::Finding;
 
 constexpr const char* kHeadingsOfFailures[] = {"failed under faults", "only need a long delay",
                                                "fail without any fault"};
 
-std::size_t heading_of(const FailedTest& test) {
+std::size_t heading_of(const Finding& test) {
   if (test.fails_anyway) return 2;
-  return test.is_timing_assumption ? 1 : 0;
+  return test.is_timing_assumption() ? 1 : 0;
 }
 
 // Hangs and crashes come first.
-std::vector<const FailedTest*> by_importance(const scenarios::Findings& findings) {
-  std::vector<const FailedTest*> tests;
-  tests.reserve(findings.failures.size());
-  for (const auto& [fingerprint, test] : findings.failures) tests.push_back(&test);
-  std::ranges::stable_sort(tests, {}, [](const FailedTest* test) {
-    return std::tuple(heading_of(*test), !test->is_unfinished, test->diagnosis.delay_ns);
+std::vector<Finding> by_importance(const Summary& summary) {
+  std::vector<Finding> tests;
+  for (Finding& kind : summary.ledger.red_kinds()) {
+    if (kind.has(scenarios::Sign::tested_command)) tests.push_back(std::move(kind));
+  }
+  std::ranges::stable_sort(tests, {}, [](const Finding& test) {
+    return std::tuple(heading_of(test), !test.is_unfinished, test.diagnosis.delay_ns);
   });
   return tests;
 }
 
-std::string first_line_of(const FailedTest& test) {
+std::string first_line_of(const Finding& test) {
   return test.message.substr(0, test.message.find('\n'));
 }
 
-std::string title_of(const FailedTest& test) {
-  if (test.name.empty()) return first_line_of(test);
-  return test.name + (test.is_unfinished ? " (did not finish)" : "");
+std::string title_of(const Finding& test) {
+  if (test.facts.test.empty()) return first_line_of(test);
+  return test.facts.test + (test.is_unfinished ? " (did not finish)" : "");
 }
 
-std::string rate_of(const FailedTest& test, const Summary& summary) {
-  return fmt::format("{} of {}, such as seed {}", test.seeds, counted(summary.seeds, "seed"),
-                     test.seed);
-}
-
-std::string repeat_of_test(const FailedTest& test, const Summary& summary) {
+std::string repeat_of_test(const Finding& test, const Summary& summary) {
   return repeat_line({.scenario = summary.scenario, .seed = test.seed});
 }
 
@@ -84,7 +80,7 @@ std::string say_covered(const scenarios::Coverage& coverage, std::uint64_t seeds
   return fmt::format("{}; about {} for the rest", text, counted(needed - seeds, "more seed"));
 }
 
-std::string diagnosis_as_text(const FailedTest& test, bool is_verbose) {
+std::string diagnosis_as_text(const Finding& test, bool is_verbose) {
   const scenarios::Diagnosis& diagnosis = test.diagnosis;
   std::string text = diagnosis.text.empty() ? "" : fmt::format("      {}\n", diagnosis.text);
   // The sentence about a fault of AWS says more than its name.
@@ -100,12 +96,13 @@ std::string diagnosis_as_text(const FailedTest& test, bool is_verbose) {
 }
 
 // The diagnosis is about one seed, and the test may fail in other ways too.
-std::string other_causes(const FailedTest& test) {
+std::string other_causes(const Finding& test, const Summary& summary) {
   std::set<std::string> said(test.facts.causes.begin(), test.facts.causes.end());
   std::vector<std::string> lines;
-  for (const auto& [symptom, group] : test.groups) {
+  for (const auto& [key, group] : summary.ledger.book().findings) {
+    if (group.is_excused() || group.fingerprint != test.fingerprint) continue;
     for (const std::string& cause : group.facts.causes) {
-      if (!group.need.empty() && said.insert(cause).second)
+      if (group.answered.contains(scenarios::Question::need) && said.insert(cause).second)
         lines.push_back(fmt::format("      Seed {} has another cause: {}\n", group.seed, cause));
     }
   }
@@ -113,7 +110,7 @@ std::string other_causes(const FailedTest& test) {
 }
 
 // The words follow "15 tests".
-std::string say_mistake(const FailedTest& test) {
+std::string say_mistake(const Finding& test) {
   constexpr std::pair<std::string_view, const char*> kMistakes[] = {
       {"aws_old_read",
        "expect a read to show the latest write; DynamoDB needs ConsistentRead for that"},
@@ -131,12 +128,12 @@ std::string say_mistake(const FailedTest& test) {
 }
 
 // The example is a test whose own run was examined.
-std::string group_as_text(const std::vector<const FailedTest*>& tests, const Summary& summary) {
-  const FailedTest& example = **std::ranges::min_element(
-      tests, {}, [](const FailedTest* each) { return each->diagnosis.suspects.empty(); });
+std::string group_as_text(const std::vector<const Finding*>& tests, const Summary& summary) {
+  const Finding& example = **std::ranges::min_element(
+      tests, {}, [](const Finding* each) { return each->diagnosis.suspects.empty(); });
   return fmt::format("{} tests {} ({})\n      One is {}: {}. --verbose lists all.\n{}",
                      tests.size(), say_mistake(example), example.diagnosis.fault, title_of(example),
-                     rate_of(example, summary), diagnosis_as_text(example, false));
+                     say_rate(example, summary), diagnosis_as_text(example, false));
 }
 
 }  // namespace
@@ -144,38 +141,39 @@ std::string group_as_text(const std::vector<const FailedTest*>& tests, const Sum
 std::string outputs_of_tests(const Summary& summary, bool is_verbose) {
   if (!summary.findings) return "";
   std::string text;
-  for (const FailedTest* const test : by_importance(*summary.findings)) {
+  for (const Finding& test : by_importance(summary)) {
     const bool is_full = std::ranges::count(text, '\n') >= std::ptrdiff_t{kLinesOfOutputs};
-    if (test->is_first || (!is_verbose && (is_full || !test->diagnosis.fault.empty()))) continue;
-    text += fmt::format(
-        "  in seed {}, {}\n  repeat: {}\n", test->seed,
-        is_verbose ? test->message : with_short_output(test->message, test->facts.output),
-        repeat_of_test(*test, summary));
+    if (test.is_first || (!is_verbose && (is_full || !test.diagnosis.fault.empty()))) continue;
+    text +=
+        fmt::format("  in {}, {}\n  repeat: {}\n", test.where(),
+                    is_verbose ? test.message : with_short_output(test.message, test.facts.output),
+                    repeat_of_test(test, summary));
   }
   return text;
 }
 
 std::string tests_as_text(const Summary& summary, bool marks_news, bool is_verbose) {
   if (!summary.findings) return "";
-  const std::vector<const FailedTest*> tests = by_importance(*summary.findings);
-  std::map<std::string, std::vector<const FailedTest*>> groups;  // By fault.
-  for (const FailedTest* const test : tests) {
-    if (!is_verbose && !test->name.empty()) groups[test->diagnosis.fault].push_back(test);
+  const std::vector<Finding> tests = by_importance(summary);
+  std::map<std::string, std::vector<const Finding*>> groups;  // By fault.
+  for (const Finding& test : tests) {
+    if (!is_verbose && !test.facts.test.empty()) groups[test.diagnosis.fault].push_back(&test);
   }
   std::string table = baseline_as_text(summary.findings->baseline) + turns_as_text(summary);
   std::optional<std::size_t> heading;
-  for (const FailedTest* const test : tests) {
-    const std::vector<const FailedTest*>& group = groups[test->diagnosis.fault];
+  for (const Finding& test : tests) {
+    const std::vector<const Finding*>& group = groups[test.diagnosis.fault];
     const bool is_grouped =
-        !test->diagnosis.fault.empty() && !test->name.empty() && group.size() > 1;
-    if (is_grouped && test != group.front()) continue;
-    if (std::exchange(heading, heading_of(*test)) != heading_of(*test)) {
-      table += fmt::format("  {}:\n", kHeadingsOfFailures[heading_of(*test)]);
+        !test.diagnosis.fault.empty() && !test.facts.test.empty() && group.size() > 1;
+    if (is_grouped && &test != group.front()) continue;
+    if (std::exchange(heading, heading_of(test)) != heading_of(test)) {
+      table += fmt::format("  {}:\n", kHeadingsOfFailures[heading_of(test)]);
     }
     table += marks_news ? "    new: " : "    ";
-    table += is_grouped ? group_as_text(group, summary)
-                        : fmt::format("{}: {}\n{}", title_of(*test), rate_of(*test, summary),
-                                      diagnosis_as_text(*test, is_verbose) + other_causes(*test));
+    table += is_grouped
+                 ? group_as_text(group, summary)
+                 : fmt::format("{}: {}\n{}", title_of(test), say_rate(test, summary),
+                               diagnosis_as_text(test, is_verbose) + other_causes(test, summary));
   }
   return table;
 }
@@ -183,21 +181,20 @@ std::string tests_as_text(const Summary& summary, bool marks_news, bool is_verbo
 std::vector<std::string> notes_about_tests(const Summary& summary) {
   if (!summary.findings) return {};
   std::vector<std::string> notes;
-  const auto& slow = summary.findings->slow_tests;
+  const auto slow = slow_tests(summary.ledger);
   if (!slow.empty()) {
     const auto& [name, test] =
         *std::ranges::max_element(slow, {}, [](const auto& each) { return each.second.seeds; });
     notes.push_back(fmt::format(
         "{} only ran into its time limit in {}, as when {}{}",
         name.empty() ? "the command" : "the test '" + name + "'", counted(test.seeds, "seed"),
-        test.delay_ns == 0
+        test.request_delay_ns == 0
             ? "retries or late messages made it slow"
-            : fmt::format("a request was delayed by {} s", seconds_text(test.delay_ns)),
+            : fmt::format("a request was delayed by {} s", seconds_text(test.request_delay_ns)),
         slow.size() == 1 ? "" : "; so did " + counted(slow.size() - 1, "other test")));
   }
-  const auto unexplained = std::ranges::count_if(summary.findings->failures, [](const auto& each) {
-    return each.second.diagnosis.is_cut_short;
-  });
+  const auto unexplained = std::ranges::count_if(
+      by_importance(summary), [](const auto& each) { return each.diagnosis.is_cut_short; });
   if (unexplained > 0) {
     notes.push_back(
         fmt::format("the budget for explaining ran out, with {} left; raise --explain or --time, "
@@ -209,28 +206,13 @@ std::vector<std::string> notes_about_tests(const Summary& summary) {
 
 std::string say_next_command(const Summary& summary) {
   if (!summary.findings) return "";
-  for (const FailedTest* const test : by_importance(*summary.findings)) {
-    if (!test->is_first || test->diagnosis.text.empty()) continue;
+  for (const Finding& test : by_importance(summary)) {
+    if (!test.is_first || test.diagnosis.text.empty()) continue;
     return fmt::format("  to store it for a gate: {} shrink {}\n",
                        shell_word(this_program().called_as),
-                       words_of_run(summary.scenario, test->seed));
+                       words_of_run(summary.scenario, test.seed));
   }
   return "";
-}
-
-void replace_suspects(Outcome& outcome, const std::vector<std::string>& suspects) {
-  if (!outcome.failure || !outcome.findings) return;
-  const auto test = outcome.findings->failures.find(outcome.failure->fingerprint);
-  if (test == outcome.findings->failures.end()) return;
-  const auto as_text = [](const std::vector<std::string>& lines) {
-    std::string text;
-    for (const std::string& line : lines) text += scenarios::RequestRecord::kLineStart + line;
-    return text;
-  };
-  const std::string old = as_text(std::exchange(test->second.diagnosis.suspects, suspects));
-  std::string& message = outcome.failure->message;
-  const std::size_t at = message.rfind(old);
-  if (at != std::string::npos) message.replace(at, old.size(), as_text(suspects));
 }
 
 std::string say_coverage(const Summary& summary) {
@@ -247,12 +229,12 @@ std::string say_coverage(const Summary& summary) {
 std::vector<TestCase> failed_test_cases(const Summary& summary) {
   if (!summary.findings) return {};
   std::vector<TestCase> cases;
-  for (const FailedTest* const test : by_importance(*summary.findings)) {
-    if (test->name.empty()) continue;
+  for (const Finding& test : by_importance(summary)) {
+    if (test.facts.test.empty()) continue;
     cases.push_back(
-        {title_of(*test), first_line_of(*test),
-         fmt::format("It failed in {}. {}\n{}\n  repeat: {}\n", rate_of(*test, summary),
-                     test->diagnosis.text, test->message, repeat_of_test(*test, summary))});
+        {title_of(test), first_line_of(test),
+         fmt::format("It failed in {}. {}\n{}\n  repeat: {}\n", say_rate(test, summary),
+                     test.diagnosis.text, test.message, repeat_of_test(test, summary))});
   }
   return cases;
 }

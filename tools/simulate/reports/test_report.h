@@ -21,8 +21,6 @@ std::string tests_as_text(const Summary& summary, bool marks_news, bool is_verbo
 std::vector<std::string> notes_about_tests(const Summary& summary);
 // Returns a line with the command that shrinks the first explained failure, or an empty text.
 std::string say_next_command(const Summary& summary);
-// Replaces the lines about AWS in the message of a tested command's failure.
-void replace_suspects(Outcome& outcome, const std::vector<std::string>& suspects);
 
 // Returns sentences such as " The power failed at 38 of 38 points.", each after a blank.
 std::string say_coverage(const Summary& summary);

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <cmath>
 
 #include "tools/simulate/reports/wording.h"
 
@@ -34,13 +33,6 @@ bool names_test(const std::string& fingerprint, const std::string& test) {
          fingerprint.find(" " + test + "[") != test.npos;
 }
 
-double log_of_choices(std::uint64_t all, std::uint64_t chosen) {
-  const auto log_factorial = [](std::uint64_t n) {
-    return std::lgamma(static_cast<double>(n) + 1);
-  };
-  return log_factorial(all) - log_factorial(chosen) - log_factorial(all - chosen);
-}
-
 }  // namespace
 
 bool is_divided(const Summary& summary) {
@@ -57,21 +49,21 @@ sim::Rate rate_of_failure(const Summary& summary, const std::string& fingerprint
   return failed <= seeds ? sim::Rate{failed, seeds} : sim::Rate();
 }
 
-// This is Fisher's exact test, for one side.
-bool is_far_more_frequent(sim::Rate now, sim::Rate then, bool is_divided) {
-  if (now.runs == 0 || then.runs == 0) return false;
-  const auto share = [](sim::Rate rate) {
-    return static_cast<double>(rate.failed) / static_cast<double>(rate.runs);
-  };
-  const double factor = now.failed == now.runs ? 1.5 : is_divided ? 4 : 2.5;
-  if (share(now) < factor * share(then)) return false;
-  const std::uint64_t failed = now.failed + then.failed;
-  double chance = 0;
-  for (std::uint64_t k = now.failed; k <= std::min(failed, now.runs); ++k) {
-    chance += std::exp(log_of_choices(now.runs, k) + log_of_choices(then.runs, failed - k) -
-                       log_of_choices(now.runs + then.runs, failed));
+std::string say_rate(const scenarios::Finding& kind, const Summary& summary) {
+  if (kind.origin != scenarios::Origin::seed) return kind.where();
+  const std::uint64_t turns = rate_of_failure(summary, kind.fingerprint, kind.seeds).runs;
+  return fmt::format("{} of {}, such as seed {}", kind.seeds,
+                     counted(turns > 0 ? turns : summary.seeds, "seed"), kind.seed);
+}
+
+// The parts of a suite are only those that the baseline has come to.
+bool may_lack_steps(const Summary& summary) {
+  std::uint64_t seeds = 0;
+  for (const auto& [key, each] : summary.ledger.book().findings) {
+    if (!each.has(scenarios::Sign::may_end_steps) || !accepts_bug(each.decision.rule)) continue;
+    seeds += each.origin == scenarios::Origin::seed ? each.seeds : summary.seeds;
   }
-  return chance < 0.001;
+  return seeds > 0 && seeds >= summary.seeds;
 }
 
 std::optional<std::string> say_no_turn(const Summary& summary) {
@@ -85,7 +77,7 @@ std::optional<std::string> say_no_turn(const Summary& summary) {
 
 std::vector<std::string> warnings_about_turns(const Summary& summary) {
   const scenarios::Turns whole = turns_of_command(summary);
-  if (summary.failure_count > 0 || say_no_turn(summary)) return {};
+  if (summary.has_failed() || say_no_turn(summary)) return {};
   if (!is_divided(summary) && whole.cut_short > 0) {
     return {fmt::format(
         "an accepted failure ended the command early in {} of {}; any tests behind it had no turn "

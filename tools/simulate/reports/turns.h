@@ -20,10 +20,11 @@ bool is_divided(const Summary& summary);
 sim::Rate rate_of_failure(const Summary& summary, const std::string& fingerprint,
                           std::uint64_t failed);
 
-// True if `now` is several times `then`, and chance explains that in under 1 of 1,000 cases. In a
-// divided suite, a rate also depends on which seeds the test got, so it takes more.
-bool is_far_more_frequent(sim::Rate now, sim::Rate then, bool is_divided);
+// Returns "3 of 40 seeds, such as seed 7", or "the baseline".
+std::string say_rate(const scenarios::Finding& kind, const Summary& summary);
 
+// True if a failure of every run is excused, and a launcher may have stopped at it.
+bool may_lack_steps(const Summary& summary);
 // Returns a sentence if an accepted failure has kept tests from running in every seed.
 std::optional<std::string> say_no_turn(const Summary& summary);
 std::vector<std::string> warnings_about_turns(const Summary& summary);

@@ -12,7 +12,6 @@
 #include "core/base/bytes.h"
 #include "scenarios/stage/controls.h"
 #include "scenarios/stage/printed_text.h"
-#include "tools/simulate/reports/known_in_summary.h"
 #include "tools/simulate/runs/clock_trials.h"
 #include "tools/simulate/runs/control_runs.h"
 #include "tools/simulate/runs/diagnoses.h"
@@ -20,7 +19,6 @@
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/known_failures.h"
 #include "tools/simulate/workers/time_limit.h"
 
 namespace keelson::simulate {
@@ -36,7 +34,7 @@ constexpr std::size_t kDivergencesDescribed = 2;
 // The search goes on past tests that fail without any fault, for the sake of the others.
 bool ends_search(const Outcome& failed) {
   if (may_prove_known(failed)) return false;
-  return !failed.findings || failed.findings->seeds_failing_anyway == 0 ||
+  return !failed.findings || !fails_anyway(failed) ||
          !failed.findings->baseline.may_have_passing_tests;
 }
 
@@ -117,18 +115,18 @@ class Campaign {
   }
 
   void settle(Summary& summary) {
-    set_known_aside(summary);
-    if (options_.excuse) options_.excuse(summary);
+    summary.review(policy_);
+    if (options_.ask_earlier_build) options_.ask_earlier_build(summary);
     store_uncovered_failures(summary);
     explain(summary);
-    set_known_aside(summary);
+    summary.review(policy_);
     store_uncovered_failures(summary);
   }
 
   // If all failures were excused, the seeds get back the time that they have left for those.
   bool resume_seeds() {
-    const auto has_failed = [](const Summary& each) { return each.failure_count > 0; };
-    if (!is_paused_ || !has_work_after_seeds_ || std::ranges::any_of(summaries_, has_failed))
+    if (!is_paused_ || !has_work_after_seeds_ ||
+        std::ranges::any_of(summaries_, &Summary::has_failed))
       return false;
     is_paused_ = source_is_empty_ = has_work_after_seeds_ = failed_ = false;
     cheapest_failure_ns_.reset();
@@ -147,7 +145,7 @@ class Campaign {
         usual_diagnosis_budget(processor_ns_[summary.scenario.name()] / 1'000'000,
                                options_.until_failure || jobs_done_ < kSeedsOfShortCampaign);
     // The verdict then depends on every diagnosis.
-    const bool decides = known_failures().accepts_timing_assumptions();
+    const bool decides = policy_.accepts_timing_assumptions();
     if (decides) budget = {kNoTimeLimit, kNoTimeLimit};
     if (options_.explain_ms) budget = {*options_.explain_ms, *options_.explain_ms};
     // The lines of a race are worth more than its shrunk file.
@@ -160,9 +158,19 @@ class Campaign {
 
   // The file of a test goes with its excused seeds, so a failure behind those needs a new one.
   void store_uncovered_failures(Summary& summary) {
-    if (!summary.findings || summary.excuses.seeds == 0) return;
-    for (Outcome& kept : summary.failures) {
-      if (!kept.failure || !needs_repro(kept, UINT64_MAX)) continue;
+    const std::vector<Outcome> failures = summary.failures();
+    const auto is_stale = [&](const auto& file) {
+      return std::ranges::none_of(failures, [&](const Outcome& each) {
+        return each.seed == file.second.seed && each.failure->fingerprint == file.first;
+      });
+    };
+    const auto has_ended_run = [](const scenarios::Finding& each) {
+      return each.is_excused() && each.is_first;
+    };
+    if (summary.ledger.all(has_ended_run).empty()) return;
+    std::erase_if(summary.repro_files, is_stale);
+    for (const Outcome& kept : failures) {
+      if (first_red(kept.found) == nullptr || !needs_repro(kept, UINT64_MAX)) continue;
       const Job job{.scenario = kept.scenario,
                     .seed = kept.seed,
                     .repro_path = repro_path_of(kept),
@@ -170,7 +178,6 @@ class Campaign {
       const Outcome again = run_one(pool_, job);
       if (!again.failure || again.failure->fingerprint != kept.failure->fingerprint) continue;
       summary.repro_files[again.failure->fingerprint] = {job.seed, job.repro_path};
-      kept.failure = again.failure;
     }
   }
 
@@ -182,7 +189,7 @@ class Campaign {
     if (std::ranges::count(options_.with_controls, summary.scenario) == 0 ||
         !summary.controls.empty())
       return;
-    if (controls_of(*find_scenario(summary.scenario)).empty() || summary.failure_count > 0) return;
+    if (controls_of(*find_scenario(summary.scenario)).empty() || summary.has_failed()) return;
     run_controls(pool_, summary, times_);
     if (!is_time_up()) return try_clock_jumps(pool_, summary, times_);
     summary.controls.clear();
@@ -208,10 +215,10 @@ class Campaign {
   // a new failure explained, and one that records its failures wants many seeds.
   std::int64_t reserve_for_failures_ms() const {
     constexpr std::int64_t kRunsToExplain = 150;
-    const KnownFailures& list = known_failures();
-    if (!has_work_after_seeds_)
-      return options_.excuse ? time_ms_ / 10 : list.accepts_timing_assumptions() ? time_ms_ / 7 : 0;
-    const bool has_excuses = options_.excuse || !list.entries.empty() || !list.causes.empty();
+    if (!has_work_after_seeds_ && policy_.has_earlier_build)
+      return std::min(time_ms_ / 10 + options_.start_of_earlier_build_ms, time_ms_ / 3);
+    if (!has_work_after_seeds_) return policy_.accepts_timing_assumptions() ? time_ms_ / 7 : 0;
+    const bool has_excuses = policy_.has_earlier_build || !policy_.list.empty();
     const std::int64_t needed = kRunsToExplain * cheapest_failure_ns_.value_or(0) / 1'000'000;
     return std::clamp<std::int64_t>(has_excuses && options_.explain_ms != 0 ? needed : 0,
                                     time_ms_ / 3, time_ms_ * 4 / 5);
@@ -237,6 +244,7 @@ class Campaign {
       return;
     }
     times_ = job->times;
+    job->wants_needs |= policy_.accepts_timing_assumptions();
     if (options_.covers_lines && job->scenario.is_described()) {
       job->covers = scenarios::Reach::under_faults;
       if (covered_.insert(job->scenario.name()).second) {
@@ -283,11 +291,11 @@ class Campaign {
     if (done.next) return start(worker, {.job = *done.next, .first = {}, .number = done.number});
     if (!done.job.repro_path.empty()) return on_repro_written(done, outcome);
     if (outcome.is_cut_off) return on_cut_off(done);
-    processor_ns_[outcome.scenario.name()] += outcome.processor_ns;
+    if (!done.first) processor_ns_[outcome.scenario.name()] += outcome.processor_ns;
     longest_run_ns_ = std::max(longest_run_ns_, since_ns(done.began));
     if (!outcome.discarded.empty() || !outcome.skipped.empty()) return on_outcome_(outcome);
     if (!done.first && needs_second_run(outcome, done.number)) {
-      done.job.may_print = false;
+      done.job.may_print = done.job.wants_needs = false;
       done.first = std::move(outcome);
       done.first_worker = worker;
       if (options_.runs == Runs::twice_in_one_process) return start(worker, std::move(done));
@@ -304,9 +312,11 @@ class Campaign {
           fmt::format("{} --seed {} gave {:016x} and {:016x}", outcome.scenario.name(),
                       outcome.seed, done.first->digest, outcome.digest) +
           (summary.divergences.size() < kDivergencesDescribed
-               ? scenarios::printable_text(describe_divergence(outcome.scenario, outcome.seed))
+               ? scenarios::printable_text(
+                     describe_divergence(outcome.scenario, outcome.seed, policy_))
                : ""));
     }
+    if (done.first && done.first->failure) outcome = *done.first;  // Only that one has its needs.
     if (!done.first && options_.runs != Runs::once) ++summary.seeds_run_once;
     failed_ = failed_ || (outcome.failure && ends_search(outcome));
     if (!needs_repro(outcome, done.number)) return count(outcome);
@@ -331,9 +341,10 @@ class Campaign {
     ++jobs_done_;
     if (outcome.failure && outcome.findings)
       cheapest_failure_ns_ = std::min(cheapest_failure_ns_.value_or(INT64_MAX), outcome.wall_ns);
-    has_work_after_seeds_ |=
-        outcome.failure && ((outcome.scenario.is_described() && options_.explain_ms != 0) ||
-                            options_.leaves_time_to_shrink || options_.excuse);
+    const bool has_work = (outcome.scenario.is_described() && options_.explain_ms != 0) ||
+                          options_.leaves_time_to_shrink || policy_.has_earlier_build;
+    if (has_work && !has_work_after_seeds_ && (outcome.failure || !outcome.found.empty()))
+      has_work_after_seeds_ = summary_of(outcome.scenario).has_failed();
     if (on_outcome_) on_outcome_(outcome);
   }
 
@@ -431,7 +442,8 @@ class Campaign {
 
   WorkerPool own_pool_;
   WorkerPool& pool_;
-  WorkerPool spare_pool_{1};
+  const Policy policy_ = pool_.policy();
+  WorkerPool spare_pool_{1, policy_};
   std::vector<InFlight> running_;  // By worker.
   std::deque<InFlight> second_runs_;
   std::vector<Summary> summaries_;

@@ -31,13 +31,15 @@ struct CampaignOptions {
   std::uint64_t percent_run_twice = 100;      // This applies only to the seeds that pass.
   std::optional<std::int64_t> explain_ms = {};  // It replaces the usual budget of diagnoses.
   bool leaves_time_to_shrink = false;
-  WorkerPool* pool = nullptr;  // It has `workers` idle workers. Null: the campaign starts its own.
+  // It has `workers` idle workers, and the policy. Null: the campaign starts its own.
+  WorkerPool* pool = nullptr;
   std::vector<Summary> earlier = {};  // The campaign adds to these.
   // It is called several times a second while seeds run, and may be empty.
   std::function<void(const std::vector<Summary>&)> on_progress = {};
   bool covers_lines = false;
-  // It may withdraw failures before they are explained, and may be empty. No worker is busy then.
-  std::function<void(Summary&)> excuse = {};
+  // It answers Question::earlier_build, and may be empty. No worker is busy then.
+  std::function<void(Summary&)> ask_earlier_build = {};
+  std::int64_t start_of_earlier_build_ms = 0;  // Its baseline is expected to take this long.
   std::set<std::uint64_t> seeds_run_twice = {};  // These count as part of any share above 0 %.
   std::optional<ScenarioSpec> uncounted = {};    // The line of progress leaves its seeds out.
 };

@@ -30,8 +30,7 @@ bool leaves_jumps_open(const Summary& summary) {
 void add_failures_without_jumps(WorkerPool& pool, const Summary& trials, Summary& summary,
                                 const RunTimes& times) {
   std::vector<Job> jobs;
-  jobs.reserve(trials.failures.size());
-  for (const Outcome& each : trials.failures)
+  for (const Outcome& each : trials.failures())
     jobs.push_back({.scenario = summary.scenario, .seed = each.seed, .times = times});
   Summary plain;
   plain.scenario = summary.scenario;
@@ -39,18 +38,25 @@ void add_failures_without_jumps(WorkerPool& pool, const Summary& trials, Summary
     if (!each.is_cut_off) plain.add(each);
   }
   diagnose_failures(pool, plain, times, usual_diagnosis_budget(0, true));
-  for (const Outcome& each : plain.failures) summary.add(each);
+  for (const Outcome& each : plain.failures()) {
+    if (first_red(each.found) != nullptr) summary.add(each);
+  }
 }
 
 void judge_clock_trial(const Outcome& failed, Summary& summary) {
-  if (!failed.failure) return;
+  if (!failed.failure || first_red(failed.found) == nullptr) return;
   using enum scenarios::NeededFaults::Proof;
   const scenarios::NeededFaults& needs = failed.failure->facts.needs;
   const bool has_jump =
       std::ranges::count(needs.faults, kClockJump, &scenarios::NeededFault::name) > 0;
   const bool counts =
       needs.proof != unknown && !has_jump && exit_code_of(*failed.failure) == ExitCode::broken;
+  std::vector<scenarios::Finding> found = findings_of(failed);
+  found.front().origin = scenarios::Origin::extra_run;
+  found.front().note(scenarios::Sign::trial);
+  (void)review_run(found, {});
   if (counts) summary.add(failed);
+  if (!counts && found.front().is_excused()) summary.ledger.add(found);
   summary.notes.insert(fmt::format("an extra run {}, and {} a clock jump; repeat: {}",
                                    say_what_broke(*failed.failure),
                                    counts                  ? "does not need"
@@ -80,9 +86,9 @@ void try_clock_jumps(WorkerPool& pool, Summary& summary, const RunTimes& times) 
   }
   if (trials.seeds > 0) summary.counts[kClockTrials] += trials.seeds;
   add_failures_without_jumps(pool, trials, summary, times);
-  if (summary.failure_count > 0) return;
+  if (summary.has_failed()) return;
   diagnose_failures(pool, trials, times, usual_diagnosis_budget(0, true));
-  for (const Outcome* const each : trials.kinds_of_failures()) judge_clock_trial(*each, summary);
+  for (const Outcome& each : trials.kinds_of_failures()) judge_clock_trial(each, summary);
 }
 
 }  // namespace keelson::simulate

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "tools/simulate/reports/summary.h"
+#include "tools/simulate/runs/ordered_runs.h"
 #include "tools/simulate/workers/worker_pool.h"
 
 namespace keelson::simulate {
@@ -17,9 +18,12 @@ struct DiagnosisBudget {
 DiagnosisBudget usual_diagnosis_budget(std::int64_t seeds_ms, bool is_short);
 
 // Fills in the needed faults of the summary's failures and the diagnoses of its findings, and marks
-// those for which the budget or the time ran out. What proves to be known is set aside. REQUIRES:
-// no worker is busy.
+// those for which the budget or the time ran out. REQUIRES: no worker is busy.
 void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times,
                        DiagnosisBudget budget);
+
+// Returns the faults that the failure of this run needs.
+scenarios::NeededFaults find_needs_of_run(OrderedRuns& runs, Job job,
+                                          const scenarios::Failure& failure);
 
 }  // namespace keelson::simulate

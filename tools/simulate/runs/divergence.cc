@@ -64,9 +64,11 @@ std::string describe_host(const ScenarioSpec& scenario) {
   return text;
 }
 
-std::string describe_divergence(const ScenarioSpec& scenario, std::uint64_t seed) {
+std::string describe_divergence(const ScenarioSpec& scenario, std::uint64_t seed,
+                                const Policy& policy) {
   constexpr int kPairs = 3;
-  const auto run = [&] { return trace_of(run_with_events({.scenario = scenario, .seed = seed})); };
+  const Job job{.scenario = scenario, .seed = seed, .policy = policy};
+  const auto run = [&] { return trace_of(run_with_events(job)); };
   for (int i = 0; i < kPairs; ++i) {
     std::string lines = describe_divergence(run(), run());
     if (is_time_up()) return describe_host(scenario);

@@ -16,7 +16,8 @@ EventTrace trace_of(Outcome outcome);
 
 // Runs the seed again, in pairs, until two runs differ. Returns lines that name the first system
 // call that does, or the first event if there is none.
-std::string describe_divergence(const ScenarioSpec& scenario, std::uint64_t seed);
+std::string describe_divergence(const ScenarioSpec& scenario, std::uint64_t seed,
+                                const Policy& policy);
 
 // The lines for these two runs; empty if they are the same.
 std::string describe_divergence(const EventTrace& one, const EventTrace& other);

@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "scenarios/stage/search.h"
+#include "scenarios/verdict/finding_json.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/scenario_name.h"
 #include "tools/simulate/this_program.h"
@@ -72,6 +73,7 @@ std::string to_json_line(const Job& job) {
   if (!job.played.empty()) object["played"] = json::value_from(job.played);
   if (job.plans) object["plans"] = json::value_from(*job.plans);
   if (job.wants_needs) object["wants_needs"] = true;
+  if (!job.policy.list.empty() || !job.policy.accepted.empty()) object["policy"] = json::value_from(job.policy);
   if (job.wants_lines) object["wants_lines"] = true;
   if (job.wants_events) object["wants_events"] = true;
   if (job.telling) object["telling"] = json::value_from(*job.telling);
@@ -132,6 +134,7 @@ Result<Job> job_from_json(const std::string& line) {
   job.wants_build = object.contains("wants_build");
   if (object.contains("plans")) job.plans = json::value_to<PlanOrder>(object.at("plans"));
   job.wants_needs = object.contains("wants_needs");
+  if (object.contains("policy")) job.policy = json::value_to<Policy>(object.at("policy"));
   job.wants_lines = object.contains("wants_lines");
   job.wants_events = object.contains("wants_events");
   if (const json::value* const telling = object.if_contains("telling")) {

@@ -8,6 +8,7 @@
 #include "core/base/result.h"
 #include "scenarios/stage/line_coverage.h"
 #include "scenarios/stage/scenario.h"
+#include "scenarios/verdict/policy.h"
 #include "sim/choices.h"
 #include "sim/shrinking/script.h"
 #include "tools/show/comparison.h"
@@ -15,6 +16,8 @@
 #include "tools/simulate/specs/scenario_spec.h"
 
 namespace keelson::simulate {
+
+using scenarios::Policy;
 
 // What to tell people about a run (run_telling.h).
 struct TellingOrder {
@@ -57,7 +60,8 @@ struct Job {
   // If set, the outcome has the source lines that have run, with this mark.
   std::optional<scenarios::Reach> covers = {};
   std::optional<PlanOrder> plans = {};  // It goes with `wants_build`.
-  bool wants_needs = false;             // See Search::judge().
+  bool wants_needs = false;             // See Search::examine().
+  Policy policy = {};  // A pool that has one sets it.
 };
 
 // Without an end of line.

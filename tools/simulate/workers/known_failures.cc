@@ -2,41 +2,23 @@
 #include "tools/simulate/workers/known_failures.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/locale/encoding_utf.hpp>
 #include <cstdlib>
 #include <filesystem>
+#include <optional>
 #include <sstream>
 
-#include "core/base/check.h"
 #include "core/base/text.h"
-#include "scenarios/stage/fingerprint.h"
 #include "scenarios/stage/printed_text.h"
-#include "scenarios/stage/report.h"
-#include "scenarios/system/accepted_test.h"
 #include "tools/common/files.h"
-#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
 namespace {
 
 constexpr const char* kBeforeRate = "; rate: ";
-// Workers inherit these two.
-constexpr const char* kVariableOfList = "KEELSON_KNOWN";
-constexpr const char* kVariableOfTests = "KEELSON_ACCEPT";
-
-KnownFailures& list_of_this_process() {
-  static KnownFailures list;
-  return list;
-}
-
-std::string variable_or_nothing(const char* name) {
-  const char* const value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
 
 std::string with_all_replaced(std::string text, std::string_view old, std::string_view with) {
   for (std::size_t at = 0; (at = text.find(old, at)) != std::string::npos; at += with.size()) {
@@ -97,13 +79,13 @@ std::optional<sim::Rate> rate_in(const std::string& text) {
 }
 
 // Returns why the entry is refused, or an empty text.
-std::string add_entry(std::string text, KnownFailures& list) {
+std::string add_entry(std::string text, scenarios::Policy& policy) {
   using scenarios::KnownCause;
   const std::optional<std::string> rate = take_field(text, kBeforeRate);
   const std::optional<std::string> need = take_field(text, KnownCause::kBeforeNeed);
   const std::optional<std::string> cause = take_field(text, KnownCause::kBeforeCause);
   const KnownCause entry{text, cause.value_or(""), scenarios::in_lower_case(need.value_or(""))};
-  if (text != kTimingAssumption && text.find('/') == std::string::npos)
+  if (text != scenarios::kTimingAssumption && text.find('/') == std::string::npos)
     return "is no entry; write 'command/test NAME', another fingerprint, or 'timing assumption'";
   if (text.starts_with("simulator/"))
     return "is a limit of the simulator, which cannot be accepted";
@@ -114,59 +96,27 @@ std::string add_entry(std::string text, KnownFailures& list) {
     return "is no failure of a tested command, so it cannot have 'says:' or 'needs:'";
   const std::optional<sim::Rate> counts = rate_in(rate.value_or(""));
   if (rate && !counts) return "has a bad rate; end the entry with one such as 'rate: 3 of 100'";
-  if (counts) list.rates[entry.text()] = *counts;
-  if (entry.is_wide() && std::ranges::count(list.entries, text) == 0) list.entries.push_back(text);
-  if (!entry.is_wide() && std::ranges::count(list.causes, entry) == 0) list.causes.push_back(entry);
+  if (counts) policy.rates[entry.text()] = *counts;
+  if (std::ranges::count(policy.list, entry) == 0) policy.list.push_back(entry);
   return "";
 }
 
-Result<void> read_entries(KnownFailures& list) {
-  TRY(const std::string text, read_list_as_text(list.path));
+Result<void> read_entries(scenarios::Policy& policy) {
+  TRY(const std::string text, read_list_as_text(policy.path_of_list));
   std::istringstream lines(text);
   std::size_t number = 0;
   for (std::string line; std::getline(lines, line);) {
     ++number;
     const std::string entry = entry_in(line);
-    const std::string refusal = entry.empty() ? "" : add_entry(entry, list);
+    const std::string refusal = entry.empty() ? "" : add_entry(entry, policy);
     if (refusal.empty()) continue;
     return Error{ErrorCode::invalid_argument,
-                 fmt::format("{}:{}: '{}' {}", list.path, number, entry, refusal)};
+                 fmt::format("{}:{}: '{}' {}", policy.path_of_list, number, entry, refusal)};
   }
   return {};
 }
 
 }  // namespace
-
-bool KnownFailures::accepts_timing_assumptions() const {
-  return std::ranges::count(entries, kTimingAssumption) > 0;
-}
-
-std::vector<std::string> KnownFailures::all_entries() const {
-  std::vector<std::string> all = entries;
-  for (const scenarios::KnownCause& each : causes) all.push_back(each.text());
-  return all;
-}
-
-std::string KnownFailures::fingerprint_of(const std::string& entry) const {
-  const auto found = std::ranges::find(causes, entry, &scenarios::KnownCause::text);
-  return found == causes.end() ? entry : found->fingerprint;
-}
-
-std::set<std::string> KnownFailures::entries_for(const std::string& fingerprint,
-                                                 const scenarios::FailureFacts& facts,
-                                                 const std::string& need) const {
-  std::set<std::string> narrow;
-  for (const auto& each : excuses_for(causes, fingerprint, facts.causes, need))
-    narrow.insert(each.text());
-  if (!narrow.empty()) return narrow;
-  for (const std::string& entry : entries) {
-    if (scenarios::is_listed_as(entry, fingerprint)) return {entry};
-  }
-  for (const std::string& test : tests) {
-    if (programs::is_failure_of_test(fingerprint, test)) return {"--accept " + test};
-  }
-  return {};
-}
 
 Result<std::string> read_list_as_text(const std::string& path) {
   using boost::locale::conv::utf_to_utf;
@@ -174,10 +124,6 @@ Result<std::string> read_list_as_text(const std::string& path) {
     return Error{ErrorCode::invalid_argument, path + ": " + why};
   };
   TRY(std::string bytes, files::read(path));
-  std::error_code ignored;
-  if (!std::filesystem::is_regular_file(path, ignored) && !bytes.empty()) {
-    return refuse("the list must be a regular file, because each worker reads it");
-  }
   Result<std::string> text = plain_text(std::move(bytes));
   if (!text) return refuse(text.error().message);
   if (text->find('\0') != std::string::npos) return refuse("has zero bytes; save it as UTF-8");
@@ -198,54 +144,15 @@ std::string as_line_of_list(const std::string& entry, sim::Rate rate) {
   return with_all_replaced(line, " #", " \\#");
 }
 
-Result<void> use_known_failures(std::string path, std::vector<std::string> tests,
-                                bool may_be_missing) {
-  if (path.empty()) path = variable_or_nothing(kVariableOfList);
+Result<void> read_known_failures(scenarios::Policy& policy, bool may_be_missing) {
+  std::string& path = policy.path_of_list;
+  const char* const named = std::getenv("KEELSON_KNOWN");
+  if (path.empty() && named != nullptr) path = named;
   if (path.empty()) path = find_list();
   if (path == "none") path.clear();
-  std::istringstream inherited(this_program().is_worker ? variable_or_nothing(kVariableOfTests)
-                                                        : "");
-  for (std::string test; std::getline(inherited, test);) tests.push_back(test);
-  CHECK(setenv(kVariableOfList, path.empty() ? "none" : path.c_str(), 1) == 0);
-  CHECK(setenv(kVariableOfTests, fmt::to_string(fmt::join(tests, "\n")).c_str(), 1) == 0);
-  list_of_this_process() = {.path = path, .tests = std::move(tests)};
   std::error_code ignored;
   if (path.empty() || (may_be_missing && !std::filesystem::exists(path, ignored))) return {};
-  return read_entries(list_of_this_process());
-}
-
-const KnownFailures& known_failures() {
-  return list_of_this_process();
-}
-
-Outcome without_known(Outcome outcome) {
-  for (const std::string& entry : known_failures().all_entries()) {
-    const auto met = outcome.evidence.accepted.extract(entry);
-    if (met && met.mapped() > 0) outcome.known[entry] = 1;
-  }
-  if (!outcome.failure || !can_be_known(outcome.scenario, *outcome.failure)) return outcome;
-  // The other failed tests of the run must not go with it.
-  if (outcome.findings && !outcome.findings->failures.empty()) return outcome;
-  for (const std::string& entry :
-       known_failures().entries_for(outcome.failure->fingerprint, outcome.failure->facts)) {
-    outcome.known[entry] = 1;
-    outcome.failure.reset();
-    outcome.evidence.promises.clear();  // Their last checks are missing.
-  }
-  return outcome;
-}
-
-bool may_prove_known(const Outcome& outcome) {
-  if (!known_failures().accepts_timing_assumptions() || !outcome.findings) return false;
-  const auto& tests = outcome.findings->failures;
-  return !tests.empty() && std::ranges::none_of(tests, [](const auto& each) {
-    return each.second.is_unfinished || each.second.fails_anyway;
-  });
-}
-
-// The gate needs the canary's failure.
-bool can_be_known(const ScenarioSpec& scenario, const scenarios::Failure& failure) {
-  return scenario.source != "canary" && failure.oracle != scenarios::kSimulatorFault;
+  return read_entries(policy);
 }
 
 }  // namespace keelson::simulate

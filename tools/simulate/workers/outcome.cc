@@ -1,5 +1,6 @@
 #include "tools/simulate/workers/outcome.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 
 #include "tools/simulate/workers/coverage_json.h"
@@ -63,6 +64,34 @@ std::vector<EventTrace::Event> to_events(const json::array& array) {
 
 }  // namespace
 
+std::vector<scenarios::Finding> findings_of(const Outcome& outcome) {
+  std::vector<scenarios::Finding> found = outcome.found;
+  if (outcome.failure && first_red(found) == nullptr) {
+    scenarios::Finding& own = *found.emplace(found.begin(), *outcome.failure);
+    own.is_first = true;
+    own.note(scenarios::Sign::ends_run);
+  }
+  for (scenarios::Finding& each : found) {
+    each.scenario = outcome.scenario.name();
+    each.seeds = 1;
+    if (each.origin == scenarios::Origin::seed) each.seed = outcome.seed;
+  }
+  return found;
+}
+
+bool fails_anyway(const Outcome& outcome) {
+  const scenarios::Finding* const red = first_red(outcome.found);
+  return red != nullptr && red->fails_anyway;
+}
+
+bool may_prove_known(const Outcome& outcome) {
+  return first_red(outcome.found) != nullptr &&
+         std::ranges::all_of(outcome.found, [](const scenarios::Finding& each) {
+           return each.is_excused() || each.origin != scenarios::Origin::seed ||
+                  each.awaits(scenarios::Question::diagnosis);
+         });
+}
+
 sim::ChoicesByStream with_values(sim::ChoicesByStream choices,
                                  const std::vector<GeneratedValue>& values) {
   for (std::size_t number = 0; number < values.size(); ++number) {
@@ -98,7 +127,9 @@ std::string to_json_line(const Outcome& outcome) {
                       {"all_events", to_array(outcome.all_events)},
                       {"telling", json::value_from(outcome.telling)},
                       {"is_last", outcome.is_last}};
-  object["known"] = json::value_from(outcome.known);
+  object["found"] = json::value_from(outcome.found);
+  object["diagnoses"] = json::value_from(outcome.diagnoses);
+  object["known"] = json::object();  // Up to 0.8.0, a front reads `build` only beside this.
   add_line_coverage(object, outcome.line_coverage);
   object["build"] = outcome.build;
   if (!outcome.build.empty()) {
@@ -161,9 +192,10 @@ Result<Outcome> outcome_from_json(const std::string& line) {
     outcome.parts = json::value_to<std::vector<scenarios::SuitePart>>(*parts);
     outcome.files_of_baseline = json::value_to<std::set<std::string>>(object.at("files"));
   }
-  if (const json::value* const known = object.if_contains("known")) {
-    outcome.known = json::value_to<Counts>(*known);
-    outcome.build = json::value_to<std::string>(object.at("build"));
+  if (object.contains("build")) outcome.build = json::value_to<std::string>(object.at("build"));
+  if (const json::value* const found = object.if_contains("found")) {
+    outcome.found = json::value_to<decltype(outcome.found)>(*found);
+    outcome.diagnoses = json::value_to<decltype(outcome.diagnoses)>(object.at("diagnoses"));
   }
   for (const auto& [kind, count] : object.at("faults").as_object()) {
     outcome.faults[std::string(kind)] = {

@@ -16,6 +16,7 @@
 #include "scenarios/stage/line_coverage.h"
 #include "scenarios/stage/scripted_run.h"
 #include "scenarios/stage/suite_part.h"
+#include "scenarios/verdict/ledger.h"
 #include "sim/choices.h"
 #include "tools/show/comparison.h"
 #include "tools/show/needs.h"
@@ -45,7 +46,7 @@ struct Telling {
 struct Outcome {
   ScenarioSpec scenario;
   std::uint64_t seed = 0;
-  std::optional<scenarios::Failure> failure = {};
+  std::optional<scenarios::Failure> failure = {};  // It is the first red one of the run itself.
   std::uint64_t digest = 0;
   std::int64_t virtual_ns = 0;
   std::int64_t wall_ns = 0;
@@ -74,8 +75,9 @@ struct Outcome {
   std::string skipped = {};
   std::vector<EventTrace::Event> all_events = {};  // These two are there if the job asked for them.
   Telling telling = {};
-  // The entries of the list of known failures that the run has met, each with 1.
-  std::map<std::string, std::uint64_t> known = {};
+  // It has all failures of the run, and those of its baseline or calibration.
+  std::vector<scenarios::Finding> found = {};
+  std::map<std::string, scenarios::Diagnosis> diagnoses = {};  // They answer Job::diagnoses.
   std::string build = {};   // It is there if the job asked for it.
   bool is_cut_off = false;  // The time was up (time_limit.h), so nothing is known of the run.
   // It has only the sources in which this worker has seen something new.
@@ -84,6 +86,14 @@ struct Outcome {
   std::vector<scenarios::SuitePart> parts = {};
   std::set<std::string> files_of_baseline = {};
 };
+
+// Returns `found`, with the scenario and the seed. A failure that no recorder has seen is added: that
+// of a scenario in C++, of a dead worker, or of a worker of an earlier release.
+std::vector<scenarios::Finding> findings_of(const Outcome& outcome);
+// True if the run has failed, but only as its baseline does.
+bool fails_anyway(const Outcome& outcome);
+// True if the run has failed, but diagnoses may still excuse all of that.
+bool may_prove_known(const Outcome& outcome);
 
 // Among fixed choices, the path of value N is the stream "rapidcheck/N". Its positions count from
 // 1, because a .repro file leaves out zeros.

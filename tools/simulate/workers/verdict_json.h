@@ -7,6 +7,7 @@
 #include "scenarios/stage/evidence.h"
 #include "scenarios/stage/failure.h"
 #include "scenarios/stage/findings.h"
+#include "scenarios/verdict/finding_json.h"
 
 namespace keelson::simulate {
 

@@ -21,6 +21,7 @@
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/search.h"
+#include "scenarios/verdict/recorder.h"
 #include "sim/kernel/program.h"
 #include "sim/shrinking/repro.h"
 #include "sim/tripwire/system_calls.h"
@@ -37,7 +38,6 @@
 #include "tools/simulate/workers/free_memory.h"
 #include "tools/simulate/workers/inputs.h"
 #include "tools/simulate/workers/job.h"
-#include "tools/simulate/workers/known_failures.h"
 #include "tools/simulate/workers/run_telling.h"
 #include "tools/simulate/workers/sources.h"
 #include "tools/simulate/workers/struck_faults.h"
@@ -58,12 +58,8 @@ namespace {
 // Programs may print any bytes, and those end up in messages and names. Every report takes its
 // texts from an outcome, so they are cleaned here, once.
 Outcome with_printable_texts(Outcome outcome) {
-  if (outcome.failure) {
-    outcome.failure->message = scenarios::printable_text(outcome.failure->message);
-    outcome.failure->fingerprint = scenarios::printable_text(outcome.failure->fingerprint);
-    outcome.failure->facts.clean(scenarios::printable_text);
-    std::ranges::replace(outcome.failure->fingerprint, '\n', ' ');
-  }
+  if (outcome.failure) make_printable(*outcome.failure);
+  for (scenarios::Finding& each : outcome.found) make_printable(each);
   if (!outcome.evidence.is_counted) return outcome;  // The names below are literals of ours.
   for (auto* const counts :
        {&outcome.counts, &outcome.evidence.accepted, &outcome.evidence.warnings}) {
@@ -72,6 +68,27 @@ Outcome with_printable_texts(Outcome outcome) {
     }
   }
   return outcome;
+}
+
+Outcome decided(Outcome outcome, const Policy& policy) {
+  outcome = with_printable_texts(std::move(outcome));
+  outcome.found = findings_of(outcome);
+  outcome.failure = review_run(outcome.found, policy);
+  return outcome;
+}
+
+// Returns null for a scenario in C++, whose first failure ends its run.
+scenarios::Recorder* recorder_of(const scenarios::Scenario& scenario) {
+  if (const auto* const run = scenario.run.target<scenarios::SearchedRun>())
+    return run->recorder.get();
+  const auto* const run = scenario.run.target<scenarios::ControlledRun>();
+  return run != nullptr ? run->recorder.get() : nullptr;
+}
+
+void add_findings_of_preparation(const scenarios::Scenario& scenario, Outcome& outcome) {
+  if (const scenarios::Recorder* const recorder = recorder_of(scenario)) {
+    for (const auto& [identity, finding] : recorder->kept()) outcome.found.push_back(finding);
+  }
 }
 
 // What it takes to report a run that ends its process.
@@ -121,7 +138,7 @@ struct RunInProgress {
     if (const auto& forks = this_program().forks) forks->complete(outcome);
     count_evidence();
     outcome.counts.merge(evidence_of_world);
-    on_end(without_known(with_printable_texts(std::move(outcome))));
+    on_end(decided(std::move(outcome), job.policy));
   }
 };
 
@@ -145,8 +162,7 @@ Outcome to_outcome(const scenarios::Scenario& scenario, const Job& job,
   for (const auto& [path, count] : result.reached) outcome.reached[path] += count;
   outcome.counts = result.counts;
   outcome.evidence = result.evidence;
-  outcome.failure = result.failure;
-  return with_printable_texts(std::move(outcome));
+  return outcome;
 }
 
 // Returns the processor time of this process, and of the programs that have ended.
@@ -246,8 +262,9 @@ void watch_host_unless_used(scenarios::RunOptions& options) {
 void end_if_program_was_killed(const RunInProgress& run, const scenarios::RunResult& result) {
   if (!this_program().is_worker || !result.failure || !result.failure->facts.is_transient) return;
   Outcome outcome = to_outcome(run.scenario, run.job, result);
+  outcome.failure = result.failure;
   outcome.is_last = true;
-  run.on_end(outcome);
+  run.on_end(decided(std::move(outcome), run.job.policy));
   std::_Exit(1);
 }
 
@@ -304,11 +321,10 @@ Outcome diagnose(const scenarios::Scenario& scenario, const Job& job, const OnEn
     return (processor_ns_so_far() - began_ns) / 1'000'000 >= job.diagnosis_ms;
   };
   Outcome outcome{.scenario = job.scenario, .seed = job.seed};
-  scenarios::Findings& findings = outcome.findings.emplace();
   for (auto& [fingerprint, diagnosis] :
        search->diagnose(job.seed, job.diagnoses, runs_for_search(scenario, job, on_end), is_over)) {
     diagnosis.text = scenarios::printable_text(diagnosis.text);
-    findings.failures[fingerprint].diagnosis = diagnosis;
+    outcome.diagnoses[fingerprint] = diagnosis;
   }
   return outcome;
 }
@@ -316,6 +332,7 @@ Outcome diagnose(const scenarios::Scenario& scenario, const Job& job, const OnEn
 Outcome describe_build(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
   run_baseline(scenario, job, on_end);
   Outcome outcome{.scenario = job.scenario, .build = tested_build(job.scenario)};
+  add_findings_of_preparation(scenario, outcome);
   scenarios::Search* const search = search_of(scenario);
   if (search == nullptr) return outcome;
   outcome.files_of_baseline = search->files_of_baseline();
@@ -330,6 +347,7 @@ Outcome describe_build(const scenarios::Scenario& scenario, const Job& job, cons
 }  // namespace
 
 void run_baseline(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
+  if (auto* const recorder = recorder_of(scenario)) recorder->policy_of_job = job.policy;
   scenarios::Search* const search = search_of(scenario);
   if (search != nullptr) search->look_first(job.seed, runs_for_search(scenario, job, on_end));
   const auto* const servers = scenario.run.target<scenarios::ControlledRun>();
@@ -345,22 +363,27 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
   scenarios::Search* const search = search_of(scenario);
   if (search != nullptr) search->prepare(job.seed, job.fixed ? &*job.fixed : nullptr);
   RunInProgress in_progress{.scenario = scenario, .job = job, .choices = choices, .on_end = on_end};
+  scenarios::Recorder* const recorder = recorder_of(scenario);
+  if (recorder != nullptr) (void)recorder->take_found();  // A refused script makes no run.
   scenarios::ScriptedRun script{.given = job.played};
   options.script = &script;
   scenarios::LineRecord::present = line_record_for(job);
   scenarios::RunResult result = run_guarded(in_progress, choices, std::move(options), times);
   scenarios::LineRecord* const lines = std::exchange(scenarios::LineRecord::present, nullptr);
-  const bool wants_needs =
-      job.wants_needs || (!job.fixed && known_failures().accepts_timing_assumptions());
-  if (search != nullptr)
-    search->judge(choices, wants_needs, result, runs_for_search(scenario, job, on_end));
   Outcome outcome = to_outcome(scenario, job, result);
+  if (recorder != nullptr) outcome.found = recorder->take_found();
+  if (first_red(outcome.found) == nullptr) outcome.failure = result.failure;
+  if (search != nullptr) {
+    search->examine(choices, job.wants_needs, outcome.found,
+                    runs_for_search(scenario, job, on_end));
+  }
+  if (!job.fixed) add_findings_of_preparation(scenario, outcome);
   if (lines != nullptr) outcome.line_coverage = lines->take_news();
   outcome.script = with_printable_lines(std::move(script.record));
   if (search != nullptr) outcome.findings = search->findings();
   if (outcome.findings && job.fixed) outcome.findings->coverage.clear();
   outcome.wall_ns = in_progress.wall_ns();
-  return without_known(std::move(outcome));
+  return decided(std::move(outcome), job.policy);
 }
 
 void end_run(const std::optional<Crash>& crash) {

@@ -37,6 +37,9 @@ bool was_killed_from_outside(int status) {
 WorkerPool::WorkerPool(std::size_t size, std::string program)
     : program_(std::move(program)), workers_(size) {}
 
+WorkerPool::WorkerPool(std::size_t size, const Policy& policy, std::string program)
+    : program_(std::move(program)), policy_(policy), workers_(size) {}
+
 WorkerPool::~WorkerPool() {
   for (Worker& worker : workers_) end(worker);
 }
@@ -95,6 +98,7 @@ void WorkerPool::begin(std::size_t index, Job job) {
   Worker& worker = workers_.at(index);
   CHECK(!worker.busy);
   worker.job = std::move(job);
+  if (policy_) worker.job.policy = *policy_;
   worker.busy = true;
   worker.tries = 1;
   if (this_program().forks) return fork_for_job(worker);
@@ -181,7 +185,8 @@ void WorkerPool::read_from(std::size_t index,
   const bool was_killed = was_killed_from_outside(status);
   if ((was_killed || is_of_file) && repeat(index, lost)) return;
   if (was_killed) {
-    died.failure->message += fmt::format(", in each of {} tries; is memory short?", lost.tries);
+    add_to_message(*died.failure,
+                   fmt::format(", in each of {} tries; is memory short?", lost.tries));
     if (is_of_file) died.failure->oracle = scenarios::kSimulatorFault;
   }
   done(index, std::move(died));

@@ -21,12 +21,15 @@ class WorkerPool {
  public:
   // `program` is the keelson-sim to run; by default this one.
   explicit WorkerPool(std::size_t size, std::string program = "/proc/self/exe");
+  // Each of its jobs gets the policy.
+  WorkerPool(std::size_t size, const Policy& policy, std::string program = "/proc/self/exe");
   // Ends the workers.
   ~WorkerPool();
   WorkerPool(const WorkerPool&) = delete;
   WorkerPool& operator=(const WorkerPool&) = delete;
 
   std::size_t size() const { return workers_.size(); }
+  Policy policy() const { return policy_.value_or(Policy()); }
   bool is_busy(std::size_t worker) const { return workers_.at(worker).busy; }
 
   // REQUIRES: the worker is not busy.
@@ -58,6 +61,7 @@ class WorkerPool {
   void read_from(std::size_t index, const std::function<void(std::size_t, Outcome)>& done);
 
   const std::string program_;
+  const std::optional<Policy> policy_;
   std::vector<Worker> workers_;
 };
 

@@ -10,6 +10,7 @@
 
 #include "core/base/bytes.h"
 #include "scenarios/stage/baseline_fields.h"
+#include "scenarios/verdict/finding_json.h"
 #include "sim/kernel/host_stamps.h"
 
 // Boost 1.81 writes a map with numbers as keys as a list of pairs, but cannot read that.
@@ -48,8 +49,8 @@ BOOST_DESCRIBE_STRUCT(TestProgram, (),
 BOOST_DESCRIBE_STRUCT(TestPrograms, (), (all, has_doc_tests, has_other_programs))
 BOOST_DESCRIBE_STRUCT(CommandBaseline, (),
                       (summary, epoch_ms, may_skip_to_new_year, added_variables, chances, places,
-                       uses_places, timed_sites, ports, failing_anyway, all_failures, has_run_tests,
-                       calls, format, programs, files))
+                       uses_places, timed_sites, ports, failing_anyway, all_failures, failures,
+                       has_run_tests, calls, format, programs, files))
 BOOST_DESCRIBE_STRUCT(ListedTest, (), (name, file, calls, is_active, reaches_change))
 BOOST_DESCRIBE_STRUCT(TestList, (), (tests, calls_of_start, calls, is_usable))
 
@@ -63,7 +64,7 @@ std::string key_of_run(const CommandState& state) {
                                 program.environment, program.working_directory, program.user,
                                 state.test.package, state.test.left_out_variables);
   if (state.orders.survey) key += fmt::format("{}", state.orders.survey->changes);
-  return key;
+  return key + state.orders.earlier.recorder->policy_of_job.text();
 }
 
 bool are_unchanged(const boost::json::object& stamps) {

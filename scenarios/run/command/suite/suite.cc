@@ -26,6 +26,7 @@ void Suite::make_first_baseline(const Run& run) {
   whole_->baseline =
       kept_->baseline(state, [&] { return make_baseline(state, &kept_->date, run); });
   state.adopt(whole_->baseline);
+  state.orders.earlier.recorder->keep(whole_->baseline.failures, scenarios::Origin::baseline);
   for (const TestProgram& program : whole_->baseline.programs.all) {
     std::string name = program.package.empty() ? program.path : program.package;
     while (!programs_.emplace(key_of_file(name), &program).second) name += '+';
@@ -68,7 +69,7 @@ Suite::PartPtr Suite::unfiltered(const TestProgram* program) const {
   const CommandState& all = whole_->state;
   return std::make_shared<Part>(
       Part{.state = {.test = program != nullptr ? program->in_place_of(all.test) : all.test,
-                     .orders = {.earlier = {.known = all.orders.earlier.known,
+                     .orders = {.earlier = {.recorder = all.orders.earlier.recorder,
                                             .reader = all.orders.earlier.reader},
                                 .may_skip_to_new_year = all.orders.may_skip_to_new_year},
                      .ports = all.ports,
@@ -86,6 +87,9 @@ Suite::PartPtr Suite::with_baseline(const PartPtr& part, const Run& run) {
   CommandState& state = part->state;
   part->baseline = kept_->baseline(state, [&] { return make_baseline(state, nullptr, run); });
   state.adopt(part->baseline);
+  if (!fails_only_as_whole(part->baseline.all_failures))
+    state.orders.earlier.recorder->keep(part->baseline.failures, scenarios::Origin::baseline,
+                                        {scenarios::Sign::trial});
   return part->baseline.has_run_tests && fails_only_as_whole(part->baseline.all_failures) ? part
                                                                                           : nullptr;
 }
@@ -102,6 +106,9 @@ TestList Suite::list_of(const TestProgram* program, const scenarios::ChangedLine
   return kept_->list(state, [&] {
     sim::Choices no_faults{sim::ChoicesByStream()};
     (void)run(no_faults);
+    scenarios::Recorder& recorder = *state.orders.earlier.recorder;
+    if (!fails_only_as_whole(state.record.all_failures))
+      recorder.keep(recorder.found(), scenarios::Origin::baseline, {scenarios::Sign::trial});
     TestList list = state.record.list;
     list.is_usable = state.record.has_ended && !state.record.all_failures.have_ended_run;
     return list;

@@ -176,7 +176,7 @@ void OperatorFaults::run_action(const Order& order) {
                                 : step.machines[0];
   if (is_busy() || !deployment_.machine(name).is_running()) return;
   note({.fault = kAction, .machines = {name}, .action = action.name});
-  acted_on_.insert(name);
+  acted_on_[name] = sim::TrueTime::end();
   world_.ledger().injected("operator.action");
   Command command{.program = command_on(system_.host(name), action.command),
                   .timeout = action.timeout};
@@ -184,11 +184,19 @@ void OperatorFaults::run_action(const Order& order) {
   // Other faults may make the command fail. That breaks no promise.
   command.on_end = [this, &action, &name](const CommandResult& result) {
     is_busy_ = false;
+    acted_on_[name] = world_.now() + system_.longest_fault;
     if (result.succeeded()) world_.ledger().effective("operator.action");
     world_.trace().remark(fmt::format("action {} on {} {}", action.name, name, describe(result)));
   };
   is_busy_ = true;
   deployment_.start(name, std::move(command));
+}
+
+scenarios::Signs OperatorFaults::signs_of_actions(const std::string& machine) const {
+  if (acted_on_.empty()) return {};
+  if (!has_run_action_on(machine) || acted_on_.at(machine) < world_.now())
+    return {scenarios::Sign::after_action};
+  return {scenarios::Sign::after_action, scenarios::Sign::during_action};
 }
 
 void OperatorFaults::upgrade(const Order& order) {

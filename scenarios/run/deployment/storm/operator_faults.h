@@ -41,6 +41,7 @@ class OperatorFaults {
   // An operator does not begin a command while the last one still runs.
   bool is_busy() const { return is_busy_; }
   bool has_run_action_on(const std::string& machine) const { return acted_on_.contains(machine); }
+  scenarios::Signs signs_of_actions(const std::string& machine) const;
   const std::map<std::string, std::uint64_t>& counts() const { return counts_; }
 
  private:
@@ -79,8 +80,8 @@ class OperatorFaults {
   bool is_busy_ = false;
   std::uint32_t busy_per_million_ = 0;
   std::int64_t scheduled_slots_ = 0;
-  std::map<std::string, std::uint64_t> counts_;  // How often each kind has struck.
-  std::set<std::string> acted_on_;
+  std::map<std::string, std::uint64_t> counts_;    // How often each kind has struck.
+  std::map<std::string, sim::TrueTime> acted_on_;  // The last action may stop a service until then.
   ScriptWriter* writer_ = nullptr;
 };
 

@@ -255,13 +255,6 @@ bool SystemStorm::has_damaged(const Supervisor& node) {
   return position && nemesis_.budget().is_harmed(*position);
 }
 
-bool SystemStorm::explains_exit_on(const Supervisor& node) {
-  const std::optional<std::size_t> position = position_of(node);
-  const std::string& name = node.host().name;
-  return (position && nemesis_.may_fail(*position)) || has_damaged(node) ||
-         aimed_faults_.has_failed_call_on(name) || operator_faults_.has_run_action_on(name);
-}
-
 std::optional<std::size_t> SystemStorm::position_of(const Supervisor& node) const {
   const auto found = std::ranges::find(targets_.nodes, &node);
   if (found == targets_.nodes.end()) return std::nullopt;

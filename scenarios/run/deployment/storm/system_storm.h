@@ -75,8 +75,8 @@ class SystemStorm {
 
   // True if a fault has destroyed durable data of the node. It may then need an operator.
   bool has_damaged(const Supervisor& node);
-  // True if a program of the node has had a reason to give up: a disk error, damage, or an action.
-  bool explains_exit_on(const Supervisor& node);
+  bool explains_exit_on(const Supervisor& node) { return has_damaged(node); }
+  const OperatorFaults& operator_faults() const { return operator_faults_; }
 
  private:
   scenarios::NemesisTargets nemesis_targets();

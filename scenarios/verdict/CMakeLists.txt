@@ -1,0 +1,2 @@
+keelson_library(keelson_verdict keelson_stage)
+target_link_libraries(keelson_verdict PRIVATE boost_json)
