@@ -20,6 +20,10 @@ std::string name_in_coverage(std::string_view path) {
 
 CoverageWatcher::CoverageWatcher(const System& system, scenarios::LineRecord& record)
     : system_(system), record_(record) {
+  // Seeds without faults also differ from each other, by their requests and random numbers.
+  if (system.faults.empty() && system.script.empty() && system.actions.empty() &&
+      (!system.aws || system.aws->faults.empty()))
+    record.reach = scenarios::Reach::without_faults;
   if (!record.watcher.has_value()) record.watcher = std::make_shared<Programs>();
   programs_ = std::any_cast<std::shared_ptr<Programs>>(record.watcher);
   // A command may compile new programs in each run. The kernel keeps only so many files open.

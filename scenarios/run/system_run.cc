@@ -80,7 +80,13 @@ class SystemRun : public Deployment {
     if (!boot() || !get_ready()) return;
     system_.recorder->note(scenarios::Sign::trial);
     begin_storm();
-    if (storm_) time_outages(running(*storm_), calibration);
+    if (!storm_) return;
+    time_outages(running(*storm_), calibration);
+    if (context_.report.failed()) return;
+    // A server that never returns would otherwise look like a system without a failover.
+    supervision_.phase = Phase::healed;
+    check_alive_after_storm(*this, nodes_, [](const Supervisor&) { return false; });
+    note_states_of_machines();
   }
 
   void note_struck_faults() {

@@ -19,6 +19,10 @@
 #include "scenarios/stage/search_setup.h"
 #include "scenarios/stage/suite_part.h"
 
+namespace keelson::sim {
+struct DiskContent;
+}  // namespace keelson::sim
+
 namespace keelson::scenarios {
 
 class Recorder;
@@ -37,6 +41,7 @@ class Search {
   // tests of that seed (suite_part.h).
   virtual void look_first(std::uint64_t seed, const Run& run) = 0;
   // Returns the parts that should share the seeds. Without `changes`, it uses no filters.
+  // Call it before look_first(), so that the baseline can see which tests reach the changes.
   virtual std::vector<SuitePart> plan(const std::function<ChangedLines()>& changes,
                                       const Run& run) = 0;
   virtual std::string folder() const = 0;
@@ -66,8 +71,9 @@ class Search {
   virtual RequestRecord& requests() = 0;
   // The baseline notes here whether a port of a machine's localhost leads to AWS.
   virtual std::map<std::uint16_t, bool>& forwarded_ports(const std::string& machine) = 0;
-  // Returns the executables that the machine is to have from the start, by path.
-  virtual std::map<std::string, std::string> compiled_for(const std::string& machine) const = 0;
+  // Returns the compiled files that the machine is to have from the start, or null. Without
+  // `with_caches`, it returns null unless the run needs them. The result lasts for the run.
+  virtual const sim::DiskContent* built_for(const std::string& machine, bool with_caches) const = 0;
 };
 
 // A scenario with a search has this as its `run`.

@@ -36,6 +36,7 @@ enum class Sign : std::uint8_t {
   blames_disk,
   blames_network,
   timed_out,
+  does_not_compile,
   killed,  // A signal that asks a process to end has done so.
 
   // --- what had happened to it ---

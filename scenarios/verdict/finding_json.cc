@@ -31,9 +31,9 @@ BOOST_DESCRIBE_STRUCT(Diagnosis, (), (text, delay_ns, suspects, fault, is_cut_sh
 BOOST_DESCRIBE_ENUM(Origin, seed, baseline, calibration, extra_run)
 BOOST_DESCRIBE_ENUM(Sign, tested_command, inside_command, crash, early_exit, exit, gave_up,
                     uncaught, admits_bug, memory_error, blames_disk, blames_network, timed_out,
-                    killed, disk_error, damaged_disk, reset, after_fault, after_action,
-                    during_action, after_timeout, slow_requests, passes_when_fast, may_retry_start,
-                    one_power_loss, trial, beside_stored, ends_run, may_end_steps)
+                    does_not_compile, killed, disk_error, damaged_disk, reset, after_fault,
+                    after_action, during_action, after_timeout, slow_requests, passes_when_fast,
+                    may_retry_start, one_power_loss, trial, beside_stored, ends_run, may_end_steps)
 BOOST_DESCRIBE_ENUM(Question, slowness, need, diagnosis, earlier_build)
 BOOST_DESCRIBE_ENUM(Rule, none, trial, exit_code, may_crash, disk_error, stop, damage, action,
                     restart, reset, list, accept, slow_requests, timing, left_to_seeds, before)

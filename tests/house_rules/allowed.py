@@ -8,6 +8,8 @@ ALLOWED = [
     Allowed("include_form", "tests/package/example/released_system.cc", "played_system.h", "the path of an earlier release"),
     Allowed("named_path", "tests/tools/test_changed.py", "", "the paths are those of a small project that it makes"),
     Allowed("banned_name", "core/base/immutable.h", "shared_ptr", "a shared constant behaves as a value"),
+    *[Allowed(rule, "sim/interruption.h", "atomic", "what a signal's handler can reach")
+      for rule in ("mutable_static", "banned_name")],
     Allowed("mutable_static", "scenarios/stage/line_coverage.h", "present", "runs add to it, and do not depend on it"),
     *[Allowed("banned_name", path, text, "it is only searched, and never walked")
       for path, text in [("scenarios/stage/line_coverage.h", "SourceCoverage*"),

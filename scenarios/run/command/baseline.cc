@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "scenarios/run/command/environment.h"
+#include "scenarios/run/command/test_filter.h"
 #include "scenarios/stage/printed_text.h"
 
 namespace keelson::programs {
@@ -98,6 +99,15 @@ void add_warnings_about_code(const RunOrders& orders, scenarios::Baseline& basel
     baseline.warnings.push_back(scenarios::printable_text(each));
 }
 
+// A test may print such an error too. pytest counts a file that it cannot load as a failed test.
+bool does_not_compile(const RunRecord& record) {
+  const TestResults& tests = record.tests;
+  const bool has_loaded_none =
+      tests.formats.contains("pytest") && tests.has_stopped_early && tests.count == 0;
+  return tests.has_error_of_compiler && tests.unfinished.empty() &&
+         (tests.failed.empty() || has_loaded_none);
+}
+
 class BaselineRuns {
  public:
   BaselineRuns(CommandState& state, CommandDate* date, const scenarios::Search::Run& run)
@@ -112,7 +122,9 @@ class BaselineRuns {
       }
       if (try_baseline(tries <= kHastyBaselines)) break;
     }
-    if (orders_.threads.known.count > 0 || orders_.threads.known.has_agent) try_without_places();
+    const KnownPlaces& known = orders_.threads.known;
+    if (known.count > 0 || known.has_agent || record_.survey.has_added_arguments) try_unwatched();
+    orders_.survey.reset();
     state_.chances.end_baseline();
     complete_survey();
   }
@@ -132,18 +144,48 @@ class BaselineRuns {
     record_ = baseline;
   }
 
-  // A program may notice breakpoints or an agent, and must not get the blame for that.
-  void try_without_places() {
+  // A program may notice breakpoints, an agent or an added argument, and must not get the blame.
+  void try_unwatched() {
     const std::size_t failures = record_.failures.size();
-    if (failures == 0) return;
-    const RaceOrders with_places = std::exchange(orders_.threads, {.uses_places = false});
+    if (failures == 0 || does_not_compile(record_) || fails_alike_without_other_tests()) return;
+    const RaceOrders with_places = orders_.threads;
+    const Survey survey = record_.survey;
     const auto watched = record_.failures;
+    if (orders_.survey) orders_.survey->lists_tests = false;
+    orders_.threads = {.uses_places = false};
     (void)try_baseline(false);
-    if (record_.failures.size() >= failures) orders_.threads = with_places;
+    if (record_.failures.size() >= failures) {
+      orders_.threads = with_places;
+      record_.survey = survey;
+    } else if (survey.has_added_arguments) {  // Those alone may have been the cause.
+      orders_.threads = {};
+      (void)try_baseline(false);
+      try_unwatched();
+    }
     for (const auto& [fingerprint, each] : watched) {
       if (!record_.failures.contains(fingerprint))
         record_.found.emplace_back(each).note(scenarios::Sign::trial);
     }
+  }
+
+  // A few failed tests must not make a long suite run twice.
+  bool fails_alike_without_other_tests() {
+    std::vector<std::string> names;
+    for (const TestResults::Test& each : record_.tests.failed) names.push_back(each.short_name);
+    const auto filtered =
+        with_only_tests(state_.test.program, format_to_list(record_.tests.formats), names);
+    if (!filtered || names.empty() || record_.tests.count < 4 * names.size()) return false;
+    const CommandState whole = state_;
+    state_.test.program = *filtered;
+    orders_.threads = {.uses_places = false};
+    orders_.survey.reset();
+    (void)try_baseline(false);
+    const bool is_alike = std::ranges::all_of(whole.record.failures, [&](const auto& each) {
+      return record_.failures.contains(each.first) &&
+             record_.failures.at(each.first).facts.causes == each.second.facts.causes;
+    });
+    state_ = whole;
+    return is_alike;
   }
 
   // Returns false if the baseline must be repeated.
@@ -196,7 +238,7 @@ CommandBaseline make_baseline(CommandState& state, CommandDate* date,
       .has_run_tests = record.has_ended && (record.tests.count > 0 || !record.tests.is_count_known),
       .calls = record.system_calls,
       .format = format_to_list(record.tests.formats),
-      .programs = record.programs};
+      .survey = record.survey};
   add_warnings_about_code(state.orders, baseline.summary);
   // A test program of Go prints only "PASS".
   if (baseline.format.empty() && state.test.program.path.ends_with(".test")) baseline.format = "Go";
@@ -206,8 +248,10 @@ CommandBaseline make_baseline(CommandState& state, CommandDate* date,
   for (const auto& [fingerprint, test] : record.failures)
     baseline.failing_anyway.insert(fingerprint);
   baseline.failures = record.found;
-  for (scenarios::Finding& each : baseline.failures)
+  for (scenarios::Finding& each : baseline.failures) {
     each.fails_anyway = each.has(scenarios::Sign::tested_command);
+    each.note(scenarios::Sign::does_not_compile, each.fails_anyway && does_not_compile(record));
+  }
   if (date == nullptr) return baseline;
   baseline.summary.date = date->text();
   baseline.may_skip_to_new_year = !date->has_met_certificate();
@@ -223,7 +267,7 @@ void CommandState::adopt(const CommandBaseline& baseline) {
   orders.may_skip_to_new_year = baseline.may_skip_to_new_year;
   orders.threads = {.known = baseline.places, .uses_places = baseline.uses_places};
   orders.timed_sites = baseline.timed_sites;
-  orders.store_of_programs = nullptr;
+  orders.survey.reset();
   chances = scenarios::Chances::of_lists(baseline.chances);
   ports = baseline.ports;
   epoch_ms = baseline.epoch_ms;

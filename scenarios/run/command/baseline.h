@@ -32,7 +32,7 @@ struct CommandBaseline {
   bool has_run_tests = false;  // The command has ended, and does not say that no test ran.
   std::uint64_t calls = 0;
   std::string format = {};  // It is the result of format_to_list().
-  TestPrograms programs = {};
+  Survey survey = {};
   std::set<std::string> files = {};
 };
 

@@ -54,8 +54,7 @@ class CommandWatch final : public LastCrash {
     const CommandProcesses::Known& process = processes.meet(caller.process);
     ++calls;
     if (on_call) on_call();
-    if (survey != nullptr)
-      survey->on_call(caller.thread_id, process.is_tool, requests->draws.size());
+    if (survey != nullptr) survey->on_call(caller, requests->draws.size());
     if (races != nullptr) races->after_call(caller, process);
   }
   bool watches_file_calls() const override { return power_loss != nullptr; }
@@ -68,14 +67,13 @@ class CommandWatch final : public LastCrash {
     if (survey != nullptr) survey->on_change(path);
   }
   void on_execution(const packaged::Execution& execution) override {
-    if (on_new_program) on_new_program(execution);
+    if (survey != nullptr) survey->on_execution(execution);
   }
 
   PowerLoss* power_loss = nullptr;
   RaceSearch* races = nullptr;
   TestSurvey* survey = nullptr;
   const scenarios::RequestRecord* requests = nullptr;
-  std::function<void(const packaged::Execution&)> on_new_program;
   std::function<void()> on_call;
   std::function<bool()> is_waiting;
   bool keeps_output = false;
@@ -118,8 +116,8 @@ class CommandRun final : public Extension {
                           orders.syncs);
     }
     if (orders.survey) {
-      survey_.emplace(*orders.survey, std::bind_front(&CommandRun::is_users, this),
-                      system.has_fault(kPreemption), record.list);
+      survey_.emplace(*orders.survey, test.program, machine_.disk(),
+                      std::bind_front(&CommandRun::is_users, this), system.has_fault(kPreemption));
     }
     if (!system.has_fault(kPreemption)) return;
     if (orders.preempts_by_rate) {
@@ -218,12 +216,6 @@ class CommandRun final : public Extension {
     if (races_) watch_->races = &*races_;
     if (survey_) watch_->survey = &*survey_;
     watch_->requests = &record_.requests;
-    if (orders_.store_of_programs != nullptr) {
-      watch_->on_new_program = [this](const packaged::Execution& execution) {
-        record_.programs.note(execution, test_.program, watch_->processes, machine_.disk(),
-                              *orders_.store_of_programs);
-      };
-    }
     if (orders_.is_void) {
       watch_->on_call = [this] {
         if (orders_.is_void(watch_->processes)) context_.fail("baseline", "it must be repeated");
@@ -293,7 +285,7 @@ class CommandRun final : public Extension {
       if (file != nullptr)
         watch_->output.add_file(file->read(0, std::min(file->size(), kMaxXmlBytes)));
     }
-    if (survey_) survey_->finish();
+    if (survey_) record_.survey = survey_->finish();
     record_.has_ended = true;
     record_.system_calls = watch_->calls;
     record_.calls_of_baseline = orders_.threads.known.calls;

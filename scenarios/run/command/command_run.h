@@ -10,7 +10,6 @@
 #include "scenarios/run/command/power_loss.h"
 #include "scenarios/run/command/race_search.h"
 #include "scenarios/run/command/self_timing.h"
-#include "scenarios/run/command/suite/test_programs.h"
 #include "scenarios/run/command/suite/test_survey.h"
 #include "scenarios/run/command/test_output.h"
 #include "scenarios/run/command/tested_command.h"
@@ -33,7 +32,6 @@ struct RunOrders {
   RaceOrders threads = {};
   TimedSites timed_sites = {};
   std::optional<SurveyOrder> survey = {};
-  scenarios::BaselineStore* store_of_programs = nullptr;  // If set, the run notes test programs.
 };
 
 // What a run tells the search.
@@ -56,8 +54,7 @@ struct RunRecord {
   std::uint64_t system_calls = 0;
   std::uint64_t calls_of_baseline = 0;
   AllFailures all_failures = {};  // They are those of the command, and not of its check.
-  TestPrograms programs = {};
-  TestList list = {};
+  Survey survey = {};
 };
 
 // The arguments outlive the result.

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <fmt/ranges.h>
 #include <algorithm>
 
 #include "scenarios/run/command/needed_places.h"
@@ -83,6 +84,22 @@ bool needs_order_of_threads(DelayExperiments& experiments, sim::ChoicesByStream 
            sim::row_of_stream(each.first).kind == sim::StreamKind::schedule;
   });
   return !experiments.run({.choices = choices});
+}
+
+// Returns nothing if the test also fails when all waits end by their signal.
+std::optional<scenarios::Diagnosis> explain_by_wake_up(DelayExperiments& experiments,
+                                                       const ExperimentResult& failed) {
+  const std::vector<std::string>& all = failed.record.threads.wake_ups;
+  sim::ChoicesByStream choices = failed.choices;
+  std::erase_if(choices, [](const auto& each) {
+    return sim::row_of_stream(each.first).kind == sim::StreamKind::spurious_wake_up;
+  });
+  if (all.empty() || experiments.run({.choices = choices})) return std::nullopt;
+  const std::set<std::string> places(all.begin(), all.end());
+  return scenarios::Diagnosis{
+      fmt::format("It fails if a thread wakes without a signal, in {}. Such a wait must check its "
+                  "condition in a loop.",
+                  fmt::join(places, " or "))};
 }
 
 struct OtherSeed {
@@ -172,6 +189,7 @@ scenarios::Diagnosis diagnose_threads(const ExperimentResult& failed,
   if (experiments.test().fails_anyway) {
     return has_places ? explain_by_other_seed(experiments).diagnosis : scenarios::Diagnosis();
   }
+  if (const auto woken = explain_by_wake_up(experiments, failed)) return *woken;
   scenarios::Diagnosis own = explain_by_places(experiments, failed);
   if (!own.text.empty()) return own;
   own = PlainDelays(experiments, failed).explain();

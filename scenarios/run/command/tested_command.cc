@@ -169,12 +169,8 @@ class CommandSearch final : public scenarios::Search {
   std::map<std::uint16_t, bool>& forwarded_ports(const std::string& machine) override {
     return state().ports[machine];
   }
-  std::map<std::string, std::string> compiled_for(const std::string& machine) const override {
-    const TestProgram* const program = suite_.present().program;
-    std::map<std::string, std::string> files;
-    if (machine == state().test.machine && program != nullptr && !program->stored_as.empty())
-      files[program->path] = suite_.compiled_program();
-    return files;
+  const sim::DiskContent* built_for(const std::string& machine, bool with_caches) const override {
+    return machine == state().test.machine ? suite_.built_files(with_caches) : nullptr;
   }
 
   std::unique_ptr<Extension> join(Deployment& deployment) {
@@ -226,6 +222,8 @@ class CommandSearch final : public scenarios::Search {
 
 void add_tested_command(TestedCommand test, Host host, System& system) {
   if (test.check) stop_buffering(test.program, host.program);
+  // A check expects the work of the whole command, and the disk of a part has nothing prepared.
+  test.may_be_divided = !test.check && host.prepare.empty();
   const auto kept = std::make_shared<KeptResults>();
   host.program.observer = kept;
   system.recorder = std::make_shared<scenarios::Recorder>();

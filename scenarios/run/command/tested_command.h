@@ -20,6 +20,7 @@ struct TestedCommand {
   Duration timeout = std::chrono::minutes(15);       // For the program, and again for the check.
   std::vector<std::string> left_out_variables = {};  // The caller has these, and the program not.
   bool has_other_machines = false;
+  bool may_be_divided = true;
   // These two are for a test program that runs without its launcher (suite/test_programs.h).
   std::string package = {};
   int exit_code_of_failure = 0;

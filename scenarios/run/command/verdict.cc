@@ -40,6 +40,18 @@ bool has_crashed(const Ending& ending) {
   return !is_late(ending.result) && ending.result.exit_code >= kFirstCodeOfSignals;
 }
 
+// Go's test runner catches a panic and raises it again, so its own frames come first.
+std::string output_with_own_place(const TestResults::Test& test) {
+  if (test.format != "Go" || test.long_output.find("panic: ") == std::string::npos)
+    return test.output;
+  std::istringstream lines(test.long_output);
+  std::string kept;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.find("testing/testing.go:") == line.npos) kept += line + "\n";
+  }
+  return kept;
+}
+
 std::string losses_as_text(const std::vector<FileLoss>& losses) {
   std::string text;
   for (std::size_t i = 0; i < std::min(losses.size(), kLossesShown); ++i) {
@@ -131,12 +143,13 @@ bool passes_on_reset(const TestResults::Test& test, const Ending& ending) {
 }
 
 Finding failure_of_test(const TestResults::Test& test, const Ending& ending, CauseReader& reader) {
-  const std::string reason = scenarios::stated_reason(test.output);
+  const std::string own_output = output_with_own_place(test);
+  const std::string reason = scenarios::stated_reason(own_output);
   std::string message = fmt::format(
       "the test '{}' failed{}{}{}", test.name,
       ending.result.succeeded() && test.was_retried ? ", and passed only on a retry" : "",
       reason.empty() ? "" : ": ", reason);
-  scenarios::FailureFacts facts = scenarios::facts_in(test.output);
+  scenarios::FailureFacts facts = scenarios::facts_in(own_output);
   if (!test.output.empty()) {
     scenarios::Quote& quote = facts.output.emplace_back(scenarios::Quote{"the test"});
     std::istringstream lines(test.output);

@@ -139,14 +139,18 @@ class ShardRun {
         source_(options, specs, shares, build_.plans, resume()) {}
 
   Result<GateReport> run() {
+    TRY(build_.is_present_code);
     save();
     if (report_.canary.empty()) report_.canary = watch_canary(options_);
+    if (build_.compiles) {
     TRY(report_.regressions, run_stored_failures(options_));
+}
     for (const Regression& each : report_.regressions) {
       if (each.failure) announce(each.file, *each.failure);
     }
     save();
-    run_seeds();
+    if (build_.compiles) run_seeds();
+    if (seeds() == 0) explain_lack_of_seeds();
     save();
     report_.artifacts = look_closer(options_, pool_, report_.scenarios, report_.artifacts);
     for (const Regression& each : report_.regressions) {
@@ -188,6 +192,13 @@ class ShardRun {
   }
 
   std::uint64_t seeds() const { return judge(report_).seeds; }
+
+  void explain_lack_of_seeds() {
+    if (!build_.failed.empty()) report_.scenarios = build_.failed;
+    const bool has_taken_time = build_.took_ms > time_after_build_ms_;
+    if (has_taken_time && build_.compiles && !was_told_to_stop() && specs_.front().is_described())
+      report_.shards.front().baseline_ms = build_.took_ms;
+  }
 
   std::size_t position_of(const Summary& summary) const {
     return std::ranges::find(specs_, summary.scenario) - specs_.begin();
@@ -259,6 +270,7 @@ class ShardRun {
   const std::vector<ScenarioSpec>& specs_;
   WorkerPool pool_;
   TestedBuild build_;
+  const std::int64_t time_after_build_ms_ = time_left_ms();
   GateReport report_;
   SeedSource source_;
   std::set<std::string> announced_;

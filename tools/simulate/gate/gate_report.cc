@@ -104,7 +104,7 @@ json::object to_object(const Shard& shard) {
   return {{"base", shard.base},    {"shard", shard.index},
           {"shards", shard.count}, {"scenarios", json::value_from(shard.scenarios)},
           {"build", shard.build},  {"unfinished", shard.is_unfinished},
-          {"twice", shard.percent_run_twice}};
+          {"twice", shard.percent_run_twice}, {"baseline_ms", shard.baseline_ms}};
 }
 
 Shard shard_from(const json::object& object) {
@@ -120,6 +120,8 @@ Shard shard_from(const json::object& object) {
   }
   if (const json::value* const twice = object.if_contains("twice"))
     shard.percent_run_twice = twice->to_number<std::uint64_t>();
+  if (const json::value* const baseline = object.if_contains("baseline_ms"))
+    shard.baseline_ms = baseline->to_number<std::int64_t>();
   return shard;
 }
 
@@ -236,6 +238,17 @@ void add_missing_evidence(const GateReport& report, std::vector<std::string>& va
   for (std::string& missing : missing_evidence(built_in)) vacuities.push_back(std::move(missing));
 }
 
+// Returns nothing unless a baseline has left no time for a seed.
+std::optional<std::string> say_time_of_baseline(const GateReport& report) {
+  constexpr std::int64_t kBaselinesInGate = 4;
+  const auto slowest = std::ranges::max_element(report.shards, {}, &Shard::baseline_ms);
+  if (slowest == report.shards.end() || slowest->baseline_ms == 0) return std::nullopt;
+  const std::int64_t seconds = (slowest->baseline_ms + 999) / 1000;
+  return fmt::format("no seed was run, because the baseline {} {} s; give --time {}s or more",
+                     slowest->build.empty() ? "had not ended after" : "took", seconds,
+                     kBaselinesInGate * seconds);
+}
+
 void add_missing_work(const GateReport& report, std::vector<std::string>& vacuities) {
   for (const std::string& missing : missing_shards(report.shards)) vacuities.push_back(missing);
   vacuities.insert(vacuities.end(), report.unreadable.begin(), report.unreadable.end());
@@ -249,10 +262,10 @@ void add_missing_work(const GateReport& report, std::vector<std::string>& vacuit
   }
   if (report.scenarios.empty() && without_seeds.empty()) without_seeds.insert("gate");
   for (const Summary& each : report.scenarios) {
-    if (each.seeds > 0) without_seeds.erase(each.scenario.name());
+    if (each.seeds > 0 || each.has_failed()) without_seeds.erase(each.scenario.name());
   }
   for (const std::string& name : without_seeds) {
-    vacuities.push_back(name + ": no seed was run; raise --seeds or --time");
+    vacuities.push_back(name + ": " + say_time_of_baseline(report).value_or("no seed was run; raise --seeds or --time"));
   }
 }
 
@@ -285,7 +298,7 @@ Summary judge(const GateReport& report) {
   all.judge_vacuity(false);
   judge_reached(report, all);
   for (const Summary& each : report.scenarios) add_vacuous_assertions(each, all.vacuities);
-  if (report.canary.empty()) {
+  if (report.canary.empty() && (all.seeds > 0 || !say_time_of_baseline(report))) {
     all.vacuities.push_back(
         "the canary did not fail, or did not shrink: this gate cannot detect failures");
   }

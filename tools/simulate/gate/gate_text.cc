@@ -374,8 +374,13 @@ std::string say_other_builds(const GateReport& report, const Summary& all) {
 }  // namespace
 
 std::string to_text(const GateReport& report, bool is_verbose) {
-  const auto is_file = [](const Summary& each) { return each.evidence.is_counted; };
-  const bool is_full = is_verbose || std::ranges::any_of(report.scenarios, is_file);
+  const auto is_file = [](const Summary& each) {
+    return each.evidence.is_counted || (each.seeds == 0 && each.has_failed());
+  };
+  const bool is_full =
+      is_verbose ||
+      std::ranges::any_of(report.shards, [](const Shard& each) { return each.baseline_ms > 0; }) ||
+      std::ranges::any_of(report.scenarios, is_file);
   const Summary all = judge(report);
   const ExitCode code = exit_code(report);
   std::string text =

@@ -18,6 +18,7 @@ struct Shard {
   std::string build = {};                   // A digest of what it has tested. Empty: unknown.
   bool is_unfinished = false;               // It was stopped, or is still running.
   std::uint64_t percent_run_twice = 100;
+  std::int64_t baseline_ms = 0;  // It is set only if the baseline has left no time for a seed.
 };
 
 // True if they have run the same scenario on different code.

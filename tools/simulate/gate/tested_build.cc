@@ -7,6 +7,7 @@
 
 #include "core/base/bytes.h"
 #include "scenarios/stage/search.h"
+#include "tools/simulate/gate/other_checkout.h"
 #include "tools/simulate/gate/seed_source.h"
 #include "tools/simulate/specs/catalogue.h"
 
@@ -21,6 +22,10 @@ std::string digest_of_builds(const std::map<std::string, Outcome>& builds) {
     digest = hash64(outcome.build, digest);
   }
   return fmt::format("{:012x}", digest >> 16);
+}
+
+bool is_error_of_compiler(const scenarios::Finding& finding) {
+  return !finding.is_excused() && finding.has(scenarios::Sign::does_not_compile);
 }
 
 }  // namespace
@@ -48,8 +53,20 @@ TestedBuild::TestedBuild(const GateOptions& options, const std::vector<ScenarioS
   std::map<std::string, Outcome> builds;
   for (std::size_t i = 0; i < jobs.size(); ++i) builds[jobs[i].scenario.name()] = outcomes[i];
   digest = digest_of_builds(builds);
-  for (const ScenarioSpec& spec : specs)
-    plans.push_back(plan_of_shard(options, spec, builds[spec.name()].parts));
+  for (const ScenarioSpec& spec : specs) {
+    const Outcome& build = builds[spec.name()];
+    plans.push_back(plan_of_shard(options, spec, build.parts));
+    if (!options.before.empty() && spec.is_described() && is_present_code)
+      is_present_code = check_is_present_code(spec, options.before, build.files_of_baseline);
+    Summary summary;
+    summary.scenario = spec;
+    summary.ledger.add(findings_of(build));
+    if (std::ranges::any_of(build.found, is_error_of_compiler)) {
+      compiles = false;
+      summary.notes.insert("the command does not compile, so the gate ran no seed");
+    }
+    if (summary.has_failed()) failed.push_back(std::move(summary));
+  }
 }
 
 }  // namespace keelson::simulate

@@ -18,6 +18,9 @@ struct TestedBuild {
   std::vector<SeedPlan> plans;       // These two are by scenario.
   std::deque<EarlierBuild> earlier;  // It is empty without --before.
   std::int64_t took_ms = 0;
+  Result<void> is_present_code;  // See check_is_present_code().
+  std::vector<Summary> failed;   // These have the failures of baselines, for a gate without seeds.
+  bool compiles = true;
 };
 
 }  // namespace keelson::simulate

@@ -25,12 +25,14 @@ std::string first_few(std::vector<std::string> names) {
   return listed(names);
 }
 
-std::string say_line_counts(const scenarios::LineCoverage& coverage) {
+std::string say_line_counts(const scenarios::LineCoverage& coverage, bool has_faults) {
   LineCounts sum;
   for (const auto& [path, source] : coverage.sources) sum.add(source.lines);
   if (sum.all == 0) return "  coverage: no program with source lines has run\n";
-  return fmt::format("  coverage: {} of {} ran ({} %), {} of them only under faults\n", sum.run,
-                     counted(sum.all, "line"), 100 * sum.run / sum.all, sum.under_faults);
+  return fmt::format(
+      "  coverage: {} of {} ran ({} %){}\n", sum.run, counted(sum.all, "line"),
+      100 * sum.run / sum.all,
+      has_faults ? fmt::format(", {} of them only under faults", sum.under_faults) : "");
 }
 
 std::string say_unrun_functions(const scenarios::LineCoverage& coverage) {
@@ -78,7 +80,9 @@ std::string source_as_lcov(const std::string& path, const scenarios::SourceCover
 std::string line_coverage_as_text(const Summary& summary) {
   if (!summary.line_coverage) return "";
   const scenarios::LineCoverage& coverage = *summary.line_coverage;
-  std::string text = say_line_counts(coverage) + say_unrun_functions(coverage);
+  const bool has_faults = std::ranges::any_of(summary.evidence.faults,
+                                              [](const auto& each) { return each.second > 0; });
+  std::string text = say_line_counts(coverage, has_faults) + say_unrun_functions(coverage);
   if (const auto& names = coverage.without_lines; !names.empty()) {
     text += fmt::format(
         "  not covered: {} {} no source lines; build with -g, or install the debug files\n",

@@ -30,6 +30,16 @@ std::string value_that_rules_out(const scenarios::FaultFamily& family,
   return machines.size() > 1 ? "1" : "0";
 }
 
+// A single seed is mostly a repeat, and cannot have more than one kind.
+std::string say_missed_kinds(const Summary& summary) {
+  std::vector<std::string> kinds;
+  for (const auto& [kind, seeds] : summary.parts) {
+    if (seeds == 0) kinds.push_back(kind);
+  }
+  if (kinds.empty() || summary.seeds < 2) return "";
+  return fmt::format(" The seeds were too few for {}.", listed(kinds));
+}
+
 }  // namespace
 
 std::string say_left_out(const Summary& summary) {
@@ -46,7 +56,7 @@ std::string say_left_out(const Summary& summary) {
   if (const auto tried = summary.counts.find(kClockTrials); tried != summary.counts.end()) {
     text += fmt::format(" Clock jumps were tried in {}.", counted(tried->second, "more run"));
   }
-  return text;
+  return text + say_missed_kinds(summary);
 }
 
 std::string tolerance_as_text(const Outcome& failed) {

@@ -107,6 +107,7 @@ bool Summary::has_only_known_endings() const {
 void Summary::add_parts_of(std::uint64_t seed) {
   const scenarios::Deck* const deck = deck_of(scenario);
   if (deck == nullptr) return;
+  for (const std::size_t kind : deck->turns) parts.try_emplace(deck->parts[kind]);
   const std::vector<std::size_t> hand = deck->parts_of_seed(seed);
   for (const std::size_t one : hand) {
     ++parts[deck->parts[one]];

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 
 #include "tools/simulate/reports/wording.h"
@@ -27,10 +28,14 @@ bool has_run_through(const scenarios::Turns& turns) {
   return turns.seeds > turns.cut_short;
 }
 
-// A failure's name may add the groups of the test, and a subtest or parameters.
+// A failure's name may add the groups of the test, and a subtest or parameters. A part may be a
+// file.
 bool names_test(const std::string& fingerprint, const std::string& test) {
-  return fingerprint.ends_with(" " + test) || fingerprint.find(" " + test + "/") != test.npos ||
-         fingerprint.find(" " + test + "[") != test.npos;
+  const auto goes_on_with = [&](const char* rest) {
+    return fingerprint.find(" " + test + rest) != test.npos;
+  };
+  return fingerprint.ends_with(" " + test) ||
+         std::ranges::any_of(std::array{"/", "[", " > ", " › "}, goes_on_with);
 }
 
 }  // namespace

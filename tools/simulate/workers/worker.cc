@@ -100,6 +100,7 @@ struct RunInProgress {
   const std::chrono::steady_clock::time_point start = std::chrono::steady_clock::now();
   sim::World* world = nullptr;
   scenarios::Evidence::Counts evidence_of_world = {};
+  bool is_before_seed = false;
 
   std::int64_t wall_ns() const {
     return std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::steady_clock::now() -
@@ -276,7 +277,10 @@ scenarios::RunResult run_guarded(RunInProgress& in_progress, sim::Choices& choic
   {
     const CrashReports reports([&](const Crash& crash) { in_progress.report(crash); });
     Watchdog watchdog(times);
-    watchdog.show_progress_of(in_progress.job.seed);
+    const scenarios::Search* const search = search_of(in_progress.scenario);
+    watchdog.show_progress_of(!in_progress.is_before_seed ? fmt::format("seed {}", in_progress.job.seed)
+                              : search != nullptr         ? "the baseline"
+                                                          : "calibration");
     options.on_world = [&, also = options.on_world](sim::World* world) {
       if (also) also(world);
       if (world == nullptr) in_progress.count_evidence();
@@ -296,10 +300,10 @@ scenarios::RunResult run_guarded(RunInProgress& in_progress, sim::Choices& choic
 
 // The arguments outlive the result.
 scenarios::Search::Run runs_for_search(const scenarios::Scenario& scenario, const Job& job,
-                                       const OnEnd& on_end) {
-  return [&](sim::Choices& choices) {
+                                       const OnEnd& on_end, bool is_before_seed = false) {
+  return [&, is_before_seed](sim::Choices& choices) {
     RunInProgress in_progress{
-        .scenario = scenario, .job = job, .choices = choices, .on_end = on_end};
+        .scenario = scenario, .job = job, .choices = choices, .on_end = on_end, .is_before_seed = is_before_seed};
     return run_guarded(in_progress, choices, {}, job.times);
   };
 }
@@ -329,18 +333,22 @@ Outcome diagnose(const scenarios::Scenario& scenario, const Job& job, const OnEn
   return outcome;
 }
 
-Outcome describe_build(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
-  run_baseline(scenario, job, on_end);
-  Outcome outcome{.scenario = job.scenario, .build = tested_build(job.scenario)};
-  add_findings_of_preparation(scenario, outcome);
+std::vector<scenarios::SuitePart> plan_parts(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
   scenarios::Search* const search = search_of(scenario);
-  if (search == nullptr) return outcome;
-  outcome.files_of_baseline = search->files_of_baseline();
-  if (!job.plans) return outcome;
+  if (search == nullptr || !job.plans) return {};
+  recorder_of(scenario)->policy_of_job = job.policy;
   std::function<scenarios::ChangedLines()> changes;
   if (job.plans->uses_filters)
     changes = [&] { return changed_lines(search->folder(), job.plans->folder_before); };
-  outcome.parts = search->plan(changes, runs_for_search(scenario, job, on_end));
+  return search->plan(changes, runs_for_search(scenario, job, on_end, true));
+}
+
+Outcome describe_build(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
+  Outcome outcome{.scenario = job.scenario, .parts = plan_parts(scenario, job, on_end)};
+  run_baseline(scenario, job, on_end);
+  outcome.build = tested_build(job.scenario);
+  add_findings_of_preparation(scenario, outcome);
+  if (const auto* const search = search_of(scenario)) outcome.files_of_baseline = search->files_of_baseline();
   return outcome;
 }
 
@@ -349,10 +357,10 @@ Outcome describe_build(const scenarios::Scenario& scenario, const Job& job, cons
 void run_baseline(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
   if (auto* const recorder = recorder_of(scenario)) recorder->policy_of_job = job.policy;
   scenarios::Search* const search = search_of(scenario);
-  if (search != nullptr) search->look_first(job.seed, runs_for_search(scenario, job, on_end));
+  if (search != nullptr) search->look_first(job.seed, runs_for_search(scenario, job, on_end, true));
   const auto* const servers = scenario.run.target<scenarios::ControlledRun>();
   if (servers != nullptr && servers->calibrate && (!job.fixed || job.redraw)) {
-    servers->calibrate(runs_for_search(scenario, job, on_end));
+    servers->calibrate(runs_for_search(scenario, job, on_end, true));
   }
 }
 

@@ -28,6 +28,15 @@ namespace keelson::packaged {
 BOOST_DESCRIBE_ENUM(Author, user, library, runtime)
 }  // namespace keelson::packaged
 
+namespace keelson::sim {
+BOOST_DESCRIBE_STRUCT(FileTime, (), (seconds, nanoseconds))
+BOOST_DESCRIBE_ENUM(FileAttributes::Exempt, nobody, program_user, everybody)
+// The other fields belong to the history of one disk.
+BOOST_DESCRIBE_STRUCT(FileAttributes, (),
+                      (number, mode, user, group, exempt, device, accessed, modified, changed, born,
+                       target, extended, origin, most_links, last_number))
+}  // namespace keelson::sim
+
 namespace keelson::scenarios {
 BOOST_DESCRIBE_STRUCT(ChanceList::Site, (), (series, is_last_resort, visits))
 }  // namespace keelson::scenarios
@@ -43,16 +52,21 @@ BOOST_DESCRIBE_STRUCT(TimedSites::Site, (), (plain_reads, where, scales))
 BOOST_DESCRIBE_STRUCT(TimedSites, (),
                       (slow, rejected, are_counted, needs_another_try, had_long_round))
 BOOST_DESCRIBE_STRUCT(AllFailures, (), (fingerprints, have_ended_run))
+BOOST_DESCRIBE_STRUCT(BuiltFile, (), (attributes, stored_as))
+BOOST_DESCRIBE_STRUCT(ListedTest, (), (name, file, calls, is_active, reaches_change))
+BOOST_DESCRIBE_STRUCT(TestList, (), (format, tests, calls_of_start, calls, is_usable, is_of_files))
 BOOST_DESCRIBE_STRUCT(TestProgram, (),
-                      (format, package, path, stored_as, arguments, added_variables,
-                       working_directory))
-BOOST_DESCRIBE_STRUCT(TestPrograms, (), (all, has_doc_tests, has_other_programs))
+                      (format, package, path, arguments, added_variables, working_directory, files,
+                       list))
+BOOST_DESCRIBE_STRUCT(TestPrograms, (),
+                      (all, has_doc_tests, has_other_programs, have_overlapped, parallel_go))
+BOOST_DESCRIBE_STRUCT(Survey, (),
+                      (changes, lists, programs, caches, code_from_tests, has_mixed_file,
+                       has_added_arguments))
 BOOST_DESCRIBE_STRUCT(CommandBaseline, (),
                       (summary, epoch_ms, may_skip_to_new_year, added_variables, chances, places,
                        uses_places, timed_sites, ports, failing_anyway, all_failures, failures,
-                       has_run_tests, calls, format, programs, files))
-BOOST_DESCRIBE_STRUCT(ListedTest, (), (name, file, calls, is_active, reaches_change))
-BOOST_DESCRIBE_STRUCT(TestList, (), (tests, calls_of_start, calls, is_usable))
+                       has_run_tests, calls, format, survey, files))
 
 namespace {
 
@@ -63,7 +77,7 @@ std::string key_of_run(const CommandState& state) {
   std::string key = fmt::format("{} {} {} {} {} {} {}", program.path, program.arguments,
                                 program.environment, program.working_directory, program.user,
                                 state.test.package, state.test.left_out_variables);
-  if (state.orders.survey) key += fmt::format("{}", state.orders.survey->changes);
+  if (state.orders.survey) key += " survey " + state.orders.survey->format;
   return key + state.orders.earlier.recorder->policy_of_job.text();
 }
 
@@ -74,16 +88,28 @@ bool are_unchanged(const boost::json::object& stamps) {
   });
 }
 
-// A run that has not ended may have been disturbed by this computer.
-bool is_complete(const TestList& list, scenarios::BaselineStore& /*store*/) {
-  return list.is_usable;
+// A survey of any changes serves a caller that asks for none.
+bool has_seen_changes(const Survey& survey, const CommandState& state) {
+  const std::optional<SurveyOrder>& order = state.orders.survey;
+  return !order || order->changes.empty() || order->changes == survey.changes;
 }
 
-bool is_complete(const CommandBaseline& baseline, scenarios::BaselineStore& store) {
-  return baseline.calls > 0 &&
-         std::ranges::all_of(baseline.programs.all, [&](const TestProgram& each) {
-           return each.stored_as.empty() || store.has_file(each.stored_as);
-         });
+// A run that has not ended may have been disturbed by this computer.
+bool is_complete(const Survey& survey, const CommandState& state,
+                 scenarios::BaselineStore& /*store*/) {
+  return !survey.lists.empty() && has_seen_changes(survey, state);
+}
+
+bool is_complete(const CommandBaseline& baseline, const CommandState& state,
+                 scenarios::BaselineStore& store) {
+  std::set<std::string> names;
+  for (const auto& [path, file] : baseline.survey.caches) names.insert(file.stored_as);
+  for (const TestProgram& program : baseline.survey.programs.all) {
+    for (const auto& [path, file] : program.files) names.insert(file.stored_as);
+  }
+  return baseline.calls > 0 && has_seen_changes(baseline.survey, state) &&
+         std::ranges::all_of(
+             names, [&](const auto& each) { return each.empty() || store.has_file(each); });
 }
 
 }  // namespace
@@ -102,7 +128,7 @@ Value KeptResults::share(const CommandState& state, const std::function<Value()>
     const json::value kept = json::parse(text, {}, options);
     value = json::value_to<Value>(kept.at("value"));
     digest = hash64(text);
-    return are_unchanged(kept.at("stamps").as_object()) && is_complete(value, *store);
+    return are_unchanged(kept.at("stamps").as_object()) && is_complete(value, state, *store);
   };
   store->share(digest_of_first_ + key_of_run(state), take, [&] {
     json::object kept;
@@ -123,7 +149,7 @@ CommandBaseline KeptResults::baseline(const CommandState& state,
   return share(state, make);
 }
 
-TestList KeptResults::list(const CommandState& state, const std::function<TestList()>& make) {
+Survey KeptResults::survey(const CommandState& state, const std::function<Survey()>& make) {
   return share(state, make);
 }
 

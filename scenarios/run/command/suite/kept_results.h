@@ -16,7 +16,7 @@ class KeptResults final : public packaged::Observer {
  public:
   // `state` is that in which the run begins.
   CommandBaseline baseline(const CommandState& state, const std::function<CommandBaseline()>& make);
-  TestList list(const CommandState& state, const std::function<TestList()>& make);
+  Survey survey(const CommandState& state, const std::function<Survey()>& make);
 
   void on_host_file(const std::string& path, std::int64_t written_at) override;
   void on_host_path(const std::string& path, bool is_listed) override;

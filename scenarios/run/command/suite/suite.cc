@@ -19,47 +19,69 @@ Suite::Suite(TestedCommand test, std::shared_ptr<KeptResults> kept)
   whole_->state.epoch_ms = kept_->date.epoch_ms();
 }
 
-void Suite::make_first_baseline(const Run& run) {
+void Suite::make_first_baseline(const scenarios::ChangedLines& changes, const Run& run) {
   CommandState& state = whole_->state;
-  // A check expects the work of the whole command.
-  if (!state.test.check) state.orders.store_of_programs = kept_->store.get();
+  if (std::exchange(has_baseline_, true)) return;
+  state.orders.survey = {
+      .changes = changes, .store = kept_->store.get(), .lists_tests = state.test.may_be_divided};
   whole_->baseline =
       kept_->baseline(state, [&] { return make_baseline(state, &kept_->date, run); });
   state.adopt(whole_->baseline);
   state.orders.earlier.recorder->keep(whole_->baseline.failures, scenarios::Origin::baseline);
-  for (const TestProgram& program : whole_->baseline.programs.all) {
-    std::string name = program.package.empty() ? program.path : program.package;
+  const auto add = [this](const TestProgram& program) {
+    std::string name = program.name();
     while (!programs_.emplace(key_of_file(name), &program).second) name += '+';
-  }
+  };
+  std::ranges::for_each(whole_->baseline.survey.programs.all, add);
+  all_at_once_ = whole_->baseline.survey.programs.all_at_once();
+  if (all_at_once_) add(*all_at_once_);
+}
+
+// If a test has replaced code in the folder, a part without that test would run the old code.
+bool Suite::can_divide() const {
+  const CommandBaseline& baseline = whole_->baseline;
+  return whole_->state.test.may_be_divided && !baseline.survey.has_mixed_file &&
+         std::ranges::none_of(baseline.survey.code_from_tests, [&](const std::string& each) {
+           return baseline.files.contains(each);
+         });
 }
 
 void Suite::turn_to_seed(std::uint64_t seed, const Run& run) {
-  if (!std::exchange(has_baseline_, true)) make_first_baseline(run);
+  make_first_baseline({}, run);
   PartPtr part;
-  if (scenarios::names_part(seed) && !whole_->state.test.check) {
+  if (scenarios::names_part(seed) && can_divide()) {
     const PartKey key = PartKey::of_seed(seed);
     part = part_for(key, run);
     if (!part) part = part_for({key.file, 0}, run);
   }
-  if (!part || !enter(part)) present_ = whole_;
+  if ((!part || !enter(part)) && !enter(whole_)) present_ = whole_;
 }
 
 bool Suite::turn_to_test(const TestResults::Test& test, const Run& run) {
   const PartPtr part = unfiltered(present_->program);
   const auto filtered = with_only_tests(part->state.test.program, test.format, {test.short_name});
-  if (!filtered) return false;
+  if (!filtered || (whole_->state.test.may_be_divided && !can_divide())) return false;
   part->state.test.program = *filtered;
   return with_baseline(part, run) != nullptr;
 }
 
-// Returns false if its program has been removed from the store.
+// The command itself builds again, since its build may be what is tested. It gets only the caches.
+const sim::DiskContent* Suite::built_files(bool with_caches) const {
+  const bool is_wanted = with_caches || present_->program != nullptr;
+  return is_wanted && loaded_for_ == present_->program && !disk_.attributes.empty() ? &disk_
+                                                                                    : nullptr;
+}
+
+// Returns false if its files have been removed from the store.
 bool Suite::enter(const PartPtr& part) {
-  const std::string name = part->program != nullptr ? part->program->stored_as : "";
-  if (!name.empty() && name != compiled_name_) {
-    std::optional<std::string> content = kept_->store->file(name);
-    if (!content) return false;
-    compiled_ = *std::move(content);
-    compiled_name_ = name;
+  if (kept_->store && loaded_for_ != part->program) {
+    BuiltFiles files = whole_->baseline.survey.caches;
+    if (part->program != nullptr)
+      files.insert(part->program->files.begin(), part->program->files.end());
+    std::optional<sim::DiskContent> disk = disk_with(files, *kept_->store);
+    if (!disk) return false;
+    disk_ = *std::move(disk);
+    loaded_for_ = part->program;
   }
   present_ = part;
   return true;
@@ -94,25 +116,32 @@ Suite::PartPtr Suite::with_baseline(const PartPtr& part, const Run& run) {
                                                                                           : nullptr;
 }
 
+TestList Suite::list_of_files() const {
+  return whole_->baseline.survey.list_of(whole_->baseline.format, true);
+}
+
+// It takes a run of its own only if the baseline could not make the runner name each test.
 TestList Suite::list_of(const TestProgram* program, const scenarios::ChangedLines& changes,
                         const Run& run) {
   const std::string& format = program != nullptr ? program->format : whole_->baseline.format;
+  TestList known =
+      program != nullptr ? program->list : whole_->baseline.survey.list_of(format, false);
+  if (known.is_usable) return known;
   const PartPtr part = unfiltered(program);
   if (format.empty() || !enter(part)) return {};
   CommandState& state = part->state;
   state.test.program = with_each_test_named(state.test.program, format);
-  state.orders.survey = {format, changes};
+  state.orders.survey = {.changes = changes, .format = format};
   state.orders.timed_sites = whole_->baseline.timed_sites;
-  return kept_->list(state, [&] {
+  const Survey survey = kept_->survey(state, [&] {
     sim::Choices no_faults{sim::ChoicesByStream()};
     (void)run(no_faults);
     scenarios::Recorder& recorder = *state.orders.earlier.recorder;
     if (!fails_only_as_whole(state.record.all_failures))
       recorder.keep(recorder.found(), scenarios::Origin::baseline, {scenarios::Sign::trial});
-    TestList list = state.record.list;
-    list.is_usable = state.record.has_ended && !state.record.all_failures.have_ended_run;
-    return list;
+    return state.record.all_failures.have_ended_run ? Survey() : state.record.survey;
   });
+  return survey.list_of(format, false);
 }
 
 Suite::PartPtr Suite::part_for(PartKey key, const Run& run) {
@@ -125,14 +154,19 @@ Suite::PartPtr Suite::part_for(PartKey key, const Run& run) {
 Suite::PartPtr Suite::make_part(PartKey key, const Run& run) {
   const TestProgram* const program =
       programs_.contains(key.file) ? programs_.at(key.file) : nullptr;
-  if (program == nullptr && (key.names == 0 || !programs_.empty())) return nullptr;
+  if (program == nullptr && !programs_.empty()) return nullptr;
   const PartPtr part = unfiltered(program);
-  const TestSelection selected = select_tests(list_of(program, {}, run), program, key);
+  const TestList list = key.names != 0       ? list_of(program, {}, run)
+                        : program != nullptr ? program->list
+                                             : list_of_files();
+  const TestSelection selected = select_tests(list, program, key);
   part->tests = selected.whole_names;
-  if (key.names == 0) return with_baseline(part, run);
-  const auto filtered = with_only_tests(
-      part->state.test.program, program != nullptr ? program->format : whole_->baseline.format,
-      selected.names, selected.other_files);
+  if (key.names == 0 && program != nullptr) return with_baseline(part, run);
+  const packaged::Program& command = part->state.test.program;
+  const auto filtered =
+      list.is_of_files
+          ? with_only_files(command, list.format, selected.names, selected.other_files)
+          : with_only_tests(command, list.format, selected.names, selected.other_files);
   if (!filtered || selected.names.empty()) return nullptr;
   part->state.test.program = *filtered;
   part->is_filtered = true;
@@ -167,35 +201,45 @@ bool Suite::does_filter_work(const std::vector<SuitePart>& parts, const Run& run
   return pays && part->baseline.summary.tests < tests;
 }
 
+std::vector<SuitePart> Suite::plan_programs(bool uses_filters,
+                                            const scenarios::ChangedLines& changes,
+                                            const Run& run) {
+  std::vector<SuitePart> parts;
+  std::optional<SuitePart> together;
+  for (const auto& [file, program] : programs_) {
+    if (all_at_once_ && program == &*all_at_once_) {
+      together = part_of_program(*program, file);
+      continue;
+    }
+    // A program with a main() of its own may name no test.
+    if (program->list.tests.empty() && program->list.calls < kCallsOfEmptyProgram) continue;
+    if (uses_filters) {
+      std::ranges::move(
+          divide_tests(list_of(program, changes, run), !changes.empty(), program, file),
+          std::back_inserter(parts));
+    }
+    parts.push_back(part_of_program(*program, file));
+  }
+  return with_weights(std::move(parts), together, whole_->baseline.calls,
+                      whole_->baseline.survey.programs);
+}
+
 std::vector<SuitePart> Suite::plan(const std::function<scenarios::ChangedLines()>& changes,
                                    const Run& run) {
-  turn_to_seed(0, run);
-  const CommandBaseline& baseline = whole_->baseline;
-  // The tests behind a failure that ends the baseline are not known.
-  if (whole_->state.test.check || baseline.all_failures.have_ended_run) return {};
+  const TestedCommand& test = whole_->state.test;
   // Each seed would boot the other machines for one test, and a list does not show who uses them.
-  const bool uses_filters = changes && !whole_->state.test.has_other_machines;
-  if (programs_.empty() && (!uses_filters || !is_worth_listing())) return {};
+  const bool uses_filters = changes && test.may_be_divided && !test.has_other_machines;
   const scenarios::ChangedLines changed = uses_filters ? changes() : scenarios::ChangedLines();
-  const auto divide = [&](const TestProgram* program, std::uint64_t file) {
-    const TestList list = list_of(program, {}, run);
-    if (!uses_filters || !list.is_usable) return std::vector<SuitePart>();
-    return divide_tests(list, list_of(program, changed, run), program, file);
-  };
-  std::vector<SuitePart> parts;
-  TestPrograms rest = baseline.programs;
-  for (const auto& [file, program] : programs_) {
-    const TestList list = list_of(program, {}, run);
-    rest.has_other_programs |= !list.is_usable;
-    // A program with a main() of its own may name no test.
-    if (!list.is_usable || (list.tests.empty() && list.calls < kCallsOfEmptyProgram)) continue;
-    parts.push_back(part_of_program(list, *program, file));
-    std::ranges::move(divide(program, file), std::back_inserter(parts));
-  }
-  if (programs_.empty()) parts = divide(nullptr, 0);
-  if (programs_.empty() && !does_filter_work(parts, run)) parts.clear();
-  present_ = whole_;
-  return with_weights(std::move(parts), baseline.calls, rest);
+  make_first_baseline(changed, run);
+  // The tests behind a failure that ends the baseline are not known.
+  if (!can_divide() || whole_->baseline.all_failures.have_ended_run) return {};
+  if (!programs_.empty()) return plan_programs(uses_filters, changed, run);
+  if (!uses_filters || !is_worth_listing()) return {};
+  const TestList list =
+      list_of_files().is_usable ? list_of_files() : list_of(nullptr, changed, run);
+  std::vector<SuitePart> parts = divide_tests(list, !changed.empty(), nullptr, 0);
+  if (!does_filter_work(parts, run)) return {};
+  return with_weights(std::move(parts), std::nullopt, whole_->baseline.calls, {});
 }
 
 }  // namespace keelson::programs

@@ -29,7 +29,8 @@ class Suite {
   Part& whole() const { return *whole_; }
   // Runs use this part.
   Part& present() const { return *present_; }
-  const std::string& compiled_program() const { return compiled_; }
+  // See Search::built_for().
+  const sim::DiskContent* built_files(bool with_caches) const;
 
   // A part whose tests fail without the others, or are gone, gives way to the next larger one.
   void turn_to_seed(std::uint64_t seed, const Run& run);
@@ -42,12 +43,17 @@ class Suite {
  private:
   using PartPtr = std::shared_ptr<Part>;
 
-  void make_first_baseline(const Run& run);
+  void make_first_baseline(const scenarios::ChangedLines& changes, const Run& run);
+  bool can_divide() const;
   bool enter(const PartPtr& part);
   PartPtr unfiltered(const TestProgram* program) const;
   PartPtr with_baseline(const PartPtr& part, const Run& run);
   PartPtr make_part(scenarios::PartKey key, const Run& run);
   PartPtr part_for(scenarios::PartKey key, const Run& run);
+  std::vector<scenarios::SuitePart> plan_programs(bool uses_filters,
+                                                  const scenarios::ChangedLines& changes,
+                                                  const Run& run);
+  TestList list_of_files() const;
   TestList list_of(const TestProgram* program, const scenarios::ChangedLines& changes,
                    const Run& run);
   bool fails_only_as_whole(const AllFailures& failures) const;
@@ -60,8 +66,10 @@ class Suite {
   bool has_baseline_ = false;
   std::map<std::uint64_t, const TestProgram*> programs_;  // By PartKey::file.
   std::map<std::uint64_t, PartPtr> parts_;  // By first seed. One that does not work is null.
-  std::string compiled_;                    // It is the content of the stored file below.
-  std::string compiled_name_;
+  std::optional<TestProgram> all_at_once_;
+  // The disk holds the files of this program, or those of the command itself.
+  std::optional<const TestProgram*> loaded_for_;
+  sim::DiskContent disk_;
 };
 
 }  // namespace keelson::programs

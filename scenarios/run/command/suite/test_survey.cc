@@ -180,7 +180,8 @@ TestSurvey::Next TestSurvey::on_visit(packaged::Visit& visit) {
 }
 
 bool TestSurvey::wants_agent(const packaged::WatchedThread& thread) {
-  return order_.lists_tests && counts_threads_ && ScopedWatcher::wants_agent(thread);
+  // A baseline has the agents of the search for races.
+  return !order_.format.empty() && counts_threads_ && ScopedWatcher::wants_agent(thread);
 }
 
 std::optional<Duration> TestSurvey::on_agent(const packaged::WatchedThread& thread,
