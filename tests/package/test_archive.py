@@ -188,7 +188,8 @@ def test_the_flags_of_the_action_replace_its_defaults(tmp_path):
         ["--aws", "--env", "A=b *", "--base=x", "--out", "o", "--time", "5m"]
 
 
-@pytest.mark.parametrize("build, has_before", [("cp source built", True), ("grep -q new source", False)])
+@pytest.mark.parametrize("build, has_before", [
+    ('cp source built; cp source "${TMPDIR:-$RUNNER_TEMP}/installed"', True), ("grep -q new source", False), ("", False)])
 def test_both_recipes_build_the_base_of_a_pull_request(tmp_path, build, has_before):
     run("git", "init", cwd=tmp_path)
     for text in "old", "new":
@@ -199,6 +200,8 @@ def test_both_recipes_build_the_base_of_a_pull_request(tmp_path, build, has_befo
     of_gitlab = run("sh", "-ec", "\n".join(steps).replace("keelson-sim", r"printf '%s\n'"), cwd=tmp_path,
                     env={"PATH": "/usr/bin:/bin", "TMPDIR": str(tmp_path), "BUILD": build,
                          "CI_MERGE_REQUEST_DIFF_BASE_SHA": "HEAD~"}).stdout.splitlines()
+    assert not has_before or (tmp_path / "installed").read_text() == "new"
     for arguments in of_gitlab, arguments_of_action(tmp_path, BUILD=build, BEFORE="HEAD~"):
+        assert not has_before or (tmp_path / "installed").read_text() == "new"
         assert ("--before" in arguments) == has_before
         assert not has_before or (tmp_path / arguments[-1] / "built").read_text() == "old"

@@ -82,10 +82,28 @@ def test_the_stored_failure_of_a_part_is_searched_for_in_that_part(sim):
 
 
 @pytest.mark.parametrize("runner", [("unittest",), ("pytest", "-q")], ids=lambda each: each[0])
-def test_the_runners_of_python_are_divided(sim, runner):
+def test_the_runners_of_python_are_divided(sim, runner, tmp_path_factory, monkeypatch):
+    cache = tmp_path_factory.mktemp("cache")
+    monkeypatch.setenv("KEELSON_CACHE", str(cache))
     (sim.folder / "test_shop.py").write_text(PYTHON)
     turns = turns_in(gate_over(sim, "--", "/usr/bin/python3", "-m", *runner, seeds=3, expect=None))
     assert [("test_busy" in test, seeds > 0) for test, seeds in turns.items() if test] == [(True, True)]
+    # Each run without faults leaves one entry: that of the whole command, and that of the part.
+    assert sum(b'"stamps":' in each.read_bytes() for each in cache.glob("*/*")) == 2
+
+
+# It stands for Jest, whose filter of names would still load each file.
+JEST = """#!/bin/sh
+[ "$1" = --runTestsByPath ] && shift || set -- a.test.js b.test.js
+for file; do sleep 1 | cat; echo "PASS $file"; done
+echo "Tests:       ${#}0 passed, ${#}0 total"
+"""
+
+
+def test_jest_is_divided_by_file(sim):
+    (sim.folder / "jest").write_text(JEST)
+    (sim.folder / "jest").chmod(0o755)
+    assert turns_in(gate_over(sim, "--", "./jest", seeds=6)) == {"": 2, "a.test.js": 2, "b.test.js": 2}
 
 
 @pytest.mark.skipif(not shutil.which("go"), reason="Go is not installed")
