@@ -17,7 +17,7 @@ from collections import Counter, namedtuple
 from allowed import ALLOWED
 from cpp_source import comments, statements, types_of, without_preprocessor
 from source_tree import CODE_FOLDERS, Tree, is_in
-from tester_rules import engine_layers, read_sentence, scenario_name, stream_name
+from tester_rules import dropped_failure, engine_layers, read_sentence, scenario_name, stream_name
 from wording import replaced_words
 
 Breach = namedtuple("Breach", "path line rule message")
@@ -45,7 +45,7 @@ KERNEL = ["sim/kernel"] + [f"sim/kernel/{layer}" for layer in ("tracing", "code"
 ANY_SYSTEM = ["sim", "scenarios/stage", "scenarios/faults", "scenarios/checker"]
 # The tester of other people's programs knows nothing of the node.
 TESTER = RUNTIME + ANY_SYSTEM + ["sim/kernel", "sim/kernel/files/root_folder.h", "sim/kernel/tracing/abilities.h",
-                                 "sim/kernel/code", "scenarios/system", "core/aws_faults/fault.h"]
+                                 "sim/kernel/code", "scenarios/system", "scenarios/verdict", "core/aws_faults/fault.h"]
 PROTOCOLS = [f"scenarios/protocols/{folder.name}"
              for folder in sorted((pathlib.Path(__file__).resolve().parents[2] / "scenarios" / "protocols").iterdir())
              if folder.is_dir() and folder.name != "base"]
@@ -94,6 +94,7 @@ MAY_INCLUDE = {
     "scenarios/node/explore": RUNTIME + ["core/raft", "sim/explore"],
     "scenarios/node/walk": RUNTIME + ["core/raft", "sim", "scenarios/stage", "scenarios/node/explore"],
     "scenarios/stage": RUNTIME + ["sim"],
+    "scenarios/verdict": RUNTIME + ["sim", "scenarios/stage"],
     "scenarios/faults": RUNTIME + ["sim", "scenarios/stage"],
     "scenarios/property": RUNTIME + ["sim", "scenarios/stage", "scenarios/faults"],
     "scenarios/node/cluster": STAGE + ["scenarios/stage", "scenarios/node/walk/raft_narration.h",
@@ -319,7 +320,7 @@ def mutable_static(tree):
         r"(\[\[[^\]]*\]\]\s*|__extension__\s+)?(using|typedef|class|struct|union|enum|template|namespace|extern|static_assert|friend|"
         r"concept|public|private|protected|goto)\b"
     )
-    for path, _ in tree.cpp(DETERMINISTIC):
+    for path, _ in tree.cpp([*DETERMINISTIC, "tools/simulate"]):
         for s in statements(without_preprocessor(tree.code(path))):
             is_constant = re.search(r"\b(const|constexpr)\b", s.text.split("=")[0])
             message = "mutable state outlives the run; make it a member"
@@ -519,7 +520,7 @@ RULES = [
     include_direction, include_cycle, include_form, heavy_header, wrapped_library, outside_header,
     banned_name, mutable_static, one_definition, two_draws, macros, header_shape, todo, named_path,
     sizes, function_size, check_density, top_level, folder_size, readme, machine_path, wording,
-    engine_layers, read_sentence, scenario_name, stream_name,
+    dropped_failure, engine_layers, read_sentence, scenario_name, stream_name,
 ]
 
 

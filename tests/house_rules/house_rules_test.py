@@ -41,6 +41,10 @@ OFFENDERS = [
     ("include_direction", "scenarios/run/a.cc", '#include "scenarios/node/cluster/cluster.h"\n', 1),
     ("engine_layers", "tools/simulate/workers/a.cc", '#include "tools/simulate/reports/summary.h"\n', 1),
     ("engine_layers", "tools/simulate/extra.cc", "int f();\n", 1),
+    *[("dropped_failure", "scenarios/run/a.cc", f"void f() {{ {code}; }}\n", 1)
+      for code in ("report.withdraw_failure()", "run.failure.reset()", "run.failure = {}", "std::erase_if(run.found, g)",
+                   "each.decision.rule = Rule::list")],
+    ("mutable_static", "tools/simulate/runs/a.cc", "static int count;\n", 1),
     ("read_sentence", "scenarios/run/a.cc", "bool f() { return is_lag(a); }\n", 1),
     ("stream_name", "scenarios/run/a.cc", 'auto f() { return g("plan/slot/1"); }\n', 1),
     ("stream_name", "tools/show/a.cc", 'bool f() { return stream.starts_with("net/"); }\n', 1),

@@ -29,6 +29,12 @@ RELEASED_READER = re.compile(r"\b(is_lag|with_times|contradiction_in)\(")
 DEFINE_READERS = ["scenarios/stage/contradiction", "scenarios/protocols/base/store",
                   "scenarios/protocols/base/timed_operations", "scenarios/protocols/base/released_with_times"]
 
+# These take a failure back, or decide about one without the table of excuses.
+DROPS_FAILURE = re.compile(
+    r"(\.|->)(withdraw_failure|set_excuse)\(|\bfailure\.reset\(|[.>]failure = (std::nullopt|\{\});"
+    r"|(failures|findings|\.found)\.(erase|clear|extract|pop_back)\(|erase(_if)?\([\w.>-]*(failures|findings|\.found),"
+    r"|\.end = CommandResult::End::cancelled|\w(\.|->)decision(\.rule)? = (?!decide\()")
+
 
 def layer_of(path: str) -> str:
     return re.split(r"[/.]", path.removeprefix(ENGINE))[0]
@@ -64,3 +70,9 @@ def scenario_name(tree: Any) -> Breaches:
 
 def read_sentence(tree: Any) -> Breaches:
     return matches(tree, RELEASED_READER, DEFINE_READERS, "this is kept for released programs; read a field")
+
+
+def dropped_failure(tree: Any) -> Breaches:
+    tester = ("scenarios/run/", "scenarios/stage/", "scenarios/system/", "scenarios/aws/", ENGINE, "tools/gtest/")
+    advice = "record the failure, and give its excuse a row in scenarios/verdict/excuse_table.cc"
+    return (each for each in matches(tree, DROPS_FAILURE, [], advice) if each[0].startswith(tester))

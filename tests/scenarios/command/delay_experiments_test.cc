@@ -12,6 +12,13 @@ using namespace std::chrono_literals;
 
 class DelayExperimentsTest : public testing::Test {
  protected:
+  static scenarios::Finding failure_of(const char* test, bool is_unfinished = false) {
+    scenarios::Finding finding;
+    finding.facts.test = test;
+    finding.is_unfinished = is_unfinished;
+    return finding;
+  }
+
   static ExperimentResult ended_with(std::map<std::string, scenarios::Finding> failures) {
     ExperimentResult result;
     result.has_failed = !failures.empty();
@@ -32,7 +39,7 @@ class DelayExperimentsTest : public testing::Test {
   }
 
   const std::string fingerprint_ = "wrong sum";
-  ExperimentResult failed_ = ended_with({{fingerprint_, {.name = "sum"}}});
+  ExperimentResult failed_ = ended_with({{fingerprint_, failure_of("sum")}});
 };
 
 TEST_F(DelayExperimentsTest, ARunWithoutTheFailureNeedNotHavePassed) {
@@ -43,9 +50,9 @@ TEST_F(DelayExperimentsTest, ARunWithoutTheFailureNeedNotHavePassed) {
   };
   const std::vector<Case> cases = {
       {"no test fails", ended_with({}), true},
-      {"another test fails", ended_with({{"wrong mean", {.name = "mean"}}}), true},
-      {"it fails in another way", ended_with({{"no sum", {.name = "sum"}}}), false},
-      {"it hangs", ended_with({{"hang", {.name = "sum", .is_unfinished = true}}}), false},
+      {"another test fails", ended_with({{"wrong mean", failure_of("mean")}}), true},
+      {"it fails in another way", ended_with({{"no sum", failure_of("sum")}}), false},
+      {"it hangs", ended_with({{"hang", failure_of("sum", true)}}), false},
       {"the run is given up", ExperimentResult(), false}};
   for (const Case& each : cases) {
     const RunExperiment run = [&](const Experiment&) { return each.result; };

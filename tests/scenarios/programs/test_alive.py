@@ -87,11 +87,10 @@ def test_an_error_without_any_fault_fails_the_run(sim):
     (PYTHON % "ConnectionResetError: reset", "", "slow_machine", "ConnectionResetError"),
     ("connection refused", 'restart = "never"\n', "slow_machine", "It has no restart policy"),
     ("connection refused", "", "slow_machine", None),
-    ("panic: cannot write", "", "full_disk", None),
-], ids=["unknown", "uncaught", "no policy", "lost peer", "disk"])
+], ids=["unknown", "uncaught", "no policy", "lost peer"])
 def test_an_exit_that_a_fault_may_explain_is_at_most_a_warning(sim, words, keys, fault, warning):
     busy = PEER.replace(SLEEP, "while sleep 0.1; do :; done")
-    done = sim.run(N1 + exits_once(words) + keys + busy + storm(fault) + ('machines = "n1"\n' * (fault == "full_disk")))
+    done = sim.run(N1 + exits_once(words) + keys + busy + storm(fault))
     assert done.returncode == 0, done.output
     assert warning in done.stdout if warning else "ended by itself" not in done.stdout
 

@@ -10,7 +10,7 @@ Summary ran(const std::string& scenario, std::uint64_t seeds, std::uint64_t fail
   Summary summary;
   summary.scenario = built_in(scenario);
   summary.seeds = seeds;
-  summary.failure_count = failures;
+  for (std::uint64_t i = 0; i < failures; ++i) summary.ledger.add({scenarios::Finding()});
   summary.reached = std::move(reached);
   return summary;
 }

@@ -110,6 +110,8 @@ std::string known_as_text(const Summary& summary, bool with_unseen) {
 std::string rules_as_text(const Summary& summary) {
   std::string text;
   for (const auto& [rule, count] : summary.ledger.totals().excused) {
+    // The crash may be the very one that has failed the command.
+    if (rule == Rule::exit_code && summary.has_failed()) continue;
     const std::vector<Finding> excused = excused_by(summary.ledger, rule);
     text += fmt::format("  the rule '{}' excused {}, as in {}{}", name_of_rule(rule),
                         counted(count, "failure"), excused.front().where(),

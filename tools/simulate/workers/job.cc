@@ -73,7 +73,8 @@ std::string to_json_line(const Job& job) {
   if (!job.played.empty()) object["played"] = json::value_from(job.played);
   if (job.plans) object["plans"] = json::value_from(*job.plans);
   if (job.wants_needs) object["wants_needs"] = true;
-  if (!job.policy.list.empty() || !job.policy.accepted.empty()) object["policy"] = json::value_from(job.policy);
+  if (!job.policy.list.empty() || !job.policy.accepted.empty())
+    object["policy"] = json::value_from(job.policy);
   if (job.wants_lines) object["wants_lines"] = true;
   if (job.wants_events) object["wants_events"] = true;
   if (job.telling) object["telling"] = json::value_from(*job.telling);

@@ -87,8 +87,8 @@ struct Outcome {
   std::set<std::string> files_of_baseline = {};
 };
 
-// Returns `found`, with the scenario and the seed. A failure that no recorder has seen is added: that
-// of a scenario in C++, of a dead worker, or of a worker of an earlier release.
+// Returns `found`, with the scenario and the seed. A failure that no recorder has seen is added:
+// that of a scenario in C++, of a dead worker, or of a worker of an earlier release.
 std::vector<scenarios::Finding> findings_of(const Outcome& outcome);
 // True if the run has failed, but only as its baseline does.
 bool fails_anyway(const Outcome& outcome);

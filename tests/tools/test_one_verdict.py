@@ -1,0 +1,162 @@
+"""Whole runs record each failure, and an excuse needs evidence about that very failure."""
+
+import json
+import random
+from pathlib import Path
+
+import pytest
+
+from tests.scenarios.programs.harness_support import NEEDS_X86, command_line  # noqa: F401
+from tests.scenarios.programs.scenario_runs import shell
+from tests.support import ROOT
+from tests.support.campaign import sized
+from tests.tools.gate_support import GATE, report_of
+from tests.tools.test_known_causes import PRINTS, accept_what_is_said
+
+pytestmark = NEEDS_X86
+LIST = "keelson-known.txt"
+QUICK = ("--jobs", "1", "--explain", "0")
+STOP = '[tolerates]\ndisk_errors = "stop"\n'
+UNTIL_ERROR = "while echo x >>/srv/log; do sleep 0.5; done 2>&-; "
+TRACEBACK = "echo 'Traceback (most recent call last):'; echo '%s'; exit 1"
+COIN = "[ $(od -An -N1 -tu1 /dev/urandom) -ge 128 ]"
+
+
+def server(first_life, fault="write_error n1", later=":", more=""):
+    script = f"if mkdir /srv/ran 2>&-; then {first_life}; else {later}; fi; exec sleep 1000"
+    return (f'[[machine]]\nname = "n1"\nrestart_delay = "0.1s"\n{shell(script)}'
+            f'ready = "test ! -e /run/hangs"\n{more}[storm]\nlength = "8s"\nscript = ["at 1s: {fault}"]\n'
+            '[promises]\nnever_printed = ["WRONG"]\nanswer_within = "1s"\n')
+
+
+def action(command):
+    return f'[[action]]\nname = "a"\ncommand = "{command}"\n'
+
+
+WRITER = '[[machine.service]]\nname = "writer"\n' + shell(UNTIL_ERROR + "exec sleep 1000")
+# Each row has a scenario, and the rule that excuses its failure.
+ENDS = {
+    "an exit at the error": (server(UNTIL_ERROR + "exit 1"), "disk_error"),
+    "its exception": (server(UNTIL_ERROR + TRACEBACK % "OSError: Input/output error"), "disk_error"),
+    "another exception": (server(UNTIL_ERROR + TRACEBACK % "NameError: log"), None),
+    "a panic": (server(UNTIL_ERROR + "echo panic: no log; exit 2"), None),
+    "a panic that may stop": (server(UNTIL_ERROR + "echo panic: no log; exit 2") + STOP, "stop"),
+    "a nil pointer": (server(UNTIL_ERROR + "echo panic: runtime error: nil pointer; exit 2") + STOP, None),
+    "a double free": (server(UNTIL_ERROR + "echo 'free(): double free'; kill -ABRT $$") + STOP, None),
+    "a division by zero": (server(UNTIL_ERROR + "kill -FPE $$") + STOP, None),
+    "another process": (server(UNTIL_ERROR + "sh -c 'kill -ABRT $$'") + STOP, None),
+    "the next start": (server(UNTIL_ERROR + "exit 0", later="kill -ABRT $$") + STOP, None),
+    "another service": (server("sleep 4; echo WRONG", more=WRITER) + STOP, None),
+    "an unfelt fault": (server("sleep 2; exit 1", "full_disk n1 for 1ms"), None),
+    "an action's kill": (server("echo $$ >/run/pid", "action a", more=action("kill -9 $(cat /run/pid)")), "action"),
+    "a panic at an action": (server("sleep 2; echo panic: no; exit 2", "action a", more=action("true")), None),
+    "long after an action": (server("sleep 6; exit 1", "action a", more=action("true")), None),
+}
+
+
+@pytest.mark.parametrize("text, rule", ENDS.values(), ids=ENDS)
+def test_the_end_of_a_service_needs_its_own_evidence(sim, text, rule):
+    sim.save(text)
+    report = report_of(sim, "run", "my.toml", *QUICK, "--junit", "out.xml", expect=0 if rule else 1)
+    assert report["excuses"]["rules"] == ({rule: {"failures": 1, "seed": 1}} if rule else {})
+    assert not rule or f"the rule '{rule}' excused 1 failure, as in seed 1" in (sim.folder / "out.xml").read_text()
+
+
+@pytest.mark.parametrize("end, check, code", [("exit 1", "", 1), ("exit 1", "true", 0), ("kill -SEGV $$", "true", 1)])
+def test_a_command_that_meets_a_disk_error_is_not_started_again(sim, end, check, code):
+    script = f"for i in 1 2 3 4 5 6 7 8; do echo x >>log || {end}; sleep 1; done"
+    flags = ("--faults", "write_error", *(("--check", check) if check else ()))
+    report = report_of(sim, "run", "--seeds", "12", *QUICK, *flags, "--", "sh", "-c", script, expect=code)
+    assert ("disk_error" in report["excuses"]["rules"]) == (code == 0)
+
+
+def test_a_failed_baseline_is_red_until_it_is_accepted(sim):
+    first = sim("run", *QUICK, "--seeds", "1", "--json", "--", "sh", "-c", "date +%N; exit 1", expect=1).stdout
+    [moment] = [each["facts"]["reason"] for each in json.loads(first)["ledger"]["findings"].values()
+                if each["origin"] == "baseline"]
+    command = ("--", "sh", "-c", f"date +%N >now; ! grep -qx {moment[:3]}.* now || {{ echo 'not ok 1 - a'; exit 1; }}")
+    passing = next(seed for seed in "123456789" if not report_of(
+        sim, "run", *QUICK, "--seed", seed, *command, expect=1)["failure_count"])
+    run = ("run", *QUICK, "--seed", passing)
+    assert "no seed failed, but the baseline did" in sim(*run, *command, expect=1).stdout
+    assert "'accept' excused 1 failure, as in the baseline" in sim(*run, "--accept", "a", *command).stdout
+
+
+def test_the_steps_behind_an_accepted_test_did_not_hold(sim):
+    (sim.folder / "Makefile").write_text("check:\n\t@echo 'not ok 1 - a'; exit 1\n\tfalse\n")
+    assert "later steps of it had no turn" in sim("run", "--accept", "a", "--", "make").stdout
+
+
+def test_a_control_spares_a_system_that_need_not_bear_disk_errors(sim):
+    sim.save(server(":", "pause n1 for 1s") + '[tolerates]\ndisk_errors = "never"\n')
+    assert "intended blind spot 'refused_writes': [tolerates]" in sim("run", "my.toml", "--controls").stdout
+
+
+@pytest.mark.parametrize("said", [
+    "=== FAILURES ===\n___ test_a ___\n>   assert not errors\nE   AssertionError: assert not [%s]",
+    "=" * 70 + "\nFAIL: test_a (A)\nTraceback (most recent call last):\nAssertionError: Lists differ: [%s] != []",
+], ids=["pytest", "unittest"])
+def test_an_entry_knows_the_types_of_collected_errors(sim, said):
+    accept_what_is_said(sim, said % "KeyError(1)")
+    for errors, code in ("KeyError(2), KeyError(3)", 0), ("KeyError(2), Overdrawn(3)", 1), ("IndexError(1)", 1):
+        (sim.folder / "said").write_text(said % errors + "\n")
+        sim("run", *QUICK, *PRINTS, expect=code)
+    (sim.folder / LIST).write_text((sim.folder / LIST).read_text().replace(" <- KeyError", ""))  # As 0.8.0 wrote it.
+    sim("run", *QUICK, *PRINTS)
+
+
+@pytest.mark.parametrize("passes", ["false", COIN], ids=["never", "sometimes"])
+def test_a_checkout_in_which_a_test_cannot_pass_excuses_nothing(sim, passes):
+    (sim.folder / "old").mkdir()
+    for folder, condition in (sim.folder, passes), (sim.folder / "old", "test -e built"):
+        (folder / "suite").write_text(f"{condition} || {{ echo 'not ok 1 - a'; exit 1; }}")
+    gate = (*GATE, *QUICK, "--seeds", "6", "--before", "old", "--", "sh", "suite")
+    assert "never passes before this change" in sim(*gate, expect=1).stdout
+
+
+def drawn_suite(sim, draw, has_bug):
+    """Writes a suite whose test `old` fails in some seeds. Returns the arguments of its gate."""
+    old = f"if {COIN}; then echo 'ok 1 - old'; else printf 'not ok 1 - old\\n# too late\\n'; code=1; fi\n"
+    bug = draw.choice(["kill -SEGV $$", "sleep 10000", "printf 'not ok 2 - new\\n# too late\\n'; code=1"]) + "\n"
+    (sim.folder / "old").mkdir()
+    (sim.folder / "old" / "suite").write_text(old + "exit $code")
+    (sim.folder / "suite").write_text("".join(draw.sample([old, bug * has_bug], 2)) + "exit $code")
+    (sim.folder / "list").write_text(draw.choice(["command/test old", "command/test old; says: too late"]))
+    ways = [("--accept", "old"), ("--known", "list"), ("--before", "old", "--search", "100ms")]
+    return (*sum(draw.sample(ways, draw.randint(1, 3)), ()), "--timeout", "5s", "--", "sh", "suite")
+
+
+def drawn_server(sim, draw, has_bug):
+    """Writes a server that ends at a disk error, and may have a bug in its next life."""
+    end, keys = draw.choice([
+        ("exit 1", ""), ("kill -ABRT $$", STOP), ("kill -TRAP $$", 'may_crash = ["SIGTRAP"]\n'),
+        ("echo panic: old; exit 2", '[[accept]]\npromise = "program"\ntext = "old"\nreason = "known"\n')])
+    bug = draw.choice(["sh -c 'kill -ABRT $$'", ": >/run/hangs", "echo WRONG"])
+    sim.save(server(UNTIL_ERROR + end, later=bug if has_bug else ":") + keys)
+    return ("--no-controls", "--scenario", "my.toml")
+
+
+@pytest.mark.parametrize("seed", range(sized(2, 30)))
+@pytest.mark.parametrize("has_bug", [False, True])
+@pytest.mark.parametrize("drawn", [drawn_suite, drawn_server])
+def test_a_drawn_gate_is_red_exactly_if_it_has_a_bug(sim, drawn, has_bug, seed):
+    draw = random.Random(seed)
+    arguments = drawn(sim, draw, has_bug)
+    shards = draw.randint(1, 2)
+    flags = (*GATE, *QUICK, "--seeds", "3", "--base", str(seed), "--twice", draw.choice(["0", "100"]))
+    ends = [sim(*flags, "--shard", f"{shard}/{shards}", *arguments, expect=None) for shard in range(shards)]
+    for done in *ends, sim("merge", "out", expect=None):
+        assert done.returncode in ([1] if has_bug else [0, 4]), done.output
+
+
+def test_a_report_of_an_earlier_release_is_merged_and_accepted(sim):
+    path = Path(__file__).with_name("gate-0.8.0.json")
+    old, new = json.loads(path.read_text()), report_of(sim, "merge", path, expect=1)
+    for member in "failure_count", "kinds", "known":
+        assert new[member] == old[member]
+    assert "Added 2 lines" in sim("accept", path).stdout
+    assert report_of(sim, "merge", path, expect=None)["failures"] == []
+
+
+def test_the_manual_has_every_rule(sim):
+    assert sim("keys", "--excuses").stdout in Path(ROOT, "docs", "testing", "known-failures.md").read_text()
