@@ -42,7 +42,7 @@ constexpr std::string_view kStartsOfAppendices[] = {
     "-*- Captured *", "goroutine @ [*", "stack backtrace:"};
 // clang-format on
 
-bool matches_any(std::string_view line, std::span<const std::string_view> patterns) {
+bool matches_a_line(std::string_view line, std::span<const std::string_view> patterns) {
   return std::ranges::any_of(patterns,
                              [&](auto each) { return match_line(each, line).has_value(); });
 }
@@ -56,9 +56,9 @@ bool is_error_of_timeout(std::string_view line, bool was_waiting) {
     const std::string_view before = without_margins(line.substr(0, line.rfind(' ', at) + 1));
     if (before.empty() || before.back() < 'a' || before.back() > 'z') return true;
   }
-  return matches_any(line, kDeadlinesOfGo) ||
+  return matches_a_line(line, kDeadlinesOfGo) ||
          (was_waiting &&
-          matches_any(boost::algorithm::to_lower_copy(std::string(line)), kPlainTimeouts));
+          matches_a_line(boost::algorithm::to_lower_copy(std::string(line)), kPlainTimeouts));
 }
 
 // The stack and the fields of an error are indented below it. Any other line is a later message.
@@ -67,14 +67,14 @@ bool ends_with_timeout(const std::string& output, bool was_waiting) {
   std::istringstream lines(output);
   for (std::string line; std::getline(lines, line);) {
     const std::string_view text = without_margins(line);
-    if (matches_any(text, kStartsOfAppendices)) break;
+    if (matches_a_line(text, kStartsOfAppendices)) break;
     const std::size_t indent = line.find_first_not_of(" \t");
     const bool has_words =
         std::ranges::any_of(text, [](unsigned char each) { return std::isalpha(each) != 0; });
     if (!has_words || (indent_of_timeout && indent > *indent_of_timeout)) continue;
     if (is_error_of_timeout(text, was_waiting)) {
       indent_of_timeout = indent;
-    } else if (!matches_any(text, kLinesAfterErrors)) {
+    } else if (!matches_a_line(text, kLinesAfterErrors)) {
       indent_of_timeout.reset();
     }
   }
@@ -99,7 +99,7 @@ bool has_run_into_limit(std::string_view output, bool was_waiting) {
   const std::string text = scenarios::printable_text(output);
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) {
-    if (matches_any(line, kLinesOfTimeLimits)) return true;
+    if (matches_a_line(line, kLinesOfTimeLimits)) return true;
   }
   // A timeout in the clean-up does not excuse a failed assertion before it.
   const std::string reason = scenarios::stated_reason(output);
