@@ -82,10 +82,10 @@ class SystemRun : public Deployment {
     begin_storm();
     if (!storm_) return;
     time_outages(running(*storm_), calibration);
-    if (context_.report.failed()) return;
     // A server that never returns would otherwise look like a system without a failover.
     supervision_.phase = Phase::healed;
-    check_alive_after_storm(*this, nodes_, [](const Supervisor&) { return false; });
+    if (!context_.report.failed())
+      check_alive_after_storm(*this, nodes_, [](const Supervisor&) { return false; });
     note_states_of_machines();
   }
 

@@ -22,8 +22,10 @@ storms:
       if [ -n "$base" ] && [ -n "$BUILD" ]; then
         before=$(mktemp -d)
         { git cat-file -e "$base" || git fetch origin "$base"; } && git worktree add --detach "$before" "$base" &&
-          (cd "$before" && git submodule update --init --recursive && sh -ec "$BUILD") ||
+          (cd "$before" && { git submodule update --init --recursive || true; } && sh -ec "$BUILD") ||
           { echo "$base could not be built, so its failures count as new"; before=; }
+        # A build with shared outputs would take those of the base for up to date.
+        git ls-files -z --recurse-submodules | xargs -0r touch -c -- || true
       fi
     # The change is built last, because a build may install its programs over those of the other.
     - sh -ec "$BUILD"

@@ -100,11 +100,14 @@ void add_warnings_about_code(const RunOrders& orders, scenarios::Baseline& basel
 }
 
 // A test may print such an error too. pytest counts a file that it cannot load as a failed test.
-bool does_not_compile(const RunRecord& record) {
+bool does_not_compile(const RunRecord& record, const scenarios::Chances& chances) {
   const TestResults& tests = record.tests;
   const bool has_loaded_none =
       tests.formats.contains("pytest") && tests.has_stopped_early && tests.count == 0;
-  return tests.has_error_of_compiler && tests.unfinished.empty() &&
+  // `go test` runs the other packages all the same.
+  const bool may_be_race =
+      chances.count(scenarios::ChanceKind::thread) > 0 && !tests.formats.contains("Go");
+  return tests.has_error_of_compiler && !may_be_race && tests.unfinished.empty() &&
          (tests.failed.empty() || has_loaded_none);
 }
 
@@ -147,7 +150,7 @@ class BaselineRuns {
   // A program may notice breakpoints, an agent or an added argument, and must not get the blame.
   void try_unwatched() {
     const std::size_t failures = record_.failures.size();
-    if (failures == 0 || does_not_compile(record_) || fails_alike_without_other_tests()) return;
+    if (failures == 0 || fails_alike_without_other_tests()) return;
     const RaceOrders with_places = orders_.threads;
     const Survey survey = record_.survey;
     const auto watched = record_.failures;
@@ -250,7 +253,8 @@ CommandBaseline make_baseline(CommandState& state, CommandDate* date,
   baseline.failures = record.found;
   for (scenarios::Finding& each : baseline.failures) {
     each.fails_anyway = each.has(scenarios::Sign::tested_command);
-    each.note(scenarios::Sign::does_not_compile, each.fails_anyway && does_not_compile(record));
+    each.note(scenarios::Sign::does_not_compile,
+              each.fails_anyway && does_not_compile(record, state.chances));
   }
   if (date == nullptr) return baseline;
   baseline.summary.date = date->text();

@@ -40,7 +40,7 @@ runs:
         for file in keelson-sim-linux-x86_64.tar.gz SHA256SUMS; do
           curl --fail --silent --show-error --location --retry 3 -O "${DOWNLOAD:-$RELEASES/download/$VERSION}/$file"
         done
-        sha256sum --check --ignore-missing SHA256SUMS
+        sha256sum --ceck --ignore-missing SHA256SUMS
         tar xzf keelson-sim-linux-x86_64.tar.gz
         echo "$PWD/keelson-sim/bin" >> "$GITHUB_PATH"
         keelson-sim/bin/keelson-sim doctor
@@ -68,10 +68,14 @@ runs:
           before=$(mktemp -d "$RUNNER_TEMP/keelson-before.XXXXXX")
           if { git cat-file -e "$BEFORE" || git fetch --depth=1 origin "$BEFORE"; } &&
             git worktree add --detach "$before" "$BEFORE" &&
-            (cd "$before" && git submodule update --init --recursive && bash -eo pipefail -c "$BUILD")
+            (cd "$before" && { git submodule update --init --recursive || true; } && bash -eo pipefail -c "$BUILD")
           then by_default --before "$before"
           else echo "::warning::$BEFORE could not be built, so its failures count as new"
           fi >&2
+          # A build with shared outputs would take those of the base for up to date.
+          git ls-files -z --recurse-submodules | xargs -0r touch -ch -- || true
+        elif [ -n "$BEFORE" ]; then
+          echo "::notice::Old failures count as new without 'build'. Set it to 'true' if there is nothing to build" >&2
         fi
         # The change is built last, because a build may install its programs over those of the other.
         bash -eo pipefail -c "$BUILD"

@@ -143,14 +143,14 @@ class ShardRun {
     save();
     if (report_.canary.empty()) report_.canary = watch_canary(options_);
     if (build_.compiles) {
-    TRY(report_.regressions, run_stored_failures(options_));
-}
+      TRY(report_.regressions, run_stored_failures(options_));
+    }
     for (const Regression& each : report_.regressions) {
       if (each.failure) announce(each.file, *each.failure);
     }
     save();
     if (build_.compiles) run_seeds();
-    if (seeds() == 0) explain_lack_of_seeds();
+    if (seeds() == 0 || !build_.compiles) explain_lack_of_seeds();
     save();
     report_.artifacts = look_closer(options_, pool_, report_.scenarios, report_.artifacts);
     for (const Regression& each : report_.regressions) {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -12,6 +13,7 @@
 #include <optional>
 #include <sstream>
 
+#include "tools/common/files.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/workers/inputs.h"
@@ -78,6 +80,37 @@ struct Checkouts {
   }
 };
 
+// The scripts of a virtual environment have its path, so they differ in each checkout.
+bool is_script_of_environment(const std::filesystem::path& path) {
+  std::error_code ignored;
+  return std::filesystem::exists(path.parent_path().parent_path() / "pyvenv.cfg", ignored);
+}
+
+bool was_made_after(const std::string& path, const std::string& original) {
+  struct stat made = {};
+  struct stat written = {};
+  return stat(path.c_str(), &made) == 0 && stat(original.c_str(), &written) == 0 &&
+         made.st_ctime >= written.st_mtime;
+}
+
+bool is_executable_file(const std::string& path) {
+  std::string magic(4, 0);
+  return std::ifstream(path).read(magic.data(), std::ssize(magic)) && magic == "\177ELF";
+}
+
+// Compilers note their folder in a program, unless it is stripped.
+bool was_compiled_in_one(const std::string& path, const Checkouts& checkouts) {
+  const bool is_of_system = path.starts_with("/usr/") && !path.starts_with("/usr/local/");
+  if (is_of_system || !checkouts.is_outside(path) || !is_executable_file(path)) return false;
+  const Result<std::string> bytes = files::read(path);
+  const auto names = [&](const std::string& folder) {
+    const std::string alone = '\0' + folder.substr(0, folder.size() - 1);
+    return bytes->find(alone + '/') != std::string::npos ||
+           bytes->find(alone + '\0') != std::string::npos;
+  };
+  return bytes && names(checkouts.one) && !names(checkouts.other);
+}
+
 // A scenario file names its programs, and a baseline finds the files of a command.
 std::set<std::string> code_used_by(const ScenarioSpec& scenario, std::set<std::string> files) {
   files.merge(programs_of(scenario));
@@ -102,7 +135,7 @@ std::optional<std::string> installed_copy_among(const std::set<std::string>& use
   for (; !error && entry != end(entry); entry.increment(error)) {
     const std::string original = entry->path();
     const std::string name = entry->path().filename();
-    if (name.starts_with('.') || name == "node_modules" || name == "site-packages" ||
+    if (name == ".git" || name == "node_modules" || name == "site-packages" ||
         !checkouts.is_in_one(original + "/"))
       entry.disable_recursion_pending();
     for (auto [each, last] = by_name.equal_range(name); each != last; ++each) {
@@ -110,7 +143,8 @@ std::optional<std::string> installed_copy_among(const std::set<std::string>& use
       const bool is_installed =
           checkouts.is_outside(copy) || copy.find("/site-packages/") != copy.npos;
       const std::uintmax_t size = entry->file_size(ignored);
-      if (is_installed && size > 0 && size == fs::file_size(copy, ignored) &&
+      if (is_installed && was_made_after(copy, original) && size > 0 &&
+          size == fs::file_size(copy, ignored) &&
           digest_of_content(copy) == digest_of_content(original) &&
           checkouts.differs_in_other(original))
         return copy;
@@ -123,9 +157,10 @@ std::optional<std::string> installed_copy_among(const std::set<std::string>& use
 std::optional<std::string> code_of_one_among(const std::set<std::string>& used,
                                              const Checkouts& checkouts) {
   for (const std::string& path : used) {
-    if (checkouts.is_in_one(path) && path.find("/.", checkouts.one.size() - 1) == path.npos &&
+    if (checkouts.is_in_one(path) && !is_script_of_environment(path) &&
         checkouts.differs_in_other(path))
       return path;
+    if (was_compiled_in_one(path, checkouts)) return path;
   }
   return installed_copy_among(used, checkouts);
 }
@@ -144,9 +179,7 @@ std::optional<std::string> newer_program_among(const std::set<std::string>& used
     if (!checkouts.is_outside(path) || path.find("-packages/") != path.npos ||
         fs::last_write_time(path, ignored) <= built)
       continue;
-    std::string magic(4, 0);
-    if (std::ifstream(path).read(magic.data(), std::ssize(magic)) && magic == "\177ELF")
-      return path;
+    if (is_executable_file(path)) return path;
   }
   return std::nullopt;
 }

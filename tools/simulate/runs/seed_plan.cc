@@ -35,7 +35,7 @@ SeedPlan::SeedPlan(std::vector<scenarios::SuitePart> parts, Settings settings)
 // The first seed runs twice, so a plan for a time begins with the cheapest part. Running all tests
 // together may cost more than the share of a short gate, but must happen all the same.
 SeedPlan::Share& SeedPlan::next_share() {
-  const std::size_t latest_turn_of_all = settings_.is_counted ? 9 : 40;
+  const std::size_t latest_turn_of_all = settings_.is_counted ? 9 : 29;
   if (seeds_.size() == latest_turn_of_all && shares_.back().given == 0) return shares_.back();
   if (seeds_.empty() && !settings_.is_counted)
     return *std::ranges::min_element(shares_, {}, [](const Share& each) { return each.part.cost; });

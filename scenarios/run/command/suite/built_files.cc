@@ -82,8 +82,10 @@ BuiltFiles BuildWatch::caches() {
   std::optional<sim::DiskContent> content;
   for (const std::string& path : changed_) {
     const std::optional<std::string> source = source_of_bytecode(path);
+    // The folders above a file come with it, and a test may insist on making its own.
     const bool is_cache =
-        source ? !changed_.contains(*source) : path.find("/jest-transform-cache-") != path.npos;
+        source ? !changed_.contains(*source) && !changed_.contains(folder_above(*source))
+               : path.starts_with("/tmp/jest_") && path.find("/jest-transform-cache-") != path.npos;
     if (!is_cache || disk_.visible_file(name_on_disk(path)) == nullptr) continue;
     if (!content) content = disk_.visible_content();
     add(path, *content, files);

@@ -22,8 +22,8 @@ Suite::Suite(TestedCommand test, std::shared_ptr<KeptResults> kept)
 void Suite::make_first_baseline(const scenarios::ChangedLines& changes, const Run& run) {
   CommandState& state = whole_->state;
   if (std::exchange(has_baseline_, true)) return;
-  state.orders.survey = {
-      .changes = changes, .store = kept_->store.get(), .lists_tests = state.test.may_be_divided};
+  if (state.test.may_be_divided)
+    state.orders.survey = {.changes = changes, .store = kept_->store.get()};
   whole_->baseline =
       kept_->baseline(state, [&] { return make_baseline(state, &kept_->date, run); });
   state.adopt(whole_->baseline);
@@ -161,7 +161,16 @@ Suite::PartPtr Suite::make_part(PartKey key, const Run& run) {
                                              : list_of_files();
   const TestSelection selected = select_tests(list, program, key);
   part->tests = selected.whole_names;
-  if (key.names == 0 && program != nullptr) return with_baseline(part, run);
+  if (key.names == 0 && program != nullptr) {
+    // If programs work alone and fail together, that is their bug, and seeds must show it.
+    const auto works_alone = [&](const auto& each) {
+      return each.second == program || each.second->list.tests.empty() ||
+             part_for({each.first, 0}, run);
+    };
+    const bool works = with_baseline(part, run) || (all_at_once_ && program == &*all_at_once_ &&
+                                                    std::ranges::all_of(programs_, works_alone));
+    return works ? part : nullptr;
+  }
   const packaged::Program& command = part->state.test.program;
   const auto filtered =
       list.is_of_files

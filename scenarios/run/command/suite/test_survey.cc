@@ -2,10 +2,12 @@
 #include "scenarios/run/command/suite/test_survey.h"
 
 #include <algorithm>
+#include <fstream>
 #include <utility>
 
 #include "scenarios/run/command/test_filter.h"
 #include "sim/kernel/code/code_file.h"
+#include "sim/tripwire/tripwire.h"
 
 namespace keelson::programs {
 
@@ -15,11 +17,21 @@ constexpr std::string_view kStartOfGoroutine = "runtime.newproc";
 constexpr std::string_view kStartOfGoTest = "testing.tRunner";
 
 bool holds_code(const std::string& path, const sim::SimDisk& disk) {
-  constexpr const char* kNames[] = {"*.py",  "*.js", "*.[cm]js", "*.ts", "*.class",
-                                    "*.jar", "*.rb", "*.sh",     "*.a",  "*.wasm"};
+  constexpr const char* kNames[] = {"*.py",  "*.[jt]s", "*.[jt]sx", "*.[cm]js", "*.class",
+                                    "*.jar", "*.rb",    "*.sh",     "*.a",      "*.wasm",
+                                    "*.lua", "*.p[lm]", "*.php",    "*.go"};
   const sim::FileBytes* const file = disk.visible_file(path.substr(1));
-  return file != nullptr &&
-         (matches_any(path, kNames) || (file->size() > 4 && file->read(0, 4) == "\177ELF"));
+  if (file == nullptr) return false;
+  const Bytes start = file->read(0, std::min<std::uint64_t>(file->size(), 4));
+  return matches_any(path, kNames) || start == "\177ELF" || start.starts_with("#!");
+}
+
+// Other programs may be named like a test of Go, whose linker puts a note near the file's start.
+bool is_built_by_go(const std::string& path) {
+  const sim::TripwireLifted lifted;  // The program is an input of the run.
+  std::string start(8192, ' ');
+  std::ifstream(path).read(start.data(), std::ssize(start));
+  return start.find(std::string_view("\4\0\0\0Go\0\0", 8)) != start.npos;
 }
 
 }  // namespace
@@ -61,8 +73,9 @@ void TestSurvey::before_exec(const packaged::WatchedThread& thread,
   if (!order_.lists_tests || !order_.format.empty() || thread.program != "command" ||
       !processes_.is_started_by_launchers(thread.process) || processes_.has_run("ctest"))
     return;
-  const std::vector<std::string> more =
-      arguments_to_name_tests(thread.process.executable, arguments);
+  const std::string path(thread.process.executable);
+  if (path.ends_with(".test") && !processes_.has_run("go") && !is_built_by_go(path)) return;
+  const std::vector<std::string> more = arguments_to_name_tests(path, arguments);
   arguments.insert(arguments.end(), more.begin(), more.end());
   added_arguments_[thread.process.id] = more.size();
   survey_.has_added_arguments |= !more.empty();

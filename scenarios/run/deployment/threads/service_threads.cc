@@ -2,8 +2,10 @@
 #include "scenarios/run/deployment/threads/service_threads.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "scenarios/run/deployment/threads/hang_report.h"
 #include "scenarios/stage/clean_stop.h"
@@ -55,9 +57,13 @@ std::optional<std::uint64_t> ServiceThreads::calls_of_loop(const sim::Machine& m
 // A correct service may spin until a timeout, or for as long as a fault lasts.
 void ServiceThreads::on_loop(const sim::Machine& machine, int thread, Duration length) {
   scenarios::RunContext& context = deployment_.context();
+  const std::uint64_t operations = context.report.evidence().operations;
+  if (std::exchange(operations_, operations) != operations && is_looping(machine.name()))
+    answered_at_ = context.world.now();
   last_loops_[machine.name()] = context.world.now();
   const Duration longest = std::chrono::seconds(30) + deployment_.system().longest_fault;
-  if (length < longest || context.report.failed()) return;
+  const bool serves = answered_at_ && context.world.now() - *answered_at_ < longest;
+  if (length < longest || serves || context.report.failed()) return;
   context.fail(scenarios::promise::kStuck, "a service loops",
                fmt::format("thread {} of {} has looped over system calls for {}, without waiting "
                            "and without moving data to or from a file or the network",
@@ -71,8 +77,15 @@ bool ServiceThreads::is_looping(const std::string& machine) const {
 
 void ServiceThreads::wait_for_loops() {
   const auto loops = [this](const auto& each) { return is_looping(each.first); };
-  while (std::ranges::any_of(last_loops_, loops)) {
+  while (!answered_at_ && std::ranges::any_of(last_loops_, loops)) {
     if (!deployment_.context().run_for(std::chrono::milliseconds(100))) return;
+  }
+  for (const auto& [name, at] : last_loops_) {
+    if (!is_looping(name) || deployment_.context().report.failed()) continue;
+    const HangReport report(deployment_.machine(name), [](const auto&) { return true; });
+    deployment_.context().report.warn(fmt::format(
+        "a thread of {} loops over system calls, and was slowed down; its threads are in: {}", name,
+        fmt::join(report.explain().functions, ", ")));
   }
 }
 

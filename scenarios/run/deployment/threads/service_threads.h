@@ -20,7 +20,8 @@ class ServiceThreads final : private packaged::LoopWatcher {
 
   // Call it before each program starts.
   void prepare(const sim::Machine& machine);
-  // Lets the world run until no service loops, or until a loop has failed the run.
+  // Lets the world run until no service loops, or until a loop has failed the run. If clients
+  // were answered beside the loop, it only warns.
   void wait_for_loops();
   // Call it when the run has ended, while its machines are up. It may let the world run.
   // With `is_service_down`, the failure has a likelier cause than the threads of the others.
@@ -42,6 +43,9 @@ class ServiceThreads final : private packaged::LoopWatcher {
   std::optional<SlowPlaces> slow_;
   std::optional<SpuriousWakeUps> wake_ups_;
   std::map<std::string, sim::TrueTime> last_loops_;  // A thread of the machine last looped then.
+  // The run had so many operations at the last call of a loop, and has last had a new one then.
+  std::uint64_t operations_ = 0;
+  std::optional<sim::TrueTime> answered_at_;
 };
 
 }  // namespace keelson::programs
