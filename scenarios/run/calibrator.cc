@@ -36,6 +36,10 @@ void Calibrator::calibrate(const Run& run) {
   std::vector<scenarios::Finding> found = system_.recorder->found();
   for (scenarios::Finding& each : found) {
     each.signs.erase(scenarios::Sign::trial);
+    // If no server took over, the others have waited far longer than in any storm.
+    const auto& lost = calibration_.vital_machines;
+    each.note(scenarios::Sign::trial,
+              !lost.empty() && std::ranges::count(each.facts.machines, lost.back()) == 0);
     each.note(
         scenarios::Sign::trial,
         !is_asked_for || !scenarios::promise_has(each.oracle, scenarios::PromiseRow::of_process));

@@ -47,7 +47,8 @@ class Hearing {
     constexpr std::string_view kPromises[] = {promise::kProgram, promise::kAssertion,
                                               promise::kNeverPrinted, promise::kCommand};
     return policy_.stops_at_disk_error && has(Sign::disk_error) && !has(Sign::memory_error) &&
-           std::ranges::count(kPromises, finding_.oracle) > 0;
+           (std::ranges::count(kPromises, finding_.oracle) > 0 ||
+            (has(Sign::gave_up) && has(Sign::blames_disk)));
   }
 
   bool refuses_damage() const {

@@ -20,7 +20,7 @@ auto rank_to_show(const Finding& finding) {
                     finding.fails_anyway, finding.effort, !finding.is_first, finding.seed);
 }
 
-// Two shards may have answered a question differently. The answer that leaves it red counts.
+// Later seeds share the answers. Of two different answers, the one that leaves it red counts.
 auto rank_to_keep(const Finding& finding) {
   const bool is_examined = finding.answered.contains(Question::diagnosis) ||
                            finding.answered.contains(Question::earlier_build);
@@ -71,7 +71,17 @@ void Ledger::add(const std::vector<Finding>& findings) {
 void Ledger::add(const Ledger& other) {
   const Book& more = other.book_;
   book_.seen += more.seen;
-  for (const auto& [key, finding] : more.findings) enter(finding);
+  for (const auto& [key, finding] : more.findings) {
+    // What one shard has shown does not excuse the seeds of another.
+    const auto known = book_.findings.find(key);
+    const bool differs =
+        known != book_.findings.end() && known->second.is_excused() != finding.is_excused();
+    Finding red = differs && finding.is_excused() ? known->second : finding;
+    enter(finding);
+    if (!differs) continue;
+    red.seeds = known->second.seeds;
+    known->second = std::move(red);
+  }
   for (const auto& [keys, seeds] : more.runs) book_.runs[keys] += seeds;
   book_.too_frequent.insert(more.too_frequent.begin(), more.too_frequent.end());
   book_.as_frequent_before.insert(more.as_frequent_before.begin(), more.as_frequent_before.end());
@@ -178,7 +188,7 @@ Ledger::Totals Ledger::totals() const {
     (finding.is_excused() ? totals.excused[rule] : totals.red) += finding.seeds;
     if (!finding.is_excused() || finding.origin != Origin::seed) continue;
     if (finding.has(Sign::ends_run) && finding.is_first) totals.ended += finding.seeds;
-    if (rule == Rule::accept) continue;  // The evidence of each run counts those entries.
+    if (!finding.oracle.empty()) continue;  // An earlier release has counted it, without its runs.
     for (const std::string& entry : finding.decision.entries)
       totals.by_entry[entry] += finding.seeds;
   }
@@ -193,11 +203,16 @@ void Ledger::count_seeds(Totals& totals) const {
   for (const auto& [keys, seeds] : book_.runs) {
     const Finding* red = nullptr;
     bool has_bug = false;
+    std::set<std::string> entries;
     for (const std::string& key : keys) {
       const Finding& finding = book_.findings.at(key);
       if (red == nullptr && !finding.is_excused()) red = &finding;
       has_bug |= accepts_bug(finding.decision.rule);
+      // The evidence of each run counts the entries of a scenario file.
+      if (finding.decision.rule != Rule::accept && !finding.oracle.empty())
+        entries.insert(finding.decision.entries.begin(), finding.decision.entries.end());
     }
+    for (const std::string& entry : entries) totals.by_entry[entry] += seeds;
     if (red == nullptr) {
       totals.accepted += has_bug ? seeds : 0;
       continue;

@@ -11,6 +11,16 @@
 
 namespace keelson::scenarios {
 
+namespace {
+
+// A program in C++ may have set an excuse of its own, which only a copy of its report still has.
+bool is_excused_by_caller(Report report, const Failure& failure) {
+  report.fail(failure.oracle, Finding(failure).kind(), failure.message, failure.at, failure.facts);
+  return !report.failed();
+}
+
+}  // namespace
+
 void Recorder::begin(RunContext& context, Policy policy, std::function<void(Finding&)> observe) {
   context_ = &context;
   policy_ = std::move(policy);
@@ -20,12 +30,17 @@ void Recorder::begin(RunContext& context, Policy policy, std::function<void(Find
   identities_.clear();
   for (const auto& entry : policy_.accepted)
     context.report.evidence().accepted[label_of(entry)] = 0;
-  context.report.set_excuse([this, observe = std::move(observe)](const Failure& failure) {
-    if (is_failing_run_) return false;
-    Finding finding(failure);
-    observe(finding);
-    return may_go_on_after(decided(std::move(finding)));
-  });
+  context.report.set_excuse(
+      [this, observe = std::move(observe), given = context.report](const Failure& failure) {
+        if (is_excused_by_caller(given, failure)) {
+          ending_.reset();
+          return true;
+        }
+        if (is_failing_run_) return false;
+        Finding finding(failure);
+        observe(finding);
+        return may_go_on_after(decided(std::move(finding)));
+      });
 }
 
 Finding Recorder::decided(Finding finding) const {

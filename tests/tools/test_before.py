@@ -6,6 +6,7 @@ import pytest
 
 from tests.scenarios.programs.harness_support import NEEDS_X86, command_line  # noqa: F401
 from tests.tools.suite_support import LIST, build_suite, gate_flags, gate_over
+from tests.tools.test_one_verdict import COIN
 from tests.tools.test_verdicts import CLIENT
 
 pytestmark = NEEDS_X86
@@ -56,10 +57,10 @@ def test_the_failure_of_a_server_is_searched_for_too(sim):
     for folder, words in (sim.folder, "one"), (sim.folder / "old", "one"), (sim.folder / "other", "two"):
         folder.mkdir(exist_ok=True)
         (folder / "my.toml").write_text(scenario)
-        (folder / "serve").write_text(f"#!/bin/sh\necho FATAL {words}\nexec sleep 1000\n")
+        (folder / "serve").write_text(f"#!/bin/sh\n{COIN} && echo FATAL {words}\nexec sleep 1000\n")
         (folder / "serve").chmod(0o755)
-    gate = (*gate_flags(2), "--no-controls", "--search", "200ms", "--scenario", "my.toml", "--before")
-    assert "also before this change" in sim(*gate, "old", expect=4).stdout  # No run has checked anything.
+    gate = (*gate_flags(6), "--no-controls", "--search", "200ms", "--scenario", "my.toml", "--before")
+    assert "also before this change" in sim(*gate, "old").stdout
     assert "not found before this change" in sim(*gate, "other", expect=1).stdout
 
 

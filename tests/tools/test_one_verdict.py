@@ -38,11 +38,11 @@ WRITER = '[[machine.service]]\nname = "writer"\n' + shell(UNTIL_ERROR + "exec sl
 ENDS = {
     "an exit at the error": (server(UNTIL_ERROR + "exit 1"), "disk_error"),
     "its exception": (server(UNTIL_ERROR + TRACEBACK % "OSError: Input/output error"), "disk_error"),
-    "another exception": (server(UNTIL_ERROR + TRACEBACK % "NameError: log"), None),
+    "another exception": (server(UNTIL_ERROR + TRACEBACK % "NameError: disk"), None),
     "a panic": (server(UNTIL_ERROR + "echo panic: no log; exit 2"), None),
     "a panic that may stop": (server(UNTIL_ERROR + "echo panic: no log; exit 2") + STOP, "stop"),
     "a nil pointer": (server(UNTIL_ERROR + "echo panic: runtime error: nil pointer; exit 2") + STOP, None),
-    "a double free": (server(UNTIL_ERROR + "echo 'free(): double free'; kill -ABRT $$") + STOP, None),
+    "a double free": (server(UNTIL_ERROR + "echo 'free(): double free'; echo bye; kill -ABRT $$") + STOP, None),
     "a division by zero": (server(UNTIL_ERROR + "kill -FPE $$") + STOP, None),
     "another process": (server(UNTIL_ERROR + "sh -c 'kill -ABRT $$'") + STOP, None),
     "the next start": (server(UNTIL_ERROR + "exit 0", later="kill -ABRT $$") + STOP, None),
@@ -85,6 +85,17 @@ def test_a_failed_baseline_is_red_until_it_is_accepted(sim):
 def test_the_steps_behind_an_accepted_test_did_not_hold(sim):
     (sim.folder / "Makefile").write_text("check:\n\t@echo 'not ok 1 - a'; exit 1\n\tfalse\n")
     assert "later steps of it had no turn" in sim("run", "--accept", "a", "--", "make").stdout
+
+
+def test_an_accepted_test_hides_no_crash_of_another_step(sim):
+    (sim.folder / "Makefile").write_text("check: a b\na:\n\t@echo 'not ok 1 - a'; exit 1\nb:\n\t@kill -SEGV $$$$\n")
+    assert "SIGSEGV" in sim("run", *QUICK, "--accept", "a", "--", "make", "-k", expect=1).stdout
+
+
+def test_an_excused_crash_shows_no_secret(sim):
+    script = "echo $API_TOKEN; sh -c 'kill -ABRT $$'; true"
+    text = sim("run", "--json", "--env", "API_TOKEN=opensesame", "--", "sh", "-c", script).stdout
+    assert "SIGABRT" in text and "opensesame" not in text
 
 
 def test_a_control_spares_a_system_that_need_not_bear_disk_errors(sim):

@@ -53,10 +53,17 @@ class CommandWatch final : public LastCrash {
   void after_call(packaged::Caller& caller) override {
     const CommandProcesses::Known& process = processes.meet(caller.process);
     ++calls;
+    if (process.has_working_ancestor) started_by_tests.insert(process.name);
     if (on_call) on_call();
     if (survey != nullptr)
       survey->on_call(caller.thread_id, process.is_tool, requests->draws.size());
     if (races != nullptr) races->after_call(caller, process);
+  }
+  void on_process_crash(const packaged::ProcessCrash& crash) override {
+    LastCrash::on_process_crash(crash);
+    if (started_by_tests.contains(plain_file_name(crash.executable))) return;
+    crashed_steps.emplace_back(scenarios::promise::kCommand, kind_of(crash, ""),
+                               "in the command, " + last_crash, facts_of_crash);
   }
   bool watches_file_calls() const override { return power_loss != nullptr; }
   void on_file_call(const packaged::FileCall& call, bool is_after) override {
@@ -86,6 +93,8 @@ class CommandWatch final : public LastCrash {
   std::uint64_t writes = 0;
   std::uint64_t calls = 0;
   std::set<std::string> xml_files;
+  std::set<std::string> started_by_tests;  // A test may crash these programs on purpose.
+  std::vector<scenarios::Finding> crashed_steps;
 };
 
 bool has_only_shared_faults(const System& system) {
@@ -278,12 +287,28 @@ class CommandRun final : public Extension {
            .facts_of_crash = watch_->facts_of_crash,
            .is_silent_since_reset = is_silent_since_reset(deployment_, test_.machine, started_at_),
            .has_steps = watch_->processes.has_steps()});
+      if (result.exit_code != 0) record_crashed_steps();
     }
     has_finished_ = result.succeeded();
     if (has_verdict && power_loss_ && !context_.report.failed()) power_loss_->on_exit();
     // Without a check, a command that a fault has ended is tried again.
     is_over_ = has_verdict || test_.check;
     if (is_over_) deployment_.end_storm();
+  }
+
+  // A failed test explains the exit code of `make -k`, which then hides the crash of another step.
+  void record_crashed_steps() {
+    const CommandProcesses& processes = watch_->processes;
+    if (record_.tests.failed.empty() || record_.all_failures.have_ended_run ||
+        !processes.has_steps() || processes.has_run("ctest"))
+      return;
+    for (scenarios::Finding& step : watch_->crashed_steps) {
+      step.note(scenarios::Sign::tested_command);
+      step.is_unfinished = true;
+      step.fails_anyway = orders_.earlier.of_baseline.contains(step.fingerprint);
+      step = orders_.earlier.recorder->record(step);
+      if (!step.is_excused()) record_.failures.emplace(step.fingerprint, step);
+    }
   }
 
   void complete_record() {

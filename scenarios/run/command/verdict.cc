@@ -115,7 +115,6 @@ Finding failure_of_whole(const Ending& ending, const TestedCommand& test) {
                                   has_run_into_limit(result.output, ending.was_waiting));
   if (is_late(result) || ending.promise == scenarios::promise::kCheck) return whole;
   whole.signs.merge(signs_in(result.output, result.exit_code));
-  whole.note(Sign::gave_up, test.check && !whole.is_unfinished);  // The check is the test then.
   whole.note(Sign::disk_error, result.had_disk_error);
   const std::optional<bool>& is_silent = ending.is_silent_since_reset;
   whole.note(Sign::reset, is_silent && (*is_silent || ends_with_network_error(result.output)));
@@ -153,6 +152,10 @@ Finding failure_of_test(const TestResults::Test& test, const Ending& ending, Cau
   finding.symptom = symptom_in(test.output);
   finding.note(Sign::timed_out, has_run_into_limit(test.output, test.was_waiting));
   finding.note(Sign::reset, passes_on_reset(test, ending));
+  if (scenarios::Signs said = signs_in(test.output); said.contains(Sign::blames_disk)) {
+    finding.signs.merge(said);
+    finding.note(Sign::disk_error, ending.result.had_disk_error);
+  }
   finding.note(Sign::inside_command, ending.result.succeeded() && !test.was_retried);
   return finding;
 }
@@ -235,6 +238,7 @@ AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& t
     each.facts.clean(cleaned);
     for (std::string* const text : {&each.fingerprint, &each.message}) *text = cleaned(*text);
     each.note(Sign::tested_command);
+    each.note(Sign::gave_up, test.check && !is_check && !each.is_unfinished);
     each.note(Sign::ends_run, test.check && !is_check);
     each.note(Sign::may_end_steps, ending.has_steps && !has_succeeded);
   }

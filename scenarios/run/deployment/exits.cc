@@ -54,16 +54,9 @@ constexpr std::string_view kMemoryMarks[] = {"double free",
                                              "outofboundsexception",
                                              "stack overflow"};
 
-constexpr std::string_view kDiskMarks[] = {"input/output error",
-                                           "i/o error",
-                                           "no space left",
-                                           "eio",
-                                           "enospc",
-                                           "disk",
-                                           "oserror",
-                                           "ioerror",
-                                           "ioexception",
-                                           "syncfailed"};
+constexpr std::string_view kDiskMarks[] = {
+    "input/output error", "i/o error", "no space left", "disk is full",       "eio:", "enospc",
+    "oserror:",           "ioerror:",  "ioexception:",  "syncfailedexception"};
 
 // An exception comes from the network if the name of its type has one of these,
 constexpr std::string_view kNetworkTypes[] = {
@@ -178,11 +171,15 @@ scenarios::Signs signs_in(std::string_view last_words, int exit_code) {
   const auto is_by = [&](std::initializer_list<int> signals) {
     return std::ranges::count(signals, exit_code - 128) > 0;
   };
+  std::string last_lines = error;  // A handler of the signal may have printed a few more.
+  for (const std::string& line :
+       last_lines_in(last_words, exit_code == 0 || exit_code > 128 ? 100 : 1))
+    last_lines += "\n" + line;
   scenarios::Finding read;
   read.note(Sign::uncaught, is_uncaught);
   read.note(Sign::admits_bug, admits_bug(reason) || is_by({SIGABRT, SIGILL, SIGTRAP}));
-  read.note(Sign::memory_error, has_any(in_lower_case(error + "\n" + last_line), kMemoryMarks) ||
-                                    is_by({SIGSEGV, SIGBUS, SIGFPE}));
+  read.note(Sign::memory_error,
+            has_any(in_lower_case(last_lines), kMemoryMarks) || is_by({SIGSEGV, SIGBUS, SIGFPE}));
   read.note(Sign::blames_disk, has_any(in_lower_case(error), kDiskMarks));
   read.note(Sign::blames_network,
             is_uncaught ? is_network_exception(error) : has_any(in_lower_case(error), kPeerMarks));
@@ -205,7 +202,10 @@ void report_exit(scenarios::RunContext& context, const ErrorExit& exit, const Sy
   finding.note(Sign::exit);
   finding.note(Sign::after_fault, exit.follows_fault);
   finding.note(Sign::may_retry_start, exit.service.may_exit_at_start);
-  if (record_finding(context, system, finding) != scenarios::Rule::restart) return;
+  const scenarios::Rule rule = record_finding(context, system, finding);
+  // Without a signal, only the moment says that an action has stopped it.
+  const bool is_unsure = rule == scenarios::Rule::action && !finding.has(Sign::killed);
+  if (rule != scenarios::Rule::restart && !is_unsure) return;
   if (exit.service.restart == Restart::never) {
     context.report.warn(fmt::format(
         "{}{}. It has no restart policy, so it stayed down until the storm ended.", what, gist));

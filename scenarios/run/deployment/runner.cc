@@ -13,6 +13,7 @@
 #include "scenarios/run/deployment/recording.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
+#include "scenarios/stage/secrets.h"
 #include "sim/kernel/container.h"
 #include "sim/kernel/tracing/abilities.h"
 
@@ -61,6 +62,17 @@ packaged::Program kernel_settings(const Host& host, const System& system) {
   for (const Host& other : system.machines) add_names(other);
   for (const Client& client : system.clients) add_names(client.host);
   return settings;
+}
+
+// A tested command gets variables of the caller, which no report may show.
+void hide_secrets(const Host& host, scenarios::Finding& finding) {
+  if (!finding.has(scenarios::Sign::inside_command)) return;
+  const auto cleaned = [&](std::string_view text) {
+    return scenarios::without_secrets(std::string(text), host.program.environment);
+  };
+  finding.facts.clean(cleaned);
+  finding.message = cleaned(finding.message);
+  finding.fingerprint = cleaned(finding.fingerprint);
 }
 
 }  // namespace
@@ -117,6 +129,9 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
   const sim::TrueTime now = context_.world.now();
   if (exit.status != 0) unsupported_.on_failed_program(host.name, last_line, now);
   if (printed.sanitizer_reported_at() > crashed_at) crashed_at = printed.sanitizer_reported_at();
+  // A parent that panics after its child's crash has a failure of its own.
+  if (crashed_at && signs_in(printed.within(kAftermath)).contains(scenarios::Sign::admits_bug))
+    crashed_at.reset();
   return {.exit_code = exit.status,
           .last_line = std::move(last_line),
           .is_excused = crashed_at && now - *crashed_at <= kAftermath && !context_.report.failed(),
@@ -149,6 +164,7 @@ void Runner::report_crash(const Host& host, const packaged::ProcessCrash& crash,
                crash.signal != "SIGABRT" && crash.signal != "SIGILL" && crash.signal != "SIGTRAP");
   finding.note(Sign::disk_error, is_recent(crash.disk_error_at, context_.world.now(), system_));
   finding.note(Sign::inside_command, system_.may_crash && system_.search && host.services.empty());
+  hide_secrets(host, finding);
   if (record_finding(context_, system_, std::move(finding)) == scenarios::Rule::none)
     return unsupported_.on_failed_program(host.name, last_line, context_.world.now());
   printed.forget();  // Its words must not make the next crash look like this one.

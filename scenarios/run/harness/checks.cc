@@ -13,6 +13,8 @@
 #include "scenarios/run/deployment/storm/aimed_resets.h"
 #include "scenarios/run/harness/json_lines.h"
 #include "scenarios/stage/printed_text.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/machine.h"
 
 namespace keelson::programs {
 
@@ -41,10 +43,15 @@ std::shared_ptr<RunningCommand> start_check(Deployment& deployment, const std::s
         facts_of_command(name, machine, result.output), signs_in(result.output, result.exit_code));
     const std::optional<bool> is_silent = is_silent_since_reset(deployment, machine, began);
     finding.note(Sign::gave_up);
-    finding.note(Sign::disk_error, result.had_disk_error);
+    // A server beside it may have answered with its own error.
+    const bool relays_error = finding.has(Sign::blames_disk) &&
+                              deployment.machine(machine).disk().last_error_at() >= began;
+    finding.note(Sign::disk_error, result.had_disk_error || relays_error);
+    const bool may_stop = deployment.system().tolerates.stops_at_disk_error;
     finding.note(Sign::reset, is_silent && (*is_silent || ends_with_network_error(result.output)));
     // The caller records every other failure, in the words that users' entries know.
-    if (const Rule rule = decide(finding, {}).rule; rule != Rule::none) {
+    if (const Rule rule = decide(finding, {.stops_at_disk_error = may_stop}).rule;
+        rule != Rule::none) {
       (void)record_finding(deployment.context(), deployment.system(), finding);
       result.end = CommandResult::End::cancelled;
       result.passed_on_error = rule == Rule::reset;

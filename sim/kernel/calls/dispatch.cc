@@ -77,7 +77,9 @@ void note_disk_error(Thread& thread, const Arguments& call, Outcome outcome, sim
                                   SYS_pwritev2, SYS_sendfile, SYS_io_submit, SYS_copy_file_range};
   sim::Machine& machine = thread.kernel.machine;
   const std::optional<sim::TrueTime> error_at = machine.disk().last_error_at();
-  if (!error_at) return;
+  // A whole write may have waited for a pipe or a socket, while another program got the error.
+  if (!error_at || (call.number == SYS_write && outcome == static_cast<Outcome>(call.values[2])))
+    return;
   if (outcome == -EIO || outcome == -ENOSPC ||
       (*error_at >= began && std::ranges::count(kQuietCalls, call.number) > 0))
     thread.process.disk_error_at = thread.process.job.disk_error_at = machine.world().now();

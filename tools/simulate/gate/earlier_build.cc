@@ -207,7 +207,7 @@ sim::Rate EarlierBuild::measure(const std::string& what, std::uint64_t like, sim
   const std::uint64_t first = like + 1 + then.runs;
   const TimeLimit limit(time_left_ms() / 2);
   OrderedRuns runs(pool_);
-  runs.set_budget(options_.search_ms.value_or(kSearchMsBefore));
+  runs.set_budget(kSearchMsBefore);
   const auto job = [&](std::size_t nth) {
     return job_of(scenarios::seed_in_part_of(like, first + nth));
   };
@@ -217,7 +217,9 @@ sim::Rate EarlierBuild::measure(const std::string& what, std::uint64_t like, sim
   };
   if (!goes_on()) return then;
   runs.run(job, [&](std::size_t, const Outcome& outcome) {
-    const bool has_it = std::ranges::any_of(findings_of(outcome), [&](const Finding& each) {
+    std::vector<Finding> found = findings_of(outcome);
+    (void)review_run(found, options_.policy);  // An earlier release ignores the job's policy.
+    const bool has_it = std::ranges::any_of(found, [&](const Finding& each) {
       return each.origin == scenarios::Origin::seed && is_it(each);
     });
     then = {then.failed + (has_it ? 1 : 0), then.runs + 1};
@@ -278,10 +280,7 @@ void EarlierBuild::examine(Summary& summary) {
   for (const Finding& each : findings) {
     scenarios::EarlierResult result = each.before;
     if (!each.is_excused()) {
-      // If it ends every run here too, the gate is vacuous.
-      const bool ends_all =
-          each.has(scenarios::Sign::ends_run) && each.is_first && each.seeds == summary.seeds;
-      result = {.can_pass = ends_all || can_pass(each), .runs = searched_runs_[each.fingerprint]};
+      result = {.can_pass = can_pass(each), .runs = searched_runs_[each.fingerprint]};
       const TimeLimit limit(time_left_ms() * kPercentToSearchBefore / 100);
       result.is_found = is_old(each) && needs_same_faults(each);
     }

@@ -19,6 +19,7 @@ using scenarios::Ledger;
 using scenarios::Rule;
 
 constexpr std::size_t kExcusesShown = 8;
+constexpr std::uint64_t kRunsToCompare = 100;
 
 std::vector<Finding> excused_by(const Ledger& ledger, Rule rule) {
   return ledger.all([rule](const Finding& each) { return each.decision.rule == rule; });
@@ -131,6 +132,15 @@ std::string excuses_as_text(const Summary& summary) {
   for (const auto& [entry, seeds] : also_before(ledger))
     lines.push_back(
         fmt::format("  also before this change: {}: {}\n", entry, counted(seeds, "seed")));
+  for (const Finding& each : excused_by(ledger, Rule::before)) {
+    const scenarios::EarlierResult& before = each.before;
+    // This holds if more runs there could still have shown a rise.
+    if (before.then.runs < kRunsToCompare &&
+        scenarios::is_far_more_frequent(before.now, {before.then.failed, kRunsToCompare},
+                                        before.is_divided))
+      lines.push_back("  warning: no time was left to compare the rate of " + each.fingerprint +
+                      "\n");
+  }
   for (const std::string& entry : ledger.book().as_frequent_before)
     lines.push_back(
         fmt::format("  more frequent than listed, also before this change: {}\n", entry));

@@ -61,6 +61,7 @@ struct InFlight {
   std::uint64_t number = 0;  // Its position among the jobs.
   WallClock::time_point began = {};
   std::optional<Job> next = {};  // If set, `job` only shows the lines that run without faults.
+  bool only_stores = false;      // The run is made only for its .repro file.
 };
 
 using Runs = CampaignOptions::Runs;
@@ -215,12 +216,14 @@ class Campaign {
   // a new failure explained, and one that records its failures wants many seeds.
   std::int64_t reserve_for_failures_ms() const {
     constexpr std::int64_t kRunsToExplain = 150;
-    if (!has_work_after_seeds_ && policy_.has_earlier_build)
-      return std::min(time_ms_ / 10 + options_.start_of_earlier_build_ms, time_ms_ / 3);
+    const std::int64_t start_ms =
+        std::max(options_.start_of_earlier_build_ms, longest_run_ns_ / 1'000'000);
+    const std::int64_t to_ask = policy_.has_earlier_build ? time_ms_ / 10 + start_ms : 0;
+    if (!has_work_after_seeds_ && to_ask > 0) return std::min(to_ask, time_ms_ / 3);
     if (!has_work_after_seeds_) return policy_.accepts_timing_assumptions() ? time_ms_ / 7 : 0;
     const bool has_excuses = policy_.has_earlier_build || !policy_.list.empty();
     const std::int64_t needed = kRunsToExplain * cheapest_failure_ns_.value_or(0) / 1'000'000;
-    return std::clamp<std::int64_t>(has_excuses && options_.explain_ms != 0 ? needed : 0,
+    return std::clamp<std::int64_t>(to_ask + (has_excuses && options_.explain_ms != 0 ? needed : 0),
                                     time_ms_ / 3, time_ms_ * 4 / 5);
   }
 
@@ -289,13 +292,14 @@ class Campaign {
       summary_of(outcome.scenario).add_lines(std::exchange(outcome.line_coverage, std::nullopt));
     }
     if (done.next) return start(worker, {.job = *done.next, .first = {}, .number = done.number});
-    if (!done.job.repro_path.empty()) return on_repro_written(done, outcome);
+    if (done.only_stores) return on_repro_written(done, outcome);
     if (outcome.is_cut_off) return on_cut_off(done);
     if (!done.first) processor_ns_[outcome.scenario.name()] += outcome.processor_ns;
     longest_run_ns_ = std::max(longest_run_ns_, since_ns(done.began));
     if (!outcome.discarded.empty() || !outcome.skipped.empty()) return on_outcome_(outcome);
     if (!done.first && needs_second_run(outcome, done.number)) {
       done.job.may_print = done.job.wants_needs = false;
+      if (needs_repro(outcome, done.number)) done.job.repro_path = repro_path_of(outcome);
       done.first = std::move(outcome);
       done.first_worker = worker;
       if (options_.runs == Runs::twice_in_one_process) return start(worker, std::move(done));
@@ -306,6 +310,7 @@ class Campaign {
     if (done.first && (was_lost(*done.first) || was_lost(outcome))) {
       if (was_lost(outcome)) outcome = *done.first;
       done.first.reset();
+      done.job.repro_path.clear();
     }
     if (done.first && !are_alike(*done.first, outcome)) {
       summary.divergences.push_back(
@@ -319,10 +324,12 @@ class Campaign {
     if (done.first && done.first->failure) outcome = *done.first;  // Only that one has its needs.
     if (!done.first && options_.runs != Runs::once) ++summary.seeds_run_once;
     failed_ = failed_ || (outcome.failure && ends_search(outcome));
+    if (!done.job.repro_path.empty()) return on_repro_written(done, outcome);
     if (!needs_repro(outcome, done.number)) return count(outcome);
     // The failure is counted, and so printed, when its file is there.
     done.job.may_print = false;
     done.job.wants_needs = false;
+    done.only_stores = true;
     done.job.repro_path = repro_path_of(outcome);
     done.first = std::move(outcome);
     start(worker, std::move(done));

@@ -102,6 +102,17 @@ void spare_servers_without_data(ControlResults& results) {
   }
 }
 
+// A control restarts all servers at once, which the file may not ask them to survive.
+void record_trial(const Outcome& undamaged, scenarios::Ledger& ledger) {
+  std::vector<scenarios::Finding> found = findings_of(undamaged);
+  for (scenarios::Finding& each : found) {
+    each.origin = scenarios::Origin::extra_run;
+    each.note(scenarios::Sign::trial);
+  }
+  (void)review_run(found, {});
+  if (undamaged.failure && found.front().is_excused()) ledger.add(found);
+}
+
 }  // namespace
 
 Job job_without_faults(const Job& seed) {
@@ -133,6 +144,8 @@ void run_controls(WorkerPool& pool, Summary& summary, const RunTimes& times) {
     jobs.push_back(job_for_control(summary.scenario, position, times, false));
   }
   const std::vector<Outcome> outcomes = run_all(pool, jobs, "controls");
+  for (const auto& [restarts, position] : undamaged_jobs)
+    record_trial(outcomes[position], summary.ledger);
   auto next = outcomes.begin();
   for (const scenarios::Control& control : controls) {
     const Outcome damaged = control.excuse.empty() ? *next++ : Outcome();

@@ -196,6 +196,13 @@ Result<Outcome> outcome_from_json(const std::string& line) {
   if (const json::value* const found = object.if_contains("found")) {
     outcome.found = json::value_to<decltype(outcome.found)>(*found);
     outcome.diagnoses = json::value_to<decltype(outcome.diagnoses)>(object.at("diagnoses"));
+  } else if (const json::value* const known = object.if_contains("known")) {
+    // A worker of 0.8.0 or before has read the list itself.
+    for (const auto& entry : known->as_object()) {
+      scenarios::Finding& met = outcome.found.emplace_back();
+      met.fingerprint = entry.key();
+      met.decision = decide(met, {.list = {{met.fingerprint}}});
+    }
   }
   for (const auto& [kind, count] : object.at("faults").as_object()) {
     outcome.faults[std::string(kind)] = {
