@@ -121,7 +121,7 @@ void add_explain_flag(cli::Command& command, std::optional<std::int64_t>& ms) {
     return {};
   };
   command.add_parsed("--explain TIME", store, "Processor time to find the causes of failures")
-      .by_default("1.5 times that of the seeds, and 30s for the first");
+      .by_default("2/3 of that of the seeds, and 30s for the first");
 }
 
 void add_scenario_flags(cli::Command& command) {

@@ -82,6 +82,7 @@ std::string likeliest_error(const std::vector<std::string>& lines) {
 // A type is named like an error, or its value is in a list, as in "[Empty(), Overdrawn(3)]".
 // Runners shorten long values, and a name that has lost its start does not count.
 void add_types_of_errors(const std::string& line, std::set<std::string>& types) {
+  if (line.find(" ['") != line.npos) types.insert("text");
   for (std::size_t begin = 0, end = 0; begin < line.size(); begin = ++end) {
     while (end < line.size() && (std::isalnum(line[end] & 0xff) != 0 || line[end] == '_')) ++end;
     const std::string name = line.substr(begin, end - begin);

@@ -64,6 +64,13 @@ packaged::Program kernel_settings(const Host& host, const System& system) {
   return settings;
 }
 
+// True if a parent ends with an exception or a panic that is not about the crash of its child.
+bool has_own_error(const std::string& words) {
+  const std::string reason = scenarios::reason_in(words).words;
+  const auto says = [&](const char* word) { return reason.find(word) != reason.npos; };
+  return !reason.empty() && !says("SIG") && !says("signal") && !says("exit status");
+}
+
 // A tested command gets variables of the caller, which no report may show.
 void hide_secrets(const Host& host, scenarios::Finding& finding) {
   if (!finding.has(scenarios::Sign::inside_command)) return;
@@ -128,10 +135,8 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
   }
   const sim::TrueTime now = context_.world.now();
   if (exit.status != 0) unsupported_.on_failed_program(host.name, last_line, now);
+  if (crashed_at && has_own_error(printed.within(kAftermath))) crashed_at.reset();
   if (printed.sanitizer_reported_at() > crashed_at) crashed_at = printed.sanitizer_reported_at();
-  // A parent that panics after its child's crash has a failure of its own.
-  if (crashed_at && signs_in(printed.within(kAftermath)).contains(scenarios::Sign::admits_bug))
-    crashed_at.reset();
   return {.exit_code = exit.status,
           .last_line = std::move(last_line),
           .is_excused = crashed_at && now - *crashed_at <= kAftermath && !context_.report.failed(),

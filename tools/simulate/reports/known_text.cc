@@ -86,7 +86,10 @@ std::string say_kinds(const std::vector<Finding>& excused) {
   std::vector<std::string> lines;
   for (const auto& [fingerprint, count] : counts)
     lines.push_back(fmt::format("    {}: {}\n", counted(count, "time"), fingerprint));
-  return ":\n" + at_most(3, lines);
+  constexpr std::size_t kKindsShown = 3;
+  lines.resize(std::min(lines.size(), kKindsShown));
+  if (counts.size() > kKindsShown) lines.emplace_back("    --json has more\n");
+  return ":\n" + at_most(lines.size(), lines);
 }
 
 }  // namespace

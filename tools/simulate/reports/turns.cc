@@ -61,7 +61,8 @@ bool may_lack_steps(const Summary& summary) {
   std::uint64_t seeds = 0;
   for (const auto& [key, each] : summary.ledger.book().findings) {
     if (!each.has(scenarios::Sign::may_end_steps) || !accepts_bug(each.decision.rule)) continue;
-    seeds += each.origin == scenarios::Origin::seed ? each.seeds : summary.seeds;
+    if (each.origin == scenarios::Origin::seed) seeds += each.seeds;
+    if (each.origin == scenarios::Origin::baseline && is_divided(summary)) return true;
   }
   return seeds > 0 && seeds >= summary.seeds;
 }

@@ -134,7 +134,8 @@ void find_needs_of_kinds(OrderedRuns& runs, Summary& summary, const RunTimes& ti
 }  // namespace
 
 DiagnosisBudget usual_diagnosis_budget(std::int64_t seeds_ms, bool is_short) {
-  const std::int64_t in_proportion = seeds_ms * 3 / 2;
+  // A gate that fails is to cost less than twice as much as one that passes.
+  const std::int64_t in_proportion = seeds_ms * 2 / 3;
   const std::int64_t for_first = std::max(in_proportion, kMsForFirstDiagnosis);
   return {is_short ? for_first : in_proportion, for_first};
 }
