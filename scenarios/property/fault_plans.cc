@@ -24,10 +24,8 @@ constexpr std::size_t kNodesOfOpenPlan = 60;
 std::vector<FaultKind> kinds_within(const PlanBounds& bounds, std::size_t nodes) {
   std::vector<FaultKind> kinds = bounds.kinds.empty() ? kinds_by_simplicity() : bounds.kinds;
   std::erase_if(kinds, [&](FaultKind kind) {
-    const FaultRow& row = row_of(kind);
-    const bool strikes_all = row.machines == FaultRow::Machines::none || kind == FaultKind::bridge;
-    return nodes < row.nodes_needed || (bounds.one_victim && strikes_all) ||
-           (bounds.kinds.empty() && row.has(FaultRow::on_request | FaultRow::node_only));
+    return !allows(bounds, kind, nodes) ||
+           (bounds.kinds.empty() && row_of(kind).has(FaultRow::on_request | FaultRow::node_only));
   });
   if (kinds.empty()) misuse(fmt::format("no kind of the plan can strike {} machine(s)", nodes));
   return kinds;
@@ -35,21 +33,11 @@ std::vector<FaultKind> kinds_within(const PlanBounds& bounds, std::size_t nodes)
 
 FaultProfile profile_within(const PlanBounds& bounds, const std::vector<FaultKind>& kinds) {
   if (bounds.span < kPlanStep) misuse("the span of a plan must be at least 10 ms");
-  constexpr std::size_t kFewKinds = 4;  // Of more kinds, each plan has about half.
   FaultProfile profile;
   profile.none();
-  for (const FaultKind kind : kinds) profile.set(kind, kinds.size() <= kFewKinds ? 1000 : 500);
-  for (const FaultRow& row : fault_table()) {
-    if (row.share != nullptr && !bounds.bad_conditions) profile.*row.share = 0;
-  }
-  profile.may_be_calm = false;
-  profile.drift_ppm_most = std::abs(bounds.drift_ppm_most);
-  profile.leader_aim_per_thousand = 10 * std::clamp(bounds.leader_aim_percent, 0, 100);
+  for (const FaultKind kind : kinds) profile.set(kind, 500);
   profile.places = profile.written_places = bounds.places;
-  profile.election_timeout = bounds.span / 12;  // The longest fault then fills the span.
-  const auto slots = static_cast<std::int64_t>(std::min<std::size_t>(bounds.actions_most, 100'000));
-  profile.slot = slots == 0 ? 2 * bounds.span : bounds.span / slots;
-  return profile;
+  return within_bounds(std::move(profile), bounds);
 }
 
 FaultPlan with_round_times(FaultPlan plan, Duration span) {
@@ -69,18 +57,6 @@ void fold_onto(std::size_t nodes, FaultAction& action) {
   }
   action.targets = targets;
   action.others = 1 + (action.others - 1) % std::max<std::size_t>(1, nodes / 2);
-}
-
-// A fault of one link may also lead towards the victim.
-void aim_at_victim(std::size_t victim, FaultAction& action) {
-  action.aims_at_leader = false;
-  action.others = 1;
-  const auto found = std::ranges::find(action.targets, victim);
-  if (found == action.targets.end()) {
-    action.targets[0] = victim;
-  } else if (row_of(action.kind).machines != FaultRow::Machines::two) {
-    std::iter_swap(action.targets.begin(), found);
-  }
 }
 
 FaultPlan fitted_to(FaultPlan plan, std::size_t nodes, std::optional<std::size_t> victim) {

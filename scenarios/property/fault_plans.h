@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "scenarios/faults/fault_plan.h"
+#include "scenarios/faults/plan_bounds.h"
 
 // To use what the generators return, include <rapidcheck.h>.
 namespace rc {
@@ -25,18 +26,6 @@ class Gen;
 }
 
 namespace keelson::scenarios {
-
-struct PlanBounds {
-  Duration span = std::chrono::seconds(3);  // Actions begin and end within it.
-  std::size_t actions_most = 14;
-  std::vector<FaultKind> kinds = {};  // Empty: all that leave synced data alone.
-  bool bad_conditions = true;         // Of links, disks and clocks.
-  std::int32_t drift_ppm_most = 1'000;
-  int leader_aim_percent = 50;  // Of actions that can aim.
-  bool one_victim = false;      // Every action is about one and the same node.
-  // Where faults of one file strike, by how its path begins; "" is any file.
-  std::vector<std::string> places = {""};
-};
 
 rc::Gen<FaultPlan> fault_plans(std::size_t nodes, const PlanBounds& bounds = {});
 

@@ -36,4 +36,32 @@ rc::Gen<List> at_most(std::size_t most, rc::Gen<List> lists) {
   });
 }
 
+// Generates lists that shrink by halves, quarters and so on. rapidcheck's own lists try every
+// stretch, which takes a quadratic number of runs.
+template <typename T>
+rc::Gen<std::vector<T>> halving_lists(rc::Gen<T> element) {
+  using Trees = std::vector<rc::Shrinkable<T>>;
+  const auto simpler = [](const Trees& trees) {
+    std::vector<Trees> shorter;
+    const std::ptrdiff_t size = std::ssize(trees);
+    for (std::ptrdiff_t count = size; count > 0; count /= 2) {
+      for (std::ptrdiff_t first = 0; first + count <= size; first += count) {
+        Trees& rest = shorter.emplace_back(trees);
+        rest.erase(rest.begin() + first, rest.begin() + first + count);
+      }
+    }
+    return rc::seq::concat(rc::seq::fromContainer(std::move(shorter)), rc::shrink::eachElement(trees, [](const rc::Shrinkable<T>& tree) { return tree.shrinks(); }));
+  };
+  return [element = std::move(element), simpler](rc::Random random, int size) {
+    Trees trees;
+    const std::size_t count = random.split().next() % static_cast<std::size_t>(size + 1);
+    while (trees.size() < count) trees.push_back(element(random.split(), size));
+    return rc::shrinkable::map(rc::shrinkable::shrinkRecur(std::move(trees), simpler), [](const Trees& left) {
+      std::vector<T> values;
+      for (const rc::Shrinkable<T>& tree : left) values.push_back(tree.value());
+      return values;
+    });
+  };
+}
+
 }  // namespace keelson::scenarios

@@ -32,22 +32,29 @@ struct WorkloadBounds {
   std::size_t requests_most = 50;
   sim::Duration span =
       std::chrono::seconds(3);  // Requests begin within it, each at a multiple of 10 ms.
+  bool are_runs_slow = false;  // Shrinking then tries far fewer lists.
 };
 
 template <typename Operation>
-rc::Gen<std::vector<Request<Operation>>> workloads(rc::Gen<Operation> operation,
-                                                   const WorkloadBounds& bounds = {}) {
+rc::Gen<Request<Operation>> requests_within(rc::Gen<Operation> operation, const WorkloadBounds& bounds) {
   static constexpr sim::Duration kStep = std::chrono::milliseconds(10);
-  const auto requests = rc::gen::apply(
+  return rc::gen::apply(
       [](std::int64_t step, std::size_t client, Operation drawn) {
         return Request<Operation>{
             .at = kStep * step, .client = client, .operation = std::move(drawn)};
       },
       within<std::int64_t>(0, bounds.span / kStep - 1), within<std::size_t>(0, bounds.clients - 1),
       std::move(operation));
+}
+
+template <typename Operation>
+rc::Gen<std::vector<Request<Operation>>> workloads(rc::Gen<Operation> operation,
+                                                   const WorkloadBounds& bounds = {}) {
+  using Requests = std::vector<Request<Operation>>;
+  const auto requests = requests_within(std::move(operation), bounds);
   return rc::gen::map(
-      at_most(bounds.requests_most, rc::gen::container<std::vector<Request<Operation>>>(requests)),
-      [](std::vector<Request<Operation>> drawn) {
+      at_most(bounds.requests_most, bounds.are_runs_slow ? halving_lists(requests) : rc::gen::container<Requests>(requests)),
+      [](Requests drawn) {
         std::stable_sort(drawn.begin(), drawn.end(),
                          [](const auto& a, const auto& b) { return a.at < b.at; });
         return drawn;

@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
 #include "scenarios/faults/place_name.h"
+#include "scenarios/faults/script_fit.h"
 
 namespace keelson::programs {
 
@@ -24,32 +24,18 @@ std::string check_scripted_action(const ScriptStep& step, const System& system) 
   return fmt::format("'{}' is not a machine of that action", step.machines[0]);
 }
 
-std::string check_scripted_machine(const std::string& word, const System& system) {
-  const auto host = std::ranges::find(system.machines, word, &Host::name);
-  if (host != system.machines.end()) {
-    return host->has_faults ? "" : fmt::format("faults may not strike '{}'", word);
-  }
-  if (const auto meant = step_meant_by(word, system.script.size())) {
-    const ScriptStep& earlier = system.script[*meant];
-    if (!earlier.machines.empty() && earlier.fault != kAction) return "";
-    return fmt::format("'{}' means line {}, which strikes no single machine", word, *meant + 1);
-  }
-  if (is_role(word)) return "";
-  return fmt::format(
-      "'{}' is not a machine, nor one of leader, former_leader, follower, last_started, or same or "
-      "same_as_N after an earlier line",
-      word);
-}
-
 std::string check_scripted_fault(const ScriptStep& step, const System& system) {
   if (step.fault == kAction) return check_scripted_action(step, system);
-  std::set<std::string> seen;
-  for (const std::string& word : step.machines) {
-    if (std::string wrong = check_scripted_machine(word, system); !wrong.empty()) return wrong;
-    if (!seen.insert(word).second && word != kFollower) {
-      return fmt::format("'{}' is repeated", word);
+  std::vector<std::string> targets;
+  for (const Host& host : system.machines) {
+    if (host.has_faults) {
+      targets.push_back(host.name);
+    } else if (std::ranges::count(step.machines, host.name) > 0) {
+      return fmt::format("faults may not strike '{}'", host.name);
     }
   }
+  if (const auto fits = check_targets(step, system.script, targets); !fits)
+    return fits.error().message;
   const auto can_upgrade = [](const Host& host) {
     return std::ranges::any_of(host.services,
                                [](const Service& each) { return each.upgrade.has_value(); });
@@ -57,28 +43,14 @@ std::string check_scripted_fault(const ScriptStep& step, const System& system) {
   if (step.fault == kUpgrade && std::ranges::none_of(system.machines, can_upgrade)) {
     return "no program has an 'upgrade'";
   }
-  const auto kind = nemesis_kind(step.fault);
-  const std::size_t other_side = kind == scenarios::FaultKind::partition ? 1 : 0;
-  const std::size_t needed =
-      std::max(kind ? nodes_needed(*kind) : 1, step.machines.size() + other_side);
-  const auto nodes = std::ranges::count(system.machines, true, &Host::has_faults);
-  if (static_cast<std::size_t>(nodes) >= needed) return "";
-  return fmt::format("it needs {} machines that faults may strike", needed);
+  return "";
 }
 
 std::optional<ScriptError> fit_storm_to_script(System& system) {
-  using namespace std::chrono_literals;
-  constexpr Duration kLongestScript = 24h;
-  Duration begins = {};
-  Duration ends = {};
-  for (const ScriptStep& step : system.script) {
-    begins = step.is_relative ? begins + step.time : std::max(begins, step.time);
-    ends = std::max(ends, begins + step.length.value_or(system.longest_fault));
-    if (ends > kLongestScript) return ScriptError{"script", "must end within a day"};
-  }
-  // A seed delays each line by up to a tenth.
-  if (!system.has_storm_length) system.storm = std::max(system.storm, ends + ends / 10);
-  if (begins < system.storm) return std::nullopt;
+  const Result<ScriptSpan> span = span_of_script(system.script, system.longest_fault);
+  if (!span) return ScriptError{"script", span.error().message};
+  if (!system.has_storm_length) system.storm = std::max(system.storm, span->end);
+  if (span->last_line < system.storm) return std::nullopt;
   return ScriptError{"length", "must reach beyond the last line of 'script'"};
 }
 

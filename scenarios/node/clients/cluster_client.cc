@@ -9,6 +9,7 @@
 #include "core/http/http.h"
 #include "core/http/xml.h"
 #include "scenarios/node/clients/endpoint.h"
+#include "scenarios/protocols/s3/s3_client.h"
 #include "scenarios/stage/client_trace.h"
 
 namespace keelson::scenarios {
@@ -21,7 +22,7 @@ constexpr Duration kClientPatience = std::chrono::milliseconds(1500);
 
 template <typename Value, typename Other>
 Reply<Value> with_value(const Reply<Other>& reply, Value value) {
-  return {reply.outcome, reply.error, reply.span, std::move(value)};
+  return {reply.outcome, reply.error, reply.span, std::move(value), reply.etag};
 }
 
 // `harmless` names a refusal that counts as success.
@@ -38,25 +39,83 @@ std::string path_of_object(const std::string& bucket, const std::string& key) {
   return fmt::format("/{}/{}", api::percent_encode(bucket), api::percent_encode(key));
 }
 
-std::string json_about_item(const std::string& table, const char* member,
-                            const ClusterClient::Item& item) {
-  JsonObject attributes;
-  for (const auto& [name, value] : item) attributes[name].emplace_object()["S"] = value;
-  return serialize(JsonObject{{"TableName", table}, {member, attributes}});
+std::vector<HttpField> headers_for(const ObjectCondition& condition) {
+  std::vector<HttpField> headers;
+  if (condition.if_match) headers.push_back({"If-Match", *condition.if_match});
+  if (condition.if_absent) headers.push_back({"If-None-Match", "*"});
+  return headers;
 }
 
-std::string json_about_queue(const std::string& queue, const char* member,
-                             const boost::json::value& value) {
-  return serialize(JsonObject{{"QueueUrl", queue}, {member, value}});
+std::vector<std::string> keys_in_listing(const Bytes& xml) {
+  std::vector<std::string> keys;
+  const api::XmlElement page = *api::parse_xml(xml);
+  for (const api::XmlElement& entry : page.children) {
+    if (entry.name != "Contents") continue;
+    std::string key(entry.get("Key"));
+    std::ranges::replace(key, '+', ' ');
+    keys.push_back(api::percent_decode(key).value_or(key));
+  }
+  return keys;
+}
+
+ClusterClient::Item item_at(const JsonText& json, const std::string& pointer) {
+  ClusterClient::Item item;
+  for (const auto& [name, attribute] : json.members(pointer)) {
+    for (const auto& [type, value] : attribute.members("")) {
+      const bool is_scalar = type == "S" || type == "N" || type == "B" || type == "BOOL";
+      item[name] = is_scalar ? value.text("") : attribute.json();
+    }
+  }
+  return item;
+}
+
+std::optional<ClusterClient::Item> item_if_any(const JsonText& json, const std::string& pointer) {
+  const ClusterClient::Item item = item_at(json, pointer);
+  return item.empty() ? std::nullopt : std::optional(item);
+}
+
+// --- requests and answers, as reports show them ---
+
+std::string say_value(std::monostate /*nothing*/) { return ""; }
+std::string say_value(bool leads) { return leads ? "200" : "503"; }
+std::string say_value(const std::string& text) {
+  constexpr std::size_t kBytesShown = 200;
+  return '"' + text.substr(0, kBytesShown) + (text.size() > kBytesShown ? "...\"" : "\"");
+}
+std::string say_value(const ClusterClient::Message& message) { return say_value(message.body); }
+std::string say_value(const ClusterClient::Item& item) {
+  std::string text;
+  for (const auto& [name, value] : item) text += fmt::format("{}{}={}", text.empty() ? "" : ", ", name, value);
+  return "{" + text + "}";
+}
+template <typename Value>
+std::string say_value(const std::optional<Value>& value) { return value ? say_value(*value) : "none"; }
+template <typename Value>
+std::string say_value(const std::vector<Value>& values) {
+  std::string text;
+  for (const Value& value : values) text += (text.empty() ? "" : ", ") + say_value(value);
+  return "[" + text + "]";
+}
+
+template <typename Value>
+std::string say_reply(const Reply<Value>& reply) { return say_value(reply.value); }
+std::string say_reply(const JsonReply& reply) { return reply.json(); }
+std::string say_reply(const S3Reply& reply) { return fmt::format("{} {}", reply.status, say_value(reply.response.body)); }
+
+std::string say_content(const HttpRequest& request) {
+  std::string text = request.body.empty() ? "" : " " + say_value(request.body);
+  for (const HttpField& field : request.headers) text += ", " + field.name + ": " + field.value;
+  return text;
 }
 
 }  // namespace
 
-ClusterClient::ClusterClient(Env& env, sim::Machine& machine, Report& report, std::size_t nodes)
+ClusterClient::ClusterClient(Env& env, sim::Machine& machine, Report& report, std::size_t nodes, CallWatcher* watcher)
     : env_(env),
       machine_(machine),
       report_(report),
       nodes_(nodes),
+      watcher_(watcher),
       chance_(machine.world().choices().stream(machine.name() + "/manners")) {}
 
 void ClusterClient::use_node(std::size_t node) {
@@ -65,7 +124,28 @@ void ClusterClient::use_node(std::size_t node) {
   sqs_.move_to(s3_.node);
 }
 
+template <typename Call>
+auto ClusterClient::watched(std::string_view operation, const std::string& arguments, Call call) {
+  if (watcher_ == nullptr) return call();
+  watcher_->before_call(operation, arguments);
+  last_refusal_.clear();
+  const sim::TrueTime begun = now();
+  auto reply = call();
+  if ((reply.is_done() || !last_refusal_.empty()) && watcher_->loses_answer()) {
+    reply = decltype(reply)();
+    if constexpr (requires { reply.span; }) reply.span = {begun, now()};
+    last_refusal_.clear();
+    last_answer_ = fmt::format("{} {:.100} got no answer", operation, arguments);
+  }
+  watcher_->after_call(reply.outcome, reply.is_done() ? "" : last_refusal_, reply.is_done() ? say_reply(reply) : "");
+  return reply;
+}
+
 Reply<bool> ClusterClient::probe(std::size_t node) {
+  return watched("probe", fmt::format("n{}", wrapped(node)), [&] { return ask_probe(node); });
+}
+
+Reply<bool> ClusterClient::ask_probe(std::size_t node) {
   const sim::TrueTime begun = now();
   const Endpoint endpoint{machine_.world(), wrapped(node), kS3Port};
   const std::uint64_t traced =
@@ -84,120 +164,201 @@ Reply<bool> ClusterClient::probe(std::size_t node) {
 // --- S3 ---
 
 Reply<> ClusterClient::create_bucket(const std::string& bucket) {
-  return without_value(ask_s3_for_body({"PUT", "/" + api::percent_encode(bucket)}),
-                       "BucketAlreadyOwnedByYou");
+  return watched("create_bucket", bucket, [&] {
+    return without_value(ask_s3_for_body({"PUT", "/" + api::percent_encode(bucket)}), "BucketAlreadyOwnedByYou");
+  });
 }
 
-Reply<> ClusterClient::put_object(const std::string& bucket, const std::string& key,
-                                  const Bytes& body) {
-  return without_value(ask_s3_for_body({"PUT", path_of_object(bucket, key), {}, body}));
+Reply<> ClusterClient::put_object(const std::string& bucket, const std::string& key, const Bytes& body, const ObjectCondition& condition) {
+  const HttpRequest request{"PUT", path_of_object(bucket, key), headers_for(condition), body};
+  return watched("put_object", bucket + "/" + key + say_content(request), [&] { return without_value(ask_s3_for_body(request)); });
 }
 
 Reply<std::optional<Bytes>> ClusterClient::get_object(const std::string& bucket,
                                                       const std::string& key) {
-  const Reply<Bytes> reply = ask_s3_for_body({"GET", path_of_object(bucket, key)});
-  return with_value(without_value(reply, "NoSuchKey"),
-                    reply.is_done() ? std::optional(reply.value) : std::nullopt);
+  return watched("get_object", bucket + "/" + key, [&] {
+    const Reply<Bytes> reply = ask_s3_for_body({"GET", path_of_object(bucket, key)});
+    return with_value(without_value(reply, "NoSuchKey"), reply.is_done() ? std::optional(reply.value) : std::nullopt);
+  });
 }
 
-Reply<> ClusterClient::delete_object(const std::string& bucket, const std::string& key) {
-  return without_value(ask_s3_for_body({"DELETE", path_of_object(bucket, key)}));
+Reply<> ClusterClient::delete_object(const std::string& bucket, const std::string& key, const ObjectCondition& condition) {
+  const HttpRequest request{"DELETE", path_of_object(bucket, key), headers_for(condition)};
+  return watched("delete_object", bucket + "/" + key + say_content(request), [&] { return without_value(ask_s3_for_body(request)); });
 }
 
 Reply<std::vector<std::string>> ClusterClient::list_objects(const std::string& bucket,
                                                             const std::string& prefix) {
-  const Reply<Bytes> reply = ask_s3_for_body(
-      {"GET", fmt::format("/{}?list-type=2&encoding-type=url&prefix={}",
-                          api::percent_encode(bucket), api::percent_encode(prefix))});
-  std::vector<std::string> keys;
-  if (!reply.is_done()) return with_value(reply, keys);
-  const api::XmlElement page = *api::parse_xml(reply.value);
-  for (const api::XmlElement& entry : page.children) {
-    if (entry.name != "Contents") continue;
-    std::string key(entry.get("Key"));
-    std::ranges::replace(key, '+', ' ');
-    keys.push_back(api::percent_decode(key).value_or(key));
-  }
-  return with_value(reply, keys);
+  return watched("list_objects", bucket + "/" + prefix, [&] {
+    const Reply<Bytes> reply = ask_s3_for_body({"GET", fmt::format("/{}?list-type=2&encoding-type=url&prefix={}", api::percent_encode(bucket), api::percent_encode(prefix))});
+    return with_value(reply, reply.is_done() ? keys_in_listing(reply.value) : std::vector<std::string>());
+  });
+}
+
+S3Reply ClusterClient::s3(const HttpRequest& request) {
+  return watched(request.method, request.target + say_content(request), [&] { return ask_object_store(request); });
 }
 
 Reply<Bytes> ClusterClient::ask_s3_for_body(const HttpRequest& request) {
   const sim::TrueTime begun = now();
-  S3Told told = s3(request);
-  return {told.status / 100 == 4 ? Outcome::fail : told.outcome,
-          told.error,
-          {begun, now()},
-          std::move(told.response.body)};
+  const S3Reply told = ask_object_store(request);
+  return {told.outcome, told.error, {begun, now()}, told.response.body, told.header("ETag")};
 }
 
-S3Told ClusterClient::s3(const HttpRequest& request) {
-  S3Told told = ask_s3({machine_.world(), report_, nodes_, kClientPatience}, s3_, request);
+S3Reply ClusterClient::ask_object_store(const HttpRequest& request) {
+  S3Reply told{ask_s3({machine_.world(), report_, nodes_, kClientPatience}, s3_, request)};
   last_answer_ = fmt::format("{} {} got {} {:.400}", request.method, request.target,
                              told.status == 0 ? "no whole answer" : std::to_string(told.status),
                              told.status >= 500 ? told.response.body : told.error);
+  if ((told.status >= 300 && told.status < 500) || told.status == 501)
+    last_refusal_ = told.error.empty() ? std::to_string(told.status) : told.error;
   return told;
 }
 
 // --- DynamoDB ---
 
-Reply<> ClusterClient::create_table(const std::string& table) {
-  const std::string json =
-      fmt::format(R"({{"TableName":{},"BillingMode":"PAY_PER_REQUEST",)"
-                  R"("KeySchema":[{{"AttributeName":"id","KeyType":"HASH"}}],)"
-                  R"("AttributeDefinitions":[{{"AttributeName":"id","AttributeType":"S"}}]}})",
-                  serialize(boost::json::string(table)));
-  return without_value(dynamodb("CreateTable", json), "ResourceInUseException");
+Reply<> ClusterClient::create_table(const std::string& table, SortKey sort_key) {
+  boost::json::array schema;
+  boost::json::array definitions;
+  const auto add_key = [&](const char* name, const char* role, const char* type) {
+    schema.push_back(JsonObject{{"AttributeName", name}, {"KeyType", role}});
+    definitions.push_back(JsonObject{{"AttributeName", name}, {"AttributeType", type}});
+  };
+  add_key("id", "HASH", "S");
+  if (sort_key != SortKey::none) add_key("sort", "RANGE", sort_key == SortKey::number ? "N" : "S");
+  const JsonObject json{{"TableName", table}, {"BillingMode", "PAY_PER_REQUEST"}, {"KeySchema", schema}, {"AttributeDefinitions", definitions}};
+  return watched("create_table", table, [&] { return without_value(ask_dynamodb("CreateTable", json), "ResourceInUseException"); });
 }
 
-Reply<> ClusterClient::put_item(const std::string& table, const Item& item) {
-  return without_value(dynamodb("PutItem", json_about_item(table, "Item", item)));
+Reply<> ClusterClient::put_item(const std::string& table, const ItemValues& item, const ItemExpression& condition) {
+  const ItemRequest request = ItemRequest::put(table, item, condition);
+  return watched("put_item", request.to_text(), [&] { return without_value(ask_dynamodb("PutItem", request.to_json())); });
 }
 
-Reply<std::optional<ClusterClient::Item>> ClusterClient::get_item(const std::string& table,
-                                                                  const std::string& id) {
-  const JsonReply reply = dynamodb("GetItem", json_about_item(table, "Key", {{"id", id}}));
-  Item item;
-  for (const auto& [name, attribute] : reply.members("/Item")) item[name] = attribute.text("/S");
-  return with_value(reply, item.empty() ? std::nullopt : std::optional(item));
+Reply<std::optional<ClusterClient::Item>> ClusterClient::get_item(const std::string& table, const ItemKey& key) {
+  const ItemRequest request{"Get", table, key.values};
+  return watched("get_item", request.to_text(), [&] {
+    const JsonReply reply = ask_dynamodb("GetItem", request.to_json());
+    return with_value(reply, item_if_any(reply, "/Item"));
+  });
 }
 
-Reply<> ClusterClient::delete_item(const std::string& table, const std::string& id) {
-  return without_value(dynamodb("DeleteItem", json_about_item(table, "Key", {{"id", id}})));
+Reply<ClusterClient::Item> ClusterClient::update_item(const std::string& table, const ItemKey& key, const ItemExpression& change, const ItemExpression& condition) {
+  const ItemRequest request = ItemRequest::update(table, key, change, condition);
+  JsonObject json = request.to_json();
+  json["ReturnValues"] = "ALL_NEW";
+  return watched("update_item", request.to_text(), [&] {
+    const JsonReply reply = ask_dynamodb("UpdateItem", json);
+    return with_value(reply, item_at(reply, "/Attributes"));
+  });
+}
+
+Reply<> ClusterClient::delete_item(const std::string& table, const ItemKey& key, const ItemExpression& condition) {
+  const ItemRequest request = ItemRequest::erase(table, key, condition);
+  return watched("delete_item", request.to_text(), [&] { return without_value(ask_dynamodb("DeleteItem", request.to_json())); });
+}
+
+Reply<std::vector<ClusterClient::Item>> ClusterClient::query(const std::string& table, const ItemExpression& keys, const ItemExpression& filter) {
+  const ItemRequest request{"Query", table, {}, {{"KeyConditionExpression", keys}, {"FilterExpression", filter}}};
+  return watched("query", request.to_text(), [&] { return ask_for_pages(request); });
+}
+
+Reply<std::vector<ClusterClient::Item>> ClusterClient::scan(const std::string& table, const ItemExpression& filter) {
+  const ItemRequest request{"Scan", table, {}, {{"FilterExpression", filter}}};
+  return watched("scan", request.to_text(), [&] { return ask_for_pages(request); });
+}
+
+Reply<std::vector<ClusterClient::Item>> ClusterClient::ask_for_pages(const ItemRequest& request) {
+  const sim::TrueTime begun = now();
+  std::vector<Item> items;
+  for (JsonObject json = request.to_json();;) {
+    const JsonReply page = ask_dynamodb(request.action, json);
+    if (!page.is_done()) items.clear();
+    for (const std::string& each : page.elements("/Items")) items.push_back(item_at(page, each));
+    const std::string last_key = page.json("/LastEvaluatedKey");
+    if (last_key.empty()) return {page.outcome, page.error, {begun, now()}, std::move(items)};
+    json["ExclusiveStartKey"] = boost::json::parse(last_key);
+  }
+}
+
+Reply<> ClusterClient::transact_write(const std::vector<ItemRequest>& writes) {
+  boost::json::array parts;
+  std::string text;
+  for (const ItemRequest& write : writes) {
+    parts.emplace_back(JsonObject()).as_object()[write.action] = write.to_json();
+    text += (text.empty() ? "" : "; ") + write.action + " " + write.to_text();
+  }
+  // With the token, a repeated sending takes effect once.
+  const JsonObject json{{"TransactItems", parts}, {"ClientRequestToken", to_hex(env_.random.identifier())}};
+  return watched("transact_write", text, [&] { return without_value(ask_dynamodb("TransactWriteItems", json)); });
+}
+
+Reply<std::vector<std::optional<ClusterClient::Item>>> ClusterClient::transact_get(const std::string& table, const std::vector<ItemKey>& keys) {
+  JsonObject json;
+  boost::json::array& parts = json["TransactItems"].emplace_array();
+  std::string text;
+  for (const ItemKey& key : keys) {
+    const ItemRequest read{"Get", table, key.values};
+    parts.emplace_back(JsonObject()).as_object()[read.action] = read.to_json();
+    text += (text.empty() ? "" : "; ") + read.to_text();
+  }
+  return watched("transact_get", text, [&] {
+    const JsonReply reply = ask_dynamodb("TransactGetItems", json);
+    std::vector<std::optional<Item>> items;
+    for (const std::string& each : reply.elements("/Responses")) items.push_back(item_if_any(reply, each + "/Item"));
+    return with_value(reply, items);
+  });
 }
 
 JsonReply ClusterClient::dynamodb(std::string_view operation, const std::string& json) {
-  return ask_json(dynamodb_, {operation, json, /*may_repeat=*/true});
+  return watched(operation, json, [&] { return ask_json(dynamodb_, {operation, json, /*may_repeat=*/true}); });
+}
+
+JsonReply ClusterClient::ask_dynamodb(std::string_view operation, const JsonObject& json) {
+  return ask_json(dynamodb_, {operation, serialize(json), /*may_repeat=*/true});
 }
 
 // --- SQS and SNS ---
 
 Reply<> ClusterClient::create_queue(const std::string& queue, const Item& attributes) {
-  const JsonObject json{{"QueueName", queue}, {"Attributes", boost::json::value_from(attributes)}};
-  return without_value(sqs("CreateQueue", serialize(json)));
+  Item all = attributes;
+  if (queue.ends_with(".fifo")) all.try_emplace("FifoQueue", "true");
+  const JsonObject json{{"QueueName", queue}, {"Attributes", boost::json::value_from(all)}};
+  return watched("create_queue", queue, [&] { return without_value(ask_sqs("CreateQueue", serialize(json))); });
 }
 
-Reply<> ClusterClient::send_message(const std::string& queue, const std::string& body) {
-  return without_value(
-      sqs("SendMessage", json_about_queue(queue, "MessageBody", boost::json::string(body))));
+Reply<> ClusterClient::send_message(const std::string& queue, const std::string& body, const MessageOrder& order) {
+  JsonObject json{{"QueueUrl", queue}, {"MessageBody", body}};
+  if (!order.group.empty()) json["MessageGroupId"] = order.group;
+  if (!order.deduplication_id.empty()) json["MessageDeduplicationId"] = order.deduplication_id;
+  const std::string group = order.group.empty() ? "" : ", group " + order.group;
+  return watched("send_message", queue + " " + say_value(body) + group, [&] { return without_value(ask_sqs("SendMessage", serialize(json))); });
 }
 
 Reply<std::vector<ClusterClient::Message>> ClusterClient::receive_messages(
     const std::string& queue) {
-  const JsonReply reply = sqs("ReceiveMessage", json_about_queue(queue, "MaxNumberOfMessages", 10));
-  std::vector<Message> messages;
-  for (const std::string& each : reply.elements("/Messages")) {
-    messages.push_back({reply.text(each + "/MessageId"), reply.text(each + "/Body"),
-                        reply.text(each + "/ReceiptHandle")});
-  }
-  return with_value(reply, messages);
+  JsonObject json{{"QueueUrl", queue}, {"MaxNumberOfMessages", 10}};
+  if (queue.ends_with(".fifo")) json["AttributeNames"].emplace_array().emplace_back("MessageGroupId");
+  return watched("receive_messages", queue, [&] {
+    const JsonReply reply = ask_sqs("ReceiveMessage", serialize(json));
+    std::vector<Message> messages;
+    for (const std::string& each : reply.elements("/Messages")) {
+      messages.push_back({reply.text(each + "/MessageId"), reply.text(each + "/Body"), reply.text(each + "/ReceiptHandle"), reply.text(each + "/Attributes/MessageGroupId")});
+    }
+    return with_value(reply, messages);
+  });
 }
 
 Reply<> ClusterClient::delete_message(const std::string& queue, const std::string& receipt) {
-  return without_value(
-      sqs("DeleteMessage", json_about_queue(queue, "ReceiptHandle", boost::json::string(receipt))));
+  const JsonObject json{{"QueueUrl", queue}, {"ReceiptHandle", receipt}};
+  return watched("delete_message", queue, [&] { return without_value(ask_sqs("DeleteMessage", serialize(json))); });
 }
 
 JsonReply ClusterClient::sqs(std::string_view operation, const std::string& json) {
+  return watched(operation, json, [&] { return ask_sqs(operation, json); });
+}
+
+JsonReply ClusterClient::ask_sqs(std::string_view operation, const std::string& json) {
   return ask_json(sqs_, {operation, json, /*may_repeat=*/!operation.starts_with("Send")});
 }
 
@@ -209,13 +370,20 @@ JsonReply ClusterClient::ask_json(AwsJsonClient& client, const AwsJsonRequest& r
   last_answer_ = answer.body.empty() ? client.last_failure()
                                      : fmt::format("{} {:.100} got {:.400}", request.operation,
                                                    request.body, answer.body);
+  last_refusal_ = answer.error;
   Outcome outcome = answer.outcome;
   // An earlier attempt may have succeeded before the last one was refused.
   if (!answer.error.empty()) outcome = answer.sendings == 1 ? Outcome::fail : Outcome::unknown;
   return {JsonText(answer.body), {outcome, answer.error, {begun, now()}}};
 }
 
-Outcome ClusterClient::sns(const std::string& form) {
+SnsReply ClusterClient::sns(const std::string& form) {
+  const std::string action = form.substr(0, form.find('&'));
+  return watched(action, form.substr(action.size()), [&] { return ask_sns(form); });
+}
+
+SnsReply ClusterClient::ask_sns(const std::string& form) {
+  const sim::TrueTime begun = now();
   const Endpoint endpoint{machine_.world(), s3_.node, kSqsPort};
   const HttpRequest request{.method = "POST",
                             .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
@@ -224,11 +392,15 @@ Outcome ClusterClient::sns(const std::string& form) {
       HttpClient(env_.network, env_.scheduler, endpoint.address())
           .call(endpoint.signed_request(request), Deadline::in(env_.clock, kClientPatience));
   last_answer_ = fmt::format("{} got {:.400}{}", form, result.response.body, result.why);
-  const bool is_answered = result.end == CallResult::End::answered;
-  if (is_answered && result.response.status == 200) return Outcome::ok;
+  const int status = result.end == CallResult::End::answered ? result.response.status : 0;
+  SnsReply reply{{Outcome::ok, {}, {begun, now()}, result.response.body}};
+  if (status == 200) return reply;
   use_node(s3_.node + 1);
-  if (result.end == CallResult::End::never_sent) return Outcome::fail;
-  return is_answered && result.response.status != 500 ? Outcome::fail : Outcome::unknown;
+  const bool may_happen = result.end != CallResult::End::never_sent && (status == 0 || status == 500);
+  reply.outcome = may_happen ? Outcome::unknown : Outcome::fail;
+  reply.error = s3_error_code(reply.value);
+  if (status / 100 == 4) last_refusal_ = reply.error;
+  return reply;
 }
 
 }  // namespace keelson::scenarios

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "scenarios/node/clients/dynamodb_client.h"
+#include "scenarios/node/clients/item_request.h"
 #include "scenarios/node/clients/json_text.h"
 #include "scenarios/node/clients/s3_session.h"
 #include "scenarios/node/clients/sqs_client.h"
@@ -24,24 +25,57 @@ struct Reply {
   std::string error = {};  // AWS's name of a refusal, such as "NoSuchBucket".
   TimeSpan span = {};
   Value value = {};  // It is valid if is_done().
+  std::string etag = {};  // An object that was put or read has one.
 
   bool is_done() const { return outcome == Outcome::ok; }
 };
 
 struct JsonReply : JsonText, Reply<> {};
 
+struct S3Reply : S3Told {
+  bool is_done() const { return outcome == Outcome::ok; }
+};
+
+// Its value is the body of the answer.
+struct SnsReply : Reply<Bytes> {
+  operator Outcome() const { return outcome; }  // NOLINT(google-explicit-constructor)
+};
+
+struct ObjectCondition {
+  std::optional<std::string> if_match = {};  // An ETag.
+  bool if_absent = false;
+};
+
+// A FIFO queue needs both, unless it deduplicates by content.
+struct MessageOrder {
+  std::string group = {};
+  std::string deduplication_id = {};
+};
+
+// It hears each call of a client on that client's fiber, and may suspend or kill it.
+class CallWatcher {
+ public:
+  virtual ~CallWatcher() = default;
+  virtual void before_call(std::string_view operation, const std::string& arguments) = 0;
+  // A node has answered. If this returns true, the client does not learn that.
+  virtual bool loses_answer() = 0;
+  virtual void after_call(Outcome outcome, const std::string& refusal, const std::string& value) = 0;
+};
+
 class ClusterClient {
  public:
-  // An item's attributes are all strings. Its key is the attribute "id".
+  // An item as it is read. A number has its digits, and a list, a map or a set has its JSON.
   using Item = std::map<std::string, std::string>;
   struct Message {
     std::string id;
     std::string body;
     std::string receipt;
+    std::string group = {};
   };
+  enum class SortKey : std::uint8_t { none, string, number };
 
   // `env` is that of `machine`. The references outlive this object.
-  ClusterClient(Env& env, sim::Machine& machine, Report& report, std::size_t nodes);
+  ClusterClient(Env& env, sim::Machine& machine, Report& report, std::size_t nodes, CallWatcher* watcher = nullptr);
 
   std::size_t nodes() const { return nodes_; }
   // The next calls go to this node. Nodes count from 1, and higher numbers wrap around.
@@ -49,52 +83,79 @@ class ClusterClient {
   void sleep_for(Duration span) const { env_.scheduler.sleep_for(span); }
   // Says what the last call was, and what it got.
   const std::string& last_answer() const { return last_answer_; }
+  // Repeats a call, such as [&] { return client.get_item(...); }, and returns its value.
+  template <typename Call>
+  auto until_done(Call call) const {
+    for (;; sleep_for(std::chrono::milliseconds(20))) {
+      if (auto reply = call(); reply.is_done()) return reply.value;
+    }
+  }
 
   // Sends a leader probe to this node. The value is true for 200, and false for 503.
   Reply<bool> probe(std::size_t node);
 
   // To create what exists already is no error, and neither is to read or delete what does not.
   Reply<> create_bucket(const std::string& bucket);
-  Reply<> put_object(const std::string& bucket, const std::string& key, const Bytes& body);
+  Reply<> put_object(const std::string& bucket, const std::string& key, const Bytes& body, const ObjectCondition& condition = {});
   Reply<std::optional<Bytes>> get_object(const std::string& bucket, const std::string& key);
-  Reply<> delete_object(const std::string& bucket, const std::string& key);
+  Reply<> delete_object(const std::string& bucket, const std::string& key, const ObjectCondition& condition = {});
   // Returns the first 1,000 keys.
   Reply<std::vector<std::string>> list_objects(const std::string& bucket,
                                                const std::string& prefix = {});
 
-  Reply<> create_table(const std::string& table);
-  Reply<> put_item(const std::string& table, const Item& item);
-  Reply<std::optional<Item>> get_item(const std::string& table, const std::string& id);
-  Reply<> delete_item(const std::string& table, const std::string& id);
+  // A table's key is the string "id". Its sort key is named "sort".
+  Reply<> create_table(const std::string& table, SortKey sort_key = SortKey::none);
+  Reply<> put_item(const std::string& table, const ItemValues& item, const ItemExpression& condition = {});
+  Reply<std::optional<Item>> get_item(const std::string& table, const ItemKey& key);
+  // Returns the item after the change.
+  Reply<Item> update_item(const std::string& table, const ItemKey& key, const ItemExpression& change, const ItemExpression& condition = {});
+  Reply<> delete_item(const std::string& table, const ItemKey& key, const ItemExpression& condition = {});
+  // These two read all pages.
+  Reply<std::vector<Item>> query(const std::string& table, const ItemExpression& keys, const ItemExpression& filter = {});
+  Reply<std::vector<Item>> scan(const std::string& table, const ItemExpression& filter = {});
+  Reply<> transact_write(const std::vector<ItemRequest>& writes);
+  Reply<std::vector<std::optional<Item>>> transact_get(const std::string& table, const std::vector<ItemKey>& keys);
 
-  // The attributes have SQS's names, such as "VisibilityTimeout".
+  // The attributes have SQS's names, such as "VisibilityTimeout". A name that ends with ".fifo"
+  // makes a FIFO queue.
   Reply<> create_queue(const std::string& queue, const Item& attributes = {});
-  Reply<> send_message(const std::string& queue, const std::string& body);
+  Reply<> send_message(const std::string& queue, const std::string& body, const MessageOrder& order = {});
   // Returns at most ten messages, and does not wait for any.
   Reply<std::vector<Message>> receive_messages(const std::string& queue);
   Reply<> delete_message(const std::string& queue, const std::string& receipt);
 
   // These send any other request. `form` begins with the action's name.
-  S3Told s3(const HttpRequest& request);
+  S3Reply s3(const HttpRequest& request);
   JsonReply dynamodb(std::string_view operation, const std::string& json);
   JsonReply sqs(std::string_view operation, const std::string& json);
-  Outcome sns(const std::string& form);
+  SnsReply sns(const std::string& form);
 
  private:
   sim::TrueTime now() const { return machine_.world().now(); }
   std::size_t wrapped(std::size_t node) const { return 1 + (node + nodes_ - 1) % nodes_; }
+  // Each public call goes through this once. The functions below it tell no watcher.
+  template <typename Call>
+  auto watched(std::string_view operation, const std::string& arguments, Call call);
+  Reply<bool> ask_probe(std::size_t node);
+  S3Reply ask_object_store(const HttpRequest& request);
   Reply<Bytes> ask_s3_for_body(const HttpRequest& request);
+  JsonReply ask_dynamodb(std::string_view operation, const boost::json::object& json);
+  Reply<std::vector<Item>> ask_for_pages(const ItemRequest& request);
+  JsonReply ask_sqs(std::string_view operation, const std::string& json);
   JsonReply ask_json(AwsJsonClient& client, const AwsJsonRequest& request);
+  SnsReply ask_sns(const std::string& form);
 
   Env& env_;
   sim::Machine& machine_;
   Report& report_;
   const std::size_t nodes_;
+  CallWatcher* const watcher_;
   sim::ChoiceStream& chance_;
   S3Session s3_{env_, machine_};
   DynamoDbClient dynamodb_{env_, machine_, chance_, nodes_};
   SqsClient sqs_{env_, machine_, chance_, nodes_};
   std::string last_answer_;
+  std::string last_refusal_;  // It is empty unless the last request itself was at fault.
 };
 
 }  // namespace keelson::scenarios

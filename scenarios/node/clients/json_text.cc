@@ -20,7 +20,13 @@ const boost::json::value* JsonText::find(const std::string& pointer) const {
 
 std::string JsonText::text(const std::string& pointer) const {
   const boost::json::value* const found = find(pointer);
-  return found != nullptr && found->is_string() ? std::string(found->get_string()) : "";
+  if (found == nullptr || found->is_null() || found->is_structured()) return "";
+  return found->is_string() ? std::string(found->get_string()) : serialize(*found);
+}
+
+std::string JsonText::json(const std::string& pointer) const {
+  const boost::json::value* const found = find(pointer);
+  return found == nullptr ? "" : serialize(*found);
 }
 
 std::vector<std::string> JsonText::elements(const std::string& pointer) const {

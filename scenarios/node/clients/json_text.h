@@ -15,7 +15,10 @@ class JsonText {
  public:
   explicit JsonText(std::string_view text = {});
 
+  // Returns a string without its quotes, or a number or a boolean as it is written.
   std::string text(const std::string& pointer) const;
+  // Returns any value as JSON.
+  std::string json(const std::string& pointer = {}) const;
   // Returns the pointers of an array's elements.
   std::vector<std::string> elements(const std::string& pointer) const;
   // Returns an object's members by their names.

@@ -4,35 +4,24 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/oracles/probe_claim.h"
-#include "scenarios/property/fault_plans.h"
+#include "scenarios/node/storms/user/cluster_options.h"
 #include "scenarios/stage/scenario.h"
 
 namespace keelson::scenarios {
-
-struct ClusterOptions {
-  std::size_t voters = 0;  // From 1 to 5. With 0, the parts decide, and the default is 3.
-  // Every run has the parts of the first list, and none of the second.
-  std::vector<std::string> with = {};
-  std::vector<std::string> without = {};
-  // Each seed adds further parts, but none that would break the test's own clients.
-  bool draws_parts = true;
-  // Without `kinds`, the plan has all that the cluster of the run must survive.
-  PlanBounds faults = {};
-  std::function<void(NodeConfig&)> configure = {};  // It has the last word on the nodes' settings.
-  Duration liveness_bound = std::chrono::seconds(10);  // A healed cluster must serve within this.
-};
 
 class UserStorm {
  public:
   using Script = std::function<void(ClusterClient& client)>;
   using MakePlan = std::function<FaultPlan(std::size_t nodes, const PlanBounds& bounds)>;
 
-  UserStorm(RunContext& context, const ClusterOptions& options, MakePlan make_plan);
+  // `make_plan` takes the place of drawing a plan. Wrong options end the run as a misuse.
+  UserStorm(RunContext& context, const ClusterOptions& options, MakePlan make_plan = {});
   // The run fails if run() was never called.
   ~UserStorm();
   UserStorm(const UserStorm&) = delete;
@@ -40,10 +29,12 @@ class UserStorm {
 
   // Each script gets a client machine. All must end within a minute once the cluster is healthy.
   void before_faults(Script script);
-  void add_client(Script script);  // It begins with the faults.
+  void add_client(Script script);  // It begins with the faults, and again if it is killed.
   void after_faults(Script script);
   // `holds` is called every millisecond, from the first fault on. It must not wait.
   void add_invariant(std::string name, std::function<bool()> holds);
+  // A call with this `error` counts as evidence, as a success does.
+  void expect_refusal(const std::string& error);
 
   // Returns false if a promise was broken. No machine runs afterwards.
   bool run();
@@ -54,9 +45,27 @@ class UserStorm {
   Cluster& cluster();
   // Returns the leaders of the default group so far, as the oracle has seen them on the wire.
   const std::vector<Reign>& reigns() const;
+  // Returns the number of the node that was elected last, or 0 if none is known.
+  std::size_t leader() const;
+
+  // Strikes now. `fault` is a line of a script without its time: "isolate leader for 1s". Returns
+  // false if the storm is calm or over, or if the cluster of this run need not survive the fault.
+  bool strike(const std::string& fault);
+  // Suspends the client until another node than `former` is elected, and returns that node.
+  std::optional<std::size_t> await_new_leader(ClusterClient& client, std::size_t former, Duration within = std::chrono::seconds(5)) const;
+
+ protected:
+  Duration length() const;
+  // The calls of these clients are counted together.
+  void add_clients_of_workload(std::vector<Script> scripts);
+  // Suspends a client of a workload until its next operation is due.
+  void await_operation(ClusterClient& client, Duration at);
+  // Returns the counts of the clients' calls.
+  const Evidence::Counts& counts() const;
 
  private:
   class Scripts;
+  class Ending;
   struct State;
   State& state_before_run();
 

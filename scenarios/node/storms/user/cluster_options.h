@@ -1,0 +1,48 @@
+// ClusterOptions: a scenario over a cluster, as one value. The flags of `run storm`, a file and
+// ClusterStorm all fill it, and equal values give equal runs.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/base/result.h"
+#include "scenarios/faults/plan_bounds.h"
+
+namespace keelson {
+struct NodeConfig;
+}  // namespace keelson
+
+namespace keelson::scenarios {
+
+struct Scenario;
+
+// Each has the name of a flag of `keelson serve`, such as "lease-ms".
+using NodeSettings = std::map<std::string, std::uint64_t>;
+
+// Faults at the calls of a test's own clients. Each level includes those before it.
+enum class ClientFaults : std::uint8_t { none, pauses_and_lost_answers, kills };
+
+struct ClusterOptions {
+  std::size_t voters = 0;  // From 1 to 5. With 0, the parts decide, and the default is 3.
+  // Every run has the parts and the kinds of faults of the first list, and none of the second.
+  std::vector<std::string> with = {};
+  std::vector<std::string> without = {};
+  // Each seed adds further parts, but none that would break the test's own clients.
+  bool draws_parts = true;
+  // Without `kinds`, the plan has all that the cluster of the run must survive.
+  PlanBounds faults = {};
+  std::function<void(NodeConfig&)> configure = {};  // It has the last word on the nodes' settings.
+  Duration liveness_bound = std::chrono::seconds(10);  // A healed cluster must serve within this.
+  // These lines (scenarios/faults/fault_script.h) replace the random faults.
+  std::vector<std::string> script = {};
+  NodeSettings settings = {};
+  ClientFaults client_faults = ClientFaults::pauses_and_lost_answers;
+};
+
+// Returns the storm without clients of a test. Errors: invalid_argument.
+Result<Scenario> storm_with(const ClusterOptions& options);
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,180 @@
+// Tested by tests/tools/test_chosen_storm.py.
+#include "scenarios/node/storms/user/storm_recipe.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/text.h"
+#include "scenarios/faults/fault_table.h"
+#include "scenarios/faults/script_fit.h"
+#include "scenarios/node/storms/user/node_settings.h"
+#include "scenarios/stage/printed_text.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+template <typename... Arguments>
+Error bad_options(fmt::format_string<Arguments...> format, Arguments&&... arguments) {
+  return {ErrorCode::invalid_argument, fmt::format(format, std::forward<Arguments>(arguments)...)};
+}
+
+Result<void> check_strikes_cluster(const FaultRow& row) {
+  if (row.agent == FaultRow::Agent::nemesis || row.share != nullptr) return {};
+  return bad_options("'{}' strikes only Linux programs, and not Keelson's own cluster", row.name);
+}
+
+Error unknown_part(const std::string& name) {
+  std::vector<std::string> known;
+  std::string parts;
+  for (const StormPart& part : storm_parts()) parts += (parts.empty() ? "" : ", ") + known.emplace_back(part.name);
+  for (const FaultRow& row : fault_table()) known.emplace_back(row.name);
+  const std::string meant = nearest(name, known);
+  return bad_options("the storm has no part '{}'; {}", name, meant.empty() ? "it has " + parts : "is '" + meant + "' meant?");
+}
+
+// REQUIRES: all wanted names are added before the others.
+Result<void> add_name(const std::string& given, bool is_wanted, StormRecipe& recipe) {
+  const std::string name = in_lower_case(std::string(without_margins(given)));
+  const auto was_wanted = [&](const Odds& odds) { return odds.part == name && odds.per_thousand > 0; };
+  if (!is_wanted && (recipe.wanted_faults.contains(name) || std::ranges::any_of(recipe.parts.odds, was_wanted)))
+    return bad_options("'{}' is both wanted and left out", name);
+  const auto part = std::ranges::find(storm_parts(), name, &StormPart::name);
+  if (part != storm_parts().end()) {
+    recipe.parts.odds.push_back({part->name, is_wanted ? Odds::kAlways : 0});
+    return {};
+  }
+  const FaultRow* const fault = find_fault(name);
+  if (fault == nullptr) return unknown_part(given);
+  (is_wanted ? recipe.wanted_faults : recipe.unwanted_faults).insert(fault->name);
+  return check_strikes_cluster(*fault);
+}
+
+Result<void> add_names(StormRecipe& recipe) {
+  constexpr const char* kShapes[] = {"", "one_voter", "two_voters", "three_voters", "four_voters", "five_voters"};
+  ClusterOptions& options = recipe.options;
+  if (options.voters >= std::size(kShapes)) return bad_options("a storm has from 1 to 5 voters");
+  if (options.voters > 0) TRY(add_name(kShapes[options.voters], true, recipe));
+  for (const FaultKind kind : options.faults.kinds) recipe.wanted_faults.insert(name_of(kind));
+  for (const std::string& name : options.with) TRY(add_name(name, true, recipe));
+  for (const std::string& name : options.without) TRY(add_name(name, false, recipe));
+  for (const std::string_view name : recipe.wanted_faults) {
+    const std::optional<FaultKind> kind = programs::nemesis_kind(name);
+    if (!kind) continue;
+    if (!options.script.empty()) return bad_options("a script replaces the random faults, so '{}' needs a line of it", name);
+    if (!allows(options.faults, *kind, SIZE_MAX) && !options.faults.kinds.empty()) options.faults.kinds.push_back(*kind);
+  }
+  return {};
+}
+
+// A lease rests on running clocks, and a planner chooses the number of groups itself.
+Result<void> fit_parts_to_settings(StormRecipe& recipe) {
+  sim::Choices zeros{sim::ChoicesByStream()};
+  TRY(const auto named, select_parts(zeros, recipe.parts));
+  const NodeSettings& settings = recipe.options.settings;
+  for (const auto& [setting, guarantee] : {std::pair(kLeaseSetting, kRunningClocks), std::pair(kGroupsSetting, kNoPlanner)}) {
+    if (!settings.contains(setting) || settings.at(setting) == 0) continue;
+    recipe.parts.needs |= guarantee;
+    for (const StormPart* const part : named) {
+      if ((part->weakens & guarantee) != 0) return bad_options("the part '{}' does not fit the setting '{}'", part->name, setting);
+    }
+  }
+  return {};
+}
+
+// The named parts decide which machines there are, and which faults are fair. So the lines are
+// checked against a storm of those parts, which never runs.
+Result<void> add_script(StormRecipe& recipe) {
+  recipe.parts.needs |= kUsualShape;
+  sim::Choices zeros{sim::ChoicesByStream()};
+  sim::World world(zeros, {});
+  Report report;
+  RunContext context{world, zeros, report};
+  StormDraft draft(context, small_storm(), recipe.parts);
+  recipe.apply_to(draft);
+  FaultProfile fair;
+  draft.options.make_plan = [&fair](std::size_t, const FaultProfile& profile) {
+    fair = profile;
+    return FaultPlan();
+  };
+  Storm storm(context, draft.options);
+  for (const std::string& line : recipe.options.script) {
+    const auto step = step_for_cluster(line, recipe.script, storm.cluster());
+    if (!step) return bad_options("the script has '{}': {}", line, step.error().message);
+    const auto kind = programs::nemesis_kind(step->fault).value_or(FaultKind());
+    if (recipe.unwanted_faults.contains(step->fault)) return bad_options("the script has '{}', which is left out", step->fault);
+    if (fair.on_per_thousand[static_cast<std::size_t>(kind)] == 0) {
+      return bad_options("the script has '{}', which a cluster with these parts and settings need not survive", step->fault);
+    }
+    recipe.script.push_back(*step);
+  }
+  const auto span = programs::span_of_script(recipe.script, std::chrono::seconds(1));
+  if (!span) return bad_options("the script {}", span.error().message);
+  recipe.options.faults.span = std::max(recipe.options.faults.span, span->end);
+  return {};
+}
+
+}  // namespace
+
+Result<programs::ScriptStep> step_for_cluster(const std::string& line, const std::vector<programs::ScriptStep>& earlier, const Cluster& cluster) {
+  TRY(programs::ScriptStep step, programs::parse_step(in_lower_case(line)));
+  const FaultRow& row = fault_named(step.fault);
+  TRY(check_strikes_cluster(row));
+  std::vector<std::string> names;
+  for (const sim::Machine* const machine : cluster.machines()) names.push_back(machine->name());
+  TRY(programs::check_targets(step, earlier, names));
+  // The oracles allow for no more.
+  const Duration most = std::max<Duration>(row.most, std::chrono::seconds(1));
+  if (step.amount && std::chrono::abs(*step.amount) > most) return bad_options("'by' must be at most {}", say(most));
+  return step;
+}
+
+Result<StormRecipe> StormRecipe::from(const ClusterOptions& options) {
+  if (options.faults.span < std::chrono::milliseconds(10) || options.faults.span > std::chrono::days(1))
+    return bad_options("the length of a storm must be from 10 ms to a day");
+  StormRecipe recipe{options, {.draws_others = options.draws_parts}};
+  TRY(recipe.options.settings, checked_settings(options.settings));
+  TRY(add_names(recipe));
+  TRY(fit_parts_to_settings(recipe));
+  if (!options.script.empty()) TRY(add_script(recipe));
+  return recipe;
+}
+
+void StormRecipe::apply_to(StormDraft& draft) const {
+  draft.options.safety_span = options.faults.span;
+  draft.options.liveness_bound = options.liveness_bound;
+  draft.options.profile.drift_ppm_most = std::abs(options.faults.drift_ppm_most);
+  // A run with a lease could not have this fault.
+  const std::string_view freeze = name_of(FaultKind::freeze_clock);
+  if (std::ranges::count(script, freeze, &programs::ScriptStep::fault) > 0) draft.options.leases = false;
+  draft.configure(std::bind_front(apply_settings, options.settings));
+  if (options.configure) draft.configure(options.configure);
+}
+
+bool StormRecipe::draws(FaultKind kind, std::size_t nodes) const {
+  return script.empty() && options.faults.actions_most > 0 && !unwanted_faults.contains(name_of(kind)) && allows(options.faults, kind, nodes);
+}
+
+FaultPlan StormRecipe::draw_plan(sim::Choices& choices, std::size_t nodes, FaultProfile fair) const {
+  for (std::size_t row = 0; row < kFaultKinds; ++row) {
+    const auto kind = static_cast<FaultKind>(row);
+    if (fair.on_per_thousand[row] > 0 && wanted_faults.contains(name_of(kind))) fair.set(kind, 1000);
+    if (!draws(kind, nodes)) fair.set(kind, 0);
+  }
+  FaultProfile profile = within_bounds(std::move(fair), options.faults);
+  for (const FaultRow& row : fault_table()) {
+    if (row.share != nullptr && wanted_faults.contains(row.name)) profile.*row.share = 1000;
+    if (row.share != nullptr && unwanted_faults.contains(row.name)) profile.*row.share = 0;
+  }
+  FaultPlan plan = draw_fault_plan_in_time(choices, nodes, options.faults.span, profile);
+  if (!options.faults.one_victim || !plan.draw_later) return plan;
+  plan.draw_later = [draw = plan.draw_later, victim = choices.stream("storm/victim").choose(nodes)](std::size_t slot) {
+    std::optional<FaultAction> action = draw(slot);
+    if (action) aim_at_victim(victim, *action);
+    return action;
+  };
+  return plan;
+}
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,279 @@
+// Tested by tests/properties and tests/tools/gtest/test_cluster.py.
+#include "scenarios/node/storms/user/user_storm.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <deque>
+
+#include "scenarios/faults/fault_names.h"
+#include "scenarios/node/storms/user/chosen_faults.h"
+#include "scenarios/node/storms/user/user_client.h"
+#include "scenarios/stage/test_events.h"
+#include "sim/stream_table.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+constexpr std::uint32_t kNeedsOfTest = kOpenServices | kNewVersions | kTrueDate | kOneEpoch | kKeptWrites;
+
+StormRecipe recipe_or_misuse(const ClusterOptions& options) {
+  Result<StormRecipe> recipe = StormRecipe::from(options);
+  if (!recipe) misuse(recipe.error().message);
+  return *std::move(recipe);
+}
+
+// Leaves out the faults that the parts of this run forbid, or that its cluster is too small for.
+PlanBounds bounds_within(PlanBounds bounds, std::size_t nodes, const FaultProfile& profile) {
+  std::vector<FaultKind> kinds;
+  for (std::size_t row = 0; row < kFaultKinds; ++row) {
+    const auto kind = static_cast<FaultKind>(row);
+    if (profile.on_per_thousand[row] > 0 && allows(bounds, kind, nodes)) kinds.push_back(kind);
+  }
+  std::ranges::stable_sort(kinds, {}, [](FaultKind kind) { return row_of(kind).complexity; });
+  if (kinds.empty()) bounds.actions_most = 0;
+  bounds.kinds = std::move(kinds);
+  bounds.places = profile.written_places;
+  return bounds;
+}
+
+// A client is paused or loses an answer only if the plan may do the like to a node.
+std::vector<CallFault> call_faults_of(const StormRecipe& recipe) {
+  const ClusterOptions& options = recipe.options;
+  const auto has = [&](FaultKind kind) {
+    return options.client_faults != ClientFaults::none && !options.faults.one_victim && recipe.draws(kind, SIZE_MAX);
+  };
+  std::vector<CallFault> faults;
+  if (has(FaultKind::reset_connections)) faults.assign(2, CallFault::lost_answer);
+  if (has(FaultKind::pause)) faults.insert(faults.end(), {CallFault::pause_after, CallFault::pause_before});
+  if (options.client_faults == ClientFaults::kills) faults.insert(faults.end(), {CallFault::kill_after, CallFault::kill_before});
+  return faults;
+}
+
+}  // namespace
+
+struct UserStorm::State {
+  Storm& running() const {
+    if (ground.storm == nullptr) misuse("the storm has no cluster before run()");
+    return *ground.storm;
+  }
+
+  void add(std::deque<UserClient>& phase, const std::string& workload, Script script) {
+    std::string name;
+    do {
+      name = fmt::format("user{}", ++last_number);
+    } while (context.world.find_machine(name) != nullptr);
+    phase.emplace_back(ground, context.world.add_machine(name), workload, std::move(script));
+  }
+
+  void prepare_clients() {
+    ground.faults = call_faults_of(recipe);
+    ground.faults_per_million = pick<std::uint32_t>(context.choices.stream(stream_name(sim::StreamKind::aimed_rate)), {10'000, 50'000, 100'000, 200'000});
+    if (recipe.options.client_faults == ClientFaults::kills) ground.counts[concat({kCountOfWantedFault, programs::kAimedKill})] = 0;
+  }
+
+  RunContext& context;
+  StormRecipe recipe;
+  MakePlan make_plan;
+
+  ClientGround ground = {};
+  std::deque<UserClient> before = {};
+  std::deque<UserClient> during = {};
+  std::deque<UserClient> after = {};
+  std::vector<std::pair<std::string, std::function<bool()>>> invariants = {};
+  std::size_t last_number = 0;
+  std::size_t single_clients = 0;
+  std::size_t workloads = 0;
+
+  // run() sets these.
+  FaultProfile fair = {};
+  std::unique_ptr<StormDraft> draft = {};
+  std::unique_ptr<ChosenFaults> faults = {};
+  std::optional<sim::TrueTime> faults_began = {};
+};
+
+// It is the first episode, so that the test's clients and the script meet all others.
+class UserStorm::Scripts : public Episode {
+ public:
+  explicit Scripts(State& state) : state_(state), context_(state.context) {}
+
+  void before_faults() override { run_in_turn(state_.before); }
+  void play() override {
+    state_.faults_began = context_.world.now();
+    state_.faults->start();
+    std::size_t node = state_.before.size();
+    for (UserClient& client : state_.during) client.start(++node);
+    if (!state_.invariants.empty()) check_invariants();
+  }
+  void at_rest() override {
+    if (await(state_.during)) run_in_turn(state_.after);
+  }
+
+ private:
+  void run_in_turn(std::deque<UserClient>& clients) {
+    for (UserClient& client : clients) {
+      // Outside the faults, a script should not meet a node that has left or is yet to join.
+      client.start(state_.running().core().front() + 1);
+      if (!await(clients)) return;
+    }
+  }
+
+  bool await(const std::deque<UserClient>& clients) {
+    return context_.demand("script", "in a healthy cluster, a client of the test did not finish", std::chrono::minutes(1), [&] { return std::ranges::none_of(clients, &UserClient::is_busy); });
+  }
+
+  void check_invariants() {
+    for (const auto& [name, holds] : state_.invariants) {
+      if (!holds()) context_.fail("invariant", name, fmt::format("'{}' does not hold", name));
+    }
+    context_.world.at(context_.world.now() + std::chrono::milliseconds(1),
+                      [this] { check_invariants(); });
+  }
+
+  State& state_;
+  RunContext& context_;
+};
+
+// It is the last episode, and lets each chosen fault have its whole length.
+class UserStorm::Ending : public Episode {
+ public:
+  explicit Ending(State& state) : state_(state) {}
+
+  void play() override {
+    while (!state_.faults->are_over() && state_.context.run_for(std::chrono::milliseconds(10))) continue;
+  }
+
+ private:
+  State& state_;
+};
+
+UserStorm::UserStorm(RunContext& context, const ClusterOptions& options, MakePlan make_plan)
+    : state_(new State{context, recipe_or_misuse(options), std::move(make_plan)}) {}
+
+UserStorm::~UserStorm() {
+  if (!state_->draft) state_->context.fail("vacuity", "the test never called run() on its storm");
+}
+
+UserStorm::State& UserStorm::state_before_run() {
+  if (state_->draft) misuse("a storm runs once, and takes nothing more after run()");
+  return *state_;
+}
+
+void UserStorm::before_faults(Script script) {
+  state_before_run().add(state_->before, "", std::move(script));
+}
+
+void UserStorm::add_client(Script script) {
+  State& state = state_before_run();
+  state.add(state.during, fmt::format("client {}", ++state.single_clients), std::move(script));
+}
+
+void UserStorm::add_clients_of_workload(std::vector<Script> scripts) {
+  const std::string name = fmt::format("workload {}", ++state_before_run().workloads);
+  for (Script& script : scripts) state_->add(state_->during, name, std::move(script));
+}
+
+void UserStorm::after_faults(Script script) {
+  state_before_run().add(state_->after, "", std::move(script));
+}
+
+void UserStorm::add_invariant(std::string name, std::function<bool()> holds) {
+  state_before_run().invariants.emplace_back(std::move(name), std::move(holds));
+}
+
+void UserStorm::expect_refusal(const std::string& error) {
+  if (error.empty()) misuse("expect_refusal() needs the name of an error, such as \"NoSuchBucket\"");
+  state_before_run().ground.counts[concat({kCountOfExpectedRefusal, error})] = 0;
+}
+
+bool UserStorm::run() {
+  State& state = state_before_run();
+  RunContext& context = state.context;
+  StormOptions base = small_storm();
+  for (const auto& machine : context.world.machines()) base.clients.push_back(machine.get());
+  if (!base.clients.empty() || !state.invariants.empty()) state.recipe.parts.needs |= kNeedsOfTest;
+  if (state.recipe.options.client_faults == ClientFaults::none) base.clients.clear();
+  state.prepare_clients();
+  state.draft = std::make_unique<StormDraft>(context, std::move(base), state.recipe.parts);
+  StormDraft& draft = *state.draft;
+  state.recipe.apply_to(draft);
+  draft.options.make_plan = [&state](std::size_t nodes, const FaultProfile& fair) {
+    state.fair = fair;
+    if (!state.make_plan) return state.recipe.draw_plan(state.context.choices, nodes, fair);
+    return state.make_plan(nodes, bounds_within(state.recipe.options.faults, nodes, fair));
+  };
+  draft.additions.emplace(draft.additions.begin(), [&state](Storm& storm) {
+    state.ground.storm = &storm;
+    state.faults = std::make_unique<ChosenFaults>(storm, state.recipe, state.fair);
+    storm.add(std::make_unique<Scripts>(state));
+  });
+  draft.additions.emplace_back([&state](Storm& storm) { storm.add(std::make_unique<Ending>(state)); });
+  draft.run();
+  if (context.report.failed()) return false;
+  state.faults->count_evidence();
+  if (state.workloads > 0) context.report.count(kCountOfActiveRuns, state.ground.is_active ? 1 : 0);
+  return true;
+}
+
+Duration UserStorm::elapsed() const {
+  const sim::TrueTime now = state_->context.world.now();
+  return now - state_->faults_began.value_or(now);
+}
+
+bool UserStorm::is_healed() const {
+  return state_->running().nemesis().is_over();
+}
+
+Cluster& UserStorm::cluster() {
+  state_->ground.is_active = true;
+  return state_->running().cluster();
+}
+
+const std::vector<Reign>& UserStorm::reigns() const {
+  return state_->running().claim().reigns();
+}
+
+std::size_t UserStorm::leader() const {
+  const std::optional<std::size_t> position = state_->running().latest_leader();
+  return position ? *position + 1 : 0;
+}
+
+bool UserStorm::strike(const std::string& fault) {
+  if (!state_->faults_began || std::ranges::any_of(state_->after, &UserClient::is_busy))
+    misuse("strike() works only during the faults: call it from add_client() or add_workload()");
+  state_->ground.is_active = true;
+  return state_->faults->strike(fault);
+}
+
+std::optional<std::size_t> UserStorm::await_new_leader(ClusterClient& client, std::size_t former, Duration within) const {
+  constexpr Duration kStep = std::chrono::milliseconds(1);
+  for (; leader() == former || leader() == 0; within -= kStep) {
+    if (within <= Duration::zero()) return std::nullopt;
+    client.sleep_for(kStep);
+  }
+  return leader();
+}
+
+Duration UserStorm::length() const {
+  return state_->recipe.options.faults.span;
+}
+
+void UserStorm::await_operation(ClusterClient& client, Duration at) {
+  client.sleep_for(std::max(at - elapsed(), Duration::zero()));
+  std::ranges::find_if(state_->during, &UserClient::is_calling)->begin_operation(at);
+}
+
+const Evidence::Counts& UserStorm::counts() const {
+  return state_->ground.counts;
+}
+
+Result<Scenario> storm_with(const ClusterOptions& options) {
+  if (const auto recipe = StormRecipe::from(options); !recipe) return recipe.error();
+  return Scenario{.name = "storm",
+                  .promise = "The node keeps every promise that the chosen parts do not weaken.",
+                  .must_reach = {},
+                  .run = [options](RunContext& context) { UserStorm(context, options).run(); }};
+}
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,54 @@
+// What a storm over a cluster tells reports about its parts, and about a test's own clients.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace keelson::scenarios {
+
+// Each part of the storm is drawn from a stream whose name begins like this.
+inline constexpr std::string_view kPartStreams = "storm/part/";
+
+// --- events of the trace ---
+
+struct PartsEvent {
+  std::string list;
+};
+
+// A client of the test begins a call, or gets its answer.
+struct OwnCallEvent {
+  std::string_view client;
+  std::string_view call;
+  std::string_view answer = {};  // It is empty at the beginning.
+};
+
+inline std::string sentence_of(const PartsEvent& parts) {
+  return "parts: " + parts.list;
+}
+
+inline std::string sentence_of(const OwnCallEvent& event) {
+  std::string text = std::string(event.client).append(": ").append(event.call);
+  if (!event.answer.empty()) text.append(" -> ").append(event.answer);
+  return text;
+}
+
+// --- the names of counts, which add up over seeds and shards ---
+//
+//   name = ( "part" | "wanted fault" | "scripted fault" | "expected refusal" ) "|" name
+//        | "call|" workload "|" ending "|" refusal "|" operation
+
+inline constexpr std::string_view kCountOfPart = "part|";
+inline constexpr std::string_view kCountOfWantedFault = "wanted fault|";
+inline constexpr std::string_view kCountOfScriptedFault = "scripted fault|";
+inline constexpr std::string_view kCountOfExpectedRefusal = "expected refusal|";
+inline constexpr std::string_view kCountOfCalls = "call|";
+// It counts the runs in which the test's workloads did anything to the cluster.
+inline constexpr std::string_view kCountOfActiveRuns = "runs with an active workload";
+
+// These are the endings of a call.
+inline constexpr std::string_view kCallDone = "done";
+inline constexpr std::string_view kCallRefused = "refused";
+inline constexpr std::string_view kCallFailed = "failed";
+inline constexpr std::string_view kCallUnknown = "unknown";
+
+}  // namespace keelson::scenarios
