@@ -8,6 +8,7 @@
 #include "sim/choices.h"
 #include "sim/machine.h"
 #include "sim/network/sim_network.h"
+#include "sim/side_by_side.h"
 #include "sim/stream_table.h"
 
 namespace keelson::sim {
@@ -79,6 +80,8 @@ void World::run_until(TrueTime time) {
 }
 
 bool World::run_until(const std::function<bool()>& condition, TrueTime limit) {
+  const bool is_script = in_loop_ && Fiber::current() != nullptr && running_ == nullptr;
+  if (is_script) return wait_beside_others(*this, condition, limit);
   if (in_loop_ || Fiber::current() != nullptr) {
     misuse(
         "run_for() and run_until() cannot be called while the world runs; a machine waits "

@@ -33,6 +33,14 @@ class Cluster::Observer : public raft::RaftObserver, public raft::ReplicaObserve
   void on_removed(GroupId group) override {
     if (told_ != nullptr) told_->on_removed(machine_, group);
   }
+  void on_starting(const NodeConfig& config) {
+    if (told_ != nullptr) told_->on_starting(machine_, config);
+  }
+
+  void on_started() {
+    if (told_ != nullptr) told_->on_started(machine_);
+  }
+
   void on_row() {
     if (told_ != nullptr) told_->on_row(machine_);
   }
@@ -174,10 +182,12 @@ void Cluster::start() {
       Clients clients{env, TaskGroup(env.scheduler)};
       start_failures_[number - 1].clear();
       const NodeConfig config = config_of(number);
+      observers_[number - 1]->on_starting(config);
       const auto on_started = [&](Node& node) {
         CHECK(node.renew_admin(admin_keys_[number - 1]));
         registration.place = &node;
         registration.clients_place = &clients;
+        observers_[number - 1]->on_started();
       };
       const auto on_stopping = [&] {
         registration.clients_place = nullptr;

@@ -38,6 +38,10 @@ struct ClientAccess {
 class ApplyObserver {
  public:
   virtual ~ApplyObserver() = default;
+  // A process of the node begins, whoever has started it. It has not touched its disk yet.
+  virtual void on_starting(const sim::Machine& /*machine*/, const NodeConfig& /*config*/) {}
+  // The node has opened its data directory, and serves.
+  virtual void on_started(const sim::Machine& /*machine*/) {}
   virtual void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) = 0;
   virtual void on_installed(const sim::Machine& machine, GroupId group,
                             const raft::StateLabel& label) = 0;
@@ -78,6 +82,11 @@ class Cluster {
   }
   std::size_t number_of(NodeId id) const {
     return core_of(id) * first_nodes() + machine_of(id).value;
+  }
+  // Returns 0 for a machine that is no node.
+  std::size_t number_of(const sim::Machine& machine) const {
+    const std::size_t position = machine.index() - machines_.front()->index();
+    return position < size() ? position + 1 : 0;
   }
   // From 1.
   sim::Machine& machine(std::size_t number) { return *machines_.at(number - 1); }

@@ -8,12 +8,6 @@
 
 namespace keelson::scenarios {
 
-// The nodes' machines were added to their world in a row.
-std::size_t ClusterNarrator::number_of(const sim::Machine& machine) const {
-  const std::size_t first = cluster_.machines().front()->index();
-  return machine.index() < first ? 0 : machine.index() - first + 1;
-}
-
 std::string ClusterNarrator::describe_rows() const {
   return "Rows n1, n2, ... are Keelson's nodes. Their bars show the role in a Raft group and the "
          "term (t1, t2, ...), which each election raises. Row p1 probes n1 as a load balancer "
@@ -21,7 +15,7 @@ std::string ClusterNarrator::describe_rows() const {
 }
 
 bool ClusterNarrator::is_node(const sim::Machine& machine) const {
-  return number_of(machine) >= 1 && number_of(machine) <= cluster_.size();
+  return cluster_.number_of(machine) != 0;
 }
 
 void ClusterNarrator::hear(const sim::Machine& from, const sim::Machine& to,
@@ -96,7 +90,7 @@ void ClusterNarrator::note_vote(std::uint32_t from, std::uint32_t to,
 
 void ClusterNarrator::look_at(const sim::Machine& machine,
                               const std::function<void(const NodeState&)>& tell) {
-  Node* const node = cluster_.node(number_of(machine));
+  Node* const node = cluster_.node(cluster_.number_of(machine));
   if (node == nullptr) return;
   for (const GroupId group : node->raft().groups()) {
     const raft::Raft& core = node->raft().core(group);

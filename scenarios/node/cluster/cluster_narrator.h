@@ -43,7 +43,6 @@ class ClusterNarrator : public Narrator {
     std::string text = {};
   };
 
-  std::size_t number_of(const sim::Machine& machine) const;
   void hear_frame(std::uint32_t from, std::uint32_t to, const raft::Frame& frame, std::uint64_t end,
                   const Tell& tell);
   void hear_raft(std::uint32_t from, std::uint32_t to, const raft::GroupMessage& heard,

@@ -18,13 +18,17 @@ void LeaseChecks::start() {
 
 void LeaseChecks::look(GroupId group) {
   std::optional<std::size_t> holder;
+  raft::Epoch holders_epoch;
   for (std::size_t number = 1; number <= cluster_.size(); ++number) {
     Node* const node = cluster_.node(number);
     if (node == nullptr || !node->raft().has_group(group)) continue;
     if (!node->raft().core(group).lease_read_index(clocks_[number - 1])) continue;
     ++seen_;
-    if (!holder) {
+    // A majority that a recovery has given up may still run.
+    const raft::Epoch epoch = raft::epoch_of(node->raft().core(group).current_term());
+    if (!holder || epoch != holders_epoch) {
       holder = number;
+      holders_epoch = epoch;
       continue;
     }
     report_.fail("lease", "two at once",

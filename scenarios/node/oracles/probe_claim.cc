@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/raft/epoch.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::scenarios {
@@ -37,6 +38,8 @@ std::optional<std::string> ProbeClaim::judge(const ProbeObservation& probe) {
   }
   for (auto reign = reigns_.rbegin(); reign != reigns_.rend(); ++reign) {
     if (reign->node == probe.node || reign->term <= *own || reign->since > probe.end) continue;
+    const bool is_of_later_epoch = raft::epoch_of(reign->term) > raft::epoch_of(*own);
+    if (is_of_later_epoch && given_up_.contains(probe.node)) continue;
     if (reign->since >= probe.start) {
       ++contested_200_;
       continue;

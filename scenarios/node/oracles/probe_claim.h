@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -52,6 +53,10 @@ class ProbeClaim {
   void handing_over(NodeId node, sim::TrueTime now) { handing_over_.try_emplace(node, now); }
   void handed_over(NodeId node) { handing_over_.erase(node); }
 
+  // The operator has told a recovery that this machine is lost. If it runs after all, its old
+  // majority may lead until it hears of the new epoch (core/recovery/recovery.h).
+  void given_up(NodeId machine) { given_up_.insert(machine); }
+
   // Says of a term whether an entry of it is durable on a majority, without which its leader does
   // not know what is committed. Once this is set, a 200 without such an entry breaks the claim.
   void demand_own_entry(std::function<bool(raft::Term)> is_established) {
@@ -81,6 +86,7 @@ class ProbeClaim {
   std::vector<Reign> reigns_;  // By time of the first AppendEntries.
   std::map<NodeId, sim::TrueTime> told_to_stop_;
   std::map<NodeId, sim::TrueTime> handing_over_;
+  std::set<NodeId> given_up_;
   std::function<bool(raft::Term)> is_established_;
   std::uint64_t judged_ = 0;
   std::uint64_t answered_200_ = 0;

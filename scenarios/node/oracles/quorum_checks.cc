@@ -53,6 +53,12 @@ void QuorumChecks::on_founded(GroupId id, const raft::Configuration& founders, s
                now);
 }
 
+void QuorumChecks::on_appointed(GroupId id, const raft::Configuration& members) {
+  Group& group = groups_[id];
+  if (!group.applied.try_emplace(members.index, members).second) return;
+  group.proposed[members.index].try_emplace(raft::Term(), members);
+}
+
 const raft::Configuration& QuorumChecks::configuration_at(const Group& group,
                                                           raft::LogIndex index) const {
   const auto after = group.applied.upper_bound(index);

@@ -17,12 +17,17 @@
 #include <utility>
 #include <vector>
 
+#include "core/raft/epoch.h"
 #include "core/raft/state_machine.h"
 #include "core/raft/types.h"
 #include "scenarios/stage/report.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {
+
+constexpr raft::Epoch epoch_of_index(raft::LogIndex index) {
+  return raft::Epoch(index.value >> raft::kBitsInEpoch);
+}
 
 class QuorumChecks {
  public:
@@ -33,6 +38,8 @@ class QuorumChecks {
   void set_founders(raft::Configuration founders) { founders_ = std::move(founders); }
   // A node starts a group that the cluster has created. All must name the same founders.
   void on_founded(GroupId group, const raft::Configuration& founders, sim::TrueTime now);
+  // A recovery or a restore has set these members, from their index on, without an entry in a log.
+  void on_appointed(GroupId group, const raft::Configuration& members);
 
   // --- what was made durable, in the order in which it was ---
 

@@ -16,10 +16,9 @@ std::string entry_name(raft::LogIndex index, raft::Term term) {
   return fmt::format("entry {} of term {}", index.value, term.value);
 }
 
-template <typename T>
-T& grown(std::vector<T>& items, std::uint64_t position) {
-  if (items.size() <= position) items.resize(position + 1);
-  return items[position];
+// No node is elected in this term. A recovery puts its entries into one replica's state.
+bool is_of_recovery(raft::Term term) {
+  return term.value != 0 && term == raft::first_term_of(raft::epoch_of(term));
 }
 
 }  // namespace
@@ -50,7 +49,9 @@ void RaftChecks::on_append_entries(NodeId from, GroupId id, const raft::AppendEn
                      now);
   }
   KnownTerms& sent = group.sent[append.term];
-  sent.put(append.prev_log_index, append.prev_log_term);
+  if (epoch_of_index(append.prev_log_index) == raft::epoch_of(append.term)) {
+    sent.put(append.prev_log_index, append.prev_log_term);
+  }
   raft::LogIndex previous_index = append.prev_log_index;
   raft::Term previous_term = append.prev_log_term;
   for (const raft::Entry& entry : append.entries) {
@@ -220,6 +221,13 @@ void RaftChecks::on_durable_append_end(NodeId node, GroupId id, sim::TrueTime no
 void RaftChecks::on_durable_start(NodeId node, GroupId id, const raft::LogStart& start,
                                   bool is_restart, sim::TrueTime now) {
   ++seen_.durable_records;
+  Group& group = groups_[id];
+  if (is_restoring_) group.restored_until = std::max(group.restored_until, start.index);
+  // The first log of an epoch is that of its only voter.
+  if (is_of_recovery(start.term) && group.founded.insert(raft::epoch_of(start.term)).second) {
+    quorums_.on_appointed(id, {start.index, {{node, raft::Member()}}, {}});
+    report_.reached("oracles: a log was followed into a new epoch");
+  }
   check_was_applied(node, id, start, is_restart ? "begins its log after" : "forgets its log up to",
                     now);
   quorums_.on_durable_start(node, id, start, is_restart);
@@ -259,6 +267,7 @@ bool RaftChecks::is_held_by_quorum(GroupId id, const raft::LogStart& last) const
 void RaftChecks::check_who_could_win(GroupId id, const raft::Entry& entry, sim::TrueTime now) {
   for (const auto& [key, candidate] : members_) {
     if (key.second != id || candidate.holds({entry.index, entry.term})) continue;
+    if (raft::epoch_of(candidate.durable_end().first) < raft::epoch_of(entry.term)) continue;
     std::set<NodeId> votes;
     for (const auto& [other, voter] : members_) {
       if (other.second != id || wiped_.contains(other.first)) continue;
@@ -278,12 +287,11 @@ void RaftChecks::check_who_could_win(GroupId id, const raft::Entry& entry, sim::
 // Only what is committed may be forgotten, and only what is applied can be in a state.
 void RaftChecks::check_was_applied(NodeId node, GroupId id, const raft::LogStart& last,
                                    const char* what, sim::TrueTime now) {
-  if (last.index.value == 0) return;
-  const Group& group = groups_[id];
-  const Applied* const applied =
-      last.index.value < group.applied.size() && group.applied[last.index.value]
-          ? &*group.applied[last.index.value]
-          : nullptr;
+  Group& group = groups_[id];
+  if (last.index <= group.restored_until || is_of_recovery(last.term)) return;
+  if (has_left_epoch(node, id, last.index)) return;
+  const std::optional<Applied>& known = group.applied[last.index];
+  const Applied* const applied = known ? &*known : nullptr;
   if (applied != nullptr && applied->term == last.term) return;
   // A node may have died after an entry had got into its state and before it could tell.
   if (applied == nullptr && is_held_by_quorum(id, last)) return;
@@ -306,6 +314,7 @@ void RaftChecks::on_applied(NodeId node, GroupId id, const raft::Entry& entry,
   CHECK(index.value > 0);
   Group& group = groups_[id];
   Member& member = members_[{node, id}];
+  if (has_left_epoch(node, id, index)) return;
   const raft::LogIndex next = member.last_applied.next();
   // A restart begins at whichever state has survived: an earlier one, or one of a transaction whose
   // end the node did not live to tell. That it has skipped nothing, its digest must show.
@@ -319,9 +328,12 @@ void RaftChecks::on_applied(NodeId node, GroupId id, const raft::Entry& entry,
   }
   member.last_applied = index;
   member.has_restarted = false;
-  std::optional<Applied>& known = grown(group.applied, index.value);
+  std::optional<Applied>& known = group.applied[index];
   if (!known) {
     known = Applied{term, hash, node, group.highest_leader_term};
+    // A majority that was given up may go on until it hears of the recovery.
+    if (group.founded.upper_bound(raft::epoch_of(term)) != group.founded.end()) return;
+    group.highest_applied = std::max(group.highest_applied, index);
     quorums_.on_first_applied(id, entry, now);
     check_who_could_win(id, entry, now);
     return;
@@ -354,8 +366,9 @@ void RaftChecks::on_removed(NodeId node, GroupId id) {
 
 void RaftChecks::on_state(NodeId node, GroupId id, raft::LogIndex index, std::uint64_t digest,
                           sim::TrueTime now) {
+  if (has_left_epoch(node, id, index)) return;
   ++seen_.states;
-  std::optional<Group::State>& known = grown(groups_[id].states, index.value);
+  std::optional<Group::State>& known = groups_[id].states[index];
   if (!known) {
     known = Group::State{digest, node};
     return;
@@ -403,8 +416,26 @@ bool RaftChecks::quorum_has_held(GroupId id, raft::Term term) const {
 
 raft::LogIndex RaftChecks::highest_applied(GroupId id) const {
   const auto group = groups_.find(id);
-  if (group == groups_.end() || group->second.applied.empty()) return raft::LogIndex();
-  return raft::LogIndex(group->second.applied.size() - 1);
+  return group == groups_.end() ? raft::LogIndex() : group->second.highest_applied;
+}
+
+bool RaftChecks::has_left_epoch(NodeId node, GroupId id, raft::LogIndex index) const {
+  const auto member = members_.find({node, id});
+  return member != members_.end() &&
+         raft::epoch_of(member->second.durable.current_term) > epoch_of_index(index);
+}
+
+bool RaftChecks::has_stored(NodeId node, GroupId id, const raft::LogStart& entry) const {
+  const auto member = members_.find({node, id});
+  return member != members_.end() && member->second.holds(entry);
+}
+
+bool RaftChecks::has_fallen_behind(NodeId node, GroupId id) const {
+  return std::ranges::any_of(members_, [&](const auto& other) {
+    const raft::LogStart& start = other.second.durable_start;
+    return other.first.second == id && raft::epoch_of(start.term) == raft::Epoch() &&
+           !has_stored(node, id, start);
+  });
 }
 
 void RaftChecks::note_leader(Group& group, NodeId from, GroupId id, raft::Term term,
@@ -470,7 +501,7 @@ void RaftChecks::check_vote_is_durable(NodeId voter, NodeId candidate, GroupId i
 void RaftChecks::note_entry(Group& group, GroupId id, NodeId node, raft::LogIndex index,
                             raft::Term term, std::optional<std::uint64_t> hash,
                             std::optional<raft::Term> previous_term, sim::TrueTime now) {
-  std::vector<SeenEntry>& entries = grown(group.entries, index.value);
+  std::vector<SeenEntry>& entries = group.entries[index];
   const auto known = std::find_if(entries.begin(), entries.end(),
                                   [&](const SeenEntry& entry) { return entry.term == term; });
   if (known == entries.end()) {
@@ -494,11 +525,12 @@ void RaftChecks::note_entry(Group& group, GroupId id, NodeId node, raft::LogInde
   }
 }
 
-void RaftChecks::check_leader_has(const Group& group, GroupId id, NodeId leader,
+void RaftChecks::check_leader_has(Group& group, GroupId id, NodeId leader,
                                   raft::Term leader_term, raft::LogIndex index, raft::Term term,
                                   sim::TrueTime now) {
-  if (index.value >= group.applied.size() || !group.applied[index.value]) return;
-  const Applied& applied = *group.applied[index.value];
+  const std::optional<Applied>& known = group.applied[index];
+  if (!known) return;
+  const Applied& applied = *known;
   if (leader_term <= applied.committed_by || applied.term == term) return;
   report_.fail("leader completeness", "leader lacks an applied entry",
                fmt::format("{} leads term {} of {} with {}, but {} had applied {}",

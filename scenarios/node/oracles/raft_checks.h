@@ -19,7 +19,8 @@
 //   equal digests          no two nodes' states differ after the same index
 //   quorum                 what was decided had the quorum of its configuration: quorum_checks.h
 //
-// Elections by pre-vote carry no promise and are ignored.
+// Elections by pre-vote carry no promise and are ignored. The checks go on through a recovery
+// (core/raft/epoch.h), except for what a sealed replica applies of its old log.
 #pragma once
 
 #include <cstdint>
@@ -32,6 +33,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/raft/epoch.h"
 #include "core/raft/messages.h"
 #include "core/raft/state_machine.h"
 #include "core/raft/types.h"
@@ -79,6 +81,11 @@ class RaftChecks {
     quorums_.on_founded(group, founders, now);
   }
 
+  // While this is set, logs may begin after entries that another cluster has applied.
+  void set_restoring(bool is_restoring) { is_restoring_ = is_restoring; }
+  void on_appointed(GroupId group, const raft::Configuration& members) {
+    quorums_.on_appointed(group, members);
+  }
   // The only voter of a group need not send anything, so its first durable entry shows its term.
   using OnLoneLeader = std::function<void(NodeId node, GroupId group, raft::Term term)>;
   void tell_lone_leaders_to(OnLoneLeader tell) { on_lone_leader_ = std::move(tell); }
@@ -121,7 +128,25 @@ class RaftChecks {
   // The highest index that some node has applied.
   raft::LogIndex highest_applied(GroupId group) const;
 
+  // True if the node's disk knows of a later epoch than that of the index.
+  bool has_left_epoch(NodeId node, GroupId group, raft::LogIndex index) const;
+  // True if the node's durable log has the entry, or begins after it.
+  bool has_stored(NodeId node, GroupId group, const raft::LogStart& entry) const;
+  // True if another node has cut an entry from its log that this one never got.
+  bool has_fallen_behind(NodeId node, GroupId group) const;
+
  private:
+  // Indexes leap at each epoch, and are dense within one.
+  template <typename T>
+  struct ByIndex {
+    T& operator[](raft::LogIndex index) {
+      std::vector<T>& items = epochs[epoch_of_index(index)];
+      const auto position = static_cast<std::uint32_t>(index.value);
+      if (items.size() <= position) items.resize(position + 1);
+      return items[position];
+    }
+    std::map<raft::Epoch, std::vector<T>> epochs;
+  };
   // One entry, by its index and term, as it was first seen.
   struct SeenEntry {
     raft::Term term;
@@ -150,14 +175,17 @@ class RaftChecks {
     std::map<raft::Term, NodeId> leaders;
     std::map<raft::Term, std::set<NodeId>> holders;  // Of a durable entry of the term.
     raft::Term highest_leader_term;
-    std::vector<std::vector<SeenEntry>> entries;  // By index.
+    ByIndex<std::vector<SeenEntry>> entries;
     std::map<raft::Term, KnownTerms> sent;  // What the leader of a term has sent of its log.
-    std::vector<std::optional<Applied>> applied;  // By index.
+    ByIndex<std::optional<Applied>> applied;
+    raft::LogIndex highest_applied;
+    raft::LogIndex restored_until;
+    std::set<raft::Epoch> founded;
     struct State {
       std::uint64_t digest = 0;
       NodeId by;
     };
-    std::vector<std::optional<State>> states;  // By index, of the first that was there.
+    ByIndex<std::optional<State>> states;  // Each is that of the first node that was there.
   };
   // One node's part in one group.
   struct Member {
@@ -199,13 +227,14 @@ class RaftChecks {
   void check_who_could_win(GroupId group, const raft::Entry& entry, sim::TrueTime now);
   void check_was_applied(NodeId node, GroupId group, const raft::LogStart& last, const char* what,
                          sim::TrueTime now);
-  void check_leader_has(const Group& group, GroupId id, NodeId leader, raft::Term leader_term,
+  void check_leader_has(Group& group, GroupId id, NodeId leader, raft::Term leader_term,
                         raft::LogIndex index, raft::Term term, sim::TrueTime now);
 
   Report& report_;
   QuorumChecks quorums_;
   OnLoneLeader on_lone_leader_;
   bool sees_disks_ = false;
+  bool is_restoring_ = false;
   std::map<GroupId, Group> groups_;
   std::map<std::pair<NodeId, GroupId>, Member> members_;
   std::set<NodeId> wiped_;

@@ -5,11 +5,14 @@
 
 #include <variant>
 
+#include "core/raft/epoch.h"
+
 namespace keelson::scenarios {
 
 void ShardChecks::on_applied(GroupId group, const raft::Entry& entry, sim::TrueTime now) {
   raft::LogIndex& applied = applied_[group];
   if (entry.index <= applied) return;
+  if (applied < raft::first_index_of(raft::epoch_of(entry.term))) forget_moves();
   applied = entry.index;
   if (entry.kind != raft::EntryKind::command) return;
   const auto stamped = kv::decode_command(entry.data);
@@ -58,6 +61,9 @@ void ShardChecks::take(const Step& step, const kv::DropRange& drop) {
 }
 
 void ShardChecks::take(const Step& step, const kv::ChangeShards& change) {
+  if (first_checked_ == UINT64_MAX && std::holds_alternative<kv::MoveShard>(change.change)) {
+    first_checked_ = change.version + 1;
+  }
   if (const auto* const switched = std::get_if<kv::SwitchShard>(&change.change)) {
     Move& move = moves_[switched->move];
     demand(move.owned_by.has_value(), step, switched->move,
@@ -72,7 +78,7 @@ void ShardChecks::take(const Step& step, const kv::ChangeShards& change) {
 
 void ShardChecks::demand(bool holds, const Step& step, std::uint64_t move,
                          const std::string& what) {
-  if (holds) return;
+  if (holds || move < first_checked_) return;
   report_.fail("shards", what,
                fmt::format("move {}, in {}: {}", move, to_string(step.group), what), step.now);
 }

@@ -24,6 +24,9 @@ class ShardChecks {
   // An entry was applied somewhere; nobody applies one whose predecessor nobody has applied.
   void on_applied(GroupId group, const raft::Entry& entry, sim::TrueTime now);
 
+  // Checks only the moves that begin from now on, as after a restore.
+  void forget_moves() { first_checked_ = UINT64_MAX; }
+
   // Moves whose rows were dropped in the end.
   std::uint64_t ended() const { return ended_; }
 
@@ -54,6 +57,8 @@ class ShardChecks {
   Report& report_;
   std::map<GroupId, raft::LogIndex> applied_;
   std::map<std::uint64_t, Move> moves_;
+  // Steps of the moves before this one may be in logs that were lost, or never seen.
+  std::uint64_t first_checked_ = 0;
   std::uint64_t ended_ = 0;
 };
 

@@ -4,12 +4,15 @@
 #include <fmt/format.h>
 
 #include "core/kv/command.h"
+#include "core/raft/epoch.h"
 
 namespace keelson::scenarios {
 
 void StampCheck::on_applied(GroupId group, const raft::Entry& entry, sim::TrueTime now) {
   Last& last = last_[group];
   if (entry.index <= last.index) return;
+  // The entries that a recovery has given up may have had later stamps.
+  if (last.index < raft::first_index_of(raft::epoch_of(entry.term))) last.at = {};
   last.index = entry.index;
   if (entry.kind != raft::EntryKind::command) return;
   const auto stamped = kv::decode_command(entry.data);

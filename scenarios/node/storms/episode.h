@@ -10,9 +10,14 @@ class Episode {
  public:
   virtual ~Episode() = default;
 
+  // Episodes play at the same time, unless one needs the storm to itself, as for calm_down(). Those
+  // play one after another, before or after the rest.
+  enum class Turn { first, together, last };
+  virtual Turn turn() const { return Turn::first; }
+
   // The cluster serves, and no fault has struck yet.
   virtual void before_faults() {}
-  // Faults strike, and clients work. The episodes of a storm play one after another.
+  // Faults strike, and clients work.
   virtual void play() {}
   // The faults are over, but nothing was demanded of the cluster yet.
   virtual void after_healing() {}

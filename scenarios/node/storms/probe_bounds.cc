@@ -215,7 +215,7 @@ class ProbeBounds {
   }
 
   bool is_node(const sim::Machine& machine) {
-    return machine.index() <= storm_.cluster().size();
+    return storm_.cluster().number_of(machine) != 0;
   }
 
   RunContext& context_;

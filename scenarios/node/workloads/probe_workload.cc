@@ -195,6 +195,7 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
   const bool was_polite = manners.kind == Manners::Kind::polite;
   if (!was_polite || result.end == CallResult::End::never_sent) return;
   if (call.target.expectation == ProbeExpectation::not_200) return;  // Not a probe's business.
+  if (options_.has_stalled && options_.has_stalled(caller.node, seen.start)) return;
   const auto late = judge_probe_time(call, machine.name(), seen.start, seen.end, options_.bound,
                                      disturbances_);
   if (late) report_.fail("probe bound", late->kind, late->message, world_.now());

@@ -39,6 +39,8 @@ struct ProbeWorkloadOptions {
   StaleProbes* stale_probes = nullptr;  // May be null. It outlives the workload.
   ModelCheck* model = nullptr;          // If set, it checks each 200 of a leader probe.
   bool has_shared_port = false;
+  // Says whether the node of this number was paused, or its clock stood still. It may be empty.
+  std::function<bool(std::size_t node, sim::TrueTime since)> has_stalled = {};
 };
 
 class ProbeCaller;

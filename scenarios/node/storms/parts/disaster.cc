@@ -283,6 +283,7 @@ bool Disaster::back_up_and_restore() {
       storm_.nemesis().strike_until({.kind = FaultKind::crash_all, .targets = {}}, "for a restore");
   if (!restore(*backup)) return false;
   cluster_.start();
+  if (storm_.options().probes) storm_.probes().start();
   end_outage();
   return !storm_.options().places_groups || turn_placement_on(context_, cluster_);
 }

@@ -1,4 +1,5 @@
-// The second phase of a storm: what a healed core owes, and what the oracles say in the end.
+#include "scenarios/node/storms/course/healed_core.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,8 +7,8 @@
 
 #include "scenarios/node/clients/s3_signing.h"
 #include "scenarios/node/storms/node_service.h"
-#include "scenarios/node/storms/storm.h"
 #include "scenarios/protocols/http/http_client.h"
+#include "scenarios/protocols/s3/s3_client.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::scenarios {
@@ -15,17 +16,20 @@ namespace keelson::scenarios {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-void Storm::heal() {
-  s3_->stop();
-  if (operator_) operator_->stop();
-  if (shard_operator_) shard_operator_->stop();
+HealedCore::HealedCore(RunContext& context, Cluster& cluster, ClusterOracles& oracles,
+                       const NodeConfig& config, const StormOptions& options)
+    : context_(context), cluster_(cluster), oracles_(oracles), config_(config), options_(options) {
+  for (std::size_t node = 0; node < cluster.size(); ++node) core_.push_back(node);
+}
+
+void HealedCore::heal(Nemesis& nemesis) {
   // A node that was harmed cannot stand in for one that is dead, and who is a majority is another
   // question when members change.
-  const bool may_leave_dead = !members_change() && !options_.places_groups && !keeps_all_nodes_ &&
-                              nemesis_->budget().harmed_count() == 0;
+  const bool may_leave_dead = !options_.changes_members() && !options_.places_groups && !keeps_all_nodes_ &&
+                              nemesis.budget().harmed_count() == 0 && !oracles_.lacks_a_disk();
   if (options_.dies_after_storm) {
     std::erase(core_, *options_.dies_after_storm);
-    nemesis_->heal_core(core_);
+    nemesis.heal_core(core_);
   } else if (chance_.chance(500'000) && may_leave_dead) {
     // The rest is dead for good: a majority must do without it.
     const std::size_t majority = core_.size() / 2 + 1;
@@ -33,27 +37,16 @@ void Storm::heal() {
     std::rotate(core_.begin(), core_.begin() + static_cast<std::ptrdiff_t>(first), core_.end());
     core_.resize(majority);
     std::sort(core_.begin(), core_.end());
-    nemesis_->heal_core(core_);
+    nemesis.heal_core(core_);
   } else {
-    nemesis_->heal_everything();
+    nemesis.heal_everything();
   }
   context_.world.trace().remark(fmt::format("healed; {} nodes must serve", core_.size()));
 }
 
-bool Storm::settle_membership() {
-  operator_->settle();
-  if (!context_.demand("membership", "after faults ended, the groups did not get one membership",
-                       options_.liveness_bound, [this] { return operator_->is_settled(); })) {
-    return false;
-  }
-  core_.clear();
-  for (const NodeId voter : operator_->voters()) core_.push_back(voter.value - 1);
-  return true;
-}
-
 // One node of the core and its siblings answer 200, on all listeners, the others 503, and a write
 // sent to it succeeds.
-bool Storm::core_serves(Env& env) {
+bool HealedCore::core_serves(Env& env) {
   std::optional<std::size_t> leader;
   for (const std::size_t position : core_) {
     std::size_t answered_200 = 0;
@@ -68,7 +61,7 @@ bool Storm::core_serves(Env& env) {
       if (result.end != CallResult::End::answered) return false;
       if (result.response.status == 200) ++answered_200;
     }
-    const bool must_lead = leader == position % cluster_->first_nodes();
+    const bool must_lead = leader == position % cluster_.first_nodes();
     if (answered_200 == 0 && !must_lead) continue;
     if (answered_200 != http_listeners().size() || (leader && !must_lead)) return false;
     if (!leader) leader = position;
@@ -82,101 +75,84 @@ bool Storm::core_serves(Env& env) {
              .outcome == Outcome::ok;
 }
 
-// Goes by the logs. Without a planner, the whole core must belong to every group.
-bool Storm::belongs_to(GroupId group, std::size_t node) const {
-  if (!is_first_epoch_) {
-    // No oracle follows these logs, so the leader is asked.
-    const auto leader = cluster_->leader_of(group);
-    if (!leader) return true;
-    const raft::Raft& core = cluster_->node(*leader)->raft().core(group);
-    return core.configuration().find(cluster_->id_of(node + 1)) != nullptr;
-  }
-  // A machine that joins by itself only becomes a learner of the default group.
-  const bool has_joined_itself = node >= config_.peers.size() && !members_change();
-  if (!options_.places_groups && !has_joined_itself) return true;
-  const auto changed = configurations_.find(group);
-  const NodeId id = cluster_->id_of(node + 1);
-  if (changed == configurations_.end()) return config_.peers.contains(id);
-  return changed->second.configuration.find(id) != nullptr;
+bool HealedCore::demand_leader() {
+  bool serves = false;
+  judge_.start([&](Env& env) {
+    while (!core_serves(env)) env.scheduler.sleep_for(milliseconds(20));
+    serves = true;
+  });
+  const bool has_served = context_.demand(
+      "no progress",
+      "after faults ended, no single node answered 200 on all listeners and took a write",
+      options_.liveness_bound, [&] { return serves; });
+  judge_.kill();  // It refers to this function's variables.
+  return has_served;
 }
 
-void Storm::demand_progress() {
-  bool serves = false;
-  judge_->start([&](Env& env) {
-    while (!(serves = core_serves(env))) env.scheduler.sleep_for(milliseconds(20));
-  });
-  const bool made =
-      context_.demand("no progress",
-                      "after faults ended, no single node answered 200 on all listeners and took a "
-                      "write",
-                      options_.liveness_bound, [&] { return serves; }) &&
-      context_.demand("no progress", "after faults ended, a client did not get its answer",
-                      options_.liveness_bound, [this] { return s3_->has_stopped(); });
-  judge_->kill();  // It refers to this function's variables.
-  if (made && shard_operator_) demand_settled_shards();
+bool HealedCore::demand_whole_service() {
   for (const std::size_t position : core_) {
     // A machine that has left the cluster owes nothing.
-    if (!made || context_.report.failed() || !belongs_to(GroupId(0), position)) continue;
-    demand_service(context_, *cluster_, *judge_,
+    if (context_.report.failed() || !oracles_.belongs_to(GroupId(0), position)) continue;
+    demand_service(context_, cluster_, judge_,
                    {.node = position + 1,
-                    .groups = group_count_,
+                    .groups = oracles_.group_count(),
                     .bound = options_.liveness_bound,
                     .admin_token = config_.admin_token});
   }
-  if (made && !context_.report.failed()) compare_contents();
-  const bool all_are_there =
-      core_.size() == cluster_->size() && core_.size() > 2 && is_first_epoch_;
-  if (context_.report.failed() || !all_are_there || !chance_.chance(300'000)) return;
-  demand_undisturbed_leader();
+  if (!context_.report.failed()) compare_contents();
+  return !context_.report.failed();
 }
 
 // A move that has begun ends.
-void Storm::demand_settled_shards() {
-  std::vector<std::size_t> nodes;
-  for (const std::size_t position : core_) nodes.push_back(position + 1);
-  (void)context_.demand("a shard is on its way", "after faults ended, a shard did not end its move",
+bool HealedCore::demand_settled_shards(ShardOperator& mover) {
+  std::vector<std::size_t> numbers;
+  numbers.reserve(core_.size());
+  for (const std::size_t position : core_) numbers.push_back(position + 1);
+  return context_.demand("a shard is on its way", "after faults ended, a shard did not end its move",
                         options_.liveness_bound,
-                        [&] { return shard_operator_->is_settled(nodes); });
+                        [&] { return mover.is_settled(numbers); });
 }
 
 // A node that hears everybody but the leader must not keep the others from being led. All have
 // caught up: no disk is busy with what was slow. A node that meets only now what had harmed its
 // disk ends, and with it the leader's quorum: nothing can be demanded then.
-void Storm::demand_undisturbed_leader() {
+void HealedCore::demand_undisturbed_leader(Nemesis& nemesis) {
+  const bool are_all_there = core_.size() == cluster_.size() && options_.keeps_writes;
+  if (!are_all_there || core_.size() < 3 || !chance_.chance(300'000)) return;
   const auto lives = [&] {
     std::uint64_t sum = 0;
-    for (const sim::Machine* machine : cluster_->machines()) sum += machine->incarnation();
+    for (const sim::Machine* machine : cluster_.machines()) sum += machine->incarnation();
     return sum;
   };
   const std::uint64_t lives_before = lives();
   // Elections that were under way may still end.
   if (!context_.run_for(4 * config_.election_timeout)) return;
-  const std::size_t leader = *latest_leader();
-  const std::size_t others = cluster_->size() - 1;
-  nemesis_->part(leader, (leader + 1 + chance_.choose(others)) % cluster_->size());
-  const std::size_t reigns = claim_.reigns().size();
+  const std::size_t leader = oracles_.latest_leader().value_or(0);
+  const std::size_t others = cluster_.size() - 1;
+  nemesis.part(leader, (leader + 1 + chance_.choose(others)) % cluster_.size());
+  const std::size_t reigns = oracles_.claim().reigns().size();
   if (!context_.run_for(8 * config_.election_timeout)) return;
   const bool is_judged = lives() == lives_before;
   if (is_judged) {
     context_.report.reached("storm: the leader stayed although a follower did not hear it");
   }
-  if (is_judged && claim_.reigns().size() > reigns) {
+  if (is_judged && oracles_.claim().reigns().size() > reigns) {
     context_.fail("liveness", "leader disturbed",
                   fmt::format("a node that heard nothing from n{}, but from the others, "
                               "made them elect another leader",
                               leader + 1));
   }
-  nemesis_->heal_everything();
+  nemesis.heal_everything();
 }
 
 // Every node of the core has applied the same entries, in every group.
-bool Storm::core_has_converged() {
-  for (std::size_t number = 0; number < group_count_; ++number) {
+bool HealedCore::has_converged() {
+  for (std::size_t number = 0; number < oracles_.group_count(); ++number) {
     const GroupId group(number);
     std::set<raft::LogIndex> applied;
     for (const std::size_t position : core_) {
-      if (!belongs_to(group, position)) continue;
-      Node* const node = cluster_->node(position + 1);
+      if (!oracles_.belongs_to(group, position)) continue;
+      Node* const node = cluster_.node(position + 1);
       // One that was told to stop goes on for a while, and is then started again.
       if (node == nullptr || node->coordinator().is_draining()) return false;
       applied.insert(node->state().label(group).index);
@@ -187,19 +163,19 @@ bool Storm::core_has_converged() {
 }
 
 // "replicas' digests equal at equal applied index": of everything replicated, tokens included.
-void Storm::compare_contents() {
+void HealedCore::compare_contents() {
   const auto limit = context_.world.now() + options_.liveness_bound;
   if (!context_.demand("replicas apart",
                        "after faults ended, some node did not apply what others have",
-                       options_.liveness_bound, [this] { return core_has_converged(); })) {
+                       options_.liveness_bound, [this] { return has_converged(); })) {
     return;
   }
   std::map<GroupId, std::map<std::pair<raft::LogIndex, std::uint64_t>, std::size_t>> contents;
   std::size_t waiting = core_.size();
   for (const std::size_t position : core_) {
-    cluster_->machine(position + 1).spawn("content digest", [&, position](Env&) {
-      kv::StateStore& state = cluster_->node(position + 1)->state();
-      for (std::size_t number = 0; number < group_count_; ++number) {
+    cluster_.machine(position + 1).spawn("content digest", [&, position](Env&) {
+      kv::StateStore& state = cluster_.node(position + 1)->state();
+      for (std::size_t number = 0; number < oracles_.group_count(); ++number) {
         const GroupId group(number);
         const raft::LogIndex index = state.label(group).index;
         const auto digest = state.content_digest(group);
@@ -223,23 +199,23 @@ void Storm::compare_contents() {
   }
 }
 
-void Storm::stop_orderly() {
+void HealedCore::stop_orderly() {
   std::size_t running = 0;
   for (const std::size_t position : core_) {
-    sim::Machine& machine = cluster_->machine(position + 1);
+    sim::Machine& machine = cluster_.machine(position + 1);
     if (!machine.is_running()) continue;  // Between an orderly stop and its supervisor's restart.
     machine.set_on_ended([&, position](sim::EndReason reason, const std::string& why) {
       --running;
       if (reason == sim::EndReason::returned && why.empty()) return;
       // Rot may be found as late as this.
-      const bool is_harmed = cluster_->machine(position + 1).disk().is_harmed();
+      const bool is_harmed = cluster_.machine(position + 1).disk().is_harmed();
       if (is_harmed && reason == sim::EndReason::fail_stopped) return;
       context_.fail("orderly stop", "left over",
                     fmt::format("n{} {} when told to stop: {}", position + 1,
                                 name_of(reason), why));
     });
     ++running;
-    claim_.told_to_stop(NodeId(position + 1), context_.world.now());
+    oracles_.claim().told_to_stop(NodeId(position + 1), context_.world.now());
     machine.request_stop();
   }
   // A clock that is slow shows the timeout later.
@@ -247,43 +223,11 @@ void Storm::stop_orderly() {
                              1'000'000 + milliseconds(500);
   const auto limit = context_.world.now() + bound;
   const bool stopped = context_.run_until([&] { return running == 0; }, limit);
-  for (const std::size_t position : core_) cluster_->machine(position + 1).set_on_ended({});
+  for (const std::size_t position : core_) cluster_.machine(position + 1).set_on_ended({});
   if (!stopped) {
     context_.fail("orderly stop", "bound",
                   fmt::format("{} nodes still run {} after they were told to stop", running,
                               say(bound)));
-  }
-}
-
-void Storm::check_no_false_rollback() {
-  for (std::size_t node = 0; node < cluster_->size(); ++node) {
-    const bool is_accused = cluster_->machine(node + 1).disk().visible_file(Rollback::kPath);
-    if (!is_accused || rolled_back_.contains(node)) continue;
-    context_.fail("rollback", "false alarm",
-                  fmt::format("n{} gave up its votes, but its disk had not gone back", node + 1));
-  }
-}
-
-void Storm::check() {
-  check_no_false_rollback();
-  if (is_first_epoch_) raft_checks_.finish();
-  if (context_.report.failed()) return;
-  if (options_.keeps_writes) s3_->check();
-  context_.report.count("raft messages seen", wire_tap_->raft_messages());
-  for (const auto& tap : log_taps_) context_.report.count("log batches seen", tap->batches());
-  context_.report.count("entries applied", raft_checks_.seen().applied);
-  context_.report.count("stamps compared", stamp_check_.seen());
-  if (shard_operator_) context_.report.count("shards moved", shard_checks_.ended());
-  context_.report.count("snapshots installed", raft_checks_.seen().installed);
-  context_.report.count("states compared", raft_checks_.seen().states_compared);
-  const QuorumChecks::Seen& quorums = raft_checks_.seen_quorums();
-  if (lease_checks_) context_.report.count("leases seen", lease_checks_->seen());
-  context_.report.count("quorums recomputed", quorums.elections + quorums.commits);
-  // The oracles must have looked: a run in which they saw nothing proves nothing.
-  const bool is_deaf = config_.peers.size() > 1 && wire_tap_->raft_messages() == 0;
-  if (is_deaf || raft_checks_.seen().durable_records == 0 || quorums.elections == 0 ||
-      quorums.commits == 0) {
-    context_.fail("vacuity", "blind", "the oracles saw no message, record or quorum");
   }
 }
 

@@ -1,0 +1,112 @@
+// ClusterOracles: the oracles that watch the nodes of a storm from outside.
+//
+// They learn of restarts, empty disks and pauses from the machines, so it does not matter who has
+// caused those. They go on through every recovery, and begin anew with a restored cluster.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "scenarios/node/cluster/cluster.h"
+#include "scenarios/node/model/model_check.h"
+#include "scenarios/node/oracles/lease_checks.h"
+#include "scenarios/node/oracles/log_tap.h"
+#include "scenarios/node/oracles/shard_checks.h"
+#include "scenarios/node/oracles/stamp_check.h"
+#include "scenarios/node/oracles/turn_check.h"
+#include "scenarios/node/oracles/wire_tap.h"
+#include "scenarios/node/storms/course/storm_options.h"
+#include "scenarios/node/workloads/probe_workload.h"
+#include "scenarios/stage/scenario.h"
+
+namespace keelson::scenarios {
+
+// Nodes are named by their positions, from 0.
+class ClusterOracles : public ApplyObserver {
+ public:
+  // The arguments outlive this object. REQUIRES: the cluster has not started, and tells it all.
+  ClusterOracles(RunContext& context, Cluster& cluster, const NodeConfig& config,
+                 const StormOptions& options);
+  ~ClusterOracles() override;
+
+  // Returns the options with which probes report to these oracles.
+  ProbeWorkloadOptions probe_options(const sim::LinkConditions& links);
+  // Begins to compare the leases.
+  void start();
+  // Checks what has waited for the end of the run.
+  void check();
+
+  // The logs end here. The next node that starts with another cluster id begins new ones.
+  void end_logs();
+  // See Storm::take_image().
+  std::function<void()> take_image(std::size_t node, Incarnation directory);
+
+  ProbeClaim& claim() { return claim_; }
+  const RaftChecks& raft() const { return logs_->raft; }
+  const LogTap& log_of(std::size_t node) const { return *logs_->taps[node]; }
+  std::size_t group_count() const { return group_count_; }
+  std::optional<std::size_t> latest_leader() const;
+  bool belongs_to(GroupId group, std::size_t node) const;
+  // True if the node has all again that it had ever promised.
+  bool is_whole(std::size_t node) const;
+  // True if some node has lost its disk, and is not whole again.
+  bool lacks_a_disk() const;
+
+ private:
+  // These follow the logs of one cluster.
+  struct Logs {
+    std::string cluster_id;
+    RaftChecks raft;
+    StampCheck stamps;
+    ShardChecks shards;
+    std::unique_ptr<WireTap> wire = {};
+    std::vector<std::unique_ptr<LogTap>> taps = {};
+    std::map<GroupId, raft::Configuration> members = {};  // The latest that were applied.
+    std::set<std::size_t> wiped = {};
+    bool have_ended = false;
+  };
+
+  void on_starting(const sim::Machine& machine, const NodeConfig& config) override;
+  void on_started(const sim::Machine& machine) override;
+  void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) override;
+  void on_installed(const sim::Machine& machine, GroupId group,
+                    const raft::StateLabel& label) override;
+  void on_founded(const sim::Machine& machine, GroupId group,
+                  const raft::Configuration& founders) override;
+  void on_removed(const sim::Machine& machine, GroupId group) override;
+  void on_row(const sim::Machine& machine) override {
+    turn_check_.on_row(cluster_.number_of(machine), context_.world.now());
+  }
+  void on_state(const sim::Machine& machine, GroupId group, raft::LogIndex index,
+                std::uint64_t digest) override;
+
+  void begin_logs(const std::string& cluster_id);
+  void read_restored_logs();
+  void note_members(GroupId group, const raft::Configuration& members);
+  void watch_for_stalls();
+  bool has_state(std::size_t node) const;
+  bool is_admitted(std::size_t node) const;
+  void check_no_false_rollback();
+  NodeId id_of(const sim::Machine& machine) const {
+    return cluster_.id_of(cluster_.number_of(machine));
+  }
+
+  RunContext& context_;
+  Cluster& cluster_;
+  const NodeConfig& config_;
+  const StormOptions& options_;
+  std::size_t group_count_ = config_.group_count;
+  ProbeClaim claim_;
+  StaleProbes stale_probes_{cluster_, claim_, context_.report};
+  TurnCheck turn_check_{context_.report, config_.state_slice_rows};
+  std::unique_ptr<ModelCheck> model_;
+  std::unique_ptr<LeaseChecks> leases_;  // It is null without leases, or with broken clocks.
+  std::unique_ptr<Logs> logs_;
+  std::set<std::size_t> rolled_back_;
+  std::map<std::size_t, sim::TrueTime> last_stalled_;
+};
+
+}  // namespace keelson::scenarios
