@@ -24,7 +24,8 @@ struct PlanBounds {
 // Returns whether `kinds` and `one_victim` allow the kind, in a system of this size.
 bool allows(const PlanBounds& bounds, FaultKind kind, std::size_t nodes);
 
-// Gives the profile the times, the conditions and the aim of the bounds. It turns no kind on or off.
+// Gives the profile the times, the conditions and the aim of the bounds. It turns no kind on or
+// off.
 FaultProfile within_bounds(FaultProfile profile, const PlanBounds& bounds);
 
 // Turns the action against this node. A fault of one link may also lead towards it.

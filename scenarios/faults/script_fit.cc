@@ -15,13 +15,15 @@ namespace {
 Result<void> check_role(const std::string& word, std::span<const ScriptStep> earlier) {
   if (const auto meant = step_meant_by(word, earlier.size())) {
     if (!earlier[*meant].machines.empty() && earlier[*meant].fault != kAction) return {};
-    return Error{ErrorCode::invalid_argument,
-                 fmt::format("'{}' means line {}, which strikes no single machine", word, *meant + 1)};
+    return Error{
+        ErrorCode::invalid_argument,
+        fmt::format("'{}' means line {}, which strikes no single machine", word, *meant + 1)};
   }
   if (is_role(word)) return {};
   return Error{ErrorCode::invalid_argument,
                fmt::format("'{}' is not a machine, nor one of leader, former_leader, follower, "
-                           "last_started, or same or same_as_N after an earlier line", word)};
+                           "last_started, or same or same_as_N after an earlier line",
+                           word)};
 }
 
 }  // namespace
@@ -46,7 +48,8 @@ Result<void> check_targets(const ScriptStep& step, std::span<const ScriptStep> e
 Result<ScriptSpan> span_of_script(std::span<const ScriptStep> script, sim::Duration longest_fault) {
   ScriptSpan span;
   for (const ScriptStep& step : script) {
-    span.last_line = step.is_relative ? span.last_line + step.time : std::max(span.last_line, step.time);
+    span.last_line =
+        step.is_relative ? span.last_line + step.time : std::max(span.last_line, step.time);
     span.end = std::max(span.end, span.last_line + step.length.value_or(longest_fault));
     if (span.end > std::chrono::days(1))
       return Error{ErrorCode::invalid_argument, "must end within a day"};

@@ -49,8 +49,7 @@ void ScriptRunner::play() {
 }
 
 void ScriptRunner::play_on_nemesis(scenarios::FaultKind kind, const Nodes& nodes) {
-  scenarios::FaultAction action =
-      scenarios::draw_fault_action(stream(), kind, nodes_, profile_);
+  scenarios::FaultAction action = scenarios::draw_fault_action(stream(), kind, nodes_, profile_);
   // The named machines come first. Some faults also need an order of the others.
   const std::size_t count = action.targets.size();
   std::erase_if(action.targets, [&](std::size_t each) { return std::ranges::count(nodes, each); });

@@ -50,17 +50,22 @@ rc::Gen<std::vector<T>> halving_lists(rc::Gen<T> element) {
         rest.erase(rest.begin() + first, rest.begin() + first + count);
       }
     }
-    return rc::seq::concat(rc::seq::fromContainer(std::move(shorter)), rc::shrink::eachElement(trees, [](const rc::Shrinkable<T>& tree) { return tree.shrinks(); }));
+    return rc::seq::concat(rc::seq::fromContainer(std::move(shorter)),
+                           rc::shrink::eachElement(trees, [](const rc::Shrinkable<T>& tree) {
+                             return tree.shrinks();
+                           }));
   };
   return [element = std::move(element), simpler](rc::Random random, int size) {
     Trees trees;
     const std::size_t count = random.split().next() % static_cast<std::size_t>(size + 1);
     while (trees.size() < count) trees.push_back(element(random.split(), size));
-    return rc::shrinkable::map(rc::shrinkable::shrinkRecur(std::move(trees), simpler), [](const Trees& left) {
-      std::vector<T> values;
-      for (const rc::Shrinkable<T>& tree : left) values.push_back(tree.value());
-      return values;
-    });
+    return rc::shrinkable::map(rc::shrinkable::shrinkRecur(std::move(trees), simpler),
+                               [](const Trees& left) {
+                                 std::vector<T> values;
+                                 for (const rc::Shrinkable<T>& tree : left)
+                                   values.push_back(tree.value());
+                                 return values;
+                               });
   };
 }
 

@@ -32,11 +32,12 @@ struct WorkloadBounds {
   std::size_t requests_most = 50;
   sim::Duration span =
       std::chrono::seconds(3);  // Requests begin within it, each at a multiple of 10 ms.
-  bool are_runs_slow = false;  // Shrinking then tries far fewer lists.
+  bool are_runs_slow = false;   // Shrinking then tries far fewer lists.
 };
 
 template <typename Operation>
-rc::Gen<Request<Operation>> requests_within(rc::Gen<Operation> operation, const WorkloadBounds& bounds) {
+rc::Gen<Request<Operation>> requests_within(rc::Gen<Operation> operation,
+                                            const WorkloadBounds& bounds) {
   static constexpr sim::Duration kStep = std::chrono::milliseconds(10);
   return rc::gen::apply(
       [](std::int64_t step, std::size_t client, Operation drawn) {
@@ -53,7 +54,8 @@ rc::Gen<std::vector<Request<Operation>>> workloads(rc::Gen<Operation> operation,
   using Requests = std::vector<Request<Operation>>;
   const auto requests = requests_within(std::move(operation), bounds);
   return rc::gen::map(
-      at_most(bounds.requests_most, bounds.are_runs_slow ? halving_lists(requests) : rc::gen::container<Requests>(requests)),
+      at_most(bounds.requests_most, bounds.are_runs_slow ? halving_lists(requests)
+                                                         : rc::gen::container<Requests>(requests)),
       [](Requests drawn) {
         std::stable_sort(drawn.begin(), drawn.end(),
                          [](const auto& a, const auto& b) { return a.at < b.at; });

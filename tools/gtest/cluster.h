@@ -8,8 +8,8 @@
 
 namespace keelson::scenarios {
 
-// The one storm as the fixture of a property. rapidcheck generates and shrinks the operations of the
-// test's own clients.
+// The one storm as the fixture of a property. rapidcheck generates and shrinks the operations of
+// the test's own clients.
 class ClusterStorm : public UserStorm {
  public:
   explicit ClusterStorm(RunContext& context, const ClusterOptions& options = {})
@@ -17,12 +17,13 @@ class ClusterStorm : public UserStorm {
   ~ClusterStorm() { gtest::add_counts(counts()); }
 
   // While faults strike, `clients` clients call `perform(ClusterClient&, const Operation&)` at
-  // generated times. Each waits for its last call before it makes the next. A client that was killed
-  // goes on with its next operation.
+  // generated times. Each waits for its last call before it makes the next. A client that was
+  // killed goes on with its next operation.
   template <typename Operation, typename Perform>
   void add_workload(rc::Gen<Operation> operations, Perform perform, std::size_t clients = 2) {
     if (clients == 0) misuse("a workload needs at least one client");
-    const WorkloadBounds bounds{.clients = clients, .span = length(), .are_runs_slow = !gtest::replays_file_of_0_8()};
+    const WorkloadBounds bounds{
+        .clients = clients, .span = length(), .are_runs_slow = !gtest::replays_file_of_0_8()};
     const auto requests = *workloads(std::move(operations), bounds).as("the operations");
     std::vector<Script> scripts(clients);
     for (std::size_t number = 0; number < clients; ++number) {

@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "tools/show/explanation.h"
 #include "tools/show/failure_steps.h"
+#include "tools/show/own_calls.h"
 #include "tools/show/page_files.h"
 
 namespace keelson::show {
@@ -120,6 +121,18 @@ json::object to_object(const std::vector<ExplainedFault>& faults) {
   return {{"heading", heading_of(faults)}, {"count", faults.size()}, {"shown", std::move(shown)}};
 }
 
+json::object to_object(const std::vector<OwnCall>& calls) {
+  json::array shown;
+  for (const OwnCall& call : calls) {
+    shown.push_back(json::object{{"at", call.called},
+                                 {"until", std::max(call.called, call.returned)},
+                                 {"what", call.text},
+                                 {"effects", json::array()},
+                                 {"output", json::array()}});
+  }
+  return {{"heading", "the test's calls"}, {"count", shown.size()}, {"shown", shown}};
+}
+
 json::object to_object(const FailureSteps& steps) {
   constexpr const char* kKinds[] = {"operation", "fault", "failure"};
   json::array shown;
@@ -205,6 +218,7 @@ std::string to_json(const Timeline& timeline, const std::vector<CausePoint>& cau
                          {"end", timeline.end},
                          {"groups", timeline.groups},
                          {"violation", std::move(violation)},
+                         {"calls", to_object(calls_and_faults(timeline))},
                          {"faults", to_object(faults)},
                          {"needs", json::value_from(lines_beside_faults(timeline.needs))},
                          {"comparison", to_object(timeline.comparison.value_or(Comparison()))},

@@ -78,6 +78,8 @@ std::vector<Need> needs_of(const Timeline& timeline, const sim::ChoicesByStream&
   for (const auto& [row, streams] : details) {
     const StreamNeed& meaning = sim::stream_table()[row].need;
     if (meaning.words.empty()) continue;
+    // These details are the node's own, and tell the author of a test's clients nothing.
+    if (!timeline.own_calls.empty() && meaning.sort != StreamNeed::Sort::condition) continue;
     needs.push_back(
         need_of(meaning, meaning.name == "bad_clocks" ? settings_of_clocks(timeline) : streams));
   }

@@ -118,6 +118,14 @@ struct Operation {
   std::uint32_t highlight = 0;  // This text says why the operation is worth a look.
 };
 
+// A call of a test's own client, as the test has made it. It may take several operations.
+struct OwnCall {
+  std::string client;
+  std::string text;  // It has the answer, too.
+  std::int64_t called = 0;
+  std::int64_t returned = kNever;
+};
+
 // A direction between two machines that was cut, or slower by some time.
 struct LinkTrouble {
   std::uint32_t from = 0;
@@ -159,6 +167,8 @@ struct Timeline {
   std::vector<Fault> faults;
   std::vector<sim::PowerLossEvent> power_losses;
   std::vector<Operation> operations;
+  std::vector<OwnCall> own_calls;
+  std::optional<std::string> parts;  // Only a storm over a cluster has these.
   std::vector<LinkTrouble> links;
   std::vector<scenarios::Race> races;
   std::optional<Comparison> comparison;

@@ -13,6 +13,7 @@
 #include "sim/hosted_system.h"
 #include "sim/machine.h"
 #include "sim/trace_events.h"
+#include "tools/show/own_calls.h"
 #include "tools/show/round_durations.h"
 
 namespace keelson::show {
@@ -202,6 +203,10 @@ void TimelineBuilder::on_note(const sim::TraceEvent& event) {
     return;
   }
   if (const auto* const fault = event.as<scenarios::FaultEvent>()) return on_fault(*fault);
+  if (const auto* const call = event.as<scenarios::OwnCallEvent>()) {
+    return add_own_call(*call, event.at.ns, timeline_);
+  }
+  if (const auto* const parts = event.as<scenarios::PartsEvent>()) timeline_.parts = parts->list;
   add_event(event, EventKind::note);
   timeline_.events.back().heals = event.as<scenarios::HealingEvent>() != nullptr;
 }

@@ -76,20 +76,29 @@ std::optional<ClusterClient::Item> item_if_any(const JsonText& json, const std::
 
 // --- requests and answers, as reports show them ---
 
-std::string say_value(std::monostate /*nothing*/) { return ""; }
-std::string say_value(bool leads) { return leads ? "200" : "503"; }
+std::string say_value(std::monostate /*nothing*/) {
+  return "";
+}
+std::string say_value(bool leads) {
+  return leads ? "200" : "503";
+}
 std::string say_value(const std::string& text) {
   constexpr std::size_t kBytesShown = 200;
   return '"' + text.substr(0, kBytesShown) + (text.size() > kBytesShown ? "...\"" : "\"");
 }
-std::string say_value(const ClusterClient::Message& message) { return say_value(message.body); }
+std::string say_value(const ClusterClient::Message& message) {
+  return say_value(message.body);
+}
 std::string say_value(const ClusterClient::Item& item) {
   std::string text;
-  for (const auto& [name, value] : item) text += fmt::format("{}{}={}", text.empty() ? "" : ", ", name, value);
+  for (const auto& [name, value] : item)
+    text += fmt::format("{}{}={}", text.empty() ? "" : ", ", name, value);
   return "{" + text + "}";
 }
 template <typename Value>
-std::string say_value(const std::optional<Value>& value) { return value ? say_value(*value) : "none"; }
+std::string say_value(const std::optional<Value>& value) {
+  return value ? say_value(*value) : "none";
+}
 template <typename Value>
 std::string say_value(const std::vector<Value>& values) {
   std::string text;
@@ -98,9 +107,15 @@ std::string say_value(const std::vector<Value>& values) {
 }
 
 template <typename Value>
-std::string say_reply(const Reply<Value>& reply) { return say_value(reply.value); }
-std::string say_reply(const JsonReply& reply) { return reply.json(); }
-std::string say_reply(const S3Reply& reply) { return fmt::format("{} {}", reply.status, say_value(reply.response.body)); }
+std::string say_reply(const Reply<Value>& reply) {
+  return say_value(reply.value);
+}
+std::string say_reply(const JsonReply& reply) {
+  return reply.json();
+}
+std::string say_reply(const S3Reply& reply) {
+  return fmt::format("{} {}", reply.status, say_value(reply.response.body));
+}
 
 std::string say_content(const HttpRequest& request) {
   std::string text = request.body.empty() ? "" : " " + say_value(request.body);
@@ -110,7 +125,8 @@ std::string say_content(const HttpRequest& request) {
 
 }  // namespace
 
-ClusterClient::ClusterClient(Env& env, sim::Machine& machine, Report& report, std::size_t nodes, CallWatcher* watcher)
+ClusterClient::ClusterClient(Env& env, sim::Machine& machine, Report& report, std::size_t nodes,
+                             CallWatcher* watcher)
     : env_(env),
       machine_(machine),
       report_(report),
@@ -137,7 +153,8 @@ auto ClusterClient::watched(std::string_view operation, const std::string& argum
     last_refusal_.clear();
     last_answer_ = fmt::format("{} {:.100} got no answer", operation, arguments);
   }
-  watcher_->after_call(reply.outcome, reply.is_done() ? "" : last_refusal_, reply.is_done() ? say_reply(reply) : "");
+  watcher_->after_call(reply.outcome, reply.is_done() ? "" : last_refusal_,
+                       reply.is_done() ? say_reply(reply) : "");
   return reply;
 }
 
@@ -165,38 +182,48 @@ Reply<bool> ClusterClient::ask_probe(std::size_t node) {
 
 Reply<> ClusterClient::create_bucket(const std::string& bucket) {
   return watched("create_bucket", bucket, [&] {
-    return without_value(ask_s3_for_body({"PUT", "/" + api::percent_encode(bucket)}), "BucketAlreadyOwnedByYou");
+    return without_value(ask_s3_for_body({"PUT", "/" + api::percent_encode(bucket)}),
+                         "BucketAlreadyOwnedByYou");
   });
 }
 
-Reply<> ClusterClient::put_object(const std::string& bucket, const std::string& key, const Bytes& body, const ObjectCondition& condition) {
+Reply<> ClusterClient::put_object(const std::string& bucket, const std::string& key,
+                                  const Bytes& body, const ObjectCondition& condition) {
   const HttpRequest request{"PUT", path_of_object(bucket, key), headers_for(condition), body};
-  return watched("put_object", bucket + "/" + key + say_content(request), [&] { return without_value(ask_s3_for_body(request)); });
+  return watched("put_object", bucket + "/" + key + say_content(request),
+                 [&] { return without_value(ask_s3_for_body(request)); });
 }
 
 Reply<std::optional<Bytes>> ClusterClient::get_object(const std::string& bucket,
                                                       const std::string& key) {
   return watched("get_object", bucket + "/" + key, [&] {
     const Reply<Bytes> reply = ask_s3_for_body({"GET", path_of_object(bucket, key)});
-    return with_value(without_value(reply, "NoSuchKey"), reply.is_done() ? std::optional(reply.value) : std::nullopt);
+    return with_value(without_value(reply, "NoSuchKey"),
+                      reply.is_done() ? std::optional(reply.value) : std::nullopt);
   });
 }
 
-Reply<> ClusterClient::delete_object(const std::string& bucket, const std::string& key, const ObjectCondition& condition) {
+Reply<> ClusterClient::delete_object(const std::string& bucket, const std::string& key,
+                                     const ObjectCondition& condition) {
   const HttpRequest request{"DELETE", path_of_object(bucket, key), headers_for(condition)};
-  return watched("delete_object", bucket + "/" + key + say_content(request), [&] { return without_value(ask_s3_for_body(request)); });
+  return watched("delete_object", bucket + "/" + key + say_content(request),
+                 [&] { return without_value(ask_s3_for_body(request)); });
 }
 
 Reply<std::vector<std::string>> ClusterClient::list_objects(const std::string& bucket,
                                                             const std::string& prefix) {
   return watched("list_objects", bucket + "/" + prefix, [&] {
-    const Reply<Bytes> reply = ask_s3_for_body({"GET", fmt::format("/{}?list-type=2&encoding-type=url&prefix={}", api::percent_encode(bucket), api::percent_encode(prefix))});
-    return with_value(reply, reply.is_done() ? keys_in_listing(reply.value) : std::vector<std::string>());
+    const Reply<Bytes> reply = ask_s3_for_body(
+        {"GET", fmt::format("/{}?list-type=2&encoding-type=url&prefix={}",
+                            api::percent_encode(bucket), api::percent_encode(prefix))});
+    return with_value(reply,
+                      reply.is_done() ? keys_in_listing(reply.value) : std::vector<std::string>());
   });
 }
 
 S3Reply ClusterClient::s3(const HttpRequest& request) {
-  return watched(request.method, request.target + say_content(request), [&] { return ask_object_store(request); });
+  return watched(request.method, request.target + say_content(request),
+                 [&] { return ask_object_store(request); });
 }
 
 Reply<Bytes> ClusterClient::ask_s3_for_body(const HttpRequest& request) {
@@ -226,16 +253,24 @@ Reply<> ClusterClient::create_table(const std::string& table, SortKey sort_key) 
   };
   add_key("id", "HASH", "S");
   if (sort_key != SortKey::none) add_key("sort", "RANGE", sort_key == SortKey::number ? "N" : "S");
-  const JsonObject json{{"TableName", table}, {"BillingMode", "PAY_PER_REQUEST"}, {"KeySchema", schema}, {"AttributeDefinitions", definitions}};
-  return watched("create_table", table, [&] { return without_value(ask_dynamodb("CreateTable", json), "ResourceInUseException"); });
+  const JsonObject json{{"TableName", table},
+                        {"BillingMode", "PAY_PER_REQUEST"},
+                        {"KeySchema", schema},
+                        {"AttributeDefinitions", definitions}};
+  return watched("create_table", table, [&] {
+    return without_value(ask_dynamodb("CreateTable", json), "ResourceInUseException");
+  });
 }
 
-Reply<> ClusterClient::put_item(const std::string& table, const ItemValues& item, const ItemExpression& condition) {
+Reply<> ClusterClient::put_item(const std::string& table, const ItemValues& item,
+                                const ItemExpression& condition) {
   const ItemRequest request = ItemRequest::put(table, item, condition);
-  return watched("put_item", request.to_text(), [&] { return without_value(ask_dynamodb("PutItem", request.to_json())); });
+  return watched("put_item", request.to_text(),
+                 [&] { return without_value(ask_dynamodb("PutItem", request.to_json())); });
 }
 
-Reply<std::optional<ClusterClient::Item>> ClusterClient::get_item(const std::string& table, const ItemKey& key) {
+Reply<std::optional<ClusterClient::Item>> ClusterClient::get_item(const std::string& table,
+                                                                  const ItemKey& key) {
   const ItemRequest request{"Get", table, key.values};
   return watched("get_item", request.to_text(), [&] {
     const JsonReply reply = ask_dynamodb("GetItem", request.to_json());
@@ -243,7 +278,9 @@ Reply<std::optional<ClusterClient::Item>> ClusterClient::get_item(const std::str
   });
 }
 
-Reply<ClusterClient::Item> ClusterClient::update_item(const std::string& table, const ItemKey& key, const ItemExpression& change, const ItemExpression& condition) {
+Reply<ClusterClient::Item> ClusterClient::update_item(const std::string& table, const ItemKey& key,
+                                                      const ItemExpression& change,
+                                                      const ItemExpression& condition) {
   const ItemRequest request = ItemRequest::update(table, key, change, condition);
   JsonObject json = request.to_json();
   json["ReturnValues"] = "ALL_NEW";
@@ -253,17 +290,23 @@ Reply<ClusterClient::Item> ClusterClient::update_item(const std::string& table, 
   });
 }
 
-Reply<> ClusterClient::delete_item(const std::string& table, const ItemKey& key, const ItemExpression& condition) {
+Reply<> ClusterClient::delete_item(const std::string& table, const ItemKey& key,
+                                   const ItemExpression& condition) {
   const ItemRequest request = ItemRequest::erase(table, key, condition);
-  return watched("delete_item", request.to_text(), [&] { return without_value(ask_dynamodb("DeleteItem", request.to_json())); });
+  return watched("delete_item", request.to_text(),
+                 [&] { return without_value(ask_dynamodb("DeleteItem", request.to_json())); });
 }
 
-Reply<std::vector<ClusterClient::Item>> ClusterClient::query(const std::string& table, const ItemExpression& keys, const ItemExpression& filter) {
-  const ItemRequest request{"Query", table, {}, {{"KeyConditionExpression", keys}, {"FilterExpression", filter}}};
+Reply<std::vector<ClusterClient::Item>> ClusterClient::query(const std::string& table,
+                                                             const ItemExpression& keys,
+                                                             const ItemExpression& filter) {
+  const ItemRequest request{
+      "Query", table, {}, {{"KeyConditionExpression", keys}, {"FilterExpression", filter}}};
   return watched("query", request.to_text(), [&] { return ask_for_pages(request); });
 }
 
-Reply<std::vector<ClusterClient::Item>> ClusterClient::scan(const std::string& table, const ItemExpression& filter) {
+Reply<std::vector<ClusterClient::Item>> ClusterClient::scan(const std::string& table,
+                                                            const ItemExpression& filter) {
   const ItemRequest request{"Scan", table, {}, {{"FilterExpression", filter}}};
   return watched("scan", request.to_text(), [&] { return ask_for_pages(request); });
 }
@@ -289,11 +332,14 @@ Reply<> ClusterClient::transact_write(const std::vector<ItemRequest>& writes) {
     text += (text.empty() ? "" : "; ") + write.action + " " + write.to_text();
   }
   // With the token, a repeated sending takes effect once.
-  const JsonObject json{{"TransactItems", parts}, {"ClientRequestToken", to_hex(env_.random.identifier())}};
-  return watched("transact_write", text, [&] { return without_value(ask_dynamodb("TransactWriteItems", json)); });
+  const JsonObject json{{"TransactItems", parts},
+                        {"ClientRequestToken", to_hex(env_.random.identifier())}};
+  return watched("transact_write", text,
+                 [&] { return without_value(ask_dynamodb("TransactWriteItems", json)); });
 }
 
-Reply<std::vector<std::optional<ClusterClient::Item>>> ClusterClient::transact_get(const std::string& table, const std::vector<ItemKey>& keys) {
+Reply<std::vector<std::optional<ClusterClient::Item>>> ClusterClient::transact_get(
+    const std::string& table, const std::vector<ItemKey>& keys) {
   JsonObject json;
   boost::json::array& parts = json["TransactItems"].emplace_array();
   std::string text;
@@ -305,13 +351,16 @@ Reply<std::vector<std::optional<ClusterClient::Item>>> ClusterClient::transact_g
   return watched("transact_get", text, [&] {
     const JsonReply reply = ask_dynamodb("TransactGetItems", json);
     std::vector<std::optional<Item>> items;
-    for (const std::string& each : reply.elements("/Responses")) items.push_back(item_if_any(reply, each + "/Item"));
+    for (const std::string& each : reply.elements("/Responses"))
+      items.push_back(item_if_any(reply, each + "/Item"));
     return with_value(reply, items);
   });
 }
 
 JsonReply ClusterClient::dynamodb(std::string_view operation, const std::string& json) {
-  return watched(operation, json, [&] { return ask_json(dynamodb_, {operation, json, /*may_repeat=*/true}); });
+  return watched(operation, json, [&] {
+    return ask_json(dynamodb_, {operation, json, /*may_repeat=*/true});
+  });
 }
 
 JsonReply ClusterClient::ask_dynamodb(std::string_view operation, const JsonObject& json) {
@@ -324,26 +373,32 @@ Reply<> ClusterClient::create_queue(const std::string& queue, const Item& attrib
   Item all = attributes;
   if (queue.ends_with(".fifo")) all.try_emplace("FifoQueue", "true");
   const JsonObject json{{"QueueName", queue}, {"Attributes", boost::json::value_from(all)}};
-  return watched("create_queue", queue, [&] { return without_value(ask_sqs("CreateQueue", serialize(json))); });
+  return watched("create_queue", queue,
+                 [&] { return without_value(ask_sqs("CreateQueue", serialize(json))); });
 }
 
-Reply<> ClusterClient::send_message(const std::string& queue, const std::string& body, const MessageOrder& order) {
+Reply<> ClusterClient::send_message(const std::string& queue, const std::string& body,
+                                    const MessageOrder& order) {
   JsonObject json{{"QueueUrl", queue}, {"MessageBody", body}};
   if (!order.group.empty()) json["MessageGroupId"] = order.group;
   if (!order.deduplication_id.empty()) json["MessageDeduplicationId"] = order.deduplication_id;
   const std::string group = order.group.empty() ? "" : ", group " + order.group;
-  return watched("send_message", queue + " " + say_value(body) + group, [&] { return without_value(ask_sqs("SendMessage", serialize(json))); });
+  return watched("send_message", queue + " " + say_value(body) + group,
+                 [&] { return without_value(ask_sqs("SendMessage", serialize(json))); });
 }
 
 Reply<std::vector<ClusterClient::Message>> ClusterClient::receive_messages(
     const std::string& queue) {
   JsonObject json{{"QueueUrl", queue}, {"MaxNumberOfMessages", 10}};
-  if (queue.ends_with(".fifo")) json["AttributeNames"].emplace_array().emplace_back("MessageGroupId");
+  if (queue.ends_with(".fifo"))
+    json["AttributeNames"].emplace_array().emplace_back("MessageGroupId");
   return watched("receive_messages", queue, [&] {
     const JsonReply reply = ask_sqs("ReceiveMessage", serialize(json));
     std::vector<Message> messages;
     for (const std::string& each : reply.elements("/Messages")) {
-      messages.push_back({reply.text(each + "/MessageId"), reply.text(each + "/Body"), reply.text(each + "/ReceiptHandle"), reply.text(each + "/Attributes/MessageGroupId")});
+      messages.push_back({reply.text(each + "/MessageId"), reply.text(each + "/Body"),
+                          reply.text(each + "/ReceiptHandle"),
+                          reply.text(each + "/Attributes/MessageGroupId")});
     }
     return with_value(reply, messages);
   });
@@ -351,7 +406,8 @@ Reply<std::vector<ClusterClient::Message>> ClusterClient::receive_messages(
 
 Reply<> ClusterClient::delete_message(const std::string& queue, const std::string& receipt) {
   const JsonObject json{{"QueueUrl", queue}, {"ReceiptHandle", receipt}};
-  return watched("delete_message", queue, [&] { return without_value(ask_sqs("DeleteMessage", serialize(json))); });
+  return watched("delete_message", queue,
+                 [&] { return without_value(ask_sqs("DeleteMessage", serialize(json))); });
 }
 
 JsonReply ClusterClient::sqs(std::string_view operation, const std::string& json) {
@@ -396,7 +452,8 @@ SnsReply ClusterClient::ask_sns(const std::string& form) {
   SnsReply reply{{Outcome::ok, {}, {begun, now()}, result.response.body}};
   if (status == 200) return reply;
   use_node(s3_.node + 1);
-  const bool may_happen = result.end != CallResult::End::never_sent && (status == 0 || status == 500);
+  const bool may_happen =
+      result.end != CallResult::End::never_sent && (status == 0 || status == 500);
   reply.outcome = may_happen ? Outcome::unknown : Outcome::fail;
   reply.error = s3_error_code(reply.value);
   if (status / 100 == 4) last_refusal_ = reply.error;

@@ -24,7 +24,7 @@ struct Reply {
   Outcome outcome = Outcome::unknown;
   std::string error = {};  // AWS's name of a refusal, such as "NoSuchBucket".
   TimeSpan span = {};
-  Value value = {};  // It is valid if is_done().
+  Value value = {};       // It is valid if is_done().
   std::string etag = {};  // An object that was put or read has one.
 
   bool is_done() const { return outcome == Outcome::ok; }
@@ -59,7 +59,8 @@ class CallWatcher {
   virtual void before_call(std::string_view operation, const std::string& arguments) = 0;
   // A node has answered. If this returns true, the client does not learn that.
   virtual bool loses_answer() = 0;
-  virtual void after_call(Outcome outcome, const std::string& refusal, const std::string& value) = 0;
+  virtual void after_call(Outcome outcome, const std::string& refusal,
+                          const std::string& value) = 0;
 };
 
 class ClusterClient {
@@ -75,7 +76,8 @@ class ClusterClient {
   enum class SortKey : std::uint8_t { none, string, number };
 
   // `env` is that of `machine`. The references outlive this object.
-  ClusterClient(Env& env, sim::Machine& machine, Report& report, std::size_t nodes, CallWatcher* watcher = nullptr);
+  ClusterClient(Env& env, sim::Machine& machine, Report& report, std::size_t nodes,
+                CallWatcher* watcher = nullptr);
 
   std::size_t nodes() const { return nodes_; }
   // The next calls go to this node. Nodes count from 1, and higher numbers wrap around.
@@ -96,30 +98,38 @@ class ClusterClient {
 
   // To create what exists already is no error, and neither is to read or delete what does not.
   Reply<> create_bucket(const std::string& bucket);
-  Reply<> put_object(const std::string& bucket, const std::string& key, const Bytes& body, const ObjectCondition& condition = {});
+  Reply<> put_object(const std::string& bucket, const std::string& key, const Bytes& body,
+                     const ObjectCondition& condition = {});
   Reply<std::optional<Bytes>> get_object(const std::string& bucket, const std::string& key);
-  Reply<> delete_object(const std::string& bucket, const std::string& key, const ObjectCondition& condition = {});
+  Reply<> delete_object(const std::string& bucket, const std::string& key,
+                        const ObjectCondition& condition = {});
   // Returns the first 1,000 keys.
   Reply<std::vector<std::string>> list_objects(const std::string& bucket,
                                                const std::string& prefix = {});
 
   // A table's key is the string "id". Its sort key is named "sort".
   Reply<> create_table(const std::string& table, SortKey sort_key = SortKey::none);
-  Reply<> put_item(const std::string& table, const ItemValues& item, const ItemExpression& condition = {});
+  Reply<> put_item(const std::string& table, const ItemValues& item,
+                   const ItemExpression& condition = {});
   Reply<std::optional<Item>> get_item(const std::string& table, const ItemKey& key);
   // Returns the item after the change.
-  Reply<Item> update_item(const std::string& table, const ItemKey& key, const ItemExpression& change, const ItemExpression& condition = {});
-  Reply<> delete_item(const std::string& table, const ItemKey& key, const ItemExpression& condition = {});
+  Reply<Item> update_item(const std::string& table, const ItemKey& key,
+                          const ItemExpression& change, const ItemExpression& condition = {});
+  Reply<> delete_item(const std::string& table, const ItemKey& key,
+                      const ItemExpression& condition = {});
   // These two read all pages.
-  Reply<std::vector<Item>> query(const std::string& table, const ItemExpression& keys, const ItemExpression& filter = {});
+  Reply<std::vector<Item>> query(const std::string& table, const ItemExpression& keys,
+                                 const ItemExpression& filter = {});
   Reply<std::vector<Item>> scan(const std::string& table, const ItemExpression& filter = {});
   Reply<> transact_write(const std::vector<ItemRequest>& writes);
-  Reply<std::vector<std::optional<Item>>> transact_get(const std::string& table, const std::vector<ItemKey>& keys);
+  Reply<std::vector<std::optional<Item>>> transact_get(const std::string& table,
+                                                       const std::vector<ItemKey>& keys);
 
   // The attributes have SQS's names, such as "VisibilityTimeout". A name that ends with ".fifo"
   // makes a FIFO queue.
   Reply<> create_queue(const std::string& queue, const Item& attributes = {});
-  Reply<> send_message(const std::string& queue, const std::string& body, const MessageOrder& order = {});
+  Reply<> send_message(const std::string& queue, const std::string& body,
+                       const MessageOrder& order = {});
   // Returns at most ten messages, and does not wait for any.
   Reply<std::vector<Message>> receive_messages(const std::string& queue);
   Reply<> delete_message(const std::string& queue, const std::string& receipt);

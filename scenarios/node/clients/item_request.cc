@@ -25,7 +25,8 @@ void add_item_values(const ItemValues& values, boost::json::object& json) {
 }
 
 void add_attribute_names(const std::string& expression, boost::json::object& names) {
-  for (std::size_t at = expression.find('#'); at != std::string::npos; at = expression.find('#', at + 1)) {
+  for (std::size_t at = expression.find('#'); at != std::string::npos;
+       at = expression.find('#', at + 1)) {
     std::size_t end = at + 1;
     while (std::isalnum(expression[end] & 0xff) != 0 || expression[end] == '_') ++end;
     names[expression.substr(at, end - at)] = expression.substr(at + 1, end - at - 1);
@@ -43,26 +44,31 @@ std::string say_item_values(const ItemValues& values) {
 
 ItemValue::ItemValue(double number) : type("N"), text(fmt::to_string(number)) {}
 
-ItemRequest ItemRequest::put(const std::string& table, const ItemValues& item, const ItemExpression& condition) {
+ItemRequest ItemRequest::put(const std::string& table, const ItemValues& item,
+                             const ItemExpression& condition) {
   return {"Put", table, item, {{kItemCondition, condition}}};
 }
 
-ItemRequest ItemRequest::update(const std::string& table, const ItemKey& key, const ItemExpression& change, const ItemExpression& condition) {
+ItemRequest ItemRequest::update(const std::string& table, const ItemKey& key,
+                                const ItemExpression& change, const ItemExpression& condition) {
   return {"Update", table, key.values, {{"UpdateExpression", change}, {kItemCondition, condition}}};
 }
 
-ItemRequest ItemRequest::erase(const std::string& table, const ItemKey& key, const ItemExpression& condition) {
+ItemRequest ItemRequest::erase(const std::string& table, const ItemKey& key,
+                               const ItemExpression& condition) {
   return {"Delete", table, key.values, {{kItemCondition, condition}}};
 }
 
-ItemRequest ItemRequest::check(const std::string& table, const ItemKey& key, const ItemExpression& condition) {
+ItemRequest ItemRequest::check(const std::string& table, const ItemKey& key,
+                               const ItemExpression& condition) {
   return {"ConditionCheck", table, key.values, {{kItemCondition, condition}}};
 }
 
 boost::json::object ItemRequest::to_json() const {
   boost::json::object json;
   json["TableName"] = table;
-  if (!values.empty()) add_item_values(values, json[action == "Put" ? "Item" : "Key"].emplace_object());
+  if (!values.empty())
+    add_item_values(values, json[action == "Put" ? "Item" : "Key"].emplace_object());
   boost::json::object names;
   boost::json::object operands;
   for (const auto& [member, expression] : expressions) {
@@ -79,7 +85,8 @@ std::string ItemRequest::to_text() const {
   std::string text = table + say_item_values(values);
   for (const auto& [member, expression] : expressions) {
     if (expression.text.empty()) continue;
-    text += (member == kItemCondition ? ", if " : ", ") + expression.text + say_item_values(expression.values);
+    text += (member == kItemCondition ? ", if " : ", ") + expression.text +
+            say_item_values(expression.values);
   }
   return text;
 }

@@ -26,7 +26,8 @@ struct ItemValue {
 struct ItemValues : std::map<std::string, ItemValue> {
   using map::map;
   // NOLINTNEXTLINE(google-explicit-constructor)
-  ItemValues(const std::map<std::string, std::string>& strings) : map(strings.begin(), strings.end()) {}
+  ItemValues(const std::map<std::string, std::string>& strings)
+      : map(strings.begin(), strings.end()) {}
 };
 
 // The attribute "id", and the attribute "sort" if the table has a sort key.
@@ -49,10 +50,14 @@ struct ItemExpression {
 
 // One request about items, alone or in a transaction.
 struct ItemRequest {
-  static ItemRequest put(const std::string& table, const ItemValues& item, const ItemExpression& condition = {});
-  static ItemRequest update(const std::string& table, const ItemKey& key, const ItemExpression& change, const ItemExpression& condition = {});
-  static ItemRequest erase(const std::string& table, const ItemKey& key, const ItemExpression& condition = {});
-  static ItemRequest check(const std::string& table, const ItemKey& key, const ItemExpression& condition);
+  static ItemRequest put(const std::string& table, const ItemValues& item,
+                         const ItemExpression& condition = {});
+  static ItemRequest update(const std::string& table, const ItemKey& key,
+                            const ItemExpression& change, const ItemExpression& condition = {});
+  static ItemRequest erase(const std::string& table, const ItemKey& key,
+                           const ItemExpression& condition = {});
+  static ItemRequest check(const std::string& table, const ItemKey& key,
+                           const ItemExpression& condition);
 
   boost::json::object to_json() const;
   // Returns the arguments as a report shows them.

@@ -1,12 +1,12 @@
 "use strict";
-// The faults and the comparison below the diagram, in the words of the text format (explanation.h, comparison.h).
+// A test's calls, the faults and the comparison, in the words of the text format (own_calls.h, explanation.h, comparison.h).
 
 function element(tag, properties) {
   return Object.assign(document.createElement(tag), properties);
 }
 
 function listFaults(page) {
-  for (const name of ["faults", "comparison"]) listMoments(page, name);
+  for (const name of ["calls", "faults", "comparison"]) listMoments(page, name);
 }
 
 function listMoments(page, name) {

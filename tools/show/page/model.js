@@ -57,7 +57,7 @@ class Model {
       scenario: run.scenario, seed: run.seed, repeat: run.repeat, digest: run.digest,
       end: Math.max(run.end, 1), groups: run.groups,
       violation: run.violation && {...run.violation, message: withoutFilling(run.violation.message)},
-      needs: run.needs, faults: run.faults, comparison: run.comparison, aboutRows: run.aboutRows ?? "",
+      calls: run.calls, needs: run.needs, faults: run.faults, comparison: run.comparison, aboutRows: run.aboutRows ?? "",
       messageKinds: run.messageKinds, eventKinds: run.eventKinds,
     });
     const text = (number) => run.texts[number];

@@ -6,10 +6,26 @@
 #include <algorithm>
 
 #include "scenarios/faults/fault_table.h"
+#include "scenarios/stage/test_events.h"
 
 namespace keelson::scenarios {
 
 namespace {
+
+PartsEvent count_parts(const std::vector<const StormPart*>& parts, Report& report) {
+  // A report keeps only a view of a count's name.
+  static const auto counts = [] {
+    std::map<std::string_view, std::string> all;
+    for (const StormPart& part : storm_parts()) all[part.name] = concat({kCountOfPart, part.name});
+    return all;
+  }();
+  std::vector<std::string_view> names;
+  for (const StormPart* const part : parts) {
+    names.push_back(part->name);
+    report.count(counts.at(part->name));
+  }
+  return {fmt::to_string(fmt::join(names, ", "))};
+}
 
 template <typename... Arguments>
 void append_call(std::function<void(Arguments...)>& calls, std::function<void(Arguments...)> next) {
@@ -53,14 +69,11 @@ void StormDraft::run() {
     for (const auto& change : flags) change(config);
   });
   for (const auto& add : additions) add(storm);
-  std::vector<std::string_view> names;
-  names.reserve(parts.size());
-  for (const StormPart* const part : parts) names.push_back(part->name);
-  const std::string list = fmt::format("parts: {}", fmt::join(names, ", "));
-  if (access.nodes) context.world.trace().remark(list);  // A crash has no message to add it to.
+  const PartsEvent list = count_parts(parts, context.report);
+  if (access.nodes) context.world.trace().note(0, list);  // A crash has no message to add it to.
   storm.run();
   stop_machines(context.world);
-  if (!names.empty()) context.report.add_to_failure(" (" + list + ")");
+  if (!parts.empty()) context.report.add_to_failure(" (" + sentence_of(list) + ")");
 }
 
 bool StormDraft::has(std::string_view part) const {

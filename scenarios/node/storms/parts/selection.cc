@@ -8,6 +8,8 @@
 #include <map>
 
 #include "core/http/http.h"
+#include "scenarios/stage/test_events.h"
+#include "scenarios/stage/words.h"
 
 namespace keelson::scenarios {
 
@@ -117,7 +119,7 @@ Result<std::vector<const StormPart*>> select_parts(sim::Choices& choices,
     if (dealt.has(part)) odds = Odds::kAlways;
     if (wishes.is_dealt && !choices.seed()) odds = std::max(odds, 1U);
     if (odds == 0 || selection.has(part) || !fits(dealt, part)) continue;
-    if (!choices.stream(fmt::format("storm/part/{}", part.name)).chance(odds * 1000)) continue;
+    if (!choices.stream(concat({kPartStreams, part.name})).chance(odds * 1000)) continue;
     if (Selection larger = selection; larger.add(part)) selection = std::move(larger);
   }
   std::ranges::sort(selection.parts);  // They point into one vector.

@@ -16,7 +16,8 @@ std::string_view count_of_fault(std::string_view prefix, std::string_view fault)
   static const std::set<std::string> names = [] {
     std::set<std::string> all;
     for (const FaultRow& row : fault_table())
-      all.insert({concat({kCountOfWantedFault, row.name}), concat({kCountOfScriptedFault, row.name})});
+      all.insert(
+          {concat({kCountOfWantedFault, row.name}), concat({kCountOfScriptedFault, row.name})});
     return all;
   }();
   return *names.find(concat({prefix, fault}));
@@ -27,7 +28,9 @@ std::string_view count_of_fault(std::string_view prefix, std::string_view fault)
 class ChosenFaults::Runner : public programs::ScriptRunner {
  public:
   Runner(ChosenFaults& owner, const std::vector<programs::ScriptStep>& steps)
-      : ScriptRunner(owner.storm_.context(), steps, owner.storm_.nemesis(), owner.fair_, owner.storm_.cluster().size()), owner_(owner) {}
+      : ScriptRunner(owner.storm_.context(), steps, owner.storm_.nemesis(), owner.fair_,
+                     owner.storm_.cluster().size()),
+        owner_(owner) {}
 
  private:
   Nodes nodes_named(const std::string& word) const override { return owner_.nodes_named(word); }
@@ -35,17 +38,20 @@ class ChosenFaults::Runner : public programs::ScriptRunner {
   void strike(const FaultAction& action) override {
     std::uint64_t& count = owner_.struck_[step().fault];
     Nemesis& nemesis = owner_.storm_.nemesis();
-    if (owner_.fair_.on_per_thousand[static_cast<std::size_t>(action.kind)] == 0 || !nemesis.may_begin(action))
+    if (owner_.fair_.on_per_thousand[static_cast<std::size_t>(action.kind)] == 0 ||
+        !nemesis.may_begin(action))
       return warn("was skipped, because the cluster of that run need not survive it");
     ++count;
-    if (!row_of(action.kind).has(FaultRow::instant)) owner_.end_ = std::max(owner_.end_, owner_.world_.now() + action.duration);
+    if (!row_of(action.kind).has(FaultRow::instant))
+      owner_.end_ = std::max(owner_.end_, owner_.world_.now() + action.duration);
     nemesis.strike(action);
   }
 
   ChosenFaults& owner_;
 };
 
-ChosenFaults::ChosenFaults(Storm& storm, const StormRecipe& recipe, const FaultProfile& fair) : storm_(storm), recipe_(recipe), fair_(fair) {}
+ChosenFaults::ChosenFaults(Storm& storm, const StormRecipe& recipe, const FaultProfile& fair)
+    : storm_(storm), recipe_(recipe), fair_(fair) {}
 
 ChosenFaults::~ChosenFaults() = default;
 
@@ -66,7 +72,7 @@ bool ChosenFaults::strike(const std::string& fault) {
 }
 
 bool ChosenFaults::are_over() const {
-  // Nothing may end a calm that the last episode has left.
+  // A line cannot strike in a calm that an episode has left behind.
   return (script_->is_done() || !storm_.is_raging()) && world_.now() >= end_;
 }
 
@@ -74,7 +80,8 @@ void ChosenFaults::count_evidence() const {
   sim::FaultLedger& ledger = world_.ledger();
   if (script_) script_->finish();
   for (const FaultRow& row : fault_table()) {
-    const bool is_scripted = std::ranges::count(recipe_.script, row.name, &programs::ScriptStep::fault) > 0;
+    const bool is_scripted =
+        std::ranges::count(recipe_.script, row.name, &programs::ScriptStep::fault) > 0;
     const auto lines = struck_.find(row.name);
     std::uint64_t count = lines == struck_.end() ? 0 : lines->second;
     if (recipe_.wanted_faults.contains(row.name)) {
@@ -82,7 +89,9 @@ void ChosenFaults::count_evidence() const {
     } else if (!is_scripted && lines == struck_.end()) {
       continue;
     }
-    storm_.context().report.count(count_of_fault(is_scripted ? kCountOfScriptedFault : kCountOfWantedFault, row.name), row.had_effect(ledger) ? count : 0);
+    storm_.context().report.count(
+        count_of_fault(is_scripted ? kCountOfScriptedFault : kCountOfWantedFault, row.name),
+        row.had_effect(ledger) ? count : 0);
   }
 }
 
@@ -107,7 +116,8 @@ std::vector<std::size_t> ChosenFaults::nodes_named(const std::string& word) cons
     const bool follows = node != leader && node < storm_.config().peers.size();
     if (word == storm_.cluster().machine(node + 1).name() ||
         (word == programs::kLeader && node == leader) || (word == programs::kFollower && follows) ||
-        (word == programs::kFormerLeader && node == (leader == leader_ ? former_leader_ : leader_)) ||
+        (word == programs::kFormerLeader &&
+         node == (leader == leader_ ? former_leader_ : leader_)) ||
         (word == programs::kLastStarted && node == last_started_))
       nodes.push_back(node);
   }

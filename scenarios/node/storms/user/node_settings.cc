@@ -16,10 +16,14 @@ constexpr const char* kElectionSetting = "election-timeout-ms";
 constexpr std::uint64_t kUsualElectionMs = 250;
 
 template <auto Field>
-void set_number(NodeConfig& config, std::uint64_t number) { config.*Field = number; }
+void set_number(NodeConfig& config, std::uint64_t number) {
+  config.*Field = number;
+}
 
 template <auto Field, typename Unit = std::chrono::milliseconds>
-void set_time(NodeConfig& config, std::uint64_t count) { config.*Field = Unit(count); }
+void set_time(NodeConfig& config, std::uint64_t count) {
+  config.*Field = Unit(count);
+}
 
 // These two also fit the drawn settings that depend on theirs.
 void set_election_timeout(NodeConfig& config, std::uint64_t ms) {
@@ -67,7 +71,8 @@ Result<const SettingRow*> find_setting(const std::string& name) {
     if (row.name == usual) return &row;
     names.append(names.empty() ? "" : ", ").append(row.name);
   }
-  return Error{ErrorCode::invalid_argument, fmt::format("the storm has no setting '{}'; it has {}", name, names)};
+  return Error{ErrorCode::invalid_argument,
+               fmt::format("the storm has no setting '{}'; it has {}", name, names)};
 }
 
 }  // namespace

@@ -28,17 +28,22 @@ Result<void> check_strikes_cluster(const FaultRow& row) {
 Error unknown_part(const std::string& name) {
   std::vector<std::string> known;
   std::string parts;
-  for (const StormPart& part : storm_parts()) parts += (parts.empty() ? "" : ", ") + known.emplace_back(part.name);
+  for (const StormPart& part : storm_parts())
+    parts += (parts.empty() ? "" : ", ") + known.emplace_back(part.name);
   for (const FaultRow& row : fault_table()) known.emplace_back(row.name);
   const std::string meant = nearest(name, known);
-  return bad_options("the storm has no part '{}'; {}", name, meant.empty() ? "it has " + parts : "is '" + meant + "' meant?");
+  return bad_options("the storm has no part '{}'; {}", name,
+                     meant.empty() ? "it has " + parts : "is '" + meant + "' meant?");
 }
 
 // REQUIRES: all wanted names are added before the others.
 Result<void> add_name(const std::string& given, bool is_wanted, StormRecipe& recipe) {
   const std::string name = in_lower_case(std::string(without_margins(given)));
-  const auto was_wanted = [&](const Odds& odds) { return odds.part == name && odds.per_thousand > 0; };
-  if (!is_wanted && (recipe.wanted_faults.contains(name) || std::ranges::any_of(recipe.parts.odds, was_wanted)))
+  const auto was_wanted = [&](const Odds& odds) {
+    return odds.part == name && odds.per_thousand > 0;
+  };
+  if (!is_wanted &&
+      (recipe.wanted_faults.contains(name) || std::ranges::any_of(recipe.parts.odds, was_wanted)))
     return bad_options("'{}' is both wanted and left out", name);
   const auto part = std::ranges::find(storm_parts(), name, &StormPart::name);
   if (part != storm_parts().end()) {
@@ -52,7 +57,8 @@ Result<void> add_name(const std::string& given, bool is_wanted, StormRecipe& rec
 }
 
 Result<void> add_names(StormRecipe& recipe) {
-  constexpr const char* kShapes[] = {"", "one_voter", "two_voters", "three_voters", "four_voters", "five_voters"};
+  constexpr const char* kShapes[] = {
+      "", "one_voter", "two_voters", "three_voters", "four_voters", "five_voters"};
   ClusterOptions& options = recipe.options;
   if (options.voters >= std::size(kShapes)) return bad_options("a storm has from 1 to 5 voters");
   if (options.voters > 0) TRY(add_name(kShapes[options.voters], true, recipe));
@@ -62,8 +68,10 @@ Result<void> add_names(StormRecipe& recipe) {
   for (const std::string_view name : recipe.wanted_faults) {
     const std::optional<FaultKind> kind = programs::nemesis_kind(name);
     if (!kind) continue;
-    if (!options.script.empty()) return bad_options("a script replaces the random faults, so '{}' needs a line of it", name);
-    if (!allows(options.faults, *kind, SIZE_MAX) && !options.faults.kinds.empty()) options.faults.kinds.push_back(*kind);
+    if (!options.script.empty())
+      return bad_options("a script replaces the random faults, so '{}' needs a line of it", name);
+    if (!allows(options.faults, *kind, SIZE_MAX) && !options.faults.kinds.empty())
+      options.faults.kinds.push_back(*kind);
   }
   return {};
 }
@@ -73,11 +81,13 @@ Result<void> fit_parts_to_settings(StormRecipe& recipe) {
   sim::Choices zeros{sim::ChoicesByStream()};
   TRY(const auto named, select_parts(zeros, recipe.parts));
   const NodeSettings& settings = recipe.options.settings;
-  for (const auto& [setting, guarantee] : {std::pair(kLeaseSetting, kRunningClocks), std::pair(kGroupsSetting, kNoPlanner)}) {
+  for (const auto& [setting, guarantee] :
+       {std::pair(kLeaseSetting, kRunningClocks), std::pair(kGroupsSetting, kNoPlanner)}) {
     if (!settings.contains(setting) || settings.at(setting) == 0) continue;
     recipe.parts.needs |= guarantee;
     for (const StormPart* const part : named) {
-      if ((part->weakens & guarantee) != 0) return bad_options("the part '{}' does not fit the setting '{}'", part->name, setting);
+      if ((part->weakens & guarantee) != 0)
+        return bad_options("the part '{}' does not fit the setting '{}'", part->name, setting);
     }
   }
   return {};
@@ -103,9 +113,12 @@ Result<void> add_script(StormRecipe& recipe) {
     const auto step = step_for_cluster(line, recipe.script, storm.cluster());
     if (!step) return bad_options("the script has '{}': {}", line, step.error().message);
     const auto kind = programs::nemesis_kind(step->fault).value_or(FaultKind());
-    if (recipe.unwanted_faults.contains(step->fault)) return bad_options("the script has '{}', which is left out", step->fault);
+    if (recipe.unwanted_faults.contains(step->fault))
+      return bad_options("the script has '{}', which is left out", step->fault);
     if (fair.on_per_thousand[static_cast<std::size_t>(kind)] == 0) {
-      return bad_options("the script has '{}', which a cluster with these parts and settings need not survive", step->fault);
+      return bad_options(
+          "the script has '{}', which a cluster with these parts and settings need not survive",
+          step->fault);
     }
     recipe.script.push_back(*step);
   }
@@ -117,7 +130,9 @@ Result<void> add_script(StormRecipe& recipe) {
 
 }  // namespace
 
-Result<programs::ScriptStep> step_for_cluster(const std::string& line, const std::vector<programs::ScriptStep>& earlier, const Cluster& cluster) {
+Result<programs::ScriptStep> step_for_cluster(const std::string& line,
+                                              const std::vector<programs::ScriptStep>& earlier,
+                                              const Cluster& cluster) {
   TRY(programs::ScriptStep step, programs::parse_step(in_lower_case(line)));
   const FaultRow& row = fault_named(step.fault);
   TRY(check_strikes_cluster(row));
@@ -126,12 +141,14 @@ Result<programs::ScriptStep> step_for_cluster(const std::string& line, const std
   TRY(programs::check_targets(step, earlier, names));
   // The oracles allow for no more.
   const Duration most = std::max<Duration>(row.most, std::chrono::seconds(1));
-  if (step.amount && std::chrono::abs(*step.amount) > most) return bad_options("'by' must be at most {}", say(most));
+  if (step.amount && std::chrono::abs(*step.amount) > most)
+    return bad_options("'by' must be at most {}", say(most));
   return step;
 }
 
 Result<StormRecipe> StormRecipe::from(const ClusterOptions& options) {
-  if (options.faults.span < std::chrono::milliseconds(10) || options.faults.span > std::chrono::days(1))
+  if (options.faults.span < std::chrono::milliseconds(10) ||
+      options.faults.span > std::chrono::days(1))
     return bad_options("the length of a storm must be from 10 ms to a day");
   StormRecipe recipe{options, {.draws_others = options.draws_parts}};
   TRY(recipe.options.settings, checked_settings(options.settings));
@@ -147,19 +164,23 @@ void StormRecipe::apply_to(StormDraft& draft) const {
   draft.options.profile.drift_ppm_most = std::abs(options.faults.drift_ppm_most);
   // A run with a lease could not have this fault.
   const std::string_view freeze = name_of(FaultKind::freeze_clock);
-  if (std::ranges::count(script, freeze, &programs::ScriptStep::fault) > 0) draft.options.leases = false;
+  if (std::ranges::count(script, freeze, &programs::ScriptStep::fault) > 0)
+    draft.options.leases = false;
   draft.configure(std::bind_front(apply_settings, options.settings));
   if (options.configure) draft.configure(options.configure);
 }
 
 bool StormRecipe::draws(FaultKind kind, std::size_t nodes) const {
-  return script.empty() && options.faults.actions_most > 0 && !unwanted_faults.contains(name_of(kind)) && allows(options.faults, kind, nodes);
+  return script.empty() && options.faults.actions_most > 0 &&
+         !unwanted_faults.contains(name_of(kind)) && allows(options.faults, kind, nodes);
 }
 
-FaultPlan StormRecipe::draw_plan(sim::Choices& choices, std::size_t nodes, FaultProfile fair) const {
+FaultPlan StormRecipe::draw_plan(sim::Choices& choices, std::size_t nodes,
+                                 FaultProfile fair) const {
   for (std::size_t row = 0; row < kFaultKinds; ++row) {
     const auto kind = static_cast<FaultKind>(row);
-    if (fair.on_per_thousand[row] > 0 && wanted_faults.contains(name_of(kind))) fair.set(kind, 1000);
+    if (fair.on_per_thousand[row] > 0 && wanted_faults.contains(name_of(kind)))
+      fair.set(kind, 1000);
     if (!draws(kind, nodes)) fair.set(kind, 0);
   }
   FaultProfile profile = within_bounds(std::move(fair), options.faults);
@@ -169,7 +190,8 @@ FaultPlan StormRecipe::draw_plan(sim::Choices& choices, std::size_t nodes, Fault
   }
   FaultPlan plan = draw_fault_plan_in_time(choices, nodes, options.faults.span, profile);
   if (!options.faults.one_victim || !plan.draw_later) return plan;
-  plan.draw_later = [draw = plan.draw_later, victim = choices.stream("storm/victim").choose(nodes)](std::size_t slot) {
+  plan.draw_later = [draw = plan.draw_later,
+                     victim = choices.stream("storm/victim").choose(nodes)](std::size_t slot) {
     std::optional<FaultAction> action = draw(slot);
     if (action) aim_at_victim(victim, *action);
     return action;

@@ -29,6 +29,8 @@ struct StormRecipe {
 };
 
 // Reads a line of a script, and checks that it suits the cluster. Errors: invalid_argument.
-Result<programs::ScriptStep> step_for_cluster(const std::string& line, const std::vector<programs::ScriptStep>& earlier, const Cluster& cluster);
+Result<programs::ScriptStep> step_for_cluster(const std::string& line,
+                                              const std::vector<programs::ScriptStep>& earlier,
+                                              const Cluster& cluster);
 
 }  // namespace keelson::scenarios

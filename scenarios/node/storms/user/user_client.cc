@@ -50,7 +50,9 @@ void UserClient::draw_fault() {
   using std::chrono::milliseconds;
   fault_.reset();
   if (ground_.faults.empty() || !ground_.storm->is_raging()) return;
-  sim::ChoiceStream& stream = world_.choices().stream(stream_name(sim::StreamKind::aimed_fault, fmt::format("{}/{}", machine_.name(), operation_at_ / milliseconds(1))));
+  sim::ChoiceStream& stream = world_.choices().stream(
+      stream_name(sim::StreamKind::aimed_fault,
+                  fmt::format("{}/{}", machine_.name(), operation_at_ / milliseconds(1))));
   stream.begin_item();
   if (!stream.chance(ground_.faults_per_million)) return;
   fault_ = ground_.faults[stream.choose(ground_.faults.size())];
@@ -69,13 +71,18 @@ bool UserClient::loses_answer() {
 }
 
 void UserClient::after_call(Outcome outcome, const std::string& refusal, const std::string& value) {
-  const std::string_view ending = outcome == Outcome::ok ? kCallDone : outcome != Outcome::fail ? kCallUnknown : refusal.empty() ? kCallFailed : kCallRefused;
+  const std::string_view ending = outcome == Outcome::ok     ? kCallDone
+                                  : outcome != Outcome::fail ? kCallUnknown
+                                  : refusal.empty()          ? kCallFailed
+                                                             : kCallRefused;
   const std::string detail = as_short_line(refusal + value);
   const std::string answer = concat({ending, detail.empty() ? "" : ": ", detail});
   world_.trace().note(0, OwnCallEvent{machine_.name(), call_, answer});
   const auto expected = ground_.counts.find(concat({kCountOfExpectedRefusal, refusal}));
   if (expected != ground_.counts.end()) ++expected->second;
-  if (!workload_.empty()) ++ground_.counts[concat({kCountOfCalls, workload_, "|", ending, "|", refusal, "|", operation_})];
+  if (!workload_.empty())
+    ++ground_
+          .counts[concat({kCountOfCalls, workload_, "|", ending, "|", refusal, "|", operation_})];
   if (is_due(CallFault::pause_after)) pause("after");
   if (is_due(CallFault::kill_after)) kill("after");
 }
@@ -83,7 +90,10 @@ void UserClient::after_call(Outcome outcome, const std::string& refusal, const s
 // The call is only a remark, so a stored failure still has its fault when a fix reorders the calls.
 void UserClient::record(const char* fault, std::string_view when) {
   ++world_.ledger().plans().begun[fault];
-  record_fault(world_, {.name = fault, .machines = {machine_.name()}, .length = fault_length_, .remark = concat({when, " ", operation_})});
+  record_fault(world_, {.name = fault,
+                        .machines = {machine_.name()},
+                        .length = fault_length_,
+                        .remark = concat({when, " ", operation_})});
 }
 
 // A machine pauses or ends as soon as its fiber suspends.

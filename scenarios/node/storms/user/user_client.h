@@ -12,7 +12,13 @@
 namespace keelson::scenarios {
 
 // The simplest comes first.
-enum class CallFault : std::uint8_t { lost_answer, pause_after, pause_before, kill_after, kill_before };
+enum class CallFault : std::uint8_t {
+  lost_answer,
+  pause_after,
+  pause_before,
+  kill_after,
+  kill_before
+};
 
 // All clients of a run share this.
 struct ClientGround {
@@ -29,7 +35,10 @@ class UserClient : private CallWatcher {
 
   // The calls count for `workload`. If that is empty, they are neither counted nor struck.
   UserClient(ClientGround& ground, sim::Machine& machine, std::string workload, Script script)
-      : ground_(ground), machine_(machine), workload_(std::move(workload)), script_(std::move(script)) {}
+      : ground_(ground),
+        machine_(machine),
+        workload_(std::move(workload)),
+        script_(std::move(script)) {}
 
   // The first call goes to this node.
   void start(std::size_t node);

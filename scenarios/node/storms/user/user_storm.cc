@@ -16,7 +16,8 @@ namespace keelson::scenarios {
 
 namespace {
 
-constexpr std::uint32_t kNeedsOfTest = kOpenServices | kNewVersions | kTrueDate | kOneEpoch | kKeptWrites;
+constexpr std::uint32_t kNeedsOfTest =
+    kOpenServices | kNewVersions | kTrueDate | kOneEpoch | kKeptWrites;
 
 StormRecipe recipe_or_misuse(const ClusterOptions& options) {
   Result<StormRecipe> recipe = StormRecipe::from(options);
@@ -42,12 +43,15 @@ PlanBounds bounds_within(PlanBounds bounds, std::size_t nodes, const FaultProfil
 std::vector<CallFault> call_faults_of(const StormRecipe& recipe) {
   const ClusterOptions& options = recipe.options;
   const auto has = [&](FaultKind kind) {
-    return options.client_faults != ClientFaults::none && !options.faults.one_victim && recipe.draws(kind, SIZE_MAX);
+    return options.client_faults != ClientFaults::none && !options.faults.one_victim &&
+           recipe.draws(kind, SIZE_MAX);
   };
   std::vector<CallFault> faults;
   if (has(FaultKind::reset_connections)) faults.assign(2, CallFault::lost_answer);
-  if (has(FaultKind::pause)) faults.insert(faults.end(), {CallFault::pause_after, CallFault::pause_before});
-  if (options.client_faults == ClientFaults::kills) faults.insert(faults.end(), {CallFault::kill_after, CallFault::kill_before});
+  if (has(FaultKind::pause))
+    faults.insert(faults.end(), {CallFault::pause_after, CallFault::pause_before});
+  if (options.client_faults == ClientFaults::kills)
+    faults.insert(faults.end(), {CallFault::kill_after, CallFault::kill_before});
   return faults;
 }
 
@@ -69,8 +73,11 @@ struct UserStorm::State {
 
   void prepare_clients() {
     ground.faults = call_faults_of(recipe);
-    ground.faults_per_million = pick<std::uint32_t>(context.choices.stream(stream_name(sim::StreamKind::aimed_rate)), {10'000, 50'000, 100'000, 200'000});
-    if (recipe.options.client_faults == ClientFaults::kills) ground.counts[concat({kCountOfWantedFault, programs::kAimedKill})] = 0;
+    ground.faults_per_million =
+        pick<std::uint32_t>(context.choices.stream(stream_name(sim::StreamKind::aimed_rate)),
+                            {10'000, 50'000, 100'000, 200'000});
+    if (recipe.options.client_faults == ClientFaults::kills)
+      ground.counts[concat({kCountOfWantedFault, programs::kAimedKill})] = 0;
   }
 
   RunContext& context;
@@ -120,7 +127,9 @@ class UserStorm::Scripts : public Episode {
   }
 
   bool await(const std::deque<UserClient>& clients) {
-    return context_.demand("script", "in a healthy cluster, a client of the test did not finish", std::chrono::minutes(1), [&] { return std::ranges::none_of(clients, &UserClient::is_busy); });
+    return context_.demand("script", "in a healthy cluster, a client of the test did not finish",
+                           std::chrono::minutes(1),
+                           [&] { return std::ranges::none_of(clients, &UserClient::is_busy); });
   }
 
   void check_invariants() {
@@ -135,13 +144,15 @@ class UserStorm::Scripts : public Episode {
   RunContext& context_;
 };
 
-// It is the last episode, and lets each chosen fault have its whole length.
+// It keeps the storm going until each chosen fault has had its whole length.
 class UserStorm::Ending : public Episode {
  public:
   explicit Ending(State& state) : state_(state) {}
 
+  Turn turn() const override { return Turn::together; }
   void play() override {
-    while (!state_.faults->are_over() && state_.context.run_for(std::chrono::milliseconds(10))) continue;
+    while (!state_.faults->are_over() && state_.context.run_for(std::chrono::milliseconds(10)))
+      continue;
   }
 
  private:
@@ -183,7 +194,8 @@ void UserStorm::add_invariant(std::string name, std::function<bool()> holds) {
 }
 
 void UserStorm::expect_refusal(const std::string& error) {
-  if (error.empty()) misuse("expect_refusal() needs the name of an error, such as \"NoSuchBucket\"");
+  if (error.empty())
+    misuse("expect_refusal() needs the name of an error, such as \"NoSuchBucket\"");
   state_before_run().ground.counts[concat({kCountOfExpectedRefusal, error})] = 0;
 }
 
@@ -208,7 +220,8 @@ bool UserStorm::run() {
     state.faults = std::make_unique<ChosenFaults>(storm, state.recipe, state.fair);
     storm.add(std::make_unique<Scripts>(state));
   });
-  draft.additions.emplace_back([&state](Storm& storm) { storm.add(std::make_unique<Ending>(state)); });
+  draft.additions.emplace_back(
+      [&state](Storm& storm) { storm.add(std::make_unique<Ending>(state)); });
   draft.run();
   if (context.report.failed()) return false;
   state.faults->count_evidence();
@@ -246,7 +259,8 @@ bool UserStorm::strike(const std::string& fault) {
   return state_->faults->strike(fault);
 }
 
-std::optional<std::size_t> UserStorm::await_new_leader(ClusterClient& client, std::size_t former, Duration within) const {
+std::optional<std::size_t> UserStorm::await_new_leader(ClusterClient& client, std::size_t former,
+                                                       Duration within) const {
   constexpr Duration kStep = std::chrono::milliseconds(1);
   for (; leader() == former || leader() == 0; within -= kStep) {
     if (within <= Duration::zero()) return std::nullopt;

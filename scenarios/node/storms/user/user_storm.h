@@ -52,7 +52,8 @@ class UserStorm {
   // false if the storm is calm or over, or if the cluster of this run need not survive the fault.
   bool strike(const std::string& fault);
   // Suspends the client until another node than `former` is elected, and returns that node.
-  std::optional<std::size_t> await_new_leader(ClusterClient& client, std::size_t former, Duration within = std::chrono::seconds(5)) const;
+  std::optional<std::size_t> await_new_leader(ClusterClient& client, std::size_t former,
+                                              Duration within = std::chrono::seconds(5)) const;
 
  protected:
   Duration length() const;

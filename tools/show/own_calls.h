@@ -1,0 +1,22 @@
+// The calls of a test's own clients. A report and a page begin with them, because the bug is most
+// likely there.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "scenarios/stage/test_events.h"
+#include "tools/show/timeline.h"
+
+namespace keelson::show {
+
+void add_own_call(const scenarios::OwnCallEvent& event, std::int64_t at, Timeline& timeline);
+
+// Returns the calls with the faults between them, by time. A call that a client repeats with the
+// same answer comes once. Without calls, the result is empty.
+std::vector<OwnCall> calls_and_faults(const Timeline& timeline);
+
+// Returns the first and the last of those as indented lines, and the parts of the storm.
+std::string own_calls_as_text(const Timeline& timeline);
+
+}  // namespace keelson::show
